@@ -15,12 +15,12 @@ import { type Checkpoint, chunksIn } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 
-function historiesOf({ client }: Replica): Promise<ArchivedHistory[]> {
+function listHistories({ client }: Replica): Promise<ArchivedHistory[]> {
   return ArchivedHistory.list(client, CLUSTER, signal);
 }
 
 async function historyOf(replica: Replica): Promise<ArchivedHistory> {
-  const histories = await historiesOf(replica);
+  const histories = await listHistories(replica);
   expect(histories).toHaveLength(1);
   return histories[0] as ArchivedHistory;
 }
@@ -33,7 +33,7 @@ async function rangesOf(history: ArchivedHistory): Promise<number[][]> {
 }
 
 /** Reads a state, checks that it is the replica's, and returns its index. Null if the archive does not have it. */
-async function restored(replica: Replica, history: ArchivedHistory, target: RestoreTarget) {
+async function expectRestore(replica: Replica, history: ArchivedHistory, target: RestoreTarget) {
   const point = await history.find(target, signal);
   if (point === null) return null;
   await (await CheckpointDownload.open(replica.client, point.checkpoint, signal)).verify();
@@ -49,7 +49,7 @@ function segmentKeys({ objects }: MemoryArchive): string[] {
 }
 
 /** Returns a replica with a checkpoint at index 1, and the commands 3 to 12 in two segments. Command `i` has the time `i - 2` s. */
-async function established(archive = new MemoryArchive()): Promise<Replica> {
+async function replicaWithBackup(archive = new MemoryArchive()): Promise<Replica> {
   const replica = new Replica(archive);
   await replica.backUp();
   for (let round = 0; round < 2; round++) {
@@ -61,16 +61,17 @@ async function established(archive = new MemoryArchive()): Promise<Replica> {
 
 describe('the archived log', () => {
   it('leads to every index, across checkpoints and leaders', async () => {
-    const next = (await established()).copy();
+    const next = (await replicaWithBackup()).copy();
     next.write(3);
     await next.backUp();
     next.write(3);
     await next.uploadLog();
     const history = await historyOf(next);
     expect(await rangesOf(history)).toEqual([[1, 20]]);
-    for (let index = 1; index <= 20; index++) expect(await restored(next, history, { index })).toBe(index);
-    expect(await restored(next, history, null)).toBe(20);
-    expect(await restored(next, history, { index: 21 })).toBeNull();
+    for (let index = 1; index <= 20; index++)
+      expect(await expectRestore(next, history, { index })).toBe(index);
+    expect(await expectRestore(next, history, null)).toBe(20);
+    expect(await expectRestore(next, history, { index: 21 })).toBeNull();
     expect([next.logUploader.restorableIndex, next.warnings]).toEqual([20, []]);
   });
 
@@ -82,17 +83,17 @@ describe('the archived log', () => {
     [10_000, 12],
     [10_001, null],
   ])('gives for the time %i ms the index %s', async (ms, index) => {
-    const replica = await established();
-    expect(await restored(replica, await historyOf(replica), { time: START + ms })).toBe(index);
+    const replica = await replicaWithBackup();
+    expect(await expectRestore(replica, await historyOf(replica), { time: START + ms })).toBe(index);
   });
 
   it('is selected by calendar time while group time is ahead', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.leadMs = 1_000 * HOUR_MS;
     replica.now += replica.leadMs;
     replica.write(5);
     await replica.uploadLog();
-    expect(await restored(replica, await historyOf(replica), { time: START + 12_500 })).toBe(14);
+    expect(await expectRestore(replica, await historyOf(replica), { time: START + 12_500 })).toBe(14);
   });
 
   it('dates a checkpoint from the record of another history, if its own history has none', async () => {
@@ -105,7 +106,7 @@ describe('the archived log', () => {
     await copy.uploadLog();
     original.write(1);
     await original.backUp();
-    const starts = (await historiesOf(original)).map((history) => history.ranges()[0]?.from.time);
+    const starts = (await listHistories(original)).map((history) => history.ranges()[0]?.from.time);
     expect(starts).toEqual([START, START]);
   });
 
@@ -125,7 +126,7 @@ describe('the archived log', () => {
 
   it('stays one history if a copy records a shared checkpoint long before its manifest arrives', async () => {
     const archive = new MemoryArchive();
-    const original = await established(archive);
+    const original = await replicaWithBackup(archive);
     original.checkpoint();
     const copy = original.copy();
     const goOn = async (): Promise<void> => {
@@ -142,13 +143,13 @@ describe('the archived log', () => {
     await goOn();
     await copy.uploader.upload(upload);
     await goOn();
-    const [history] = await historiesOf(original);
+    const [history] = await listHistories(original);
     expect(await rangesOf(history as ArchivedHistory)).toEqual([[1, original.commit]]);
   });
 
   it('is compressed, and costs no request while the group is idle', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     const keys = segmentKeys(archive);
     const raw = replica.entries.slice(-5).reduce((sum, { frame }) => sum + frame.length, 0);
     expect(archive.objects.get(keys.at(-1) ?? '')?.length).toBeLessThan(raw / 4);
@@ -158,7 +159,7 @@ describe('the archived log', () => {
   });
 
   it('is continued by a new leader that has compacted its beginning', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     await replica.backUp();
     replica.compact();
     const next = replica.copy();
@@ -167,7 +168,7 @@ describe('the archived log', () => {
   });
 
   it('is continued if it ends exactly where the log begins, at a checkpoint that is not archived', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.checkpoint();
     const outcome = replica.entries.splice(-1);
     await replica.uploadLog();
@@ -176,11 +177,11 @@ describe('the archived log', () => {
     replica.logUploader.refresh();
     await replica.uploadLog();
     expect([replica.logUploader.restorableIndex, replica.warnings]).toEqual([14, []]);
-    expect(await restored(replica, await historyOf(replica), null)).toBe(14);
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(14);
   });
 
   it('has a reported gap if entries were compacted before their upload', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.write(5);
     replica.checkpoint();
     replica.compact();
@@ -198,31 +199,31 @@ describe('the archived log', () => {
 
   it('ends before a missing segment, which the next leader uploads again', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     archive.objects.delete(segmentKeys(archive)[1] ?? '');
     const damaged = await historyOf(replica);
     expect([await rangesOf(damaged), damaged.end.index]).toEqual([[[1, 2]], 12]);
     expect(damaged.hasLostSegmentAfter(2)).toBe(true);
     await replica.copy().uploadLog();
-    expect(await restored(replica, await historyOf(replica), null)).toBe(12);
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(12);
   });
 
   it('is repaired with a warning if the archive was put back to an older copy', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     archive.objects.delete(segmentKeys(archive).at(-1) ?? '');
     replica.write(3);
     await replica.uploadLog();
     replica.logUploader.refresh();
     await replica.uploadLog();
     expect(replica.warnings).toEqual([expect.stringContaining('has lost log entries after 7')]);
-    expect(await restored(replica, await historyOf(replica), null)).toBe(15);
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(15);
   });
 
   it('is checked again after a refresh that comes during any listing', async () => {
     for (let target = 1; ; target++) {
       const archive = new MemoryArchive();
-      const replica = (await established(archive)).copy();
+      const replica = (await replicaWithBackup(archive)).copy();
       const list = archive.list.bind(archive);
       let listings = 0;
       archive.list = async function* (...args) {
@@ -234,26 +235,26 @@ describe('the archived log', () => {
       await replica.uploadLog();
       if (listings < target) return expect(listings).toBeGreaterThan(0);
       await replica.uploadLog();
-      expect(await restored(replica, await historyOf(replica), null), `listing ${target}`).toBe(12);
+      expect(await expectRestore(replica, await historyOf(replica), null), `listing ${target}`).toBe(12);
     }
   });
 
   it('dates a cluster by its last entry', async () => {
-    const { client } = await established();
+    const { client } = await replicaWithBackup();
     expect(await listClusters(client, signal)).toEqual([{ cluster: CLUSTER, time: START + 10_000 }]);
   });
 
   it('reports a flipped bit, with the first index that it affects', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     const object = archive.objects.get(segmentKeys(archive)[2] ?? '') as Uint8Array;
     object[20] = (object[20] ?? 0) ^ 1;
     const history = await historyOf(replica);
-    await expect(restored(replica, history, null)).rejects.toMatchObject({
+    await expect(expectRestore(replica, history, null)).rejects.toMatchObject({
       code: 'STORAGE_CORRUPT',
       details: { segment: 8 },
     });
-    expect(await restored(replica, history, { index: 7 })).toBe(7);
+    expect(await expectRestore(replica, history, { index: 7 })).toBe(7);
   });
 
   // The sample must never be regenerated: every later release has to read it.
@@ -262,7 +263,7 @@ describe('the archived log', () => {
     const sample = readFileSync(new URL('archived-log-1.sample.json', import.meta.url), 'utf8');
     for (const [key, hex] of Object.entries<string>(JSON.parse(sample)))
       archive.objects.set(key, fromHex(hex));
-    const histories = await historiesOf(new Replica(archive));
+    const histories = await listHistories(new Replica(archive));
     expect(await Promise.all(histories.map(rangesOf))).toEqual([[[1, 7]], [[1, 5]]]);
     const point = await histories[0]?.find({ index: 5 }, signal);
     const commands: string[] = [];
@@ -276,7 +277,7 @@ describe('a time, after the clock was set back', () => {
   /** Returns the index that a time selects, or the indexes that its refusal names. */
   async function selected(replica: Replica, ms: number) {
     await replica.uploadLog();
-    return await restored(replica, await historyOf(replica), { time: START + ms }).catch((error) => {
+    return await expectRestore(replica, await historyOf(replica), { time: START + ms }).catch((error) => {
       expect(error).toMatchObject({ code: 'BAD_OPTION', message: expect.stringContaining('is ambiguous') });
       return error.details.points.map(({ index }: { index: number }) => index);
     });
@@ -284,7 +285,7 @@ describe('a time, after the clock was set back', () => {
 
   /** Starts with a clock that is an hour behind, and writes the commands 15 and 16. */
   async function withStaleClock(): Promise<Replica> {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.restart();
     await replica.setClockBack(HOUR_MS);
     replica.write(2);
@@ -319,7 +320,7 @@ describe('a time, after the clock was set back', () => {
   });
 
   it('is refused if it lies before an election, and a stale clock showed it again', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.restart(HOUR_MS);
     await replica.setClockBack(2 * HOUR_MS);
     replica.write(3, HOUR_MS);
@@ -327,7 +328,7 @@ describe('a time, after the clock was set back', () => {
   });
 
   it('selects the later entry, and names the jump, if a clock that was ahead had jumped over it', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.restart(HOUR_MS);
     await replica.setClockBack(HOUR_MS);
     replica.write(3);
@@ -340,7 +341,7 @@ describe('a time, after the clock was set back', () => {
     ['selects the later entry if an outage', true, 15],
     ['is refused if the same term', false, [12, 13, 15]],
   ])('%s gives back the lead of a clock that was ahead', async (_, hasOutage, expected) => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.restart(HOUR_MS);
     await replica.setClockBack(HOUR_MS);
     replica.write(3);
@@ -352,7 +353,7 @@ describe('a time, after the clock was set back', () => {
 
   it('is refused if the entry that gives back the lead is damaged, so that its term is unknown', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     replica.restart(HOUR_MS);
     await replica.setClockBack(HOUR_MS);
     replica.write(3);
@@ -375,13 +376,13 @@ describe('a time, after the clock was set back', () => {
   }
 
   it('is refused if the clock may have shown it again in a gap of the log', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     await setBackInGap(replica, 6_000);
     expect([await selected(replica, 3_500), await selected(replica, 5_500)]).toEqual([5, [7, 12]]);
   });
 
   it('is refused after a jump of days that a gap undoes, but not before that jump', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     replica.restart(72 * HOUR_MS);
     replica.write(2);
     await setBackInGap(replica, 72 * HOUR_MS, 25 * HOUR_MS);
@@ -390,13 +391,13 @@ describe('a time, after the clock was set back', () => {
   });
 
   it('is not refused if a gap holds both a jump of days and its correction', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     await setBackInGap(replica, 72 * HOUR_MS, 25 * HOUR_MS);
     expect(await selected(replica, 5_500)).toBe(7);
   });
 
   it('is not refused long after a small step, although no entry lies between them', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     await replica.setClockBack(2_000);
     replica.write(1, HOUR_MS);
     replica.restart(HOUR_MS);
@@ -405,7 +406,7 @@ describe('a time, after the clock was set back', () => {
   });
 
   it('is not refused because an estimated lead varies by milliseconds', async () => {
-    const replica = await established();
+    const replica = await replicaWithBackup();
     for (const leadMs of [2, 0]) {
       replica.leadMs = leadMs;
       replica.write(1, 10_000);
@@ -418,7 +419,7 @@ describe('a time, after the clock was set back', () => {
 describe('a copy that has uploaded only its log', () => {
   it('has a history of its own if the first entries of two segments differ', async () => {
     const archive = new MemoryArchive();
-    const original = await established(archive);
+    const original = await replicaWithBackup(archive);
     const copy = original.copy();
     await copy.uploadLog();
     original.write(2);
@@ -427,24 +428,25 @@ describe('a copy that has uploaded only its log', () => {
     // The keys alone show the fork.
     const get = archive.get.bind(archive);
     archive.get = async (key, ...rest) => (key.includes('/segments-1/') ? null : await get(key, ...rest));
-    expect((await historiesOf(original)).map(({ end }) => end.index)).toEqual([21, 14]);
+    expect((await listHistories(original)).map(({ end }) => end.index)).toEqual([21, 14]);
   });
 
   it('has a history of its own if the logs diverge inside a segment, and their times fit together', async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     original.write(2);
     const copy = original.copy();
     original.write(2);
     copy.write(9, 700);
     for (const each of [original, copy]) await each.uploadLog();
-    const [ofCopy, ofOriginal] = (await historiesOf(original)) as [ArchivedHistory, ArchivedHistory];
-    expect([await restored(copy, ofCopy, null), await restored(original, ofOriginal, null)]).toEqual([
-      23, 16,
-    ]);
+    const [ofCopy, ofOriginal] = (await listHistories(original)) as [ArchivedHistory, ArchivedHistory];
+    expect([
+      await expectRestore(copy, ofCopy, null),
+      await expectRestore(original, ofOriginal, null),
+    ]).toEqual([23, 16]);
   });
 
   it('does not fill a gap of the original, although it fits by index and time, if its term is higher', async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     await original.backUp();
     const copy = original.copy();
     original.write(9);
@@ -459,9 +461,9 @@ describe('a copy that has uploaded only its log', () => {
     await copy.uploader.upload({ manifest, parts: chunksIn(chunks), signal, evidence });
     await copy.uploadLog();
     const expected = async () => {
-      const [ofOriginal, ofCopy] = (await historiesOf(original)) as [ArchivedHistory, ArchivedHistory];
-      expect(await restored(original, ofOriginal, { index: 17 })).toBeNull();
-      expect(await restored(copy, ofCopy, null)).toBe(17);
+      const [ofOriginal, ofCopy] = (await listHistories(original)) as [ArchivedHistory, ArchivedHistory];
+      expect(await expectRestore(original, ofOriginal, { index: 17 })).toBeNull();
+      expect(await expectRestore(copy, ofCopy, null)).toBe(17);
     };
     await expected();
     original.write(1);
@@ -470,7 +472,7 @@ describe('a copy that has uploaded only its log', () => {
   });
 
   it('does not fill that gap either if it has stopped before the original archives its next checkpoint', async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     await original.backUp();
     const copy = original.copy();
     copy.restart();
@@ -483,13 +485,13 @@ describe('a copy that has uploaded only its log', () => {
     original.checkpoint();
     original.compact();
     await original.backUp();
-    const [ofOriginal, ofCopy] = (await historiesOf(original)) as [ArchivedHistory, ArchivedHistory];
-    expect(await restored(original, ofOriginal, { index: 17 })).toBeNull();
-    expect(await restored(copy, ofCopy, null)).toBe(17);
+    const [ofOriginal, ofCopy] = (await listHistories(original)) as [ArchivedHistory, ArchivedHistory];
+    expect(await expectRestore(original, ofOriginal, { index: 17 })).toBeNull();
+    expect(await expectRestore(copy, ofCopy, null)).toBe(17);
   });
 
   it('is noticed by an idle leader, unlike the late segment of its predecessor', async () => {
-    const predecessor = await established();
+    const predecessor = await replicaWithBackup();
     const leader = predecessor.copy();
     await leader.backUp();
     const late = leader.copy();
@@ -514,7 +516,7 @@ describe('a copy that has uploaded only its log', () => {
 describe('the check of a leader', () => {
   it('lists only the end of the log, and uploads a lost segment again', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     replica.write(100);
     await replica.backUp();
     replica.write(3);
@@ -524,12 +526,12 @@ describe('the check of a leader', () => {
     expect(list.mock.calls.map(([prefix]) => prefix)).toEqual([`log/${CLUSTER}/segments-1/000000000000011`]);
     archive.objects.delete(segmentKeys(archive).at(-1) ?? '');
     await replica.logUploader.check(signal);
-    expect(await restored(replica, await historyOf(replica), null)).toBe(replica.commit);
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(replica.commit);
   });
 
   it('notices that the checkpoints are gone', async () => {
     const archive = new MemoryArchive();
-    const { logUploader } = await established(archive);
+    const { logUploader } = await replicaWithBackup(archive);
     for (const key of archive.objects.keys()) if (key.startsWith('v1/')) archive.objects.delete(key);
     await logUploader.check(signal);
     expect(logUploader.restorableIndex).toBeNull();
@@ -539,7 +541,7 @@ describe('the check of a leader', () => {
 describe('the search of a log', () => {
   it('reports a segment that it may not read, and goes on', async () => {
     const archive = new MemoryArchive();
-    const history = await historyOf(await established(archive));
+    const history = await historyOf(await replicaWithBackup(archive));
     const [get, denied] = [archive.get.bind(archive), segmentKeys(archive).at(-2)];
     const refusal = new SmaltiError('ARCHIVE_FAILED', 'access denied', { retryable: false });
     archive.get = (key, ...rest) => (key === denied ? Promise.reject(refusal) : get(key, ...rest));
@@ -553,7 +555,7 @@ describe('the search of a log', () => {
 describe('a store that only seems to work', () => {
   it('fails the uploads if it drops what is written', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     archive.put = async () => {};
     replica.write(1);
     await expect(replica.uploadLog()).rejects.toThrow(/did not return log\/.* after it was written/);
@@ -562,18 +564,18 @@ describe('a store that only seems to work', () => {
 
   it('is noticed and filled again after it was emptied', async () => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     expect(await replica.uploader.hasChanged(signal)).toBe(false);
     archive.objects.clear();
     expect(await replica.uploader.hasChanged(signal)).toBe(true);
     await replica.backUp();
     expect(replica.uploader.warnings).toEqual([expect.stringContaining('has lost all earlier backups')]);
-    expect(await restored(replica, await historyOf(replica), null)).toBe(14);
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(14);
   });
 
   it.each(['/packs/', '/segments-1/'])('offers nothing that needs %s in cold storage', async (kind) => {
     const archive = new MemoryArchive();
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     const cold = new Set([...archive.objects.keys()].filter((key) => key.includes(kind)));
     const list = archive.list.bind(archive);
     archive.list = async function* (prefix): AsyncGenerator<ArchiveObject, void> {
@@ -586,7 +588,7 @@ describe('a store that only seems to work', () => {
 
   it('shows its last checkpoint to a new leader if it refuses writes', async () => {
     const archive = new MemoryArchive();
-    const next = (await established(archive)).copy();
+    const next = (await replicaWithBackup(archive)).copy();
     archive.put = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
     await expect(next.backUp()).rejects.toThrow('access denied');
     expect(next.uploader.listed?.newest?.index).toBe(1);
@@ -595,10 +597,10 @@ describe('a store that only seems to work', () => {
   it('gets a warning if it refuses deletions, and still takes backups', async () => {
     const archive = new MemoryArchive();
     archive.delete = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
-    const replica = await established(archive);
+    const replica = await replicaWithBackup(archive);
     await replica.backUp();
     expect(replica.uploader.warnings).toEqual([expect.stringMatching(/the archive grows: .*access denied/)]);
-    expect(await restored(replica, await historyOf(replica), null)).toBe(14);
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(14);
   });
 });
 
@@ -653,9 +655,11 @@ describe('a backup that fails at any request', () => {
         failing = 0;
         for (const each of await listCheckpoints(replica.client, signal))
           await (await CheckpointDownload.open(replica.client, each, signal)).verify();
-        expect(await restored(replica, await historyOf(replica), null)).toBeGreaterThanOrEqual(acknowledged);
+        expect(await expectRestore(replica, await historyOf(replica), null)).toBeGreaterThanOrEqual(
+          acknowledged,
+        );
         await replica.backUp();
-        expect(await restored(replica, await historyOf(replica), null)).toBe(replica.commit);
+        expect(await expectRestore(replica, await historyOf(replica), null)).toBe(replica.commit);
         return count;
       };
       const count = await run(0);
@@ -694,27 +698,27 @@ describe('retention', () => {
     replica.size = 1;
     await run(replica, 60);
     const history = await historyOf(replica);
-    expect(await restored(replica, history, { time: replica.now - 24 * HOUR_MS })).not.toBeNull();
-    expect(await restored(replica, history, { index: beforeDrop })).toBe(beforeDrop);
-    expect(await restored(replica, history, { index: 3 * 4 + 1 })).toBeNull();
+    expect(await expectRestore(replica, history, { time: replica.now - 24 * HOUR_MS })).not.toBeNull();
+    expect(await expectRestore(replica, history, { index: beforeDrop })).toBe(beforeDrop);
+    expect(await expectRestore(replica, history, { index: 3 * 4 + 1 })).toBeNull();
   });
 
   it('leaves the common past to the original, if a copy has written first', async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     await original.backUp();
     const copy = original.copy();
     copy.write(1, 500);
     await copy.backUp();
     original.write(3);
     await original.backUp();
-    const histories = await historiesOf(original);
+    const histories = await listHistories(original);
     expect(await Promise.all(histories.map(rangesOf))).toEqual([[[1, 19]], [[1, 17]]]);
-    expect(await restored(original, histories[0] as ArchivedHistory, { index: 16 })).toBe(16);
-    expect(await restored(copy, histories[1] as ArchivedHistory, { index: 16 })).toBe(16);
+    expect(await expectRestore(original, histories[0] as ArchivedHistory, { index: 16 })).toBe(16);
+    expect(await expectRestore(copy, histories[1] as ArchivedHistory, { index: 16 })).toBe(16);
   });
 
   it("does not fill a gap in the original's history with the log of a copy", async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     const copy = original.copy();
     copy.write(6, 500);
     original.write(5);
@@ -723,14 +727,14 @@ describe('retention', () => {
     original.checkpoint();
     original.compact();
     const newest = await original.backUp();
-    const history = (await historiesOf(original)).find(({ end }) => end.index > newest) as ArchivedHistory;
-    expect(await restored(original, history, null)).toBe(original.commit);
+    const history = (await listHistories(original)).find(({ end }) => end.index > newest) as ArchivedHistory;
+    expect(await expectRestore(original, history, null)).toBe(original.commit);
     expect(await history.find({ index: copy.commit }, signal)).toBeNull();
   });
 
   it("leaves a path of the original alone, if only the original's record has its checkpoint", async () => {
     const archive = new MemoryArchive();
-    const original = await established(archive);
+    const original = await replicaWithBackup(archive);
     const copy = Object.assign(
       new Replica(archive, { retention: { generations: 1, days: 0 }, packBytes: 512 }),
       {
@@ -754,13 +758,13 @@ describe('retention', () => {
     await skip(copy, 20, 1_000);
     await run(copy, 28);
     expect(segmentKeys(archive)).toEqual(expect.arrayContaining(keys));
-    const histories = await historiesOf(copy);
+    const histories = await listHistories(copy);
     const ofCopy = histories.find((each) => each.end.index === copy.commit) as ArchivedHistory;
     expect(await ofCopy.find({ index: end }, signal)).toBeNull();
   });
 
   it('keeps the path of a copy in its history, although the original shares its first segments', async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     const copy = original.copy();
     await copy.uploadLog();
     original.write(20);
@@ -769,7 +773,7 @@ describe('retention', () => {
     await copy.backUp();
     copy.uploadLog = async () => {};
     await copy.backUp();
-    const histories = await historiesOf(original);
+    const histories = await listHistories(original);
     expect(await Promise.all(histories.map(rangesOf))).toEqual([
       [[1, 34]],
       [
@@ -780,7 +784,7 @@ describe('retention', () => {
   });
 
   it('adds to neither history the checkpoint of a leader that cannot tell which one it continues', async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     const copy = original.copy();
     original.write(3);
     await original.backUp();
@@ -792,7 +796,7 @@ describe('retention', () => {
     late.checkpoint();
     late.compact();
     const newest = await late.backUp();
-    const ofOriginal = (await historiesOf(original)).find(({ checkpoints }) =>
+    const ofOriginal = (await listHistories(original)).find(({ checkpoints }) =>
       checkpoints.some(({ index }) => index === 16),
     );
     expect(await ofOriginal?.find({ index: newest }, signal)).toBeNull();
@@ -815,14 +819,14 @@ describe('retention', () => {
   });
 
   it('keeps both histories of a cluster that was rolled back', async () => {
-    const original = await established();
+    const original = await replicaWithBackup();
     const rolledBack = original.copy();
     await run(original, 2);
     rolledBack.now = original.now;
     await run(rolledBack, 1);
-    const histories = await historiesOf(original);
+    const histories = await listHistories(original);
     expect(await Promise.all(histories.map(rangesOf))).toEqual([[[1, 20]], [[1, 16]]]);
-    expect(await restored(rolledBack, histories[1] as ArchivedHistory, { index: 13 })).toBe(13);
+    expect(await expectRestore(rolledBack, histories[1] as ArchivedHistory, { index: 13 })).toBe(13);
   });
 
   it('deletes nothing of the original when a copy of it writes to the same archive', async () => {
@@ -836,8 +840,8 @@ describe('retention', () => {
     await run(copy, 20);
     expect([...archive.objects.keys()]).toEqual(expect.arrayContaining(keys));
     expect(copy.warnings).toEqual([expect.stringContaining('a second history')]);
-    const [ofCopy, ofOriginal] = (await historiesOf(copy)) as [ArchivedHistory, ArchivedHistory];
-    expect(await restored(copy, ofCopy, null)).toBe(copy.commit);
-    expect(await restored(original, ofOriginal, null)).toBe(original.commit);
+    const [ofCopy, ofOriginal] = (await listHistories(copy)) as [ArchivedHistory, ArchivedHistory];
+    expect(await expectRestore(copy, ofCopy, null)).toBe(copy.commit);
+    expect(await expectRestore(original, ofOriginal, null)).toBe(original.commit);
   });
 });

@@ -2,15 +2,24 @@ import { type ChunkName, SmaltiError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeManifest } from '../src/checkpoint/manifest.ts';
-import { encodeMagic, encodeTrailer, recordHead, Seal } from '../src/file/format.ts';
+import { encodeMagic, encodeTrailer, HashChain, recordHead } from '../src/file/format.ts';
 import { BackupReader, verifyBackup, writeBackup } from '../src/index.ts';
-import { backupOf, type Checkpoint, chunksIn, cut, hasher, header, items, sourceOf } from './support.ts';
+import {
+  buildCheckpoint,
+  type Checkpoint,
+  chunksIn,
+  createBackup,
+  hasher,
+  header,
+  items,
+  toByteSource,
+} from './support.ts';
 
-const STATE = cut({ birth: items(1, 'b'), machine: items(60), sessions: [] });
+const STATE = buildCheckpoint({ birth: items(1, 'b'), machine: items(60), sessions: [] });
 
-async function problemOf(bytes: Uint8Array): Promise<string> {
+async function findProblem(bytes: Uint8Array): Promise<string> {
   try {
-    await verifyBackup(sourceOf(bytes), { hasher });
+    await verifyBackup(toByteSource(bytes), { hasher });
     return 'none';
   } catch (error) {
     if (error instanceof SmaltiError) return error.code;
@@ -19,7 +28,7 @@ async function problemOf(bytes: Uint8Array): Promise<string> {
 }
 
 async function chunksOfBackup(bytes: Uint8Array): Promise<[ChunkName, Uint8Array][]> {
-  const reader = await BackupReader.open(sourceOf(bytes), hasher);
+  const reader = await BackupReader.open(toByteSource(bytes), hasher);
   const all: [ChunkName, Uint8Array][] = [];
   for await (const chunk of reader.parts()) all.push([chunk.name, chunk.bytes]);
   return all;
@@ -31,7 +40,7 @@ function forge(
   chunks: readonly (readonly [ChunkName, Uint8Array])[],
 ): Uint8Array {
   const head = encodeManifest(manifest);
-  const seal = new Seal(head, hasher);
+  const seal = new HashChain(head, hasher);
   for (const [name] of chunks) seal.add(name);
   const bytes = chunks.reduce((sum, [, chunk]) => sum + chunk.length, 0);
   return Buffer.concat([
@@ -45,7 +54,7 @@ function forge(
 
 describe('a backup', () => {
   it('holds every chunk once, the root first', async () => {
-    const all = await chunksOfBackup(await backupOf(STATE));
+    const all = await chunksOfBackup(await createBackup(STATE));
     expect(all[0]?.[0]).toBe(STATE.manifest.root);
     expect(new Set(all.map(([name]) => name)).size).toBe(all.length);
     expect(new Map(all.map(([name, bytes]) => [name, Buffer.from(bytes)]))).toEqual(
@@ -57,9 +66,12 @@ describe('a backup', () => {
     const state = fc.record({ machine: fc.nat(200), sessions: fc.nat(20), seed: fc.string() });
     await fc.assert(
       fc.asyncProperty(state, async ({ machine, sessions, seed }) => {
-        const checkpoint = cut({ machine: items(machine, seed), sessions: items(sessions, seed) });
-        const bytes = await backupOf(checkpoint);
-        const verified = await verifyBackup(sourceOf(bytes), { hasher });
+        const checkpoint = buildCheckpoint({
+          machine: items(machine, seed),
+          sessions: items(sessions, seed),
+        });
+        const bytes = await createBackup(checkpoint);
+        const verified = await verifyBackup(toByteSource(bytes), { hasher });
         expect(verified.manifest).toEqual(checkpoint.manifest);
         expect(verified.parts).toBe(checkpoint.chunks.size);
         expect(verified.root.sections.map(({ items }) => items)).toEqual([machine, sessions]);
@@ -69,30 +81,30 @@ describe('a backup', () => {
   });
 
   it('has the same bytes on every node', async () => {
-    expect(await backupOf(STATE)).toEqual(
-      await backupOf(cut({ birth: items(1, 'b'), machine: items(60), sessions: [] })),
+    expect(await createBackup(STATE)).toEqual(
+      await createBackup(buildCheckpoint({ birth: items(1, 'b'), machine: items(60), sessions: [] })),
     );
   });
 
   it('may hold a chunk twice', async () => {
-    const chunks = await chunksOfBackup(await backupOf(STATE));
+    const chunks = await chunksOfBackup(await createBackup(STATE));
     const twice = forge(STATE.manifest, [...chunks, ...chunks.slice(3, 6)]);
-    const verified = await verifyBackup(sourceOf(twice), { hasher });
+    const verified = await verifyBackup(toByteSource(twice), { hasher });
     expect(verified.parts).toBe(STATE.chunks.size);
   });
 
   it('can be written only from an agreed checkpoint', async () => {
     const manifest = { ...STATE.manifest, agreed: false };
-    await expect(backupOf({ ...STATE, manifest })).rejects.toMatchObject({ code: 'STORAGE_RANGE' });
-    const chunks = await chunksOfBackup(await backupOf(STATE));
-    expect(await problemOf(forge(manifest, chunks))).toBe('STORAGE_CORRUPT');
+    await expect(createBackup({ ...STATE, manifest })).rejects.toMatchObject({ code: 'STORAGE_RANGE' });
+    const chunks = await chunksOfBackup(await createBackup(STATE));
+    expect(await findProblem(forge(manifest, chunks))).toBe('STORAGE_CORRUPT');
   });
 
   it('cannot be written if a chunk is missing or corrupt', async () => {
     for (const name of STATE.chunks.keys()) {
       const chunks = new Map(STATE.chunks);
       chunks.delete(name);
-      await expect(backupOf({ ...STATE, chunks })).rejects.toMatchObject({
+      await expect(createBackup({ ...STATE, chunks })).rejects.toMatchObject({
         code: 'STORAGE_CORRUPT',
         details: { part: name },
       });
@@ -100,7 +112,7 @@ describe('a backup', () => {
   });
 
   it('reads chunks no faster than its output is consumed', async () => {
-    const big = cut({ machine: items(3000) });
+    const big = buildCheckpoint({ machine: items(3000) });
     let asked = 0;
     const chunks = {
       get: (names: readonly ChunkName[]) => {
@@ -119,28 +131,30 @@ describe('a backup', () => {
 
 describe('verification detects', () => {
   it('corruption of any byte', async () => {
-    const bytes = await backupOf(cut({ machine: items(10).slice(1) }));
+    const bytes = await createBackup(buildCheckpoint({ machine: items(10).slice(1) }));
     for (let at = 0; at < bytes.length; at++) {
       const damaged = Uint8Array.from(bytes);
       damaged[at] = (damaged[at] as number) ^ (1 << (at % 8));
-      expect(await problemOf(damaged), `byte ${at}`).not.toBe('none');
+      expect(await findProblem(damaged), `byte ${at}`).not.toBe('none');
     }
   });
 
   it('truncation at any offset', async () => {
-    const bytes = await backupOf(cut({ machine: items(10).slice(1) }));
+    const bytes = await createBackup(buildCheckpoint({ machine: items(10).slice(1) }));
     for (let length = 0; length < bytes.length; length++) {
-      expect(await problemOf(bytes.subarray(0, length)), `${length} bytes`).not.toBe('none');
+      expect(await findProblem(bytes.subarray(0, length)), `${length} bytes`).not.toBe('none');
     }
   });
 
   it('trailing bytes', async () => {
-    expect(await problemOf(Buffer.concat([await backupOf(STATE), Uint8Array.of(0)]))).toBe('STORAGE_CORRUPT');
+    expect(await findProblem(Buffer.concat([await createBackup(STATE), Uint8Array.of(0)]))).toBe(
+      'STORAGE_CORRUPT',
+    );
   });
 
   it('swapped, duplicated or removed records', async () => {
-    const bytes = await backupOf(STATE);
-    const reader = await BackupReader.open(sourceOf(bytes), hasher);
+    const bytes = await createBackup(STATE);
+    const reader = await BackupReader.open(toByteSource(bytes), hasher);
     const places: { from: number; to: number }[] = [];
     for await (const { offset, bytes: chunk } of reader.parts()) {
       places.push({ from: offset, to: offset + 8 + chunk.length });
@@ -153,7 +167,7 @@ describe('verification detects', () => {
         bytes.subarray(end),
       ]);
     const all = places.map((_, i) => i);
-    expect(await problemOf(build(all))).toBe('none');
+    expect(await findProblem(build(all))).toBe('none');
     const other = fc.oneof(
       fc.shuffledSubarray(all, { minLength: all.length }),
       fc.subarray(all),
@@ -162,7 +176,7 @@ describe('verification detects', () => {
     await fc.assert(
       fc.asyncProperty(other, async (order) => {
         fc.pre(order.join() !== all.join());
-        expect(await problemOf(build(order))).toBe('STORAGE_CORRUPT');
+        expect(await findProblem(build(order))).toBe('STORAGE_CORRUPT');
       }),
       { numRuns: 60 },
     );
@@ -171,20 +185,20 @@ describe('verification detects', () => {
 
 describe('a well-formed backup is rejected if it', () => {
   it('lacks a chunk', async () => {
-    const chunks = await chunksOfBackup(await backupOf(STATE));
+    const chunks = await chunksOfBackup(await createBackup(STATE));
     for (const [i] of chunks.entries()) {
-      expect(await problemOf(forge(STATE.manifest, chunks.toSpliced(i, 1)))).toBe('STORAGE_CORRUPT');
+      expect(await findProblem(forge(STATE.manifest, chunks.toSpliced(i, 1)))).toBe('STORAGE_CORRUPT');
     }
   });
 
   it('has an extra chunk', async () => {
-    const chunks = await chunksOfBackup(await backupOf(STATE));
-    const more = [...cut({ machine: items(3, 'other') }).chunks].slice(0, 1);
-    expect(await problemOf(forge(STATE.manifest, [...chunks, ...more]))).toBe('STORAGE_CORRUPT');
+    const chunks = await chunksOfBackup(await createBackup(STATE));
+    const more = [...buildCheckpoint({ machine: items(3, 'other') }).chunks].slice(0, 1);
+    expect(await findProblem(forge(STATE.manifest, [...chunks, ...more]))).toBe('STORAGE_CORRUPT');
   });
 
   it('has the manifest of another checkpoint', async () => {
-    const chunks = await chunksOfBackup(await backupOf(STATE));
+    const chunks = await chunksOfBackup(await createBackup(STATE));
     const { manifest } = STATE;
     for (const wrong of [
       { ...manifest, bytes: manifest.bytes + 1 },
@@ -192,22 +206,22 @@ describe('a well-formed backup is rejected if it', () => {
       { ...manifest, format: 2 },
       { ...manifest, root: chunks[1]?.[0] as ChunkName },
     ]) {
-      expect(await problemOf(forge(wrong, chunks))).toBe('STORAGE_CORRUPT');
+      expect(await findProblem(forge(wrong, chunks))).toBe('STORAGE_CORRUPT');
     }
   });
 });
 
 describe('an unsupported file', () => {
   it('is reported as not being a backup', async () => {
-    expect(await problemOf(new Uint8Array(0))).toBe('STORAGE_FOREIGN');
-    expect(await problemOf(new TextEncoder().encode('{"a file": "of another kind"}'))).toBe(
+    expect(await findProblem(new Uint8Array(0))).toBe('STORAGE_FOREIGN');
+    expect(await findProblem(new TextEncoder().encode('{"a file": "of another kind"}'))).toBe(
       'STORAGE_FOREIGN',
     );
   });
 
   it('is reported as having a newer version', async () => {
-    const bytes = await backupOf(STATE);
+    const bytes = await createBackup(STATE);
     bytes[14] = 2;
-    expect(await problemOf(bytes)).toBe('STORAGE_VERSION');
+    expect(await findProblem(bytes)).toBe('STORAGE_VERSION');
   });
 });

@@ -12,20 +12,20 @@ import {
   listCheckpoints,
   type UploaderOptions,
 } from '../src/index.ts';
-import { type Checkpoint, chunksIn, cut, hasher, header, items } from './support.ts';
+import { buildCheckpoint, type Checkpoint, chunksIn, hasher, header, items } from './support.ts';
 
 const DAY_MS = 86_400_000;
 const { signal } = new AbortController();
 
 function checkpointAt(index: number, time = index): Checkpoint {
-  return cut({ machine: items(200) }, { ...header(index), time });
+  return buildCheckpoint({ machine: items(200) }, { ...header(index), time });
 }
 
-class Bench {
+class Harness {
   readonly sim = new Simulation({ microtaskTurns: 512 });
   readonly archive = new MemoryArchive();
   readonly warnings: string[] = [];
-  readonly client = this.clientOf({});
+  readonly client = this.createClient({});
   readonly uploader: ArchiveUploader;
 
   constructor(options: UploaderOptions = {}) {
@@ -36,7 +36,7 @@ class Bench {
   }
 
   /** Returns a client of the archive, with some of its methods replaced. */
-  clientOf(methods: Partial<CheckpointArchive>): ArchiveClient {
+  createClient(methods: Partial<CheckpointArchive>): ArchiveClient {
     const archive = Object.assign(Object.create(this.archive), methods);
     return new ArchiveClient(archive, { ...this.sim.node('n1').ports, hasher });
   }
@@ -67,61 +67,61 @@ class Bench {
 
 describe('an upload', () => {
   it('sends only the chunks that another leader has not sent', async () => {
-    const bench = new Bench();
-    await bench.upload(checkpointAt(1));
-    const successor = new ArchiveUploader(bench.client);
+    const harness = new Harness();
+    await harness.upload(checkpointAt(1));
+    const successor = new ArchiveUploader(harness.client);
     const next = checkpointAt(2);
-    await bench.upload(next, successor);
+    await harness.upload(next, successor);
     expect(successor.uploadedBytes).toBe(next.chunks.get(next.manifest.root)?.length);
-    expect(await bench.indices()).toEqual([1, 2]);
+    expect(await harness.indices()).toEqual([1, 2]);
   });
 
   it('refuses a checkpoint that is not agreed', async () => {
-    const bench = new Bench();
+    const harness = new Harness();
     const { manifest, chunks } = checkpointAt(1);
-    await expect(bench.upload({ manifest: { ...manifest, agreed: false }, chunks })).rejects.toThrow(
+    await expect(harness.upload({ manifest: { ...manifest, agreed: false }, chunks })).rejects.toThrow(
       /not agreed/,
     );
-    expect(bench.archive.objects.size).toBe(0);
+    expect(harness.archive.objects.size).toBe(0);
   });
 
   it('writes no manifest if a local chunk is missing', async () => {
-    const bench = new Bench({ packBytes: 2_048 });
+    const harness = new Harness({ packBytes: 2_048 });
     const checkpoint = checkpointAt(1);
     checkpoint.chunks.delete([...checkpoint.chunks.keys()][20] ?? checkpoint.manifest.root);
-    await expect(bench.upload(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
-    expect(await bench.indices()).toEqual([]);
+    await expect(harness.upload(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+    expect(await harness.indices()).toEqual([]);
   });
 
   it('replaces a generation in which it finds a corrupt pack', async () => {
-    const bench = new Bench();
-    const damaged = await bench.upload(checkpointAt(1));
-    bench.corrupt('/packs/');
-    const repaired = await bench.upload(checkpointAt(1));
-    expect(bench.warnings).toEqual([
+    const harness = new Harness();
+    const damaged = await harness.upload(checkpointAt(1));
+    harness.corrupt('/packs/');
+    const repaired = await harness.upload(checkpointAt(1));
+    expect(harness.warnings).toEqual([
       `generation ${damaged.generation} has a corrupt object: uploading a full copy`,
     ]);
-    await bench.verify(repaired);
+    await harness.verify(repaired);
   });
 
   it('writes no manifest and only one more copy to an archive that corrupts every pack', async () => {
-    const bench = new Bench();
+    const harness = new Harness();
     const put: CheckpointArchive['put'] = (key, bytes) =>
-      bench.archive.put(key, key.includes('/packs/') ? bytes.toReversed() : bytes, signal);
-    const uploader = new ArchiveUploader(bench.clientOf({ put }));
+      harness.archive.put(key, key.includes('/packs/') ? bytes.toReversed() : bytes, signal);
+    const uploader = new ArchiveUploader(harness.createClient({ put }));
     for (let attempt = 0; attempt < 3; attempt++)
-      await expect(bench.upload(checkpointAt(1), uploader)).rejects.toThrow(/damaged backup twice/);
-    const keys = [...bench.archive.objects.keys()].filter((key) => key.startsWith('v1/'));
+      await expect(harness.upload(checkpointAt(1), uploader)).rejects.toThrow(/damaged backup twice/);
+    const keys = [...harness.archive.objects.keys()].filter((key) => key.startsWith('v1/'));
     expect(keys.map((key) => key.split('/')[3]).sort()).toEqual(['indexes', 'indexes', 'packs', 'packs']);
   });
 
   it('warns if the cluster was rolled back', async () => {
-    const bench = new Bench();
-    await bench.upload(checkpointAt(9, 100));
-    await bench.upload(checkpointAt(4, 50));
-    expect(bench.warnings).toEqual([]);
-    await bench.upload(checkpointAt(5, 200));
-    expect(bench.warnings).toEqual([
+    const harness = new Harness();
+    await harness.upload(checkpointAt(9, 100));
+    await harness.upload(checkpointAt(4, 50));
+    expect(harness.warnings).toEqual([]);
+    await harness.upload(checkpointAt(5, 200));
+    expect(harness.warnings).toEqual([
       expect.stringMatching(/up to index 9 .*: data directories were copied or rolled back/),
     ]);
   });
@@ -130,23 +130,29 @@ describe('an upload', () => {
 describe('retention', () => {
   /** Uploads two checkpoints a day. Each checkpoint declares a size of one byte, so the previous checkpoint's generation counts as full. */
   async function keptOf(generations: number, days: number): Promise<number[]> {
-    const bench = new Bench({ packBytes: 1, retention: { generations, days } });
-    bench.archive.objects.set('v1/notes', Uint8Array.of(1));
+    const harness = new Harness({ packBytes: 1, retention: { generations, days } });
+    harness.archive.objects.set('v1/notes', Uint8Array.of(1));
     for (let index = 1; index <= 7; index++) {
-      const checkpoint = cut({ machine: items(3) }, { ...header(index), time: (index * DAY_MS) / 2 });
-      await bench.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
+      const checkpoint = buildCheckpoint(
+        { machine: items(3) },
+        { ...header(index), time: (index * DAY_MS) / 2 },
+      );
+      await harness.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
     }
-    expect(bench.archive.objects.has('v1/notes')).toBe(true);
-    return await bench.indices();
+    expect(harness.archive.objects.has('v1/notes')).toBe(true);
+    return await harness.indices();
   }
 
   it("keeps a day's last checkpoint, although a deposed leader uploads an earlier one after it", async () => {
-    const bench = new Bench({ packBytes: 1, retention: { generations: 1, days: 2 } });
+    const harness = new Harness({ packBytes: 1, retention: { generations: 1, days: 2 } });
     for (const index of [2, 1, 3, 4]) {
-      const checkpoint = cut({ machine: items(3) }, { ...header(index), time: (index * 2 * DAY_MS) / 5 });
-      await bench.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
+      const checkpoint = buildCheckpoint(
+        { machine: items(3) },
+        { ...header(index), time: (index * 2 * DAY_MS) / 5 },
+      );
+      await harness.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
     }
-    expect(await bench.indices()).toEqual([2, 4]);
+    expect(await harness.indices()).toEqual([2, 4]);
   });
 
   it.each([
@@ -161,38 +167,38 @@ describe('retention', () => {
 
 describe('a reader', () => {
   it.each(['/packs/', '/indexes/', '/manifests/'])('reports a flipped bit in %s', async (kind) => {
-    const bench = new Bench();
-    const checkpoint = await bench.upload(checkpointAt(1));
-    bench.corrupt(kind);
-    await expect(bench.verify(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+    const harness = new Harness();
+    const checkpoint = await harness.upload(checkpointAt(1));
+    harness.corrupt(kind);
+    await expect(harness.verify(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
   });
 
   it('gives a joiner the intact chunks of a corrupt pack, with one request', async () => {
-    const bench = new Bench();
+    const harness = new Harness();
     const checkpoint = checkpointAt(1);
-    const { cluster } = await bench.upload(checkpoint);
-    bench.corrupt('/packs/');
+    const { cluster } = await harness.upload(checkpoint);
+    harness.corrupt('/packs/');
     const newer = checkpointAt(2).manifest.root;
-    const chunks = await chunkArchive(bench.client).open(cluster, newer, signal, () => {});
+    const chunks = await chunkArchive(harness.client).open(cluster, newer, signal, () => {});
     const reads = chunks.plan(checkpoint.chunks.keys(), 1024 * 1024);
     expect(reads.map(({ names }) => names.length)).toEqual([checkpoint.chunks.size]);
     expect((await reads[0]?.run(signal))?.filter((chunk) => chunk === null)).toHaveLength(1);
   });
 
   it('refuses the layout of a newer release', async () => {
-    const bench = new Bench();
-    bench.archive.objects.set(`v2/${header(1).cluster}/a`, Uint8Array.of(1));
-    await expect(bench.indices()).rejects.toMatchObject({ code: 'STORAGE_VERSION' });
+    const harness = new Harness();
+    harness.archive.objects.set(`v2/${header(1).cluster}/a`, Uint8Array.of(1));
+    await expect(harness.indices()).rejects.toMatchObject({ code: 'STORAGE_VERSION' });
   });
 
   // The sample must never be regenerated: every later release has to read it.
   it('reads the sample of layout 1, which has a full checkpoint and an increment', async () => {
-    const bench = new Bench();
+    const harness = new Harness();
     const sample = readFileSync(new URL('archive-v1.sample.json', import.meta.url), 'utf8');
     for (const [key, hex] of Object.entries<string>(JSON.parse(sample)))
-      bench.archive.objects.set(key, fromHex(hex));
-    const checkpoints = await listCheckpoints(bench.client, signal);
-    const roots = await Promise.all(checkpoints.map(async (each) => (await bench.verify(each)).root));
+      harness.archive.objects.set(key, fromHex(hex));
+    const checkpoints = await listCheckpoints(harness.client, signal);
+    const roots = await Promise.all(checkpoints.map(async (each) => (await harness.verify(each)).root));
     expect(roots).toMatchObject([
       { anchor: { index: 1 }, sections: [{ name: 'machine', items: 8 }] },
       { anchor: { index: 2 }, sections: [{ name: 'machine', items: 9 }] },
@@ -205,45 +211,45 @@ describe('a request', () => {
     ['is tried eight times during an outage', true, 8],
     ['is not repeated after a permanent error', false, 1],
   ])('%s', async (_, retryable, expected) => {
-    const bench = new Bench();
+    const harness = new Harness();
     const error = new SmaltiError('ARCHIVE_FAILED', 'refused', { retryable });
     let attempts = 0;
-    const client = bench.clientOf({
+    const client = harness.createClient({
       get: () => {
         attempts += 1;
         return Promise.reject(error);
       },
     });
-    await expect(bench.sim.complete(client.get('a', null, signal))).rejects.toBe(error);
+    await expect(harness.sim.complete(client.get('a', null, signal))).rejects.toBe(error);
     expect(attempts).toBe(expected);
   });
 
   it('names the archive and the key in its error', async () => {
-    const bench = new Bench();
-    const client = bench.clientOf({ get: () => Promise.reject(new Error('connection reset')) });
-    await expect(bench.sim.complete(client.get('a', null, signal))).rejects.toThrow(
+    const harness = new Harness();
+    const client = harness.createClient({ get: () => Promise.reject(new Error('connection reset')) });
+    await expect(harness.sim.complete(client.get('a', null, signal))).rejects.toThrow(
       'memory: reading a failed: connection reset',
     );
   });
 
   it('is repeated from the start if a listing fails halfway', async () => {
-    const bench = new Bench();
+    const harness = new Harness();
     let attempts = 0;
-    const client = bench.clientOf({
+    const client = harness.createClient({
       async *list() {
         yield { key: 'a', bytes: 1 };
         if (attempts++ === 0) throw new Error('connection reset');
         yield { key: 'b', bytes: 1 };
       },
     });
-    expect(await bench.sim.complete(client.list('', signal))).toMatchObject([{ key: 'a' }, { key: 'b' }]);
+    expect(await harness.sim.complete(client.list('', signal))).toMatchObject([{ key: 'a' }, { key: 'b' }]);
   });
 
   it('is repeated after a timeout, even if the archive ignores the signal', async () => {
-    const bench = new Bench();
+    const harness = new Harness();
     const responses = [new Promise<null>(() => {}), Promise.resolve(null)];
-    const client = bench.clientOf({ get: () => responses.shift() ?? Promise.reject() });
-    expect(await bench.sim.complete(client.get('a', null, signal))).toBeNull();
-    expect(bench.sim.now).toBeGreaterThan(30_000);
+    const client = harness.createClient({ get: () => responses.shift() ?? Promise.reject() });
+    expect(await harness.sim.complete(client.get('a', null, signal))).toBeNull();
+    expect(harness.sim.now).toBeGreaterThan(30_000);
   });
 });

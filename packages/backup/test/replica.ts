@@ -14,7 +14,15 @@ import { nodeCompressor } from '@smalti/platform-node';
 import { Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
 import { ArchiveClient, ArchiveUploader, LogUploader, type UploaderOptions } from '../src/index.ts';
-import { type Checkpoint, chunksIn, cut, hasher, header, items, SMALL } from './support.ts';
+import {
+  buildCheckpoint,
+  type Checkpoint,
+  chunksIn,
+  hasher,
+  header,
+  items,
+  SMALL_FORMAT,
+} from './support.ts';
 
 export const START = Date.UTC(2026, 0, 1);
 export const { cluster: CLUSTER } = header(1);
@@ -109,8 +117,8 @@ export class Replica implements CommittedLog {
 
   /** Takes a checkpoint, and returns its index. */
   checkpoint(): number {
-    const marker = this.#append(EntryKind.marker, encodeMarker({ format: SMALL }));
-    const checkpoint = cut(
+    const marker = this.#append(EntryKind.marker, encodeMarker({ format: SMALL_FORMAT }));
+    const checkpoint = buildCheckpoint(
       { machine: items(this.size, `${this.now}`) },
       { ...header(marker), anchor: cursor(this.term, marker), time: this.now },
     );

@@ -12,12 +12,12 @@ import {
   verifyBackup,
   writeBackup,
 } from '../src/index.ts';
-import { backupOf, type Checkpoint, cut, hasher, items, sourceOf } from './support.ts';
+import { buildCheckpoint, type Checkpoint, createBackup, hasher, items, toByteSource } from './support.ts';
 
 const CLUSTER = toClusterId('d4'.repeat(16));
 
 /** Returns the first checkpoint of a new cluster, which holds the same state as `root`. */
-function found(root: CheckpointRoot): NewCheckpoint {
+function bootstrapCheckpoint(root: CheckpointRoot): NewCheckpoint {
   const anchor = cursor(1, root.anchor.index);
   const bytes = encodeRoot({ ...root, cluster: CLUSTER, anchor });
   const name = nameOfChunk(bytes, hasher);
@@ -26,17 +26,17 @@ function found(root: CheckpointRoot): NewCheckpoint {
   return { manifest, parts: new Map([[name, bytes]]) };
 }
 
-function into(store: SnapshotStore): Pick<RestoreBackupOptions, 'begin'> {
-  return { begin: (root) => Promise.resolve({ store, checkpoint: found(root) }) };
+function restoreOptions(store: SnapshotStore): Pick<RestoreBackupOptions, 'begin'> {
+  return { begin: (root) => Promise.resolve({ store, checkpoint: bootstrapCheckpoint(root) }) };
 }
 
-interface Place {
+interface StoreFixture {
   readonly store: SnapshotStore;
   /** A wrapper of the store. Each call advances virtual time until the call's promise settles. */
   readonly driven: SnapshotStore;
 }
 
-const PLACES: Readonly<Record<string, () => Place>> = {
+const STORES: Readonly<Record<string, () => StoreFixture>> = {
   'in memory': () => {
     const sim = new Simulation({ seed: 1 });
     return driven(sim, new MemorySnapshotStore({ ...sim.node('n1').ports, hasher }));
@@ -55,7 +55,7 @@ const PLACES: Readonly<Record<string, () => Place>> = {
   },
 };
 
-function driven(sim: Simulation, store: SnapshotStore): Place {
+function driven(sim: Simulation, store: SnapshotStore): StoreFixture {
   return {
     store,
     driven: {
@@ -92,14 +92,17 @@ function driven(sim: Simulation, store: SnapshotStore): Place {
   };
 }
 
-async function keep({ driven: store }: Place, { manifest, chunks }: Checkpoint): Promise<void> {
+async function storeCheckpoint(
+  { driven: store }: StoreFixture,
+  { manifest, chunks }: Checkpoint,
+): Promise<void> {
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   store.put(chunks, () => {});
   store.commit(manifest, () => {});
   lease.release();
 }
 
-async function backUp({ driven: store }: Place): Promise<Uint8Array> {
+async function backUp({ driven: store }: StoreFixture): Promise<Uint8Array> {
   const manifest = store.manifests().at(-1);
   if (manifest === undefined) throw new Error('there is a checkpoint');
   const pieces: Uint8Array[] = [];
@@ -108,20 +111,20 @@ async function backUp({ driven: store }: Place): Promise<Uint8Array> {
   return Buffer.concat(pieces);
 }
 
-for (const [title, make] of Object.entries(PLACES)) {
+for (const [title, make] of Object.entries(STORES)) {
   describe(`a store ${title}`, () => {
     it('is backed up, and restored as another cluster with the same state', async () => {
-      const checkpoint = cut({ birth: items(1), machine: items(400), sessions: items(7) });
+      const checkpoint = buildCheckpoint({ birth: items(1), machine: items(400), sessions: items(7) });
       const [old, fresh] = [make(), make()];
-      await keep(old, checkpoint);
+      await storeCheckpoint(old, checkpoint);
       const backup = await backUp(old);
-      expect(backup).toEqual(await backupOf(checkpoint));
+      expect(backup).toEqual(await createBackup(checkpoint));
 
-      const restored = await restoreBackup(sourceOf(backup), { ...into(fresh.driven), hasher });
+      const restored = await restoreBackup(toByteSource(backup), { ...restoreOptions(fresh.driven), hasher });
       expect(fresh.store.manifests()).toEqual([restored.checkpoint.manifest]);
       const again = await backUp(fresh);
       const [before, after] = await Promise.all(
-        [backup, again].map((bytes) => verifyBackup(sourceOf(bytes), { hasher })),
+        [backup, again].map((bytes) => verifyBackup(toByteSource(bytes), { hasher })),
       );
       expect(after?.root.cluster).toBe(CLUSTER);
       expect(after?.root.anchor).toEqual(cursor(1, 42));
@@ -129,14 +132,14 @@ for (const [title, make] of Object.entries(PLACES)) {
     });
 
     it('holds no checkpoint and no chunks if the backup is damaged', async () => {
-      const bytes = await backupOf(cut({ machine: items(200) }));
+      const bytes = await createBackup(buildCheckpoint({ machine: items(200) }));
       const at = new SimRandom(1).bytes(2);
       const offset = ((at[0] as number) * 256 + (at[1] as number)) % bytes.length;
       bytes[offset] = (bytes[offset] as number) ^ 0x10;
       const place = make();
       let puts = 0;
       const store: SnapshotStore = { ...place.driven, put: () => void puts++ };
-      await expect(restoreBackup(sourceOf(bytes), { ...into(store), hasher })).rejects.toThrow(
+      await expect(restoreBackup(toByteSource(bytes), { ...restoreOptions(store), hasher })).rejects.toThrow(
         /is damaged at byte/,
       );
       expect(puts).toBe(0);
@@ -144,9 +147,9 @@ for (const [title, make] of Object.entries(PLACES)) {
     });
 
     it('holds no checkpoint if reading fails midway', async () => {
-      const bytes = await backupOf(cut({ machine: items(16_000) }));
+      const bytes = await createBackup(buildCheckpoint({ machine: items(16_000) }));
       const place = make();
-      const source = sourceOf(bytes);
+      const source = toByteSource(bytes);
       let verified = false;
       const failing = {
         ...source,
@@ -159,7 +162,7 @@ for (const [title, make] of Object.entries(PLACES)) {
         hasher,
         begin: (root: CheckpointRoot) => {
           verified = true;
-          return into(place.driven).begin(root);
+          return restoreOptions(place.driven).begin(root);
         },
       };
       await expect(restoreBackup(failing, restoring)).rejects.toThrow('the file is gone');
@@ -169,8 +172,11 @@ for (const [title, make] of Object.entries(PLACES)) {
 
     it('is complete afterwards', async () => {
       const place = make();
-      const backup = await backupOf(cut({ machine: items(300) }));
-      const { checkpoint } = await restoreBackup(sourceOf(backup), { ...into(place.driven), hasher });
+      const backup = await createBackup(buildCheckpoint({ machine: items(300) }));
+      const { checkpoint } = await restoreBackup(toByteSource(backup), {
+        ...restoreOptions(place.driven),
+        hasher,
+      });
       const walk = verifyCheckpoint(checkpoint.manifest.root, hasher);
       let step = walk.next();
       while (step.done !== true) {
@@ -185,15 +191,15 @@ for (const [title, make] of Object.entries(PLACES)) {
 
 describe('progress', () => {
   it('never decreases, and ends at the total', async () => {
-    const backup = await backupOf(cut({ machine: items(3000) }));
+    const backup = await createBackup(buildCheckpoint({ machine: items(3000) }));
     const reported: number[] = [];
     let whole = 0;
     const progress = (done: number, all: number): void => {
       reported.push(done);
       whole = all;
     };
-    const place = PLACES['in memory']?.() as Place;
-    await restoreBackup(sourceOf(backup), { ...into(place.driven), hasher, progress });
+    const place = STORES['in memory']?.() as StoreFixture;
+    await restoreBackup(toByteSource(backup), { ...restoreOptions(place.driven), hasher, progress });
     expect(reported).toEqual(reported.toSorted((a, b) => a - b));
     expect(reported.at(-1)).toBe(whole);
   });

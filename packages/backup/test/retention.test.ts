@@ -3,7 +3,7 @@ import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import { expiredObjects } from '../src/history/retention.ts';
 import { ArchiveClient, ArchiveUploader, listCheckpoints, type Retention } from '../src/index.ts';
-import { chunksIn, cut, hasher, header, items } from './support.ts';
+import { buildCheckpoint, chunksIn, hasher, header, items } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 const START = Date.UTC(2026, 0, 1);
@@ -46,7 +46,7 @@ class Group {
       this.#now += interval;
       this.#groupTime = Math.max(this.#groupTime + interval, this.#now + this.clockError);
       const head = { ...header(this.#uploads.push(this.#now)), time: START + this.#groupTime * HOUR_MS };
-      const { manifest, chunks } = cut({ machine: items(1) }, head);
+      const { manifest, chunks } = buildCheckpoint({ machine: items(1) }, head);
       const options = {
         retention: this.#retention,
         maxGapMs: 4 * HOUR_MS,
@@ -74,7 +74,7 @@ class Group {
 }
 
 /** Returns a group at noon of its fourth day, which keeps two days. */
-async function established(storeClock: StoreClock): Promise<Group> {
+async function groupOnDayFour(storeClock: StoreClock): Promise<Group> {
   const group = new Group(storeClock, { generations: 1, days: 2 });
   await group.run(3.5 * DAY);
   expect(await group.kept()).toEqual([46, 70, 84]);
@@ -83,7 +83,7 @@ async function established(storeClock: StoreClock): Promise<Group> {
 
 describe.each(STORE_CLOCKS)('retention in a store with %s clock', (storeClock) => {
   it('deletes nothing by age for a day after a jump, even if the clock jumps again', async () => {
-    const group = await established(storeClock);
+    const group = await groupOnDayFour(storeClock);
     group.clockError = YEAR;
     await group.run(10);
     expect(await group.kept()).toEqual(expect.arrayContaining([46, 70, 84]));
@@ -93,7 +93,7 @@ describe.each(STORE_CLOCKS)('retention in a store with %s clock', (storeClock) =
   });
 
   it('keeps each backup for its full time once the clock is corrected, and no longer', async () => {
-    const group = await established(storeClock);
+    const group = await groupOnDayFour(storeClock);
     group.clockError = YEAR;
     await group.run(2);
     group.clockError = 0;
@@ -104,7 +104,7 @@ describe.each(STORE_CLOCKS)('retention in a store with %s clock', (storeClock) =
   });
 
   it('deletes old backups a day after an outage', async () => {
-    const group = await established(storeClock);
+    const group = await groupOnDayFour(storeClock);
     await group.run(10 * DAY, 10 * DAY);
     await group.run(DAY - 2);
     expect(await group.kept()).toEqual(expect.arrayContaining([46, 70, 84]));
@@ -170,7 +170,7 @@ it.each([YEAR, -YEAR])(
 );
 
 it("keeps backups by calendar time, although the leader's own clock is still wrong", async () => {
-  const group = await established('no');
+  const group = await groupOnDayFour('no');
   group.clockError = YEAR;
   group.lead = YEAR;
   await group.run(DAY + 4);
@@ -182,7 +182,7 @@ describe('a clock that stays a year ahead', () => {
     ['its own', [70, 94, 118]],
     ["the node's", [94, 118]],
   ] as const)('leaves a store with %s clock the backups %j after a day', async (storeClock, kept) => {
-    const group = await established(storeClock);
+    const group = await groupOnDayFour(storeClock);
     group.clockError = YEAR;
     await group.run(DAY + 10);
     expect((await group.kept()).filter((time) => time > 46)).toEqual(kept);

@@ -18,14 +18,14 @@ import { SimRandom } from '@smalti/simulator';
 import { type ByteSource, type ChunkSource, writeBackup } from '../src/index.ts';
 
 export const hasher = nodeHasher;
-export const SMALL: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
+export const SMALL_FORMAT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
 
 export interface Checkpoint {
   readonly manifest: Manifest;
   readonly chunks: Map<ChunkName, Uint8Array>;
 }
 
-export function header(index: number, format = SMALL): CheckpointHeader {
+export function header(index: number, format = SMALL_FORMAT): CheckpointHeader {
   return {
     format,
     cluster: toClusterId('c3'.repeat(16)),
@@ -48,7 +48,7 @@ export function items(count: number, seed = 'a'): SnapshotItem[] {
   });
 }
 
-export function cut(
+export function buildCheckpoint(
   sections: Readonly<Record<string, readonly SnapshotItem[]>>,
   head = header(42),
 ): Checkpoint {
@@ -68,13 +68,13 @@ export function chunksIn(chunks: ReadonlyMap<ChunkName, Uint8Array>): ChunkSourc
   return { get: (names) => Promise.resolve(names.map((name) => chunks.get(name) ?? null)) };
 }
 
-export async function backupOf({ manifest, chunks }: Checkpoint): Promise<Uint8Array> {
+export async function createBackup({ manifest, chunks }: Checkpoint): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   for await (const piece of writeBackup({ manifest, parts: chunksIn(chunks), hasher })) pieces.push(piece);
   return Buffer.concat(pieces);
 }
 
-export function sourceOf(bytes: Uint8Array): ByteSource {
+export function toByteSource(bytes: Uint8Array): ByteSource {
   return {
     name: 'test.backup',
     length: bytes.length,

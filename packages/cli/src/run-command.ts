@@ -41,8 +41,9 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
       node: (settings, keys) => runNodeProcess(settings, keys, deps),
       start: (settings) => runStart(settings, program, bufferedStreams()),
       admin: (settings) => runAdmin(settings, output),
-      bench: (settings) => runBench(settings, output, interrupted()),
-      copy: async (settings) => (await import('./copy/run-copy.ts')).runCopy(settings, output, interrupted()),
+      bench: (settings) => runBench(settings, output, interruptSignal()),
+      copy: async (settings) =>
+        (await import('./copy/run-copy.ts')).runCopy(settings, output, interruptSignal()),
       doctor: (settings) => runDoctor(withPlugins(settings), output),
       backup: (settings) => runBackup(settings, output),
       verify: (settings) => runVerify(settings, output),
@@ -66,7 +67,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
 }
 
 /** Returns a signal that aborts when the process is asked to stop. Repeating the OS signal terminates the process at once. */
-function interrupted(): AbortSignal {
+function interruptSignal(): AbortSignal {
   const end = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => end.abort());
   return end.signal;

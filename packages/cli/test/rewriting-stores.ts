@@ -32,7 +32,7 @@ export const rewriting = {
 
 /** Plugins that keep a built-in store beside the data directory `data`, in a folder that is named after the path of their directory. */
 export function keptBeside(data: string) {
-  const diskOf = ({ directory }: StoreContext) => openDisk(besideOf(data, directory));
+  const diskOf = ({ directory }: StoreContext) => openDisk(siblingDirectory(data, directory));
   return {
     logStore: async (context: LogStoreContext) =>
       renamed(await openWal({ ...context, disk: await diskOf(context) })),
@@ -41,7 +41,7 @@ export function keptBeside(data: string) {
   };
 }
 
-function besideOf(data: string, directory: string): string {
+function siblingDirectory(data: string, directory: string): string {
   return join(data, '..', 'outside', createHash('sha256').update(directory).digest('hex').slice(0, 16));
 }
 
@@ -50,7 +50,7 @@ export async function convertToKeptBeside(data: string, group: GroupId): Promise
   await convertToRewriting(data, group);
   mkdirSync(join(data, '..', 'outside'));
   for (const folder of [data, join(data, 'checkpoints')]) {
-    renameSync(join(folder, 'db', 'data'), besideOf(data, folder));
+    renameSync(join(folder, 'db', 'data'), siblingDirectory(data, folder));
     for (const name of readdirSync(folder).filter((each) => /^(?:db|LOG|\w+\.db)$/.test(each)))
       rmSync(join(folder, name), { recursive: true });
   }

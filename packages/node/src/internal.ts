@@ -5,9 +5,9 @@ export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';
 export type { AuditOrder } from './audit/audit-entry.ts';
 export { auditCreation } from './audit/audit-log.ts';
-export { markAbandoned, type Successor, successorOf } from './data-directory/abandoned-marker.ts';
+export { markAbandoned, readSuccessor, type Successor } from './data-directory/abandoned-marker.ts';
 export { checkDirectory, makeDirectory } from './data-directory/create.ts';
-export { DirectoryStores, OtherStore, refuseHeld } from './data-directory/directory-stores.ts';
+export { DirectoryStores, refuseLocked, StoreMismatch } from './data-directory/directory-stores.ts';
 export { divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';
 export {
   HELD_LOCK_FILE,
@@ -20,7 +20,7 @@ export {
   showsNodeDirectory,
 } from './data-directory/layout.ts';
 export { listDirectory, lockDirectory, type Release } from './data-directory/lock.ts';
-export { otherMachine, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
+export { machineMismatch, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
 export { findOwner, storeId } from './data-directory/owner.ts';
 export { RestoreMarker } from './data-directory/restore-marker.ts';
 export {
@@ -33,7 +33,7 @@ export {
 export { CopyFailed } from './data-directory/store-copy.ts';
 export { readStoreRecord } from './data-directory/store-record.ts';
 export { adaptMeter } from './embedded/adapt-telemetry.ts';
-export { keysOf, memberSettings } from './embedded/member-options.ts';
+export { memberSettings, parseKeys } from './embedded/member-options.ts';
 export { type Admitted, Gateway, type GatewayDeps, gatewayOf, type Refusal } from './gateway/gateway.ts';
 export { guardedGroup, guardedHandle } from './gateway/guarded-group.ts';
 export { SendWindow } from './gateway/send-window.ts';
@@ -46,16 +46,16 @@ export {
   type MachineOpener,
 } from './machine/node-machine.ts';
 export { percentEncoded, queryJson, storedText } from './machine/queue-scan.ts';
-export { backlogOf } from './memory/backlog.ts';
+export { findBacklog } from './memory/backlog.ts';
 export { paceCollector } from './memory/collector-pace.ts';
 export { processHeap } from './memory/heap.ts';
-export { allMetrics, keptDistributions } from './metrics/all-metrics.ts';
+export { allMetrics, histogramBounds } from './metrics/all-metrics.ts';
 export { measure, NodeMetrics } from './metrics/node-metrics.ts';
 export { Recorder } from './metrics/recorder.ts';
 export { isLoopback, splitAddress } from './network/address.ts';
 export { boundAddress, listenOn } from './network/listen.ts';
 export { NodeTls } from './network/node-tls.ts';
-export { isWildcard, unreachable } from './network/reachability.ts';
+export { isWildcard, whyUnreachable } from './network/reachability.ts';
 export { ClusterOverview } from './overview/cluster-overview.ts';
 export {
   ARCHIVE_REPORT,
@@ -75,7 +75,7 @@ export { broadcastEvents } from './runtime/broadcast-events.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/no-peer-port.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';
-export { type GroupNaming, groupsNamed, groupsOf } from './runtime/open-node.ts';
+export { deriveGroupIds, type GroupNaming, groupCandidates } from './runtime/open-node.ts';
 export { type StartStage, startStage } from './runtime/readiness.ts';
 export { createResultTrimmer } from './runtime/result-trimmer.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
@@ -105,18 +105,18 @@ export {
 } from './service/node-service.ts';
 export { whyNotServing } from './service/serving.ts';
 export { VERSION } from './service/version.ts';
-export { adminToken, typedToken } from './settings/admin-token.ts';
+export { adminToken, parseTokenArgument } from './settings/admin-token.ts';
 export { type ClientTls, clientTls, tlsFiles } from './settings/certificates.ts';
 export * as checks from './settings/checks.ts';
 export { LOG_LEVELS, type LogLevel, oneOf } from './settings/checks.ts';
 export { readConfig } from './settings/config-file.ts';
 export { checkEnvironment, type Environment } from './settings/environment.ts';
-export { checked, type Flags, readNamedFile, take } from './settings/flag-values.ts';
+export { checked, type Flags, readFlag, readNamedFile } from './settings/flag-values.ts';
 export { type GroupKeys, readKeyFile } from './settings/key-file.ts';
 export { declaredMachine, openMachine } from './settings/machine-setting.ts';
 export { nodeSettings } from './settings/node-settings.ts';
 export { clientPassword } from './settings/passwords.ts';
-export { defaultTextOf, SETTING_ROWS, SETTINGS, type Setting, type SettingKey } from './settings/schema.ts';
+export { formatDefault, SETTING_ROWS, SETTINGS, type Setting, type SettingKey } from './settings/schema.ts';
 export type {
   AllSettings,
   MemberSettings,
@@ -128,9 +128,9 @@ export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
 export { showCommand } from './settings/shell-quoting.ts';
 export { decodeText } from './settings/text-encoding.ts';
 export {
-  doubtAboutDuration,
+  durationWarning,
+  findInvisibleTypo,
   findMistypedArgument,
-  unseenIn,
   withoutSecrets,
 } from './settings/typing-hints.ts';
 export { UsageError } from './settings/usage-error.ts';

@@ -20,7 +20,7 @@ const OVERLAY = 0x794c7630;
 
 /** Watches the volume on which the directory of an archive lies. */
 export class ArchiveVolume {
-  readonly #given: string;
+  readonly #configuredPath: string;
   readonly #directory: string;
   readonly #data: string | undefined;
   readonly #locate: (path: string) => Promise<Placement>;
@@ -31,8 +31,8 @@ export class ArchiveVolume {
   #hasVanished = false;
 
   /** @param data the data directory of the node, if it has one. */
-  constructor(directory: string, data: string | undefined, locate = placementOf) {
-    this.#given = directory;
+  constructor(directory: string, data: string | undefined, locate = locatePath) {
+    this.#configuredPath = directory;
     this.#directory = resolve(directory);
     this.#data = data ? resolve(data) : undefined;
     this.#locate = locate;
@@ -41,7 +41,7 @@ export class ArchiveVolume {
   get warnings(): readonly string[] {
     const warnings: string[] = [];
     if (this.#risk !== null) {
-      const relativeHint = isAbsolute(this.#given) ? '' : ' Its path was given as a relative one.';
+      const relativeHint = isAbsolute(this.#configuredPath) ? '' : ' Its path was given as a relative one.';
       warnings.push(
         `the archive ${this.#directory} ${this.#risk}.${relativeHint} Mount a volume there that all nodes share, or use s3://bucket/prefix`,
       );
@@ -60,7 +60,7 @@ export class ArchiveVolume {
   async check(): Promise<void> {
     const [last, now] = [this.#last, await this.#locate(this.#directory)];
     if (now.device !== last?.device) {
-      const risk = await this.#riskOf(now);
+      const risk = await this.#assessRisk(now);
       // A volume that is mounted again may have another device number, so a new number alone is no failure.
       if (last !== null && this.#risk === null && risk !== null) {
         const message = `${this.#directory}: its volume is no longer mounted, and the path now ${risk}; mount the volume again`;
@@ -72,7 +72,7 @@ export class ArchiveVolume {
     this.#last = now;
   }
 
-  async #riskOf({ path, device, type }: Placement): Promise<string | null> {
+  async #assessRisk({ path, device, type }: Placement): Promise<string | null> {
     const data = this.#data === undefined ? null : await this.#locate(this.#data);
     if (type === TMPFS || type === RAMFS) return 'lies in memory (tmpfs), so a restart loses it';
     if (type === OVERLAY)
@@ -90,7 +90,7 @@ export class ArchiveVolume {
 }
 
 /** Examines the path, or else its nearest ancestor that exists. */
-async function placementOf(path: string): Promise<Placement> {
+async function locatePath(path: string): Promise<Placement> {
   for (let at = path; ; at = dirname(at)) {
     try {
       const { dev: device } = await stat(at);

@@ -67,7 +67,10 @@ function isWholeZstdFrame(bytes: Uint8Array): boolean {
 }
 
 /** Builds a compressor. `schedule` starts each job later, and the job calls `finished` when it has ended. */
-function compressorOf(formats: Formats, schedule: (job: (finished: () => void) => void) => void): Compressor {
+function createCompressor(
+  formats: Formats,
+  schedule: (job: (finished: () => void) => void) => void,
+): Compressor {
   const codecs = Object.freeze([...formats.keys()]);
   const run = (
     verb: keyof Format,
@@ -88,7 +91,7 @@ function compressorOf(formats: Formats, schedule: (job: (finished: () => void) =
       };
       try {
         const format = formats.get(codec);
-        if (format === undefined) throw new Error(missing(codec, codecs));
+        if (format === undefined) throw new Error(missingCodecText(codec, codecs));
         work(format, end);
       } catch (error) {
         end(error as Error);
@@ -103,7 +106,7 @@ function compressorOf(formats: Formats, schedule: (job: (finished: () => void) =
   });
 }
 
-function missing(codec: string, codecs: readonly string[]): string {
+function missingCodecText(codec: string, codecs: readonly string[]): string {
   const advice = codec === 'zstd' ? '; zstd needs Node.js 22.15 or newer' : '';
   return `this compressor has only ${codecs.join(' and ')}${advice}`;
 }
@@ -122,7 +125,7 @@ function startJobs(): void {
 }
 
 /** The Node.js compressor, which works in the thread pool. It has `deflate`, and since Node.js 22.15 also `zstd`. */
-export const nodeCompressor: Compressor = compressorOf(
+export const nodeCompressor: Compressor = createCompressor(
   new Map([...('zstdCompress' in zlib ? [['zstd', ZSTD] as const] : []), ['deflate', DEFLATE] as const]),
   (job) => {
     waitingJobs.push(job);
@@ -140,5 +143,5 @@ export function inlineCompressor(scheduler: Pick<Scheduler, 'nextTurn'>): Compre
     compress: (bytes, done) => finish(zlib.gzipSync(bytes, { strategy: zlib.constants.Z_RLE }), done),
     decompress: (bytes, maxBytes, done) => finish(zlib.gunzipSync(bytes, limitsFor(maxBytes)), done),
   };
-  return compressorOf(new Map([['deflate', format]]), (job) => scheduler.nextTurn(() => job(() => {})));
+  return createCompressor(new Map([['deflate', format]]), (job) => scheduler.nextTurn(() => job(() => {})));
 }

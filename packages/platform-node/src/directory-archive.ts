@@ -14,7 +14,7 @@ import { syncFolder } from './disk/sync-folder.ts';
 
 const SEGMENT = /^[\w-]+$/;
 /** The folder for objects that are being written. No object key can refer to this folder. */
-const TEMPORARY = '.tmp';
+const TEMP_FOLDER = '.tmp';
 /** A temporary file of this age was left by a crash. */
 const STALE_MS = 86_400_000;
 const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST', 'EXDEV']);
@@ -82,7 +82,7 @@ class DirectoryArchive implements CheckpointArchive {
 
   async #put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const path = this.#pathOf(key);
-    const temporary = join(this.location, TEMPORARY, randomUUID());
+    const temporary = join(this.location, TEMP_FOLDER, randomUUID());
     try {
       await this.#volume.check();
       await makeFolder(dirname(temporary));
@@ -230,7 +230,7 @@ class SerialQueue {
 
   async run<T>(signal: AbortSignal, task: () => Promise<T>): Promise<T> {
     signal.throwIfAborted();
-    if (this.#isBusy) await this.#turn(signal);
+    if (this.#isBusy) await this.#waitForTurn(signal);
     this.#isBusy = true;
     try {
       return await task();
@@ -241,7 +241,7 @@ class SerialQueue {
     }
   }
 
-  #turn(signal: AbortSignal): Promise<void> {
+  #waitForTurn(signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const start = (): void => {
         this.#waiting.delete(start);

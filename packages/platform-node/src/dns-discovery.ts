@@ -78,14 +78,14 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
   };
   const addresses = async (): Promise<string[]> => {
     const { name, port } = target;
-    if (port !== null) return (await hostsOf(name)).map((host) => addressOf(host, port));
+    if (port !== null) return (await hostsOf(name)).map((host) => formatAddress(host, port));
     const domains = target.server === null && !name.endsWith('.') ? await systemSearchDomains() : [];
-    const records = await searchServices((each) => recordsOf(resolver.resolveSrv(each)), name, domains);
+    const records = await searchServices((each) => recordsOrEmpty(resolver.resolveSrv(each)), name, domains);
     const services = records.filter((each) => each.name !== '' && each.name !== '.');
     const all = services.map(async (service) => {
       const hosts = await hostsOf(service.name);
       // An SRV target without an address stays in the list, so that the other nodes do not bootstrap without it.
-      return (hosts.length > 0 ? hosts : [service.name]).map((host) => addressOf(host, service.port));
+      return (hosts.length > 0 ? hosts : [service.name]).map((host) => formatAddress(host, service.port));
     });
     return (await Promise.all(all)).flat();
   };
@@ -131,13 +131,13 @@ export function searchDomainsIn(resolvConf: string, localDomain?: string): strin
  * AAAA queries.
  */
 async function queryHosts(resolver: Resolver, name: string): Promise<string[]> {
-  const queries = [recordsOf(resolver.resolve4(name)), recordsOf(resolver.resolve6(name))];
+  const queries = [recordsOrEmpty(resolver.resolve4(name)), recordsOrEmpty(resolver.resolve6(name))];
   const results = await Promise.allSettled(queries);
   const hosts = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   return hosts.length > 0 ? hosts : (await Promise.all(queries)).flat();
 }
 
-async function recordsOf<T>(query: Promise<T[]>): Promise<T[]> {
+async function recordsOrEmpty<T>(query: Promise<T[]>): Promise<T[]> {
   try {
     return await query;
   } catch (error) {
@@ -146,6 +146,6 @@ async function recordsOf<T>(query: Promise<T[]>): Promise<T[]> {
   }
 }
 
-function addressOf(host: string, port: number): string {
+function formatAddress(host: string, port: number): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -31,7 +31,7 @@ export interface LoopTimes {
 export class IdlePacer implements Pacer {
   readonly #loop: LoopTimes;
   #minShare = DEFAULT_BACKGROUND_SHARE;
-  #foreground = 0;
+  #foregroundLoad = 0;
   #window: { readonly at: number; readonly idleMs: number; workedMs: number };
   #resumeAt = Number.NEGATIVE_INFINITY;
 
@@ -56,7 +56,7 @@ export class IdlePacer implements Pacer {
     const now = this.#loop.now();
     this.#window.workedMs += ms;
     if (now - this.#window.at >= WINDOW_MS) this.#measure(now);
-    const share = Math.max(this.#minShare, 1 - FOREGROUND_RESERVE * this.#foreground);
+    const share = Math.max(this.#minShare, 1 - FOREGROUND_RESERVE * this.#foregroundLoad);
     const began = Math.max(this.#resumeAt, now - ms - MAX_CREDIT_MS);
     this.#resumeAt = Math.min(began + ms / share, now + MAX_PAUSE_MS);
   }
@@ -70,7 +70,7 @@ export class IdlePacer implements Pacer {
   #measure(now: number): void {
     const { at, idleMs: idleBefore, workedMs } = this.#window;
     const idleMs = this.#loop.idleMs();
-    this.#foreground = Math.max(0, 1 - (idleMs - idleBefore + workedMs) / (now - at));
+    this.#foregroundLoad = Math.max(0, 1 - (idleMs - idleBefore + workedMs) / (now - at));
     this.#window = { at: now, idleMs, workedMs: 0 };
   }
 }

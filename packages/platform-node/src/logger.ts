@@ -13,21 +13,21 @@ export interface FieldsFirstLogger {
 /** Adapts a pino-style logger to the `Logger` port. A field named `error` is renamed to `err`, which pino serializes in full. */
 export function adaptLogger(logger: FieldsFirstLogger): Logger {
   return {
-    debug: (message, fields) => logger.debug(named(fields), message),
-    info: (message, fields) => logger.info(named(fields), message),
-    warn: (message, fields) => logger.warn(named(fields), message),
-    error: (message, fields) => logger.error(named(fields), message),
-    with: (fields) => adaptLogger(logger.child(named(fields))),
+    debug: (message, fields) => logger.debug(renameErrorField(fields), message),
+    info: (message, fields) => logger.info(renameErrorField(fields), message),
+    warn: (message, fields) => logger.warn(renameErrorField(fields), message),
+    error: (message, fields) => logger.error(renameErrorField(fields), message),
+    with: (fields) => adaptLogger(logger.child(renameErrorField(fields))),
   };
 }
 
 /** Prints fields on one line, except for multi-line values such as stack traces. */
-const INSPECTION = Object.freeze({ breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
+const INSPECT_OPTIONS = Object.freeze({ breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
 
 function onStderr(common: LogFields): Logger {
   const write = (level: string, message: string, fields?: LogFields): void => {
     const all = { ...common, ...fields };
-    const more = Object.keys(all).length === 0 ? '' : ` ${inspect(all, INSPECTION)}`;
+    const more = Object.keys(all).length === 0 ? '' : ` ${inspect(all, INSPECT_OPTIONS)}`;
     process.stderr.write(`smalti ${level}: ${message}${more}\n`);
   };
   return {
@@ -45,7 +45,7 @@ function onStderr(common: LogFields): Logger {
  */
 export const stderrLogger: Logger = onStderr({});
 
-function named(fields: LogFields = {}): object {
+function renameErrorField(fields: LogFields = {}): object {
   if (!('error' in fields)) return fields;
   const { error, ...others } = fields;
   return { ...others, err: error };
@@ -93,7 +93,7 @@ export function toLogger(given: LoggerLike | boolean | null | undefined, fallbac
   if (given === false) return silentLogger;
   if (safeLoggers.has(given)) return given as Logger;
   const target = Object(given) as Methods;
-  if ([...METHODS.error, ...METHODS.debug].some((name) => has(target, name))) return wrap(target, {});
+  if ([...METHODS.error, ...METHODS.debug].some((name) => hasMethod(target, name))) return wrap(target, {});
   if (typeof given === 'function') return wrap({ info: given }, {});
   throw new SmaltiError(
     'BAD_OPTION',
@@ -102,7 +102,7 @@ export function toLogger(given: LoggerLike | boolean | null | undefined, fallbac
   );
 }
 
-function has(target: Methods, method: string): boolean {
+function hasMethod(target: Methods, method: string): boolean {
   return typeof target[method] === 'function';
 }
 
@@ -111,7 +111,7 @@ function wrap(target: Methods, bound: LogFields): Logger {
   const toArguments = argumentsFor(target);
   const writer = (level: Level) => (message: string, fields?: LogFields) => {
     try {
-      const method = METHODS[level].find((name) => has(target, name));
+      const method = METHODS[level].find((name) => hasMethod(target, name));
       if (method === undefined) return;
       const args = toArguments(message, { ...bound, ...fields });
       const result: unknown = Reflect.apply(target[method] as () => unknown, target, args);
@@ -141,10 +141,11 @@ function wrap(target: Methods, bound: LogFields): Logger {
 
 /** Chooses the calling convention. pino and bunyan have `child` and take the fields first; winston has `child` too, but also `log`. */
 function argumentsFor(target: Methods): (message: string, fields: LogFields) => unknown[] {
-  if (has(target, 'with') || !has(target, 'child')) {
+  if (hasMethod(target, 'with') || !hasMethod(target, 'child')) {
     return (message, fields) => (Object.keys(fields).length === 0 ? [message] : [message, fields]);
   }
-  if (has(target, 'bindings') || !has(target, 'log')) return (message, fields) => [named(fields), message];
+  if (hasMethod(target, 'bindings') || !hasMethod(target, 'log'))
+    return (message, fields) => [renameErrorField(fields), message];
   return (message, fields) => [message, withPlainErrors(fields)];
 }
 

@@ -11,7 +11,7 @@ const ARCHIVE = '/mnt/backups/orders';
 /** The device and the type of the file system at each mount point, innermost first. */
 type Mounts = Record<string, readonly [device: number, type: number]>;
 
-function volumeOf(directory: string, mounts: Mounts): ArchiveVolume {
+function createVolume(directory: string, mounts: Mounts): ArchiveVolume {
   return new ArchiveVolume(directory, '/data', async (path) => {
     const [, [device, type] = [1, EXT4]] =
       Object.entries(mounts).find(([at]) => path.startsWith(resolve(at))) ?? [];
@@ -28,14 +28,14 @@ it.each<[string, Mounts, RegExp]>([
   ['/data-backups', {}, /same file system/],
   ['bucket/orders', {}, /relative.*s3:\/\/bucket/],
 ])('warns of %s with the mounts %j', async (directory, mounts, warning) => {
-  const volume = volumeOf(directory, mounts);
+  const volume = createVolume(directory, mounts);
   await volume.check();
   expect(volume.warnings).toEqual([expect.stringMatching(warning)]);
 });
 
 it('stops warning when the volume is mounted, and fails while it is unmounted again', async () => {
   const mounts: Mounts = {};
-  const volume = volumeOf(ARCHIVE, mounts);
+  const volume = createVolume(ARCHIVE, mounts);
   await volume.check();
   for (const device of [2, 3]) {
     mounts['/mnt/backups'] = [device, NFS];

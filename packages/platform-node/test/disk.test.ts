@@ -5,7 +5,7 @@ import type { Disk, DiskCallback, DiskError, DiskFile, SmaltiError } from '@smal
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openDisk } from '../src/index.ts';
 
-function settled<T>(submit: (done: DiskCallback<T>) => void): Promise<T> {
+function awaitCallback<T>(submit: (done: DiskCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     let within = true;
     submit((error, value) => {
@@ -17,7 +17,7 @@ function settled<T>(submit: (done: DiskCallback<T>) => void): Promise<T> {
   });
 }
 
-async function codeOf(work: Promise<unknown>): Promise<string> {
+async function errorCode(work: Promise<unknown>): Promise<string> {
   try {
     await work;
   } catch (error) {
@@ -38,13 +38,13 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 describe('openDisk', () => {
   it('lists a fresh volume as empty', async () => {
     mkdirSync(join(folder, 'lost+found'));
-    expect(await settled<readonly string[]>((done) => disk.list('', done))).toEqual([]);
+    expect(await awaitCallback<readonly string[]>((done) => disk.list('', done))).toEqual([]);
   });
 
   it('creates the directory and its parents', async () => {
     const deep = await openDisk(join(folder, 'a', 'b'));
     expect(deep.location).toBe(join(folder, 'a', 'b'));
-    expect(await settled((done) => deep.list('', done))).toEqual([]);
+    expect(await awaitCallback((done) => deep.list('', done))).toEqual([]);
   });
 
   it('reads a directory in read-only mode without changing it', async () => {
@@ -55,19 +55,19 @@ describe('openDisk', () => {
       bytes += more;
     };
     const read = await openDisk(folder, { readOnly: 'shared', wasRead });
-    expect(await settled((done) => read.list('', done))).toEqual(['a']);
-    const file = await settled<DiskFile>((done) => read.open('a', 'existing', done));
-    expect(await settled((done) => file.readAt(0, 9, done))).toEqual(new TextEncoder().encode('text'));
+    expect(await awaitCallback((done) => read.list('', done))).toEqual(['a']);
+    const file = await awaitCallback<DiskFile>((done) => read.open('a', 'existing', done));
+    expect(await awaitCallback((done) => file.readAt(0, 9, done))).toEqual(new TextEncoder().encode('text'));
     expect(bytes).toBe(4);
-    await settled((done) => file.writeAt(0, Uint8Array.of(1), done));
-    await settled((done) => file.close(done));
-    await settled((done) => read.rename('a', 'b', done));
+    await awaitCallback((done) => file.writeAt(0, Uint8Array.of(1), done));
+    await awaitCallback((done) => file.close(done));
+    await awaitCallback((done) => read.rename('a', 'b', done));
     expect(readFileSync(join(folder, 'a'), 'utf8')).toBe('text');
     // A shared reader does not prevent another caller from taking the lock.
-    for (const each of [read, disk]) await settled((done) => each.lock('lock', done));
+    for (const each of [read, disk]) await awaitCallback((done) => each.lock('lock', done));
     const alone = await openDisk(folder, { readOnly: true });
-    expect(await codeOf(settled((done) => alone.lock('lock', done)))).toBe('locked');
-    expect(await codeOf(openDisk(join(folder, 'none'), { readOnly: true }))).toBe('STORAGE_ACCESS');
+    expect(await errorCode(awaitCallback((done) => alone.lock('lock', done)))).toBe('locked');
+    expect(await errorCode(openDisk(join(folder, 'none'), { readOnly: true }))).toBe('STORAGE_ACCESS');
   });
 
   it('names the directory that cannot be opened (H35)', async () => {
@@ -87,60 +87,62 @@ describe.each(['pool', 'inline'] as const)('a file, synced %s', (sync) => {
 
   beforeEach(async () => {
     disk = await openDisk(folder, { sync });
-    file = await settled((done) => disk.open('log', 'create', done));
+    file = await awaitCallback((done) => disk.open('log', 'create', done));
   });
 
   it('reads what was written, with short reads only at the end of the file', async () => {
-    await settled((done) => file.writeAt(3, new Uint8Array([1, 2, 3]), done));
-    await settled((done) => file.writeAndSync(6, new Uint8Array([4]), done));
-    await settled((done) => file.sync(done));
-    expect([...(await settled<Uint8Array>((done) => file.readAt(2, 100, done)))]).toEqual([0, 1, 2, 3, 4]);
-    expect(await settled((done) => file.size(done))).toBe(7);
+    await awaitCallback((done) => file.writeAt(3, new Uint8Array([1, 2, 3]), done));
+    await awaitCallback((done) => file.writeAndSync(6, new Uint8Array([4]), done));
+    await awaitCallback((done) => file.sync(done));
+    expect([...(await awaitCallback<Uint8Array>((done) => file.readAt(2, 100, done)))]).toEqual([
+      0, 1, 2, 3, 4,
+    ]);
+    expect(await awaitCallback((done) => file.size(done))).toBe(7);
   });
 
   it('allocates zeroed blocks, and keeps existing data', async () => {
-    await settled((done) => file.writeAt(0, new Uint8Array([9]), done));
-    await settled((done) => file.allocate(3 * 1024 * 1024 + 5, done));
-    expect(await settled((done) => file.size(done))).toBe(3 * 1024 * 1024 + 5);
-    await settled((done) => file.allocate(10, done));
-    const bytes = await settled<Uint8Array>((done) => file.readAt(0, 4 * 1024 * 1024, done));
+    await awaitCallback((done) => file.writeAt(0, new Uint8Array([9]), done));
+    await awaitCallback((done) => file.allocate(3 * 1024 * 1024 + 5, done));
+    expect(await awaitCallback((done) => file.size(done))).toBe(3 * 1024 * 1024 + 5);
+    await awaitCallback((done) => file.allocate(10, done));
+    const bytes = await awaitCallback<Uint8Array>((done) => file.readAt(0, 4 * 1024 * 1024, done));
     expect(bytes.length).toBe(3 * 1024 * 1024 + 5);
     expect(bytes[0]).toBe(9);
     expect(bytes.subarray(1).every((byte) => byte === 0)).toBe(true);
-    await settled((done) => file.truncate(1, done));
-    expect(await settled((done) => file.size(done))).toBe(1);
+    await awaitCallback((done) => file.truncate(1, done));
+    expect(await awaitCallback((done) => file.size(done))).toBe(1);
   });
 
   it('closes after the calls in flight, and refuses later ones', async () => {
-    const written = settled((done) => file.writeAndSync(0, new Uint8Array(100_000).fill(5), done));
-    const closed = settled((done) => file.close(done));
-    expect(await codeOf(settled((done) => file.writeAt(0, new Uint8Array(1), done)))).toBe('closed');
+    const written = awaitCallback((done) => file.writeAndSync(0, new Uint8Array(100_000).fill(5), done));
+    const closed = awaitCallback((done) => file.close(done));
+    expect(await errorCode(awaitCallback((done) => file.writeAt(0, new Uint8Array(1), done)))).toBe('closed');
     await Promise.all([written, closed]);
-    expect(await codeOf(settled((done) => file.close(done)))).toBe('closed');
+    expect(await errorCode(awaitCallback((done) => file.close(done)))).toBe('closed');
   });
 });
 
 describe('a disk', () => {
   it('reports a specific error code for each failure', async () => {
-    expect(await codeOf(settled((done) => disk.open('none', 'existing', done)))).toBe('missing');
-    await settled((done) => disk.open('there', 'create', done));
-    expect(await codeOf(settled((done) => disk.open('there', 'create', done)))).toBe('exists');
-    expect(await codeOf(settled((done) => disk.open('there/below', 'create', done)))).toBe('denied');
-    await settled((done) => disk.makeDirectory('folder', done));
-    expect(await codeOf(settled((done) => disk.makeDirectory('folder', done)))).toBe('exists');
-    expect(await codeOf(settled((done) => disk.open('folder', 'existing', done)))).toBe('denied');
-    expect(await codeOf(settled((done) => disk.list('nowhere', done)))).toBe('missing');
+    expect(await errorCode(awaitCallback((done) => disk.open('none', 'existing', done)))).toBe('missing');
+    await awaitCallback((done) => disk.open('there', 'create', done));
+    expect(await errorCode(awaitCallback((done) => disk.open('there', 'create', done)))).toBe('exists');
+    expect(await errorCode(awaitCallback((done) => disk.open('there/below', 'create', done)))).toBe('denied');
+    await awaitCallback((done) => disk.makeDirectory('folder', done));
+    expect(await errorCode(awaitCallback((done) => disk.makeDirectory('folder', done)))).toBe('exists');
+    expect(await errorCode(awaitCallback((done) => disk.open('folder', 'existing', done)))).toBe('denied');
+    expect(await errorCode(awaitCallback((done) => disk.list('nowhere', done)))).toBe('missing');
   });
 
   it('renames, unlinks, lists in order and syncs folders', async () => {
-    await settled((done) => disk.makeDirectory('b', done));
-    await settled((done) => disk.open('b/x', 'create', done));
-    await settled((done) => disk.rename('b/x', 'a', done));
-    await settled((done) => disk.syncDirectory('b', done));
-    await settled((done) => disk.syncDirectory('', done));
-    expect(await settled((done) => disk.list('', done))).toEqual(['a', 'b']);
-    await settled((done) => disk.unlink('a', done));
-    expect(await settled((done) => disk.list('', done))).toEqual(['b']);
+    await awaitCallback((done) => disk.makeDirectory('b', done));
+    await awaitCallback((done) => disk.open('b/x', 'create', done));
+    await awaitCallback((done) => disk.rename('b/x', 'a', done));
+    await awaitCallback((done) => disk.syncDirectory('b', done));
+    await awaitCallback((done) => disk.syncDirectory('', done));
+    expect(await awaitCallback((done) => disk.list('', done))).toEqual(['a', 'b']);
+    await awaitCallback((done) => disk.unlink('a', done));
+    expect(await awaitCallback((done) => disk.list('', done))).toEqual(['b']);
   });
 
   it('refuses paths that lead out of it', () => {
@@ -152,8 +154,8 @@ describe('a disk', () => {
 
 describe('readNow', () => {
   it('reads what was written, up to the end of the file, and fails after close', async () => {
-    const file = await settled<DiskFile>((done) => disk.open('a', 'create', done));
-    await settled((done) => file.writeAt(0, Uint8Array.of(1, 2, 3, 4), done));
+    const file = await awaitCallback<DiskFile>((done) => disk.open('a', 'create', done));
+    await awaitCallback((done) => file.writeAt(0, Uint8Array.of(1, 2, 3, 4), done));
     const read = (offset: number, length: number) => [...(file.readNow?.(offset, length) ?? [-1])];
     expect([read(1, 2), read(2, 9), read(9, 1), read(0, 0)]).toEqual([[2, 3], [3, 4], [], []]);
     file.close(() => {});

@@ -14,19 +14,19 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(folder, { recursive: true }));
 
-function codeOf(submit: (done: DiskCallback) => void): Promise<string | null> {
+function errorCode(submit: (done: DiskCallback) => void): Promise<string | null> {
   return new Promise((resolve) => submit((error) => resolve(error?.code ?? null)));
 }
 
 it.each([
-  { sync: 'pool', code: 'ENOSPC', told: ['full', null] },
-  { sync: 'pool', code: 'EDQUOT', told: ['full', null] },
-  { sync: 'pool', code: 'EIO', told: ['io', 'io'] },
-  { sync: 'inline', code: 'ENOSPC', told: ['full', null] },
-  { sync: 'inline', code: 'EIO', told: ['io', 'io'] },
+  { sync: 'pool', code: 'ENOSPC', reported: ['full', null] },
+  { sync: 'pool', code: 'EDQUOT', reported: ['full', null] },
+  { sync: 'pool', code: 'EIO', reported: ['io', 'io'] },
+  { sync: 'inline', code: 'ENOSPC', reported: ['full', null] },
+  { sync: 'inline', code: 'EIO', reported: ['io', 'io'] },
 ] as const)(
-  'a sync ($sync) that fails with $code, and the next one, report $told',
-  async ({ sync, code, told }) => {
+  'a sync ($sync) that fails with $code, and the next one, report $reported',
+  async ({ sync, code, reported }) => {
     const disk = await openDisk(folder, { sync });
     const file = await new Promise<DiskFile>((resolve) =>
       disk.open('a', 'create', (_, opened) => resolve(opened)),
@@ -42,7 +42,7 @@ it.each([
       });
     }
     const write = (done: DiskCallback): void => file.writeAndSync(0, new Uint8Array(10), done);
-    expect([await codeOf(write), await codeOf(write)]).toEqual(told);
-    await codeOf((done) => file.close(done));
+    expect([await errorCode(write), await errorCode(write)]).toEqual(reported);
+    await errorCode((done) => file.close(done));
   },
 );

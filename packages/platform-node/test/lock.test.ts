@@ -25,7 +25,7 @@ async function lock(path = folder): Promise<DiskLock> {
 }
 
 /** Without SQLite, a process takes only the socket lock, as older releases do. */
-const AS_BEFORE = ['--no-experimental-sqlite'];
+const WITHOUT_SQLITE = ['--no-experimental-sqlite'];
 
 /** Starts a process that tries to take the lock, prints the result and keeps running. */
 async function lockElsewhere(
@@ -85,9 +85,9 @@ it('goes to exactly one of several processes that ask at once', async () => {
 
 it('is not shared with a process of an earlier release, whichever comes first', async () => {
   const held = await lock();
-  expect((await lockElsewhere(AS_BEFORE)).answer).toBe('locked');
+  expect((await lockElsewhere(WITHOUT_SQLITE)).answer).toBe('locked');
   await new Promise<void>((resolve) => held.release(() => resolve()));
-  const { child, answer } = await lockElsewhere(AS_BEFORE);
+  const { child, answer } = await lockElsewhere(WITHOUT_SQLITE);
   expect(answer).toBe('held');
   const error = await lock().catch((thrown: DiskError) => thrown);
   expect(error).toMatchObject({
@@ -99,7 +99,7 @@ it('is not shared with a process of an earlier release, whichever comes first', 
 it('warns only if the file system has no locks', async () => {
   for (const [flags, warning] of [
     [
-      AS_BEFORE,
+      WITHOUT_SQLITE,
       `${folder} cannot be locked on its disk (this Node.js has no node:sqlite: use Node.js 22.13 or newer`,
     ],
     [[], ''],

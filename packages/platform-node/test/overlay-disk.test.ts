@@ -23,48 +23,48 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-function ask<T = void>(submit: (done: DiskCallback<T>) => void): Promise<T> {
+function awaitCallback<T = void>(submit: (done: DiskCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => submit((error, value) => (error ? reject(error) : resolve(value))));
 }
 
 const open = (path: string, mode: 'existing' | 'create' = 'existing'): Promise<DiskFile> =>
-  ask((done) => disk.open(path, mode, done));
+  awaitCallback((done) => disk.open(path, mode, done));
 
 async function read(path: string): Promise<string> {
   const file = await open(path);
-  const size = await ask<number>((done) => file.size(done));
-  const bytes = await ask<Uint8Array>((done) => file.readAt(0, size + 10, done));
+  const size = await awaitCallback<number>((done) => file.size(done));
+  const bytes = await awaitCallback<Uint8Array>((done) => file.readAt(0, size + 10, done));
   expect([file.readNow?.(0, size + 10), file.readNow?.(3, 4)]).toEqual([bytes, bytes.slice(3, 7)]);
-  await ask((done) => file.close(done));
+  await awaitCallback((done) => file.close(done));
   return Buffer.from(bytes).toString('latin1');
 }
 
 describe('a read-only directory', () => {
   it('shows in-memory changes to its user', async () => {
     const file = await open('a');
-    await ask((done) => file.writeAt(4, Buffer.from('FIRST'), done));
-    await ask((done) => file.close(done));
+    await awaitCallback((done) => file.writeAt(4, Buffer.from('FIRST'), done));
+    await awaitCallback((done) => file.close(done));
     expect(await read('a')).toBe('the FIRST file');
 
     const made = await open('c', 'create');
-    await ask((done) => made.writeAndSync(2, Buffer.from('x'), done));
-    await ask((done) => made.close(done));
+    await awaitCallback((done) => made.writeAndSync(2, Buffer.from('x'), done));
+    await awaitCallback((done) => made.close(done));
     expect(await read('c')).toBe('\0\0x');
 
-    await ask((done) => disk.rename('a', 'b', done));
+    await awaitCallback((done) => disk.rename('a', 'b', done));
     expect(await read('b')).toBe('the FIRST file');
-    expect(await ask<readonly string[]>((done) => disk.list('', done))).toEqual(['b', 'c']);
-    await ask((done) => disk.unlink('b', done));
-    expect(await ask<readonly string[]>((done) => disk.list('', done))).toEqual(['c']);
+    expect(await awaitCallback<readonly string[]>((done) => disk.list('', done))).toEqual(['b', 'c']);
+    await awaitCallback((done) => disk.unlink('b', done));
+    expect(await awaitCallback<readonly string[]>((done) => disk.list('', done))).toEqual(['c']);
     const again = await open('a', 'create');
-    expect(await ask<number>((done) => again.size(done))).toBe(0);
+    expect(await awaitCallback<number>((done) => again.size(done))).toBe(0);
   });
 
   it('fails with the same errors as a real disk', async () => {
     await expect(open('c')).rejects.toMatchObject({ code: 'missing' });
     await expect(open('a', 'create')).rejects.toMatchObject({ code: 'exists' });
-    await expect(ask((done) => disk.unlink('c', done))).rejects.toMatchObject({ code: 'missing' });
-    await ask((done) => disk.unlink('a', done));
+    await expect(awaitCallback((done) => disk.unlink('c', done))).rejects.toMatchObject({ code: 'missing' });
+    await awaitCallback((done) => disk.unlink('a', done));
     await expect(open('a')).rejects.toMatchObject({ code: 'missing' });
   });
 
@@ -82,17 +82,17 @@ describe('a read-only directory', () => {
         for (const { what, at, text } of changes) {
           const filled = expected.padEnd(at, '\0');
           if (what === 'write') {
-            await ask((done) => file.writeAt(at, Buffer.from(text), done));
+            await awaitCallback((done) => file.writeAt(at, Buffer.from(text), done));
             expected = filled.slice(0, at) + text + filled.slice(at + text.length);
           } else if (what === 'truncate') {
-            await ask((done) => file.truncate(at, done));
+            await awaitCallback((done) => file.truncate(at, done));
             expected = filled.slice(0, at);
           } else {
-            await ask((done) => file.allocate(at, done));
+            await awaitCallback((done) => file.allocate(at, done));
             expected = filled;
           }
         }
-        await ask((done) => file.close(done));
+        await awaitCallback((done) => file.close(done));
         expect(await read('a')).toBe(expected);
       }),
       { numRuns: 100 },

@@ -6,24 +6,24 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { findExposed } from '../src/disk/exposed-files.ts';
 import { openDisk } from '../src/index.ts';
 
-let above: string;
+let parent: string;
 let folder: string;
 let umask: number;
 
 beforeEach(() => {
   umask = process.umask(0);
-  above = mkdtempSync(join(tmpdir(), 'smalti-private-'));
-  chmodSync(above, 0o755);
-  folder = join(above, 'made by others');
+  parent = mkdtempSync(join(tmpdir(), 'smalti-private-'));
+  chmodSync(parent, 0o755);
+  folder = join(parent, 'made by others');
   mkdirSync(folder, 0o777);
 });
 afterEach(() => {
   process.umask(umask);
-  rmSync(above, { recursive: true });
+  rmSync(parent, { recursive: true });
   vi.restoreAllMocks();
 });
 
-function done<T>(submit: (callback: DiskCallback<T>) => void): Promise<T> {
+function awaitCallback<T>(submit: (callback: DiskCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     submit((error, value) => (error === null ? resolve(value) : reject(error))),
   );
@@ -35,10 +35,10 @@ const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(
 describe.skipIf(process.platform === 'win32')('in a folder that others can read', () => {
   it('creates files and directories that only their owner can access', async () => {
     const disk = await openDisk(folder);
-    await done((callback) => disk.open('file', 'create', callback));
-    await done((callback) => disk.makeDirectory('folder', callback));
+    await awaitCallback((callback) => disk.open('file', 'create', callback));
+    await awaitCallback((callback) => disk.makeDirectory('folder', callback));
     await openDisk(join(folder, 'deep', 'down'));
-    const lock = await done<DiskLock>((callback) => disk.lock('lock', callback));
+    const lock = await awaitCallback<DiskLock>((callback) => disk.lock('lock', callback));
     const modes = readdirSync(folder).map((name) => [name, modeOf(join(folder, name))]);
     expect(modes).toEqual([
       ['.smalti-lock', '600'],
@@ -47,7 +47,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
       ['folder', '700'],
       ['lock', '600'],
     ]);
-    await done((callback) => lock.release(callback));
+    await awaitCallback((callback) => lock.release(callback));
   });
 
   it('warns of a file that others can read, and leaves it unchanged', async () => {
@@ -56,10 +56,10 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
     const warned = new Promise((resolve) => {
       vi.spyOn(process, 'emitWarning').mockImplementation(resolve);
     });
-    const lock = await done<DiskLock>((callback) => disk.lock('lock', callback));
+    const lock = await awaitCallback<DiskLock>((callback) => disk.lock('lock', callback));
     expect(await warned).toMatch(/other users .* such as wal: .*chmod/);
     expect(modeOf(join(folder, 'wal'))).toBe('644');
-    await done((callback) => lock.release(callback));
+    await awaitCallback((callback) => lock.release(callback));
   });
 
   it('finds a file only if others can both read and reach it', async () => {
@@ -69,7 +69,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
     writeFileSync(join(folder, 'wal'), 'secret', { mode: 0o640 });
     expect(await findExposed(folder, 'lock')).toBe('wal');
     // The owning group may read the file but not traverse the directory. Other users may traverse the directory but not read the file.
-    chmodSync(above, 0o701);
+    chmodSync(parent, 0o701);
     expect(await findExposed(folder, 'lock')).toBe(null);
   });
 });

@@ -11,12 +11,12 @@ vi.mock('node:fs', { spy: true });
 let folder: string;
 let file: DiskFile;
 
-function codeOf(submit: (done: DiskCallback) => void): Promise<string | null> {
+function errorCode(submit: (done: DiskCallback) => void): Promise<string | null> {
   return new Promise((resolve) => submit((error) => resolve(error?.code ?? null)));
 }
 
 const batch = (i: number): Promise<string | null> =>
-  codeOf((done) => file.writeAndSync(8 * i, Buffer.from(`batch ${i} `), done));
+  errorCode((done) => file.writeAndSync(8 * i, Buffer.from(`batch ${i} `), done));
 const syncs = (): number => vi.mocked(fs.fdatasync).mock.calls.length;
 
 // On other systems a log is written and synced in two calls, as the tests of the disk show.
@@ -25,12 +25,12 @@ describe('a file that is written and synced repeatedly', needs('linux'), () => {
     folder = fs.mkdtempSync(join(tmpdir(), 'smalti-synced-'));
     const disk = await openDisk(folder, { sync: 'pool' });
     file = await new Promise<DiskFile>((resolve) => disk.open('a', 'create', (_, opened) => resolve(opened)));
-    expect(await codeOf((done) => file.allocate(4_096, done))).toBeNull();
+    expect(await errorCode((done) => file.allocate(4_096, done))).toBeNull();
     for (let i = 0; i < 8; i++) expect(await batch(i)).toBeNull();
     vi.mocked(fs.fdatasync).mockClear();
   });
   afterEach(async () => {
-    await codeOf((done) => file.close(done));
+    await errorCode((done) => file.close(done));
     fs.rmSync(folder, { recursive: true });
   });
 
@@ -47,7 +47,7 @@ describe('a file that is written and synced repeatedly', needs('linux'), () => {
       (done: DiskCallback) => file.truncate(8_000, done),
     ]) {
       const before = syncs();
-      expect(await codeOf(change)).toBeNull();
+      expect(await errorCode(change)).toBeNull();
       await batch(1);
       expect(syncs()).toBe(before + 1);
       await batch(2);
@@ -56,7 +56,7 @@ describe('a file that is written and synced repeatedly', needs('linux'), () => {
   });
 
   it('uses two calls while another write is in flight', async () => {
-    const other = codeOf((done) => file.writeAt(2_000, new Uint8Array(10), done));
+    const other = errorCode((done) => file.writeAt(2_000, new Uint8Array(10), done));
     await Promise.all([other, batch(1)]);
     expect(syncs()).toBe(1);
   });
@@ -79,7 +79,7 @@ describe('a file that is written and synced repeatedly', needs('linux'), () => {
   it('leaves no descriptor open after it is closed', async () => {
     const descriptors = () => fs.readdirSync('/proc/self/fd').length;
     const before = descriptors();
-    await codeOf((done) => file.close(done));
+    await errorCode((done) => file.close(done));
     expect(descriptors()).toBe(before - 2);
   });
 });

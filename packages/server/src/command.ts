@@ -1,7 +1,7 @@
 import { runCommand as runWith } from '@smalti/cli';
-import { SERVED } from './served-node.ts';
+import { SERVER_NODE_DEPS } from './served-node.ts';
 
 /** Runs the `smalti` command with this process's arguments. Its nodes serve Redis and HTTP clients. */
 export function runCommand(): Promise<void> {
-  return runWith(SERVED);
+  return runWith(SERVER_NODE_DEPS);
 }

@@ -16,7 +16,7 @@ import {
 } from '@smalti/node';
 import { protocols } from './protocols.ts';
 
-export const SERVED: NodeDeps = { loadProtocols: async () => protocols };
+export const SERVER_NODE_DEPS: NodeDeps = { loadProtocols: async () => protocols };
 
 /** A node that opens the Redis and HTTP ports named in its settings. */
 export class KvNode extends BaseNode {
@@ -28,7 +28,7 @@ export class KvNode extends BaseNode {
     signal?: AbortSignal,
     deps: NodeDeps = {},
   ): Promise<BaseNode<Machine>> {
-    return BaseNode.start(settings, keys, logger, events, signal, { ...SERVED, ...deps });
+    return BaseNode.start(settings, keys, logger, events, signal, { ...SERVER_NODE_DEPS, ...deps });
   }
 
   /** `start` and `openMember` return instances of the base class. */
@@ -43,7 +43,7 @@ export class KvNode extends BaseNode {
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left open.
  */
 export function openMember(options: MemberOptions): Promise<Member> {
-  return openMemberWith(options, SERVED);
+  return openMemberWith(options, SERVER_NODE_DEPS);
 }
 
 /**
@@ -53,5 +53,5 @@ export function openMember(options: MemberOptions): Promise<Member> {
  * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. After an error, nothing is left open.
  */
 export function openServers(held: JoinedGroup, options: LoggedServers): Promise<OpenServers> {
-  return openServersWith(held, options, SERVED);
+  return openServersWith(held, options, SERVER_NODE_DEPS);
 }

@@ -52,7 +52,7 @@ export function openCollections(
       trimmer?.close();
     });
   }
-  return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
+  return new Collections(createKeyspaceClient({ group, machine, calls, tracer: spans }, platform));
 }
 
 /** How long an iterator, together with the loop that consumes it, may hold the event loop, in milliseconds. */
@@ -66,7 +66,10 @@ interface ClientDeps {
   readonly tracer: Pick<KvTracer, 'ofProgram'> | null;
 }
 
-export function clientOf(member: ClientDeps, { clock, random, logger }: CollectionsPlatform): KeyspaceClient {
+export function createKeyspaceClient(
+  member: ClientDeps,
+  { clock, random, logger }: CollectionsPlatform,
+): KeyspaceClient {
   const { group, machine, calls, tracer } = member;
   const gateway = gatewayOf(member);
   let cluster: string | null = null;
@@ -84,9 +87,9 @@ export function clientOf(member: ClientDeps, { clock, random, logger }: Collecti
     async *pages(query, consistency, options) {
       const read = () => calls.read(() => machine.read(query), consistency, options);
       const { result } = await (tracer === null ? read() : tracer.ofProgram(query.op, read));
-      yield* pagesOf(result, clock, calls.ended);
+      yield* streamPages(result, clock, calls.ended);
     },
-    peekPages: (query) => pagesOf(machine.read(query), clock, calls.ended),
+    peekPages: (query) => streamPages(machine.read(query), clock, calls.ended),
     conditionOn: (key, member) => machine.conditionOn(key, member),
     holds: (condition) => machine.holds(condition),
     get changes() {
@@ -111,7 +114,7 @@ export function clientOf(member: ClientDeps, { clock, random, logger }: Collecti
 }
 
 /** Yields the pages of a result, and lets the event loop run after each time slice. Merely awaiting a promise would not let it run. */
-async function* pagesOf(
+async function* streamPages(
   result: ReturnType<KvMachine['read']>,
   clock: Clock,
   ended: AbortSignal,

@@ -47,11 +47,11 @@ interface Opened {
 
 async function open(options: Partial<MemberOptions>): Promise<Opened> {
   const member = await openMember<AnyStateMachine>(options, { loadProtocols });
-  return { member, api: apiOf(member, options, toLogger(options.logger)) };
+  return { member, api: createApi(member, options, toLogger(options.logger)) };
 }
 
 /** Returns the API of the state machine that the member runs. */
-export function apiOf(
+export function createApi(
   member: Member<AnyStateMachine>,
   { machine }: Pick<MemberOptions, 'machine'>,
   logger: Logger,
@@ -64,7 +64,7 @@ export function apiOf(
  * The instances of `sharedSmalti`, by directory. They are kept in a global, because a hot reload may re-evaluate this module as well as
  * the application's.
  */
-const SHARED = Symbol.for('smalti.shared');
+const SHARED_INSTANCES = Symbol.for('smalti.shared');
 
 /**
  * Works like `openSmalti`, but reuses instances. If an earlier call in this process opened the same `data`, that instance is returned
@@ -74,14 +74,14 @@ const SHARED = Symbol.for('smalti.shared');
 export const sharedSmalti = openShared as typeof openSmalti;
 
 async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDisposable> {
-  const global = globalThis as { [SHARED]?: Map<string | null, Promise<Opened>> };
-  global[SHARED] ??= new Map();
+  const global = globalThis as { [SHARED_INSTANCES]?: Map<string | null, Promise<Opened>> };
+  global[SHARED_INSTANCES] ??= new Map();
   const data: unknown = Reflect.get(Object(options), 'data');
   const name = typeof data === 'string' ? resolve(data) : null;
   const again = () => open(options);
-  const earlier = global[SHARED].get(name);
+  const earlier = global[SHARED_INSTANCES].get(name);
   const current =
     earlier?.then((opened) => opened.member.closing?.then(again, again) ?? opened, again) ?? again();
-  global[SHARED].set(name, current);
+  global[SHARED_INSTANCES].set(name, current);
   return (await current).api;
 }

@@ -2,7 +2,7 @@ import { type CloseOptions, Collections } from '@smalti/collections';
 import type { Logger, OptionNames, SmaltiError } from '@smalti/core';
 import type { KvGroup, Member } from '@smalti/node';
 import { gatewayOf, guardedGroup } from '@smalti/node/internal';
-import { clientOf } from './open-collections.ts';
+import { createKeyspaceClient } from './open-collections.ts';
 import { checkShapes } from './option-shapes.ts';
 
 /** The addresses of this process's servers, with the actual port if port 0 was requested. Null if a server is not open. */
@@ -41,7 +41,7 @@ export class Smalti extends Collections implements AsyncDisposable {
   /** Use `openSmalti` to create an instance. */
   constructor(member: Member, logger: Logger) {
     const { clock, random } = member.ports;
-    super(clientOf(member, { clock, random, logger }));
+    super(createKeyspaceClient(member, { clock, random, logger }));
     const { resp, http } = member.node;
     this.group = guardedGroup(member.group, gatewayOf(member));
     this.servers = { redis: resp || null, http: http || null };

@@ -132,7 +132,7 @@ export const JOB_STYLES: readonly JobStyle[] = [
 ];
 
 /** Returns the error of the first seed that fails, or null. */
-export function failureOf(
+export function findFailure(
   options: ExploreOptions,
   scenario: (run: Exploration) => unknown,
 ): Promise<ExploreError | null> {

@@ -22,21 +22,21 @@ const payments = (isIdempotent: boolean) =>
     expect(charges.sort()).toEqual(ORDERS);
   };
 
-const failureOf = (run: Promise<void>): Promise<ExploreError> =>
+const expectFailure = (run: Promise<void>): Promise<ExploreError> =>
   run.then(
     () => expect.unreachable('no seed failed'),
     (error) => error,
   );
 
 it('finds a payment that is made twice, and its seed replays exactly', async () => {
-  const found = await failureOf(explore({ seeds: 20 }, payments(false)));
+  const found = await expectFailure(explore({ seeds: 20 }, payments(false)));
   expect(found).toBeInstanceOf(ExploreError);
   expect(found.cause).toMatchObject({ name: 'AssertionError' });
   expect(found.message).toContain(`{ seeds: [${found.seed}] }`);
   expect(found.message).toMatch(
     / s {2}n\d (crashes just before a write|is paused while it holds a job of payments)\n/,
   );
-  const replayed = await failureOf(explore({ seeds: [found.seed] }, payments(false)));
+  const replayed = await expectFailure(explore({ seeds: [found.seed] }, payments(false)));
   expect(replayed.message).toBe(found.message);
 });
 
@@ -45,7 +45,7 @@ it.runIf(THOROUGH)('passes an idempotent payment', () => explore({ seeds: 10 }, 
 it('injects each kind of fault, stops the work of a crashed node, and restarts its worker', async () => {
   const lines: string[] = [];
   for (const seed of [1, 2, 3, 4]) {
-    const { timeline, cause } = await failureOf(
+    const { timeline, cause } = await expectFailure(
       explore({ seeds: [seed] }, async ({ cluster, onEachNode, injectFaults }) => {
         let ticks: string[] = [];
         onEachNode(async (node, { id, sleep }) => {
@@ -82,7 +82,7 @@ it('injects each kind of fault, stops the work of a crashed node, and restarts i
 
 it('finds a worker on clients that is not idempotent, and passes its correction with that seed', async () => {
   const style = { on: 'clients', jobs: 2, workMs: 200 } as const;
-  const { seed, message } = await failureOf(explore({ seeds: 20 }, programs.payments(style, false)));
+  const { seed, message } = await expectFailure(explore({ seeds: 20 }, programs.payments(style, false)));
   expect(message).toContain('an order was charged twice');
   await explore({ seeds: [seed] }, programs.payments(style, true));
 });
@@ -93,7 +93,7 @@ it.each([
   { on: 'connect', by: 'acquire' },
 ] as const)('finds a write that ignores the fencing token, and shows the grants: %j', async (given) => {
   const style = { ...given, ttlMs: 2_000, rounds: 2, faultsMs: 1_000 };
-  const { seed, message } = await failureOf(explore({ seeds: 20 }, programs.writers(style, false)));
+  const { seed, message } = await expectFailure(explore({ seeds: 20 }, programs.writers(style, false)));
   expect(message).toMatch(
     /(\w\d) gets lock report, with the token \d+\n.*\1 is paused while it holds lock report\n[\s\S]*gets lock report[\s\S]*\1 resumes/,
   );
@@ -101,7 +101,7 @@ it.each([
 });
 
 it('crashes, restarts, pauses and cuts off the clients of workers, and leaves other clients alone', async () => {
-  const { timeline, cause } = await failureOf(
+  const { timeline, cause } = await expectFailure(
     explore({ seeds: 1, nodes: 1, clients: 2 }, async ({ cluster, onEachClient, injectFaults }) => {
       let ticks: string[] = [];
       onEachClient(async (_, { id, sleep }) => {
@@ -135,7 +135,7 @@ it('starts a worker once on a client that is still connecting', async () => {
 });
 
 it('ends its faults if the scenario restarts a node at the moment that it resumes', async () => {
-  const { message } = await failureOf(
+  const { message } = await expectFailure(
     explore({ seeds: [4], nodes: 1, timeoutMs: 10_000 }, async ({ cluster, injectFaults }) => {
       const faults = injectFaults(100);
       // The second timer fires after the one that ends the faults.
@@ -155,7 +155,7 @@ describe('a pause of a holder that outlasts the period of faults', () => {
     work: (node: Smalti, sleep: WorkerContext['sleep']) => Promise<unknown>,
     timeoutMs?: number,
   ) =>
-    failureOf(
+    expectFailure(
       explore(
         { seeds: 5, nodes: 1, ...(timeoutMs && { timeoutMs }) },
         async ({ cluster, onEachNode, injectFaults }) => {
@@ -199,7 +199,7 @@ it('keeps its faults from moving a healthy job to the dead-letter queue', async 
 });
 
 it('shows the faults in the message, however many notes follow them', async () => {
-  const { timeline, message } = await failureOf(
+  const { timeline, message } = await expectFailure(
     explore({ seeds: 1 }, async ({ injectFaults, note }) => {
       await injectFaults(1_000);
       for (let line = 1; line <= 500; line++) note(`note ${line}`);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { explore } from '../src/testing.ts';
-import { failureOf, JOB_STYLES, LOCK_STYLES, payments, writers } from './explore-programs.ts';
+import { findFailure, JOB_STYLES, LOCK_STYLES, payments, writers } from './explore-programs.ts';
 
 const TIMEOUT_MS = 600_000;
 /** Seeds that no other test uses, so that the first 20 are not a lucky choice. */
@@ -25,7 +25,7 @@ for (const { name, scenario, violation, passingSeeds } of PROGRAMS) {
   it(`finds the bug in at least 8 of 20 seeds: ${name}`, { timeout: TIMEOUT_MS }, async () => {
     let found = 0;
     for (const seed of SEEDS) {
-      const failure = await failureOf({ seeds: [seed] }, scenario(false));
+      const failure = await findFailure({ seeds: [seed] }, scenario(false));
       if (failure === null) continue;
       expect(failure.message).toContain(violation);
       if (++found === 8) break;

@@ -220,7 +220,7 @@ describe("a skip does not stretch a worker's wait of one lease", () => {
 });
 
 /** Runs a story in which the seed chooses who does what and when, and returns the time of each thing that happened. */
-async function story(seed: number, skipIdleTime: boolean): Promise<Map<string, number>> {
+async function runScenario(seed: number, skipIdleTime: boolean): Promise<Map<string, number>> {
   await using test = await start({ seed, skipIdleTime });
   const { cluster } = test;
   const happened = new Map<string, number>();
@@ -305,7 +305,7 @@ async function electAnother(cluster: TestCluster): Promise<void> {
 it.runIf(THOROUGH).each([1, 2])(
   'seed %i gives the same events at the same times with and without skipping',
   async (seed) => {
-    const [skipped, waited] = [await story(seed, true), await story(seed, false)];
+    const [skipped, waited] = [await runScenario(seed, true), await runScenario(seed, false)];
     expect([...skipped.keys()].sort()).toEqual([...waited.keys()].sort());
     expect([...skipped.keys()]).toEqual(expect.arrayContaining(['0 elections', '0 clock warnings']));
     expect(skipped.size).toBe(14);

@@ -109,7 +109,7 @@ afterAll(async () => {
   vi.restoreAllMocks();
 });
 
-async function iteratorOf<Api>(openIt: Open<Api>, smalti: Api, signal: AbortSignal): Promise<Iterator> {
+async function openIterator<Api>(openIt: Open<Api>, smalti: Api, signal: AbortSignal): Promise<Iterator> {
   return (await openIt(smalti, { signal }))[Symbol.asyncIterator]() as Iterator;
 }
 
@@ -128,7 +128,7 @@ describe.each([
         for (const when of ['unstarted', 'just called', 'started']) {
           const controller = new AbortController();
           const before = await held(controller.signal);
-          const iterator = await iteratorOf(openIt, smalti(), controller.signal);
+          const iterator = await openIterator(openIt, smalti(), controller.signal);
           const pending = when === 'unstarted' ? null : iterator.next().catch(({ code }) => code);
           if (when === 'started') await cluster.advance(10);
           await end(iterator, controller);
@@ -152,11 +152,11 @@ it('closing a client or a member ends all its iterators, and an unfinished read 
   for (const smalti of [client, cluster.node('n1')]) {
     const { signal } = new AbortController();
     const start = (table: typeof EVENTS) =>
-      Promise.all(Object.values(table).map((openIt) => iteratorOf(openIt, smalti, signal)));
+      Promise.all(Object.values(table).map((openIt) => openIterator(openIt, smalti, signal)));
     const pending = (await start(EVENTS)).map((iterator) => iterator.next());
     const { queues, schedules, ...long } = READS;
     const reads = await start(long);
-    const complete = await iteratorOf(() => smalti.set('small').values({ signal }), smalti, signal);
+    const complete = await openIterator(() => smalti.set('small').values({ signal }), smalti, signal);
     await cluster.run(Promise.all([complete, ...reads].map((iterator) => iterator.next())));
     expect(open.size).toBeGreaterThan(0);
     await smalti.close();

@@ -9,7 +9,7 @@ import type { InputSchema, MachineQuery } from '@smalti/machine';
 import { type MemberOptions, openMember } from '@smalti/node';
 import { Access } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
-import { ClientConnection, type ClientContext, clientContextOf, Shares } from '@smalti/server/internal';
+import { ClientConnection, type ClientContext, createClientContext, Shares } from '@smalti/server/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   connectSmalti,
@@ -201,7 +201,7 @@ describe("the time limit of a client's query", () => {
       work();
       return true;
     });
-    const context = clientContextOf({
+    const context = createClientContext({
       watchdog,
       service,
       group: service.group,

@@ -139,9 +139,9 @@ it('a command that the leader lacks fails alone, for a member and for its client
 it('a write that is resent to a node with a stricter schema keeps its result if it was applied', async () => {
   const refused: number[] = [];
   let onApply = () => {};
-  const withMaximum = (most: number) => {
+  const withMaximum = (max: number) => {
     function validate(value: number) {
-      if (value <= most) return { value };
+      if (value <= max) return { value };
       refused.push(value);
       return { issues: [{ message: 'too much' }] };
     }

@@ -16,7 +16,7 @@ const home = mkdtempSync(join(tmpdir(), 'smalti-life-cycle-'));
 afterAll(() => rmSync(home, { recursive: true }));
 
 const logger = silentLogger;
-const lockOf = (data: string) =>
+const probeLock = (data: string) =>
   openSmalti({ data, id: 'one', machine: names, logger }).then(
     (member) => member.close().then(() => 'free'),
     (error) => error.code,
@@ -48,9 +48,9 @@ describe('an opener as the machine', () => {
     const data = join(home, 'opener');
     const seen: unknown[] = [];
     const open = async ({ id, directory }: MachineContext) => {
-      seen.push([id, directory, readdirSync(directory), await lockOf(data)]);
+      seen.push([id, directory, readdirSync(directory), await probeLock(data)]);
       writeFileSync(join(directory, 'db'), '');
-      return names(() => ({ close: async () => void seen.push(await lockOf(data)) }));
+      return names(() => ({ close: async () => void seen.push(await probeLock(data)) }));
     };
     const options = { data, id: 'one', archive: join(home, 'archive'), machine: { signature, open }, logger };
     const first = await openSmalti(options);
@@ -104,7 +104,7 @@ describe('an opener as the machine', () => {
     const machine = { signature, open: () => names(() => ({ close, ...members })), ...declared };
     await expect(openSmalti({ data, id: 'one', machine: machine as never, logger })).rejects.toThrow(text);
     expect(close).toHaveBeenCalledTimes(closes);
-    expect(await lockOf(data)).not.toBe('STORAGE_LOCKED');
+    expect(await probeLock(data)).not.toBe('STORAGE_LOCKED');
   });
 
   it('rejects an aborted start at once, and keeps the lock until the late machine is closed', async () => {
@@ -187,7 +187,7 @@ describe('an opener as the machine', () => {
     const open = () => names(() => ({ close: () => Promise.reject(new Error('busy')) }));
     const member = await openSmalti({ data, id: 'one', machine: { signature, open }, logger });
     await expect(member.close()).rejects.toThrow(`close of the state machine ${signature} failed: busy`);
-    expect(await lockOf(data)).toBe('free');
+    expect(await probeLock(data)).toBe('free');
   });
 
   it('runs in a test cluster, whose clock waits for it, and is closed at a crash and at the end', async () => {

@@ -29,14 +29,14 @@ writeFileSync(ticketKeyFile, key);
 const listens = await freeAddresses(2);
 const logger = silentLogger;
 const served = { http: '127.0.0.1:0', password, logger };
-const placeOf = (at: number) => ({
+const nodeOptions = (at: number) => ({
   id: `n${at}`,
   data: join(home, `n${at}`),
   listen: listens[at] as string,
   key: 'the key of the ticket tests',
 });
 const member = await openSmalti({
-  ...placeOf(0),
+  ...nodeOptions(0),
   ...served,
   redis: '127.0.0.1:0',
   ticketKeyFile,
@@ -48,7 +48,7 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-const PATIENT = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 const DENIED = { code: 'DENIED' };
 const issue = (grants: TicketGrants, ttlMs?: number) => issueTicket({ key, subject: 'ada', grants, ttlMs });
 
@@ -58,7 +58,7 @@ async function connect(ticket: ConnectOptions['ticket']) {
   return client;
 }
 
-describe('a client with a ticket', PATIENT, () => {
+describe('a client with a ticket', LONG_TIMEOUT, () => {
   it('needs a grant on a batch to add to it, wait for it, read it or cancel it, but not to work on it', async () => {
     const client = await connect(await issue({ put: ['photos'], work: ['photos'], batch: ['ada:*'] }));
     const [queue, foreign] = [client.queue('photos'), client.batch('bob:1')];
@@ -277,7 +277,7 @@ describe('a client with a ticket', PATIENT, () => {
   });
 });
 
-describe('the other entry points', PATIENT, async () => {
+describe('the other entry points', LONG_TIMEOUT, async () => {
   const ticket = await issue({ read: ['public'], write: ['ada:*'] });
   const request = (method: string, path: string, token: string, headers = {}) =>
     fetch(`http://${address}${path}`, { method, headers: { authorization: `Bearer ${token}`, ...headers } });
@@ -348,9 +348,9 @@ describe('the other entry points', PATIENT, async () => {
   });
 });
 
-describe('a node', PATIENT, () => {
+describe('a node', LONG_TIMEOUT, () => {
   it('adds a process only with a ticket that grants its id, and never asks a member again', async () => {
-    const joining = { ...placeOf(1), join: [listens[0] as string], preference: 'observer' } as const;
+    const joining = { ...nodeOptions(1), join: [listens[0] as string], preference: 'observer' } as const;
     const refusals = [
       [undefined, /requires a ticket to join/],
       [await issue({ join: ['other'], all: true }), /does not grant join on "n1"/],
@@ -454,7 +454,7 @@ describe('a node', PATIENT, () => {
 
 it(
   'a subject gets a share of the HTTP connections, which leaves room for the password',
-  PATIENT,
+  LONG_TIMEOUT,
   async () => {
     await using node = await openSmalti({ ...served, ticketKeyFile, limits: { maxHttpConnections: 10 } });
     const agent = new Agent({ keepAlive: true });

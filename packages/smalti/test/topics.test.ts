@@ -42,7 +42,7 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-const PATIENT = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 const range = (length: number) => Array.from({ length }, (_, i) => i);
 const message = <T>(value: T) => ({ type: 'message', value });
 
@@ -53,7 +53,7 @@ async function take<T>(from: AsyncIterator<T>, count: number): Promise<T[]> {
 }
 
 async function connectRedis({ servers }: Smalti): Promise<RespClient> {
-  const redis = await RespClient.connect(`127.0.0.1:${servers.redis?.split(':')[1]}`, PATIENT.timeout);
+  const redis = await RespClient.connect(`127.0.0.1:${servers.redis?.split(':')[1]}`, LONG_TIMEOUT.timeout);
   onTestFinished(() => redis.close());
   await redis.call('AUTH', password);
   return redis;
@@ -62,7 +62,7 @@ async function connectRedis({ servers }: Smalti): Promise<RespClient> {
 describe.each<[string, Collections]>([
   ['member', third],
   ['client', client],
-])('the topics of a %s', PATIENT, (side, smalti) => {
+])('the topics of a %s', LONG_TIMEOUT, (side, smalti) => {
   it('exchange messages with another node in order, each after the earlier writes', async () => {
     const [here, there] = [smalti.topic<number>(`${side} ü`), first.topic<number>(`${side} ü`)];
     using mine = await here.subscribe();
@@ -89,7 +89,7 @@ describe.each<[string, Collections]>([
     expect(await redis.call('PSUBSCRIBE', `${side}:r*`)).toEqual(['psubscribe', `${side}:r*`, 1]);
     expect(await topic.publish('typed')).toBe(2);
     await expect
-      .poll(() => redis.messages, PATIENT)
+      .poll(() => redis.messages, LONG_TIMEOUT)
       .toEqual([['pmessage', `${side}:r*`, `${side}:redis`, 'typed']]);
   });
 
@@ -115,7 +115,7 @@ describe.each<[string, Collections]>([
     const events: TopicEvent<unknown>[] = [];
     for await (const event of lenient) if (events.push(event) === 1) break;
     expect([events, onError.mock.calls.length]).toEqual([[message(1)], 1]);
-    await vi.waitFor(async () => expect(await first.topic(name).publish(2)).toBe(0), PATIENT);
+    await vi.waitFor(async () => expect(await first.topic(name).publish(2)).toBe(0), LONG_TIMEOUT);
   });
 
   it('refuse invalid arguments', async () => {
@@ -132,7 +132,7 @@ describe.each<[string, Collections]>([
 
 it(
   'a script publishes once from any node, in order with the other messages of its connection',
-  PATIENT,
+  LONG_TIMEOUT,
   async () => {
     using subscription = await first.topic<number>('script').subscribe();
     const script = (value: number) => `return redis.call('publish', 'script', ${value})`;
@@ -163,21 +163,21 @@ it.each([
   ['too large for the log', '0'.repeat(65_537)],
 ])(
   'the messages and the notifications of a pipeline keep their order on another node, if a message is %s',
-  PATIENT,
+  LONG_TIMEOUT,
   async (_, payload) => {
     const [subscriber, publisher] = [await connectRedis(first), await connectRedis(second)];
     for (const channel of ['__keyevent@0__:hset', 'ordered']) await subscriber.call('SUBSCRIBE', channel);
     const publish = ['PUBLISH', 'ordered', payload];
     await publisher.pipeline(range(10).flatMap((i) => [publish, ['HSET', `hash${i}`, 'f', 'v']]));
     const order = () => subscriber.messages.join().match(/ordered|hash\d/g) ?? [];
-    await vi.waitFor(() => expect(order()).toHaveLength(20), PATIENT);
+    await vi.waitFor(() => expect(order()).toHaveLength(20), LONG_TIMEOUT);
     expect(order()).toEqual(range(10).flatMap((i) => ['ordered', `hash${i}`]));
   },
 );
 
 it(
   'keyspace notifications follow the option, until CONFIG SET changes them on all nodes',
-  PATIENT,
+  LONG_TIMEOUT,
   async () => {
     using hashes = await first.topic('__keyevent@0__:hset', { codec: textCodec }).subscribe();
     using strings = await third.topic('__keyevent@0__:set', { codec: textCodec }).subscribe();
@@ -195,20 +195,24 @@ it(
   },
 );
 
-it('a client receives its own burst, although it exceeds the queue for a subscriber', PATIENT, async () => {
-  const topic = client.topic('echo', { codec: textCodec });
-  using subscription = await topic.subscribe({ maxBytes: 2 ** 30 });
-  await Promise.all(range(300).map(() => topic.publish('x'.repeat(100_000))));
-  await topic.publish('last');
-  let count = 0;
-  for await (const event of subscription) {
-    if (event.type === 'lagged' || event.value === 'last') break;
-    count++;
-  }
-  expect(count).toBe(300);
-});
+it(
+  'a client receives its own burst, although it exceeds the queue for a subscriber',
+  LONG_TIMEOUT,
+  async () => {
+    const topic = client.topic('echo', { codec: textCodec });
+    using subscription = await topic.subscribe({ maxBytes: 2 ** 30 });
+    await Promise.all(range(300).map(() => topic.publish('x'.repeat(100_000))));
+    await topic.publish('last');
+    let count = 0;
+    for await (const event of subscription) {
+      if (event.type === 'lagged' || event.value === 'last') break;
+      count++;
+    }
+    expect(count).toBe(300);
+  },
+);
 
-it('a ticket needs read to subscribe, and write to publish', PATIENT, async () => {
+it('a ticket needs read to subscribe, and write to publish', LONG_TIMEOUT, async () => {
   const connectWith = async (grants: TicketGrants) =>
     connectSmalti(first.servers.http as string, {
       ticket: await issueTicket({ key: servers.ticketKey, subject: 'ada', grants }),
@@ -231,7 +235,7 @@ it('a ticket needs read to subscribe, and write to publish', PATIENT, async () =
 
 it(
   'a member sends its last message before it closes, and its client subscribes on another node',
-  PATIENT,
+  LONG_TIMEOUT,
   async () => {
     // A client starts at a random address, and this client must start at the last address.
     const random = vi.spyOn(Math, 'random').mockReturnValue(0.99);

@@ -26,7 +26,7 @@ import { explore, type TestCluster, testCluster } from '../src/testing.ts';
 type Untyped = any;
 
 /** Strings stand for all values and keys, so that every list and object in a call has a shape that the API prescribes. */
-function objectsOf(smalti: Collections) {
+function createObjects(smalti: Collections) {
   const queue = smalti.queue<string>('queue');
   return {
     smalti,
@@ -46,7 +46,7 @@ function objectsOf(smalti: Collections) {
   };
 }
 
-interface Objects extends ReturnType<typeof objectsOf> {
+interface Objects extends ReturnType<typeof createObjects> {
   readonly job: Job<string>;
   readonly tx: Transaction;
   readonly member: Omit<Smalti, keyof Collections>;
@@ -77,7 +77,7 @@ type Calls<T> = {
 
 const opaque = new WeakSet<object>();
 /** Marks an object whose members the program does not write itself. */
-function whole<T extends object>(value: T): T {
+function asOpaque<T extends object>(value: T): T {
   opaque.add(value);
   return value;
 }
@@ -86,18 +86,18 @@ const ID = '1798140000000000-0';
 const CRON = '0 3 * * *';
 const noop = (): void => {};
 const same = (value = ''): string => value;
-const signal = whole(new AbortController().signal);
-const schema = whole({
+const signal = asOpaque(new AbortController().signal);
+const schema = asOpaque({
   '~standard': { version: 1, vendor: 'test', validate: (value: Untyped) => ({ value }) },
 } as const);
 const call = { signal };
 const read = { signal, consistency: { maxAgeMs: 100 } };
-const values = { codec: whole(jsonCodec<Untyped>()), schema };
+const values = { codec: asOpaque(jsonCodec<Untyped>()), schema };
 const rate = { limit: 5, windowMs: 1_000 };
 const limits = { rateLimit: rate, keyRateLimit: rate, keepDead: { maxJobs: 5 } };
 const backoff = { delayMs: 100 };
 const put = { signal, backoff, dedupKey: same, dedupUntil: { afterMs: 100 } };
-const telemetry: Untyped = whole({ ROOT_CONTEXT: {}, context: {}, propagation: {}, trace: {} });
+const telemetry: Untyped = asOpaque({ ROOT_CONTEXT: {}, context: {}, propagation: {}, trace: {} });
 const collection = { clear: [call], size: [read], unchanged: [read], watch: [call] } satisfies Record<
   string,
   [unknown]
@@ -120,7 +120,7 @@ const CALLS: { readonly [Name in keyof Objects]: Calls<Objects[Name]> } = {
     unschedule: ['a', call],
     schedules: [read],
     rateLimiter: ['a', rate],
-    transaction: [noop, { signal, if: [whole({ key: 'a', held: null })] }],
+    transaction: [noop, { signal, if: [asOpaque({ key: 'a', held: null })] }],
     lock: ['a', {}],
     elect: ['a', noop, call],
     reaches: [1, call],
@@ -235,7 +235,7 @@ const CALLS: { readonly [Name in keyof Objects]: Calls<Objects[Name]> } = {
   batch: { open: [{ ...call, keepMs: 1_000 }], status: [read], members: [read], cancel: [call] },
   job: { done: [call], retry: [100, call], extend: [call] },
   // These two take objects of the API itself, which the test replaces as a whole.
-  tx: { on: [whole({})], done: [whole({} as Untyped), 'v'] },
+  tx: { on: [asOpaque({})], done: [asOpaque({} as Untyped), 'v'] },
   member: { leave: [call] },
   client: { renew: ['ticket', call] },
 };
@@ -297,7 +297,7 @@ function* wrongCopies(valid: Untyped, path: string): Iterable<readonly [what: st
 }
 
 /** Returns the code of the error that a call throws, also if that happens at the first step of its iterator. */
-async function codeOf(call: () => Untyped): Promise<unknown> {
+async function errorCode(call: () => Untyped): Promise<unknown> {
   try {
     const result = await call();
     if (result?.next !== undefined) await result.next();
@@ -307,7 +307,7 @@ async function codeOf(call: () => Untyped): Promise<unknown> {
   }
 }
 
-async function allOf<T>(values: AsyncIterable<T>): Promise<T[]> {
+async function collect<T>(values: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = [];
   for await (const value of values) all.push(value);
   return all;
@@ -330,7 +330,7 @@ async function expectRefusals(
   const before = lastIndex();
   const others: string[] = [];
   for (const [what, given] of wrongCopies(valid, name)) {
-    const code = await codeOf(() => call(given));
+    const code = await errorCode(() => call(given));
     if (code !== 'BAD_OPTION') others.push(`${what}: ${code}`);
   }
   expect(others).toEqual([]);
@@ -346,7 +346,7 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     smalti = kind === 'member' ? cluster.node('n1') : await cluster.connect();
     const taken: WorkQueue<string> = smalti.queue(`taken by a ${kind}`);
     await taken.put('v');
-    objects = { ...objectsOf(smalti), job: await taken.take({ timeoutMs: 0 }), [kind]: smalti };
+    objects = { ...createObjects(smalti), job: await taken.take({ timeoutMs: 0 }), [kind]: smalti };
   });
 
   const owners = Object.entries(CALLS).filter(
@@ -390,7 +390,7 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     for (const [owner, calls] of owners)
       for (const [method, valid] of Object.entries<Untyped>(calls)) {
         if (owner === 'tx' || method === 'close' || method === 'leave') continue;
-        const code = await codeOf(() => objects[owner][method](...valid.map(aborted)));
+        const code = await errorCode(() => objects[owner][method](...valid.map(aborted)));
         if (/BAD_OPTION|Error/.test(String(code))) refused.push(`${owner}.${method}: ${code}`);
       }
     expect(refused).toEqual([]);
@@ -403,8 +403,8 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     await map.extend([['c', 3, 'ignored'], new Set(['d', 4])] as Untyped);
     await vec.extend(new Set([1, 2]));
     await vec.extend(Uint8Array.of(3));
-    expect(Object.fromEntries(await allOf(map))).toEqual({ a: 1, b: '2', c: 3, d: 4 });
-    expect(await allOf(vec)).toEqual([1, 2, 3]);
+    expect(Object.fromEntries(await collect(map))).toEqual({ a: 1, b: '2', c: 3, d: 4 });
+    expect(await collect(vec)).toEqual([1, 2, 3]);
   });
 
   it('refuses one string or binary value in place of a list, and says what to pass', async () => {
@@ -427,14 +427,14 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     for (const options of [{}, { codec: jsonCodec<Untyped>() }]) {
       const set = smalti.set<Untyped>('set', options);
       for (const given of [new Set(['a']), new Map([['a', 1]]).keys()])
-        expect([await codeOf(() => set.add(given)), await codeOf(() => set.delete(given))]).toEqual([
+        expect([await errorCode(() => set.add(given)), await errorCode(() => set.delete(given))]).toEqual([
           'BAD_OPTION',
           'BAD_OPTION',
         ]);
     }
     const sets = smalti.set<Set<string>>(`${kind} sets`, { codec: cborCodec() });
     await sets.add(new Set(['a']));
-    expect(await allOf(sets)).toEqual([new Set(['a'])]);
+    expect(await collect(sets)).toEqual([new Set(['a'])]);
   });
 
   it('refuses an entry or a job in place of a condition', async () => {
@@ -443,7 +443,7 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
       { key: 'k', held: objects.job.held },
     ] as Untyped[];
     for (const condition of conditions)
-      expect(await codeOf(() => smalti.transaction(noop, { if: [condition] }))).toBe('BAD_OPTION');
+      expect(await errorCode(() => smalti.transaction(noop, { if: [condition] }))).toBe('BAD_OPTION');
   });
 });
 
@@ -452,7 +452,7 @@ describe('the group of a member', () => {
   interface Parts extends Pick<Group, 'when' | 'members' | 'checkpoints' | 'memory'> {
     readonly group: Omit<Group, 'submit' | 'ask'>;
   }
-  const command: Untyped = whole({ op: 'publish', kind: 'channel', channel: 'a', payload: 'b' });
+  const command: Untyped = asOpaque({ op: 'publish', kind: 'channel', channel: 'a', payload: 'b' });
   const id = { session: '1'.repeat(32) as Untyped, sequence: 1 };
   const member = { id: 'n2', incarnation: '1'.repeat(16), address: '' } as Untyped;
   const GROUP_CALLS: { readonly [Name in keyof Parts]: Calls<Parts[Name]> } = {
@@ -461,7 +461,7 @@ describe('the group of a member', () => {
       executeMany: [[command], { signal, as: id }],
       feed: [command, call],
       feedMany: [[command], call],
-      query: [whole({ op: 'size', key: 'a', type: 'set' }), { maxAgeMs: 100 }, call],
+      query: [asOpaque({ op: 'size', key: 'a', type: 'set' }), { maxAgeMs: 100 }, call],
       ready: [call],
       outcome: [id, call],
       openSession: [call as Untyped],
@@ -520,7 +520,7 @@ describe('the group of a member', () => {
       () => when.reaches(call, 1),
       () => when.changes(call),
     ];
-    for (const each of calls) expect(await codeOf(each), String(each)).toBe('BAD_OPTION');
+    for (const each of calls) expect(await errorCode(each), String(each)).toBe('BAD_OPTION');
   });
 
   it('does not report a command as not applied when the question about it is invalid', async () => {
@@ -532,7 +532,7 @@ describe('the group of a member', () => {
 
 const declaration = {
   name: 'test',
-  state: { counts: whole(mapOf<number>()) },
+  state: { counts: asOpaque(mapOf<number>()) },
   commands: { write: () => 1 },
   queries: { read: () => 1 },
 };

@@ -5,7 +5,7 @@ import type { Pack } from './files/pack.ts';
 export type { Row } from './chunk-table.ts';
 
 /** The location of a chunk. */
-export interface Place {
+export interface ChunkLocation {
   readonly pack: Pack;
   readonly at: number;
   readonly length: number;
@@ -13,18 +13,18 @@ export interface Place {
 
 /** The column numbers within a chunk's index row. */
 const PACK = 0;
-const AT = 1;
+const OFFSET = 1;
 const LENGTH = 2;
 /** The logical time of the chunk's latest put: see {@link ChunkIndex.clock}. */
 const TOUCHED = 3;
 /** The last index generation in which the chunk's subtree was found complete. */
-const WHOLE = 4;
-/** The state of the stored copy, as far as this process knows: a {@link Copy}. */
-const COPY = 5;
+const COMPLETE_IN = 4;
+/** The state of the stored copy, as far as this process knows: a {@link CopyState}. */
+const COPY_STATE = 5;
 const COLUMNS = 6;
 
 /** A copy is `unread` if it is known only from an index file, and `unreadable` if its last read failed with an I/O error. */
-const Copy = { intact: 0, unread: 1, unreadable: 2 } as const;
+const CopyState = { intact: 0, unread: 1, unreadable: 2 } as const;
 
 /** The pack number of unused rows. */
 const NO_PACK = 0xffff_ffff;
@@ -51,44 +51,44 @@ export class ChunkIndex {
     return this.#table.find(name);
   }
 
-  get(name: ChunkName): Place | null {
+  get(name: ChunkName): ChunkLocation | null {
     const row = this.find(name);
     const pack = row === null ? null : this.packOf(row);
     if (row === null || pack === null) return null;
-    return { pack, at: this.#table.get(row, AT), length: this.lengthOf(row) };
+    return { pack, at: this.#table.get(row, OFFSET), length: this.lengthOf(row) };
   }
 
   /** Records the location of a durable chunk. `isUnread` is true if only an index file shows that the chunk is there. */
   set(name: ChunkName, pack: Pack, at: number, length: number, isUnread = false): void {
     const found = this.find(name);
     if (found !== null && this.isUnreadable(found)) this.#replaced.add(name);
-    if (found !== null) this.#leave(found);
+    if (found !== null) this.#detachFromPack(found);
     const row = found ?? this.#table.add(name);
     pack.chunks += 1;
     this.#packs.set(pack.number, pack);
     this.#table.set(row, PACK, pack.number);
-    this.#table.set(row, AT, at);
+    this.#table.set(row, OFFSET, at);
     this.#table.set(row, LENGTH, length);
     this.#table.set(row, TOUCHED, this.clock);
-    this.#table.set(row, COPY, isUnread ? Copy.unread : Copy.intact);
+    this.#table.set(row, COPY_STATE, isUnread ? CopyState.unread : CopyState.intact);
   }
 
   /** Returns true if a chunk is unreadable, or is known only from an index file, so that later damage has gone unnoticed. */
   isUnread(name: ChunkName): boolean {
     const row = this.find(name);
-    return row !== null && this.#table.get(row, COPY) !== Copy.intact;
+    return row !== null && this.#table.get(row, COPY_STATE) !== CopyState.intact;
   }
 
   /** Records that a chunk was read and found intact. */
-  wasRead(name: ChunkName): void {
+  markVerified(name: ChunkName): void {
     const row = this.find(name);
-    if (row !== null) this.#table.set(row, COPY, Copy.intact);
+    if (row !== null) this.#table.set(row, COPY_STATE, CopyState.intact);
     if (this.#replaced.size > 0) this.#replaced.clear();
   }
 
   /** Returns true if the last read of a row's chunk failed with an I/O error. */
   isUnreadable(row: Row): boolean {
-    return this.#table.get(row, COPY) === Copy.unreadable;
+    return this.#table.get(row, COPY_STATE) === CopyState.unreadable;
   }
 
   /**
@@ -108,7 +108,7 @@ export class ChunkIndex {
   }
 
   /** Removes a damaged chunk. Does nothing if the chunk has moved meanwhile. */
-  lose(name: ChunkName, place: Place): void {
+  removeDamaged(name: ChunkName, place: ChunkLocation): void {
     const row = this.#rowAt(name, place);
     if (row === null) return;
     this.forget(row);
@@ -118,23 +118,23 @@ export class ChunkIndex {
   }
 
   /** Records an I/O error, and keeps the chunk. Returns false if the chunk was already unreadable, or has moved meanwhile. */
-  setUnreadable(name: ChunkName, place: Place): boolean {
+  setUnreadable(name: ChunkName, place: ChunkLocation): boolean {
     const row = this.#rowAt(name, place);
     if (row === null || this.isUnreadable(row)) return false;
-    this.#table.set(row, COPY, Copy.unreadable);
+    this.#table.set(row, COPY_STATE, CopyState.unreadable);
     this.generation += 1;
     return true;
   }
 
-  #rowAt(name: ChunkName, { pack, at }: Place): Row | null {
+  #rowAt(name: ChunkName, { pack, at }: ChunkLocation): Row | null {
     const row = this.find(name);
-    return row !== null && this.packOf(row) === pack && this.#table.get(row, AT) === at ? row : null;
+    return row !== null && this.packOf(row) === pack && this.#table.get(row, OFFSET) === at ? row : null;
   }
 
   /** Returns true if the chunk's subtree was found complete in `generation`. */
-  isWhole(name: ChunkName, generation: number): boolean {
+  isComplete(name: ChunkName, generation: number): boolean {
     const row = this.find(name);
-    return row !== null && this.#table.get(row, WHOLE) === generation;
+    return row !== null && this.#table.get(row, COMPLETE_IN) === generation;
   }
 
   /** Iterates over the rows in use. Rows added or removed during the iteration may or may not be included. */
@@ -155,28 +155,28 @@ export class ChunkIndex {
     return this.#table.get(row, LENGTH);
   }
 
-  touchedOf(row: Row): number {
+  touchedAt(row: Row): number {
     return this.#table.get(row, TOUCHED);
   }
 
   /** Returns the last generation in which the chunk's subtree was found complete, or 0. */
-  wholeOf(row: Row): number {
-    return this.#table.get(row, WHOLE);
+  completeIn(row: Row): number {
+    return this.#table.get(row, COMPLETE_IN);
   }
 
   /** Records that the chunk's subtree is complete in `generation`. */
-  setWhole(row: Row, generation: number): void {
-    this.#table.set(row, WHOLE, generation);
+  setComplete(row: Row, generation: number): void {
+    this.#table.set(row, COMPLETE_IN, generation);
   }
 
   /** Removes a chunk from the index. The chunk must be either damaged, or garbage that no live chunk references. */
   forget(row: Row): void {
-    this.#leave(row);
+    this.#detachFromPack(row);
     this.#table.set(row, PACK, NO_PACK);
     this.#table.remove(row);
   }
 
-  #leave(row: Row): void {
+  #detachFromPack(row: Row): void {
     const pack = this.packOf(row);
     if (pack === null) return;
     pack.chunks -= 1;

@@ -61,7 +61,7 @@ export class ChunkStore implements SnapshotStore {
    */
   #unreadable: readonly Index[];
   /** A manifest whose file exists but whose directory entry is not synced yet. It suspends garbage collection. */
-  #unsettled: Manifest | null = null;
+  #unsyncedManifest: Manifest | null = null;
   #closed = false;
 
   constructor(deps: ChunkStoreDeps) {
@@ -73,7 +73,7 @@ export class ChunkStore implements SnapshotStore {
     if (deps.canReadNow) this.getNow = (name) => (this.#journal.fault === null ? files.getNow(name) : null);
     this.#leases = new Leases(env.clock, index, () => this.#collector.wake());
     const roots = (): ChunkName[] | null =>
-      this.#unreadable.length > 0 || this.#unsettled !== null
+      this.#unreadable.length > 0 || this.#unsyncedManifest !== null
         ? null
         : this.#manifests.map(({ root }) => root);
     this.#collector = new Collector({
@@ -147,7 +147,7 @@ export class ChunkStore implements SnapshotStore {
   *#commit(manifest: Manifest): Steps<void> {
     const { env, index } = this.#deps;
     const { disk, hasher } = env;
-    yield* this.#settle();
+    yield* this.#syncManifest();
     // This also marks the checkpoint's chunks as live for a garbage collection round that is in progress.
     const incomplete = yield* markTree(this.#deps, manifest.root);
     if (incomplete !== null) {
@@ -158,16 +158,16 @@ export class ChunkStore implements SnapshotStore {
     }
     const path = manifestPath(manifest.anchor.index);
     yield* putFile(disk, path, UNFINISHED_MANIFEST, encodeManifest(manifest, hasher));
-    this.#unsettled = manifest;
-    yield* this.#settle();
+    this.#unsyncedManifest = manifest;
+    yield* this.#syncManifest();
   }
 
   /** Makes the last written manifest durable and visible. If the disk is full, this is retried before the next change. */
-  *#settle(): Steps<void> {
-    const manifest = this.#unsettled;
+  *#syncManifest(): Steps<void> {
+    const manifest = this.#unsyncedManifest;
     if (manifest === null) return;
     yield* syncDirectory(this.#deps.env.disk);
-    this.#unsettled = null;
+    this.#unsyncedManifest = null;
     const others = this.#manifests.filter(({ anchor }) => anchor.index !== manifest.anchor.index);
     this.#manifests = [...others, manifest].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#unreadable = this.#unreadable.filter((index) => index !== manifest.anchor.index);
@@ -176,7 +176,7 @@ export class ChunkStore implements SnapshotStore {
 
   *#drop(anchor: Cursor): Steps<void> {
     const { disk } = this.#deps.env;
-    yield* this.#settle();
+    yield* this.#syncManifest();
     if (!this.#manifests.some((manifest) => sameCursor(manifest.anchor, anchor))) return;
     const kept = this.#manifests.filter((manifest) => !sameCursor(manifest.anchor, anchor));
     // Callers cannot drop unreadable manifests. Such manifests become obsolete once a newer checkpoint is dropped, provided that an

@@ -7,7 +7,7 @@ const WORD_DIGITS = 8;
 const NAME_WORDS = NAME_DIGITS / WORD_DIGITS;
 const SLAB_BITS = 9;
 const SLAB_ROWS = 1 << SLAB_BITS;
-const FIRST_SLOTS = 8;
+const INITIAL_SLOTS = 8;
 /** The slots shared by all empty shards. This array is never written. */
 const NO_SLOTS = new Uint32Array(1);
 
@@ -42,13 +42,13 @@ export class ChunkTable {
   }
 
   find(name: ChunkName): Row | null {
-    const head = wordOf(name, 0);
+    const head = parseWord(name, 0);
     const slots = this.#shards[shardOf(head)] as Uint32Array;
     const mask = slots.length - 1;
     for (let slot = head & mask; ; slot = (slot + 1) & mask) {
       const row = (slots[slot] as number) - 1;
       if (row < 0) return null;
-      if (this.#word(row, 0) === head && this.#isOf(row, name)) return row;
+      if (this.#word(row, 0) === head && this.#hasName(row, name)) return row;
     }
   }
 
@@ -58,18 +58,18 @@ export class ChunkTable {
     const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
     const from = (row & (SLAB_ROWS - 1)) * this.#words;
     slab.fill(0, from, from + this.#words);
-    for (let i = 0; i < NAME_WORDS; i++) slab[from + i] = wordOf(name, i);
+    for (let i = 0; i < NAME_WORDS; i++) slab[from + i] = parseWord(name, i);
     const shard = shardOf(this.#word(row, 0));
     const size = (this.#sizes[shard] as number) + 1;
     this.#sizes[shard] = size;
     let slots = this.#shards[shard] as Uint32Array;
     if (3 * size > 2 * slots.length) {
       const old = slots;
-      slots = new Uint32Array(Math.max(FIRST_SLOTS, 2 * old.length));
+      slots = new Uint32Array(Math.max(INITIAL_SLOTS, 2 * old.length));
       this.#shards[shard] = slots;
-      for (const held of old) if (held > 0) this.#enter(slots, held - 1);
+      for (const held of old) if (held > 0) this.#insertRow(slots, held - 1);
     }
-    this.#enter(slots, row);
+    this.#insertRow(slots, row);
     return row;
   }
 
@@ -78,13 +78,13 @@ export class ChunkTable {
     const shard = shardOf(this.#word(row, 0));
     const slots = this.#shards[shard] as Uint32Array;
     const mask = slots.length - 1;
-    let hole = this.#home(row, mask);
+    let hole = this.#homeSlot(row, mask);
     while (slots[hole] !== row + 1) hole = (hole + 1) & mask;
     // Backward-shift deletion: move up the later entries that the hole would make unreachable.
     for (let slot = (hole + 1) & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
       const held = slots[slot] as number;
-      const way = (slot - this.#home(held - 1, mask)) & mask;
-      if (way < ((slot - hole) & mask)) continue;
+      const distance = (slot - this.#homeSlot(held - 1, mask)) & mask;
+      if (distance < ((slot - hole) & mask)) continue;
       slots[hole] = held;
       hole = slot;
     }
@@ -120,20 +120,20 @@ export class ChunkTable {
     return slab[(row & (SLAB_ROWS - 1)) * this.#words + at] as number;
   }
 
-  #isOf(row: Row, name: ChunkName): boolean {
-    for (let i = 1; i < NAME_WORDS; i++) if (this.#word(row, i) !== wordOf(name, i)) return false;
+  #hasName(row: Row, name: ChunkName): boolean {
+    for (let i = 1; i < NAME_WORDS; i++) if (this.#word(row, i) !== parseWord(name, i)) return false;
     return name.length === NAME_DIGITS;
   }
 
-  #enter(slots: Uint32Array, row: Row): void {
+  #insertRow(slots: Uint32Array, row: Row): void {
     const mask = slots.length - 1;
-    let slot = this.#home(row, mask);
+    let slot = this.#homeSlot(row, mask);
     while (slots[slot] !== 0) slot = (slot + 1) & mask;
     slots[slot] = row + 1;
   }
 
   /** Returns the slot at which probing for the row starts. */
-  #home(row: Row, mask: number): number {
+  #homeSlot(row: Row, mask: number): number {
     return this.#word(row, 0) & mask;
   }
 }
@@ -143,17 +143,17 @@ function shardOf(head: number): number {
 }
 
 /** The value of each lower-case hex digit by character code, and -1 for other characters. */
-const VALUES = Int8Array.from({ length: 128 }, (_, code) =>
+const HEX_VALUES = Int8Array.from({ length: 128 }, (_, code) =>
   '0123456789abcdef'.indexOf(String.fromCharCode(code)),
 );
 
 /** Parses one group of eight hex digits of a name. Returns -1 if they are invalid. */
-function wordOf(name: ChunkName, word: number): number {
+function parseWord(name: ChunkName, word: number): number {
   const from = WORD_DIGITS * word;
   let value = 0;
   let all = 0;
   for (let at = from; at < from + WORD_DIGITS; at++) {
-    const digit = VALUES[name.charCodeAt(at)] ?? -1;
+    const digit = HEX_VALUES[name.charCodeAt(at)] ?? -1;
     value = (value << 4) | digit;
     all |= digit;
   }

@@ -41,7 +41,7 @@ interface Round {
 }
 
 /** The live and dead chunks of a pack. */
-interface Content {
+interface PackUsage {
   readonly unneeded: Row[];
   readonly needed: Row[];
   /** The size that the live chunks would take if they were rewritten as a single batch. */
@@ -64,11 +64,11 @@ export class Collector {
   readonly #notBefore: number;
   #wanted = false;
   /** True if a job of this collection round ran out of disk space. */
-  #lacksRoom = false;
+  #isDiskFull = false;
   /** The inner nodes whose loss has paused collection, with their bytes if a put has supplied them. */
   readonly #lostParents = new Map<ChunkName, Uint8Array | null>();
   /** The problems that the current round has met: an incomplete tree, a subtree that it cannot mark, and an I/O error. */
-  #met = { incomplete: false, unknown: false, unreadable: false };
+  #problems = { incomplete: false, unknown: false, unreadable: false };
   #retries = 0;
   #running = false;
   #stopped = false;
@@ -117,21 +117,21 @@ export class Collector {
       if (this.#stopped || this.#deps.journal.fault !== null) return;
       this.#running = true;
       this.#wanted = false;
-      this.#met = { incomplete: false, unknown: false, unreadable: false };
-      run(this.#collect(), () => this.#ended());
+      this.#problems = { incomplete: false, unknown: false, unreadable: false };
+      run(this.#collect(), () => this.#onRoundEnd());
     });
     this.#timer = { due, cancel: () => timer.cancel() };
   }
 
-  #ended(): void {
+  #onRoundEnd(): void {
     this.#running = false;
     const { env, leases } = this.#deps;
     const { collectAfterMs } = env.options;
     const { nextEnd } = leases;
-    const lackedRoom = this.#lacksRoom;
-    this.#lacksRoom = false;
-    if (lackedRoom) this.#schedule(Math.max(collectAfterMs, FULL_MS));
-    if (this.#met.unreadable) this.#schedule(backoffMs(FULL_MS, this.#retries++, MAX_RETRY_MS));
+    const wasDiskFull = this.#isDiskFull;
+    this.#isDiskFull = false;
+    if (wasDiskFull) this.#schedule(Math.max(collectAfterMs, FULL_MS));
+    if (this.#problems.unreadable) this.#schedule(backoffMs(FULL_MS, this.#retries++, MAX_RETRY_MS));
     else this.#retries = 0;
     if (this.#wanted) this.#schedule(collectAfterMs);
     // Wait at most a day: a lease may never expire, and timers need not support longer delays.
@@ -144,20 +144,20 @@ export class Collector {
     const { files } = this.#deps;
     const round = yield* this.#mark();
     if (round === null) return;
-    const contents = yield* this.#weigh(round);
-    const isHalfEmpty = ({ end }: Pack, { neededBytes }: Content): boolean =>
+    const contents = yield* this.#measurePacks(round);
+    const isHalfEmpty = ({ end }: Pack, { neededBytes }: PackUsage): boolean =>
       2 * (neededBytes === 0 ? 0 : roundUp(HEAD_BYTES + neededBytes)) < end;
     // Replacing a pack with an unscanned part ends its rescans.
     const emptied = new Set(
       [...contents.keys()]
-        .filter((pack) => pack.hasUnscanned || isHalfEmpty(pack, contents.get(pack) as Content))
+        .filter((pack) => pack.hasUnscanned || isHalfEmpty(pack, contents.get(pack) as PackUsage))
         .filter((pack) => !this.#mayHoldLostChunk(pack, round)),
     );
     // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
     for (const [pack, content] of contents) {
-      if (this.#stopped || this.#met.unknown) return;
-      if (emptied.has(pack)) yield* this.#empty(pack, content, round);
+      if (this.#stopped || this.#problems.unknown) return;
+      if (emptied.has(pack)) yield* this.#compactPack(pack, content, round);
       else yield* this.#forget(pack, content.unneeded, round);
     }
   }
@@ -190,8 +190,8 @@ export class Collector {
       this.#waitFor(incomplete.lostParents);
     }
     for (const root of [...this.#unmarked]) yield* this.#markLeased(root, pause);
-    if (!this.#met.incomplete) this.#lostParents.clear();
-    return this.#met.unknown ? null : { clock, generation };
+    if (!this.#problems.incomplete) this.#lostParents.clear();
+    return this.#problems.unknown ? null : { clock, generation };
   }
 
   /** Marks a leased tree. It may lack inner nodes, as during a download, so only an unreadable one pauses collection. */
@@ -205,34 +205,34 @@ export class Collector {
   *#markTree(root: ChunkName, pause?: Pause): Steps<IncompleteTree | null> {
     const { index } = this.#deps;
     const incomplete = yield* markTree(this.#deps, root, pause, this.#lostParents);
-    this.#met.incomplete ||= incomplete !== null;
+    this.#problems.incomplete ||= incomplete !== null;
     for (const row of incomplete?.rows ?? []) {
       index.touchRow(row);
-      this.#met.unreadable ||= index.isUnreadable(row);
+      this.#problems.unreadable ||= index.isUnreadable(row);
     }
     return incomplete;
   }
 
   #waitFor(lostParents: readonly ChunkName[]): void {
-    this.#met.unknown ||= lostParents.length > 0;
+    this.#problems.unknown ||= lostParents.length > 0;
     for (const name of lostParents) if (!this.#lostParents.has(name)) this.#lostParents.set(name, null);
   }
 
   /** A later scan may be able to read a lost chunk. If it was lost during this round, the next one finds out whether a tree needs it. */
   #mayHoldLostChunk({ damagedIn = 0, hasUnscanned = false }: Pack, round: Round): boolean {
-    return damagedIn > round.generation || (this.#met.incomplete && (damagedIn > 0 || hasUnscanned));
+    return damagedIn > round.generation || (this.#problems.incomplete && (damagedIn > 0 || hasUnscanned));
   }
 
   #isNeeded(row: Row, round: Round): boolean {
     const { index, leases } = this.#deps;
-    if (index.wholeOf(row) >= round.generation) return true;
-    const touched = index.touchedOf(row);
+    if (index.completeIn(row) >= round.generation) return true;
+    const touched = index.touchedAt(row);
     return touched >= round.clock || touched >= leases.since;
   }
 
-  *#weigh(round: Round): Steps<ReadonlyMap<Pack, Content>> {
+  *#measurePacks(round: Round): Steps<ReadonlyMap<Pack, PackUsage>> {
     const { env, index, files } = this.#deps;
-    const contents = new Map<Pack, Content>();
+    const contents = new Map<Pack, PackUsage>();
     for (const pack of files.packs) contents.set(pack, { unneeded: [], needed: [], neededBytes: 0 });
     const timeSlice = new TimeSlice(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_ROWS_PER_TURN });
     for (const row of index.rows()) {
@@ -252,7 +252,7 @@ export class Collector {
   }
 
   /** Copies the live chunks of a pack, then removes the pack. */
-  *#empty(pack: Pack, content: Content, round: Round): Steps<void> {
+  *#compactPack(pack: Pack, content: PackUsage, round: Round): Steps<void> {
     const { index, env } = this.#deps;
     const { needed } = content;
     const bytes = pack.end;
@@ -271,7 +271,7 @@ export class Collector {
     yield* this.#forget(pack, [...needed, ...content.unneeded], round);
     yield* this.#inJournal(() => this.#remove(pack, round));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
-    else if (!this.#met.unreadable) this.wake();
+    else if (!this.#problems.unreadable) this.wake();
   }
 
   *#forgetNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
@@ -283,7 +283,7 @@ export class Collector {
       else yield* this.#markLeased(root);
       walked.add(root);
     }
-    if (this.#met.unknown) return;
+    if (this.#problems.unknown) return;
     // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, round)) index.forget(row);
@@ -306,7 +306,7 @@ export class Collector {
       const bytes = chunks[i] ?? null;
       return bytes === null ? [] : [[name, bytes] as const];
     });
-    this.#met.unreadable ||= here.some((name, i) => chunks[i] === null && index.has(name));
+    this.#problems.unreadable ||= here.some((name, i) => chunks[i] === null && index.has(name));
     yield* files.write(good);
   }
 
@@ -322,7 +322,7 @@ export class Collector {
     return call((done) => {
       journal.submit(work, (error) => {
         // Retry later: something outside this store may free space.
-        if (error?.code === 'STORAGE_FULL') this.#lacksRoom = true;
+        if (error?.code === 'STORAGE_FULL') this.#isDiskFull = true;
         done(null, error === null);
       });
     });

@@ -6,13 +6,13 @@ export function isFull(error: unknown): error is DiskError {
 }
 
 /** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. Nothing was done, and the call can be retried. */
-export function full(location: string, cause: DiskError): SmaltiError {
+export function fullError(location: string, cause: DiskError): SmaltiError {
   const message = `no space is left at ${location} (${cause.message}): nothing was stored, and writes resume once space is free. Check free bytes, inodes and quotas`;
   return new SmaltiError('STORAGE_FULL', message, { retryable: true, cause, details: { location } });
 }
 
 /** Creates the fatal error `STORAGE_FAILED` for a disk failure. */
-export function failed(location: string, cause: DiskError): SmaltiError {
+export function failedError(location: string, cause: DiskError): SmaltiError {
   const message =
     `${location}: ${cause.path}: ${cause.message}. The state of the disk is unknown, so the checkpoints ` +
     'cannot be used. Check the device, then start the node again';
@@ -25,7 +25,7 @@ export function closed(location: string): SmaltiError {
 }
 
 /** Creates the error `STORAGE_CORRUPT` for a chunk whose name is not the hash of its bytes. Nothing was stored. */
-export function misnamed(name: ChunkName, actual: ChunkName): SmaltiError {
+export function hashMismatch(name: ChunkName, actual: ChunkName): SmaltiError {
   const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { name, actual } });
 }

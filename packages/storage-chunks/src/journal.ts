@@ -2,7 +2,7 @@ import { type ChunkName, DiskError, type SmaltiError, type StoreCallback } from 
 import { isCachedAsVerified, isNameOf, nameOfChunk } from '@smalti/core/checkpoint';
 import { run, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
-import { closed, failed, full, isFull, misnamed } from './errors.ts';
+import { closed, failedError, fullError, hashMismatch, isFull } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 
@@ -34,7 +34,7 @@ export class Journal {
   #fault: SmaltiError | null = null;
   /** The fault listener. Null once it has been called or the store is closing. */
   #onFault: ((error: SmaltiError) => void) | null = null;
-  #idle: (() => void)[] = [];
+  #idleCallbacks: (() => void)[] = [];
 
   constructor(env: Environment, index: ChunkIndex, files: PackFiles) {
     this.#env = env;
@@ -70,7 +70,7 @@ export class Journal {
   close(done: () => void): void {
     this.#fault ??= closed(this.#env.disk.location);
     this.#onFault = null;
-    if (this.#working) this.#idle.push(done);
+    if (this.#working) this.#idleCallbacks.push(done);
     else this.#env.scheduler.endOfTurn(done);
   }
 
@@ -88,10 +88,10 @@ export class Journal {
   }
 
   #next(): void {
-    const jobs = this.#take();
+    const jobs = this.#takeJobs();
     if (jobs.length === 0) {
       this.#working = false;
-      for (const idle of this.#idle.splice(0)) idle();
+      for (const idle of this.#idleCallbacks.splice(0)) idle();
       return;
     }
     run(this.#work(jobs), (error) => {
@@ -112,8 +112,8 @@ export class Journal {
   /** Maps a disk error to a store error. A full disk is not fatal: the job can be retried from any step. */
   #toStoreError(error: DiskError | SmaltiError | null): SmaltiError | null {
     const { location } = this.#env.disk;
-    if (isFull(error)) return full(location, error);
-    return error instanceof DiskError ? failed(location, error) : error;
+    if (isFull(error)) return fullError(location, error);
+    return error instanceof DiskError ? failedError(location, error) : error;
   }
 
   #reportFault(): void {
@@ -124,7 +124,7 @@ export class Journal {
   }
 
   /** Takes the next job, or the next consecutive puts up to `batchBytes`. */
-  #take(): (Put | Job)[] {
+  #takeJobs(): (Put | Job)[] {
     const jobs = this.#queue.splice(0, 1);
     const [first] = jobs;
     if (first === undefined || 'work' in first) return jobs;
@@ -165,7 +165,7 @@ export class Journal {
     for (const [name, bytes] of put.chunks) {
       if (isCachedAsVerified(name, bytes)) continue;
       if (!isNameOf(name, bytes, hasher)) {
-        put.refusal = misnamed(name, nameOfChunk(bytes, hasher));
+        put.refusal = hashMismatch(name, nameOfChunk(bytes, hasher));
         return false;
       }
       if (timeSlice.did(bytes.length)) yield* timeSlice.rest();

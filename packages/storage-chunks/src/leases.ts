@@ -1,7 +1,7 @@
 import type { ChunkName, Clock, SnapshotLease } from '@smalti/core';
 import type { ChunkIndex } from './chunk-index.ts';
 
-interface Held {
+interface HeldLease {
   readonly root: ChunkName | null;
   /** The value of the chunk index's logical clock when the lease was taken. */
   readonly since: number;
@@ -13,7 +13,7 @@ export class Leases {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #index: ChunkIndex;
   readonly #onChange: () => void;
-  readonly #held = new Set<Held>();
+  readonly #held = new Set<HeldLease>();
 
   /** `onChange` is called when a lease is taken or released. */
   constructor(clock: Pick<Clock, 'now'>, index: ChunkIndex, onChange: () => void) {
@@ -24,7 +24,7 @@ export class Leases {
 
   take(root: ChunkName | null, untilMs: number): SnapshotLease {
     this.#index.clock += 1;
-    const held: Held = { root, since: this.#index.clock, until: untilMs };
+    const held: HeldLease = { root, since: this.#index.clock, until: untilMs };
     this.#held.add(held);
     this.#onChange();
     return {
@@ -49,9 +49,9 @@ export class Leases {
   get since(): number {
     this.#dropEnded();
     // This runs for every chunk in the store, so it avoids building arrays.
-    let least = Number.POSITIVE_INFINITY;
-    for (const { root, since } of this.#held) if (root === null) least = Math.min(least, since);
-    return least;
+    let min = Number.POSITIVE_INFINITY;
+    for (const { root, since } of this.#held) if (root === null) min = Math.min(min, since);
+    return min;
   }
 
   /** The time at which the next lease expires, or null if there are no leases. */

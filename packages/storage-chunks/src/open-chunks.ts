@@ -22,9 +22,9 @@ import {
 } from '@smalti/core/steps';
 import { ChunkIndex } from './chunk-index.ts';
 import { ChunkStore } from './chunk-store.ts';
-import { failed, full } from './errors.ts';
+import { failedError, fullError } from './errors.ts';
 import type { Environment } from './files/environment.ts';
-import { type ChunksOwner, directoryOf, encodeIdentity, ownerIn } from './files/identity-file.ts';
+import { type ChunksOwner, directoryChecks, encodeIdentity, readOwner } from './files/identity-file.ts';
 import { PackFiles } from './files/pack-files.ts';
 import { replaceFile } from './files/small-files.ts';
 import { type ChunksOptions, checkOptions } from './options.ts';
@@ -68,7 +68,7 @@ export function openChunks(
   given: OpenChunks,
   done?: StoreCallback<SnapshotStore | null>,
 ): Promise<SnapshotStore> | undefined {
-  return openStore(openSteps(given), given, { full, failed }, done);
+  return openStore(openSteps(given), given, { full: fullError, failed: failedError }, done);
 }
 
 /**
@@ -82,8 +82,8 @@ export function findChunksOwner(
   given: Pick<OpenChunks, 'disk' | 'scheduler' | 'hasher'>,
 ): Promise<ChunksOwner | null> {
   return new Promise((resolve, reject) => {
-    const steps = ownerIn(given.disk, given.hasher);
-    openStore(steps, given, { full, failed }, (error, owner) =>
+    const steps = readOwner(given.disk, given.hasher);
+    openStore(steps, given, { full: fullError, failed: failedError }, (error, owner) =>
       error === null ? resolve(owner) : reject(error),
     );
   });
@@ -99,7 +99,7 @@ function* openSteps(given: OpenChunks): Steps<SnapshotStore> {
   const watched = watchOpens(disk, (file) => {
     canReadNow = typeof file.readNow === 'function';
   });
-  const { lock, identity } = yield* enterDirectory(watched, directoryOf(owner, disk.location, hasher));
+  const { lock, identity } = yield* enterDirectory(watched, directoryChecks(owner, disk.location, hasher));
   const index = new ChunkIndex();
   const files = new PackFiles(env, index);
   try {

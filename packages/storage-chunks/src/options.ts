@@ -28,24 +28,26 @@ export type CheckedOptions = Required<ChunksOptions>;
 /** @throws SmaltiError `BAD_OPTION`. */
 export function checkOptions(options: ChunksOptions): CheckedOptions {
   return {
-    packBytes: whole('packBytes', options.packBytes ?? 16 * 1024 * 1024, 64 * 1024, 256 * 1024 * 1024),
-    batchBytes: whole('batchBytes', options.batchBytes ?? 4 * 1024 * 1024, 4096, 16 * 1024 * 1024),
-    collectAfterMs: whole('collectAfterMs', options.collectAfterMs ?? 1000, 0, 86_400_000),
-    graceMs: whole('graceMs', options.graceMs ?? 60_000, 0, 86_400_000),
-    collectBytesPerSecond: whole('collectBytesPerSecond', options.collectBytesPerSecond ?? 1e12, 4096, 1e12),
-    verifyAtOpen: flag('verifyAtOpen', options.verifyAtOpen ?? false),
+    packBytes: checkInteger('packBytes', options.packBytes ?? 16 * 1024 * 1024, 64 * 1024, 256 * 1024 * 1024),
+    batchBytes: checkInteger('batchBytes', options.batchBytes ?? 4 * 1024 * 1024, 4096, 16 * 1024 * 1024),
+    collectAfterMs: checkInteger('collectAfterMs', options.collectAfterMs ?? 1000, 0, 86_400_000),
+    graceMs: checkInteger('graceMs', options.graceMs ?? 60_000, 0, 86_400_000),
+    collectBytesPerSecond: checkInteger(
+      'collectBytesPerSecond',
+      options.collectBytesPerSecond ?? 1e12,
+      4096,
+      1e12,
+    ),
+    verifyAtOpen: checkBoolean('verifyAtOpen', options.verifyAtOpen ?? false),
   };
 }
 
-function whole(name: string, value: number, least: number, most: number): number {
-  if (Number.isSafeInteger(value) && value >= least && value <= most) return value;
-  throw new SmaltiError(
-    'BAD_OPTION',
-    `${name} must be a whole number from ${least} to ${most}, not ${value}`,
-  );
+function checkInteger(name: string, value: number, min: number, max: number): number {
+  if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
+  throw new SmaltiError('BAD_OPTION', `${name} must be a whole number from ${min} to ${max}, not ${value}`);
 }
 
-function flag(name: string, value: boolean): boolean {
+function checkBoolean(name: string, value: boolean): boolean {
   if (typeof value === 'boolean') return value;
   throw new SmaltiError('BAD_OPTION', `${name} must be true or false, not ${String(value)}`);
 }

@@ -26,7 +26,7 @@ const BLOCK_BYTES = 4096;
 const MANIFEST_PAUSES_MS = [100, 400, 1_500];
 
 /** The batch with the highest number. Only this batch can be readable from the page cache without being durable. */
-interface Newest {
+interface NewestBatch {
   sequence: number;
   chunks: readonly NamedChunk[];
 }
@@ -44,7 +44,7 @@ export interface FoundManifests {
  */
 export function* recover(env: Environment, index: ChunkIndex, files: PackFiles): Steps<FoundManifests> {
   const names = yield* list(env.disk);
-  const newest: Newest = { sequence: 0, chunks: [] };
+  const newest: NewestBatch = { sequence: 0, chunks: [] };
   // Read the packs in the order they were written, so that the later of two copies of a chunk wins.
   const numbers = names.flatMap((name) => packNumber(name) ?? []).sort((a, b) => a - b);
   const { indexFiles } = files;
@@ -61,7 +61,7 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
   yield* indexFiles.removeDistrusted();
   // The newest batch may not be durable.
   indexFiles.omit(newest.sequence);
-  files.goOnAfter(newest.sequence);
+  files.continueAfter(newest.sequence);
   if (newest.chunks.length > 0) yield* files.write(newest.chunks);
   const found = yield* readManifests(env, names);
   // Index files come last, so that they do not take the space that the start needs.
@@ -72,11 +72,11 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
 /** Scans a sealed pack again, and adds the chunks that the index lacks. As at a start, those of its newest batch are rewritten. */
 export function* rescanPack(env: Environment, index: ChunkIndex, files: PackFiles, pack: Pack): Steps<void> {
   const scanned: Pack = { ...pack, end: 0, hasUnscanned: false };
-  const newest: Newest = { sequence: 0, chunks: [] };
+  const newest: NewestBatch = { sequence: 0, chunks: [] };
   const places = new Map<ChunkName, readonly [at: number, length: number]>();
   const set: ChunkIndex['set'] = (name, _, at, length) => void places.set(name, [at, length]);
   yield* readPack(env, { set }, scanned, new Map(), newest);
-  files.goOnAfter(newest.sequence);
+  files.continueAfter(newest.sequence);
   for (const [name] of newest.chunks) places.delete(name);
   for (const [name, place] of places) if (!index.has(name)) index.set(name, pack, ...place);
   pack.end = Math.max(pack.end, scanned.end);
@@ -100,7 +100,7 @@ function* readPack(
   index: Pick<ChunkIndex, 'set'>,
   pack: Pack,
   listed: ReadonlyMap<number, ListedBatch>,
-  newest: Newest,
+  newest: NewestBatch,
 ): Steps<{ readonly intact: readonly ListedBatch[]; readonly hasUnlisted: boolean }> {
   const length = pack.allocated;
   const intact: ListedBatch[] = [];

@@ -52,7 +52,7 @@ export function* markTree(
     return answers;
   }
   try {
-    const search = reach(root, env.hasher, (name) => index.isWhole(name, generation));
+    const search = reach(root, env.hasher, (name) => index.isComplete(name, generation));
     for (let step = search.next(); step.done !== true; ) {
       if ('names' in step.value) {
         const unreadable: ChunkName[] = [];
@@ -93,7 +93,7 @@ export function* markTree(
   for (const row of rows.reverse()) {
     if (timeSlice.did(1)) yield* rest(timeSlice.elapsedMs);
     if (index.packOf(row) === null) return { chunk: index.nameOf(row), why: 'is damaged', rows, lostParents };
-    index.setWhole(row, generation);
+    index.setComplete(row, generation);
   }
   return null;
 }

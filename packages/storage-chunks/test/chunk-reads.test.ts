@@ -6,7 +6,7 @@ import { PackFiles } from '../src/files/pack-files.ts';
 import { checkpoint, SMALL, World, withPacks } from './world.ts';
 
 /** A disk that counts reads of packs. */
-function counting(disk: Disk, reads: { count: number; bytes: number }): Disk {
+function countingDisk(disk: Disk, reads: { count: number; bytes: number }): Disk {
   return withPacks(disk, (file) => ({
     readAt: (offset, length, done) => {
       reads.count += 1;
@@ -17,7 +17,7 @@ function counting(disk: Disk, reads: { count: number; bytes: number }): Disk {
 }
 
 /** Requests all the chunks in one event loop turn. */
-function all(world: World, store: SnapshotStore, names: readonly ChunkName[]): (Uint8Array | null)[] {
+function readAll(world: World, store: SnapshotStore, names: readonly ChunkName[]): (Uint8Array | null)[] {
   return world.call<(Uint8Array | null)[]>((done) => {
     const found: (Uint8Array | null)[] = [];
     let left = names.length;
@@ -35,36 +35,36 @@ describe('chunks that are requested in one turn', () => {
   it('are read together, in whatever order, and twice if they are asked for twice', () => {
     const world = new World();
     const reads = { count: 0, bytes: 0 };
-    const store = world.open({}, { disk: counting(world.node.ports.disk, reads) });
+    const store = world.open({}, { disk: countingDisk(world.node.ports.disk, reads) });
     const { manifest, chunks } = checkpoint(1, 300);
     world.keep(store, { manifest, chunks });
     reads.count = 0;
     const names = [...chunks.keys()].reverse();
-    expect(all(world, store, [...names, ...names])).toEqual(
+    expect(readAll(world, store, [...names, ...names])).toEqual(
       [...names, ...names].map((name) => chunks.get(name)),
     );
     expect(reads.count).toBe(1);
     const some = names.filter((_, i) => i % 9 === 0);
-    expect(all(world, store, some)).toEqual(some.map((name) => chunks.get(name)));
+    expect(readAll(world, store, some)).toEqual(some.map((name) => chunks.get(name)));
     expect(reads.count).toBe(2);
   });
 
   it('are read within bounds, however many and however far apart they are', () => {
     const world = new World();
     const reads = { count: 0, bytes: 0 };
-    const store = world.open({}, { disk: counting(world.node.ports.disk, reads) });
+    const store = world.open({}, { disk: countingDisk(world.node.ports.disk, reads) });
     const { manifest, chunks } = checkpoint(1, 12_000);
     world.keep(store, { manifest, chunks });
     const names = [...chunks.keys()];
     const bytes = [...chunks.values()].reduce((sum, { length }) => sum + length, 0);
     reads.count = 0;
-    expect(all(world, store, names).includes(null)).toBe(false);
+    expect(readAll(world, store, names).includes(null)).toBe(false);
     expect(reads.count).toBeGreaterThan(1);
     expect(reads.count).toBeLessThan(10);
     const ends = [names[0], names.at(-2)] as ChunkName[];
     reads.count = 0;
     reads.bytes = 0;
-    expect(all(world, store, ends)).toEqual(ends.map((name) => chunks.get(name)));
+    expect(readAll(world, store, ends)).toEqual(ends.map((name) => chunks.get(name)));
     expect(reads.count).toBe(2);
     expect(reads.bytes).toBeLessThan(bytes / 100);
   });
@@ -80,7 +80,7 @@ describe('chunks that are requested in one turn', () => {
     world.node.disk.corrupt('pack-0000000001', pack.indexOf(chunks.get(rotten) as Uint8Array) + 9);
     let reports = 0;
     store.onDamage?.(() => reports++);
-    const found = all(world, store, names);
+    const found = readAll(world, store, names);
     expect(names.filter((_, i) => found[i] === null)).toEqual([rotten]);
     expect(names.filter((name) => !store.has(name))).toEqual([rotten]);
     expect(reports).toBe(1);
@@ -161,7 +161,7 @@ describe('chunks that are requested in one turn', () => {
     world.keep(store, { manifest, chunks });
     const names = [...chunks.keys()].slice(0, 10);
     world.node.disk.fail({ kind: 'read', code: 'io' });
-    expect(all(world, store, names)).toEqual(names.map((name) => chunks.get(name)));
+    expect(readAll(world, store, names)).toEqual(names.map((name) => chunks.get(name)));
   });
 });
 

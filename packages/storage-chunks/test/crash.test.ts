@@ -13,7 +13,7 @@ interface Completed {
 }
 
 /** Runs every kind of operation on a store, one after another, and then calls `ended`. */
-function live(world: World, story: Completed, ended: () => void): void {
+function runWorkload(world: World, story: Completed, ended: () => void): void {
   openChunks({ ...world.node.ports, owner: OWNER, options: SMALL }, (error, store) => {
     if (error !== null || store === null) throw error;
     const steps: ((next: (error: Error | null) => void) => void)[] = [];
@@ -49,7 +49,7 @@ function live(world: World, story: Completed, ended: () => void): void {
 }
 
 /** Runs the workload and crashes at the given stage of a disk operation. Returns false if there is no such operation. */
-function liveUntil(
+function runUntilCrash(
   world: World,
   story: Completed,
   operation: number,
@@ -63,7 +63,7 @@ function liveUntil(
     crashed = true;
     crash();
   });
-  live(world, story, () => {
+  runWorkload(world, story, () => {
     over = true;
   });
   world.sim.runUntilSync(() => over || crashed, 600_000);
@@ -106,7 +106,7 @@ describe('a crash at any operation of the disk', () => {
           const story: Completed = { committed: new Set(), dropped: new Set() };
           const choice = choose(new SimRandom(`${operation} ${stage}`));
           const end = (): void => (choice === 'kill' ? world.node.kill() : world.node.crash(choice));
-          if (!liveUntil(world, story, operation, stage, end)) break;
+          if (!runUntilCrash(world, story, operation, stage, end)) break;
           crashes += 1;
           world.node.restart();
           expectSound(world, story);
@@ -126,7 +126,7 @@ describe('a crash at any operation of the disk', () => {
     for (let operation = 1; ; operation++) {
       const world = new World();
       const story: Completed = { committed: new Set(), dropped: new Set() };
-      if (!liveUntil(world, story, operation, 'applied', () => world.node.kill())) break;
+      if (!runUntilCrash(world, story, operation, 'applied', () => world.node.kill())) break;
       world.node.restart();
       const seen = world.open().manifests();
       world.node.crash({ keep: 'nothing' });

@@ -12,11 +12,11 @@ import { nameOfChunk } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { type CrashChoice, type DiskOperation, SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { type Checkpoint, checkpointOf, World } from './world.ts';
+import { buildCheckpoint, type Checkpoint, World } from './world.ts';
 
 /** Checkpoints 1 to 5. Each shares its first half with all others. */
 const CHECKPOINTS = [1, 2, 3, 4, 5].map((index) =>
-  checkpointOf(
+  buildCheckpoint(
     index,
     Array.from({ length: 16 }, (_, i) => ({
       key: textCodec.encode(`key ${100 + i}`),

@@ -11,10 +11,10 @@ it.each([
   ['collectAfterMs', 1_000, 0, DAY],
   ['graceMs', 60_000, 0, DAY],
   ['collectBytesPerSecond', 1e12, 4 * KIB, 1e12],
-] as const)('the option %s is %i, or from %i to %i', (name, byDefault, least, most) => {
+] as const)('the option %s is %i, or from %i to %i', (name, byDefault, min, max) => {
   expect(checkOptions({})[name]).toBe(byDefault);
-  for (const value of [least, most]) expect(checkOptions({ [name]: value })[name]).toBe(value);
-  for (const value of [least - 1, most + 1, least + 0.5]) {
+  for (const value of [min, max]) expect(checkOptions({ [name]: value })[name]).toBe(value);
+  for (const value of [min - 1, max + 1, min + 0.5]) {
     const refused = expect.objectContaining({ code: 'BAD_OPTION', message: expect.stringContaining(name) });
     expect(() => checkOptions({ [name]: value })).toThrow(refused);
   }

@@ -23,7 +23,7 @@ async function open(): Promise<SnapshotStore> {
   });
 }
 
-function reported<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+function awaitCallback<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });
@@ -35,20 +35,20 @@ it('keeps checkpoints on a real disk', async () => {
   const all = [checkpoint(1, 1500), checkpoint(2, 1500)];
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   for (const { manifest, chunks } of all) {
-    const puts = [...chunks].map((chunk) => reported((done) => store.put(new Map([chunk]), done)));
+    const puts = [...chunks].map((chunk) => awaitCallback((done) => store.put(new Map([chunk]), done)));
     await Promise.all(puts);
-    await reported((done) => store.commit(manifest, done));
+    await awaitCallback((done) => store.commit(manifest, done));
   }
   lease.release();
-  await reported((done) => store.close(done));
+  await awaitCallback((done) => store.close(done));
   store = await open();
   expect(store.manifests()).toEqual(all.map(({ manifest }) => manifest));
   for (const { chunks } of all) {
     for (const [name, bytes] of chunks) {
-      const got = await reported<Uint8Array | null>((done) => store.get(name, done));
+      const got = await awaitCallback<Uint8Array | null>((done) => store.get(name, done));
       expect(got !== null && Buffer.from(got).equals(bytes)).toBe(true);
     }
   }
-  await reported((done) => store.close(done));
+  await awaitCallback((done) => store.close(done));
   expect(readdirSync(folder).filter((name) => name.startsWith('pack-')).length).toBeGreaterThan(2);
 });

@@ -32,15 +32,15 @@ function slowWorld() {
   };
   const store = world.open({ ...SMALL, batchBytes: 1024 * 1024 }, slow);
   /** Runs until `isOver` or idle. Returns the duration of the longest turn and the total, in milliseconds. */
-  const turns = (isOver: () => boolean): { most: number; all: number } => {
+  const turns = (isOver: () => boolean): { longest: number; all: number } => {
     const began = spentMs;
-    let most = 0;
+    let longest = 0;
     for (let before = spentMs; !isOver() && world.sim.step(); before = spentMs) {
-      most = Math.max(most, spentMs - before);
+      longest = Math.max(longest, spentMs - before);
     }
-    return { most, all: spentMs - began };
+    return { longest, all: spentMs - began };
   };
-  const during = (submit: (done: StoreCallback) => void): { most: number; all: number } => {
+  const during = (submit: (done: StoreCallback) => void): { longest: number; all: number } => {
     let reported = false;
     submit((error) => {
       expect(error).toBe(null);
@@ -61,9 +61,9 @@ describe('the event loop is blocked for only milliseconds, however slow the mach
     const { store, during } = slowWorld();
     // Copy the chunks, as if received from a peer: locally created chunks count as verified already.
     const chunks = new Map([...first.chunks].map(([name, bytes]) => [name, bytes.slice()]));
-    const { most, all } = during((done) => store.put(chunks, done));
+    const { longest, all } = during((done) => store.put(chunks, done));
     expect(all).toBeGreaterThan(300);
-    expect(most).toBeLessThanOrEqual(TURN_MS);
+    expect(longest).toBeLessThanOrEqual(TURN_MS);
     // The chunks are not hashed again on a second put.
     expect(during((done) => store.put(chunks, done)).all).toBe(0);
   });
@@ -71,9 +71,9 @@ describe('the event loop is blocked for only milliseconds, however slow the mach
   it('while a checkpoint is checked for completeness', () => {
     const { store, during } = slowWorld();
     during((done) => store.put(first.chunks, done));
-    const { most, all } = during((done) => store.commit(first.manifest, done));
+    const { longest, all } = during((done) => store.commit(first.manifest, done));
     expect(all).toBeGreaterThan(50);
-    expect(most).toBeLessThanOrEqual(TURN_MS);
+    expect(longest).toBeLessThanOrEqual(TURN_MS);
   });
 
   it('while garbage is collected', () => {
@@ -83,9 +83,9 @@ describe('the event loop is blocked for only milliseconds, however slow the mach
       during((done) => store.commit(manifest, done));
     }
     during((done) => store.drop(first.manifest.anchor, done));
-    const { most, all } = turns(() => false);
+    const { longest, all } = turns(() => false);
     expect(all).toBeGreaterThan(50);
-    expect(most).toBeLessThanOrEqual(TURN_MS);
+    expect(longest).toBeLessThanOrEqual(TURN_MS);
     const gone = [...first.chunks.keys()].filter((name) => !store.has(name));
     expect(gone.length).toBeGreaterThan(50);
     expect(world.missing(store, second)).toEqual([]);

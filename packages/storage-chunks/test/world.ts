@@ -43,10 +43,10 @@ export function checkpoint(index: number, count = 30): Checkpoint {
     key: textCodec.encode(`key ${String(i).padStart(6, '0')}`),
     value: new SimRandom(`item ${i} ${i % 10 === index % 10 ? index : ''}`).bytes(60),
   }));
-  return checkpointOf(index, items);
+  return buildCheckpoint(index, items);
 }
 
-export function checkpointOf(index: number, items: readonly SnapshotItem[]): Checkpoint {
+export function buildCheckpoint(index: number, items: readonly SnapshotItem[]): Checkpoint {
   const anchor = cursor(1, index);
   const cutter = new CheckpointCutter({
     header: {

@@ -1,7 +1,7 @@
 import { silentMeter, textCodec } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { type Checkpoint, checkpointOf, SMALL, World } from './world.ts';
+import { buildCheckpoint, type Checkpoint, SMALL, World } from './world.ts';
 
 const [KEYS, VALUE_BYTES, CHECKPOINTS] = [1_500, 60, 8];
 
@@ -22,7 +22,7 @@ it.each([
   };
   const world = new World();
   const store = world.open({ ...SMALL, batchBytes: 32 * 1024 }, { meter: { ...silentMeter, count } });
-  const kept: Checkpoint[] = [checkpointOf(1, items)];
+  const kept: Checkpoint[] = [buildCheckpoint(1, items)];
   world.keep(store, kept[0] as Checkpoint);
   writtenBytes = 0;
   for (let index = 2; index <= CHECKPOINTS; index++) {
@@ -33,7 +33,7 @@ it.each([
       item.value = random.bytes(VALUE_BYTES);
       commandBytes += item.key.length + VALUE_BYTES;
     }
-    kept.push(checkpointOf(index, items));
+    kept.push(buildCheckpoint(index, items));
     world.keep(store, kept.at(-1) as Checkpoint);
     for (const { manifest } of kept.splice(0, kept.length - 2))
       world.call((done) => store.drop(manifest.anchor, done));

@@ -18,11 +18,11 @@ export interface LogHost {
   /** Queues a change. Changes complete in order, in a later event loop turn. */
   submit(owner: object, keep: () => SmaltiError | null, done: StoreCallback): void;
   /** Runs `work` in a later event loop turn. */
-  answer(work: () => void): void;
+  defer(work: () => void): void;
   /** The error of a store that failed or was closed, or null. */
   fault(): SmaltiError | null;
   /** Returns a `STORAGE_FULL` error if `bytes` more bytes do not fit, and otherwise null. */
-  lacking(bytes: number): SmaltiError | null;
+  checkSpace(bytes: number): SmaltiError | null;
   closed(log: MemoryLog): void;
 }
 
@@ -31,7 +31,7 @@ export class MemoryLog implements GroupLog {
   readonly group: GroupId;
   readonly #host: LogHost;
   /** The state after all completed changes. It outlives the store. */
-  readonly #kept: LogState;
+  readonly #completed: LogState;
   /** The state after all submitted changes. */
   #visible: LogState;
   #closed = false;
@@ -39,7 +39,7 @@ export class MemoryLog implements GroupLog {
   constructor(group: GroupId, kept: LogState, host: LogHost) {
     this.group = group;
     this.#host = host;
-    this.#kept = kept;
+    this.#completed = kept;
     this.#visible = kept.clone();
   }
 
@@ -84,7 +84,7 @@ export class MemoryLog implements GroupLog {
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void {
     if (this.#refuse(done)) return;
     const entries = this.#visible.read(first, last, maxBytes);
-    this.#host.answer(() => done(null, entries));
+    this.#host.defer(() => done(null, entries));
   }
 
   prunePrefix(through: Index, done: StoreCallback): void {
@@ -92,7 +92,7 @@ export class MemoryLog implements GroupLog {
     const { last } = this.#visible;
     if (through > last.index) {
       const message = `cannot prune ${this.group} through ${through}: the log ends at ${last.index}`;
-      this.#host.answer(() => done(new SmaltiError('STORAGE_RANGE', message)));
+      this.#host.defer(() => done(new SmaltiError('STORAGE_RANGE', message)));
       return;
     }
     this.#submit((state) => state.prune(through), 0, done);
@@ -105,8 +105,8 @@ export class MemoryLog implements GroupLog {
 
   probe(bytes: number, done: StoreCallback): void {
     if (this.#refuse(done)) return;
-    const error = this.#host.lacking(bytes);
-    this.#host.answer(() => done(error));
+    const error = this.#host.checkSpace(bytes);
+    this.#host.defer(() => done(error));
   }
 
   close(done: StoreCallback): void {
@@ -122,14 +122,14 @@ export class MemoryLog implements GroupLog {
 
   /** Reverts the getters to the completed state. The store calls this after refusing pending changes. */
   rollBack(): void {
-    this.#visible = this.#kept.clone();
+    this.#visible = this.#completed.clone();
   }
 
   #submit(change: (state: LogState) => void, bytes: number, done: StoreCallback): void {
     change(this.#visible);
     const keep = (): SmaltiError | null => {
-      const full = bytes > 0 ? this.#host.lacking(bytes) : null;
-      if (full === null) change(this.#kept);
+      const full = bytes > 0 ? this.#host.checkSpace(bytes) : null;
+      if (full === null) change(this.#completed);
       return full;
     };
     this.#host.submit(this, keep, done);
@@ -140,7 +140,7 @@ export class MemoryLog implements GroupLog {
       ? new SmaltiError('STORAGE_CLOSED', `the log of ${this.group} is closed`)
       : null;
     const error = this.#host.fault() ?? closed;
-    if (error !== null) this.#host.answer(() => done(error, undefined as T));
+    if (error !== null) this.#host.defer(() => done(error, undefined as T));
     return error !== null;
   }
 }

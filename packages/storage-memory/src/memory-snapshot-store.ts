@@ -94,7 +94,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const error = this.#fault;
     const bytes = this.#read(name);
-    this.#answer(() => done(error, error === null ? bytes : null));
+    this.#defer(() => done(error, error === null ? bytes : null));
   }
 
   getNow(name: ChunkName): Uint8Array | null {
@@ -106,18 +106,18 @@ export class MemorySnapshotStore implements SnapshotStore {
       const actual = nameOfChunk(bytes, this.#options.hasher);
       if (actual === name) continue;
       const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
-      this.#answer(() => done(new SmaltiError('STORAGE_CORRUPT', message)));
+      this.#defer(() => done(new SmaltiError('STORAGE_CORRUPT', message)));
       return;
     }
     const copies = [...chunks].map(([name, bytes]) => [name, Uint8Array.from(bytes)] as const);
-    this.#submit(() => this.#keep(copies), done);
+    this.#submit(() => this.#storeChunks(copies), done);
   }
 
   commit(manifest: Manifest, done: StoreCallback): void {
     const kept = { ...manifest };
     let refused: SmaltiError | null = null;
     const commit = (): null => {
-      const { missing } = this.#reach(kept.root);
+      const { missing } = this.#findReachable(kept.root);
       if (missing !== undefined) {
         const message = `the checkpoint at ${showCursor(kept.anchor)} is incomplete: chunk ${missing} is missing`;
         refused = new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { part: missing } });
@@ -161,13 +161,13 @@ export class MemorySnapshotStore implements SnapshotStore {
   onFault(listener: (error: SmaltiError) => void): void {
     if (this.#fault?.code === 'STORAGE_CLOSED') return;
     this.#onFault = listener;
-    if (this.#fault !== null) this.#answer(() => this.#reportFault());
+    if (this.#fault !== null) this.#defer(() => this.#reportFault());
   }
 
   close(done: StoreCallback): void {
     this.#onFault = null;
     if (this.#fault !== null) {
-      this.#answer(() => done(null));
+      this.#defer(() => done(null));
       return;
     }
     this.#fault = new SmaltiError('STORAGE_CLOSED', 'the checkpoints are closed');
@@ -188,7 +188,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     const error = new SmaltiError('STORAGE_FAILED', 'injected fault');
     this.#fault = error;
     const pending = this.#queue.takeAll();
-    this.#answer(() => {
+    this.#defer(() => {
       for (const { done } of pending) done(error);
       this.#reportFault();
     });
@@ -213,17 +213,17 @@ export class MemorySnapshotStore implements SnapshotStore {
 
   #submit(keep: () => SmaltiError | null, done: StoreCallback): void {
     const fault = this.#fault;
-    if (fault !== null) this.#answer(() => done(fault));
+    if (fault !== null) this.#defer(() => done(fault));
     else this.#queue.submit({ owner: {}, keep, done });
   }
 
-  #answer(work: () => void): void {
+  #defer(work: () => void): void {
     this.#options.scheduler.nextTurn(() => {
       if (!this.#crashed) work();
     });
   }
 
-  #keep(chunks: readonly (readonly [ChunkName, Uint8Array])[]): SmaltiError | null {
+  #storeChunks(chunks: readonly (readonly [ChunkName, Uint8Array])[]): SmaltiError | null {
     const { parts: kept } = this.data;
     const fresh = chunks.filter(([name]) => !kept.has(name));
     const wanted = [...kept.values(), ...fresh.map(([, bytes]) => bytes)].reduce(
@@ -240,7 +240,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   }
 
   /** Returns the chunks reachable from `root`, the first missing one, and whether the loss of an inner node hides others. */
-  #reach(root: ChunkName) {
+  #findReachable(root: ChunkName) {
     const { parts: chunks } = this.data;
     const names = new Set<ChunkName>();
     let missing: ChunkName | undefined;
@@ -282,7 +282,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     const needed = new Set(leases.filter(({ root }) => root === null).flatMap(({ put }) => [...put]));
     let isPaused = false;
     for (const root of roots) {
-      const { names, lacksParent } = this.#reach(root);
+      const { names, lacksParent } = this.#findReachable(root);
       for (const name of names) needed.add(name);
       // The children of a lost inner node are unknown, and a repair may need them.
       isPaused ||= lacksParent && this.data.manifests.some((manifest) => manifest.root === root);

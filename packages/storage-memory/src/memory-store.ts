@@ -95,14 +95,14 @@ export class MemoryStore implements LogStore {
   openGroup(group: GroupId, done: StoreCallback<GroupLog>): void {
     const error = this.#fault ?? this.#openTwice(group);
     if (error !== null) {
-      this.#answer(() => done(error, undefined as unknown as GroupLog));
+      this.#defer(() => done(error, undefined as unknown as GroupLog));
       return;
     }
     const kept = this.data.groups.get(group) ?? new LogState();
     this.data.groups.set(group, kept);
     const log = new MemoryLog(group, kept, this.#host);
     this.#open.set(group, log);
-    this.#answer(() => done(null, log));
+    this.#defer(() => done(null, log));
   }
 
   onFault(listener: (error: SmaltiError) => void): void {
@@ -113,7 +113,7 @@ export class MemoryStore implements LogStore {
     if (this.#fault !== null) {
       const error = this.#fault;
       this.data.inUse = false;
-      this.#answer(() => done(error.code === 'STORAGE_CLOSED' ? null : error));
+      this.#defer(() => done(error.code === 'STORAGE_CLOSED' ? null : error));
       return;
     }
     this.#fault = new SmaltiError('STORAGE_CLOSED', `the store of ${this.identity.node} is closed`);
@@ -142,7 +142,7 @@ export class MemoryStore implements LogStore {
     });
     this.#fault = error;
     const pending = this.#queue.takeAll();
-    this.#answer(() => {
+    this.#defer(() => {
       for (const { done } of pending) done(error);
       if (pending.length === 0) this.#onFault?.(error);
     });
@@ -154,7 +154,7 @@ export class MemoryStore implements LogStore {
       : null;
   }
 
-  #answer(work: () => void): void {
+  #defer(work: () => void): void {
     this.#scheduler.nextTurn(() => {
       if (!this.#crashed) work();
     });
@@ -163,9 +163,9 @@ export class MemoryStore implements LogStore {
   #makeHost(): LogHost {
     return {
       submit: (owner, keep, done) => this.#queue.submit({ owner, keep, done }),
-      answer: (work) => this.#answer(work),
+      defer: (work) => this.#defer(work),
       fault: () => this.#fault,
-      lacking: (bytes) => this.#lacking(bytes),
+      checkSpace: (bytes) => this.#checkSpace(bytes),
       closed: (log) => this.#open.delete(log.group),
     };
   }
@@ -179,7 +179,7 @@ export class MemoryStore implements LogStore {
       replace: (bytes, done) => {
         const fault = this.#fault;
         if (fault !== null) {
-          this.#answer(() => done(fault));
+          this.#defer(() => done(fault));
           return;
         }
         const keep = (): null => {
@@ -191,7 +191,7 @@ export class MemoryStore implements LogStore {
     };
   }
 
-  #lacking(bytes: number): SmaltiError | null {
+  #checkSpace(bytes: number): SmaltiError | null {
     let used = 0;
     for (const log of this.data.groups.values()) used += log.bytes;
     if (used + bytes <= this.capacity) return null;

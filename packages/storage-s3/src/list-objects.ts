@@ -1,8 +1,8 @@
 /** Lists a bucket with ListObjectsV2, and with its predecessor if the server lacks it. */
 import type { ArchiveObject } from '@smalti/core';
 import type { S3Client } from './s3-client.ts';
-import { codeOf, type S3Response } from './s3-response.ts';
-import { elementsOf, textOf } from './xml.ts';
+import { parseErrorCode, type S3Response } from './s3-response.ts';
+import { findElements, findText } from './xml.ts';
 
 /** The storage classes whose objects must be restored before they can be read. `GLACIER_IR` is readable at once. */
 const COLD_CLASSES = new Set(['GLACIER', 'DEEP_ARCHIVE']);
@@ -78,7 +78,7 @@ async function readPage(
   const path = `/?${query.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&')}`;
   const request = { what, action: 'ListBucket', path } as const;
   const response = await client.send(request, signal);
-  if ('list-type' in cursor && (response.status === 501 || UNSUPPORTED_CODES.has(codeOf(response))))
+  if ('list-type' in cursor && (response.status === 501 || UNSUPPORTED_CODES.has(parseErrorCode(response))))
     return null;
   if (response.status !== 200) throw client.refusal(response);
   const page = parsePage(client, response, prefix);
@@ -92,31 +92,31 @@ async function readPage(
 }
 
 function parsePage(client: S3Client, { what, body }: S3Response, prefix: string): Page {
-  const [xml] = elementsOf(new TextDecoder().decode(body), 'ListBucketResult');
+  const [xml] = findElements(new TextDecoder().decode(body), 'ListBucketResult');
   if (xml === undefined) {
     const advice =
       'check that the endpoint is the S3 API and not a web console, and does not name the bucket';
     throw client.failure(what, `the response is not an S3 listing; ${advice}`, true);
   }
-  const isEncoded = textOf(xml, 'EncodingType') === 'url';
+  const isEncoded = findText(xml, 'EncodingType') === 'url';
   const decode = (text = ''): string =>
     isEncoded ? (new URLSearchParams(`k=${text}`).get('k') ?? '') : text;
-  const objects = elementsOf(xml, 'Contents').map((entry): ArchiveObject => {
-    const [key, bytes] = [decode(textOf(entry, 'Key')), Number(textOf(entry, 'Size'))];
+  const objects = findElements(xml, 'Contents').map((entry): ArchiveObject => {
+    const [key, bytes] = [decode(findText(entry, 'Key')), Number(findText(entry, 'Size'))];
     if (key === '' || !key.startsWith(prefix) || !Number.isSafeInteger(bytes))
       throw client.failure(what, 'the listing has an invalid entry', true);
-    const storedAt = Date.parse(textOf(entry, 'LastModified') ?? '');
-    const isRestored = textOf(entry, 'IsRestoreInProgress') === 'false';
-    const isCold = COLD_CLASSES.has(textOf(entry, 'StorageClass') ?? '') && !isRestored;
+    const storedAt = Date.parse(findText(entry, 'LastModified') ?? '');
+    const isRestored = findText(entry, 'IsRestoreInProgress') === 'false';
+    const isCold = COLD_CLASSES.has(findText(entry, 'StorageClass') ?? '') && !isRestored;
     return { key, bytes, ...(storedAt >= 0 && { storedAt }), ...(isCold && { isCold }) };
   });
-  const nextToken = textOf(xml, 'NextContinuationToken') ?? '';
-  const flag = textOf(xml, 'IsTruncated')?.trim().toLowerCase();
+  const nextToken = findText(xml, 'NextContinuationToken') ?? '';
+  const flag = findText(xml, 'IsTruncated')?.trim().toLowerCase();
   const isFull = objects.length >= client.settings.pageKeys;
   return {
     objects,
     isTruncated: flag === undefined ? isFull || nextToken !== '' : flag !== 'false',
     nextToken,
-    nextMarker: decode(textOf(xml, 'NextMarker')),
+    nextMarker: decode(findText(xml, 'NextMarker')),
   };
 }

@@ -77,11 +77,11 @@ const HOST_ADVICE =
 type Parameters = { [Name in (typeof PARAMETERS)[number]]?: string };
 
 /** @throws SmaltiError `BAD_OPTION`. Messages never show a part of the URL that may contain a secret. */
-export function settingsOf(options: S3ArchiveOptions): S3Settings {
+export function resolveSettings(options: S3ArchiveOptions): S3Settings {
   const { environment = process.env, pageKeys = MAX_PAGE_KEYS } = options;
   const { bucket, segments, search } = parseUrl(options.url);
   const location = `s3://${[bucket, ...segments].join('/')}`;
-  const given = parametersOf(location, search);
+  const given = parseParameters(location, search);
   for (const name of PARAMETERS) if (options[name]) given[name] = unwrap(options[name]);
   const variable = (name: string): string => unwrap(environment[name]);
   const region = given.region || variable('AWS_REGION') || variable('AWS_DEFAULT_REGION') || 'us-east-1';
@@ -103,10 +103,10 @@ export function settingsOf(options: S3ArchiveOptions): S3Settings {
     throw badOption(`${location}: auth=role cannot be given with credentials; give only one of them`);
   return {
     location,
-    bucketUrl: bucketUrlOf(location, server, bucket, addressing),
+    bucketUrl: buildBucketUrl(location, server, bucket, addressing),
     prefix: segments.map((segment) => `${segment}/`).join(''),
     region,
-    sseHeaders: sseHeadersOf(location, given),
+    sseHeaders: buildSseHeaders(location, given),
     credentials: usesRole
       ? roleCredentials(location, region)
       : keyCredentials(location, options, environment),
@@ -132,7 +132,7 @@ function parseUrl(url: string): { bucket: string; segments: string[]; search: st
 }
 
 /** Accepts `sse-kms-key-id` and `sse_kms_key_id` for `sseKmsKeyId`. */
-function parametersOf(location: string, search: string): Parameters {
+function parseParameters(location: string, search: string): Parameters {
   const parameters: Parameters = {};
   for (const [key, value] of new URLSearchParams(search)) {
     const name = PARAMETERS.find((each) => each.toLowerCase() === key.replaceAll(/[-_]/g, '').toLowerCase());
@@ -147,7 +147,7 @@ function parametersOf(location: string, search: string): Parameters {
   return parameters;
 }
 
-function bucketUrlOf(location: string, endpoint: string, bucket: string, addressing: string): string {
+function buildBucketUrl(location: string, endpoint: string, bucket: string, addressing: string): string {
   const url = /^https?:\/\/[^@?#\s]+$/i.test(endpoint) ? URL.parse(endpoint) : null;
   if (url === null) {
     throw badOption(
@@ -165,7 +165,7 @@ function bucketUrlOf(location: string, endpoint: string, bucket: string, address
   return `${url.protocol}//${bucket}.${url.host}${path}`;
 }
 
-function sseHeadersOf(location: string, given: Parameters): Record<string, string> {
+function buildSseHeaders(location: string, given: Parameters): Record<string, string> {
   const sse = oneOf(location, 'sse', given, ['AES256', 'aws:kms', 'aws:kms:dsse']);
   const { sseKmsKeyId: key } = given;
   if (key === undefined) return sse === undefined ? {} : { 'x-amz-server-side-encryption': sse };

@@ -1,8 +1,8 @@
 import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError } from '@smalti/core';
 import { listObjects } from './list-objects.ts';
-import { type S3ArchiveOptions, type S3Settings, settingsOf } from './options.ts';
+import { resolveSettings, type S3ArchiveOptions, type S3Settings } from './options.ts';
 import { S3Client } from './s3-client.ts';
-import { codeOf, isAbsent, isForeign } from './s3-response.ts';
+import { isAbsent, isForeign, parseErrorCode } from './s3-response.ts';
 
 const KEY = /^[\w-]+(\/[\w-]+)*$/;
 
@@ -19,7 +19,7 @@ const KEY = /^[\w-]+(\/[\w-]+)*$/;
  * ```
  */
 export function s3Archive(options: S3ArchiveOptions): CheckpointArchive {
-  return new S3Archive(settingsOf(options));
+  return new S3Archive(resolveSettings(options));
 }
 
 /**
@@ -29,7 +29,7 @@ export function s3Archive(options: S3ArchiveOptions): CheckpointArchive {
  * @throws SmaltiError `BAD_OPTION`.
  */
 export async function openS3Archive(options: S3ArchiveOptions): Promise<CheckpointArchive> {
-  const settings = settingsOf(options);
+  const settings = resolveSettings(options);
   await settings.credentials.load?.();
   return new S3Archive(settings);
 }
@@ -80,7 +80,11 @@ class S3Archive implements CheckpointArchive {
     if (status === 416) return new Uint8Array(0);
     if (isAbsent(response)) return null;
     // AWS denies a missing key unless s3:ListBucket covers the whole bucket, but policies often limit that permission to a prefix.
-    if (status === 403 && codeOf(response) === 'AccessDenied' && (await this.#isUnlisted(key, signal)))
+    if (
+      status === 403 &&
+      parseErrorCode(response) === 'AccessDenied' &&
+      (await this.#isUnlisted(key, signal))
+    )
       return null;
     if (status !== 206 && (status !== 200 || isForeign(response))) throw this.#client.refusal(response);
     const contentRange = response.headers.get('content-range');

@@ -5,10 +5,10 @@ import { AwsV4Signer } from 'aws4fetch';
 import { findCredentialFlaw, type S3Credentials, trimCredentials } from './credentials.ts';
 import type { S3Settings } from './options.ts';
 import {
-  codeOf,
   explainRefusal,
   explainUnreachable,
   isExpiredToken,
+  parseErrorCode,
   reasonOf,
   type S3Response,
 } from './s3-response.ts';
@@ -50,7 +50,7 @@ export class S3Client {
       // Redirects are not followed, so the data and the session token go only to the configured endpoint.
       const response = await fetch(url, { method, headers, body, redirect: 'manual', signal });
       const { status } = response;
-      return { what, action, credentials, status, headers: response.headers, body: await bodyOf(response) };
+      return { what, action, credentials, status, headers: response.headers, body: await readBody(response) };
     } catch (error) {
       signal.throwIfAborted();
       throw this.failure(what, explainUnreachable(error, url.origin), true);
@@ -60,7 +60,7 @@ export class S3Client {
   /** Returns the error for an unexpected response. */
   refusal(response: S3Response): SmaltiError {
     const { reason, retryable } = explainRefusal(response, this.settings);
-    const code = codeOf(response);
+    const code = parseErrorCode(response);
     if (isExpiredToken(code)) this.settings.credentials.expire?.();
     return this.failure(
       response.what,
@@ -133,7 +133,7 @@ async function checksumHeader(body: Uint8Array, sha256: Uint8Array): Promise<Rec
   return { 'content-md5': md5.digest('base64') };
 }
 
-async function bodyOf({ body }: Response): Promise<Uint8Array> {
+async function readBody({ body }: Response): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   let length = 0;
   for await (const piece of body ?? []) {

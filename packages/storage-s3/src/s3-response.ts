@@ -1,7 +1,7 @@
 /** Interprets the responses of an S3 server, and explains its errors to an operator. */
 import { findCredentialFlaw, type S3Credentials } from './credentials.ts';
 import type { S3Settings } from './options.ts';
-import { textOf } from './xml.ts';
+import { findText } from './xml.ts';
 
 /** A response, with the facts of its request that explain a refusal. */
 export interface S3Response {
@@ -49,8 +49,8 @@ const DENIAL_HINTS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the code of an error document, or an empty string. */
-export function codeOf(response: S3Response): string {
-  return /^[\w.]{1,64}$/.exec(textOf(headOf(response), 'Code') ?? '')?.[0] ?? '';
+export function parseErrorCode(response: S3Response): string {
+  return /^[\w.]{1,64}$/.exec(findText(decodeBodyStart(response), 'Code') ?? '')?.[0] ?? '';
 }
 
 /** Returns true if the error code means that the temporary credentials must be renewed. */
@@ -60,7 +60,7 @@ export function isExpiredToken(code: string): boolean {
 
 /** A 404 can also mean a missing bucket, or a proxy without a route. */
 export function isAbsent(response: S3Response): boolean {
-  return response.status === 404 && codeOf(response) === 'NoSuchKey';
+  return response.status === 404 && parseErrorCode(response) === 'NoSuchKey';
 }
 
 /**
@@ -69,9 +69,13 @@ export function isAbsent(response: S3Response): boolean {
  */
 export function isForeign(response: S3Response): boolean {
   const { action, headers, body } = response;
-  const isPage = /^\s*<(!doctype html|html|head|body)\b/i.test(headOf(response));
+  const isPage = /^\s*<(!doctype html|html|head|body)\b/i.test(decodeBodyStart(response));
   if (action !== 'GetObject')
-    return isPage || codeOf(response) !== '' || (!headers.has('etag') && /^\s*[^\s<]/.test(headOf(response)));
+    return (
+      isPage ||
+      parseErrorCode(response) !== '' ||
+      (!headers.has('etag') && /^\s*[^\s<]/.test(decodeBodyStart(response)))
+    );
   // An object may itself start with HTML.
   return isPage
     ? !headers.has('x-amz-request-id') && isHtml(headers)
@@ -84,13 +88,13 @@ export function explainRefusal(
   settings: S3Settings,
 ): { readonly reason: string; readonly retryable: boolean } {
   const { status } = response;
-  const code = codeOf(response);
+  const code = parseErrorCode(response);
   const isBusy = RETRYABLE_STATUS.has(status) && !LOCKED_CODE.test(code);
   const isOutage = isBusy || RETRYABLE_CODES.has(code) || THROTTLING_CODE.test(code);
   const isRenewable = isExpiredToken(code) && settings.credentials.expire !== undefined;
   const advice = isOutage ? 'the server is overloaded or unavailable' : adviceFor(response, code, settings);
   return {
-    reason: `${`HTTP ${status} ${code}`.trim()}; ${advice}${messageOf(response)}`,
+    reason: `${`HTTP ${status} ${code}`.trim()}; ${advice}${formatMessage(response)}`,
     // A proxy may serve a page of its own during an outage.
     retryable: isOutage || isRenewable || status < 300,
   };
@@ -117,7 +121,7 @@ export function reasonOf(error: unknown): string {
 
 function adviceFor(response: S3Response, code: string, settings: S3Settings): string {
   const { status, headers, action, credentials } = response;
-  const region = headers.get('x-amz-bucket-region') ?? textOf(headOf(response), 'Region') ?? '';
+  const region = headers.get('x-amz-bucket-region') ?? findText(decodeBodyStart(response), 'Region') ?? '';
   const isDenied = status === 401 || status === 403;
   const { origin } = new URL(settings.bucketUrl);
   const notS3 = `the response does not come from S3; check that the endpoint ${origin} is the S3 API, and not a web console`;
@@ -142,18 +146,18 @@ function adviceFor(response: S3Response, code: string, settings: S3Settings): st
     return `the server redirects to ${target}, and redirects are not followed: correct the endpoint or the region`;
   }
   if (isDenied) return `check the credentials, and that they allow s3:${action}${DENIAL_HINTS[action] ?? ''}`;
-  if (/encrypt|kms/i.test(headOf(response)))
+  if (/encrypt|kms/i.test(decodeBodyStart(response)))
     return 'check sse and sseKmsKeyId, and that the server supports them';
   return `check the endpoint ${origin}, the addressing and the region`;
 }
 
 /** Returns the server's own message in brackets, without the credentials, which some servers quote. */
-function messageOf(response: S3Response): string {
-  let message = textOf(headOf(response), 'Message') ?? '';
+function formatMessage(response: S3Response): string {
+  let message = findText(decodeBodyStart(response), 'Message') ?? '';
   for (const secret of Object.values(response.credentials))
     if (secret) message = message.replaceAll(secret, '***');
   message = message.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
-  return message === '' || message === codeOf(response)
+  return message === '' || message === parseErrorCode(response)
     ? ''
     : ` (server: ${message.slice(0, MAX_MESSAGE_LENGTH)})`;
 }
@@ -162,6 +166,6 @@ function isHtml(headers: Headers): boolean {
   return headers.get('content-type')?.includes('html') ?? true;
 }
 
-function headOf({ body }: S3Response): string {
+function decodeBodyStart({ body }: S3Response): string {
   return new TextDecoder().decode(body.subarray(0, MAX_ERROR_BYTES));
 }

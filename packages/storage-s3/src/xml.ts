@@ -3,7 +3,7 @@
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
 /** Returns the raw content of each element with this name. */
-export function elementsOf(xml: string, name: string): string[] {
+export function findElements(xml: string, name: string): string[] {
   return xml
     .split(new RegExp(`<${name}(?:\\s[^<>]*)?>`))
     .slice(1)
@@ -11,8 +11,8 @@ export function elementsOf(xml: string, name: string): string[] {
 }
 
 /** Returns the text of the first element with this name. */
-export function textOf(xml: string, name: string): string | undefined {
-  return elementsOf(xml, name)[0]?.replaceAll(
+export function findText(xml: string, name: string): string | undefined {
+  return findElements(xml, name)[0]?.replaceAll(
     /&(?:#(\d{1,6}|x[\da-f]{1,5})|(\w+));/gi,
     (all, code, entity) =>
       code === undefined ? (ENTITIES[entity] ?? all) : String.fromCodePoint(Number(`0${code}`)),

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { settingsOf } from '../src/options.ts';
+import { resolveSettings } from '../src/options.ts';
 
 const environment = { AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'hidden' };
 
-// `settingsOf` does no I/O, so no test case sends a request.
+// `resolveSettings` does no I/O, so no test case sends a request.
 it.each([
   ['s3://b', {}, 'https://b.s3.us-east-1.amazonaws.com', ''],
   ['s3://b/x//y/', { AWS_REGION: 'eu-west-1' }, 'https://b.s3.eu-west-1.amazonaws.com', 'x/y/'],
@@ -31,7 +31,7 @@ it.each([
   ['s3://b?addressing=path', {}, 'https://s3.us-east-1.amazonaws.com/b', ''],
   ['s3://b/x?addressing=virtual', { AWS_ENDPOINT_URL: 'https://s3.test:9/\n' }, 'https://b.s3.test:9', 'x/'],
 ])('resolves %j with the variables %j', (url, variables, bucketUrl, prefix) => {
-  expect(settingsOf({ url, environment: { ...environment, ...variables } })).toMatchObject({
+  expect(resolveSettings({ url, environment: { ...environment, ...variables } })).toMatchObject({
     bucketUrl,
     prefix,
   });
@@ -57,15 +57,17 @@ it.each([
   ['s3://b?sseKmsKeyId=', /invalid sseKmsKeyId/],
   ['s3://b?auth=iam', /invalid auth: use key or role/],
 ])('refuses %s without showing a secret', (url, message) => {
-  expect(() => settingsOf({ url, environment })).toThrow(message);
-  expect(() => settingsOf({ url, environment })).not.toThrow(/hidden/);
+  expect(() => resolveSettings({ url, environment })).toThrow(message);
+  expect(() => resolveSettings({ url, environment })).not.toThrow(/hidden/);
 });
 
 it('requires credentials', () => {
-  expect(() => settingsOf({ url: 's3://b', environment: {} })).toThrow(/set AWS_ACCESS_KEY_ID.*auth=role/);
+  expect(() => resolveSettings({ url: 's3://b', environment: {} })).toThrow(
+    /set AWS_ACCESS_KEY_ID.*auth=role/,
+  );
 });
 
 it('refuses a role together with credentials', () => {
   const credentials = { accessKeyId: 'key', secretAccessKey: 'hidden' };
-  expect(() => settingsOf({ url: 's3://b?auth=role', credentials })).toThrow(/give only one/);
+  expect(() => resolveSettings({ url: 's3://b?auth=role', credentials })).toThrow(/give only one/);
 });

@@ -25,7 +25,7 @@ const WAL_PAGES = 256;
 const MAX_BLOB_BYTES = 500_000_000;
 
 /** A named metadata value. */
-export type Fact = string | Uint8Array;
+export type MetadataValue = string | Uint8Array;
 
 /**
  * The tables of a database. This process has exclusive access to the database until it closes it. Entries are keyed by log number and
@@ -58,7 +58,7 @@ export class LogTables {
       }
       // Temporary tables let an empty database be read like any other.
       if (isNew) this.#database.exec(purpose === 'write' ? SCHEMA : TEMPORARY_SCHEMA);
-      const damage = this.#ask('PRAGMA quick_check(1)');
+      const damage = this.#queryValue('PRAGMA quick_check(1)');
       invariant(damage === 'ok', String(damage));
       this.#statements = prepare(this.#database);
     } catch (error) {
@@ -80,23 +80,23 @@ export class LogTables {
   }
 
   /** Returns all metadata values by name. */
-  facts(): ReadonlyMap<string, Fact> {
-    const facts = new Map<string, Fact>();
+  readMetadata(): ReadonlyMap<string, MetadataValue> {
+    const facts = new Map<string, MetadataValue>();
     for (const { name, value, sum } of this.#statements.facts.iterate()) {
-      const fact = value as Fact;
-      invariant(sumOfFact(String(name), fact) === sum, `checksum mismatch in ${name}`);
+      const fact = value as MetadataValue;
+      invariant(metadataChecksum(String(name), fact) === sum, `checksum mismatch in ${name}`);
       facts.set(String(name), fact);
     }
     return facts;
   }
 
-  keepFact(name: string, value: Fact): void {
-    this.#statements.keepFact.run(name, value, sumOfFact(name, value));
+  writeMetadata(name: string, value: MetadataValue): void {
+    this.#statements.keepFact.run(name, value, metadataChecksum(name, value));
   }
 
   /** Returns the total number of entries in all logs. */
   countEntries(): number {
-    return Number(this.#ask('SELECT count(*) FROM entries'));
+    return Number(this.#queryValue('SELECT count(*) FROM entries'));
   }
 
   /** Yields entries `first` to `last`, inclusive. */
@@ -124,10 +124,10 @@ export class LogTables {
   }
 
   /** Inserts and deletes a blob of `bytes` bytes, which leaves free pages in the file for later writes. */
-  makeRoom(bytes: number): void {
-    const { takeRoom, giveRoom } = this.#statements;
-    this.transaction(() => takeRoom.run(Math.min(bytes, MAX_BLOB_BYTES)));
-    this.transaction(() => giveRoom.run());
+  preallocate(bytes: number): void {
+    const { insertFiller, deleteFiller } = this.#statements;
+    this.transaction(() => insertFiller.run(Math.min(bytes, MAX_BLOB_BYTES)));
+    this.transaction(() => deleteFiller.run());
   }
 
   close(): void {
@@ -144,9 +144,9 @@ export class LogTables {
   /** Returns true if the database is empty. @throws SmaltiError if it belongs to another program or has another format version. */
   #isNew(file: string): boolean {
     const [application, version, tables] = [
-      this.#ask('PRAGMA application_id'),
-      this.#ask('PRAGMA user_version'),
-      this.#ask('SELECT count(*) FROM sqlite_schema'),
+      this.#queryValue('PRAGMA application_id'),
+      this.#queryValue('PRAGMA user_version'),
+      this.#queryValue('SELECT count(*) FROM sqlite_schema'),
     ];
     if (application === 0 && tables === 0) return true;
     if (application !== APPLICATION_ID) {
@@ -159,12 +159,12 @@ export class LogTables {
   }
 
   /** Runs a query that returns a single value. */
-  #ask(query: string): unknown {
+  #queryValue(query: string): unknown {
     return Object.values(this.#database.prepare(query).get() ?? {})[0];
   }
 }
 
-function sumOfFact(name: string, value: Fact): number {
+function metadataChecksum(name: string, value: MetadataValue): number {
   return crc32(value, crc32(name));
 }
 
@@ -177,7 +177,7 @@ function prepare(database: DatabaseSync) {
     ),
     append: database.prepare('INSERT INTO entries (log, place, frame, sum) VALUES (?, ?, ?, ?)'),
     remove: database.prepare('DELETE FROM entries WHERE log = ? AND place BETWEEN ? AND ?'),
-    takeRoom: database.prepare('INSERT INTO room (bytes) VALUES (zeroblob(?))'),
-    giveRoom: database.prepare('DELETE FROM room'),
+    insertFiller: database.prepare('INSERT INTO room (bytes) VALUES (zeroblob(?))'),
+    deleteFiller: database.prepare('DELETE FROM room'),
   };
 }

@@ -16,18 +16,18 @@ export class Reserve {
   }
 
   /** Reserves the space, unless it is already reserved. @throws Error `ENOSPC`. */
-  take(): void {
+  acquire(): void {
     if (this.#bytes() === RESERVE_BYTES) return;
     try {
       writeFileSync(this.#file, new Uint8Array(RESERVE_BYTES), { mode: 0o600 });
     } catch (error) {
-      this.give();
+      this.release();
       throw error;
     }
   }
 
   /** Releases the reserved space. Returns false if there was none. */
-  give(): boolean {
+  release(): boolean {
     const wasThere = this.#bytes() > 0;
     removeFile(this.#file);
     return wasThere;

@@ -37,7 +37,7 @@ interface SavedHead extends Omit<LogHead, 'group' | 'configuration'> {
 }
 
 /** An index beyond any possible entry. */
-const END = Number.MAX_SAFE_INTEGER;
+const MAX_INDEX = Number.MAX_SAFE_INTEGER;
 
 /** Stores a node's logs in an SQLite database. Its methods block, so it should run in a worker thread. */
 export class SqliteMedium implements LogMedium {
@@ -61,7 +61,7 @@ export class SqliteMedium implements LogMedium {
   }
 
   async load(): Promise<KeptLogs | null> {
-    return this.#do(() => {
+    return this.#translateErrors(() => {
       const inspected = this.#inspect();
       if (this.#isForeign(inspected)) return inspected;
       this.#opened = new LogTables(this.#connect(this.location), this.location, 'write');
@@ -69,31 +69,31 @@ export class SqliteMedium implements LogMedium {
       if (this.#isForeign(kept)) return kept;
       // After a failed sync, a process can read data that is not on the disk. The SQLite checkpoint writes that data to the disk again.
       this.#unlessFull(() => this.#tables.checkpoint());
-      this.#unlessFull(() => this.#reserve.take());
+      this.#unlessFull(() => this.#reserve.acquire());
       return kept;
     });
   }
 
   async commit(changes: readonly LogChange[]): Promise<void> {
     try {
-      this.#do(() => this.#keep(changes));
+      this.#translateErrors(() => this.#writeChanges(changes));
     } catch (error) {
       if (!isFull(error)) throw error;
-      if (changes.every(({ kind }) => kind !== 'append')) this.#reserve.give();
+      if (changes.every(({ kind }) => kind !== 'append')) this.#reserve.release();
       // An SQLite checkpoint may fit into the database's free pages, which makes the write-ahead log's space reusable.
       this.#unlessFull(() => this.#tables.checkpoint());
-      this.#do(() => this.#keep(changes));
+      this.#translateErrors(() => this.#writeChanges(changes));
     }
   }
 
   async read(group: GroupId, first: Index, last: Index): Promise<readonly Entry[]> {
-    return this.#do(() => [...this.#tables.read(this.#headOf(group).log, first, last)]);
+    return this.#translateErrors(() => [...this.#tables.read(this.#headOf(group).log, first, last)]);
   }
 
   async makeRoom(bytes: number): Promise<void> {
     this.#unlessFull(() => this.#tables.checkpoint());
-    this.#do(() => this.#tables.makeRoom(bytes));
-    this.#unlessFull(() => this.#reserve.take());
+    this.#translateErrors(() => this.#tables.preallocate(bytes));
+    this.#unlessFull(() => this.#reserve.acquire());
   }
 
   async close(): Promise<void> {
@@ -137,7 +137,7 @@ export class SqliteMedium implements LogMedium {
     let identity: StoreIdentity | null = null;
     let record: Uint8Array = new Uint8Array(0);
     this.#heads.clear();
-    for (const [name, fact] of tables.facts()) {
+    for (const [name, fact] of tables.readMetadata()) {
       if (name === 'identity') identity = JSON.parse(String(fact)) as StoreIdentity;
       else if (name === 'record') record = fact as Uint8Array;
       else this.#heads.set(name as GroupId, JSON.parse(String(fact)) as SavedHead);
@@ -154,11 +154,11 @@ export class SqliteMedium implements LogMedium {
     return kept !== null && kept.identity.node !== this.#node;
   }
 
-  #keep(changes: readonly LogChange[]): void {
+  #writeChanges(changes: readonly LogChange[]): void {
     const heads = new Map<GroupId, SavedHead>();
     this.#tables.transaction(() => {
       for (const change of changes) this.#apply(change, heads);
-      for (const [group, head] of heads) this.#tables.keepFact(group, JSON.stringify(head));
+      for (const [group, head] of heads) this.#tables.writeMetadata(group, JSON.stringify(head));
     });
     for (const [group, head] of heads) this.#heads.set(group, head);
   }
@@ -166,11 +166,11 @@ export class SqliteMedium implements LogMedium {
   #apply(change: LogChange, heads: Map<GroupId, SavedHead>): void {
     const tables = this.#tables;
     if (change.kind === 'identity') {
-      tables.keepFact('identity', JSON.stringify(change.identity));
+      tables.writeMetadata('identity', JSON.stringify(change.identity));
       return;
     }
     if (change.kind === 'record') {
-      tables.keepFact('record', change.bytes);
+      tables.writeMetadata('record', change.bytes);
       return;
     }
     const { group } = change;
@@ -180,7 +180,7 @@ export class SqliteMedium implements LogMedium {
         tables.append(head.log, change.entries);
         break;
       case 'truncate':
-        tables.remove(head.log, change.from, END);
+        tables.remove(head.log, change.from, MAX_INDEX);
         break;
       case 'base': {
         const { base, configuration } = change;
@@ -201,13 +201,13 @@ export class SqliteMedium implements LogMedium {
   /** Runs work that can be postponed, and ignores a full disk. */
   #unlessFull(work: () => void): void {
     try {
-      this.#do(work);
+      this.#translateErrors(work);
     } catch (error) {
       if (!isFull(error)) throw error;
     }
   }
 
-  #do<T>(work: () => T): T {
+  #translateErrors<T>(work: () => T): T {
     try {
       return work();
     } catch (error) {
@@ -222,5 +222,5 @@ function outlineIn(
   { log, configuration, ...head }: SavedHead,
 ): LogOutline {
   const [inForce = null] = readFrames(fromHex(configuration ?? ''));
-  return outlineOf({ ...head, group, configuration: inForce }, tables.read(log, 0, END));
+  return outlineOf({ ...head, group, configuration: inForce }, tables.read(log, 0, MAX_INDEX));
 }

@@ -8,7 +8,7 @@ import type { WorkerReply, WorkerRequest } from './thread-protocol.ts';
 const { file, node } = workerData as { readonly file: string; readonly node: PeerId };
 const medium = new SqliteMedium(file, node);
 
-async function answerTo(question: WorkerRequest): Promise<unknown> {
+async function handleRequest(question: WorkerRequest): Promise<unknown> {
   switch (question.kind) {
     case 'load':
       return await medium.load();
@@ -30,7 +30,7 @@ async function answerTo(question: WorkerRequest): Promise<unknown> {
 async function answer(question: WorkerRequest): Promise<void> {
   let reply: WorkerReply;
   try {
-    reply = { refusal: null, value: await answerTo(question) };
+    reply = { refusal: null, value: await handleRequest(question) };
   } catch (error) {
     const { code, message, retryable, outcome, details } = storageErrorOf(error, medium.location);
     reply = { refusal: { code, message, facts: { retryable, outcome, details } }, value: null };

@@ -12,7 +12,7 @@ import type { KeptLogs, LogChange, LogMedium } from '@smalti/core/storage';
 import type { SentChange, WorkerReply, WorkerRequest } from './thread-protocol.ts';
 
 /** The worker's entry point, which is next to this file in both the sources and the build. */
-const THREAD = new URL(
+const WORKER_ENTRY = new URL(
   import.meta.url.endsWith('.ts') ? './sqlite-thread.ts' : './sqlite-thread.js',
   import.meta.url,
 );
@@ -27,13 +27,13 @@ export class ThreadedMedium implements LogMedium {
   readonly location: string;
   readonly #thread: Worker;
   #waiting: Waiting | null = null;
-  #dead: Error | null = null;
+  #exitError: Error | null = null;
 
   constructor(file: string, node: PeerId) {
     this.location = file;
     // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide it.
     const execArgv = ['--disable-warning=ExperimentalWarning'];
-    this.#thread = new Worker(THREAD, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
+    this.#thread = new Worker(WORKER_ENTRY, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
     this.#thread.on('message', (answer: WorkerReply) => this.#onReply(answer));
     this.#thread.on('error', (error) => this.#end(error));
     this.#thread.on('exit', () => this.#end(new Error('the database thread has exited')));
@@ -41,7 +41,7 @@ export class ThreadedMedium implements LogMedium {
   }
 
   load(): Promise<KeptLogs | null> {
-    return this.#ask({ kind: 'load' });
+    return this.#request({ kind: 'load' });
   }
 
   commit(changes: readonly LogChange[]): Promise<void> {
@@ -51,25 +51,25 @@ export class ThreadedMedium implements LogMedium {
         change.kind === 'append' ? { ...change, entries: joinFrames(change.entries).slice() } : change,
     );
     const frames = sent.flatMap((change) => (change.kind === 'append' ? [change.entries.buffer] : []));
-    return this.#ask({ kind: 'commit', changes: sent }, frames);
+    return this.#request({ kind: 'commit', changes: sent }, frames);
   }
 
   async read(group: GroupId, first: Index, last: Index): Promise<readonly Entry[]> {
-    return readFrames(await this.#ask<Uint8Array>({ kind: 'read', group, first, last }));
+    return readFrames(await this.#request<Uint8Array>({ kind: 'read', group, first, last }));
   }
 
   makeRoom(bytes: number): Promise<void> {
-    return this.#ask({ kind: 'make-room', bytes });
+    return this.#request({ kind: 'make-room', bytes });
   }
 
   async close(): Promise<void> {
-    await this.#ask({ kind: 'close' });
+    await this.#request({ kind: 'close' });
   }
 
-  #ask<T>(question: WorkerRequest, owned: readonly ArrayBuffer[] = []): Promise<T> {
+  #request<T>(question: WorkerRequest, owned: readonly ArrayBuffer[] = []): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (this.#dead !== null) {
-        reject(this.#dead);
+      if (this.#exitError !== null) {
+        reject(this.#exitError);
         return;
       }
       this.#waiting = { resolve: resolve as Waiting['resolve'], reject };
@@ -88,7 +88,7 @@ export class ThreadedMedium implements LogMedium {
   }
 
   #end(error: Error): void {
-    this.#dead ??= error;
+    this.#exitError ??= error;
     this.#waiting?.reject(error);
     this.#waiting = null;
   }

@@ -16,12 +16,12 @@ export const inlineStore: LogStoreFactory = {
 };
 
 /** A crash is imitated by copying the files, whether or not they were synced. So a RAM disk is sufficient, and it makes syncs free. */
-const MEMORY = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
+const TEMP_ROOT = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 class InlineHarness implements LogStoreHarness {
-  readonly #folder = mkdtempSync(join(MEMORY, 'smalti-sqlite-'));
+  readonly #folder = mkdtempSync(join(TEMP_ROOT, 'smalti-sqlite-'));
   readonly #opened: DatabaseSync[] = [];
-  #lives = 0;
+  #restarts = 0;
 
   async open(node: PeerId): Promise<LogStore> {
     const connect = (path: string): DatabaseSync => {
@@ -31,9 +31,9 @@ class InlineHarness implements LogStoreHarness {
     };
     const plugin = { name: 'inline', version: '0.0.0' };
     const { random, scheduler } = nodePlatform();
-    const life = this.#lives;
+    const life = this.#restarts;
     const mortal: Pick<Scheduler, 'endOfTurn'> = {
-      endOfTurn: (work) => scheduler.endOfTurn(() => life === this.#lives && work()),
+      endOfTurn: (work) => scheduler.endOfTurn(() => life === this.#restarts && work()),
     };
     return await storeOver(new SqliteMedium(this.#file, node, connect), {
       random,
@@ -54,7 +54,7 @@ class InlineHarness implements LogStoreHarness {
   /** Copies the files to a new location for the next store to open. The old store calls no more callbacks. */
   async crash(): Promise<void> {
     const before = this.#file;
-    this.#lives += 1;
+    this.#restarts += 1;
     for (const suffix of ['', '-wal']) {
       if (existsSync(before + suffix)) copyFileSync(before + suffix, this.#file + suffix);
     }
@@ -78,7 +78,7 @@ class InlineHarness implements LogStoreHarness {
   }
 
   get #file(): string {
-    return join(this.#folder, `${this.#lives}.db`);
+    return join(this.#folder, `${this.#restarts}.db`);
   }
 
   get #newest(): DatabaseSync {

@@ -1,10 +1,12 @@
 // A minimal program that writes, reads and must then exit on its own.
-import { commands, logOf, open, told } from './writing.ts';
+import { awaitCallback, commands, open, openLog } from './writing.ts';
 
 try {
   const store = await open(process.argv[2] ?? '');
-  const log = await logOf(store);
-  await told<void>((done) => log.write({ entries: commands(log.last.index + 1, log.last.index + 3) }, done));
+  const log = await openLog(store);
+  await awaitCallback<void>((done) =>
+    log.write({ entries: commands(log.last.index + 1, log.last.index + 3) }, done),
+  );
   console.log(log.last.index);
 } catch (error) {
   console.log((error as Error).message);

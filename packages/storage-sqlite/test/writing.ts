@@ -17,7 +17,7 @@ export const NODE = toPeerId('n1');
 export const GROUP = toGroupId('ab'.repeat(32));
 const framer = new Framer(toClusterId('cd'.repeat(16)), nodeHasher);
 
-export function told<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+export function awaitCallback<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });
@@ -36,6 +36,6 @@ export function open(file: string): Promise<LogStore> {
   return openSqlite({ ...nodePlatform(), file, node: NODE });
 }
 
-export function logOf(store: LogStore): Promise<GroupLog> {
-  return told((done) => store.openGroup(GROUP, done));
+export function openLog(store: LogStore): Promise<GroupLog> {
+  return awaitCallback((done) => store.openGroup(GROUP, done));
 }

@@ -1,6 +1,6 @@
 import { DiskError, SmaltiError } from '@smalti/core';
 
-const REPAIR =
+const REPAIR_ADVICE =
   'The log cannot be trusted beyond that point. If a majority of the nodes have their data, move the ' +
   'directory aside: the node then rejoins as a new incarnation and fetches the log from its peers. Otherwise, ' +
   'restore the group from a backup. Do not put back an older copy of the directory: it lacks entries that ' +
@@ -15,7 +15,11 @@ export function corrupt(
   cause?: unknown,
 ): SmaltiError {
   const facts = { details: { location, file, offset }, ...(cause === undefined ? {} : { cause }) };
-  return new SmaltiError('STORAGE_CORRUPT', `${location}/${file}, byte ${offset}: ${what}. ${REPAIR}`, facts);
+  return new SmaltiError(
+    'STORAGE_CORRUPT',
+    `${location}/${file}, byte ${offset}: ${what}. ${REPAIR_ADVICE}`,
+    facts,
+  );
 }
 
 /** Returns true if the error only means that the disk is full. */
@@ -24,14 +28,14 @@ export function isFull(error: unknown): error is DiskError {
 }
 
 /** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. The write was not applied and can be retried. */
-export function full(location: string, cause: DiskError): SmaltiError {
+export function fullError(location: string, cause: DiskError): SmaltiError {
   const message = `no space is left at ${location} (${cause.message}): the write was refused, and writes resume once space is free. Check free bytes, inodes and quotas`;
   const facts = { retryable: true, details: { location }, cause };
   return new SmaltiError('STORAGE_FULL', message, { ...facts, outcome: 'not-applied' });
 }
 
 /** Creates the fatal error `STORAGE_FAILED` for a disk failure. */
-export function failed(location: string, cause: DiskError): SmaltiError {
+export function failedError(location: string, cause: DiskError): SmaltiError {
   const message =
     `${location}: ${cause.path}: ${cause.message}. The state of the disk is unknown, so this node must stop. ` +
     'Check the device, then start the node again';

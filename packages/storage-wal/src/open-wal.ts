@@ -15,8 +15,8 @@ import {
   silentMeter,
 } from '@smalti/core';
 import { enterDirectory, type LockedDirectory, openStore, release, type Steps } from '@smalti/core/steps';
-import { failed, full } from './errors.ts';
-import { beginDirectory, directoryOf, finishDirectory, ownerIn } from './files/directory.ts';
+import { failedError, fullError } from './errors.ts';
+import { beginDirectory, directoryChecks, finishDirectory, readOwner } from './files/directory.ts';
 import type { StorePorts } from './files/environment.ts';
 import { OpenFiles } from './files/open-files.ts';
 import { RecordFile } from './files/record-file.ts';
@@ -70,7 +70,12 @@ export function openWal(
   done?: StoreCallback<LogStore | null>,
 ): Promise<LogStore> | undefined {
   const { logger = silentLogger, meter = silentMeter } = given;
-  return openStore(openSteps({ ...given, logger, meter }), given, { full, failed }, done);
+  return openStore(
+    openSteps({ ...given, logger, meter }),
+    given,
+    { full: fullError, failed: failedError },
+    done,
+  );
 }
 
 /**
@@ -84,7 +89,7 @@ export function findWalOwner(
   given: Pick<OpenWal, 'disk' | 'scheduler' | 'hasher'>,
 ): Promise<StoreIdentity | null> {
   return new Promise((resolve, reject) => {
-    openStore(ownerIn(given), given, { full, failed }, (error, owner) =>
+    openStore(readOwner(given), given, { full: fullError, failed: failedError }, (error, owner) =>
       error === null ? resolve(owner) : reject(error),
     );
   });
@@ -95,7 +100,7 @@ function* openSteps(given: OpenWal & StorePorts): Steps<LogStore> {
   const disk = new OpenFiles(given.disk);
   let directory: LockedDirectory<StoreIdentity> | null = null;
   try {
-    directory = yield* enterDirectory(disk, directoryOf(given.node, given));
+    directory = yield* enterDirectory(disk, directoryChecks(given.node, given));
     const recovered = yield* recoverOrMake({ ...given, disk }, options, directory);
     const record = yield* RecordFile.open({ ...given, disk }, directory.names);
     disk.keep();

@@ -38,7 +38,7 @@ export class WalStore implements LogStore {
   readonly #reader: FrameReader;
   readonly #open = new Set<GroupId>();
   /** The number of groups that are being created. */
-  #making = 0;
+  #groupsInCreation = 0;
   #closing: StoreCallback[] | null = null;
   #closed = false;
 
@@ -71,18 +71,18 @@ export class WalStore implements LogStore {
       onClose: () => this.#open.delete(group),
     });
     const isNew = !this.#recovered.groups.has(group);
-    const { room } = this.#recovered.promises;
-    const tooMany = isNew && this.#recovered.groups.size + this.#making >= room;
+    const { capacity } = this.#recovered.hardStateFile;
+    const tooMany = isNew && this.#recovered.groups.size + this.#groupsInCreation >= capacity;
     const making = isNew && !tooMany ? 1 : 0;
-    this.#making += making;
+    this.#groupsInCreation += making;
     const onOpened = (error: SmaltiError | null): void => {
-      this.#making -= making;
+      this.#groupsInCreation -= making;
       if (error !== null) this.#open.delete(group);
       // On an error there is no log, but the callback's type cannot express that.
       done(error, error === null ? log : (undefined as unknown as GroupLog));
     };
     if (tooMany) {
-      const message = `a store holds at most ${room} groups: give this node's other groups another directory`;
+      const message = `a store holds at most ${capacity} groups: give this node's other groups another directory`;
       this.#recovered.env.scheduler.endOfTurn(() => onOpened(new SmaltiError('STORAGE_RANGE', message)));
       return;
     }
@@ -132,7 +132,7 @@ export class WalStore implements LogStore {
     yield* this.record.close();
     try {
       yield* this.#recovered.segments.close();
-      yield* call<void>((closed) => this.#recovered.promises.close(() => closed(null, undefined)));
+      yield* call<void>((closed) => this.#recovered.hardStateFile.close(() => closed(null, undefined)));
     } finally {
       yield* call<void>((released) => this.#lock.release((error) => released(error, undefined)));
     }

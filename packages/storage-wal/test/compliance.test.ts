@@ -46,11 +46,11 @@ describe('a planted bug', () => {
   });
 
   it('is found by the suite: a log that acknowledges before it syncs', async () => {
-    const hasty = simulatedLogStore({
+    const unsynced = simulatedLogStore({
       open: (ports, node) =>
         openWal({ ...ports, disk: withoutSync(ports.disk), node, options: { segmentBytes: 8192 } }),
     });
-    await expectFound(logStoreSuite(hasty, { seeds: 3 }));
+    await expectFound(logStoreSuite(unsynced, { seeds: 3 }));
   });
 });
 

@@ -35,7 +35,7 @@ function strideWithin(offset: number): number {
 }
 
 /** Creates a directory with a few batches. The last batch is several sectors long and lies in the last segment. */
-function scripted(): { world: World; before: string[]; all: string[] } {
+function createDirectory(): { world: World; before: string[]; all: string[] } {
   const world = new World();
   const store = world.open();
   const a = world.openLog(store);
@@ -76,7 +76,7 @@ interface Found {
 }
 
 /** Returns the contents of an opened store, or the error that prevented opening it. */
-function look(opened: Opened): Found | SmaltiError {
+function readStore(opened: Opened): Found | SmaltiError {
   if ('error' in opened) return opened.error;
   const { store, sim } = opened;
   const wait = <T>(submit: (done: CallbackResult<T>['done']) => void): T => {
@@ -116,7 +116,7 @@ describe('a damaged directory', () => {
   });
 
   it('either is refused or loses only its last batch and is in doubt, with any byte flipped (H42)', () => {
-    const { world, before, all } = scripted();
+    const { world, before, all } = createDirectory();
     const last = lastBatch(world);
     const outcomes = { whole: 0, doubt: 0, refused: 0 };
     let doubtful = 0;
@@ -127,7 +127,7 @@ describe('a damaged directory', () => {
         if (path === 'hard-state' && offset % (length / 2) >= 400) continue;
         const isLast = path === last.path && offset >= last.from && offset < last.to + SECTOR;
         if (isLast) doubtful += 1;
-        const found = look(
+        const found = readStore(
           openCopy(world.node.disk, (copy) => copy.corrupt(path, offset, 1 << (offset % 8))),
         );
         if (isError(found)) {
@@ -157,11 +157,11 @@ describe('a damaged directory', () => {
   }, 180_000);
 
   it('is opened without its last batch if that was torn at any byte (H42)', () => {
-    const { world, before, all } = scripted();
+    const { world, before, all } = createDirectory();
     const last = lastBatch(world);
     const bytes = world.node.disk.contents(last.path);
     for (let cut = last.from; cut <= last.to; cut += strideWithin(cut)) {
-      const found = look(
+      const found = readStore(
         openCopy(world.node.disk, (copy) => {
           for (let at = cut; at < last.to; at++) {
             const byte = bytes[at] ?? 0;
@@ -181,12 +181,12 @@ describe('a damaged directory', () => {
   }, 180_000);
 
   it('is opened without its last batch, whichever of its sectors were never written (H42)', () => {
-    const { world, before, all } = scripted();
+    const { world, before, all } = createDirectory();
     const last = lastBatch(world);
     const bytes = world.node.disk.contents(last.path);
     const count = (last.to - last.from) / SECTOR;
     for (let lost = 0; lost < 2 ** count; lost++) {
-      const found = look(
+      const found = readStore(
         openCopy(world.node.disk, (copy) => {
           for (let i = 0; i < count; i++) {
             if ((lost & (1 << i)) === 0) continue;
@@ -203,7 +203,7 @@ describe('a damaged directory', () => {
   });
 
   it('stays in doubt across restarts until the engine clears the flag (H42)', () => {
-    const { world, before } = scripted();
+    const { world, before } = createDirectory();
     const last = lastBatch(world);
     world.node.kill();
     world.node.disk.corrupt(last.path, last.to - 600);
@@ -221,7 +221,7 @@ describe('a damaged directory', () => {
   });
 
   it('finishes a truncation that a power loss interrupted, at every operation (H42)', () => {
-    const { world, before } = scripted();
+    const { world, before } = createDirectory();
     const last = lastBatch(world);
     world.node.kill();
     world.node.disk.corrupt(last.path, last.to - 600);
@@ -232,7 +232,7 @@ describe('a damaged directory', () => {
         if (once === null) break;
         stops += 1;
         for (const again of [once, interruptOpening(once, stop + 1, { keep }) ?? once]) {
-          const found = look(openCopy(again, () => {}));
+          const found = readStore(openCopy(again, () => {}));
           if (isError(found)) throw found;
           expect(found.entries).toEqual(before);
           expect(found.hardState).toEqual({ ...hard(2, OTHER_VOTE, 17), doubt: true });
@@ -243,9 +243,9 @@ describe('a damaged directory', () => {
   });
 
   it('is refused if a file is missing, and the error names it', () => {
-    const { world } = scripted();
+    const { world } = createDirectory();
     for (const path of world.node.disk.paths()) {
-      const found = look(
+      const found = readStore(
         openCopy(world.node.disk, (copy) => {
           copy.unlink(path, () => {});
         }),
@@ -287,7 +287,7 @@ describe('a damaged directory', () => {
       [3, 1],
       [0, 2],
     ] as const) {
-      const { world, all } = scripted();
+      const { world, all } = createDirectory();
       world.node.kill();
       world.node.restart();
       world.node.disk.fail({ kind: 'read', path: 'hard-state', after, times });
@@ -322,7 +322,7 @@ describe('a damaged directory', () => {
   });
 
   it('reports damage that a later read finds, and stops (H23)', () => {
-    const { world } = scripted();
+    const { world } = createDirectory();
     const store = world.reopen('kill');
     const log = world.openLog(store);
     let fault: SmaltiError | null = null;

@@ -12,7 +12,7 @@ export function openCopy(
   change: (copy: SimDisk) => void,
   options: WalOptions = SMALL,
 ): Opened {
-  const { sim, copy } = copyOf(original);
+  const { sim, copy } = cloneDisk(original);
   change(copy);
   while (sim.step());
   const reported = begin(sim, copy, options);
@@ -25,7 +25,7 @@ export function openCopy(
  * Returns null if opening finished earlier.
  */
 export function interruptOpening(original: SimDisk, stop: number, choice: CrashChoice): SimDisk | null {
-  const { sim, copy } = copyOf(original);
+  const { sim, copy } = cloneDisk(original);
   let operations = 0;
   let crashed = false;
   copy.onOperation((_, stage) => {
@@ -38,7 +38,7 @@ export function interruptOpening(original: SimDisk, stop: number, choice: CrashC
   return crashed ? copy : null;
 }
 
-function copyOf(original: SimDisk): { sim: Simulation; copy: SimDisk } {
+function cloneDisk(original: SimDisk): { sim: Simulation; copy: SimDisk } {
   const sim = new Simulation();
   return { sim, copy: original.clone(sim) };
 }

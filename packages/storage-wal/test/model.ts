@@ -23,7 +23,7 @@ export function lastOf({ base, entries }: Content): Cursor {
   return entries.at(-1) ?? base;
 }
 
-export function changed(content: Content, change: Change): Content {
+export function applyChange(content: Content, change: Change): Content {
   const { base, entries, hardState } = content;
   if (change.kind === 'write') {
     const { truncateFrom = Number.POSITIVE_INFINITY, entries: more = [] } = change.write;
@@ -55,17 +55,17 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
  * Renders contents as text. Two texts are equal exactly when the contents are equal. The entries' stamps distinguish entries with the
  * same index and term.
  */
-export function textOf({ base, entries, hardState }: Content): string {
+export function formatContent({ base, entries, hardState }: Content): string {
   const { term, vote, commit, doubt } = hardState;
   const names = entries.map(({ index, term: of, stamp }) => `${index}:${of}#${stamp}`).join(' ');
   return `${base.index}:${base.term} [${names}] ${term} ${vote?.slice(0, 2)} ${commit}${doubt ? ' doubt' : ''}`;
 }
 
-export function allText(contents: Contents): string {
-  return contents.map(textOf).join('\n');
+export function formatContents(contents: Contents): string {
+  return contents.map(formatContent).join('\n');
 }
 
-/** Renders a log's getters and the entries read from it, in the format of `textOf`. */
-export function shownBy(log: GroupLog, entries: readonly Entry[]): string {
-  return textOf({ base: log.base, entries, hardState: log.hardState });
+/** Renders a log's getters and the entries read from it, in the format of `formatContent`. */
+export function formatLog(log: GroupLog, entries: readonly Entry[]): string {
+  return formatContent({ base: log.base, entries, hardState: log.hardState });
 }

@@ -79,8 +79,8 @@ export class RandomChanges {
     const random = this.#random;
     const term = Math.max(hardState.term, atLeast) + (random.chance(0.4) ? 1 : 0);
     const vote = term === hardState.term ? (hardState.vote ?? random.pick(VOTES)) : random.pick(VOTES);
-    const room = Math.max(0, Math.min(last, hardState.commit + 3) - hardState.commit);
-    const commit = (hardState.commit + (random.chance(0.3) ? random.below(room + 1) : 0)) as Index;
+    const maxAdvance = Math.max(0, Math.min(last, hardState.commit + 3) - hardState.commit);
+    const commit = (hardState.commit + (random.chance(0.3) ? random.below(maxAdvance + 1) : 0)) as Index;
     const doubt = random.chance(0.05) ? !hardState.doubt : hardState.doubt;
     return { term: term as Term, vote, commit, doubt };
   }

@@ -9,16 +9,16 @@ import {
 } from '@smalti/core';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import {
-  allText,
+  applyChange,
   type Change,
   type Content,
   type Contents,
-  changed,
+  formatContent,
+  formatContents,
+  formatLog,
   lastOf,
   NOTHING,
-  shownBy,
   submit,
-  textOf,
 } from './model.ts';
 import { RandomChanges } from './random-changes.ts';
 import { CallbackResult, World } from './world.ts';
@@ -50,16 +50,16 @@ export class RandomHistory {
   /** The contents that the store has acknowledged as durable. */
   #durable: Contents;
   /** The changes submitted on top of the durable contents, in order. */
-  #underWay: InFlight[] = [];
+  #inFlight: InFlight[] = [];
   /** Contents that a partly failed write may have left on disk. A restart may find any of them, until a later write succeeds. */
-  #ghosts = new Map<string, Contents>();
+  #possibleContents = new Map<string, Contents>();
   #store: LogStore | null = null;
   #logs: GroupLog[] = [];
   #refusing: InFlight[] = [];
   #closing = false;
   #wasFull = false;
   #problem: Error | null = null;
-  #readsUnderWay = 0;
+  #readsInFlight = 0;
   /** Counts each kind of event, to check that the test exercises it. */
   readonly counts: Record<string, number> = {};
 
@@ -89,8 +89,8 @@ export class RandomHistory {
     this.#end(() => this.#stop());
   }
 
-  get #now(): Contents {
-    return this.#underWay.at(-1)?.after ?? this.#durable;
+  get #current(): Contents {
+    return this.#inFlight.at(-1)?.after ?? this.#durable;
   }
 
   #count(what: string): void {
@@ -118,7 +118,7 @@ export class RandomHistory {
   #complete(): void {
     const { sim } = this.#world;
     const idle = (): boolean =>
-      this.#problem !== null || (this.#underWay.length === 0 && this.#readsUnderWay === 0);
+      this.#problem !== null || (this.#inFlight.length === 0 && this.#readsInFlight === 0);
     if (!sim.runUntilSync(idle, 600_000)) this.#fail('something was never told');
     this.#check();
   }
@@ -126,11 +126,11 @@ export class RandomHistory {
   #submit(): void {
     const group = this.#random.below(this.#groups);
     const log = this.#logs[group] as GroupLog;
-    const before = this.#now;
+    const before = this.#current;
     const change = this.#changes.next(before[group] as Content);
-    const after = before.with(group, changed(before[group] as Content, change));
+    const after = before.with(group, applyChange(before[group] as Content, change));
     const operation: InFlight = { group, change, after };
-    this.#underWay.push(operation);
+    this.#inFlight.push(operation);
     this.#count(change.kind);
     const store = this.#store;
     let reported = false;
@@ -149,22 +149,22 @@ export class RandomHistory {
       return;
     }
     if (error !== null) this.#fail(`${error.code}: ${error.message}`);
-    if (this.#underWay.shift() !== operation) this.#fail('told out of order');
+    if (this.#inFlight.shift() !== operation) this.#fail('told out of order');
     this.#durable = operation.after;
     const { change } = operation;
     const isEmpty = change.kind === 'write' && Object.keys(change.write).length === 0;
-    if (!isEmpty && change.kind !== 'prune') this.#ghosts.clear();
+    if (!isEmpty && change.kind !== 'prune') this.#possibleContents.clear();
   }
 
   /** Handles a refused operation. The first refusal also refuses every later operation, and their callbacks must run in order. */
   #refused(operation: InFlight): void {
     this.#count('refused');
     if (!this.#refusing.includes(operation)) {
-      if (this.#underWay[0] !== operation) this.#fail('refused out of order');
+      if (this.#inFlight[0] !== operation) this.#fail('refused out of order');
       // A partly failed write may have left its whole batch on disk, and that batch is some prefix of the refused operations.
-      for (const { after } of this.#underWay) this.#ghosts.set(allText(after), after);
-      this.#refusing = this.#underWay;
-      this.#underWay = [];
+      for (const { after } of this.#inFlight) this.#possibleContents.set(formatContents(after), after);
+      this.#refusing = this.#inFlight;
+      this.#inFlight = [];
       for (let group = 0; group < this.#groups; group++) this.#compareGetters(group);
     }
     if (this.#refusing.shift() !== operation) this.#fail('refusals out of order');
@@ -172,7 +172,7 @@ export class RandomHistory {
 
   #compareGetters(group: number): void {
     const log = this.#logs[group] as GroupLog;
-    const content = this.#now[group] as Content;
+    const content = this.#current[group] as Content;
     const last = lastOf(content);
     const runs: string[] = [];
     let term = 0;
@@ -181,8 +181,8 @@ export class RandomHistory {
       term = entry.term;
       if (log.termAt(entry.index) !== entry.term) this.#fail(`the term at ${entry.index}`);
     }
-    const output = `${shownBy(log, [])} ${log.last.index}:${log.last.term} ${log.terms.map((run) => `${run.first}:${run.term}`)}`;
-    const meant = `${textOf({ ...content, entries: [] })} ${last.index}:${last.term} ${runs}`;
+    const output = `${formatLog(log, [])} ${log.last.index}:${log.last.term} ${log.terms.map((run) => `${run.first}:${run.term}`)}`;
+    const meant = `${formatContent({ ...content, entries: [] })} ${last.index}:${last.term} ${runs}`;
     if (output !== meant) this.#fail(`the getters say\n${output}\nand it should be\n${meant}`);
     if (log.termAt((last.index + 1) as Index) !== undefined) this.#fail('a term behind the end');
     const configurations = content.entries.filter(({ kind }) => kind === EntryKind.configuration);
@@ -196,7 +196,7 @@ export class RandomHistory {
 
   #read(): void {
     const group = this.#random.below(this.#groups);
-    const { base, entries } = this.#now[group] as Content;
+    const { base, entries } = this.#current[group] as Content;
     const first = base.index + this.#random.below(entries.length + 2);
     const until = first + this.#random.below(12) - 1;
     const maxBytes = this.#random.pick([0, 300, 1500, 1e9]);
@@ -207,12 +207,14 @@ export class RandomHistory {
       return at === 0 || bytes <= maxBytes;
     });
     this.#count('read');
-    this.#readsUnderWay += 1;
+    this.#readsInFlight += 1;
     (this.#logs[group] as GroupLog).read(first as Index, until as Index, maxBytes, (error, found) => {
-      this.#readsUnderWay -= 1;
+      this.#readsInFlight -= 1;
       if (error !== null) this.#fail(`a read: ${error.code}: ${error.message}`);
-      else if (namesOf(found) !== namesOf(wanted))
-        this.#fail(`read ${first} to ${until} gave ${namesOf(found)} instead of ${namesOf(wanted)}`);
+      else if (formatEntries(found) !== formatEntries(wanted))
+        this.#fail(
+          `read ${first} to ${until} gave ${formatEntries(found)} instead of ${formatEntries(wanted)}`,
+        );
     });
   }
 
@@ -283,7 +285,7 @@ export class RandomHistory {
     const store = this.#store as LogStore;
     this.#closing = true;
     store.close(reported.done);
-    const idle = (): boolean => reported.settled && this.#underWay.length === 0;
+    const idle = (): boolean => reported.settled && this.#inFlight.length === 0;
     if (!this.#world.sim.runUntilSync(idle, 600_000)) this.#fail('close was never told');
     this.#count('close');
     this.#end(() => {
@@ -298,7 +300,7 @@ export class RandomHistory {
     this.#closing = false;
     stop();
     this.#check();
-    this.#readsUnderWay = 0;
+    this.#readsInFlight = 0;
     this.#freeDisk();
     for (let tries = 0; tries < 4 && this.#random.chance(0.3); tries++) this.#interruptedStart();
     this.#open();
@@ -345,26 +347,30 @@ export class RandomHistory {
       const id = toGroupId(`${group + 10}`.padStart(2, '0').repeat(32));
       this.#logs.push(this.#world.openLog(this.#store, id));
     }
-    const found = this.#logs.map((log) => shownBy(log, this.#world.read(log))).join('\n');
-    const allowed = [this.#durable, ...this.#underWay.map(({ after }) => after), ...this.#ghosts.values()];
+    const found = this.#logs.map((log) => formatLog(log, this.#world.read(log))).join('\n');
+    const allowed = [
+      this.#durable,
+      ...this.#inFlight.map(({ after }) => after),
+      ...this.#possibleContents.values(),
+    ];
     const match = allowed
       .map((contents) => this.#stillDoubtful(contents))
-      .find((contents) => allText(contents) === found);
+      .find((contents) => formatContents(contents) === found);
     if (match === undefined) {
-      const lines = allowed.map(allText).join('\n-- or --\n');
+      const lines = allowed.map(formatContents).join('\n-- or --\n');
       throw new Error(`after a restart there is\n${found}\nand what may be there is\n${lines}`);
     }
     this.#durable = match;
-    this.#underWay = [];
+    this.#inFlight = [];
     this.#refusing = [];
-    this.#ghosts.clear();
+    this.#possibleContents.clear();
     for (let group = 0; group < this.#groups; group++) this.#compareGetters(group);
     this.#check();
     this.#count('start');
   }
 }
 
-function namesOf(entries: readonly Entry[]): string {
+function formatEntries(entries: readonly Entry[]): string {
   return entries
     .map(({ index, term, stamp, frame }) => `${index}:${term}#${stamp}.${simHasher.crc32(frame)}`)
     .join(' ');

@@ -19,7 +19,7 @@ async function open(sync: 'pool' | 'inline'): Promise<LogStore> {
   return openWal({ ...nodePlatform(), disk, node: NODE, options: { segmentBytes: 64 * 1024 } });
 }
 
-function reported<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+function awaitCallback<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });
@@ -27,25 +27,27 @@ function reported<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
 
 it.each(['pool', 'inline'] as const)('keeps a log on a real disk, synced %s', async (sync) => {
   let store = await open(sync);
-  let log = await reported<GroupLog>((done) => store.openGroup(GROUP, done));
+  let log = await awaitCallback<GroupLog>((done) => store.openGroup(GROUP, done));
   const writes: Promise<void>[] = [];
   for (let i = 0; i < 300; i++) {
-    writes.push(reported((done) => log.write({ entries: entries(i * 4 + 1, i * 4 + 4, 1, 128) }, done)));
+    writes.push(awaitCallback((done) => log.write({ entries: entries(i * 4 + 1, i * 4 + 4, 1, 128) }, done)));
     if (i % 50 === 0) await Promise.all(writes);
   }
   await Promise.all(writes);
-  await reported<void>((done) => log.write({ hardState: hard(3, VOTE, 1000) }, done));
-  await reported<void>((done) => log.prunePrefix(900 as never, done));
+  await awaitCallback<void>((done) => log.write({ hardState: hard(3, VOTE, 1000) }, done));
+  await awaitCallback<void>((done) => log.prunePrefix(900 as never, done));
   await expect(open(sync)).rejects.toMatchObject({
     code: 'STORAGE_LOCKED',
     message: expect.stringContaining(`process ${process.pid}`),
   });
-  await reported<void>((done) => store.close(done));
+  await awaitCallback<void>((done) => store.close(done));
   store = await open(sync);
-  log = await reported<GroupLog>((done) => store.openGroup(GROUP, done));
+  log = await awaitCallback<GroupLog>((done) => store.openGroup(GROUP, done));
   expect([log.base.index, log.last.index, log.hardState]).toEqual([900, 1200, hard(3, VOTE, 1000)]);
-  const read = await reported<readonly Entry[]>((done) => log.read(901 as never, 1200 as never, 1e6, done));
+  const read = await awaitCallback<readonly Entry[]>((done) =>
+    log.read(901 as never, 1200 as never, 1e6, done),
+  );
   expect(show(read).length).toBe(300);
-  await reported<void>((done) => store.close(done));
+  await awaitCallback<void>((done) => store.close(done));
   expect(readdirSync(folder)).not.toContain('wal-0000000001.log');
 });

@@ -171,13 +171,13 @@ describe('a log', () => {
     const quiet = world.openLog(store, OTHER_GROUP);
     const log = world.openLog(store);
     world.write(quiet, { entries: entries(1, 8, 1, 100) });
-    let [last, most] = [0, 0];
+    let [last, peak] = [0, 0];
     const inFlight = new Set<number>();
     world.node.disk.onOperation(({ kind, path, sequence }, stage) => {
       if (kind !== 'write' || !path.endsWith('.log')) return;
       if (stage === 'submitted') inFlight.add(sequence);
       else inFlight.delete(sequence);
-      most = Math.max(most, inFlight.size);
+      peak = Math.max(peak, inFlight.size);
     });
     const write = (): void => {
       last += 1;
@@ -191,7 +191,7 @@ describe('a log', () => {
     world.write(log, {});
     // The quiet group's entries have been copied forward by now.
     expect(world.node.disk.paths()).not.toContain('wal-0000000001.log');
-    expect(most).toBe(1);
+    expect(peak).toBe(1);
     expect(show(world.read(world.openLog(world.reopen(), OTHER_GROUP))).length).toBe(8);
   });
 

@@ -145,9 +145,9 @@ export class MemoryHub implements Hub {
     this.#options.scheduler.nextTurn(work);
   }
 
-  #pace(way: string): BulkPace {
-    const pace = this.#paces.get(way) ?? new BulkPace((work) => this.later(work));
-    this.#paces.set(way, pace);
+  #pace(route: string): BulkPace {
+    const pace = this.#paces.get(route) ?? new BulkPace((work) => this.later(work));
+    this.#paces.set(route, pace);
     return pace;
   }
 }

@@ -8,7 +8,7 @@ export class MemoryLink implements Link {
   readonly owner: string;
   readonly #wire: MemoryWire;
   readonly #events: LinkEvents;
-  readonly #bounds: Readonly<Record<Lane, number>>;
+  readonly #queueLimits: Readonly<Record<Lane, number>>;
   readonly #queued: Record<Lane, number> = { control: 0, bulk: 0 };
   readonly #full: Record<Lane, boolean> = { control: false, bulk: false };
   #received = 0;
@@ -25,7 +25,7 @@ export class MemoryLink implements Link {
     this.owner = owner;
     this.address = address;
     this.#events = events;
-    this.#bounds = bounds;
+    this.#queueLimits = bounds;
   }
 
   get open(): boolean {
@@ -43,7 +43,7 @@ export class MemoryLink implements Link {
     bytes.set(head);
     bytes.set(body, head.length);
     this.#queued[lane] += bytes.length;
-    if (this.#queued[lane] * 2 > this.#bounds[lane]) this.#full[lane] = true;
+    if (this.#queued[lane] * 2 > this.#queueLimits[lane]) this.#full[lane] = true;
     this.#wire.carry(this, lane, bytes);
   }
 
@@ -64,14 +64,14 @@ export class MemoryLink implements Link {
   }
 
   /** Called by the wire when the other end has accepted the connection. */
-  stands(): void {
+  onAccepted(): void {
     if (this.#open) this.#events.opened();
   }
 
   /** Called by the wire when a frame sent from this end has arrived. */
-  left(lane: Lane, bytes: number): void {
+  onDelivered(lane: Lane, bytes: number): void {
     this.#queued[lane] -= bytes;
-    const low = this.#full[lane] && this.#queued[lane] * 2 <= this.#bounds[lane];
+    const low = this.#full[lane] && this.#queued[lane] * 2 <= this.#queueLimits[lane];
     if (!low && this.#queued[lane] > 0) return;
     this.#full[lane] = false;
     if (this.#open) this.#events.drained(lane);

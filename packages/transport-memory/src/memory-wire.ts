@@ -27,7 +27,7 @@ export class MemoryWire {
   /** Opens the connection, which takes one round trip. */
   dial(): void {
     const { address: from } = this.#from;
-    const sent = this.#hub.carry(from, this.#to, OPENING_BYTES, 'control', () => this.#reached());
+    const sent = this.#hub.carry(from, this.#to, OPENING_BYTES, 'control', () => this.#onDialArrived());
     if (!sent)
       this.#hub.later(() => this.#end(this.near, 'LINK_LOST', `no route from ${from} to ${this.#to}`));
   }
@@ -46,7 +46,7 @@ export class MemoryWire {
     const other = end === this.near ? this.#to : this.#from.address;
     // As with TCP, a lost frame stays queued until the link closes, so the stream has no gaps.
     const deliver = (): void => {
-      end.left(lane, bytes.length);
+      end.onDelivered(lane, bytes.length);
       this.#otherEnd(end)?.arrived(lane, bytes);
     };
     this.#hub.carry(end.owner, other, bytes.length, lane, deliver, () => this.#otherEnd(end)?.arriving(lane));
@@ -91,7 +91,7 @@ export class MemoryWire {
     );
   }
 
-  #reached(): void {
+  #onDialArrived(): void {
     if (!this.near.open) return;
     const target = this.#hub.find(this.#to);
     const from = this.#from.address;
@@ -105,7 +105,7 @@ export class MemoryWire {
     const late: { events: LinkEvents | null } = { events: null };
     this.#far = new MemoryLink(this, target.address, from, forwarding(late), target.bounds);
     late.events = target.board.accept(this.#far);
-    this.#hub.carry(this.#to, from, OPENING_BYTES, 'control', () => this.near.stands());
+    this.#hub.carry(this.#to, from, OPENING_BYTES, 'control', () => this.near.onAccepted());
   }
 
   #otherEnd(end: MemoryLink): MemoryLink | null {

@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net';
 import { DecodeError, type Hasher, toHex } from '@smalti/core';
 import type { WebSocket } from 'ws';
-import { type Admission, type OnRejected, remoteOf } from './admission.ts';
+import { type Admission, formatRemote, type OnRejected } from './admission.ts';
 import { BulkDial, type BulkDialDeps } from './bulk-dial.ts';
 import { MessageKind } from './messages.ts';
 import { decodeTicket, encodeTicket, ticketId, ticketProof } from './ticket.ts';
 import type { WsLink } from './ws-link.ts';
-import { bindingOf } from './ws-settings.ts';
+import { exportBinding } from './ws-settings.ts';
 
 /**
  * Associates bulk connections with their links. Both ends of a live bond (an authenticated peer channel) share a secret. A bulk
@@ -20,7 +20,7 @@ export class BulkLanes {
   readonly #expected = new Map<string, { link: WsLink; secret: Uint8Array }>();
   /** The outgoing links whose bulk connection should be dialled as soon as they have a bond (an authenticated peer channel). */
   readonly #wanted = new Set<WsLink>();
-  readonly #begun = new Map<WsLink, BulkDial>();
+  readonly #dials = new Map<WsLink, BulkDial>();
 
   constructor(hasher: Hasher, deps: BulkDialDeps) {
     this.#hasher = hasher;
@@ -45,8 +45,8 @@ export class BulkLanes {
   ended(link: WsLink): void {
     for (const channel of [...(this.#secrets.get(link)?.keys() ?? [])]) this.forgotten(link, channel);
     this.#secrets.delete(link);
-    this.#begun.get(link)?.stop();
-    this.#begun.delete(link);
+    this.#dials.get(link)?.stop();
+    this.#dials.delete(link);
     this.#wanted.delete(link);
   }
 
@@ -56,34 +56,34 @@ export class BulkLanes {
    */
   open(link: WsLink): void {
     this.#wanted.add(link);
-    if (!link.open || this.#begun.has(link) || this.#newest(link) === undefined) return;
+    if (!link.open || this.#dials.has(link) || this.#newestSecret(link) === undefined) return;
     const dial = new BulkDial(this.#deps, link.address, (ws, socket) => {
-      this.#begun.delete(link);
-      const secret = this.#newest(link);
+      this.#dials.delete(link);
+      const secret = this.#newestSecret(link);
       if (!secret || !link.open) {
         ws.on('error', () => {});
         ws.terminate();
         return;
       }
       this.#wanted.delete(link);
-      const proof = ticketProof(this.#hasher, secret, bindingOf(socket));
+      const proof = ticketProof(this.#hasher, secret, exportBinding(socket));
       ws.send(encodeTicket({ id: ticketId(this.#hasher, secret), proof }));
       link.attach('bulk', ws, socket);
     });
-    this.#begun.set(link, dial);
+    this.#dials.set(link, dial);
   }
 
   /** Handles an incoming bulk connection. Its first message must be a ticket. */
-  came(ws: WebSocket, socket: Socket, admission: Admission, turnedAway: OnRejected): void {
-    const binding = bindingOf(socket);
+  accept(ws: WebSocket, socket: Socket, admission: Admission, onRejected: OnRejected): void {
+    const binding = exportBinding(socket);
     ws.on('error', () => ws.terminate());
     ws.once('message', (data, isBinary) => {
-      const link = isBinary ? this.#check(data as Buffer, binding) : null;
+      const link = isBinary ? this.#verifyTicket(data as Buffer, binding) : null;
       if (!link) {
         ws.close(1008, 'BAD_PROOF');
         const detail =
           'a bulk connection matches no link or failed authentication: it was not opened by a member';
-        turnedAway('BAD_PROOF', detail, remoteOf(socket));
+        onRejected('BAD_PROOF', detail, formatRemote(socket));
         return;
       }
       admission.trust(socket);
@@ -91,7 +91,7 @@ export class BulkLanes {
     });
   }
 
-  #check(message: Uint8Array, binding: Uint8Array): WsLink | null {
+  #verifyTicket(message: Uint8Array, binding: Uint8Array): WsLink | null {
     if (message[0] !== MessageKind.ticket) return null;
     try {
       const { id, proof } = decodeTicket(message);
@@ -105,7 +105,7 @@ export class BulkLanes {
     }
   }
 
-  #newest(link: WsLink): Uint8Array | undefined {
+  #newestSecret(link: WsLink): Uint8Array | undefined {
     return [...(this.#secrets.get(link)?.values() ?? [])].at(-1);
   }
 

@@ -2,8 +2,8 @@ import type { LookupFunction, Socket } from 'node:net';
 import type { Lane, Refusal } from '@smalti/core';
 import { WebSocket } from 'ws';
 import { parseAddress, showAddress } from './address.ts';
-import { CHECK_PEER_PORT, lossOf, mayBeTlsMismatch } from './losses.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
+import { CHECK_PEER_PORT, describeSocketError, mayBeTlsMismatch } from './socket-errors.ts';
 import { commonSettings, noMask, PATHS } from './ws-settings.ts';
 
 /** The outcome of a dial. Exactly one method is called, once, and never synchronously from `begin`. */
@@ -22,7 +22,7 @@ export interface DiallerDeps {
 }
 
 /** The outcome of a single connection attempt. */
-interface TryEvents {
+interface AttemptEvents {
   connected(ws: WebSocket, socket: Socket): void;
   /** @param mayDiffer true if the peer was reachable, so that retrying with the opposite TLS setting might succeed. */
   failed(code: Refusal['code'], detail: string, mayDiffer: boolean): void;
@@ -31,16 +31,16 @@ interface TryEvents {
 /** Opens outgoing connections. */
 export class Dialler {
   #tls: WsTlsOptions | undefined;
-  readonly #follows: boolean;
+  readonly #followsTls: boolean;
   readonly #maxMessageBytes: number;
   readonly #lookup: LookupFunction;
   /** The addresses last reached over TLS. Used only if this node has no TLS configuration. */
-  readonly #secured = new Set<string>();
+  readonly #tlsAddresses = new Set<string>();
 
   constructor({ tls, followTls, maxMessageBytes, lookup }: DiallerDeps) {
     this.#lookup = lookup;
     this.#tls = tls;
-    this.#follows = followTls && tls === undefined;
+    this.#followsTls = followTls && tls === undefined;
     this.#maxMessageBytes = maxMessageBytes;
   }
 
@@ -69,8 +69,8 @@ export class Dialler {
     const attempt = (secure: boolean, otherwise: (() => void) | null): void => {
       stop = this.#connect(address, `${secure ? 'wss' : 'ws'}${rest}`, {
         connected: (ws, socket) => {
-          if (secure) this.#secured.add(address);
-          else this.#secured.delete(address);
+          if (secure) this.#tlsAddresses.add(address);
+          else this.#tlsAddresses.delete(address);
           once(() => events.connected(ws, socket));
         },
         failed: (code, detail, mayDiffer) => {
@@ -80,8 +80,8 @@ export class Dialler {
         },
       });
     };
-    const secure = this.#tls !== undefined || (this.#follows && this.#secured.has(address));
-    attempt(secure, this.#follows ? () => attempt(!secure, null) : null);
+    const secure = this.#tls !== undefined || (this.#followsTls && this.#tlsAddresses.has(address));
+    attempt(secure, this.#followsTls ? () => attempt(!secure, null) : null);
     return () => {
       once(() => {});
       stop();
@@ -89,7 +89,7 @@ export class Dialler {
   }
 
   /** Makes one connection attempt. Returns a function that cancels it. */
-  #connect(address: string, url: string, events: TryEvents): () => void {
+  #connect(address: string, url: string, events: AttemptEvents): () => void {
     const ws = new WebSocket(url, {
       ...commonSettings(this.#maxMessageBytes),
       ...this.#tlsSettings(),
@@ -112,7 +112,7 @@ export class Dialler {
       over = true;
       events.connected(ws, socket);
     });
-    ws.on('error', (error) => fail(...lossOf(error, address), mayBeTlsMismatch(error)));
+    ws.on('error', (error) => fail(...describeSocketError(error, address), mayBeTlsMismatch(error)));
     ws.on('close', () =>
       fail('LINK_LOST', `${address}: the connection was closed before it was established`, true),
     );
@@ -130,7 +130,7 @@ export class Dialler {
 
   #tlsSettings(): object {
     const tls = this.#tls;
-    if (!tls) return this.#follows ? { rejectUnauthorized: false, minVersion: 'TLSv1.3' } : {};
+    if (!tls) return this.#followsTls ? { rejectUnauthorized: false, minVersion: 'TLSv1.3' } : {};
     return {
       cert: tls.cert,
       key: tls.key,

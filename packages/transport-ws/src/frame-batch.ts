@@ -25,9 +25,9 @@ export class FrameBatch {
   /** The position in `#frames` of each topic's frame. */
   #newest = new Map<string, number>();
   /** The buffer of the message being built, and the number of bytes written to it. */
-  #memory: Buffer | null = null;
+  #buffer: Buffer | null = null;
   #written = 0;
-  /** The total size of the frames copied into `#memory`. */
+  /** The total size of the frames copied into `#buffer`. */
   #copied = 0;
 
   /** @param maxBytes the maximum size in bytes of a message that holds more than one frame. */
@@ -36,11 +36,11 @@ export class FrameBatch {
   }
 
   get isEmpty(): boolean {
-    return this.#count === 0 && this.#memory === null;
+    return this.#count === 0 && this.#buffer === null;
   }
 
   /** Returns true if a frame of `bytes` bytes fits into this batch. */
-  hasRoom(bytes: number): boolean {
+  hasCapacity(bytes: number): boolean {
     return this.isEmpty || this.#written + batchSize(this.#count + 1, this.#bytes + bytes) <= this.#maxBytes;
   }
 
@@ -59,7 +59,7 @@ export class FrameBatch {
   }
 
   /** Copies the frames that must wait, so that they no longer keep larger buffers alive. */
-  settle(): void {
+  copyFrames(): void {
     const topics = new Map([...this.#newest].map(([topic, at]) => [at, topic]));
     const frames = this.#frames;
     this.#forgetFrames();
@@ -74,19 +74,19 @@ export class FrameBatch {
 
   /** Returns a message of the frames without a topic. Frames that may still be replaced stay in the batch. */
   takeSettled(): Batch | null {
-    this.settle();
-    return this.#takeMemory();
+    this.copyFrames();
+    return this.#takeBuffer();
   }
 
   /** Returns a message of all frames, and empties the batch. */
   take(): Batch | null {
-    if (this.#count === 0) return this.#takeMemory();
+    if (this.#count === 0) return this.#takeBuffer();
     const frames = this.#frames.filter((frame) => frame !== null);
     const bytes = this.#bytes;
     this.#forgetFrames();
-    if (this.#memory !== null) {
+    if (this.#buffer !== null) {
       for (const frame of frames) this.#copy(frame);
-      return this.#takeMemory();
+      return this.#takeBuffer();
     }
     const [first] = frames as [Frame];
     return { message: frames.length === 1 ? encodeSingle(first) : encodeBatch(frames, bytes), bytes };
@@ -111,23 +111,23 @@ export class FrameBatch {
   #copy(frame: Frame): void {
     const bytes = frame.head.length + frame.body.length;
     const need = this.#written + batchSize(1, bytes);
-    let memory = this.#memory;
+    let memory = this.#buffer;
     if (memory === null || memory.length < need) {
       // Allocate outside Node's buffer pool: the frames are copied precisely so that they keep no slab of the pool alive.
       const twice = Math.min(this.#maxBytes, 2 * (memory?.length ?? 0));
       const grown = Buffer.allocUnsafeSlow(Math.max(need, INITIAL_BUFFER_BYTES, twice));
       if (memory === null) this.#written = grown.writeUInt8(MessageKind.batch, 0);
       else grown.set(memory.subarray(0, this.#written));
-      memory = this.#memory = grown;
+      memory = this.#buffer = grown;
     }
     this.#written = writeFrame(memory, this.#written, frame);
     this.#copied += bytes;
   }
 
-  #takeMemory(): Batch | null {
-    if (this.#memory === null) return null;
-    const batch = { message: this.#memory.subarray(0, this.#written), bytes: this.#copied };
-    this.#memory = null;
+  #takeBuffer(): Batch | null {
+    if (this.#buffer === null) return null;
+    const batch = { message: this.#buffer.subarray(0, this.#written), bytes: this.#copied };
+    this.#buffer = null;
     this.#written = this.#copied = 0;
     return batch;
   }

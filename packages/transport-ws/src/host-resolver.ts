@@ -24,7 +24,7 @@ export class HostResolver {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #resolve: Resolve;
-  readonly #known = new Map<string, LookupAddress[]>();
+  readonly #cache = new Map<string, LookupAddress[]>();
   /** The dials that wait for each lookup in flight. */
   readonly #waiting = new Map<string, Set<(answer: Answer) => void>>();
 
@@ -41,12 +41,12 @@ export class HostResolver {
     const finish = (answer: Answer): void => {
       timer.cancel();
       waiting.delete(finish);
-      const result = Array.isArray(answer) ? answer : (this.#known.get(host) ?? answer);
+      const result = Array.isArray(answer) ? answer : (this.#cache.get(host) ?? answer);
       if (!Array.isArray(result)) done(result, []);
       else if (options.all) done(null, result);
       else done(null, result[0]?.address ?? '', result[0]?.family);
     };
-    const timer = this.#clock.setTimer(this.#known.has(host) ? MAX_REFRESH_WAIT_MS : this.#timeoutMs, () => {
+    const timer = this.#clock.setTimer(this.#cache.has(host) ? MAX_REFRESH_WAIT_MS : this.#timeoutMs, () => {
       finish(Object.assign(new Error(`the lookup of ${host} timed out`), { code: 'EAI_AGAIN' }));
     });
     waiting.add(finish);
@@ -67,9 +67,9 @@ export class HostResolver {
   #remember(host: string, answer: Answer): void {
     // Keep the cached addresses if the name server failed. Only `ENOTFOUND` shows that the name no longer exists.
     if (!Array.isArray(answer) && answer.code !== 'ENOTFOUND') return;
-    this.#known.delete(host);
-    if (Array.isArray(answer)) this.#known.set(host, answer);
-    const [oldest] = this.#known.keys();
-    if (this.#known.size > MAX_KNOWN_HOSTS && oldest !== undefined) this.#known.delete(oldest);
+    this.#cache.delete(host);
+    if (Array.isArray(answer)) this.#cache.set(host, answer);
+    const [oldest] = this.#cache.keys();
+    if (this.#cache.size > MAX_KNOWN_HOSTS && oldest !== undefined) this.#cache.delete(oldest);
   }
 }

@@ -10,7 +10,7 @@ const MIN_UNBATCHED_FRAME_BYTES = 16 * 1024;
 const MAX_BATCH_BYTES = 256 * 1024;
 
 /** A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the lane's queue limit. */
-type Ready = Batch | { readonly head: Uint8Array; readonly body: Uint8Array; readonly bytes: number };
+type ReadyMessage = Batch | { readonly head: Uint8Array; readonly body: Uint8Array; readonly bytes: number };
 
 /**
  * The sending side of one lane. It batches the frames of one event loop turn and counts the unsent bytes. While earlier writes to the
@@ -18,18 +18,18 @@ type Ready = Batch | { readonly head: Uint8Array; readonly body: Uint8Array; rea
  */
 export class LaneWriter {
   readonly #scheduler: Scheduler;
-  readonly #bound: number;
+  readonly #maxQueuedBytes: number;
   readonly #dialled: boolean;
   readonly #drained: () => void;
   #socket: { readonly ws: WebSocket; readonly socket: Socket } | null = null;
-  #ready: Ready[] = [];
+  #ready: ReadyMessage[] = [];
   readonly #batch: FrameBatch;
   #queued = 0;
   /** The number of messages whose socket write has not completed. */
   #writesInFlight = 0;
   #full = false;
   #scheduled = false;
-  #over = false;
+  #isClosed = false;
 
   /**
    * @param bound the lane's queue limit in bytes. A full lane counts as drained once its queue has shrunk to half the limit.
@@ -45,7 +45,7 @@ export class LaneWriter {
   ) {
     this.#scheduler = scheduler;
     this.#dialled = dialled;
-    this.#bound = bound;
+    this.#maxQueuedBytes = bound;
     this.#batch = new FrameBatch(Math.min(MAX_BATCH_BYTES, maxMessageBytes));
     this.#drained = drained;
   }
@@ -67,16 +67,16 @@ export class LaneWriter {
 
   /** @param topic if given, this frame supersedes any waiting frame with the same topic. */
   push(head: Uint8Array, body: Uint8Array, topic?: string): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     const bytes = head.length + body.length;
     this.#queued += bytes;
-    if (this.#queued * 2 > this.#bound) this.#full = true;
+    if (this.#queued * 2 > this.#maxQueuedBytes) this.#full = true;
     if (bytes >= MIN_UNBATCHED_FRAME_BYTES) {
       this.#endBatch();
       this.#ready.push({ head: singleHead(head, body.length, this.#dialled), body, bytes });
     } else {
-      if (!this.#batch.hasRoom(bytes)) this.#endBatch();
-      if (!this.#batch.hasRoom(bytes)) this.#add(this.#batch.take());
+      if (!this.#batch.hasCapacity(bytes)) this.#endBatch();
+      if (!this.#batch.hasCapacity(bytes)) this.#add(this.#batch.take());
       this.#queued -= this.#batch.add(head, body, topic);
     }
     this.#schedule();
@@ -84,7 +84,7 @@ export class LaneWriter {
 
   /** Queues a link-level message after all pushed frames. It does not count towards the lane's limit. */
   sendControl(message: Uint8Array): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     this.#endBatch();
     this.#ready.push({ message, bytes: 0 });
     if (this.#socket) this.#schedule();
@@ -92,7 +92,7 @@ export class LaneWriter {
 
   /** Writes everything that is waiting, immediately. */
   flush(): void {
-    if (!this.#socket || this.#over) return;
+    if (!this.#socket || this.#isClosed) return;
     const { ws, socket } = this.#socket;
     this.#add(this.#batch.take());
     const ready = this.#ready;
@@ -101,7 +101,7 @@ export class LaneWriter {
     this.#writesInFlight += ready.length;
     socket.cork();
     for (const one of ready) {
-      const left = (): void => this.#left(one.bytes);
+      const left = (): void => this.#onWritten(one.bytes);
       if ('message' in one) {
         ws.send(one.message, { binary: true }, left);
       } else {
@@ -116,7 +116,7 @@ export class LaneWriter {
 
   /** Discards everything that is waiting, and ignores later frames. */
   stop(): void {
-    this.#over = true;
+    this.#isClosed = true;
     this.#ready = [];
     this.#batch.take();
   }
@@ -127,7 +127,7 @@ export class LaneWriter {
     this.#scheduler.endOfTurn(() => {
       this.#scheduled = false;
       if (this.#socket && this.#writesInFlight === 0) this.flush();
-      else this.#batch.settle();
+      else this.#batch.copyFrames();
     });
   }
 
@@ -143,12 +143,12 @@ export class LaneWriter {
     if (batch !== null) this.#ready.push(batch);
   }
 
-  #left(bytes: number): void {
+  #onWritten(bytes: number): void {
     this.#queued -= bytes;
     this.#writesInFlight -= 1;
-    if (this.#over) return;
+    if (this.#isClosed) return;
     if (this.#writesInFlight === 0 && (this.#ready.length > 0 || !this.#batch.isEmpty)) this.#schedule();
-    const low = this.#full && this.#queued * 2 <= this.#bound;
+    const low = this.#full && this.#queued * 2 <= this.#maxQueuedBytes;
     if (!low && this.#queued > 0) return;
     this.#full = false;
     this.#drained();

@@ -9,7 +9,7 @@ import {
 import { SmaltiError } from '@smalti/core';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { type HostPort, showAddress } from './address.ts';
-import { type Admission, type OnRejected, remoteOf } from './admission.ts';
+import { type Admission, formatRemote, type OnRejected } from './admission.ts';
 import { createServer } from './node-http.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
 import { checkKeyPair, commonSettings, PATHS } from './ws-settings.ts';
@@ -29,9 +29,9 @@ export interface ListenerDeps {
   readonly tls: WsTlsOptions | undefined;
   readonly maxMessageBytes: number;
   readonly admission: Admission;
-  readonly turnedAway: OnRejected;
+  readonly onRejected: OnRejected;
   /** Called for each incoming lane connection. */
-  came(lane: 'control' | 'bulk', ws: WebSocket, socket: Socket): void;
+  onConnection(lane: 'control' | 'bulk', ws: WebSocket, socket: Socket): void;
 }
 
 /** A node's listening port: WebSockets over HTTP over TCP or TLS. Any other request is answered and closed. */
@@ -54,14 +54,17 @@ export class Listener {
     this.#http = createServer({ maxHeaderSize: MAX_HTTP_HEAD, keepAlive: false });
     this.#http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket as Socket, head));
     this.#http.on('request', (request, response) => {
-      this.#turnedAway(request.socket, `${request.method} ${short(request.url)} is an ordinary HTTP request`);
+      this.#reportRejected(
+        request.socket,
+        `${request.method} ${shortUrl(request.url)} is an ordinary HTTP request`,
+      );
       response
         .writeHead(426, { Upgrade: 'websocket', Connection: 'close', 'Content-Type': 'text/plain' })
         .end(ADVICE);
     });
     this.#http.on('clientError', (error, socket) => {
       if ('remoteAddress' in socket)
-        this.#turnedAway(socket as Socket, `the request is not HTTP (${error.message})`);
+        this.#reportRejected(socket as Socket, `the request is not HTTP (${error.message})`);
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
       else socket.destroy();
     });
@@ -97,7 +100,7 @@ export class Listener {
       );
     }
     checkKeyPair(certificate);
-    this.#tls.setSecureContext(contextOf({ ...tls, ...certificate }));
+    this.#tls.setSecureContext(toTlsOptions({ ...tls, ...certificate }));
   }
 
   /** Stops accepting connections. */
@@ -126,13 +129,16 @@ export class Listener {
     }
     const { requestCert = false } = tls;
     const server = createTlsServer(
-      { ...contextOf(tls), requestCert, rejectUnauthorized: requestCert, noDelay: true },
+      { ...toTlsOptions(tls), requestCert, rejectUnauthorized: requestCert, noDelay: true },
       serve,
     );
     this.#tls = server;
     server.on('connection', (socket: Socket) => this.#admit(socket));
     server.on('tlsClientError', (error, socket) => {
-      this.#turnedAway(socket, `TLS failed: ${error.message}: check that both use TLS and trust each other`);
+      this.#reportRejected(
+        socket,
+        `TLS failed: ${error.message}: check that both use TLS and trust each other`,
+      );
       socket.destroy();
     });
     return server;
@@ -150,25 +156,29 @@ export class Listener {
   #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
     const lane = request.url === PATHS.control ? 'control' : request.url === PATHS.bulk ? 'bulk' : null;
     if (lane === null) {
-      this.#turnedAway(
+      this.#reportRejected(
         socket,
-        `unknown path ${short(request.url)}: the client is another release of Smalti, or another program`,
+        `unknown path ${shortUrl(request.url)}: the client is another release of Smalti, or another program`,
       );
       socket.end('HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n');
       return;
     }
     this.#upgrades.handleUpgrade(request, socket, head, (ws) => {
       this.#deps.admission.watch(socket, head.length);
-      this.#deps.came(lane, ws, socket);
+      this.#deps.onConnection(lane, ws, socket);
     });
   }
 
-  #turnedAway(socket: Socket, what: string): void {
-    this.#deps.turnedAway('BAD_HANDSHAKE', `${what}: only Smalti nodes can use this port`, remoteOf(socket));
+  #reportRejected(socket: Socket, what: string): void {
+    this.#deps.onRejected(
+      'BAD_HANDSHAKE',
+      `${what}: only Smalti nodes can use this port`,
+      formatRemote(socket),
+    );
   }
 }
 
-function contextOf({ cert, key, ca }: WsTlsOptions): SecureContextOptions {
+function toTlsOptions({ cert, key, ca }: WsTlsOptions): SecureContextOptions {
   return {
     cert: Buffer.from(cert),
     key: Buffer.from(key),
@@ -177,7 +187,7 @@ function contextOf({ cert, key, ca }: WsTlsOptions): SecureContextOptions {
   };
 }
 
-function short(url: string | undefined): string {
+function shortUrl(url: string | undefined): string {
   return JSON.stringify((url ?? '').slice(0, 80));
 }
 

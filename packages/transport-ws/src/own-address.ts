@@ -34,9 +34,9 @@ type Source =
  */
 export class OwnAddress {
   readonly #hosts: () => readonly string[];
-  #place: HostPort | null = null;
+  #address: HostPort | null = null;
   #source: Source = 'guessed';
-  #listens: HostPort | null = null;
+  #listenAddress: HostPort | null = null;
 
   /** @param hosts returns the IP addresses of this machine. */
   constructor(hosts: () => readonly string[] = hostsOfThisMachine) {
@@ -45,28 +45,28 @@ export class OwnAddress {
 
   /** The node's address, or an empty string if it has none or none is known yet. */
   get address(): string {
-    return this.#place === null ? '' : showAddress(this.#place);
+    return this.#address === null ? '' : showAddress(this.#address);
   }
 
   /** False if the node neither listens nor has a configured address, so that peers cannot dial it. */
   get isKnowable(): boolean {
-    return this.#place !== null || this.#listens !== null;
+    return this.#address !== null || this.#listenAddress !== null;
   }
 
   /** Sets the advertised address, regardless of where the node listens. */
   advertise(place: HostPort): void {
-    this.#know(place, 'advertised');
+    this.#setAddress(place, 'advertised');
   }
 
   /** Sets the address from a member list, unless one is already known. */
   name(place: HostPort): void {
-    if (this.#place === null) this.#know(place, 'named');
+    if (this.#address === null) this.#setAddress(place, 'named');
   }
 
   /** @param place the host on which the node listens, with the port at which peers reach it. */
   listen(place: HostPort): void {
-    this.#listens = place;
-    if (this.#place === null && !isWildcard(place.host)) this.#know(place, 'listens');
+    this.#listenAddress = place;
+    if (this.#address === null && !isWildcard(place.host)) this.#setAddress(place, 'listens');
   }
 
   /**
@@ -76,16 +76,16 @@ export class OwnAddress {
    */
   connected(local: string, isProven: boolean): void {
     const isGuessed = this.#source === 'guessed';
-    if (this.#listens === null || !(isGuessed || this.#source === 'proven')) return;
+    if (this.#listenAddress === null || !(isGuessed || this.#source === 'proven')) return;
     const host = local.replace(/^::ffff:(?=[\d.]+$)/, '');
     // A link-local address is useless without its zone id.
     if (isIP(host) === 0 || host.startsWith('fe80:')) return;
-    if (this.#place !== null) {
+    if (this.#address !== null) {
       const isSurer = isGuessed && isProven;
-      const isWider = (isGuessed || isProven) && isLoopback(this.#place.host) && !isLoopback(host);
+      const isWider = (isGuessed || isProven) && isLoopback(this.#address.host) && !isLoopback(host);
       if (!isSurer && !isWider) return;
     }
-    this.#know({ host, port: this.#listens.port }, isProven ? 'proven' : 'guessed');
+    this.#setAddress({ host, port: this.#listenAddress.port }, isProven ? 'proven' : 'guessed');
   }
 
   /**
@@ -94,7 +94,7 @@ export class OwnAddress {
    * listens there, or if `listed` is a host name, which may resolve to this node.
    */
   hasMovedFrom(listed: string): boolean {
-    const own = this.#place;
+    const own = this.#address;
     if (own === null || this.#source === 'guessed' || listed === this.address) return false;
     const other = parseAddress(listed);
     if (other === null || isWildcard(other.host)) return true;
@@ -105,14 +105,14 @@ export class OwnAddress {
     return isIP(other.host) !== 0 && !this.#isHere(other);
   }
 
-  #know(place: HostPort, source: Source): void {
-    this.#place = place;
+  #setAddress(place: HostPort, source: Source): void {
+    this.#address = place;
     this.#source = source;
   }
 
   /** Returns true if the node listens on the given address. */
   #isHere({ host, port }: HostPort): boolean {
-    const listens = this.#listens;
+    const listens = this.#listenAddress;
     if (listens === null || port !== listens.port) return false;
     if (!isWildcard(listens.host))
       return host === listens.host || (isLoopback(host) && isLoopback(listens.host));

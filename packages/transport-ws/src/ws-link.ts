@@ -11,10 +11,10 @@ import {
 } from '@smalti/core';
 import type { RawData, WebSocket } from 'ws';
 import { LaneWriter } from './lane-writer.ts';
-import { lossOf } from './losses.ts';
 import { decodeBye, encodeBye, MessageKind, readBatch } from './messages.ts';
 import type { WsLimits } from './options.ts';
-import { bindingOf } from './ws-settings.ts';
+import { describeSocketError } from './socket-errors.ts';
+import { exportBinding } from './ws-settings.ts';
 
 /** The services that a {@link WsLink} needs from its transport. */
 export interface LinkOwner {
@@ -122,12 +122,12 @@ export class WsLink implements Link {
     this.#sockets.push(ws);
     if (lane === 'control') {
       this.#control = socket;
-      this.#binding = bindingOf(socket);
+      this.#binding = exportBinding(socket);
     }
     socket.prependListener('data', () => this.#events?.arriving?.(lane));
-    ws.on('message', (data, isBinary) => this.#message(lane, data, isBinary));
-    ws.on('close', () => this.#gone(lane));
-    ws.on('error', (error) => this.lost(...lossOf(error, this.address)));
+    ws.on('message', (data, isBinary) => this.#onMessage(lane, data, isBinary));
+    ws.on('close', () => this.#onSocketClosed(lane));
+    ws.on('error', (error) => this.lost(...describeSocketError(error, this.address)));
     this.#lanes[lane].attach(ws, socket);
     if (this.#phase !== 'open') ws.terminate();
     else if (lane === 'control' && this.dialled) this.#events?.opened();
@@ -150,7 +150,7 @@ export class WsLink implements Link {
     else this.#lanes.control.sendControl(Uint8Array.of(MessageKind.wantBulk));
   }
 
-  #gone(lane: Lane): void {
+  #onSocketClosed(lane: Lane): void {
     // Reconnecting one lane could leave a gap in its messages, so close the whole link.
     this.lost(
       'LINK_LOST',
@@ -158,7 +158,7 @@ export class WsLink implements Link {
     );
   }
 
-  #message(lane: Lane, data: RawData, isBinary: boolean): void {
+  #onMessage(lane: Lane, data: RawData, isBinary: boolean): void {
     if (this.#phase !== 'open' || !this.#events) return;
     const buffer = data as Buffer;
     const message = new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);

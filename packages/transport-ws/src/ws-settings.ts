@@ -37,7 +37,7 @@ export function noMask(mask: Buffer): void {
  * Returns the channel binding: bytes known only to the two ends of a TLS connection, or none without TLS. Call it as soon as the
  * connection is established, because a destroyed socket has no binding, even while its data is still being read.
  */
-export function bindingOf(socket: Socket): Uint8Array {
+export function exportBinding(socket: Socket): Uint8Array {
   if (!(socket instanceof TLSSocket) || socket.destroyed) return new Uint8Array(0);
   return new Uint8Array(socket.exportKeyingMaterial(32, EXPORTER_LABEL, Buffer.alloc(0)));
 }

@@ -13,7 +13,7 @@ import {
 } from '@smalti/core';
 import type { WebSocket } from 'ws';
 import { addressOption, isLoopback, isWildcard, parseAddress } from './address.ts';
-import { Admission, remoteOf } from './admission.ts';
+import { Admission, formatRemote } from './admission.ts';
 import { BulkLanes } from './bulk-lanes.ts';
 import { Dialler } from './dialler.ts';
 import { HostResolver } from './host-resolver.ts';
@@ -58,7 +58,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   readonly #admission: Admission;
   readonly #listener: Listener;
   readonly #links = new Map<WsLink, { stop(): void; trusted(): void }>();
-  readonly #place = new OwnAddress();
+  readonly #ownAddress = new OwnAddress();
   #isCutOff = false;
   #idle: (() => void) | null = null;
   #closed: Promise<void> | null = null;
@@ -71,26 +71,26 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     this.maxMessageBytes = this.limits.maxMessageBytes;
     const connect = (address: string, events: LinkEvents): Link => this.#connect(address, events);
     this.#board = new Switchboard({ clock, scheduler, random, hasher, logger, limits: this.limits, connect });
-    const turnedAway = this.#board.turnedAway.bind(this.#board);
+    const onRejected = this.#board.turnedAway.bind(this.#board);
     const { lookup } = new HostResolver(clock, this.limits.handshakeMs * LOOKUP_SHARE);
     this.#dialler = new Dialler({ tls, followTls, maxMessageBytes: this.maxMessageBytes, lookup });
     const dialler = this.#dialler;
     this.#bulk = new BulkLanes(hasher, { dialler, clock, random, logger, limits: this.limits });
-    this.#admission = new Admission(clock, this.limits, turnedAway);
+    this.#admission = new Admission(clock, this.limits, onRejected);
     this.#listener = new Listener({
       tls,
       maxMessageBytes: this.maxMessageBytes,
       admission: this.#admission,
-      turnedAway,
-      came: (lane, ws, socket) => {
-        if (lane === 'control') this.#came(ws, socket);
-        else this.#bulk.came(ws, socket, this.#admission, turnedAway);
+      onRejected,
+      onConnection: (lane, ws, socket) => {
+        if (lane === 'control') this.#onConnection(ws, socket);
+        else this.#bulk.accept(ws, socket, this.#admission, onRejected);
       },
     });
   }
 
   get address(): string {
-    return this.#place.address;
+    return this.#ownAddress.address;
   }
 
   isPlace(address: string): boolean {
@@ -98,7 +98,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   hasMovedFrom(listed: string): boolean {
-    return this.#place.hasMovedFrom(listed);
+    return this.#ownAddress.hasMovedFrom(listed);
   }
 
   /**
@@ -108,7 +108,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
    */
   get reachedWithinMs(): number {
     const { handshakeMs, redialMaxMs } = this.limits;
-    if (!this.#place.isKnowable) return 0;
+    if (!this.#ownAddress.isKnowable) return 0;
     if (isLoopback(parseAddress(this.address)?.host ?? '')) return redialMaxMs + LOCAL_HANDSHAKE_MS;
     return Math.max(0, handshakeMs - LAST_SYN_RETRY_MS) + redialMaxMs + HANDSHAKE_MS;
   }
@@ -116,12 +116,12 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   async listen({ listen, advertise, namedAt }: WsTransportOptions): Promise<void> {
     const advertised = advertise === undefined ? null : addressOption('advertise', advertise);
     const named = namedAt === undefined ? null : addressOption('namedAt', namedAt);
-    if (advertised !== null && !isWildcard(advertised.host)) this.#place.advertise(advertised);
-    if (named !== null && !isWildcard(named.host)) this.#place.name(named);
+    if (advertised !== null && !isWildcard(advertised.host)) this.#ownAddress.advertise(advertised);
+    if (named !== null && !isWildcard(named.host)) this.#ownAddress.name(named);
     if (listen === null) return;
     const at = addressOption('listen', listen);
     const port = await this.#listener.listen(at);
-    this.#place.listen({ host: at.host, port: advertised?.port ?? port });
+    this.#ownAddress.listen({ host: at.host, port: advertised?.port ?? port });
   }
 
   attach(credentials: BondCredentials, events: BondEvents): TransportGroup {
@@ -151,7 +151,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
 
   proven(link: WsLink, channel: number, secret: Uint8Array): void {
     this.#links.get(link)?.trusted();
-    this.#place.connected(link.localHost, true);
+    this.#ownAddress.connected(link.localHost, true);
     this.#bulk.proven(link, channel, secret);
   }
 
@@ -188,8 +188,8 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     }
     const stop = this.#dialler.begin(address, 'control', {
       connected: (ws, socket) => {
-        this.#place.connected(socket.localAddress ?? '', false);
-        unwatch = this.#watchStranger(link, socket);
+        this.#ownAddress.connected(socket.localAddress ?? '', false);
+        unwatch = this.#limitUnauthenticated(link, socket);
         link.attach('control', ws, socket);
       },
       failed: (code, detail) => link.lost(code, detail),
@@ -198,20 +198,20 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     return link;
   }
 
-  #came(ws: WebSocket, socket: Socket): void {
+  #onConnection(ws: WebSocket, socket: Socket): void {
     if (this.#closed !== null || this.#isCutOff) {
       ws.terminate();
       return;
     }
-    this.#place.connected(socket.localAddress ?? '', false);
-    const link = new WsLink(this, remoteOf(socket), false);
+    this.#ownAddress.connected(socket.localAddress ?? '', false);
+    const link = new WsLink(this, formatRemote(socket), false);
     this.#links.set(link, { stop: () => {}, trusted: () => this.#admission.trust(socket) });
     link.attach('control', ws, socket);
     link.listen(this.#board.accept(link));
   }
 
   /** Limits the bytes that an unauthenticated peer may send on an outgoing connection. Returns a function that lifts the limit. */
-  #watchStranger(link: WsLink, socket: Socket): () => void {
+  #limitUnauthenticated(link: WsLink, socket: Socket): () => void {
     let bytes = 0;
     let trusted = false;
     const onData = (chunk: Buffer): void => {

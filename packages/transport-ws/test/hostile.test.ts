@@ -3,7 +3,7 @@ import { type HandshakeMessage, Opener } from '@smalti/core/transport';
 import { nodeHasher, nodeRandom } from '@smalti/platform-node';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { bond, credentials, happened, Node, until } from './node.ts';
+import { bond, credentials, Node, until, wakeWaiters } from './node.ts';
 import { RawStranger, Stranger } from './stranger.ts';
 
 const NO_BOND = new Uint8Array(16);
@@ -77,7 +77,7 @@ describe('a client that is not a member', () => {
     const stranger = await new Stranger(node).open();
     for (let channel = 1; channel <= 8; channel++) {
       stranger.ws.send(Buffer.of(0, 0, channel, 3, 1, 9, 9));
-      expect(await stranger.hears(channel)).toMatchObject({ kind: 'refuse', code: 'BAD_HANDSHAKE' });
+      expect(await stranger.awaitHandshake(channel)).toMatchObject({ kind: 'refuse', code: 'BAD_HANDSHAKE' });
     }
     await stranger.closed();
     expect(stranger.bye()).toBe('TOO_MANY');
@@ -87,9 +87,9 @@ describe('a client that is not a member', () => {
     const node = await target();
     const wrong = await new Stranger(node).open();
     const other = opener('x', 2);
-    wrong.say(1, other.start());
-    wrong.say(1, other.receive(await wrong.hears(1)).reply as HandshakeMessage);
-    expect(await wrong.hears(2)).toMatchObject({
+    wrong.sendHandshake(1, other.start());
+    wrong.sendHandshake(1, other.receive(await wrong.awaitHandshake(1)).reply as HandshakeMessage);
+    expect(await wrong.awaitHandshake(2)).toMatchObject({
       kind: 'refuse',
       code: 'BAD_PROOF',
       detail: expect.stringMatching(/group key/),
@@ -98,19 +98,19 @@ describe('a client that is not a member', () => {
     const member = await new Stranger(node).open();
     const right = opener('y');
     const open = right.start();
-    member.say(1, open);
-    const prove = right.receive(await member.hears(1)).reply as HandshakeMessage;
-    member.say(1, prove);
-    expect(await member.hears(2)).toMatchObject({ kind: 'bonded' });
+    member.sendHandshake(1, open);
+    const prove = right.receive(await member.awaitHandshake(1)).reply as HandshakeMessage;
+    member.sendHandshake(1, prove);
+    expect(await member.awaitHandshake(2)).toMatchObject({ kind: 'bonded' });
     await until('it is bonded', () => node.peers.includes('y'));
     member.ws.terminate();
     await until('it is gone', () => !node.peers.includes('y'));
 
     const replay = await new Stranger(node).open();
-    replay.say(1, open);
-    await replay.hears(1);
-    replay.say(1, prove);
-    expect(await replay.hears(2)).toMatchObject({ kind: 'refuse', code: 'BAD_PROOF' });
+    replay.sendHandshake(1, open);
+    await replay.awaitHandshake(1);
+    replay.sendHandshake(1, prove);
+    expect(await replay.awaitHandshake(2)).toMatchObject({ kind: 'refuse', code: 'BAD_PROOF' });
     expect(node.codes().filter((code) => code === 'BAD_PROOF')).toHaveLength(2);
     expect(node.peers).toEqual(['friend']);
   });
@@ -162,7 +162,7 @@ describe('a client that is not a member', () => {
       new Stranger(node),
       new Stranger(node, 'bulk'),
     ] as const;
-    silent[2].ws.once('open', () => silent[2].say(1, opener('x').start()));
+    silent[2].ws.once('open', () => silent[2].sendHandshake(1, opener('x').start()));
     await until(
       'all were closed',
       () => silent[0].closed && silent.slice(1).every((s) => 'closeCode' in s && s.closeCode !== null),
@@ -208,7 +208,7 @@ describe('a client that is not a member', () => {
     stranger.ws.send(message);
     await stranger.closed();
     await until('the group was told', () => node.codes().includes('BAD_PROOF'));
-    happened();
+    wakeWaiters();
     expect(node.peers).toEqual(['friend']);
   });
 });

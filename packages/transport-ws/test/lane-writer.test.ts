@@ -6,7 +6,7 @@ import { LaneWriter } from '../src/lane-writer.ts';
 import { MessageKind, readBatch } from '../src/messages.ts';
 
 /** A lane over a fake connection whose writes complete only when the test allows it. */
-class Bench {
+class Harness {
   readonly lane: LaneWriter;
   /** The messages written to the connection, each with its completion callback. */
   given: { readonly message: Uint8Array; readonly left: () => void }[] = [];
@@ -50,11 +50,11 @@ class Bench {
     const given = this.given.splice(0);
     for (const { left } of given) left();
     this.endTurn();
-    return given.flatMap(({ message }) => textsOf(message));
+    return given.flatMap(({ message }) => decodeTexts(message));
   }
 }
 
-function textsOf(message: Uint8Array): string[] {
+function decodeTexts(message: Uint8Array): string[] {
   const texts: string[] = [];
   const read = (frame: Uint8Array): boolean => texts.push(Buffer.from(frame.subarray(1)).toString()) > 0;
   if (message[0] === MessageKind.batch) readBatch(message, read);
@@ -64,40 +64,40 @@ function textsOf(message: Uint8Array): string[] {
 
 describe('a lane whose connection is slow', () => {
   test('keeps small frames in about as much memory as they are long', () => {
-    const bench = new Bench();
-    bench.push('first');
-    bench.endTurn();
-    expect(bench.given).toHaveLength(1);
+    const harness = new Harness();
+    harness.push('first');
+    harness.endTurn();
+    expect(harness.given).toHaveLength(1);
     const texts = Array.from({ length: 20_000 }, (_, i) => `a small frame, number ${i}`);
     for (const text of texts) {
-      bench.push(text);
-      bench.endTurn();
+      harness.push(text);
+      harness.endTurn();
     }
-    expect(bench.given).toHaveLength(1);
-    const waiting = bench.lane.queued - 'first'.length - 1;
-    expect(bench.take()).toEqual(['first']);
-    const memory = new Set(bench.given.map(({ message }) => message.buffer));
+    expect(harness.given).toHaveLength(1);
+    const waiting = harness.lane.queued - 'first'.length - 1;
+    expect(harness.take()).toEqual(['first']);
+    const memory = new Set(harness.given.map(({ message }) => message.buffer));
     const held = [...memory].reduce((sum, { byteLength }) => sum + byteLength, 0);
     expect(held).toBeGreaterThan(waiting);
     expect(held).toBeLessThan(1.5 * waiting);
-    expect(bench.take()).toEqual(texts);
-    expect(bench.lane.queued).toBe(0);
+    expect(harness.take()).toEqual(texts);
+    expect(harness.lane.queued).toBe(0);
   });
 
   test('sends only the newest frame of a topic, after the waiting frames', () => {
-    const bench = new Bench();
-    bench.push('first');
-    bench.endTurn();
+    const harness = new Harness();
+    harness.push('first');
+    harness.endTurn();
     for (let i = 0; i < 1_000; i++) {
-      bench.push(`heartbeat ${i}`, 'heartbeat');
-      if (i % 100 === 0) bench.push(`entry ${i}`);
-      if (i % 250 === 0) bench.push(String(i).padEnd(20_000));
-      if (i % 2 === 0) bench.endTurn();
+      harness.push(`heartbeat ${i}`, 'heartbeat');
+      if (i % 100 === 0) harness.push(`entry ${i}`);
+      if (i % 250 === 0) harness.push(String(i).padEnd(20_000));
+      if (i % 2 === 0) harness.endTurn();
     }
-    bench.push('question', 'read');
-    bench.endTurn();
-    bench.take();
-    const texts = bench.take().map((text) => text.trim());
+    harness.push('question', 'read');
+    harness.endTurn();
+    harness.take();
+    const texts = harness.take().map((text) => text.trim());
     const entries = [
       'entry 0',
       '0',
@@ -111,33 +111,33 @@ describe('a lane whose connection is slow', () => {
     ];
     entries.push('entry 600', 'entry 700', '750', 'entry 800', 'entry 900');
     expect(texts).toEqual([...entries, 'heartbeat 999', 'question']);
-    expect(bench.lane.queued).toBe(0);
+    expect(harness.lane.queued).toBe(0);
   });
 
   test('builds no message above the size limit of the peer', () => {
-    const bench = new Bench(1_000);
-    bench.push('first');
-    bench.endTurn();
+    const harness = new Harness(1_000);
+    harness.push('first');
+    harness.endTurn();
     for (let i = 0; i < 100; i++) {
-      bench.push('a'.repeat(i * 9));
-      bench.push(`${i}`.padEnd(300), i % 2 === 0 ? 'even' : 'odd');
-      if (i % 3 === 0) bench.endTurn();
+      harness.push('a'.repeat(i * 9));
+      harness.push(`${i}`.padEnd(300), i % 2 === 0 ? 'even' : 'odd');
+      if (i % 3 === 0) harness.endTurn();
     }
-    bench.take();
-    expect(Math.max(...bench.given.map(({ message }) => message.length))).toBeLessThanOrEqual(1_000);
-    expect(bench.take().filter((text) => text.startsWith('a'))).toHaveLength(99);
+    harness.take();
+    expect(Math.max(...harness.given.map(({ message }) => message.length))).toBeLessThanOrEqual(1_000);
+    expect(harness.take().filter((text) => text.startsWith('a'))).toHaveLength(99);
   });
 });
 
 describe('a lane whose connection accepts everything', () => {
   test('sends the frames of a turn together, in their order', () => {
-    const bench = new Bench();
-    for (const text of ['a', 'b', 'c']) bench.push(text, text === 'b' ? 'b' : undefined);
-    bench.endTurn();
-    expect(bench.given).toHaveLength(1);
-    expect(bench.take()).toEqual(['a', 'b', 'c']);
-    bench.push('d');
-    bench.endTurn();
-    expect(bench.take()).toEqual(['d']);
+    const harness = new Harness();
+    for (const text of ['a', 'b', 'c']) harness.push(text, text === 'b' ? 'b' : undefined);
+    harness.endTurn();
+    expect(harness.given).toHaveLength(1);
+    expect(harness.take()).toEqual(['a', 'b', 'c']);
+    harness.push('d');
+    harness.endTurn();
+    expect(harness.take()).toEqual(['d']);
   });
 });

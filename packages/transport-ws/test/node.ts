@@ -18,8 +18,8 @@ import { type WsTransport, type WsTransportOptions, wsTransport } from '../src/i
 const waiting = new Set<() => void>();
 
 /** Makes all pending `until` calls check their conditions. */
-export function happened(): void {
-  for (const look of [...waiting]) look();
+export function wakeWaiters(): void {
+  for (const check of [...waiting]) check();
 }
 
 /** Waits until the condition holds, checking it after each event, so that a state that polling would miss is seen. */
@@ -27,18 +27,18 @@ export function until(what: string, holds: () => boolean, deadlineMs = 8000): Pr
   return new Promise((resolve, reject) => {
     const end = (settle: () => void): void => {
       clearTimeout(timer);
-      waiting.delete(look);
+      waiting.delete(check);
       settle();
     };
-    const look = (): void => {
+    const check = (): void => {
       if (holds()) end(resolve);
     };
     const timer = setTimeout(
       () => end(() => reject(new Error(`not within ${deadlineMs} ms: ${what}`))),
       deadlineMs,
     );
-    waiting.add(look);
-    look();
+    waiting.add(check);
+    check();
   });
 }
 
@@ -112,32 +112,32 @@ export class Node implements BondEvents {
   }
 
   bonded(): void {
-    happened();
+    wakeWaiters();
   }
 
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
     this.messages.push({ bond, lane, bytes });
-    happened();
+    wakeWaiters();
   }
 
   arriving(_bond: Bond, lane: Lane): void {
     this.arrivals.push(lane);
-    happened();
+    wakeWaiters();
   }
 
   writable(_bond: Bond, lane: Lane): void {
     this.writables.push(lane);
-    happened();
+    wakeWaiters();
   }
 
   unbonded(_bond: Bond, reason: Refusal): void {
     this.ended.push(reason);
-    happened();
+    wakeWaiters();
   }
 
   refused(refusal: Refusal): void {
     this.refusals.push(refusal);
-    happened();
+    wakeWaiters();
   }
 }
 

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { OwnAddress } from '../src/own-address.ts';
 
-const ALL = { host: '0.0.0.0', port: 9001 };
+const WILDCARD = { host: '0.0.0.0', port: 9001 };
 
 /** Returns an `OwnAddress` for a machine with two external addresses. */
-function place(): OwnAddress {
+function createOwnAddress(): OwnAddress {
   return new OwnAddress(() => ['127.0.0.1', '10.0.0.1', '192.168.0.1']);
 }
 
 describe('the address of a node that listens on all addresses', () => {
   it('is the first non-loopback address over which it reaches a member', () => {
-    const own = place();
-    own.listen(ALL);
+    const own = createOwnAddress();
+    own.listen(WILDCARD);
     expect(own.address).toBe('');
     own.connected('::ffff:127.0.0.1', true);
     expect(own.address).toBe('127.0.0.1:9001');
@@ -22,8 +22,8 @@ describe('the address of a node that listens on all addresses', () => {
   });
 
   it('is guessed from unauthenticated connections, without changing the member list', () => {
-    const own = place();
-    own.listen(ALL);
+    const own = createOwnAddress();
+    own.listen(WILDCARD);
     own.connected('192.168.0.1', false);
     expect(own.address).toBe('192.168.0.1:9001');
     expect(own.hasMovedFrom('10.0.0.9:9001')).toBe(false);
@@ -34,8 +34,8 @@ describe('the address of a node that listens on all addresses', () => {
   });
 
   it('replaces an address on which it does not listen, but not a host name or another local address', () => {
-    const own = place();
-    own.listen(ALL);
+    const own = createOwnAddress();
+    own.listen(WILDCARD);
     own.connected('10.0.0.1', true);
     for (const listed of [
       '',
@@ -53,7 +53,7 @@ describe('the address of a node that listens on all addresses', () => {
 
 describe('the address of a node that listens on one address', () => {
   it('is that address, even a loopback address, which replaces no other', () => {
-    const own = place();
+    const own = createOwnAddress();
     own.listen({ host: '127.0.0.1', port: 9001 });
     own.connected('10.0.0.1', true);
     expect(own.address).toBe('127.0.0.1:9001');
@@ -65,10 +65,10 @@ describe('the address of a node that listens on one address', () => {
 
 describe('the address of a node that has one configured', () => {
   it('is always the advertised address', () => {
-    const own = place();
+    const own = createOwnAddress();
     own.advertise({ host: 'n1.example', port: 443 });
     own.name({ host: 'n1', port: 9001 });
-    own.listen(ALL);
+    own.listen(WILDCARD);
     own.connected('10.0.0.1', true);
     expect(own.address).toBe('n1.example:443');
     expect(own.hasMovedFrom('10.0.0.1:9001')).toBe(true);
@@ -76,15 +76,15 @@ describe('the address of a node that has one configured', () => {
   });
 
   it('is the one in an older member list, unless the group has a better one', () => {
-    const moved = place();
+    const moved = createOwnAddress();
     moved.name({ host: '10.0.0.8', port: 9001 });
-    moved.listen(ALL);
+    moved.listen(WILDCARD);
     moved.connected('10.0.0.1', true);
     expect(moved.address).toBe('10.0.0.8:9001');
     expect(moved.hasMovedFrom('10.0.0.1:9001')).toBe(false);
-    const stayed = place();
+    const stayed = createOwnAddress();
     stayed.name({ host: '10.0.0.1', port: 9001 });
-    stayed.listen(ALL);
+    stayed.listen(WILDCARD);
     expect(stayed.hasMovedFrom('10.0.0.8:9001')).toBe(true);
   });
 });

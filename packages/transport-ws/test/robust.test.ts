@@ -9,7 +9,7 @@ import { Admission } from '../src/admission.ts';
 import { DEFAULT_WS_LIMITS } from '../src/options.ts';
 import { type LinkOwner, WsLink } from '../src/ws-link.ts';
 import { breakable } from './breakable.ts';
-import { bond, happened, Node, until } from './node.ts';
+import { bond, Node, until, wakeWaiters } from './node.ts';
 import { RawStranger, Stranger } from './stranger.ts';
 
 /** Opens a proxy to a node. `decide` chooses the fate of each connection by its number. */
@@ -23,7 +23,7 @@ async function proxy(
   const server = createServer((near) => {
     near.on('error', () => near.destroy());
     const what = decide(++count);
-    happened();
+    wakeWaiters();
     if (what === 'reset') return void near.resetAndDestroy();
     if (what === 'hold') return void held.push(near);
     const far = connect(target(), '127.0.0.1');
@@ -111,35 +111,35 @@ describe('a bulk connection', () => {
   ] as const)('that %s is reopened, and the bond survives', async (_, how) => {
     const limits = { handshakeMs: 200 };
     const b = await Node.start('b', { limits });
-    const way = await proxy(
+    const relay = await proxy(
       () => b.port,
       (number) => (number === 2 || number === 3 ? how : 'pass'),
     );
     const a = await Node.start('a', { limits });
-    a.group.dial(way.address);
+    a.group.dial(relay.address);
     await until('a bond', () => a.peers.length === 1 && b.peers.length === 1);
     a.group.bonds[0]?.send('bulk', new Uint8Array(10));
     a.group.bonds[0]?.send('control', new Uint8Array(11));
     await until('all arrived', () => b.messages.length === 2);
     expect(b.messages.map(({ lane }) => lane)).toEqual(['control', 'bulk']);
-    expect([a.ended, b.ended, way.count()]).toEqual([[], [], 4]);
+    expect([a.ended, b.ended, relay.count()]).toEqual([[], [], 4]);
   });
 
   test('does not hide that the control connection is dead', async () => {
     const limits = { pingMs: 100, deadMs: 300 };
     // Only `a` has a timeout. If `b` gave up first, `a` would see a closed bulk connection instead.
     const b = await Node.start('b', { limits: { pingMs: 0 } });
-    const way = await proxy(
+    const relay = await proxy(
       () => b.port,
       () => 'pass',
     );
     const a = await Node.start('a', { limits });
-    a.group.dial(way.address);
+    a.group.dial(relay.address);
     await until('a bond', () => a.peers.length === 1 && b.peers.length === 1);
     const ends = [...a.group.bonds, ...b.group.bonds];
     ends[0]?.send('bulk', new Uint8Array(10));
     await until('bulk works', () => b.messages.length === 1);
-    for (const socket of way.pairs[0] ?? []) socket.unpipe().resume();
+    for (const socket of relay.pairs[0] ?? []) socket.unpipe().resume();
     // Keep bulk traffic flowing in both directions for as long as the peer connection stays open.
     const goOn = (): boolean => {
       for (const end of ends) if (end.queued('bulk') === 0) end.send('bulk', new Uint8Array(10));
@@ -157,10 +157,10 @@ describe('an unauthenticated client', () => {
   test('cannot crash a node by resetting a TLS connection at any step', async () => {
     const tls = { ...FIRST, ca: FIRST.cert };
     const a = await Node.start('a', { tls });
-    const way = await breakable(() => a.port);
-    onTestFinished(() => way.close());
+    const relay = await breakable(() => a.port);
+    onTestFinished(() => relay.close());
     for (const path of ['/chat', '/smalti/1/control', '/smalti/1/bulk']) {
-      const port = Number(way.address.split(':')[1]);
+      const port = Number(relay.address.split(':')[1]);
       let answered = false;
       const socket = connectTls({ port, host: '127.0.0.1', ca: FIRST.cert }, () => {
         socket.write(
@@ -173,11 +173,11 @@ describe('an unauthenticated client', () => {
       socket.once('data', () => {
         answered = true;
         socket.write('x'.repeat(1000));
-        way.breakAll();
+        relay.breakAll();
       });
       socket.once('close', () => {
         closed = true;
-        happened();
+        wakeWaiters();
       });
       await until('it is gone', () => closed);
       expect(answered).toBe(true);

@@ -7,7 +7,7 @@ import {
 } from '@smalti/core/transport';
 import { onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { happened, type Node, until } from './node.ts';
+import { type Node, until, wakeWaiters } from './node.ts';
 
 /** A raw TCP connection to a node. */
 export class RawStranger {
@@ -19,12 +19,12 @@ export class RawStranger {
     this.socket = connect(node.port, '127.0.0.1');
     this.socket.on('data', (chunk) => {
       this.text += chunk.toString('latin1');
-      happened();
+      wakeWaiters();
     });
     this.socket.on('error', () => {});
     this.socket.on('close', () => {
       this.closed = true;
-      happened();
+      wakeWaiters();
     });
     onTestFinished(() => void this.socket.destroy());
   }
@@ -40,14 +40,14 @@ export class Stranger {
     this.ws = new WebSocket(`ws://${node.address}/smalti/1/${lane}`, { perMessageDeflate: false });
     this.ws.on('message', (data: Buffer) => {
       this.messages.push(new Uint8Array(data));
-      happened();
+      wakeWaiters();
     });
     this.ws.on('error', () => {});
     this.ws.on('close', (code) => {
       this.closeCode = code;
-      happened();
+      wakeWaiters();
     });
-    this.ws.on('open', happened);
+    this.ws.on('open', wakeWaiters);
     onTestFinished(() => this.ws.terminate());
   }
 
@@ -61,12 +61,12 @@ export class Stranger {
   }
 
   /** Sends a handshake message on a channel. */
-  say(channel: number, message: HandshakeMessage): void {
+  sendHandshake(channel: number, message: HandshakeMessage): void {
     this.ws.send(Buffer.concat([Buffer.of(0, 0, channel), encodeHandshake(message)]));
   }
 
   /** Returns the handshake messages received. */
-  heard(): HandshakeMessage[] {
+  handshakes(): HandshakeMessage[] {
     const heard: HandshakeMessage[] = [];
     for (const message of this.messages) {
       if (message[0] === 0 && message[1] === 0) heard.push(decodeHandshake(message.subarray(3)));
@@ -74,9 +74,9 @@ export class Stranger {
     return heard;
   }
 
-  async hears(count: number): Promise<HandshakeMessage> {
-    await until(`${count} messages`, () => this.heard().length >= count);
-    return this.heard()[count - 1] as HandshakeMessage;
+  async awaitHandshake(count: number): Promise<HandshakeMessage> {
+    await until(`${count} messages`, () => this.handshakes().length >= count);
+    return this.handshakes()[count - 1] as HandshakeMessage;
   }
 
   /** Returns the code with which the node closed the link. */

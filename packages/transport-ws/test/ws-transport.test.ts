@@ -3,10 +3,10 @@ import { connect as connectTls } from 'node:tls';
 import { FIRST, SECOND } from '@smalti/config/certificates';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { breakable } from './breakable.ts';
-import { bond, happened, Node, until } from './node.ts';
+import { bond, Node, until, wakeWaiters } from './node.ts';
 
 /** Opens a proxy that can silently stop forwarding in both directions, like a pulled cable. */
-async function cuttable(target: () => number): Promise<{ address: string; cut(): void }> {
+async function openCuttableProxy(target: () => number): Promise<{ address: string; cut(): void }> {
   const pairs: [Socket, Socket][] = [];
   const { connect } = await import('node:net');
   const server = createServer((near) => {
@@ -185,7 +185,7 @@ describe('a WebSocket transport', () => {
   test('detects a silently dead link, and reconnects', async () => {
     const limits = { pingMs: 100, deadMs: 300 };
     const b = await Node.start('b', { limits });
-    const proxy = await cuttable(() => b.port);
+    const proxy = await openCuttableProxy(() => b.port);
     const a = await Node.start('a', { limits });
     a.group.dial(proxy.address);
     await until('a bond', () => a.peers.length === 1 && b.peers.length === 1);
@@ -203,7 +203,7 @@ describe('a WebSocket transport', () => {
     const [a, b] = [await Node.start('a', { limits }), await Node.start('b', { limits })];
     await bond(a, b);
     const quiet = performance.now();
-    setTimeout(happened, 600);
+    setTimeout(wakeWaiters, 600);
     await until('some time has passed', () => performance.now() - quiet > 550);
     expect([a.ended, b.ended]).toEqual([[], []]);
   });
@@ -211,7 +211,7 @@ describe('a WebSocket transport', () => {
   test('accepts a restarted process as soon as the old one is known to be gone', async () => {
     const limits = { probeMs: 200 };
     const a = await Node.start('a', { limits });
-    const proxy = await cuttable(() => a.port);
+    const proxy = await openCuttableProxy(() => a.port);
     const old = await Node.start('b');
     old.group.dial(proxy.address);
     await until('a bond', () => a.peers.length === 1);

@@ -18,7 +18,7 @@ import { checkedListing, checkListed, checkRead } from './checked-results.ts';
 /** The time limit of a request's first attempt. It doubles after each timeout, so that a slow link still finishes. */
 const FIRST_TIMEOUT_MS = 30_000;
 /** A request fails when an attempt of this length has timed out without progress. A large object gets ten times its time until hanging. */
-const LAST_TIMEOUT_MS = 60_000;
+const MAX_TIMEOUT_MS = 60_000;
 const SLOWEST_LINK_FACTOR = 10;
 /** The average wait before the first retry. It doubles with each attempt. */
 const FIRST_BACKOFF_MS = 100;
@@ -28,7 +28,7 @@ const DEFAULT_ATTEMPTS = 8;
 const HANGING_MS = 10_000;
 const MIN_BYTES_PER_MS = 100;
 /** The keys of the objects that are read with their exact size, and can take long. */
-const LARGE_OBJECT = /\/(packs|segments-1)\//;
+const LARGE_OBJECT_KEY = /\/(packs|segments-1)\//;
 const MAX_CONCURRENT_REQUESTS = 8;
 const MAX_LISTED_OBJECTS = 1_000_000;
 
@@ -42,7 +42,7 @@ export interface ArchivePorts {
 }
 
 /** A request that has neither succeeded nor used up its attempts. */
-interface OpenRequest {
+interface PendingRequest {
   readonly what: string;
   /** The size of the object, or 0 if it is small. */
   readonly bytes: number;
@@ -60,7 +60,7 @@ export class ArchiveClient {
   readonly #archive: CheckpointArchive;
   readonly #attempts: number;
   readonly #warn: ((message: string) => void) | undefined;
-  readonly #open = new Set<OpenRequest>();
+  readonly #open = new Set<PendingRequest>();
   #warningTimer: Timer | null = null;
 
   /**
@@ -107,7 +107,7 @@ export class ArchiveClient {
 
   get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
     const send = (attempt: AbortSignal) => this.#archive.get(key, range, attempt);
-    const bytes = LARGE_OBJECT.test(key) ? range?.length : 0;
+    const bytes = LARGE_OBJECT_KEY.test(key) ? range?.length : 0;
     return this.#request(`reading ${key}`, signal, send, bytes, (result) =>
       checkRead(this.#archive, result, range),
     );
@@ -150,7 +150,7 @@ export class ArchiveClient {
     check?: (result: T) => void,
   ): Promise<T> {
     const hangsAt = this.ports.clock.now() + Math.max(HANGING_MS, bytes / MIN_BYTES_PER_MS);
-    const open: OpenRequest = { what, bytes, hangsAt, failure: null };
+    const open: PendingRequest = { what, bytes, hangsAt, failure: null };
     this.#open.add(open);
     if (this.#open.size === 1) this.#warnLater();
     try {
@@ -174,10 +174,10 @@ export class ArchiveClient {
     });
   }
 
-  async #retry<T>(open: OpenRequest, signal: AbortSignal, send: Send<T>): Promise<T> {
+  async #retry<T>(open: PendingRequest, signal: AbortSignal, send: Send<T>): Promise<T> {
     const { clock, random } = this.ports;
     let [timeoutMs, progressAt, isHopeless] = [FIRST_TIMEOUT_MS, clock.now(), false];
-    const lastTimeoutMs = Math.max(LAST_TIMEOUT_MS, (SLOWEST_LINK_FACTOR * open.bytes) / MIN_BYTES_PER_MS);
+    const lastTimeoutMs = Math.max(MAX_TIMEOUT_MS, (SLOWEST_LINK_FACTOR * open.bytes) / MIN_BYTES_PER_MS);
     const progress = (): void => {
       progressAt = clock.now();
       open.hangsAt = clock.now() + HANGING_MS;
@@ -195,7 +195,7 @@ export class ArchiveClient {
         return await untilAborted(request.signal, (each) => send(each, progress));
       } catch (error) {
         signal.throwIfAborted();
-        const failure = this.#failureOf(open.what, error);
+        const failure = this.#toArchiveError(open.what, error);
         open.failure = failure.message;
         if (!failure.retryable || attempt >= this.#attempts || isHopeless) throw failure;
       } finally {
@@ -206,7 +206,7 @@ export class ArchiveClient {
     }
   }
 
-  #failureOf(what: string, error: unknown): SmaltiError {
+  #toArchiveError(what: string, error: unknown): SmaltiError {
     if (error instanceof SmaltiError) return error;
     const message = `${this.location}: ${what} failed: ${error instanceof Error ? error.message : String(error)}`;
     return new SmaltiError('ARCHIVE_FAILED', message, { retryable: true, cause: error });

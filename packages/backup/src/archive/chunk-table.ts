@@ -6,10 +6,10 @@ import type { ChunkName } from '@smalti/core';
  */
 const NAME_WORDS = 8;
 const ROW_WORDS = NAME_WORDS + 3;
-const FIRST_ROWS = 256;
+const INITIAL_ROWS = 256;
 
 /** Where a chunk is stored. */
-export interface ChunkPlace {
+export interface ChunkLocation {
   /** The number that the table's owner gave the pack. */
   readonly pack: number;
   readonly offset: number;
@@ -21,11 +21,11 @@ export interface ChunkPlace {
  * without reading the chunk.
  */
 export class ChunkTable {
-  #rows = new Uint32Array(FIRST_ROWS * ROW_WORDS);
+  #rows = new Uint32Array(INITIAL_ROWS * ROW_WORDS);
   #size = 0;
   readonly #row = new Uint32Array(ROW_WORDS);
 
-  get(name: ChunkName): ChunkPlace | null {
+  get(name: ChunkName): ChunkLocation | null {
     const at = this.#find(this.#parse(name)) + NAME_WORDS;
     const length = this.#rows[at + 2] as number;
     return length === 0
@@ -34,7 +34,7 @@ export class ChunkTable {
   }
 
   /** Adds a chunk's location. If the chunk is already in the table, its earlier location is kept. */
-  add(name: ChunkName, { pack, offset, length }: ChunkPlace): void {
+  add(name: ChunkName, { pack, offset, length }: ChunkLocation): void {
     if (this.#size * ROW_WORDS * 4 > this.#rows.length * 3) this.#grow();
     this.#parse(name).set([pack, offset, length], NAME_WORDS);
     this.#insert(this.#row);

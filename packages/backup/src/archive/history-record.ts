@@ -7,7 +7,7 @@
 import { ByteWriter, type ClusterId, fromHex, type Hasher, toHex } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
 import { listRecordKeys, recordKey } from './log-layout.ts';
-import { checksumOf, decodeOrNull, MAX_OBJECT_BYTES } from './objects.ts';
+import { computeChecksum, decodeOrNull, MAX_OBJECT_BYTES } from './objects.ts';
 
 const NAME_BYTES = 8;
 /** Records accumulate in a store that refuses deletions. Each repeats its predecessors, so only this many of the newest are read. */
@@ -44,7 +44,7 @@ export function encodeRecord(
     writer.varint(index).varint(time).varint(leadMs).varint(bytes).raw(fromHex(name));
   for (const name of foreign.toSorted()) writer.raw(fromHex(name));
   const object = writer.finish();
-  return { key: recordKey(cluster, checkpoints.at(-1)?.index ?? 0, checksumOf(object, hasher)), object };
+  return { key: recordKey(cluster, checkpoints.at(-1)?.index ?? 0, computeChecksum(object, hasher)), object };
 }
 
 /** Returns the keys of a cluster's records, and the records that can be read. The checkpoints of the others are judged without them. */
@@ -72,7 +72,7 @@ export async function readRecords(
 }
 
 function decodeRecord(key: string, object: Uint8Array, hasher: Hasher): HistoryRecord | null {
-  if (!key.endsWith(checksumOf(object, hasher))) return null;
+  if (!key.endsWith(computeChecksum(object, hasher))) return null;
   return decodeOrNull(object, (reader) => {
     const checkpoints: RecordedCheckpoint[] = [];
     for (let left = reader.varint(); left > 0; left--) {

@@ -11,7 +11,7 @@ import { type ArchiveObject, type ChunkName, type ClusterId, SmaltiError } from 
 import type { ArchiveClient } from './archive-client.ts';
 
 const VERSION = 'v1';
-const KEY = /^v1\/([0-9a-f]{32})\/(\d{10}-[0-9a-f]{8})\/(packs|indexes|manifests)\/([0-9a-f-]+)$/;
+const KEY_PATTERN = /^v1\/([0-9a-f]{32})\/(\d{10}-[0-9a-f]{8})\/(packs|indexes|manifests)\/([0-9a-f-]+)$/;
 const MANIFEST_NAME = /^(\d{16})-(\d{1,15})-([0-9a-f]{64})-([0-9a-f]{16})$/;
 const PACK_ID = /^[0-9a-f]{64}$/;
 
@@ -70,7 +70,7 @@ export function totalBytes(objects: readonly { readonly bytes: number }[]): numb
 }
 
 /** Returns the sequence number of a generation. Two uploaders can start generations with the same number. */
-export function numberOf({ generation }: GenerationName): number {
+export function generationNumber({ generation }: GenerationName): number {
   return Number.parseInt(generation, 10);
 }
 
@@ -80,7 +80,7 @@ export function nextGeneration(
   highest: Generation | undefined,
   suffix: string,
 ): Generation {
-  const number = (highest === undefined ? 0 : numberOf(highest)) + 1;
+  const number = (highest === undefined ? 0 : generationNumber(highest)) + 1;
   return emptyGeneration({ cluster, generation: `${String(number).padStart(10, '0')}-${suffix}` });
 }
 
@@ -90,7 +90,7 @@ export async function listGenerations(
   cluster: ClusterId,
   signal: AbortSignal,
 ): Promise<readonly Generation[]> {
-  return generationsOf(await client.list(`${VERSION}/${cluster}/`, signal));
+  return groupByGeneration(await client.list(`${VERSION}/${cluster}/`, signal));
 }
 
 /**
@@ -108,16 +108,16 @@ export async function listCheckpoints(
     const message = `${client.location} has the unsupported layout ${newer.key.split('/')[0]}: use the release that wrote it, or a newer one`;
     throw new SmaltiError('STORAGE_VERSION', message);
   }
-  return generationsOf(objects)
+  return groupByGeneration(objects)
     .flatMap(({ checkpoints }) => checkpoints)
     .sort((a, b) => a.index - b.index);
 }
 
 /** Groups a listing by generation. Keys that are not part of the layout are ignored, so they are never deleted. */
-function generationsOf(objects: readonly ArchiveObject[]): Generation[] {
+function groupByGeneration(objects: readonly ArchiveObject[]): Generation[] {
   const generations = new Map<string, Generation>();
   for (const { key, bytes, storedAt, isCold } of objects.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
-    const [, cluster = '', generation = '', kind, name = ''] = KEY.exec(key) ?? [];
+    const [, cluster = '', generation = '', kind, name = ''] = KEY_PATTERN.exec(key) ?? [];
     const match = (kind === 'manifests' ? MANIFEST_NAME : PACK_ID).exec(name);
     if (match === null) continue;
     const place = { cluster: cluster as ClusterId, generation };

@@ -40,7 +40,7 @@ export interface Segment {
 }
 
 /** Consecutive segments, each the parent of the next. A path is never empty. */
-export type Path = readonly Segment[];
+export type SegmentPath = readonly Segment[];
 
 /** Returns the 16 hex digits that stand for a checkpoint in keys and records. */
 export function shortName({ root }: { readonly root: ChunkName }): string {
@@ -49,14 +49,14 @@ export function shortName({ root }: { readonly root: ChunkName }): string {
 
 export function segmentKey(segment: Segment): string {
   const { cluster, first, last, firstTime, lastTime, leadMs, parent, id, checksum, agreed } = segment;
-  const words = [padded(first), padded(last), firstTime, lastTime, leadMs, parent, id, checksum];
+  const words = [padIndex(first), padIndex(last), firstTime, lastTime, leadMs, parent, id, checksum];
   if (agreed !== null) words.push(`c${agreed.index}_${agreed.name}`);
   if (segment.hasSkip) words.push('skip');
   return segmentFolder(cluster) + words.join('-');
 }
 
 export function recordKey(cluster: ClusterId, index: number, hash: string): string {
-  return `${recordFolder(cluster)}${padded(index)}-${hash}`;
+  return `${recordFolder(cluster)}${padIndex(index)}-${hash}`;
 }
 
 /**
@@ -70,7 +70,7 @@ export async function listSegments(
   firsts?: readonly [number, number],
 ): Promise<readonly Segment[]> {
   const folder = segmentFolder(cluster);
-  const [low = '', high = ''] = firsts?.map(padded) ?? [];
+  const [low = '', high = ''] = firsts?.map(padIndex) ?? [];
   let digits = 0;
   while (digits < low.length && low[digits] === high[digits]) digits++;
   const segments: Segment[] = [];
@@ -104,7 +104,7 @@ export async function listRecordKeys(
 }
 
 /** Returns the longest path to each segment without children, in descending order of the last index. */
-export function pathsOf(segments: readonly Segment[]): readonly Path[] {
+export function buildPaths(segments: readonly Segment[]): readonly SegmentPath[] {
   const byEnd = new Map(segments.map((each) => [`${each.last} ${each.id}`, each]));
   const parentOf = ({ first, parent }: Segment) => byEnd.get(`${first - 1} ${parent}`);
   const parents = new Set(segments.map(parentOf));
@@ -116,17 +116,20 @@ export function pathsOf(segments: readonly Segment[]): readonly Path[] {
   });
 }
 
-export function endsOf(path: Path): { readonly head: Segment; readonly tip: Segment } {
+export function endsOf(path: SegmentPath): { readonly head: Segment; readonly tip: Segment } {
   return { head: path[0] as Segment, tip: path.at(-1) as Segment };
 }
 
 /** Returns the short names of the checkpoints that a path shows, whether or not the archive has them. */
-export function rootsOn(path: Path): string[] {
+export function rootsOn(path: SegmentPath): string[] {
   return [endsOf(path).head.parent, ...path.flatMap(({ agreed }) => agreed?.name ?? [])];
 }
 
 /** Returns the checkpoints from which a restore can follow the path to its end. */
-export function checkpointsOn(path: Path, checkpoints: readonly ArchivedCheckpoint[]): ArchivedCheckpoint[] {
+export function checkpointsOn(
+  path: SegmentPath,
+  checkpoints: readonly ArchivedCheckpoint[],
+): ArchivedCheckpoint[] {
   const { head } = endsOf(path);
   const named = new Set(path.map(({ agreed }) => agreed && `${agreed.index} ${agreed.name}`));
   named.add(`${head.first - 1} ${head.parent}`);
@@ -143,6 +146,6 @@ function recordFolder(cluster: ClusterId): string {
   return `log/${cluster}/histories-1/`;
 }
 
-function padded(index: number): string {
+function padIndex(index: number): string {
   return String(index).padStart(16, '0');
 }

@@ -42,7 +42,7 @@ export function encodeIndex(entries: readonly IndexEntry[]): Uint8Array {
   return writer.finish();
 }
 
-export function packIdOf(index: Uint8Array, hasher: Hasher): string {
+export function computePackId(index: Uint8Array, hasher: Hasher): string {
   return toHex(hasher.sha256(index));
 }
 
@@ -53,7 +53,7 @@ export function decodeIndex(
   packBytes: number,
   hasher: Hasher,
 ): IndexEntry[] | null {
-  if (packIdOf(bytes, hasher) !== id || packBytes > MAX_OBJECT_BYTES) return null;
+  if (computePackId(bytes, hasher) !== id || packBytes > MAX_OBJECT_BYTES) return null;
   return decodeOrNull(bytes, (reader) => {
     const entries: IndexEntry[] = [];
     let offset = 0;
@@ -73,7 +73,7 @@ export function encodeManifestObject({ manifest, packs }: ManifestObject): Uint8
   return writer.finish();
 }
 
-export function checksumOf(object: Uint8Array, hasher: Hasher): string {
+export function computeChecksum(object: Uint8Array, hasher: Hasher): string {
   return toHex(hasher.sha256(object)).slice(0, 16);
 }
 
@@ -84,7 +84,7 @@ export async function readManifestObject(
   signal: AbortSignal,
 ): Promise<ManifestObject | null> {
   const bytes = await client.get(manifestKey(checkpoint), { offset: 0, length: MAX_OBJECT_BYTES }, signal);
-  if (bytes === null || checksumOf(bytes, client.ports.hasher) !== checkpoint.checksum) return null;
+  if (bytes === null || computeChecksum(bytes, client.ports.hasher) !== checkpoint.checksum) return null;
   return decodeOrNull(bytes, (reader) => {
     const manifest = decodeManifest(reader.bytes());
     const packs: string[] = [];

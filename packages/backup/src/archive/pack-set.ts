@@ -1,7 +1,7 @@
 import type { ArchivedChunks, ChunkName, ChunkRead } from '@smalti/core';
 import { isNameOf } from '@smalti/core/checkpoint';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { type ChunkPlace, ChunkTable } from './chunk-table.ts';
+import { type ChunkLocation, ChunkTable } from './chunk-table.ts';
 import { type Generation, type GenerationName, indexKey, packKey } from './layout.ts';
 import { decodeIndex, type IndexEntry, MAX_OBJECT_BYTES } from './objects.ts';
 
@@ -15,7 +15,7 @@ export interface Pack {
   readonly bytes: number;
 }
 
-type Placed = ChunkPlace & { readonly name: ChunkName };
+type LocatedChunk = ChunkLocation & { readonly name: ChunkName };
 
 /** A subset of an archive's packs, with the location of each chunk in those packs. */
 export class PackSet implements ArchivedChunks {
@@ -85,28 +85,28 @@ export class PackSet implements ArchivedChunks {
   }
 
   plan(names: Iterable<ChunkName>, maxBytes: number): readonly ChunkRead[] {
-    const placed: Placed[] = [];
+    const placed: LocatedChunk[] = [];
     for (const name of names) {
       const place = this.#table.get(name);
       if (place !== null) placed.push({ ...place, name });
     }
-    const runs: Placed[][] = [];
+    const runs: LocatedChunk[][] = [];
     for (const chunk of placed.sort((a, b) => a.pack - b.pack || a.offset - b.offset)) {
       const run = runs.at(-1) ?? [];
       const [first, last] = [run[0], run.at(-1)];
       const joins =
         first?.pack === chunk.pack &&
-        chunk.offset - endOf(last as Placed) <= MAX_GAP_BYTES &&
+        chunk.offset - endOf(last as LocatedChunk) <= MAX_GAP_BYTES &&
         endOf(chunk) - first.offset <= maxBytes;
       if (joins) run.push(chunk);
       else runs.push([chunk]);
     }
-    return runs.map((run) => this.#readOf(run));
+    return runs.map((run) => this.#createRead(run));
   }
 
-  #readOf(chunks: readonly Placed[]): ChunkRead {
-    const { pack, offset } = chunks[0] as Placed;
-    const length = endOf(chunks.at(-1) as Placed) - offset;
+  #createRead(chunks: readonly LocatedChunk[]): ChunkRead {
+    const { pack, offset } = chunks[0] as LocatedChunk;
+    const length = endOf(chunks.at(-1) as LocatedChunk) - offset;
     const { generation, id } = this.packs[pack] as Pack;
     const run = async (signal: AbortSignal): Promise<(Uint8Array | null)[]> => {
       const range = await this.#client.get(packKey(generation, id), { offset, length }, signal);
@@ -129,6 +129,6 @@ export class PackSet implements ArchivedChunks {
   }
 }
 
-function endOf({ offset, length }: ChunkPlace): number {
+function endOf({ offset, length }: ChunkLocation): number {
   return offset + length;
 }

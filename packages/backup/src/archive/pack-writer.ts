@@ -1,7 +1,7 @@
 import { ByteWriter, type ChunkName } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
 import { type GenerationName, indexKey, packKey } from './layout.ts';
-import { encodeIndex, type IndexEntry, packIdOf } from './objects.ts';
+import { computePackId, encodeIndex, type IndexEntry } from './objects.ts';
 import type { Pack, PackSet } from './pack-set.ts';
 
 const MAX_PACKS_IN_FLIGHT = 2;
@@ -56,7 +56,7 @@ export class PackWriter {
     if (this.#inFlight.length >= MAX_PACKS_IN_FLIGHT) await this.#inFlight.shift();
     const entries = [...this.#entries.values()];
     const [content, index] = [this.#content.finish(), encodeIndex(entries)];
-    const id = packIdOf(index, this.#client.ports.hasher);
+    const id = computePackId(index, this.#client.ports.hasher);
     const pack = { generation: this.#generation, id, bytes: content.length };
     this.#entries.clear();
     this.#content = new ByteWriter();

@@ -25,10 +25,10 @@ const [PLAIN, GZIP] = [0, 1];
 
 /** Returns true if a segment must end with this entry, so that the keys show where checkpoints lie. */
 export function endsSegment(entry: Entry): boolean {
-  return entry.kind === EntryKind.marker || agreedBy(entry) !== null;
+  return entry.kind === EntryKind.marker || agreedCheckpointOf(entry) !== null;
 }
 
-export function segmentIdOf(parent: string, frames: Uint8Array, hasher: Hasher): string {
+export function computeSegmentId(parent: string, frames: Uint8Array, hasher: Hasher): string {
   return toHex(hasher.sha256(fromHex(parent), frames)).slice(0, 16);
 }
 
@@ -40,7 +40,9 @@ export async function encodeSegment(
 ): Promise<{ readonly segment: Segment; readonly object: Uint8Array }> {
   const [first, last] = [entries[0] as Entry, entries.at(-1) as Entry];
   const frames = joinFrames(entries);
-  const packed = compressor ? await coded((done) => compressor.compress('deflate', frames, done)) : null;
+  const packed = compressor
+    ? await runCompressor((done) => compressor.compress('deflate', frames, done))
+    : null;
   const body = packed !== null && packed.length < frames.length ? packed : frames;
   const object = new Uint8Array(1 + body.length);
   object[0] = body === frames ? PLAIN : GZIP;
@@ -51,9 +53,9 @@ export async function encodeSegment(
     last: last.index,
     firstTime: first.stamp,
     lastTime: last.stamp,
-    id: segmentIdOf(place.parent, frames, hasher),
+    id: computeSegmentId(place.parent, frames, hasher),
     checksum: hasher.crc32(object).toString(16).padStart(8, '0'),
-    agreed: agreedBy(last),
+    agreed: agreedCheckpointOf(last),
     hasSkip: entries.some(({ kind }) => kind === EntryKind.skip),
     bytes: object.length,
     isCold: false,
@@ -74,9 +76,9 @@ export async function readSegment(
   const { hasher } = client.ports;
   const length = 1 + Math.min(segment.bytes, MAX_FRAMES_BYTES);
   const object = await client.get(segmentKey(segment), { offset: 0, length }, signal);
-  const frames = object && (await framesOf(object, client.ports));
+  const frames = object && (await decompressFrames(object, client.ports));
   try {
-    const isIntact = frames !== null && segmentIdOf(parent, frames, hasher) === id;
+    const isIntact = frames !== null && computeSegmentId(parent, frames, hasher) === id;
     const entries = isIntact ? new Framer(cluster, hasher).open(frames) : [];
     if (entries.length === last - first + 1 && entries.every(({ index }, i) => index === first + i))
       return entries;
@@ -87,7 +89,10 @@ export async function readSegment(
   throw new SmaltiError('STORAGE_CORRUPT', message, { details: { segment: first } });
 }
 
-async function framesOf(object: Uint8Array, { compressor }: ArchivePorts): Promise<Uint8Array | null> {
+async function decompressFrames(
+  object: Uint8Array,
+  { compressor }: ArchivePorts,
+): Promise<Uint8Array | null> {
   const body = object.subarray(1);
   if (object[0] !== GZIP) return object[0] === PLAIN ? body : null;
   if (compressor === undefined)
@@ -95,15 +100,15 @@ async function framesOf(object: Uint8Array, { compressor }: ArchivePorts): Promi
       'BAD_OPTION',
       'the archived log is compressed: give the ArchiveClient a compressor',
     );
-  return await coded((done) => compressor.decompress('deflate', body, MAX_FRAMES_BYTES, done));
+  return await runCompressor((done) => compressor.decompress('deflate', body, MAX_FRAMES_BYTES, done));
 }
 
 /** Resolves with the compressor's result, or with null if it fails. */
-function coded(start: (done: CompressorCallback) => void): Promise<Uint8Array | null> {
+function runCompressor(start: (done: CompressorCallback) => void): Promise<Uint8Array | null> {
   return new Promise((resolve) => start((error, bytes) => resolve(error === null ? bytes : null)));
 }
 
-function agreedBy(entry: Entry): Segment['agreed'] {
+function agreedCheckpointOf(entry: Entry): Segment['agreed'] {
   if (entry.kind !== EntryKind.outcome) return null;
   try {
     const outcome = decodeOutcome(payloadOf(entry));

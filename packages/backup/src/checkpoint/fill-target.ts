@@ -21,15 +21,15 @@ export async function fillTarget(
 ): Promise<void> {
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   try {
-    for await (const batch of batches) await settled((done) => store.put(batch, done));
-    await settled((done) => store.put(checkpoint.parts, done));
-    await settled((done) => store.commit(checkpoint.manifest, done));
+    for await (const batch of batches) await awaitCallback((done) => store.put(batch, done));
+    await awaitCallback((done) => store.put(checkpoint.parts, done));
+    await awaitCallback((done) => store.commit(checkpoint.manifest, done));
   } finally {
     lease.release();
   }
 }
 
-function settled(submit: (done: StoreCallback) => void): Promise<void> {
+function awaitCallback(submit: (done: StoreCallback) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     submit((error: SmaltiError | null) => (error === null ? resolve() : reject(error)));
   });

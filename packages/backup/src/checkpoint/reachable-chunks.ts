@@ -66,7 +66,7 @@ export async function* reachableChunks(
       step = search.next();
     }
   } catch (error) {
-    if (error instanceof DamagedChunk) throw damaged(error.part, error.message, error);
+    if (error instanceof DamagedChunk) throw damageError(error.part, error.message, error);
     throw error;
   }
 }
@@ -81,10 +81,10 @@ export async function readAll(
 }
 
 function refuse(chunk: ChunkName): never {
-  throw damaged(chunk, `chunk ${chunk}: it is missing`);
+  throw damageError(chunk, `chunk ${chunk}: it is missing`);
 }
 
-function damaged(chunk: ChunkName, what: string, cause?: unknown): SmaltiError {
+function damageError(chunk: ChunkName, what: string, cause?: unknown): SmaltiError {
   const message = `the checkpoint cannot be backed up: ${what}; back up another node, or wait until this one has repaired it`;
   return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part: chunk } });
 }

@@ -69,16 +69,17 @@ export class CheckpointDownload {
     const generations = await listGenerations(this.#client, cluster, this.#signal);
     const listed = generations.find((each) => each.generation === generation);
     const object = await readManifestObject(this.#client, this.#checkpoint, this.#signal);
-    if (listed === undefined || object === null) throw this.#damaged('its manifest is missing or corrupt');
+    if (listed === undefined || object === null)
+      throw this.#damageError('its manifest is missing or corrupt');
     await this.#packs.load(listed, object.packs, this.#signal);
     const loaded = new Set(this.#packs.packs.map(({ id }) => id));
     const lost = object.packs.find((id) => !loaded.has(id));
     if (lost !== undefined)
-      throw this.#damaged(`${packKey(listed, lost)} or its index is missing or corrupt`);
+      throw this.#damageError(`${packKey(listed, lost)} or its index is missing or corrupt`);
     await this.#read(this.#plan.take(1));
     const { root } = this;
     if (root.cluster !== cluster || root.anchor.index !== index || root.time !== time) {
-      throw this.#damaged(`its root belongs to index ${root.anchor.index} of cluster ${root.cluster}`);
+      throw this.#damageError(`its root belongs to index ${root.anchor.index} of cluster ${root.cluster}`);
     }
   }
 
@@ -99,7 +100,7 @@ export class CheckpointDownload {
 
   async #read(names: readonly ChunkName[]): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
     const absent = names.find((name) => !this.#packs.has(name));
-    if (absent !== undefined) throw this.#damaged(`chunk ${absent} is in none of its packs`);
+    if (absent !== undefined) throw this.#damageError(`chunk ${absent} is in none of its packs`);
     const batch = new Map<ChunkName, Uint8Array>();
     await forEachConcurrently(this.#packs.plan(names, MAX_READ_BYTES), async (read) => {
       const chunks = await read.run(this.#signal);
@@ -110,17 +111,17 @@ export class CheckpointDownload {
 
   #accept(name: ChunkName, bytes: Uint8Array | null): Uint8Array {
     if (bytes === null)
-      throw this.#damaged(`chunk ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
+      throw this.#damageError(`chunk ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
     try {
       this.#plan.add(name, bytes);
     } catch (error) {
-      throw error instanceof DamagedChunk ? this.#damaged(error.message) : error;
+      throw error instanceof DamagedChunk ? this.#damageError(error.message) : error;
     }
     this.parts += 1;
     return bytes;
   }
 
-  #damaged(what: string): SmaltiError {
+  #damageError(what: string): SmaltiError {
     const { index, generation } = this.#checkpoint;
     const message = `${this.#client.location}: the checkpoint at index ${index} is damaged: ${what}`;
     return new SmaltiError('STORAGE_CORRUPT', message, { details: { index, generation } });

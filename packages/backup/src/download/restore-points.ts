@@ -6,23 +6,23 @@ import {
   endsOf,
   listLoggedClusters,
   listSegments,
-  type Path,
   type Segment,
+  type SegmentPath,
   shortName,
 } from '../archive/log-layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { readSegment } from '../archive/segment.ts';
 import {
+  buildClaims,
   byIndex,
   type Claim,
   type ClusterListing,
-  claimsOf,
   conflictingAmong,
   Lineage,
   type LogPoint,
   listCluster,
 } from '../history/claims.ts';
-import { isDrop } from '../history/retention.ts';
+import { isSizeDrop } from '../history/retention.ts';
 import { Timeline } from '../history/timeline.ts';
 
 /** How many segments are fetched at once. */
@@ -46,7 +46,7 @@ export interface DatedEntries {
 }
 
 /** A checkpoint, or the checkpoints on a path with its segments from the first of them on. */
-interface Stretch extends RestorableRange {
+interface RestorableSpan extends RestorableRange {
   readonly checkpoints: readonly ArchivedCheckpoint[];
   readonly segments: readonly Segment[];
 }
@@ -59,10 +59,10 @@ export class ArchivedHistory {
   readonly checkpoints: readonly ArchivedCheckpoint[];
   readonly #client: ArchiveClient;
   readonly #listing: ClusterListing;
-  readonly #paths: readonly Path[];
+  readonly #paths: readonly SegmentPath[];
   /** The names of the states that no other history has, in ascending order. */
-  readonly #exclusive: readonly string[];
-  readonly #leads: ReadonlyMap<string, number>;
+  readonly #exclusiveStates: readonly string[];
+  readonly #clockLeads: ReadonlyMap<string, number>;
   /** The last segments of the cluster's paths that belong to no history with a checkpoint. */
   #orphans: readonly Segment[] = [];
 
@@ -73,11 +73,11 @@ export class ArchivedHistory {
     this.#listing = listing;
     this.checkpoints = listing.checkpoints.filter((each) => own.has(shortName(each)));
     this.#paths = claims.flatMap(({ path }) => (path === null ? [] : [path]));
-    this.#exclusive = [...own].filter((name) => !others.some(({ names }) => names.has(name)));
-    this.name = (this.#exclusive[0] ?? states.at(-1)?.name ?? '').slice(0, 8);
+    this.#exclusiveStates = [...own].filter((name) => !others.some(({ names }) => names.has(name)));
+    this.name = (this.#exclusiveStates[0] ?? states.at(-1)?.name ?? '').slice(0, 8);
     // A root has the same lead in every history, and the record that has it may be part of another history than the checkpoint's path.
     const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
-    this.#leads = new Map(recorded.map(({ name, leadMs }) => [name, leadMs]));
+    this.#clockLeads = new Map(recorded.map(({ name, leadMs }) => [name, leadMs]));
   }
 
   /**
@@ -91,10 +91,10 @@ export class ArchivedHistory {
   ): Promise<ArchivedHistory[]> {
     const listing = await listCluster(client, cluster, signal);
     // Records come first, because only they can name the states of another history.
-    const claims = claimsOf(listing).sort((a, b) => Number(a.record === null) - Number(b.record === null));
+    const claims = buildClaims(listing).sort((a, b) => Number(a.record === null) - Number(b.record === null));
     const groups: Claim[][] = [];
     for (const first of claims) {
-      if (!groups.some((group) => group.includes(first))) groups.push(historyOf(first, claims));
+      if (!groups.some((group) => group.includes(first))) groups.push(buildHistory(first, claims));
     }
     const othersOf = (group: Claim[]): Claim[] => groups.filter((each) => each !== group).flat();
     const histories = groups
@@ -130,7 +130,7 @@ export class ArchivedHistory {
 
   /** Returns true if `name` selects this history. A name stays valid while the cluster goes on writing. */
   isNamed(name: string): boolean {
-    return name === this.name || this.#exclusive.some((each) => each.slice(0, 8) === name);
+    return name === this.name || this.#exclusiveStates.some((each) => each.slice(0, 8) === name);
   }
 
   /** The last archived entry or checkpoint. It cannot be restored if entries before it are missing. */
@@ -155,7 +155,10 @@ export class ArchivedHistory {
 
   /** Returns the index and the calendar time of a checkpoint. */
   pointOf(checkpoint: ArchivedCheckpoint): LogPoint {
-    return { index: checkpoint.index, time: checkpoint.time - (this.#leads.get(shortName(checkpoint)) ?? 0) };
+    return {
+      index: checkpoint.index,
+      time: checkpoint.time - (this.#clockLeads.get(shortName(checkpoint)) ?? 0),
+    };
   }
 
   /** Reads the manifests, and returns the size of each checkpoint whose objects are all listed and not in cold storage. */
@@ -182,7 +185,7 @@ export class ArchivedHistory {
     const sized = this.checkpoints.filter((each) => sizes.has(each));
     return sized.flatMap((after, i) => {
       const before = sized[i - 1];
-      return before && isDrop(sizes.get(before) ?? 0, sizes.get(after) ?? 0)
+      return before && isSizeDrop(sizes.get(before) ?? 0, sizes.get(after) ?? 0)
         ? [[before, after] as const]
         : [];
     });
@@ -208,7 +211,7 @@ export class ArchivedHistory {
   /** Returns the ranges that can be restored from these checkpoints without cold storage, in ascending order. */
   ranges(checkpoints = this.checkpoints): RestorableRange[] {
     const ranges: RestorableRange[] = [];
-    const stretches = this.#stretches(checkpoints, this.#paths.flatMap(warmRuns));
+    const stretches = this.#restorableSpans(checkpoints, this.#paths.flatMap(splitAtColdSegments));
     for (const { from, to, segments } of stretches.sort((a, b) => byIndex(a.from, b.from))) {
       const last = ranges.at(-1);
       if (last === undefined || from.index > /* mark: range-end */ last.to.index)
@@ -231,14 +234,14 @@ export class ArchivedHistory {
     signal: AbortSignal,
     checkpoints = this.checkpoints,
   ): Promise<RestorePoint | null> {
-    const stretches = this.#stretches(checkpoints).sort((a, b) => byIndex(b.to, a.to));
+    const stretches = this.#restorableSpans(checkpoints).sort((a, b) => byIndex(b.to, a.to));
     const wanted = target ?? stretches[0]?.to;
     const moment =
       wanted &&
       ('index' in wanted ? { ...wanted, skipped: [] } : await this.#timeline(signal).momentAt(wanted.time));
     if (moment == null) return null;
     const { index } = moment;
-    const ways = stretches
+    const candidates = stretches
       .filter(({ from, to }) => from.index <= index && index <= to.index)
       .map(({ checkpoints, segments }) => ({
         start: checkpoints.findLast((each) => each.index <= index),
@@ -247,10 +250,10 @@ export class ArchivedHistory {
     // Of two copies of a checkpoint, the one in the higher generation comes last.
     const order = (start?: ArchivedCheckpoint): number =>
       this.checkpoints.indexOf(start as ArchivedCheckpoint);
-    const way = ways.sort((a, b) => order(a.start) - order(b.start)).at(-1);
-    if (way?.start === undefined) return null;
-    const { start } = way;
-    const segments = way.segments.filter(({ first, last }) => last > start.index && first <= index);
+    const best = candidates.sort((a, b) => order(a.start) - order(b.start)).at(-1);
+    if (best?.start === undefined) return null;
+    const { start } = best;
+    const segments = best.segments.filter(({ first, last }) => last > start.index && first <= index);
     const skips = this.#segments.filter(({ hasSkip, last }) => hasSkip && last > start.index);
     const point = new RestorePoint(this.#client, start, this.pointOf(start), index, segments, skips);
     point.skipped = moment.skipped;
@@ -270,8 +273,8 @@ export class ArchivedHistory {
     return [...new Set(this.#paths.flat())].sort((a, b) => a.first - b.first);
   }
 
-  #stretches(checkpoints: readonly ArchivedCheckpoint[], paths = this.#paths): Stretch[] {
-    const stretches: Stretch[] = checkpoints.map((each) => {
+  #restorableSpans(checkpoints: readonly ArchivedCheckpoint[], paths = this.#paths): RestorableSpan[] {
+    const stretches: RestorableSpan[] = checkpoints.map((each) => {
       const point = this.pointOf(each);
       return { from: point, to: point, logBytes: 0, checkpoints: [each], segments: [] };
     });
@@ -387,7 +390,7 @@ async function* readInOrder(client: ArchiveClient, segments: readonly Segment[],
 }
 
 /** Returns the claims that form one history with `first`. Of two that conflict, neither joins unless a shared state proves its place. */
-function historyOf(first: Claim, claims: readonly Claim[]): Claim[] {
+function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   const lineage = new Lineage(claims, first);
   const { members } = lineage;
   const openClaims = () => claims.filter((each) => !members.includes(each) && !lineage.excludes(each));
@@ -422,7 +425,7 @@ function endOf({ last, lastTime, leadMs }: Segment): LogPoint {
 }
 
 /** Splits a path at its segments in cold storage. */
-function warmRuns(path: Path): Path[] {
+function splitAtColdSegments(path: SegmentPath): SegmentPath[] {
   const runs: Segment[][] = [[]];
   for (const segment of path) {
     if (segment.isCold) runs.push([]);

@@ -5,20 +5,20 @@ import type { ByteSource } from './byte-source.ts';
 import { damagedBackup, notABackup, unknownVersion } from './errors.ts';
 import {
   decodeTrailer,
+  HashChain,
   isKnownVersion,
-  lengthIn,
-  MAGIC_BYTES,
+  MAGIC_LENGTH,
   MAX_RECORD_BYTES,
   matchesHead,
-  RECORD_HEAD,
-  Seal,
+  parseVersion,
+  RECORD_HEAD_BYTES,
+  readLength,
   TRAILER_BYTES,
-  versionOf,
 } from './format.ts';
 import { ReadAhead } from './read-ahead.ts';
 
 /** The read-ahead for sequential reading, in bytes. */
-const AHEAD_BYTES = 1024 * 1024;
+const READ_AHEAD_BYTES = 1024 * 1024;
 
 /** A checkpoint chunk read from a backup. */
 export interface BackupChunk {
@@ -34,67 +34,67 @@ export class BackupReader {
   readonly #buffer: ReadAhead;
   readonly #source: ByteSource;
   readonly #hasher: Hasher;
-  readonly #seal: Seal;
-  #at: number;
+  readonly #seal: HashChain;
+  #offset: number;
 
   private constructor(buffer: ReadAhead, source: ByteSource, hasher: Hasher, head: Uint8Array, at: number) {
     this.#buffer = buffer;
     this.#source = source;
     this.#hasher = hasher;
-    this.#seal = new Seal(head, hasher);
-    this.#at = at;
+    this.#seal = new HashChain(head, hasher);
+    this.#offset = at;
     try {
       this.manifest = decodeManifest(head);
     } catch (error) {
       if (!(error instanceof DecodeError || error instanceof RangeError)) throw error;
-      throw damagedBackup(source, MAGIC_BYTES, `its manifest is invalid: ${error.message}`, error);
+      throw damagedBackup(source, MAGIC_LENGTH, `its manifest is invalid: ${error.message}`, error);
     }
   }
 
   /** @throws SmaltiError `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_CORRUPT`. */
   static async open(source: ByteSource, hasher: Hasher): Promise<BackupReader> {
-    const buffer = new ReadAhead(source, AHEAD_BYTES);
-    const version = versionOf(await buffer.take(0, MAGIC_BYTES));
+    const buffer = new ReadAhead(source, READ_AHEAD_BYTES);
+    const version = parseVersion(await buffer.take(0, MAGIC_LENGTH));
     if (version === null) throw notABackup(source);
     if (!isKnownVersion(version)) throw unknownVersion(source, version);
-    const head = await readRecord(buffer, source, MAGIC_BYTES, hasher);
-    if (head === null) throw damagedBackup(source, MAGIC_BYTES, 'it has no manifest');
-    return new BackupReader(buffer, source, hasher, head, MAGIC_BYTES + RECORD_HEAD + head.length);
+    const head = await readRecord(buffer, source, MAGIC_LENGTH, hasher);
+    if (head === null) throw damagedBackup(source, MAGIC_LENGTH, 'it has no manifest');
+    return new BackupReader(buffer, source, hasher, head, MAGIC_LENGTH + RECORD_HEAD_BYTES + head.length);
   }
 
   /** Yields all chunks in file order. After the last chunk, verifies that no chunk was lost, added or replaced. Call it once. */
   async *parts(): AsyncGenerator<BackupChunk, void> {
     let [records, bytes] = [0, 0];
     for (;;) {
-      const offset = this.#at;
+      const offset = this.#offset;
       const chunk = await readRecord(this.#buffer, this.#source, offset, this.#hasher);
       if (chunk === null) break;
       const name = nameOfChunk(chunk, this.#hasher);
       this.#seal.add(name);
       records += 1;
       bytes += chunk.length;
-      this.#at += RECORD_HEAD + chunk.length;
+      this.#offset += RECORD_HEAD_BYTES + chunk.length;
       yield { name, bytes: chunk, offset };
     }
-    await this.#end(records, bytes);
+    await this.#checkTrailer(records, bytes);
   }
 
-  async #end(records: number, bytes: number): Promise<void> {
+  async #checkTrailer(records: number, bytes: number): Promise<void> {
     const refuse = (what: string): never => {
-      throw damagedBackup(this.#source, this.#at, what);
+      throw damagedBackup(this.#source, this.#offset, what);
     };
-    const raw = await this.#buffer.take(this.#at, TRAILER_BYTES);
+    const raw = await this.#buffer.take(this.#offset, TRAILER_BYTES);
     if (raw.length < TRAILER_BYTES) refuse('it is truncated');
-    if (!matchesHead(raw.subarray(0, RECORD_HEAD), raw.subarray(RECORD_HEAD), this.#hasher))
+    if (!matchesHead(raw.subarray(0, RECORD_HEAD_BYTES), raw.subarray(RECORD_HEAD_BYTES), this.#hasher))
       refuse('checksum mismatch in its trailer');
-    const end = decodeTrailer(raw.subarray(RECORD_HEAD));
+    const end = decodeTrailer(raw.subarray(RECORD_HEAD_BYTES));
     if (end.records !== records || end.bytes !== bytes) {
       refuse(
         `it has ${records} chunks of ${bytes} bytes, but its trailer lists ${end.records} chunks of ${end.bytes} bytes`,
       );
     }
     if (!this.#hasher.equal(end.seal, this.#seal.bytes)) refuse('its chunks were changed or reordered');
-    if (this.#source.length !== this.#at + TRAILER_BYTES) refuse('data follows its trailer');
+    if (this.#source.length !== this.#offset + TRAILER_BYTES) refuse('data follows its trailer');
   }
 }
 
@@ -105,12 +105,12 @@ async function readRecord(
   offset: number,
   hasher: Hasher,
 ): Promise<Uint8Array | null> {
-  const head = (await buffer.take(offset, RECORD_HEAD)).slice();
-  if (head.length < RECORD_HEAD) throw damagedBackup(source, offset, 'it is truncated');
-  const length = lengthIn(head);
+  const head = (await buffer.take(offset, RECORD_HEAD_BYTES)).slice();
+  if (head.length < RECORD_HEAD_BYTES) throw damagedBackup(source, offset, 'it is truncated');
+  const length = readLength(head);
   if (length === 0) return null;
   if (length > MAX_RECORD_BYTES) throw damagedBackup(source, offset, `a record of ${length} bytes`);
-  const bytes = await buffer.take(offset + RECORD_HEAD, length);
+  const bytes = await buffer.take(offset + RECORD_HEAD_BYTES, length);
   if (bytes.length < length) throw damagedBackup(source, offset, 'it is truncated within a chunk');
   if (!matchesHead(head, bytes, hasher)) throw damagedBackup(source, offset, 'checksum mismatch in a chunk');
   return bytes;

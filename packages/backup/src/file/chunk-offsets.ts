@@ -2,21 +2,21 @@ import type { ChunkName } from '@smalti/core';
 
 /** How many hex digits of each chunk name are stored: 52 bits, which fit in a double. A match is confirmed by reading the chunk. */
 const TAG_DIGITS = 13;
-const FIRST_SLOTS = 1024;
+const INITIAL_SLOTS = 1024;
 
 /**
  * A hash table from chunk names to file offsets, at about 24 bytes per chunk. It stores only a prefix of each name, so a lookup gives
  * candidates, which the caller must read and hash.
  */
 export class ChunkOffsets {
-  #tags = new Float64Array(FIRST_SLOTS);
+  #tags = new Float64Array(INITIAL_SLOTS);
   /**
    * Each slot holds a record's file offset, which is never 0, or 0 if the slot is free. The offset is negated once the chunk is marked
    * as reachable.
    */
-  #offsets = new Float64Array(FIRST_SLOTS);
+  #offsets = new Float64Array(INITIAL_SLOTS);
   #size = 0;
-  #asked = 0;
+  #markedCount = 0;
 
   /** The number of distinct chunks. */
   get size(): number {
@@ -25,7 +25,7 @@ export class ChunkOffsets {
 
   /** The number of chunks that are marked as reachable from the root. */
   get marked(): number {
-    return this.#asked;
+    return this.#markedCount;
   }
 
   add(name: ChunkName, offset: number): void {
@@ -52,7 +52,7 @@ export class ChunkOffsets {
     const offset = this.#offsets[slot] as number;
     if (offset < 0) return;
     this.#offsets[slot] = -offset;
-    this.#asked += 1;
+    this.#markedCount += 1;
   }
 
   #put(tag: number, offset: number): void {

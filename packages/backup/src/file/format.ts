@@ -14,9 +14,9 @@ const MAGIC = new TextEncoder().encode('smalti-backup\n');
 /** The only version that is written and read. */
 const VERSION = 1;
 
-export const MAGIC_BYTES = MAGIC.length + 2;
-export const RECORD_HEAD = 8;
-export const TRAILER_BYTES = RECORD_HEAD + 48;
+export const MAGIC_LENGTH = MAGIC.length + 2;
+export const RECORD_HEAD_BYTES = 8;
+export const TRAILER_BYTES = RECORD_HEAD_BYTES + 48;
 /** The maximum size of a record, which is enough for any chunk in any checkpoint format. */
 export const MAX_RECORD_BYTES = 512 * 1024;
 
@@ -28,15 +28,15 @@ export interface Trailer {
 }
 
 export function encodeMagic(): Uint8Array {
-  const bytes = new Uint8Array(MAGIC_BYTES);
+  const bytes = new Uint8Array(MAGIC_LENGTH);
   bytes.set(MAGIC);
   new DataView(bytes.buffer).setUint16(MAGIC.length, VERSION, true);
   return bytes;
 }
 
 /** Returns the backup's version, or null if the bytes do not start with the magic. */
-export function versionOf(bytes: Uint8Array): number | null {
-  if (bytes.length < MAGIC_BYTES || !MAGIC.every((byte, i) => bytes[i] === byte)) return null;
+export function parseVersion(bytes: Uint8Array): number | null {
+  if (bytes.length < MAGIC_LENGTH || !MAGIC.every((byte, i) => bytes[i] === byte)) return null;
   return viewOf(bytes).getUint16(MAGIC.length, true);
 }
 
@@ -46,7 +46,7 @@ export function isKnownVersion(version: number): boolean {
 
 /** Returns the header of a record. It is separate from the payload, so the payload is not copied. */
 export function recordHead(bytes: Uint8Array, hasher: Hasher): Uint8Array {
-  const head = new Uint8Array(RECORD_HEAD);
+  const head = new Uint8Array(RECORD_HEAD_BYTES);
   const view = viewOf(head);
   view.setUint32(0, bytes.length, true);
   view.setUint32(4, crcOf(head, bytes, hasher), true);
@@ -58,7 +58,7 @@ export function matchesHead(head: Uint8Array, bytes: Uint8Array, hasher: Hasher)
   return viewOf(head).getUint32(4, true) === crcOf(head, bytes, hasher);
 }
 
-export function lengthIn(head: Uint8Array): number {
+export function readLength(head: Uint8Array): number {
   return viewOf(head).getUint32(0, true);
 }
 
@@ -72,7 +72,7 @@ export function encodeTrailer({ records, bytes, seal }: Trailer, hasher: Hasher)
   view.setBigUint64(8, BigInt(records), true);
   view.setBigUint64(16, BigInt(bytes), true);
   end.set(seal, 24);
-  view.setUint32(4, crcOf(end, end.subarray(RECORD_HEAD), hasher), true);
+  view.setUint32(4, crcOf(end, end.subarray(RECORD_HEAD_BYTES), hasher), true);
   return end;
 }
 
@@ -91,7 +91,7 @@ function viewOf(bytes: Uint8Array): DataView {
 }
 
 /** A hash chain over a backup's chunks. Adding, removing or reordering a chunk changes the hash. */
-export class Seal {
+export class HashChain {
   readonly #hasher: Hasher;
   #hash: Uint8Array;
 

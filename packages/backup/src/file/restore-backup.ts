@@ -30,14 +30,14 @@ export async function restoreBackup<T extends Target>(
   const target = await options.begin(root);
   await fillTarget(
     target,
-    batchesOf(source, hasher, (done) => progress(2 * source.length + done, all)),
+    readBatches(source, hasher, (done) => progress(2 * source.length + done, all)),
   );
   progress(all, all);
   return target;
 }
 
 /** Yields all chunks except the root, which belongs to the old cluster and is replaced. */
-async function* batchesOf(
+async function* readBatches(
   source: ByteSource,
   hasher: Hasher,
   onProgress: (done: number) => void,

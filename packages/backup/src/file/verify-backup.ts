@@ -4,7 +4,7 @@ import { BackupReader } from './backup-reader.ts';
 import type { ByteSource, ReadOptions } from './byte-source.ts';
 import { ChunkOffsets } from './chunk-offsets.ts';
 import { damagedBackup } from './errors.ts';
-import { lengthIn, MAX_RECORD_BYTES, RECORD_HEAD } from './format.ts';
+import { MAX_RECORD_BYTES, RECORD_HEAD_BYTES, readLength } from './format.ts';
 import { ReadAhead } from './read-ahead.ts';
 
 /** The result of verifying a backup. */
@@ -18,7 +18,7 @@ export interface VerifiedBackup {
 }
 
 /** The read-ahead in bytes. A tree walk visits the chunks in roughly the order they were written. */
-const AHEAD_BYTES = 64 * 1024;
+const READ_AHEAD_BYTES = 64 * 1024;
 /** The number of chunks between progress reports. */
 const PROGRESS_EVERY_CHUNKS = 256;
 
@@ -56,7 +56,7 @@ export async function verifyBackup(source: ByteSource, options: ReadOptions): Pr
     progress(source.length + Math.round((source.length * offsets.marked) / Math.max(1, offsets.size)), all),
   );
   const top = await chunks.find(manifest.root);
-  check(source, manifest, root, top?.bytes.length ?? 0);
+  checkManifest(source, manifest, root, top?.bytes.length ?? 0);
   if (offsets.marked < offsets.size) {
     throw damagedBackup(source, 0, `${offsets.size - offsets.marked} chunks do not belong to its checkpoint`);
   }
@@ -99,7 +99,7 @@ async function walk(
 }
 
 /** Checks that the manifest matches the root, whose encoding has `length` bytes. */
-function check(source: ByteSource, manifest: Manifest, root: CheckpointRoot, length: number): void {
+function checkManifest(source: ByteSource, manifest: Manifest, root: CheckpointRoot, length: number): void {
   const { anchor, format, agreed } = manifest;
   const bytes = root.sections.reduce((sum, section) => sum + section.bytes, length);
   const isRight = agreed && sameCursor(anchor, root.anchor) && format === root.format.version;
@@ -119,7 +119,7 @@ class ChunkLookup {
     this.#source = source;
     this.#offsets = offsets;
     this.#hasher = hasher;
-    this.#buffer = new ReadAhead(source, AHEAD_BYTES);
+    this.#buffer = new ReadAhead(source, READ_AHEAD_BYTES);
   }
 
   /** Returns a chunk's bytes and marks the chunk as reachable. Returns null if the backup lacks the chunk. */
@@ -142,18 +142,18 @@ class ChunkLookup {
   }
 
   async #readAt(offset: number): Promise<Uint8Array> {
-    const length = lengthIn(await this.#read(offset, RECORD_HEAD));
-    if (length > MAX_RECORD_BYTES) throw this.#changed(offset);
-    return await this.#read(offset + RECORD_HEAD, length);
+    const length = readLength(await this.#read(offset, RECORD_HEAD_BYTES));
+    if (length > MAX_RECORD_BYTES) throw this.#fileChangedError(offset);
+    return await this.#read(offset + RECORD_HEAD_BYTES, length);
   }
 
   async #read(offset: number, length: number): Promise<Uint8Array> {
     const bytes = await this.#buffer.take(offset, length);
-    if (bytes.length < length) throw this.#changed(offset);
+    if (bytes.length < length) throw this.#fileChangedError(offset);
     return bytes;
   }
 
-  #changed(offset: number): SmaltiError {
+  #fileChangedError(offset: number): SmaltiError {
     return damagedBackup(this.#source, offset, 'it was changed while it was read');
   }
 }

@@ -1,6 +1,6 @@
 import { encodeManifest } from '../checkpoint/manifest.ts';
 import { type BackupContent, reachableChunks, requireAgreed } from '../checkpoint/reachable-chunks.ts';
-import { encodeMagic, encodeTrailer, recordHead, Seal } from './format.ts';
+import { encodeMagic, encodeTrailer, HashChain, recordHead } from './format.ts';
 
 /** The approximate size of each yielded piece, in bytes. */
 const PIECE_BYTES = 64 * 1024;
@@ -16,8 +16,8 @@ export async function* writeBackup(content: BackupContent): AsyncGenerator<Uint8
   const { manifest, hasher } = content;
   requireAgreed(manifest);
   const head = encodeManifest(manifest);
-  const seal = new Seal(head, hasher);
-  const pieces = new Pieces();
+  const seal = new HashChain(head, hasher);
+  const pieces = new PieceBuffer();
   pieces.add(encodeMagic());
   pieces.add(recordHead(head, hasher));
   pieces.add(head);
@@ -37,7 +37,7 @@ export async function* writeBackup(content: BackupContent): AsyncGenerator<Uint8
 }
 
 /** Joins small arrays into larger pieces, so that the consumer gets fewer of them. */
-class Pieces {
+class PieceBuffer {
   #list: Uint8Array[] = [];
   #length = 0;
 

@@ -7,12 +7,12 @@ import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type HistoryRecord, readRecords } from '../archive/history-record.ts';
 import { type ArchivedCheckpoint, type Generation, listGenerations } from '../archive/layout.ts';
 import {
+  buildPaths,
   checkpointsOn,
   endsOf,
   listSegments,
-  type Path,
-  pathsOf,
   type Segment,
+  type SegmentPath,
   shortName,
 } from '../archive/log-layout.ts';
 import { type Comparison, compareAcrossGaps, compareOverlaps } from './comparisons.ts';
@@ -29,7 +29,7 @@ export interface NamedPoint extends LogPoint {
 }
 
 /** The name of a state, and its index. */
-type Mention = Pick<NamedPoint, 'index' | 'name'>;
+type StateReference = Pick<NamedPoint, 'index' | 'name'>;
 
 /** Everything that an archive holds of one cluster. */
 export interface ClusterListing {
@@ -37,7 +37,7 @@ export interface ClusterListing {
   /** The checkpoints of all generations, in ascending order of log index and then of generation. */
   readonly checkpoints: readonly ArchivedCheckpoint[];
   readonly segments: readonly Segment[];
-  readonly paths: readonly Path[];
+  readonly paths: readonly SegmentPath[];
   readonly comparisons: readonly Comparison[];
   readonly recordKeys: readonly string[];
   readonly records: readonly HistoryRecord[];
@@ -57,7 +57,7 @@ export async function listCluster(
   const segments = await listSegments(client, cluster, signal);
   const { keys: recordKeys, records } = await readRecords(client, cluster, signal);
   const checkpoints = generations.flatMap((each) => each.checkpoints).sort(byIndex);
-  const paths = pathsOf(segments);
+  const paths = buildPaths(segments);
   const known = earlier?.comparisons ?? [];
   const comparisons = [
     ...(await compareOverlaps(client, segments, paths, known, signal)),
@@ -70,7 +70,7 @@ export async function listCluster(
 interface Evidence {
   readonly checkpoints: readonly NamedPoint[];
   readonly entries?: readonly LogPoint[];
-  readonly path?: Path;
+  readonly path?: SegmentPath;
   readonly record?: HistoryRecord;
   /** The segments and checkpoints that were read, and belong to another history than the path. */
   readonly rivals?: readonly string[];
@@ -78,13 +78,13 @@ interface Evidence {
 
 /** States that are known to belong to one history. */
 export class Claim {
-  readonly path: Path | null;
+  readonly path: SegmentPath | null;
   readonly record: HistoryRecord | null;
   /** The checkpoints and the ends of the segments, in ascending order. */
   readonly states: readonly NamedPoint[];
   readonly names: ReadonlySet<string>;
   /** The states, and the checkpoints and the parent that the path names although the archive may lack them. */
-  readonly mentions: readonly Mention[];
+  readonly mentions: readonly StateReference[];
   readonly #foreign: readonly string[];
   readonly #stateIndexes: ReadonlySet<number>;
   readonly #roots: ReadonlyMap<number, string>;
@@ -237,7 +237,7 @@ export function conflictingAmong(claims: readonly Claim[]): Claim[] {
 }
 
 /** Returns the claims of a listing, in descending order of their last index. */
-export function claimsOf({ checkpoints, paths, comparisons, records }: ClusterListing): Claim[] {
+export function buildClaims({ checkpoints, paths, comparisons, records }: ClusterListing): Claim[] {
   const claims = records.map((record) => new Claim({ checkpoints: record.checkpoints, record }));
   // Release 0.3.0 writes no records. Its checkpoints form one sequence, unless a fork shows.
   const sequences: NamedPoint[][] = [];
@@ -269,7 +269,7 @@ export function byIndex(a: { readonly index: number }, b: { readonly index: numb
 }
 
 /** Returns the last index of the segments with which both paths begin, or 0. */
-function commonEnd(a: Path, b: Path): number {
+function commonEnd(a: SegmentPath, b: SegmentPath): number {
   let [low, high] = [0, Math.min(a.length, b.length)];
   while (low < high) {
     const middle = (low + high) >>> 1;

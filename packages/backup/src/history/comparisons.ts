@@ -1,7 +1,7 @@
 import { compareBytes, SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import type { ArchivedCheckpoint } from '../archive/layout.ts';
-import { endsOf, type Path, type Segment, shortName } from '../archive/log-layout.ts';
+import { endsOf, type Segment, type SegmentPath, shortName } from '../archive/log-layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { readSegment } from '../archive/segment.ts';
 
@@ -26,7 +26,7 @@ export interface Comparison {
 export async function compareOverlaps(
   client: ArchiveClient,
   segments: readonly Segment[],
-  paths: readonly Path[],
+  paths: readonly SegmentPath[],
   earlier: readonly Comparison[],
   signal: AbortSignal,
 ): Promise<Comparison[]> {
@@ -64,7 +64,7 @@ export async function compareOverlaps(
  */
 export async function compareAcrossGaps(
   client: ArchiveClient,
-  paths: readonly Path[],
+  paths: readonly SegmentPath[],
   checkpoints: readonly ArchivedCheckpoint[],
   earlier: readonly Comparison[],
   signal: AbortSignal,

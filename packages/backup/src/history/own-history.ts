@@ -2,10 +2,10 @@ import type { CommittedLog } from '@smalti/core';
 import type { ArchivedCheckpoint } from '../archive/layout.ts';
 import { rootsOn, type Segment, shortName } from '../archive/log-layout.ts';
 import {
+  buildClaims,
   byIndex,
   Claim,
   type ClusterListing,
-  claimsOf,
   conflictingAmong,
   Lineage,
   type LogPoint,
@@ -52,7 +52,7 @@ export class OwnHistory {
     evidence: HistoryEvidence | undefined,
     signal: AbortSignal,
   ): Promise<OwnHistory> {
-    const claims = claimsOf(listing);
+    const claims = buildClaims(listing);
     const commitOf = (): number => Math.max(uploaded.index, evidence?.log.commit ?? 0);
     const isAhead = ({ tip }: Claim): boolean => tip.index > commitOf();
     const isCurrent =

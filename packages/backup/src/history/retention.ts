@@ -1,20 +1,20 @@
 import {
   type ArchivedCheckpoint,
   type Generation,
+  generationNumber,
   manifestKey,
-  numberOf,
   totalBytes,
 } from '../archive/layout.ts';
 import type { Segment } from '../archive/log-layout.ts';
 
 export const DAY_MS = 86_400_000;
 /** After a jump of time, ages are frozen for this long. */
-const HOLD_MS = DAY_MS;
+const AGE_FREEZE_MS = DAY_MS;
 /**
  * Later jumps alone also end the hold, or a group that writes only once a day would never delete anything. Each counts as at most this
  * much, so that a second jump of a wrong clock does not end it.
  */
-const MAX_JUMP_CREDIT_MS = HOLD_MS / 2;
+const MAX_JUMP_CREDIT_MS = AGE_FREEZE_MS / 2;
 /** The last day's generations, and its log, are thinned out to these multiples of the largest state of that day. */
 const MAX_RECENT_GENERATION_FACTOR = 30;
 const MAX_LOG_FACTOR = 10;
@@ -49,7 +49,7 @@ interface Timing {
 }
 
 /** The objects of one history, as a listing shows them. */
-export interface Holdings {
+export interface HistoryObjects {
   /**
    * The result of a listing that began after `uploaded` was written. It must contain no generation higher than that of `uploaded`. Every
    * upload that has succeeded or will succeed in a lower generation is then in that listing: otherwise the upload would see the higher
@@ -67,17 +67,17 @@ export interface Holdings {
 
 /** The checkpoints on one clock, and a time that may be the present on that clock. */
 interface ClockView {
-  readonly checkpoints: readonly Dated[];
+  readonly checkpoints: readonly DatedCheckpoint[];
   readonly now: number;
   /** True if the checkpoints after `now` count as recent too. */
   readonly isOpenEnded: boolean;
 }
 
 /** Two consecutive checkpoints, of which the second is much smaller. */
-type Drop = readonly [ArchivedCheckpoint, ArchivedCheckpoint];
+type SizeDrop = readonly [ArchivedCheckpoint, ArchivedCheckpoint];
 
 /** A checkpoint, with its time on some clock. */
-type Dated = Pick<ArchivedCheckpoint, 'cluster' | 'generation' | 'index' | 'time'>;
+type DatedCheckpoint = Pick<ArchivedCheckpoint, 'cluster' | 'generation' | 'index' | 'time'>;
 
 /**
  * Returns the time from which ages are measured: that of `newest`, or the earliest time from which the clock has jumped in the last day. A
@@ -88,20 +88,20 @@ type Dated = Pick<ArchivedCheckpoint, 'cluster' | 'generation' | 'index' | 'time
  * @returns also `aroundJumps`, the checkpoints on both sides of the last day's jumps. Later listings show a jump only if these are kept.
  */
 export function trustedTime(
-  checkpoints: readonly Dated[],
-  newest: Dated,
+  checkpoints: readonly DatedCheckpoint[],
+  newest: DatedCheckpoint,
   maxGapMs: number,
-): { readonly time: number; readonly aroundJumps: readonly Dated[] } {
+): { readonly time: number; readonly aroundJumps: readonly DatedCheckpoint[] } {
   const older = checkpoints.filter(({ index }) => index < newest.index).sort((a, b) => a.index - b.index);
-  const aroundJumps: Dated[] = [];
+  const aroundJumps: DatedCheckpoint[] = [];
   let later = newest;
   let steadyMs = 0;
   let jumpedMs = 0;
   for (const earlier of older.reverse()) {
-    if (Math.max(steadyMs, jumpedMs) >= HOLD_MS) break;
+    if (Math.max(steadyMs, jumpedMs) >= AGE_FREEZE_MS) break;
     const gapMs = Math.abs(later.time - earlier.time);
     // Where generations are missing, retention itself has removed up to a day of checkpoints.
-    const thinnedMs = numberOf(later) - numberOf(earlier) > 1 ? DAY_MS : 0;
+    const thinnedMs = generationNumber(later) - generationNumber(earlier) > 1 ? DAY_MS : 0;
     if (gapMs > maxGapMs + thinnedMs) {
       jumpedMs += Math.min(gapMs, MAX_JUMP_CREDIT_MS);
       aroundJumps.push(earlier, later);
@@ -116,7 +116,7 @@ export function trustedTime(
  * leadership. A checkpoint is too old only if all clocks agree.
  */
 export function expiredObjects(
-  holdings: Holdings,
+  holdings: HistoryObjects,
   retention: Retention,
   timing: Timing,
 ): { readonly generations: readonly Generation[]; readonly segments: readonly Segment[] } {
@@ -138,13 +138,13 @@ export function expiredObjects(
   const budgetOf = (factor: number): number => Math.max(minBudgetBytes, factor * stateBytes);
   const keepsLastDay = retention.keepsLastDay === true && retention.days > 0;
   const drops = keepsLastDay
-    ? /* mark: kept-drops */ dropsOf(checkpoints, sizeOf, since(retention.days * DAY_MS))
+    ? /* mark: kept-drops */ findSizeDrops(checkpoints, sizeOf, since(retention.days * DAY_MS))
     : [];
   for (const { generation } of drops.flat()) kept.add(generation);
   if (keepsLastDay) {
     const recent = new Set(/* mark: last-day */ lastDay.map(({ generation }) => generation));
     const stay = complete.filter(({ generation }) => kept.has(generation) || recent.has(generation));
-    for (const { generation } of thinned(stay, kept, budgetOf(MAX_RECENT_GENERATION_FACTOR)))
+    for (const { generation } of thinToBudget(stay, kept, budgetOf(MAX_RECENT_GENERATION_FACTOR)))
       kept.add(generation);
   }
   const expired = generations.filter(
@@ -172,7 +172,7 @@ function clockViews(
   complete: readonly Generation[],
   uploaded: ArchivedCheckpoint,
   { dates, maxGapMs }: Timing,
-): { readonly views: readonly ClockView[]; readonly aroundJumps: readonly Dated[] } {
+): { readonly views: readonly ClockView[]; readonly aroundJumps: readonly DatedCheckpoint[] } {
   const inGroupTime = complete.flatMap(({ checkpoints }) => checkpoints);
   const group = trustedTime(inGroupTime, uploaded, maxGapMs);
   const views: ClockView[] = [
@@ -181,7 +181,7 @@ function clockViews(
     ...dates.map((now) => ({ checkpoints: inGroupTime, now, isOpenEnded: false })),
   ];
   const storedAt = new Map(complete.flatMap((each) => [...each.storedAt]));
-  const dated = (checkpoint: ArchivedCheckpoint): Dated[] => {
+  const dated = (checkpoint: ArchivedCheckpoint): DatedCheckpoint[] => {
     const time = storedAt.get(manifestKey(checkpoint));
     return time === undefined ? [] : [{ ...checkpoint, time }];
   };
@@ -220,26 +220,28 @@ function lastBefore(checkpoints: readonly ArchivedCheckpoint[], index: number): 
 }
 
 /** Returns true if the sizes of two consecutive checkpoints show a large loss. A size of 0 is unknown. */
-export function isDrop(beforeBytes: number, afterBytes: number): boolean {
+export function isSizeDrop(beforeBytes: number, afterBytes: number): boolean {
   return afterBytes > 0 && afterBytes < DROP_SHARE * beforeBytes;
 }
 
 /** Returns the newest and the largest drop in size from an index on. A later small drop must not displace a mistaken `FLUSHALL`. */
-function dropsOf(
+function findSizeDrops(
   checkpoints: readonly ArchivedCheckpoint[],
-  sizeOf: Holdings['sizeOf'],
+  sizeOf: HistoryObjects['sizeOf'],
   from: number,
-): Drop[] {
-  const drops = checkpoints.flatMap((after, i): Drop[] => {
+): SizeDrop[] {
+  const drops = checkpoints.flatMap((after, i): SizeDrop[] => {
     const before = checkpoints[i - 1];
-    return before && isDrop(sizeOf(before), sizeOf(after)) && after.index >= from ? [[before, after]] : [];
+    return before && isSizeDrop(sizeOf(before), sizeOf(after)) && after.index >= from
+      ? [[before, after]]
+      : [];
   });
-  const lossOf = ([before, after]: Drop): number => sizeOf(before) - sizeOf(after);
+  const lossOf = ([before, after]: SizeDrop): number => sizeOf(before) - sizeOf(after);
   return [...drops.slice(-1), ...drops.toSorted((a, b) => lossOf(a) - lossOf(b)).slice(-1)];
 }
 
 /** Removes generations until those outside `kept` fit the budget. Each time it takes the one that leaves the smallest hole for its age. */
-function thinned(
+function thinToBudget(
   generations: readonly Generation[],
   kept: ReadonlySet<string>,
   budgetBytes: number,

@@ -21,7 +21,7 @@ export interface DatedPoint extends LogPoint {
 }
 
 /** A step from one point to the next, in which the calendar reached the wanted time. */
-interface Pass {
+interface TimeCrossing {
   /** The position of the step's first point. */
   readonly at: number;
   /** The last entry before the time, with its calendar time. */
@@ -78,16 +78,16 @@ export class Timeline {
    * @throws SmaltiError `BAD_OPTION` if the time is ambiguous, with the states that it may mean in `details.points`; the errors of `read`.
    */
   async momentAt(time: number): Promise<Moment | null> {
-    const passes: Pass[] = [];
+    const passes: TimeCrossing[] = [];
     for (const [at, point] of this.#points.entries()) {
       const next = this.#points[at + 1];
       // Before the clock was set back, it ran on with the old lead.
       const end = next === undefined ? Infinity : next.time - Math.min(point.leadMs, next.leadMs);
       if ((dateOf(point) <= time && time < end) || /* mark: repeats-in-gap */ this.#mayRepeatInGap(at, time))
-        passes.push(await this.#passAt(at, time));
+        passes.push(await this.#crossingAt(at, time));
     }
     if (!passes.some(({ isKnown }) => isKnown)) return null;
-    const possible: Pass[] = [];
+    const possible: TimeCrossing[] = [];
     for (const pass of passes)
       if (!(/* mark: is-correction */ (await this.#isCorrection(pass, time)))) possible.push(pass);
     const chosen = possible.pop();
@@ -101,8 +101,8 @@ export class Timeline {
       return { index: chosen.before.index, skipped: possible.map(({ before }) => before) };
     }
     const meant = passes.flatMap((pass) => {
-      const period = this.#stalePeriodOf(pass, time);
-      return period === null ? [pass.before] : [pass.before, inCalendar(this.#at(period.start))];
+      const period = this.#findStalePeriod(pass, time);
+      return period === null ? [pass.before] : [pass.before, inCalendar(this.#pointAt(period.start))];
     });
     const points = [...new Map(meant.map((each) => [each.index, each])).values()].sort(byIndex);
     const message = `${new Date(time).toISOString()} is ambiguous, because the cluster's clock was set back: select one of the indexes ${points.map(({ index }) => index).join(', ')}`;
@@ -111,25 +111,25 @@ export class Timeline {
 
   /** Returns true if a clock that was ahead at `time` may have been set back, and have shown it again, in a gap after a position. */
   #mayRepeatInGap(at: number, time: number): boolean {
-    const [point, next] = [this.#at(at), this.#points[at + 1]];
+    const [point, next] = [this.#pointAt(at), this.#points[at + 1]];
     if (next === undefined || next.index === point.index + 1) return false;
     if (time < point.time - next.leadMs || time >= dateOf(next)) return false;
     if (this.#segmentWith(point.index + 1, next.index) !== undefined) return false;
     // A larger step needs an earlier jump of its size. Without one, the clock has also jumped ahead within the gap.
     const stepMs = next.leadMs - point.leadMs;
     const isJump = (from: DatedPoint, i: number): boolean =>
-      dateOf(from) <= time && dateOf(this.#at(i + 1)) - dateOf(from) >= CORRECTED_SHARE * stepMs;
+      dateOf(from) <= time && dateOf(this.#pointAt(i + 1)) - dateOf(from) >= CORRECTED_SHARE * stepMs;
     return stepMs <= MAX_UNSEEN_ERROR_MS || this.#points.slice(0, at).some(isJump);
   }
 
-  async #passAt(at: number, time: number): Promise<Pass> {
-    const [point, next] = [this.#at(at), this.#points[at + 1]];
+  async #crossingAt(at: number, time: number): Promise<TimeCrossing> {
+    const [point, next] = [this.#pointAt(at), this.#points[at + 1]];
     const segment = next && this.#segmentWith(point.index + 1, next.index);
     if (next === undefined || segment === undefined) {
       const isShown = dateOf(point) === time;
       return { at, before: inCalendar(point), isKnown: isShown || next?.index === point.index + 1, isShown };
     }
-    const entries = await this.#entriesOf(segment);
+    const entries = await this.#readEntries(segment);
     if (entries instanceof SmaltiError) {
       // The state at the end of a segment needs none of the next.
       const isNeeded = point.index >= segment.first;
@@ -157,8 +157,8 @@ export class Timeline {
   }
 
   /** Returns true if a stale clock was set forward over the time. Between two terms, an outage would look the same. */
-  async #isCorrection(pass: Pass, time: number): Promise<boolean> {
-    const period = pass.isShown ? null : this.#stalePeriodOf(pass, time);
+  async #isCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
+    const period = pass.isShown ? null : this.#findStalePeriod(pass, time);
     return period !== null && (await this.#hasTerm(period.start + 1, pass.term));
   }
 
@@ -166,15 +166,15 @@ export class Timeline {
    * Returns true if the clock may be stale in `pass`. It is not if it jumped over the time in the `previous` pass, was set back in the same
    * term, and has then shown the time: that clock was ahead, and a later outage gives its lead back.
    */
-  async #isStale(pass: Pass, time: number, previous: Pass | undefined): Promise<boolean> {
-    const period = this.#stalePeriodOf(pass, time);
+  async #isStale(pass: TimeCrossing, time: number, previous: TimeCrossing | undefined): Promise<boolean> {
+    const period = this.#findStalePeriod(pass, time);
     if (period === null) return false;
     const wasAhead = pass.isShown && (await this.#hasTerm(period.start + 1, previous?.term));
     return !wasAhead || [undefined, previous?.term].includes(await this.#termAt(period.end));
   }
 
   /** Returns true if the clock may have jumped ahead in `pass` by mistake. Its correction then cannot go back to before that jump. */
-  #isJumpAhead(pass: Pass, later: Pass): boolean {
+  #isJumpAhead(pass: TimeCrossing, later: TimeCrossing): boolean {
     const between = this.#points.slice(pass.at + 1, later.at + 1);
     return !pass.isShown && between.every((each) => dateOf(each) >= pass.before.time - CLOCK_TOLERANCE_MS);
   }
@@ -183,14 +183,14 @@ export class Timeline {
    * Returns the period around `pass` that begins with a step back, and ends when that lead is given back, as when the clock is set forward
    * again. Returns null if there is none, or if the clock has made up for the step by `time`.
    */
-  #stalePeriodOf({ at, isShown }: Pass, time: number): StalePeriod | null {
-    const [point, later] = [this.#at(at), this.#points.slice(at + 1)];
-    const leastLeadMs = later.reduce((least, { leadMs }) => Math.min(least, leadMs), Infinity);
+  #findStalePeriod({ at, isShown }: TimeCrossing, time: number): StalePeriod | null {
+    const [point, later] = [this.#pointAt(at), this.#points.slice(at + 1)];
+    const minLeadMs = later.reduce((min, { leadMs }) => Math.min(min, leadMs), Infinity);
     for (let start = at - 1; start >= 0; start--) {
-      const [before, after] = [this.#at(start), this.#at(start + 1)];
+      const [before, after] = [this.#pointAt(start), this.#pointAt(start + 1)];
       const stepMs = after.leadMs - before.leadMs;
       const correctedMs = after.leadMs - CORRECTED_SHARE * stepMs;
-      if (stepMs < CLOCK_TOLERANCE_MS || point.leadMs <= correctedMs || leastLeadMs > correctedMs) continue;
+      if (stepMs < CLOCK_TOLERANCE_MS || point.leadMs <= correctedMs || minLeadMs > correctedMs) continue;
       const end = at + 1 + later.findIndex(({ leadMs }) => leadMs <= correctedMs);
       const reached = after.time - before.leadMs;
       if (isShown ? time < reached : end === at + 1 || dateOf(point) < reached) return { start, end };
@@ -205,20 +205,20 @@ export class Timeline {
 
   /** Returns the term of the entry at a position, or undefined if that entry cannot be read. */
   async #termAt(position: number): Promise<number | undefined> {
-    const { index } = this.#at(position);
+    const { index } = this.#pointAt(position);
     const segment = this.#segmentWith(index, index);
-    const entries = segment && (await this.#entriesOf(segment));
+    const entries = segment && (await this.#readEntries(segment));
     return Array.isArray(entries) ? entries.find((each) => each.index === index)?.term : undefined;
   }
 
-  #entriesOf(segment: Segment): Promise<readonly Entry[] | SmaltiError> {
+  #readEntries(segment: Segment): Promise<readonly Entry[] | SmaltiError> {
     return this.#read(segment).catch((error: unknown) => {
       if (!(error instanceof SmaltiError) || error.retryable) throw error;
       return error;
     });
   }
 
-  #at(position: number): DatedPoint {
+  #pointAt(position: number): DatedPoint {
     return this.#points[position] as DatedPoint;
   }
 

@@ -8,7 +8,7 @@ import {
   nextGeneration,
   totalBytes,
 } from '../archive/layout.ts';
-import { checksumOf, encodeManifestObject, readManifestObject } from '../archive/objects.ts';
+import { computeChecksum, encodeManifestObject, readManifestObject } from '../archive/objects.ts';
 import { type Pack, PackSet } from '../archive/pack-set.ts';
 import { PackWriter } from '../archive/pack-writer.ts';
 import { type ChunkSource, reachableChunks, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
@@ -96,7 +96,7 @@ export class ArchiveUploader {
   /** The loaded packs of the last generation that was written to. */
   #packs: PackSet;
   /** The last generation in which a corrupt or unreadable object was found, and the time of the discovery. */
-  #damaged: { readonly generation: string; readonly at: number } | null = null;
+  #damagedGeneration: { readonly generation: string; readonly at: number } | null = null;
 
   constructor(client: ArchiveClient, options: UploaderOptions = {}) {
     const {
@@ -175,7 +175,7 @@ export class ArchiveUploader {
       if (highest?.generation !== generation.generation) continue;
       if (!stored.packs.every((pack) => isListed(pack, highest))) continue;
       const { checkpoint, damage } = stored;
-      if (checkpoint === null) this.#abandon(generation, damage);
+      if (checkpoint === null) this.#abandonGeneration(generation, damage);
       else if (
         highest.cold.size === 0 &&
         highest.checkpoints.some((each) => manifestKey(each) === manifestKey(checkpoint))
@@ -210,7 +210,7 @@ export class ArchiveUploader {
       return { packs: [], checkpoint: null, damage };
     const packs = await this.#writePacks(generation, upload);
     const isIntact =
-      (await isReadable(this.#verifyOne(packs, upload))) &&
+      (await isReadable(this.#verifyRandomPack(packs, upload))) &&
       /* mark: packs-are-readable */ (await isReadable(this.#packs.probe(packs, signal)));
     const checkpoint = isIntact ? await this.#writeManifest(generation, root, packs, upload) : null;
     const isStored =
@@ -219,13 +219,13 @@ export class ArchiveUploader {
   }
 
   /** Makes the next attempt start a new generation. */
-  #abandon({ generation }: Generation, damage: string): void {
+  #abandonGeneration({ generation }: Generation, damage: string): void {
     const at = this.#client.ports.clock.now();
-    if (this.#damaged !== null && at - this.#damaged.at < MIN_REPLACEMENT_INTERVAL_MS) {
+    if (this.#damagedGeneration !== null && at - this.#damagedGeneration.at < MIN_REPLACEMENT_INTERVAL_MS) {
       const message = `${this.#client.location} has had a damaged backup twice within an hour: generation ${generation} has ${damage}; check its storage, its lifecycle rules and the right to read`;
       throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
     }
-    this.#damaged = { generation, at };
+    this.#damagedGeneration = { generation, at };
     this.#options.warn(`generation ${generation} has ${damage}: uploading a full copy`);
   }
 
@@ -248,7 +248,7 @@ export class ArchiveUploader {
   #noteListing(history: OwnHistory): void {
     const { generations, segments } = history.listing;
     const usable = generations.filter(
-      (each) => each.cold.size === 0 && each.generation !== this.#damaged?.generation,
+      (each) => each.cold.size === 0 && each.generation !== this.#damagedGeneration?.generation,
     );
     const own = usable.flatMap(({ checkpoints }) => checkpoints.filter((each) => history.has(each)));
     this.listed = {
@@ -280,9 +280,13 @@ export class ArchiveUploader {
    */
   #chooseGeneration(history: OwnHistory, root: CheckpointRoot, manifest: Manifest): Generation {
     const highest = history.listing.generations.at(-1);
-    if (highest !== undefined && highest.cold.size > 0 && highest.generation !== this.#damaged?.generation)
-      this.#abandon(highest, 'an object in cold storage');
-    if (highest !== undefined && highest.generation !== this.#damaged?.generation) {
+    if (
+      highest !== undefined &&
+      highest.cold.size > 0 &&
+      highest.generation !== this.#damagedGeneration?.generation
+    )
+      this.#abandonGeneration(highest, 'an object in cold storage');
+    if (highest !== undefined && highest.generation !== this.#damagedGeneration?.generation) {
       const { checkpoints, bytes } = highest;
       // All writers share the highest generation. One with a small state must not make another send its large state again and again.
       const others = history.foreign.flatMap(({ record }) => record?.checkpoints.slice(-1) ?? []);
@@ -343,7 +347,7 @@ export class ArchiveUploader {
       index: anchor.index,
       time,
       root: manifest.root,
-      checksum: checksumOf(object, this.#client.ports.hasher),
+      checksum: computeChecksum(object, this.#client.ports.hasher),
     };
     await this.#client.put(manifestKey(checkpoint), object, signal);
     return checkpoint;
@@ -359,7 +363,7 @@ export class ArchiveUploader {
   }
 
   /** Reads one random pack back, because a corrupt pack would spoil every later checkpoint of its generation. */
-  #verifyOne(packs: readonly Pack[], { signal, pace }: Settled): Promise<boolean> {
+  #verifyRandomPack(packs: readonly Pack[], { signal, pace }: Settled): Promise<boolean> {
     const pack = packs[Math.floor(this.#client.ports.random.next() * packs.length)] as Pack;
     return this.#packs.verify(pack, signal, pace);
   }

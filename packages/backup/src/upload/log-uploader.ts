@@ -9,16 +9,16 @@ import {
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, listGenerations, manifestKey } from '../archive/layout.ts';
 import {
+  buildPaths,
   checkpointsOn,
   endsOf,
   listSegments,
-  type Path,
-  pathsOf,
   type Segment,
+  type SegmentPath,
   segmentKey,
   shortName,
 } from '../archive/log-layout.ts';
-import { encodeSegment, endsSegment, SEGMENT_BYTES, segmentIdOf } from '../archive/segment.ts';
+import { computeSegmentId, encodeSegment, endsSegment, SEGMENT_BYTES } from '../archive/segment.ts';
 import { byIndex } from '../history/claims.ts';
 
 /** The replica whose log a {@link LogUploader} archives. */
@@ -88,7 +88,7 @@ export class LogUploader {
     const { commit } = log;
     try {
       for (;;) {
-        if (this.#tip === null || this.#tip.last < log.base) this.#begin(checkpoints);
+        if (this.#tip === null || this.#tip.last < log.base) this.#beginPath(checkpoints);
         const tip = this.#tip;
         if (tip === null || tip.last >= commit) return;
         const entries = await log.read(tip.last + 1, SEGMENT_BYTES);
@@ -150,12 +150,12 @@ export class LogUploader {
     const generations = await listGenerations(this.#client, cluster, signal);
     const checkpoints = generations.flatMap((each) => (each.cold.size > 0 ? [] : each.checkpoints));
     const segments = await listSegments(this.#client, cluster, signal);
-    const paths = pathsOf(segments)
-      .flatMap((path) => [path, this.#knownPrefixOf(path)])
+    const paths = buildPaths(segments)
+      .flatMap((path) => [path, this.#findKnownPrefix(path)])
       .filter((path) => path.length > 0 && endsOf(path).tip.last <= log.commit)
       .sort((a, b) => endsOf(b).tip.last - endsOf(a).tip.last);
-    const start = this.#startOf(checkpoints)?.anchor.index ?? 0;
-    let own: Path | undefined;
+    const start = this.#chooseStart(checkpoints)?.anchor.index ?? 0;
+    let own: SegmentPath | undefined;
     for (const path of paths) {
       // A path that has lost a segment since the checkpoint is of no use. The log still has those entries.
       const isWhole = endsOf(path).head.first <= start + 1 && !path.some((s) => s.last > start && s.isCold);
@@ -179,7 +179,7 @@ export class LogUploader {
   }
 
   /** Returns the path up to the last segment that this node recognizes. A copy of the cluster may have continued it from there. */
-  #knownPrefixOf(path: Path): Path {
+  #findKnownPrefix(path: SegmentPath): SegmentPath {
     const known = new Set([...this.#path.map(({ id }) => id), ...this.#source.checkpoints().map(shortName)]);
     return path.slice(
       0,
@@ -191,7 +191,7 @@ export class LogUploader {
    * Compares a path with this node's log. A copy of the cluster can write an identical segment, such as a single tick. So the comparison
    * goes back to a checkpoint that the path names, whose root covers all earlier entries.
    */
-  async #isOwn(path: Path): Promise<boolean> {
+  async #isOwn(path: SegmentPath): Promise<boolean> {
     const { log } = this.#source;
     const uploaded = new Set(this.#path.map(({ id }) => id));
     const since = path.findLast(({ agreed }) => agreed !== null)?.agreed?.index ?? 0;
@@ -204,7 +204,7 @@ export class LogUploader {
         if (read.length === 0) return false;
         for (const entry of read) if (entry.index <= segment.last) entries.push(entry);
       }
-      if (segmentIdOf(segment.parent, joinFrames(entries), this.#client.ports.hasher) !== segment.id)
+      if (computeSegmentId(segment.parent, joinFrames(entries), this.#client.ports.hasher) !== segment.id)
         return false;
       if (segment.first <= since + 1 && since > 0) return true;
     }
@@ -212,8 +212,8 @@ export class LogUploader {
   }
 
   /** Begins a new path at a checkpoint of this node. */
-  #begin(checkpoints: readonly ArchivedCheckpoint[]): void {
-    const start = this.#startOf(checkpoints);
+  #beginPath(checkpoints: readonly ArchivedCheckpoint[]): void {
+    const start = this.#chooseStart(checkpoints);
     if (start !== undefined && this.#tip !== null) this.#noteGap(this.#tip, start.anchor.index);
     this.#path = [];
     this.#tip = start === undefined ? null : { last: start.anchor.index, id: shortName(start) };
@@ -221,7 +221,7 @@ export class LogUploader {
   }
 
   /** Prefers a checkpoint that the archive has, because the entries after it can be restored at once. */
-  #startOf(checkpoints: readonly ArchivedCheckpoint[]): Manifest | undefined {
+  #chooseStart(checkpoints: readonly ArchivedCheckpoint[]): Manifest | undefined {
     const usable = this.#source.checkpoints().filter(({ anchor }) => anchor.index >= this.#source.log.base);
     return usable.findLast(({ root }) => checkpoints.some((each) => each.root === root)) ?? usable.at(-1);
   }

@@ -27,7 +27,7 @@ export async function sweep(
   );
   const deletions = [
     { steps: [records], bytes: 0 },
-    ...generations.map((each) => deletionOf(each, history)),
+    ...generations.map((each) => planDeletion(each, history)),
     { steps: [segments.map(segmentKey)], bytes: totalBytes(segments) },
   ];
   const result = { bytes: 0, failure: null as string | null };
@@ -46,7 +46,7 @@ export async function sweep(
 }
 
 /** The manifests go first, so that an interrupted deletion leaves no checkpoint without its packs. */
-function deletionOf(generation: Generation, history: OwnHistory): { steps: string[][]; bytes: number } {
+function planDeletion(generation: Generation, history: OwnHistory): { steps: string[][]; bytes: number } {
   const manifests = generation.checkpoints.filter((each) => history.mayDelete(each)).map(manifestKey);
   const listed = history.listing.generations.find((each) => each.generation === generation.generation);
   if (/* mark: generation-is-shared */ manifests.length !== listed?.checkpoints.length)

@@ -9,14 +9,14 @@ import { printable, showTime } from '../terminal/format.ts';
 
 /** Describes the backups in one line, followed by a line for each warning. Returns an empty string if no node is known to have an archive. */
 export function showBackupStatus(statuses: readonly Body[]): string {
-  const report = backupsIn(statuses);
+  const report = summarizeBackups(statuses);
   if (report === null) return '';
   const lines = [stateLine(report), ...report.warnings.map((text) => `backup warning: ${text}`)];
   return `\n${lines.map(printable).join('\n')}\n`;
 }
 
 /** Returns the state of the backups according to the statuses of some nodes; null if no node is known to have an archive. */
-function backupsIn(statuses: readonly Body[]): BackupReport | null {
+function summarizeBackups(statuses: readonly Body[]): BackupReport | null {
   // A deposed leader may not know its successor yet, so the highest term comes first, and within it the leader.
   const sorted = statuses.toSorted(
     (a, b) => Number(b.term) - Number(a.term) || Number(b.role === 'leader') - Number(a.role === 'leader'),
@@ -24,12 +24,12 @@ function backupsIn(statuses: readonly Body[]): BackupReport | null {
   const reports = [
     ...sorted.map(({ backups }) => (backups ?? null) as BackupReport | null),
     // Nodes of release 0.3.0 report only their own archive.
-    backupReport((sorted[0]?.leader ?? null) as string | null, sorted.map(archiveOf)),
+    backupReport((sorted[0]?.leader ?? null) as string | null, sorted.map(parseNodeArchive)),
   ].filter((report) => report !== null);
   return reports.find(({ state }) => state !== 'unknown') ?? reports[0] ?? null;
 }
 
-function archiveOf({ id, voter, archive = null }: Body): ArchiveOfNode {
+function parseNodeArchive({ id, voter, archive = null }: Body): ArchiveOfNode {
   const report =
     archive === null ? null : ({ warnings: [], ...(archive as Body) } as unknown as ArchiveReport);
   return { id: String(id), isVoter: voter === true, archive: report };

@@ -2,7 +2,7 @@ import type { AdminRequest } from '../requests/http-request.ts';
 import type { AdminSettings, GroupCommand } from '../settings/admin-settings.ts';
 
 /** Returns the HTTP request for a command. */
-export function requestOf(command: GroupCommand, { force, timeoutMs }: AdminSettings): AdminRequest {
+export function buildRequest(command: GroupCommand, { force, timeoutMs }: AdminSettings): AdminRequest {
   const query = new URLSearchParams({ timeout: String(timeoutMs), ...(force ? { force: 'true' } : {}) });
   switch (command.name) {
     case 'status':

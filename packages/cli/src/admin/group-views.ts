@@ -1,12 +1,12 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
-import { type Body, listOf, type NodeAnswer } from '../requests/http-request.ts';
+import { asList, type Body, type NodeAnswer } from '../requests/http-request.ts';
 import { cell, NONE, showBytes, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
 import { isReachable, memberWarnings } from './member-warnings.ts';
 
 /** Formats the members as the queried node sees them. */
 export function showMembers(body: Body): string {
-  const members = listOf(body.members);
+  const members = asList(body.members);
   const rows = members.map((member) => [
     cell(member.id),
     member.id === body.leader && member.role === 'voter' ? 'leader' : cell(member.role),
@@ -48,12 +48,12 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
       cell(term),
       cell(committed),
       cell(applied),
-      stateOf(answer.body),
+      formatState(answer.body),
     ];
   });
   const head = ['NODE', 'HTTP', 'ROLE', 'VOTES', 'LEADER', 'TERM', 'COMMITTED', 'APPLIED', 'STATE'];
   const bodies = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
-  const best = bestOf(bodies);
+  const best = bestInformedStatus(bodies);
   return (
     table(head, rows) +
     showResources(bodies) +
@@ -63,7 +63,7 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
 }
 
 /** Returns the status of the node that knows the cluster best. */
-export function bestOf(statuses: readonly Body[]): Body | undefined {
+export function bestInformedStatus(statuses: readonly Body[]): Body | undefined {
   return (
     statuses.find(({ role }) => role === 'leader') ??
     statuses.find(({ leader }) => leader !== null) ??
@@ -72,7 +72,7 @@ export function bestOf(statuses: readonly Body[]): Body | undefined {
 }
 
 /** The divergence alarm and failing backups can last for days, so they do not replace `online` or `offline` as other trouble does. */
-function stateOf({ online, trouble, checkpoints }: Body): string {
+function formatState({ online, trouble, checkpoints }: Body): string {
   const state = online === true ? 'online' : 'offline';
   if (trouble == null) return state;
   if (String(trouble).startsWith(BACKUPS_FAIL)) return `${state}; ${BACKUPS_FAIL}`;
@@ -100,7 +100,7 @@ function showResources(statuses: readonly Body[]): string {
 function showPlugins(statuses: readonly Body[]): string {
   const users = new Map<string, string[]>();
   for (const { id, plugins } of statuses) {
-    for (const { kind, name, version } of listOf(plugins)) {
+    for (const { kind, name, version } of asList(plugins)) {
       const plugin = [name, version, kind].map(cell).join('\n');
       users.set(plugin, [...(users.get(plugin) ?? []), cell(id)]);
     }
@@ -111,7 +111,7 @@ function showPlugins(statuses: readonly Body[]): string {
 
 /** Formats the audit entries of all queried nodes, oldest first. */
 export function showAudit(answers: readonly (readonly [string, NodeAnswer])[]): string {
-  const logs = answers.flatMap(([, answer]) => (answer.ok ? [listOf(answer.body.entries)] : []));
+  const logs = answers.flatMap(([, answer]) => (answer.ok ? [asList(answer.body.entries)] : []));
   if (logs.length === 0) return '';
   const rows = logs
     .flat()

@@ -63,7 +63,7 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
       if (command.forMs === null) return `${queue} ${changed === 0 ? 'was already' : 'is now'} paused`;
       return changed === 0
         ? `${queue} was already paused for longer: resume it first to shorten the pause`
-        : `${queue} is now paused for ${exactTime(command.forMs)}`;
+        : `${queue} is now paused for ${exactDuration(command.forMs)}`;
     case 'resume-queue':
       return `${queue} ${changed === 0 ? 'was already' : 'is now'} active`;
     case 'delete-queue':
@@ -104,15 +104,15 @@ function showQueues({ queues, time }: QueueListing): string {
   ];
   const rows = queues.map((queue: MeasuredQueue) => [
     queue.name,
-    stateOf(queue),
+    formatQueueState(queue),
     ...[queue.waiting, queue.running, queue.delayed, queue.dead].map(String),
-    since(queue.oldestWaitingAt, time),
+    formatAge(queue.oldestWaitingAt, time),
     queue.perSecond?.completed.toFixed(1) ?? NONE,
     queue.perSecond?.failed.toFixed(1) ?? NONE,
     showBytes(queue.bytes),
-    workersOf(queue),
+    formatWorkers(queue),
   ]);
-  return tableOf('queues', head, rows);
+  return formatTable('queues', head, rows);
 }
 
 function showBatches({ batches }: BatchListing): string {
@@ -126,15 +126,15 @@ function showBatches({ batches }: BatchListing): string {
     ...[unfinished, failed, batch.held].map(String),
     showBytes(batch.bytes),
   ]);
-  return tableOf('batches', head, rows);
+  return formatTable('batches', head, rows);
 }
 
-export function stateOf({ paused, pausedUntil }: QueueSummary): string {
+export function formatQueueState({ paused, pausedUntil }: QueueSummary): string {
   if (!paused) return 'active';
   return pausedUntil == null ? 'paused' : `paused until ${timeCell(pausedUntil)}`;
 }
 
-function workersOf({ workers, mayHaveMoreWorkers }: QueueSummary): string {
+function formatWorkers({ workers, mayHaveMoreWorkers }: QueueSummary): string {
   return workers == null ? '?' : `${workers}${mayHaveMoreWorkers ? '+' : ''}`;
 }
 
@@ -151,11 +151,11 @@ function showLimits(queue: QueueLimitsView): string {
 
 function showLimit(value: NonNullable<QueueLimitsView[keyof QueueLimitsView]>): string {
   if (typeof value !== 'object') return String(value);
-  if ('windowMs' in value) return `${value.limit} in ${exactTime(value.windowMs)}`;
+  if ('windowMs' in value) return `${value.limit} in ${exactDuration(value.windowMs)}`;
   const { maxJobs, maxAgeMs } = value;
   const retention = [
     maxJobs !== null && jobCount(maxJobs),
-    maxAgeMs !== null && `for ${exactTime(maxAgeMs)}`,
+    maxAgeMs !== null && `for ${exactDuration(maxAgeMs)}`,
   ];
   return retention.filter(Boolean).join(' ');
 }
@@ -177,9 +177,9 @@ function showJobs({ jobs, queue }: JobListing, state: string): string {
     timeCell(job.createdAt),
     String(job.attempts),
     ...optional.map(([, cell]) => shortened(cell(job) ?? NONE)),
-    shortened(textOf(job.data ?? job.result)),
+    shortened(formatExcerpt(job.data ?? job.result)),
     ...(hasErrors ? [shortened(job.reason ?? job.errors?.at(-1)?.reason ?? NONE)] : []),
-    ...(isRunning ? [jobStateOf(job)] : []),
+    ...(isRunning ? [formatJobState(job)] : []),
   ]);
   const head = [
     'ID',
@@ -193,14 +193,14 @@ function showJobs({ jobs, queue }: JobListing, state: string): string {
   const counts = `${queue.waiting} waiting, ${queue.running} running, ${queue.delayed} delayed, ${queue.dead} dead`;
   const facts = [
     counts,
-    `workers: ${workersOf(queue)}`,
+    `workers: ${formatWorkers(queue)}`,
     ...(queue.schedules ? [`stored schedules: ${queue.schedules}`] : []),
-    ...(queue.paused ? [stateOf(queue)] : []),
+    ...(queue.paused ? [formatQueueState(queue)] : []),
   ];
-  return `${tableOf(`${state} jobs`, head, rows)}queue ${printable(queue.name)}: ${facts.join('; ')}\n${showLimits(queue)}`;
+  return `${formatTable(`${state} jobs`, head, rows)}queue ${printable(queue.name)}: ${facts.join('; ')}\n${showLimits(queue)}`;
 }
 
-function jobStateOf({ state, cancelling }: JobSummary): string {
+function formatJobState({ state, cancelling }: JobSummary): string {
   return cancelling ? `${state}, being cancelled` : state;
 }
 
@@ -209,7 +209,7 @@ function showJob(job: JobSummary): string {
   const condition = job.state === 'dead' ? ' after a retry' : '';
   const fields = {
     id: job.id,
-    state: jobStateOf(job),
+    state: formatJobState(job),
     attempts: `${job.attempts}${job.lostLeases > 0 ? ` (${job.lostLeases} lost their lease)` : ''}`,
     priority: job.priority === 0 ? null : String(job.priority),
     key: job.key,
@@ -219,15 +219,15 @@ function showJob(job: JobSummary): string {
     due: job.dueAt === null ? null : timeCell(job.dueAt),
     'start by': startBy == null ? null : timeCell(startBy),
     ended: job.endedAt === null ? null : timeCell(job.endedAt),
-    data: job.data && textOf(job.data),
-    progress: job.progress && textOf(job.progress),
-    result: job.result && textOf(job.result),
+    data: job.data && formatExcerpt(job.data),
+    progress: job.progress && formatExcerpt(job.progress),
+    result: job.result && formatExcerpt(job.result),
     error: job.reason,
   };
   const errors = (job.errors ?? []).map(({ attempt, at, reason }) => [String(attempt), timeCell(at), reason]);
   return [
     showFields(fields),
-    ...(errors.length === 0 ? [] : [tableOf('errors', ['ATTEMPT', 'FAILED', 'EARLIER ERROR'], errors)]),
+    ...(errors.length === 0 ? [] : [formatTable('errors', ['ATTEMPT', 'FAILED', 'EARLIER ERROR'], errors)]),
     ...(job.stack === null ? [] : [printableLines(job.stack)]),
   ].join('\n');
 }
@@ -248,21 +248,21 @@ function showSchedules({ schedules }: ScheduleListing): string {
   const rows = schedules.map((each) => [
     ...scheduleCells(each),
     String(each.queue.dead),
-    each.overdue ? 'overdue: no process runs it' : stateOf(each.queue),
+    each.overdue ? 'overdue: no process runs it' : formatQueueState(each.queue),
     each.runs?.[0]?.outcome ?? NONE,
   ]);
-  return tableOf('schedules', [...SCHEDULE_HEAD, 'DEAD', 'STATE', 'LAST RUN'], rows);
+  return formatTable('schedules', [...SCHEDULE_HEAD, 'DEAD', 'STATE', 'LAST RUN'], rows);
 }
 
 function showStoredSchedules({ schedules, queue }: StoredScheduleListing): string {
   const rows = schedules.map((each) => [
     ...scheduleCells(each),
-    each.paused ? 'schedule paused' : each.overdue ? 'overdue' : stateOf(queue),
+    each.paused ? 'schedule paused' : each.overdue ? 'overdue' : formatQueueState(queue),
     each.runs?.[0]?.outcome ?? NONE,
-    shortened(textOf(each.data)),
+    shortened(formatExcerpt(each.data)),
   ]);
   const subject = `stored schedules in queue ${printable(queue.name)}`;
-  return tableOf(subject, [...SCHEDULE_HEAD, 'STATE', 'LAST RUN', 'DATA'], rows);
+  return formatTable(subject, [...SCHEDULE_HEAD, 'STATE', 'LAST RUN', 'DATA'], rows);
 }
 
 function showSchedule(
@@ -276,19 +276,19 @@ function showSchedule(
     'time zone': timeZone,
     overlap,
     next: nextAt === null ? NONE : `${timeCell(nextAt)}${overdue ? ' (overdue)' : ''}`,
-    data: data === undefined ? null : textOf(data),
+    data: data === undefined ? null : formatExcerpt(data),
   };
   const rows = runs.map((run) => [
     timeCell(run.scheduledAt),
     timeCell(run.endedAt),
-    outcomeOf(run),
+    formatOutcome(run),
     run.jobId ?? NONE,
     run.reason ?? NONE,
   ]);
-  return `${showFields(fields)}\n${tableOf('recent runs', ['SCHEDULED', 'ENDED', 'OUTCOME', 'JOB', 'REASON'], rows)}`;
+  return `${showFields(fields)}\n${formatTable('recent runs', ['SCHEDULED', 'ENDED', 'OUTCOME', 'JOB', 'REASON'], rows)}`;
 }
 
-function outcomeOf({ outcome, count, isAtLeast }: RunSummary): string {
+function formatOutcome({ outcome, count, isAtLeast }: RunSummary): string {
   return count > 1 ? `${outcome} ${count}${isAtLeast ? '+' : ''} times` : outcome;
 }
 
@@ -299,10 +299,10 @@ function showLocks({ locks, time }: LockListing): string {
       showTime(Math.max(0, expiresAt - time)),
       note || NONE,
     ]);
-    const lock = [name, String(holderCount), String(waiterCount), since(waitingSince, time)];
+    const lock = [name, String(holderCount), String(waiterCount), formatAge(waitingSince, time)];
     return [[...lock, ...first], ...others.map((holder) => [...lock.map(() => ''), ...holder])];
   });
-  return tableOf(
+  return formatTable(
     'locks',
     ['LOCK', 'HOLDERS', 'WAITERS', 'LONGEST WAIT', 'TOKEN', 'EXPIRES IN', 'NOTE'],
     rows,
@@ -310,7 +310,7 @@ function showLocks({ locks, time }: LockListing): string {
 }
 
 /** Every cell of a listing passes through this function, so no control character in user text reaches the terminal. */
-export function tableOf(
+export function formatTable(
   subject: string,
   head: readonly string[],
   rows: readonly (readonly string[])[],
@@ -327,7 +327,7 @@ function jobCount(count: number): string {
 }
 
 /** Formats a setting in the largest unit that divides it. */
-function exactTime(ms: number): string {
+function exactDuration(ms: number): string {
   const units = [
     ['d', 86_400_000],
     ['h', 3_600_000],
@@ -338,11 +338,11 @@ function exactTime(ms: number): string {
   return `${ms / size} ${unit}`;
 }
 
-function since(start: number | null, time: number): string {
+function formatAge(start: number | null, time: number): string {
   return start === null ? NONE : showTime(Math.max(0, time - start));
 }
 
-function textOf(excerpt: Excerpt | null): string {
+function formatExcerpt(excerpt: Excerpt | null): string {
   if (excerpt === null) return NONE;
   const { text, encoding, truncated, bytes } = excerpt;
   return `${encoding === 'base64' ? 'base64:' : ''}${text}${truncated ? `… (${showBytes(bytes)})` : ''}`;

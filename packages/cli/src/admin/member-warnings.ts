@@ -1,4 +1,4 @@
-import { type Body, listOf } from '../requests/http-request.ts';
+import { asList, type Body } from '../requests/http-request.ts';
 import { cell } from '../terminal/format.ts';
 
 /** Returns whether the reporting node considers the member reachable; null if the response has no such information. */
@@ -11,12 +11,12 @@ export function isReachable(member: Body, { id }: Body): boolean | null {
 
 /** Returns a line for each membership problem: stalled members, voters that are down, and ids that two running nodes share. */
 export function memberWarnings(body: Body): string {
-  const members = listOf(body.members);
+  const members = asList(body.members);
   const twice = members.flatMap((member, i) => {
     const other = members.find(({ id }, j) => id === member.id && j > i);
     const run =
       other !== undefined && isReachable(member, body) === true && isReachable(other, body) === true;
-    return run ? [twiceLine(member, other)] : [];
+    return run ? [duplicateIdLine(member, other)] : [];
   });
   const stalled = members
     .filter((member) => member.stalled === true)
@@ -25,7 +25,7 @@ export function memberWarnings(body: Body): string {
 }
 
 function downLine(body: Body): string[] {
-  const voters = listOf(body.members).filter(({ role }) => role === 'voter');
+  const voters = asList(body.members).filter(({ role }) => role === 'voter');
   const down = voters.filter((voter) => isReachable(voter, body) === false || voter.stalled === true);
   if (down.length === 0) return [];
   const up = voters.length - down.length;
@@ -45,7 +45,7 @@ function downLine(body: Body): string[] {
 }
 
 /** Describes two nodes that were started with the same id. The node that started later is usually not a voter. */
-function twiceLine(one: Body, other: Body): string {
+function duplicateIdLine(one: Body, other: Body): string {
   const [stays, goes] = one.role === 'voter' ? [one, other] : [other, one];
   const { id, incarnation, address } = goes;
   return (

@@ -2,7 +2,7 @@ import type { QueueListing, QueueSummary } from '@smalti/node/view';
 import { type Failure, sendRequest } from '../requests/http-request.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 import { printable } from '../terminal/format.ts';
-import { stateOf, tableOf } from './job-views.ts';
+import { formatQueueState, formatTable } from './job-views.ts';
 
 /** `smalti status` stops reading pages at this many queues, or after this many requests. */
 const MAX_QUEUES = 20;
@@ -38,12 +38,14 @@ export function showQueueWarnings(warnings: QueueWarnings, address: string, { tl
   const dashboard = `${tls == null ? 'http' : 'https'}://${address}/`;
   const rows = warnings.queues.map((queue) => [
     queue.name,
-    stateOf(queue),
+    formatQueueState(queue),
     String(queue.dead),
     String(queue.waiting),
     `${dashboard}#queues/${queue.encodedName}/${queue.dead > 0 ? 'dead' : 'waiting'}`,
   ]);
   const shown =
-    rows.length === 0 ? '' : `\n${tableOf('queues', ['QUEUE', 'STATE', 'DEAD', 'WAITING', 'PAGE'], rows)}`;
+    rows.length === 0
+      ? ''
+      : `\n${formatTable('queues', ['QUEUE', 'STATE', 'DEAD', 'WAITING', 'PAGE'], rows)}`;
   return warnings.hasMore ? `${shown}more queues may have dead jobs or be paused: see ${dashboard}\n` : shown;
 }

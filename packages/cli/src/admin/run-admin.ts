@@ -1,11 +1,11 @@
-import { listOf, type NodeAnswer, sendRequest } from '../requests/http-request.ts';
+import { asList, type NodeAnswer, sendRequest } from '../requests/http-request.ts';
 import { failureLine, printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings, GroupCommand } from '../settings/admin-settings.ts';
 import { isJobCommand } from '../settings/job-command.ts';
 import { jsonText } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
-import { requestOf } from './group-requests.ts';
-import { bestOf, showAudit, showMembers, showStatuses } from './group-views.ts';
+import { buildRequest } from './group-requests.ts';
+import { bestInformedStatus, showAudit, showMembers, showStatuses } from './group-views.ts';
 import { fetchQueueWarnings, showQueueWarnings } from './queue-warnings.ts';
 import { runJobCommand } from './run-job-command.ts';
 import { sendToAny } from './send-to-any.ts';
@@ -16,7 +16,7 @@ export async function runAdmin(settings: AdminSettings, output: Output): Promise
   if (isJobCommand(command)) return runJobCommand(command, settings, output);
   if (command.name === 'status') return queryAllNodes(command, settings, output, showStatuses);
   if (command.name === 'audit') return queryAllNodes(command, settings, output, showAudit);
-  const answer = await sendToAny(settings, requestOf(command, settings));
+  const answer = await sendToAny(settings, buildRequest(command, settings));
   if (!answer.ok) return printFailure(answer.failure, settings.json, output);
   if (settings.json) output.out(jsonText(answer.body));
   else output.out(`${summary(command, answer.body)}${showMembers(answer.body)}`);
@@ -32,7 +32,7 @@ async function queryAllNodes(
   show: (answers: readonly (readonly [string, NodeAnswer])[]) => string,
 ): Promise<number> {
   const { http, json, timeoutMs, started = [] } = settings;
-  const request = requestOf(command, settings);
+  const request = buildRequest(command, settings);
   const all = await Promise.all(
     http.map(async (address) => [address, await sendRequest(address, request, settings, timeoutMs)] as const),
   );
@@ -42,7 +42,7 @@ async function queryAllNodes(
     const id = started[i];
     return answer.ok || id === undefined || members === null || members.has(id);
   });
-  const best = bestOf(answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : [])));
+  const best = bestInformedStatus(answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : [])));
   const [asked = ''] = answers.find(([, answer]) => answer.ok && answer.body === best) ?? [];
   const warnings =
     command.name === 'status' && best !== undefined ? await fetchQueueWarnings(asked, settings) : null;
@@ -61,7 +61,7 @@ async function queryAllNodes(
 
 /** Returns the union of the member ids in all responses; null if no response lists any. */
 function membersIn(answers: readonly (readonly [string, NodeAnswer])[]): ReadonlySet<unknown> | null {
-  const members = answers.flatMap(([, answer]) => (answer.ok ? listOf(answer.body.members) : []));
+  const members = answers.flatMap(([, answer]) => (answer.ok ? asList(answer.body.members) : []));
   return members.length === 0 ? null : new Set(members.map(({ id }) => id));
 }
 
@@ -70,7 +70,7 @@ function summary(command: GroupCommand, body: Readonly<Record<string, unknown>>)
     case 'add':
       return `${command.id} is a member\n`;
     case 'remove':
-      return gone(command.nodes, body);
+      return describeRemoval(command.nodes, body);
     case 'promote':
       return `${command.nodes.join(', ')}: promoted to voter\n`;
     case 'demote':
@@ -88,7 +88,10 @@ function summary(command: GroupCommand, body: Readonly<Record<string, unknown>>)
   }
 }
 
-function gone(nodes: readonly string[], { id, strangers }: Readonly<Record<string, unknown>>): string {
+function describeRemoval(
+  nodes: readonly string[],
+  { id, strangers }: Readonly<Record<string, unknown>>,
+): string {
   const unknown: readonly unknown[] = Array.isArray(strangers) ? strangers : [];
   return nodes
     .map((node) =>

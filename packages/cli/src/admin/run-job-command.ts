@@ -7,7 +7,7 @@ import type {
   QueueListing,
   ScheduleListing,
 } from '@smalti/node/view';
-import { type AdminRequest, type Body, type Failure, listOf } from '../requests/http-request.ts';
+import { type AdminRequest, asList, type Body, type Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 import type { ChangeCommand, JobCommand, ListCommand } from '../settings/job-command.ts';
@@ -87,16 +87,16 @@ async function readPages(command: ListCommand, settings: AdminSettings): Promise
     const limit = Math.min(MAX_ROWS_PER_REQUEST, command.limit - rows.length);
     const isStored = command.name === 'schedules' && command.queue !== null;
     if (command.name === 'jobs')
-      parameters.push(queryOf({ queue: command.queue, state: command.state, id: command.id, limit }));
-    if (command.name === 'batches') parameters.push(queryOf({ batch: command.batch, limit }));
+      parameters.push(encodeQuery({ queue: command.queue, state: command.state, id: command.id, limit }));
+    if (command.name === 'batches') parameters.push(encodeQuery({ batch: command.batch, limit }));
     if (command.name === 'schedules')
       parameters.push(
-        queryOf({ queue: command.queue, schedule: command.schedule, limit: isStored ? limit : null }),
+        encodeQuery({ queue: command.queue, schedule: command.schedule, limit: isStored ? limit : null }),
       );
     const path = `/${isStored ? 'stored-' : ''}${command.name}?${parameters.join('&')}`;
     const body = await send(settings, { method: 'GET', path });
     const page = body as unknown as Listing;
-    rows.push(...listOf(body[command.name]));
+    rows.push(...asList(body[command.name]));
     after = rows.length > command.limit ? cursorOf(rows[command.limit - 1]) : page.next;
     if (after === null || rows.length >= command.limit)
       return { ...page, [command.name]: rows.slice(0, command.limit), next: after };
@@ -121,21 +121,21 @@ function withThroughput(before: QueueListing, now: QueueListing): QueueListing {
 }
 
 async function change(command: ChangeCommand, settings: AdminSettings, output: Output): Promise<number> {
-  const query = queryOf({
+  const query = encodeQuery({
     queue: command.queue,
     schedule: 'schedule' in command ? command.schedule : null,
     for: 'forMs' in command ? command.forMs : null,
     ...('ids' in command ? { id: command.ids.join() || null, state: command.state } : {}),
     timeout: settings.timeoutMs,
   });
-  const [path, isAdditive] = [`${pathOf(command)}?${query}`, command.name === 'run-schedule'];
+  const [path, isAdditive] = [`${buildPath(command)}?${query}`, command.name === 'run-schedule'];
   const answer = (await send(settings, { method: 'POST', path, isAdditive })) as unknown as JobsChanged;
   output.out(settings.json ? jsonText(answer) : `${printable(showChange(command, answer))}\n`);
   const isComplete = answer.done && (!('ids' in command) || answer.changed >= new Set(command.ids).size);
   return isComplete ? ExitCode.done : ExitCode.failed;
 }
 
-function pathOf(command: ChangeCommand): string {
+function buildPath(command: ChangeCommand): string {
   const [action, subject] = command.name.split('-');
   if ('forMs' in command && command.forMs !== null) return '/admin/queues/pause-for';
   if ('schedule' in command && command.queue !== null) return `/admin/stored-schedules/${action}`;
@@ -143,7 +143,7 @@ function pathOf(command: ChangeCommand): string {
 }
 
 /** `URLSearchParams` would write a space as `+`, which the node reads as a plus sign. */
-function queryOf(parameters: Readonly<Record<string, string | number | null>>): string {
+function encodeQuery(parameters: Readonly<Record<string, string | number | null>>): string {
   return Object.entries(parameters)
     .flatMap(([name, value]) => (value === null ? [] : [`${name}=${encodeURIComponent(value)}`]))
     .join('&');

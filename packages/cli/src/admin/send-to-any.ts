@@ -2,7 +2,7 @@ import { type AdminRequest, type Failure, type NodeAnswer, sendRequest } from '.
 import type { AdminSettings } from '../settings/admin-settings.ts';
 
 /** The failures after which another node may succeed. */
-const ELSEWHERE: ReadonlySet<string> = new Set([
+const TRY_NEXT_NODE_CODES: ReadonlySet<string> = new Set([
   'UNREACHABLE',
   'NOT_READY',
   'ADMIN_DISABLED',
@@ -26,13 +26,14 @@ export async function sendToAny(settings: AdminSettings, request: AdminRequest):
     if (failure.code === 'NOT_FOUND' && failure.reason === null) {
       const message = `${address}: this node runs a release without this command; upgrade it, or name an upgraded node with --http`;
       last = { ok: false, failure: { ...failure, message } };
-    } else if (!isForAnother(failure) || (request.isAdditive && failure.outcome === 'unknown')) return last;
+    } else if (!shouldTryNextNode(failure) || (request.isAdditive && failure.outcome === 'unknown'))
+      return last;
   }
   if (last === null) throw new Error('at least one address is required');
   return last;
 }
 
 /** A `skip` command must go to the leader, because only the leader knows at which log entry the other nodes' state machines have failed. */
-function isForAnother({ code, reason }: Failure): boolean {
-  return ELSEWHERE.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
+function shouldTryNextNode({ code, reason }: Failure): boolean {
+  return TRY_NEXT_NODE_CODES.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
 }

@@ -18,13 +18,13 @@ export class BackupFile implements ByteSource {
   length: number;
   readonly #handle: FileHandle;
   /** The location that write errors show for this file. */
-  readonly #place: string;
+  readonly #shownLocation: string;
 
   private constructor(name: string, length: number, handle: FileHandle, place = name) {
     this.name = name;
     this.length = length;
     this.#handle = handle;
-    this.#place = place;
+    this.#shownLocation = place;
   }
 
   /** Opens a regular file for reading. @throws SmaltiError `STORAGE_ACCESS`. */
@@ -44,10 +44,10 @@ export class BackupFile implements ByteSource {
       const input = stdin ?? process.stdin;
       if (input.isTTY === true)
         throw new UsageError('FILE', file, 'is a terminal; pipe a backup in, or give a file name');
-      return await BackupFile.#copyOf('standard input', input);
+      return await BackupFile.#copyToTemporary('standard input', input);
     }
     const isPipe = (await stat(file).catch(() => null))?.isFIFO() === true;
-    return await (isPipe ? BackupFile.#copyOf(file, createReadStream(file)) : BackupFile.open(file));
+    return await (isPipe ? BackupFile.#copyToTemporary(file, createReadStream(file)) : BackupFile.open(file));
   }
 
   /** Creates an empty file that only its owner can read. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
@@ -67,7 +67,7 @@ export class BackupFile implements ByteSource {
     return file;
   }
 
-  static async #copyOf(name: string, input: AsyncIterable<Uint8Array>): Promise<BackupFile> {
+  static async #copyToTemporary(name: string, input: AsyncIterable<Uint8Array>): Promise<BackupFile> {
     const file = await BackupFile.temporary(name);
     try {
       for await (const bytes of input) await file.append(bytes);
@@ -94,7 +94,7 @@ export class BackupFile implements ByteSource {
   }
 
   append(bytes: Uint8Array): Promise<void> {
-    return this.#writing(async () => {
+    return this.#mapWriteErrors(async () => {
       for (let done = 0; done < bytes.length; ) {
         const { bytesWritten } = await this.#handle.write(bytes, done, bytes.length - done, this.length);
         done += bytesWritten;
@@ -105,11 +105,11 @@ export class BackupFile implements ByteSource {
 
   clear(): Promise<void> {
     this.length = 0;
-    return this.#writing(() => this.#handle.truncate(0));
+    return this.#mapWriteErrors(() => this.#handle.truncate(0));
   }
 
   sync(): Promise<void> {
-    return this.#writing(() => this.#handle.sync());
+    return this.#mapWriteErrors(() => this.#handle.sync());
   }
 
   /** Closes the file. Calling it twice is safe. */
@@ -117,8 +117,8 @@ export class BackupFile implements ByteSource {
     return this.#handle.close();
   }
 
-  #writing(work: () => Promise<void>): Promise<void> {
-    return work().catch((error: unknown) => Promise.reject(writeError(this.#place, error)));
+  #mapWriteErrors(work: () => Promise<void>): Promise<void> {
+    return work().catch((error: unknown) => Promise.reject(writeError(this.#shownLocation, error)));
   }
 }
 

@@ -28,7 +28,7 @@ export interface BackupSummary {
   readonly ageMs?: number;
 }
 
-export function summaryOf(
+export function summarizeBackup(
   file: string,
   { root, parts, bytes }: Pick<VerifiedBackup, 'root' | 'parts' | 'bytes'>,
 ): BackupSummary {

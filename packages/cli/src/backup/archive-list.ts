@@ -3,8 +3,8 @@ import { KEYSPACE_SIGNATURE } from '@smalti/node/internal';
 import { showBytes, table } from '../terminal/format.ts';
 import type { Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
-import { type ArchiveSource, showPoint, signal, timeOf } from './archive-source.ts';
-import { type Drop, dropsIn, type Flush, flushesIn } from './losses.ts';
+import { type ArchiveSource, formatTime, showPoint, signal } from './archive-source.ts';
+import { type Flush, findFlushes, findSizeDrops, type SizeDrop } from './losses.ts';
 
 /**
  * Formats the output of `smalti verify --list`. The JSON is an array of checkpoints, each with its range, and with the `flushes` and the
@@ -21,7 +21,7 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
       history,
       sizes,
       flushes,
-      drops: dropsIn(history, sizes, flushes),
+      drops: findSizeDrops(history, sizes, flushes),
       ranges: history.ranges(history.checkpoints.filter((each) => sizes.has(each))),
     });
   }
@@ -49,7 +49,7 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
   const checkpointRows = checkpoints.map(({ cluster, generation, calendarTime, index, bytes, history }) => [
     cluster,
     generation,
-    timeOf({ time: calendarTime }),
+    formatTime({ time: calendarTime }),
     String(index),
     bytes === null ? 'unreadable' : showBytes(bytes),
     history,
@@ -58,8 +58,8 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
     ranges.map(({ from, to, logBytes }) => [
       history.checkpoints[0]?.cluster ?? '',
       history.name,
-      timeOf(from),
-      timeOf(to),
+      formatTime(from),
+      formatTime(to),
       `${from.index}-${to.index}`,
       showBytes(logBytes),
     ]),
@@ -86,7 +86,7 @@ async function hasKeyspace(
   source: ArchiveSource,
   checkpoints: readonly ArchivedCheckpoint[],
 ): Promise<boolean> {
-  return (await source.machineOf(checkpoints)) === KEYSPACE_SIGNATURE;
+  return (await source.readMachineSignature(checkpoints)) === KEYSPACE_SIGNATURE;
 }
 
 function readFlushes(history: ArchivedHistory, json: boolean, output: Output): Promise<Flush[]> {
@@ -99,7 +99,7 @@ function readFlushes(history: ArchivedHistory, json: boolean, output: Output): P
         yield batch;
       }
     }
-    return flushesIn(reported());
+    return findFlushes(reported());
   });
 }
 
@@ -111,7 +111,7 @@ function showFlush(flush: Flush) {
   };
 }
 
-function showDrop({ before, after }: Drop) {
+function showDrop({ before, after }: SizeDrop) {
   const loss = `from ${showBytes(before.bytes)} to ${showBytes(after.bytes)}`;
   return { to: before.index, cells: [loss, `between ${showPoint(before)} and ${showPoint(after)}`] };
 }

@@ -15,7 +15,7 @@ import { SmaltiError, silentLogger } from '@smalti/core';
 import { ArchiveMemory, isS3Url, openArchive, RestoreMarker, UsageError } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { BackupSource } from '../settings/backup-settings.ts';
-import { unixTimeOf } from '../settings/restore-target.ts';
+import { parseUnixTime } from '../settings/restore-target.ts';
 
 /** A command is interrupted by ending its process, so its requests are never aborted. */
 export const signal: AbortSignal = new AbortController().signal;
@@ -90,7 +90,7 @@ export class ArchiveSource {
     throw new UsageError(
       source.cluster === undefined ? 'the configured cluster' : '--cluster',
       cluster,
-      `is not in the archive, which has ${await clustersIn(client)}`,
+      `is not in the archive, which has ${await describeClusters(client)}`,
     );
   }
 
@@ -102,11 +102,11 @@ export class ArchiveSource {
     const { history: name } = this.#source;
     const named = histories.filter((each) => name === undefined || each.isNamed(name));
     if (named.length > 0 || name === undefined) return named;
-    throw new UsageError('--history', name, `is not in the archive; use ${historyFlagsOf(histories)}`);
+    throw new UsageError('--history', name, `is not in the archive; use ${formatHistoryFlags(histories)}`);
   }
 
   /** Returns the signature of the state machine in the newest of `checkpoints` that can be opened, or null. */
-  async machineOf(checkpoints: readonly ArchivedCheckpoint[]): Promise<string | null> {
+  async readMachineSignature(checkpoints: readonly ArchivedCheckpoint[]): Promise<string | null> {
     for (const checkpoint of checkpoints.toSorted((a, b) => b.index - a.index)) {
       try {
         return (await CheckpointDownload.open(this.#client, checkpoint, signal)).root.machine.signature;
@@ -214,7 +214,7 @@ export class ArchiveSource {
       throw new UsageError(
         '--cluster',
         undefined,
-        `is missing: ${this.location} has ${await clustersIn(this.#client)}`,
+        `is missing: ${this.location} has ${await describeClusters(this.#client)}`,
       );
     const { at, generation, root } = this.#source;
     const matchesOf = ({ checkpoints }: ArchivedHistory): ArchivedCheckpoint[] =>
@@ -231,7 +231,7 @@ export class ArchiveSource {
       throw new UsageError(
         `--${flag}`,
         this.#source[flag],
-        `matches no checkpoint; use ${flagsOf(this.checkpoints)}`,
+        `matches no checkpoint; use ${formatSelectorFlags(this.checkpoints)}`,
       );
     }
     const checkpoints = matchesOf(history);
@@ -239,10 +239,10 @@ export class ArchiveSource {
     const alone = this.#selectsCheckpoint() && to === undefined ? checkpoints.at(-1) : undefined;
     // A checkpoint from before the fork belongs to every history.
     if (histories.length > 1 && histories.some((each) => matchesOf(each).at(-1)?.root !== alone?.root)) {
-      const rule = `is missing: data directories were copied or rolled back, and the archive has ${histories.length} histories of this cluster; use ${historyFlagsOf(histories)}`;
+      const rule = `is missing: data directories were copied or rolled back, and the archive has ${histories.length} histories of this cluster; use ${formatHistoryFlags(histories)}`;
       throw new UsageError('--history', undefined, rule);
     }
-    const shownTo = to && ('index' in to ? to.index : timeOf(to));
+    const shownTo = to && ('index' in to ? to.index : formatTime(to));
     const point = await history
       .find(alone === undefined ? (to ?? null) : { index: alone.index }, signal, checkpoints)
       .catch((error: SmaltiError) => {
@@ -266,17 +266,17 @@ export class ArchiveSource {
   }
 }
 
-export function timeOf({ time }: { readonly time: number }): string {
+export function formatTime({ time }: { readonly time: number }): string {
   return new Date(time).toISOString();
 }
 
 export function showPoint(point: LogPoint): string {
-  return `${timeOf(point)} (index ${point.index})`;
+  return `${formatTime(point)} (index ${point.index})`;
 }
 
 /** A number of ten digits can be a log index too, so it counts as a time only if the history has no such index. */
 function withUnixTime(to: NonNullable<RestoreTarget>, history: ArchivedHistory): NonNullable<RestoreTarget> {
-  const time = 'index' in to && to.index > history.end.index ? unixTimeOf(String(to.index)) : null;
+  const time = 'index' in to && to.index > history.end.index ? parseUnixTime(String(to.index)) : null;
   return time === null ? to : { time };
 }
 
@@ -303,13 +303,13 @@ async function defaultCluster(
     // After a restore, the configuration may still name the old cluster.
     const newest = (await listClusters(client, signal)).at(-1);
     if (newest === undefined || newest.cluster === cluster) return cluster;
-    const conflict = `the configuration names cluster ${cluster}, but cluster ${newest.cluster} has a newer backup (${timeOf(newest)})`;
+    const conflict = `the configuration names cluster ${cluster}, but cluster ${newest.cluster} has a newer backup (${formatTime(newest)})`;
     if (!isChecked)
       throw new UsageError('--cluster', undefined, `is missing: ${conflict}; give one of them to --cluster`);
     warn(`${conflict}. --cluster selects that one`);
     return cluster;
   }
-  const own = data === undefined ? undefined : await clusterOf(data);
+  const own = data === undefined ? undefined : await readClusterId(data);
   if (archived.has(own)) return own;
   const newest = (await listClusters(client, signal)).at(-1)?.cluster;
   warn(
@@ -319,7 +319,7 @@ async function defaultCluster(
 }
 
 /** Returns the cluster that has made backups from a data directory, or that was restored into it. A node may be running there. */
-async function clusterOf(data: string): Promise<string | undefined> {
+async function readClusterId(data: string): Promise<string | undefined> {
   const marker = await RestoreMarker.open(data, silentLogger).catch(() => null);
   return marker?.cluster ?? (await ArchiveMemory.open(data)).cluster;
 }
@@ -337,24 +337,24 @@ function adviceOn(
   const others = [...new Map(rest.map((each) => [each.generation, each])).values()];
   if (others.length === 0) return 'the archive has no other checkpoint';
   const withLog = history.ranges(others).some(({ from, to }) => from.index < to.index);
-  return `try ${flagsOf(others)}${withLog ? '; add --to to continue from there with the log' : ''}`;
+  return `try ${formatSelectorFlags(others)}${withLog ? '; add --to to continue from there with the log' : ''}`;
 }
 
-function historyFlagsOf(histories: readonly ArchivedHistory[]): string {
+function formatHistoryFlags(histories: readonly ArchivedHistory[]): string {
   return histories.map(({ name, end }) => `--history ${name}, which ends at ${showPoint(end)}`).join(', or ');
 }
 
-async function clustersIn(client: ArchiveClient): Promise<string> {
+async function describeClusters(client: ArchiveClient): Promise<string> {
   const clusters = await listClusters(client, signal);
-  return clusters.map((each) => `cluster ${each.cluster} (last backup ${timeOf(each)})`).join(', ');
+  return clusters.map((each) => `cluster ${each.cluster} (last backup ${formatTime(each)})`).join(', ');
 }
 
 /** Returns the command-line flags that select a checkpoint, for each of the newest few `checkpoints`. */
-function flagsOf(checkpoints: readonly ArchivedCheckpoint[]): string {
+function formatSelectorFlags(checkpoints: readonly ArchivedCheckpoint[]): string {
   return checkpoints
     .toSorted((a, b) => b.index - a.index)
     .slice(0, MAX_ALTERNATIVES)
-    .map((each) => `--at ${each.index} --generation ${each.generation} (${timeOf(each)})`)
+    .map((each) => `--at ${each.index} --generation ${each.generation} (${formatTime(each)})`)
     .join(', or ');
 }
 

@@ -34,7 +34,7 @@ export interface Destination {
  * @throws UsageError if the destination must not be written; SmaltiError `STORAGE_ACCESS`.
  */
 export async function openDestination(name: string, force: boolean, stdout: Stdout): Promise<Destination> {
-  const found = name === '-' ? null : await statOf(name);
+  const found = name === '-' ? null : await statOrNull(name);
   if (name === '-' || (found !== null && isOpenAs(found, stdout))) {
     if (stdout.isTTY === true)
       throw new UsageError('FILE', name, 'is a terminal; redirect the output, or give a file name');
@@ -132,7 +132,7 @@ async function openPipe(name: string): Promise<FileHandle> {
   throw new UsageError('FILE', name, 'is a pipe without a reader; start the reader first');
 }
 
-/** Returns the path that a chain of links ends at, even if nothing exists there yet. `statOf` has already refused a loop. */
+/** Returns the path that a chain of links ends at, even if nothing exists there yet. `statOrNull` has already refused a loop. */
 async function followLinks(name: string): Promise<string> {
   const target = await readlink(name).catch(() => null);
   return target === null ? name : await followLinks(resolve(await realpath(dirname(name)), target));
@@ -149,7 +149,7 @@ async function isRegularFile(path: string): Promise<boolean> {
   );
 }
 
-function statOf(name: string): Promise<Stats | null> {
+function statOrNull(name: string): Promise<Stats | null> {
   return stat(name).catch((error: NodeJS.ErrnoException) =>
     error.code === 'ENOENT' ? null : Promise.reject(writeError(name, error)),
   );

@@ -3,15 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { invariant, onAbort } from '@smalti/core';
 import type { BackupFile } from '../backup-file/backup-file.ts';
 import {
-  authorizationOf,
+  authHeader,
   beginRequest,
   type Credentials,
+  describeError,
   type Failure,
-  failureOf,
   onceConnected,
+  parseResponse,
   sendRequest,
   unanswered,
-  understand,
   unreachable,
 } from '../requests/http-request.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
@@ -47,7 +47,7 @@ interface CheckpointsStatus {
 }
 
 /** Returns a node's newest agreed checkpoint, the one that it is writing, and its trouble. Returns null if the node does not respond. */
-export async function checkpointsOf(
+export async function fetchCheckpoints(
   address: string,
   credentials: Credentials,
   timeoutMs: number,
@@ -80,7 +80,7 @@ export async function fetchBackup(
   const query = new URLSearchParams({ timeout: String(timeoutMs), fresh: String(take !== null) });
   if (take !== null) query.set('quorumTimeout', String(take.quorumTimeoutMs));
   const { tls = null } = credentials;
-  const headers = authorizationOf(credentials, true);
+  const headers = authHeader(credentials, true);
   const answered = new AbortController();
   const begun = await new Promise<IncomingMessage | Failure>((resolve) => {
     let connected = false;
@@ -97,14 +97,14 @@ export async function fetchBackup(
     // Once the response has begun, the code that reads the response body gets the error too.
     call.on('error', (error: NodeJS.ErrnoException) => {
       const answer = connected
-        ? unanswered(address, failureOf(error), false)
+        ? unanswered(address, describeError(error), false)
         : unreachable(address, error.code ?? error.message, tls);
       resolve(answer.failure);
     });
     call.end();
   }).finally(() => answered.abort());
   if ('code' in begun) return begun;
-  if (begun.statusCode !== 200) return await refusal(address, begun);
+  if (begun.statusCode !== 200) return await readFailure(address, begun);
   return await receive(address, begun, into, progress);
 }
 
@@ -116,7 +116,7 @@ async function showCheckpoint(
   onResponse: () => void,
 ): Promise<void> {
   while (await sleep(POLL_MS, true, { signal }).catch(() => false)) {
-    const status = await checkpointsOf(address, credentials, timeoutMs, signal);
+    const status = await fetchCheckpoints(address, credentials, timeoutMs, signal);
     if (status === null || signal.aborted) continue;
     onResponse();
     const { cutting, newest, trouble } = status;
@@ -156,7 +156,7 @@ async function receive(
   }
 }
 
-async function refusal(address: string, response: IncomingMessage): Promise<Failure> {
+async function readFailure(address: string, response: IncomingMessage): Promise<Failure> {
   let text = '';
   try {
     for await (const chunk of response) {
@@ -166,7 +166,7 @@ async function refusal(address: string, response: IncomingMessage): Promise<Fail
   } catch {
     // Use the part of the response that has arrived.
   }
-  const answer = understand(address, response.statusCode ?? 0, text, false);
+  const answer = parseResponse(address, response.statusCode ?? 0, text, false);
   invariant(!answer.ok, 'an accepted response must have been read as a backup');
   return answer.failure;
 }

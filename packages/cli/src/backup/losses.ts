@@ -13,7 +13,7 @@ export interface Flush extends LogPoint {
 }
 
 /** Two consecutive checkpoints, of which the second is much smaller. */
-export interface Drop {
+export interface SizeDrop {
   readonly before: LogPoint & { readonly bytes: number };
   readonly after: LogPoint & { readonly bytes: number };
 }
@@ -27,14 +27,14 @@ interface Operation {
 }
 
 /** Returns the flushes in a log of the keyspace, in ascending order. */
-export async function flushesIn(log: AsyncIterable<DatedEntries>): Promise<Flush[]> {
+export async function findFlushes(log: AsyncIterable<DatedEntries>): Promise<Flush[]> {
   const flushes: Flush[] = [];
   const pieces: Uint8Array[] = [];
   /** A session applies a command once, although a retry can log it again. */
   const applied = new Set<string>();
   for await (const { entries, leadMs } of log) {
     for (const entry of entries) {
-      const { operation, id } = commandOf(entry, pieces) ?? {};
+      const { operation, id } = decodeCommand(entry, pieces) ?? {};
       const commands = operation === undefined ? [] : flushCommandsOf(operation);
       if (commands.length === 0 || id === undefined || applied.has(id)) continue;
       applied.add(id);
@@ -47,11 +47,11 @@ export async function flushesIn(log: AsyncIterable<DatedEntries>): Promise<Flush
 }
 
 /** Returns the large losses between two checkpoints that no flush explains. */
-export function dropsIn(
+export function findSizeDrops(
   history: ArchivedHistory,
   sizes: ReadonlyMap<ArchivedCheckpoint, number>,
   flushes: readonly Flush[],
-): Drop[] {
+): SizeDrop[] {
   const sized = (each: ArchivedCheckpoint) => ({ ...history.pointOf(each), bytes: sizes.get(each) ?? 0 });
   return history
     .drops(sizes)
@@ -63,7 +63,7 @@ export function dropsIn(
  * Returns the command that an entry completes, and an id that its retries share. Null for other entries.
  * @param pieces holds the beginning of a command that is split over several entries.
  */
-function commandOf(entry: Entry, pieces: Uint8Array[]): { operation: Operation; id: string } | null {
+function decodeCommand(entry: Entry, pieces: Uint8Array[]): { operation: Operation; id: string } | null {
   if (entry.kind !== EntryKind.command) return null;
   try {
     const envelope = decodeEnvelope(payloadOf(entry));

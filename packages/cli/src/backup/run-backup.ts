@@ -3,7 +3,7 @@ import { EntryKind, payloadOf } from '@smalti/core';
 import { decodeMachineVersion } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
-import { type BackupSummary, showSummary, summaryOf } from '../backup-file/summary.ts';
+import { type BackupSummary, showSummary, summarizeBackup } from '../backup-file/summary.ts';
 import type { Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { BackupSettings, VerifySettings } from '../settings/backup-settings.ts';
@@ -13,7 +13,7 @@ import { withProgress } from '../terminal/progress.ts';
 import { showList } from './archive-list.ts';
 import { type ArchivedState, ArchiveSource, signal } from './archive-source.ts';
 import { openDestination, type Stdout } from './destination.ts';
-import { type BackupRequest, checkpointsOf, fetchBackup } from './fetch-backup.ts';
+import { type BackupRequest, fetchBackup, fetchCheckpoints } from './fetch-backup.ts';
 
 /** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;
@@ -45,7 +45,7 @@ export async function runBackup(
   try {
     const { failure, stale } = await download(settings, destination.staged, messages);
     if (failure !== null && !stale) return printFailure(failure, json, messages);
-    const summary = summaryOf(file, await verify(destination.staged, json, messages));
+    const summary = summarizeBackup(file, await verify(destination.staged, json, messages));
     await withProgress('writing', json ? null : messages, (progress) => destination.deliver(progress));
     if (failure === null) print(summary, 'backed up and verified', json, messages);
     else {
@@ -77,7 +77,7 @@ export async function runVerify(settings: VerifySettings, output: Output, stdin?
   }
   const source = await BackupFile.openInput(file, stdin);
   try {
-    print(summaryOf(file, await verify(source, json, output)), 'whole', json, output);
+    print(summarizeBackup(file, await verify(source, json, output)), 'whole', json, output);
   } finally {
     await source.close();
   }
@@ -112,7 +112,7 @@ async function download(settings: BackupSettings, into: BackupFile, output: Outp
   }
   const candidates = await Promise.all(
     [...(fresh ? [] : refusals)].map(async ([address, refusal]) => {
-      const newest = (await checkpointsOf(address, credentials, timeoutMs))?.newest;
+      const newest = (await fetchCheckpoints(address, credentials, timeoutMs))?.newest;
       return { address, refusal, index: newest?.marker ?? 0 };
     }),
   );
@@ -134,7 +134,7 @@ function verifyArchived(
   output: Output,
 ): Promise<BackupSummary> {
   const verify = async ({ download, point }: ArchivedState): Promise<BackupSummary> => {
-    const summary = summaryOf(archive.location, download);
+    const summary = summarizeBackup(archive.location, download);
     const checkpoint = { index: summary.index, term: summary.term, time: point.time };
     let { term, machine } = summary;
     await withProgress('verifying', json ? null : output, async (progress) => {

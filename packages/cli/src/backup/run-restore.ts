@@ -6,10 +6,10 @@ import {
   auditCreation,
   beginRestore,
   declaredMachine,
+  deriveGroupIds,
   finishRestore,
   type GroupKeys,
-  groupsOf,
-  otherMachine,
+  machineMismatch,
   PORTLESS_KEY,
   type Release,
   refuseUsed,
@@ -20,7 +20,7 @@ import { appendArchived, bootstrapFromCheckpoint, continueFromCheckpoint, type F
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { NewNode } from '../data-directory/new-node.ts';
-import { type MadeNode, startInstructions } from '../data-directory/start-instructions.ts';
+import { type CreatedNode, startInstructions } from '../data-directory/start-instructions.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
@@ -145,7 +145,7 @@ async function checkMachine(
 ): Promise<void> {
   const { file } = settings;
   const machine = await declaredMachine(settings.machine);
-  if (signature !== machine.signature) throw otherMachine(file, signature, machine.signature);
+  if (signature !== machine.signature) throw machineMismatch(file, signature, machine.signature);
   const { oldest, newest } = versionsOf(machine);
   if (oldest <= version && version <= newest) return;
   const message =
@@ -160,7 +160,7 @@ function checkKey(
   old: CheckpointRoot,
   warn: (message: string) => void,
 ): void {
-  const [keyless] = groupsOf(toNetworkId(network), [PORTLESS_KEY], nodeHasher, old.machine.signature);
+  const [keyless] = deriveGroupIds(toNetworkId(network), [PORTLESS_KEY], nodeHasher, old.machine.signature);
   if (keyFile === '' && old.group !== keyless) {
     const rule = `is missing: the backup comes from a group with a key, or from another network than ${network}; give the path of the file with the new group's key`;
     throw new UsageError('--key-file', undefined, rule);
@@ -188,7 +188,7 @@ function tokenWarning(groupTime: number): string {
 }
 
 function printResult(
-  settings: RestoreSettings & Pick<MadeNode, 'fromArchive'>,
+  settings: RestoreSettings & Pick<CreatedNode, 'fromArchive'>,
   { node, old, point }: Restored,
   output: Output,
 ): void {

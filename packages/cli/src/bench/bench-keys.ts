@@ -3,11 +3,11 @@ import { command } from '../requests/redis-socket.ts';
 import type { LoadConnection } from './load-connection.ts';
 
 /** The TTL of the keys, so that they disappear even if they cannot be deleted. */
-const KEPT_SECONDS = 3_600;
+const KEY_TTL_SECONDS = 3_600;
 /** The maximum number of commands in a batch. */
-const AT_ONCE = 100;
+const MAX_BATCH_COMMANDS = 100;
 /** The approximate maximum size of a batch. */
-const BYTES_AT_ONCE = 1024 * 1024;
+const MAX_BATCH_BYTES = 1024 * 1024;
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
 /** The keys that a benchmark writes, under a unique random prefix. */
@@ -27,18 +27,18 @@ export class BenchKeys {
   }
 
   set(number: number, value: string): string {
-    return command('SET', this.#nameOf(number), value, 'EX', String(KEPT_SECONDS));
+    return command('SET', this.#nameOf(number), value, 'EX', String(KEY_TTL_SECONDS));
   }
 
   /**
    * Returns the total number of keys in the database.
    * @throws Error with the reply, if that is an error.
    */
-  async all(): Promise<number> {
+  async databaseSize(): Promise<number> {
     const connection = await this.#open();
     try {
       const line = await connection.ask(command('DBSIZE'));
-      return Number(yesOf(line).slice(1));
+      return Number(requireSuccess(line).slice(1));
     } finally {
       connection.close();
     }
@@ -49,8 +49,8 @@ export class BenchKeys {
    * @throws Error with the reply, if a write is refused.
    */
   async fill(value: string): Promise<void> {
-    const most = Math.max(1, Math.min(AT_ONCE, Math.floor(BYTES_AT_ONCE / value.length)));
-    await this.#inTurns(most, (number) => this.set(number, value));
+    const batchSize = Math.max(1, Math.min(MAX_BATCH_COMMANDS, Math.floor(MAX_BATCH_BYTES / value.length)));
+    await this.#sendInBatches(batchSize, (number) => this.set(number, value));
   }
 
   /**
@@ -59,9 +59,9 @@ export class BenchKeys {
    */
   async remove(): Promise<void> {
     try {
-      await this.#inTurns(AT_ONCE, (number) => command('DEL', this.#nameOf(number)));
+      await this.#sendInBatches(MAX_BATCH_COMMANDS, (number) => command('DEL', this.#nameOf(number)));
     } catch (error) {
-      const rest = `the keys under ${this.prefix} could not be deleted, and will expire in ${KEPT_SECONDS / 60} minutes`;
+      const rest = `the keys under ${this.prefix} could not be deleted, and will expire in ${KEY_TTL_SECONDS / 60} minutes`;
       throw new Error(`${(error as Error).message}; ${rest}`, { cause: error });
     }
   }
@@ -70,13 +70,13 @@ export class BenchKeys {
     return `${this.prefix}${number % this.count}`;
   }
 
-  async #inTurns(most: number, commandOf: (number: number) => string): Promise<void> {
+  async #sendInBatches(batchSize: number, commandOf: (number: number) => string): Promise<void> {
     const connection = await this.#open();
     try {
-      for (let at = 0; at < this.count; at += most) {
-        const length = Math.min(most, this.count - at);
+      for (let at = 0; at < this.count; at += batchSize) {
+        const length = Math.min(batchSize, this.count - at);
         const commands = Array.from({ length }, (_, i) => commandOf(at + i));
-        for (const line of await connection.askAll(commands)) yesOf(line);
+        for (const line of await connection.askAll(commands)) requireSuccess(line);
       }
     } finally {
       connection.close();
@@ -89,7 +89,7 @@ export function randomText(bytes: number): string {
   return Array.from(randomBytes(bytes), (byte) => LETTERS[byte % LETTERS.length]).join('');
 }
 
-function yesOf(line: string | null): string {
+function requireSuccess(line: string | null): string {
   if (line === null) throw new Error('NO_ANSWER the connection was lost');
   if (line.startsWith('-')) throw new Error(line.slice(1));
   return line;

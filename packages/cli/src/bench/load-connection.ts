@@ -14,13 +14,13 @@ export class LoadConnection {
   /** The part of the current line received so far. */
   #line = '';
   /** The remaining bytes of a bulk value, which are skipped. */
-  #passing = 0;
+  #bytesToSkip = 0;
   #isLost = false;
 
   private constructor(socket: Socket) {
     this.#socket = socket;
     socket.setNoDelay(true);
-    socket.on('data', (chunk: Buffer) => this.#take(chunk));
+    socket.on('data', (chunk: Buffer) => this.#parseChunk(chunk));
     socket.on('error', () => {});
     socket.on('close', () => {
       this.#isLost = true;
@@ -73,13 +73,13 @@ export class LoadConnection {
     this.#socket.destroy();
   }
 
-  #take(chunk: Buffer): void {
+  #parseChunk(chunk: Buffer): void {
     for (let at = 0; at < chunk.length; ) {
-      if (this.#passing > 0) {
-        const passed = Math.min(this.#passing, chunk.length - at);
-        this.#passing -= passed;
+      if (this.#bytesToSkip > 0) {
+        const passed = Math.min(this.#bytesToSkip, chunk.length - at);
+        this.#bytesToSkip -= passed;
         at += passed;
-        if (this.#passing === 0) this.#finishReply();
+        if (this.#bytesToSkip === 0) this.#finishReply();
         continue;
       }
       const end = chunk.indexOf(LF, at);
@@ -89,7 +89,7 @@ export class LoadConnection {
       this.#line = this.#line.trimEnd();
       const length = this.#line.startsWith('$') ? Number(this.#line.slice(1)) : -1;
       if (length < 0) this.#finishReply();
-      else this.#passing = length + 2;
+      else this.#bytesToSkip = length + 2;
     }
   }
 

@@ -5,11 +5,11 @@ import { Latencies } from './latencies.ts';
 import { LoadConnection } from './load-connection.ts';
 
 /** The kind of workload. */
-export type Work = 'writes' | 'strong reads' | 'half of each';
+export type Workload = 'writes' | 'strong reads' | 'half of each';
 
 /** The parameters of one measurement. */
 export interface Trial {
-  readonly work: Work;
+  readonly work: Workload;
   readonly connections: number;
   readonly size: number;
   readonly pipeline: number;
@@ -17,7 +17,7 @@ export interface Trial {
 }
 
 /** The results of a trial. */
-export interface Measured extends Trial {
+export interface TrialResult extends Trial {
   /** The number of commands that succeeded. */
   readonly done: number;
   readonly perSecond: number;
@@ -38,7 +38,7 @@ export async function measure(
   access: RedisAccess,
   keys: BenchKeys,
   signal: AbortSignal,
-): Promise<Measured> {
+): Promise<TrialResult> {
   const clients = Array.from(
     { length: trial.connections },
     (_, number) => new LoadClient(number, trial, keys, addresses, access),
@@ -48,8 +48,8 @@ export async function measure(
   const errors: Record<string, number> = {};
   const began = performance.now();
   const isOver = (): boolean => signal.aborted || performance.now() - began >= trial.ms;
-  const answered: Answered = (line, ms) => {
-    if (line !== null && !line.startsWith('-')) latencies.note(ms);
+  const answered: OnReply = (line, ms) => {
+    if (line !== null && !line.startsWith('-')) latencies.record(ms);
     else {
       const code = line === null ? 'LOST' : (line.slice(1).split(' ')[0] ?? '');
       errors[code] = (errors[code] ?? 0) + 1;
@@ -62,7 +62,7 @@ export async function measure(
 }
 
 /** Called for each command with the first line of its reply, or null if the connection was lost, and with its latency. */
-type Answered = (line: string | null, ms: number) => void;
+type OnReply = (line: string | null, ms: number) => void;
 
 /** One closed-loop client. If its connection is lost, it continues on the next node. */
 class LoadClient {
@@ -98,7 +98,7 @@ class LoadClient {
     this.#connection = await LoadConnection.open(address, this.#access).catch(() => null);
   }
 
-  async run(isOver: () => boolean, answered: Answered): Promise<void> {
+  async run(isOver: () => boolean, answered: OnReply): Promise<void> {
     while (!isOver()) {
       const connection = this.#connection;
       if (connection !== null && !connection.isLost) {
@@ -113,7 +113,7 @@ class LoadClient {
   }
 
   /** Sends one pipeline of commands, and waits for all replies. */
-  #round(connection: LoadConnection, answered: Answered): Promise<void> {
+  #round(connection: LoadConnection, answered: OnReply): Promise<void> {
     const { pipeline } = this.#trial;
     const commands = Array.from({ length: pipeline }, () => this.#command());
     return new Promise((resolve) => {

@@ -7,11 +7,11 @@ import { showBytes, table } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { BenchKeys, randomText } from './bench-keys.ts';
 import { LoadConnection } from './load-connection.ts';
-import { type Measured, measure, type Trial, type Work } from './measure.ts';
+import { measure, type Trial, type TrialResult, type Workload } from './measure.ts';
 
-const WORKS: readonly Work[] = ['writes', 'strong reads', 'half of each'];
+const WORKLOADS: readonly Workload[] = ['writes', 'strong reads', 'half of each'];
 
-const HEAD = ['WORK', 'CLIENTS', 'BYTES', 'PIPELINE', 'PER SECOND', 'P50 MS', 'P99 MS', 'NOT DONE'];
+const TABLE_HEADER = ['WORK', 'CLIENTS', 'BYTES', 'PIPELINE', 'PER SECOND', 'P50 MS', 'P99 MS', 'NOT DONE'];
 
 /**
  * Benchmarks a running group with temporary keys, which it removes afterwards. Returns the exit code.
@@ -31,11 +31,11 @@ export async function runBench(
 
   const access = { password, tls, timeoutMs };
   const keys = new BenchKeys(settings.keys, () => openAny(resp, access));
-  const trials = trialsOf(settings);
-  const measured: Measured[] = [];
+  const trials = planTrials(settings);
+  const measured: TrialResult[] = [];
   let wrong: Failure | null = null;
   try {
-    printNotice(`${resp.join(', ')}: ${introduction(await keys.all(), keys, trials)}`);
+    printNotice(`${resp.join(', ')}: ${introduction(await keys.databaseSize(), keys, trials)}`);
     await measureAll(trials, keys, signal, async (trial, number) => {
       const { statusLine } = output;
       statusLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, statusLine.width));
@@ -74,11 +74,11 @@ async function measureAll(
 }
 
 /** Returns every combination of the settings and the workloads. */
-function trialsOf({ connections, sizes, pipelines, seconds }: BenchSettings): readonly Trial[] {
+function planTrials({ connections, sizes, pipelines, seconds }: BenchSettings): readonly Trial[] {
   return sizes.flatMap((size) =>
     connections.flatMap((count) =>
       pipelines.flatMap((pipeline) =>
-        WORKS.map((work) => ({ work, connections: count, size, pipeline, ms: 1_000 * seconds })),
+        WORKLOADS.map((work) => ({ work, connections: count, size, pipeline, ms: 1_000 * seconds })),
       ),
     ),
   );
@@ -116,7 +116,7 @@ function withAdvice(failure: Failure): Failure {
 }
 
 /** Formats the results as a table. */
-function showMeasured(measured: readonly Measured[]): string {
+function showMeasured(measured: readonly TrialResult[]): string {
   const rows = measured.map(({ work, connections, size, pipeline, perSecond, p50, p99, errors }) => [
     work,
     String(connections),
@@ -127,14 +127,14 @@ function showMeasured(measured: readonly Measured[]): string {
     showMs(p99),
     showErrors(errors),
   ]);
-  return table(HEAD, rows);
+  return table(TABLE_HEADER, rows);
 }
 
 function showMs(ms: number | null): string {
   return ms === null ? '-' : ms.toFixed(ms < 10 ? 2 : 0);
 }
 
-function showErrors(errors: Measured['errors']): string {
+function showErrors(errors: TrialResult['errors']): string {
   const all = Object.entries(errors).map(([code, count]) => `${count} ${code}`);
   return all.length === 0 ? '0' : all.join(', ');
 }

@@ -151,7 +151,7 @@ async function copyDatabase(copy: Copy, db: number, reportsFieldTtls: boolean): 
     const [cursor, found] = await scanKeys(copy, state.cursor);
     // Remove duplicates, because two concurrent copies of one key would mix their elements.
     const keys = [...new Set(found)];
-    const sizes = await Promise.all(keys.map((key) => sizeOf(source, key)));
+    const sizes = await Promise.all(keys.map((key) => fetchKeySize(source, key)));
     let lastLarge: Promise<unknown> = Promise.resolve();
     const outcomes = await allFinished(
       keys.map((key, at) => {
@@ -179,7 +179,7 @@ async function copyDatabase(copy: Copy, db: number, reportsFieldTtls: boolean): 
 }
 
 /** Returns the approximate size of a key in bytes, or 0 if the server does not report the size. */
-async function sizeOf(source: RedisConnection, key: string): Promise<number> {
+async function fetchKeySize(source: RedisConnection, key: string): Promise<number> {
   try {
     return (await source.call<number | null>('MEMORY', 'USAGE', key)) ?? 0;
   } catch (error) {

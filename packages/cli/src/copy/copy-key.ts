@@ -30,7 +30,7 @@ const MAX_UNANSWERED_BYTES = 1024 * 1024;
 const INCOMPLETE_GRACE_MS = 60_000;
 const MAX_ATTEMPTS = 5;
 /** The errors caused by a failover, or by a key that was replaced while it was read. Copying the key again is always safe. */
-const TRANSIENT = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
+const TRANSIENT_ERRORS = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
 
 /** The problem of a hash whose source reports the TTLs of fields only for a whole database. */
 export const UNKNOWN_FIELD_TTLS =
@@ -55,7 +55,7 @@ export async function copyKey(copy: KeyCopy): Promise<KeyOutcome> {
       return outcome;
     } catch (error) {
       const reply = error instanceof ReplyError ? error.message : '';
-      if (TRANSIENT.test(reply) && attempt < MAX_ATTEMPTS) continue;
+      if (TRANSIENT_ERRORS.test(reply) && attempt < MAX_ATTEMPTS) continue;
       const deleted = isTouched ? write(['DEL', copy.key]) : Promise.resolve();
       if (!reply.startsWith('ERR')) {
         await deleted.catch(() => {});
@@ -98,7 +98,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
   };
   let hasUnreadTtls = false;
   const readFieldTtls: ReadFieldTtls = async (fields) => {
-    const ttls = await fieldTtlsOf(copy, fields);
+    const ttls = await fetchFieldTtls(copy, fields);
     hasUnreadTtls ||= ttls === null;
     return ttls ?? [];
   };
@@ -126,7 +126,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
 }
 
 /** Returns the reply of `HPTTL`, or null if the source refuses that command. */
-async function fieldTtlsOf({ source, key, learned }: KeyCopy, fields: Words): Promise<number[] | null> {
+async function fetchFieldTtls({ source, key, learned }: KeyCopy, fields: Words): Promise<number[] | null> {
   if (learned.lacksHpttl) return null;
   try {
     return await source.call<number[]>('HPTTL', key, 'FIELDS', String(fields.length), ...fields);

@@ -36,9 +36,9 @@ export const READERS: ReadonlyMap<string, Reader> = new Map(
   Object.entries<Reader>({
     string: readString,
     list: readList,
-    set: scanning('SSCAN', 'SADD', (members) => members.map((member) => [member])),
+    set: scanReader('SSCAN', 'SADD', (members) => members.map((member) => [member])),
     hash: readHash,
-    zset: scanning('ZSCAN', 'ZADD', (items) => pairsOf(items).map(([member, score]) => [score, member])),
+    zset: scanReader('ZSCAN', 'ZADD', (items) => toPairs(items).map(([member, score]) => [score, member])),
     stream: readStream,
   }),
 );
@@ -55,7 +55,7 @@ async function* readString({ source, key }: SourceKey): AsyncGenerator<Words> {
 async function* readList({ source, key }: SourceKey): AsyncGenerator<Words> {
   for (let at = 0; ; at += PAGE_SIZE) {
     const page = await source.call<Strings>('LRANGE', key, String(at), String(at + PAGE_SIZE - 1));
-    yield* packed(
+    yield* packCommands(
       ['RPUSH', key],
       page.map((element) => [element]),
     );
@@ -65,11 +65,11 @@ async function* readList({ source, key }: SourceKey): AsyncGenerator<Words> {
 
 async function* readHash(from: SourceKey, readFieldTtls: ReadFieldTtls): AsyncGenerator<Words> {
   for await (const items of scanPages(from, 'HSCAN')) {
-    const pairs = pairsOf(items);
+    const pairs = toPairs(items);
     if (pairs.length === 0) continue;
     const ttls = await readFieldTtls(pairs.map(([field]) => field));
     const readAt = performance.now();
-    yield* packed(
+    yield* packCommands(
       ['HSET', from.key],
       pairs.filter((_, at) => ttls[at] !== NO_FIELD),
     );
@@ -82,9 +82,9 @@ async function* readHash(from: SourceKey, readFieldTtls: ReadFieldTtls): AsyncGe
   }
 }
 
-function scanning(scan: string, add: string, toArguments: (items: Strings) => readonly Words[]): Reader {
+function scanReader(scan: string, add: string, toArguments: (items: Strings) => readonly Words[]): Reader {
   return async function* (from) {
-    for await (const items of scanPages(from, scan)) yield* packed([add, from.key], toArguments(items));
+    for await (const items of scanPages(from, scan)) yield* packCommands([add, from.key], toArguments(items));
   };
 }
 
@@ -99,7 +99,7 @@ async function* scanPages({ source, key }: SourceKey, scan: string): AsyncGenera
 }
 
 /** Spreads the argument groups over as many commands as needed. Each command starts with `head`. */
-function* packed(head: Words, groups: readonly Words[]): Generator<Words> {
+function* packCommands(head: Words, groups: readonly Words[]): Generator<Words> {
   let [words, bytes] = [[...head], 0];
   for (const group of groups) {
     const more = group.reduce((sum, word) => sum + word.length, 0);
@@ -115,12 +115,12 @@ function* packed(head: Words, groups: readonly Words[]): Generator<Words> {
 
 async function* readStream(from: SourceKey): AsyncGenerator<Words> {
   const { source, key, hasStreamCounters } = from;
-  const info = fieldsOf(await source.call<Reply[]>('XINFO', 'STREAM', key));
+  const info = toFieldMap(await source.call<Reply[]>('XINFO', 'STREAM', key));
   const lastId = String(info.get('last-generated-id'));
   // The only way to create an empty stream is to create a consumer group.
   yield ['XGROUP', 'CREATE', key, 'copy', '0', 'MKSTREAM'];
   yield ['XGROUP', 'DESTROY', key, 'copy'];
-  const entries = byId<[string, Strings]>((start) =>
+  const entries = pageByStreamId<[string, Strings]>((start) =>
     source.call('XRANGE', key, start, lastId, 'COUNT', String(PAGE_SIZE)),
   );
   for await (const [id, fields] of entries) yield ['XADD', key, id, ...fields];
@@ -133,7 +133,7 @@ async function* readStream(from: SourceKey): AsyncGenerator<Words> {
     ...counters(info, 'ENTRIESADDED', 'entries-added'),
     ...counters(info, 'MAXDELETEDID', 'max-deleted-entry-id'),
   ];
-  for (const group of (await source.call<Reply[][]>('XINFO', 'GROUPS', key)).map(fieldsOf)) {
+  for (const group of (await source.call<Reply[][]>('XINFO', 'GROUPS', key)).map(toFieldMap)) {
     const [name, delivered] = [String(group.get('name')), String(group.get('last-delivered-id'))];
     yield ['XGROUP', 'CREATE', key, name, delivered, ...counters(group, 'ENTRIESREAD', 'entries-read')];
     yield* readGroup(from, name);
@@ -141,9 +141,9 @@ async function* readStream(from: SourceKey): AsyncGenerator<Words> {
 }
 
 async function* readGroup({ source, key }: SourceKey, group: string): AsyncGenerator<Words> {
-  for (const consumer of (await source.call<Reply[][]>('XINFO', 'CONSUMERS', key, group)).map(fieldsOf))
+  for (const consumer of (await source.call<Reply[][]>('XINFO', 'CONSUMERS', key, group)).map(toFieldMap))
     yield ['XGROUP', 'CREATECONSUMER', key, group, String(consumer.get('name'))];
-  const pending = byId<[string, string, number, number]>((start) =>
+  const pending = pageByStreamId<[string, string, number, number]>((start) =>
     source.call('XPENDING', key, group, start, '+', String(PAGE_SIZE)),
   );
   for await (const [id, consumer, idleMs, deliveries] of pending) {
@@ -153,7 +153,7 @@ async function* readGroup({ source, key }: SourceKey, group: string): AsyncGener
 }
 
 /** Yields the items of all pages. Each item starts with its stream ID. */
-async function* byId<Item extends readonly [string, ...Reply[]]>(
+async function* pageByStreamId<Item extends readonly [string, ...Reply[]]>(
   pageFrom: (start: string) => Promise<readonly Item[]>,
 ): AsyncGenerator<Item> {
   for (let start = '-'; ; ) {
@@ -166,13 +166,13 @@ async function* byId<Item extends readonly [string, ...Reply[]]>(
   }
 }
 
-function pairsOf<Item>(items: readonly Item[]): [Item, Item][] {
+function toPairs<Item>(items: readonly Item[]): [Item, Item][] {
   return Array.from({ length: items.length / 2 }, (_, at) => [
     items[2 * at] as Item,
     items[2 * at + 1] as Item,
   ]);
 }
 
-function fieldsOf(reply: readonly Reply[]): ReadonlyMap<Reply, Reply> {
-  return new Map(pairsOf(reply));
+function toFieldMap(reply: readonly Reply[]): ReadonlyMap<Reply, Reply> {
+  return new Map(toPairs(reply));
 }

@@ -63,7 +63,7 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
     saveState(stateFile, state);
     begun = state;
     if (resumed !== null && !json) output.error(`resuming after ${state.copied} keys, from ${stateFile}\n`);
-    const total = match === null ? keysIn(source) : 0;
+    const total = match === null ? totalKeys(source) : 0;
     await withProgress(`${direction}ing keys`, json ? null : output, (onProgress) => {
       let savedAt = performance.now();
       const advanced = (): void => {
@@ -95,7 +95,7 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
   }
 }
 
-function keysIn({ info }: Side): number {
+function totalKeys({ info }: Side): number {
   return info.databases.reduce((sum, { keys }) => sum + keys, 0);
 }
 
@@ -108,9 +108,9 @@ function checkTarget(source: Side, target: Side, mayReplace: boolean): void {
       undefined,
       'names the same cluster as the node: copying a key onto itself would delete it',
     );
-  if (!mayReplace && keysIn(target) > 0) {
+  if (!mayReplace && totalKeys(target) > 0) {
     const advice = 'add --replace to overwrite keys that have the same names';
-    throw new UsageError('the target', address, `already has ${keysIn(target)} keys: ${advice}`);
+    throw new UsageError('the target', address, `already has ${totalKeys(target)} keys: ${advice}`);
   }
 }
 

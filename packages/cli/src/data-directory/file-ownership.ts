@@ -7,7 +7,7 @@ import type { Output } from '../terminal/output.ts';
 const SHARED_MODE_BITS = 0o077;
 
 /** The paths whose owners show which user will run a new node. */
-interface Place {
+interface NodePaths {
   readonly data: string;
   readonly keyFile: string;
   /** The data directory that the new one is recovered from. */
@@ -18,12 +18,12 @@ interface Place {
  * Runs a command that fills a data directory. If it runs as root, the result goes to the user that will run the node, who could not open
  * root's private files. That user owns the directory or its predecessor, or else is the only one who can read the key file.
  */
-export async function forNodeUser<T>(place: Place, output: Output, fill: () => Promise<T>): Promise<T> {
+export async function forNodeUser<T>(place: NodePaths, output: Output, fill: () => Promise<T>): Promise<T> {
   const { data } = place;
-  const owner = process.getuid?.() === 0 ? await ownerOf(place) : null;
+  const owner = process.getuid?.() === 0 ? await findOwner(place) : null;
   if (owner === null) return fill();
   const missing: string[] = [];
-  for (let at = resolve(data); (await statOf(at)) === null; at = dirname(at)) missing.push(at);
+  for (let at = resolve(data); (await statOrNull(at)) === null; at = dirname(at)) missing.push(at);
   const give = (path: string) => lchown(path, owner.uid, owner.gid);
   const giveAll = async (folder: string, kept: readonly string[]): Promise<void> => {
     for (const each of await readdir(folder, { withFileTypes: true })) {
@@ -53,13 +53,13 @@ export async function forNodeUser<T>(place: Place, output: Output, fill: () => P
 }
 
 /** Returns null if nothing points to another user than root. */
-async function ownerOf({
+async function findOwner({
   data,
   keyFile,
   predecessor,
-}: Place): Promise<{ uid: number; gid: number; of: string } | null> {
+}: NodePaths): Promise<{ uid: number; gid: number; of: string } | null> {
   for (const path of [data, predecessor ?? data, keyFile]) {
-    const found = await statOf(path);
+    const found = await statOrNull(path);
     if (found === null || found.uid === 0 || (path === keyFile && (found.mode & SHARED_MODE_BITS) !== 0))
       continue;
     return { uid: found.uid, gid: found.gid, of: path };
@@ -67,6 +67,6 @@ async function ownerOf({
   return null;
 }
 
-function statOf(path: string) {
+function statOrNull(path: string) {
   return stat(path).catch(() => null);
 }

@@ -13,7 +13,7 @@ import {
 import {
   DirectoryStores,
   declaredMachine,
-  groupsOf,
+  deriveGroupIds,
   NodePlugins,
   RestoreMarker,
   recordMachine,
@@ -59,7 +59,7 @@ export class NewNode {
     const platform = nodePlatform({ logger: silentLogger });
     const { signature } = await declaredMachine(machine);
     await recordMachine(data, signature);
-    const [group] = groupsOf(toNetworkId(network), keys, platform.hasher, signature);
+    const [group] = deriveGroupIds(toNetworkId(network), keys, platform.hasher, signature);
     invariant(group !== undefined, 'a group must have a key');
     const node = toPeerId(id);
     const cluster = toHex(platform.random.bytes(16)) as ClusterId;

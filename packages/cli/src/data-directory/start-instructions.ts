@@ -2,7 +2,7 @@ import { showCommand, splitAddress } from '@smalti/node/internal';
 import type { UsualSettings } from '../settings/new-node-flags.ts';
 
 /** A node whose directory was created, and that has yet to be started. */
-export interface MadeNode {
+export interface CreatedNode {
   readonly id: string;
   readonly data: string;
   readonly cluster: string;
@@ -25,13 +25,13 @@ export interface MadeNode {
 const RESP_PORT_OFFSET = 2_000;
 const HTTP_PORT_OFFSET = 1_000;
 const FIRST_FREE_PORT = 1_024;
-const USUAL_PORT = 9_001;
+const DEFAULT_PORT = 9_001;
 
 /** Returns instructions for starting the new cluster: with the flags that its nodes had, or with complete commands. */
-export function startInstructions(node: MadeNode): string {
+export function startInstructions(node: CreatedNode): string {
   const { id, data, cluster, network, keyFile, listen, address, config, usual = {} } = node;
   const { port } = splitAddress(listen);
-  const base = port - RESP_PORT_OFFSET < FIRST_FREE_PORT ? USUAL_PORT : port;
+  const base = port - RESP_PORT_OFFSET < FIRST_FREE_PORT ? DEFAULT_PORT : port;
   const common = ['--cluster', cluster, '--key-file', keyFile];
   if (network !== 'smalti' || usual.network !== undefined) common.push('--network', network);
   if (node.fromArchive !== undefined && !usual.hasArchive) common.push('--archive', node.fromArchive);

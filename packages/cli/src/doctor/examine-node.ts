@@ -14,15 +14,15 @@ import {
   NodePlugins,
   type Plugins,
   RestoreMarker,
+  readSuccessor,
   recordedMachine,
   refuseUnfinished,
   type Successor,
-  successorOf,
 } from '@smalti/node/internal';
 import { findHolder } from '@smalti/platform-node';
 import { awaitStore } from '../data-directory/await-store.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
-import { damage, damageOf, type Finding, note } from './finding.ts';
+import { damage, type Finding, note, toDamageFinding } from './finding.ts';
 import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './read-checkpoints.ts';
 import { type GroupReport, readGroup, readLog, readOwner } from './read-log.ts';
 
@@ -97,10 +97,12 @@ async function examineDirectory(
   plugins?: Plugins,
 ): Promise<NodeReport> {
   const findings: Finding[] = [];
-  const [space, successor] = [await spaceOf(directory), await successorOf(directory)];
-  await refuseUnfinished(directory).catch((error: unknown) => findings.push(damageOf(error)));
-  await RestoreMarker.open(directory, silentLogger).catch((error: unknown) => findings.push(damageOf(error)));
-  if (successor !== null) findings.push(givenUp(directory, successor));
+  const [space, successor] = [await measureSpace(directory), await readSuccessor(directory)];
+  await refuseUnfinished(directory).catch((error: unknown) => findings.push(toDamageFinding(error)));
+  await RestoreMarker.open(directory, silentLogger).catch((error: unknown) =>
+    findings.push(toDamageFinding(error)),
+  );
+  if (successor !== null) findings.push(abandonedFinding(directory, successor));
   const alarm = divergenceAlarm(directory, await divergedFiles(directory));
   if (alarm !== null) findings.push(damage('DIVERGED', alarm));
   const owner = await readOwner(directory, findings);
@@ -141,7 +143,7 @@ async function closeAll(...stores: readonly (Pick<LogStore, 'close'> | null | un
   for (const store of stores) if (store != null) await awaitStore((closed) => store.close(closed));
 }
 
-function givenUp(directory: string, { cluster, data }: Successor): Finding {
+function abandonedFinding(directory: string, { cluster, data }: Successor): Finding {
   const text =
     `${resolve(directory)}: its cluster was abandoned: smalti recover created cluster ${cluster} from it, in ` +
     `${data}. Nodes refuse to start here`;
@@ -158,18 +160,18 @@ function withRecordedMachine(report: GroupReport, directory: string): GroupRepor
  * Measures a node's directory. Files that are removed meanwhile are not counted.
  * @throws the system's error if the directory cannot be read.
  */
-async function spaceOf(directory: string): Promise<Space> {
+async function measureSpace(directory: string): Promise<Space> {
   const space = { log: 0, checkpoints: 0, other: 0 };
   for (const each of await readdir(directory, { withFileTypes: true, recursive: true })) {
     if (!each.isFile()) continue;
-    const kind = kindOf(relative(directory, each.parentPath), each.name);
+    const kind = classifyFile(relative(directory, each.parentPath), each.name);
     const found = await lstat(join(each.parentPath, each.name)).catch(() => null);
     if (found !== null) space[kind] += found.blocks * BLOCK_BYTES;
   }
   return space;
 }
 
-function kindOf(folder: string, name: string): keyof Space {
+function classifyFile(folder: string, name: string): keyof Space {
   if (folder.split(sep)[0] === NODE_FOLDERS.checkpoints) return 'checkpoints';
   return folder === '' && isLogFile(name) ? 'log' : 'other';
 }

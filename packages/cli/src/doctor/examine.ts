@@ -7,15 +7,15 @@ import { byName, type Plugins, showsNodeDirectory, UsageError } from '@smalti/no
 import { nodeHasher } from '@smalti/platform-node';
 import { chunkFiles } from '@smalti/storage-chunks';
 import { BackupFile } from '../backup-file/backup-file.ts';
-import { type BackupSummary, summaryOf } from '../backup-file/summary.ts';
+import { type BackupSummary, summarizeBackup } from '../backup-file/summary.ts';
 import { FileName, isWritten } from '../local-cluster/layout.ts';
 import { type Marker, readMarker } from '../local-cluster/marker.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
 import { examineNode, type NodeReport } from './examine-node.ts';
-import { damageOf, type Finding } from './finding.ts';
+import { type Finding, toDamageFinding } from './finding.ts';
 
 /** Runs one phase of the examination, such as the check of one node, and shows its progress under the label `what`. */
-export type Section = <T>(what: string, work: (onProgress: ProgressCallback) => Promise<T>) => Promise<T>;
+export type RunPhase = <T>(what: string, work: (onProgress: ProgressCallback) => Promise<T>) => Promise<T>;
 
 /** The result of examining a path. */
 export interface Report {
@@ -31,28 +31,28 @@ export interface Report {
  * @throws UsageError, describing what was found instead, if the path holds no Smalti data; SmaltiError `STORAGE_ACCESS` if it cannot be
  * read.
  */
-export async function examine(path: string, section: Section, plugins?: Plugins): Promise<Report> {
-  const found = await readable(path, () => stat(path));
+export async function examine(path: string, section: RunPhase, plugins?: Plugins): Promise<Report> {
+  const found = await explainReadErrors(path, () => stat(path));
   if (!found.isDirectory()) return await examineFile(path, section);
-  const names = await readable(path, () => readdir(path, { withFileTypes: true }));
+  const names = await explainReadErrors(path, () => readdir(path, { withFileTypes: true }));
   if (names.some((each) => chunkFiles.holdsData(each.name))) {
     const rule = `contains only the checkpoints of a node; give the parent directory, ${dirname(path)}`;
     throw new UsageError('PATH', path, rule);
   }
   if (names.some((each) => showsNodeDirectory(each.name)))
-    return reportOf(path, { nodes: [await examineNodeFolder(path, section, plugins)] });
+    return createReport(path, { nodes: [await examineNodeFolder(path, section, plugins)] });
   const folders = await foldersOfNodes(path, names);
   if (folders.length > 0 || names.some((each) => each.name === FileName.marker))
     return await examineNodes(path, folders, section, plugins);
   return await examineBackups(path, names, section);
 }
 
-function reportOf(path: string, fields: Partial<Report>): Report {
+function createReport(path: string, fields: Partial<Report>): Report {
   return { path, nodes: [], backups: [], findings: [], ...fields };
 }
 
-async function examineNodeFolder(folder: string, section: Section, plugins?: Plugins): Promise<NodeReport> {
-  return await readable(folder, () =>
+async function examineNodeFolder(folder: string, section: RunPhase, plugins?: Plugins): Promise<NodeReport> {
+  return await explainReadErrors(folder, () =>
     section(`reading ${folder}`, (onProgress) => examineNode(folder, onProgress, plugins)),
   );
 }
@@ -72,32 +72,32 @@ async function foldersOfNodes(path: string, names: readonly Dirent[]): Promise<r
 async function examineNodes(
   path: string,
   folders: readonly string[],
-  section: Section,
+  section: RunPhase,
   plugins?: Plugins,
 ): Promise<Report> {
   const findings: Finding[] = [];
   let marker: Marker | null = null;
   try {
-    if (await isThere(join(path, FileName.marker))) marker = await readMarker(path);
+    if (await exists(join(path, FileName.marker))) marker = await readMarker(path);
   } catch (error) {
-    findings.push(damageOf(error));
+    findings.push(toDamageFinding(error));
   }
   const nodes: NodeReport[] = [];
   for (const folder of folders) nodes.push(await examineNodeFolder(folder, section, plugins));
   if (marker !== null && nodes.length > 0 && !(await isWritten(join(path, FileName.key)))) {
     const where = join(path, FileName.key);
     const text = `${where} is missing or empty, but ${nodes[0]?.node} has data; restore the key file`;
-    findings.push(damageOf(new SmaltiError('STORAGE_FOREIGN', text)));
+    findings.push(toDamageFinding(new SmaltiError('STORAGE_FOREIGN', text)));
   }
-  return reportOf(path, { nodes, findings });
+  return createReport(path, { nodes, findings });
 }
 
-async function examineFile(path: string, section: Section): Promise<Report> {
+async function examineFile(path: string, section: RunPhase): Promise<Report> {
   try {
-    return reportOf(path, { backups: [await verify(path, section)] });
+    return createReport(path, { backups: [await verify(path, section)] });
   } catch (error) {
     if (!(error instanceof SmaltiError)) throw error;
-    if (error.code !== 'STORAGE_FOREIGN') return reportOf(path, { findings: [damageOf(error)] });
+    if (error.code !== 'STORAGE_FOREIGN') return createReport(path, { findings: [toDamageFinding(error)] });
     const isOfNode = (await readdir(dirname(path))).some(
       (name) => showsNodeDirectory(name) || chunkFiles.holdsData(name),
     );
@@ -108,7 +108,7 @@ async function examineFile(path: string, section: Section): Promise<Report> {
   }
 }
 
-async function examineBackups(path: string, names: readonly Dirent[], section: Section): Promise<Report> {
+async function examineBackups(path: string, names: readonly Dirent[], section: RunPhase): Promise<Report> {
   const backups: BackupSummary[] = [];
   const findings: Finding[] = [];
   for (const file of names.filter((each) => each.isFile()).map((each) => join(path, each.name))) {
@@ -116,13 +116,13 @@ async function examineBackups(path: string, names: readonly Dirent[], section: S
     try {
       backups.push(await verify(file, section));
     } catch (error) {
-      findings.push(damageOf(error));
+      findings.push(toDamageFinding(error));
     }
   }
-  if (backups.length + findings.length > 0) return reportOf(path, { backups, findings });
+  if (backups.length + findings.length > 0) return createReport(path, { backups, findings });
   // An unreadable folder may be a node's directory, so report that first.
   for (const folder of names.filter((each) => each.isDirectory()).map((each) => join(path, each.name)))
-    await readable(folder, () => readdir(folder));
+    await explainReadErrors(folder, () => readdir(folder));
   const some = names.slice(0, 3).map(({ name }) => name);
   const rule =
     some.length === 0
@@ -145,19 +145,19 @@ async function isBackup(file: string): Promise<boolean> {
   }
 }
 
-async function verify(file: string, section: Section): Promise<BackupSummary> {
+async function verify(file: string, section: RunPhase): Promise<BackupSummary> {
   const source = await BackupFile.open(file);
   try {
     const verified = await section(`verifying ${file}`, (progress) =>
       verifyBackup(source, { hasher: nodeHasher, progress }),
     );
-    return summaryOf(file, verified);
+    return summarizeBackup(file, verified);
   } finally {
     await source.close();
   }
 }
 
-async function isThere(path: string): Promise<boolean> {
+async function exists(path: string): Promise<boolean> {
   return await access(path).then(
     () => true,
     () => false,
@@ -165,7 +165,7 @@ async function isThere(path: string): Promise<boolean> {
 }
 
 /** Translates system errors into messages for the user. */
-async function readable<T>(path: string, work: () => Promise<T>): Promise<T> {
+async function explainReadErrors<T>(path: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

@@ -1,5 +1,5 @@
 import { DecodeError, SmaltiError } from '@smalti/core';
-import { CopyFailed, OtherStore } from '@smalti/node/internal';
+import { CopyFailed, StoreMismatch } from '@smalti/node/internal';
 
 /** One observation of the doctor. */
 export interface Finding {
@@ -20,11 +20,11 @@ export function isReadFailure({ code }: Finding): boolean {
 }
 
 /** Converts an error of a store or node into a finding. Any other error is a bug, and is rethrown. */
-export function damageOf(error: unknown): Finding {
+export function toDamageFinding(error: unknown): Finding {
   if (error instanceof DecodeError) return damage('STORAGE_CORRUPT', `the data is invalid: ${error.message}`);
   if (!(error instanceof SmaltiError)) throw error;
   // A misconfigured store or a full temporary folder is not data damage, so these errors are rethrown too.
-  if (error instanceof OtherStore || error instanceof CopyFailed || error.code === 'PLUGIN_MISMATCH')
+  if (error instanceof StoreMismatch || error instanceof CopyFailed || error.code === 'PLUGIN_MISMATCH')
     throw error;
   return { weight: 'damage', code: error.code, message: error.message.replaceAll(/\s+/g, ' ') };
 }

@@ -2,10 +2,10 @@ import { DiskError, type LogFields, type Logger } from '@smalti/core';
 import { damage, type Finding, note } from './finding.ts';
 
 /** Explains a store's warning to a user who has only the store's files. */
-export type Meaning = (message: string, fields: LogFields, where: string) => Finding;
+export type ExplainWarning = (message: string, fields: LogFields, where: string) => Finding;
 
 /** Returns a logger that turns a store's warnings about recoverable damage into findings. */
-export function findingsLogger(folder: string, meaning: Meaning, findings: Finding[]): Logger {
+export function findingsLogger(folder: string, meaning: ExplainWarning, findings: Finding[]): Logger {
   const record = (message: string, fields: LogFields = {}): void => {
     const { file, offset, error } = fields;
     const path = typeof file === 'string' && !file.startsWith('/') ? `${folder}/${file}` : (file ?? folder);
@@ -23,7 +23,7 @@ function readFailure(where: string, { code, message }: DiskError): Finding {
 }
 
 /** Explains the warnings of the log store. */
-export const meaningOfLog: Meaning = (message, { tail }, where) => {
+export const explainLogWarning: ExplainWarning = (message, { tail }, where) => {
   if (tail === 'unsynced') {
     const text =
       'the last write is incomplete, as after a power failure. It was never acknowledged, and the next start discards it';
@@ -43,7 +43,7 @@ export const meaningOfLog: Meaning = (message, { tail }, where) => {
  * Explains the warnings of the checkpoint store. A missing chunk that a checkpoint needs is reported separately, for each such
  * checkpoint.
  */
-export const meaningOfCheckpoints: Meaning = (message, { batch, name }, where) => {
+export const explainCheckpointWarning: ExplainWarning = (message, { batch, name }, where) => {
   const place = typeof name === 'string' ? `${where}/${name}` : where;
   if (batch !== undefined)
     return note(

@@ -14,8 +14,8 @@ import { type DirectoryStores, NODE_FOLDERS, readStoreRecord } from '@smalti/nod
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { damage, damageOf, type Finding, isReadFailure } from './finding.ts';
-import { findingsLogger, meaningOfCheckpoints } from './findings-logger.ts';
+import { damage, type Finding, isReadFailure, toDamageFinding } from './finding.ts';
+import { explainCheckpointWarning, findingsLogger } from './findings-logger.ts';
 
 /** A checkpoint, and whether it is complete. */
 export interface CheckpointReport {
@@ -57,7 +57,7 @@ export async function readCheckpoints(
   const [group] = groups.length === 1 ? groups : [];
   // Opening the store as the node does finds whatever would keep the node from starting.
   const expected = node === null || group === undefined ? null : { ...node, group };
-  const platform = nodePlatform({ logger: findingsLogger(folder, meaningOfCheckpoints, findings) });
+  const platform = nodePlatform({ logger: findingsLogger(folder, explainCheckpointWarning, findings) });
   try {
     const disk = await openDisk(folder, { readOnly: 'shared' });
     if (readdirSync(folder).length === 0) return null;
@@ -79,16 +79,16 @@ export async function readCheckpoints(
       reports.push({ ...anchor, agreed, bytes, parts: chunks, missing });
       if (root !== null && missing === 0) roots.set(manifest.root, root);
       else if (agreed && !findings.some(isReadFailure))
-        findings.push(notWhole(folder, manifest, chunks, missing));
+        findings.push(incompleteFinding(folder, manifest, chunks, missing));
     }
     return { owner, store, reports, roots };
   } catch (error) {
-    findings.push(damageOf(error));
+    findings.push(toDamageFinding(error));
     return null;
   }
 }
 
-function notWhole(folder: string, { anchor }: Manifest, chunks: number, missing: number): Finding {
+function incompleteFinding(folder: string, { anchor }: Manifest, chunks: number, missing: number): Finding {
   const text =
     `${folder}: the checkpoint at index ${anchor.index} has ${missing} of ${chunks} chunks missing or corrupt. ` +
     'The node fetches them from its peers when they are needed; if no peer is left, restore the group from a ' +
@@ -134,7 +134,7 @@ async function checkChunks(
 }
 
 /** Returns the root of a checkpoint that is known to be complete. `inspectSurvivor` needs this lookup. */
-export function rootIn(
+export function readRoot(
   { roots }: Pick<ReadCheckpoints, 'roots'>,
   { root, anchor }: Manifest,
 ): CheckpointRoot {
@@ -144,6 +144,9 @@ export function rootIn(
 }
 
 /** Returns true if the checkpoints belong to the group. */
-export function isOf(checkpoints: ReadCheckpoints | null, group: GroupId): checkpoints is ReadCheckpoints {
+export function belongsToGroup(
+  checkpoints: ReadCheckpoints | null,
+  group: GroupId,
+): checkpoints is ReadCheckpoints {
   return checkpoints?.owner.group === group;
 }

@@ -17,9 +17,9 @@ import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { damage, damageOf, type Finding, isReadFailure, note } from './finding.ts';
-import { findingsLogger, meaningOfLog } from './findings-logger.ts';
-import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';
+import { damage, type Finding, isReadFailure, note, toDamageFinding } from './finding.ts';
+import { explainLogWarning, findingsLogger } from './findings-logger.ts';
+import { belongsToGroup, type ReadCheckpoints, readRoot } from './read-checkpoints.ts';
 
 /** The approximate number of bytes of entries that are read at once. */
 const PAGE_BYTES = 1024 * 1024;
@@ -49,7 +49,7 @@ export async function readOwner(directory: string, findings: Finding[]): Promise
   try {
     return await findOwner(directory);
   } catch (error) {
-    findings.push(damageOf(error));
+    findings.push(toDamageFinding(error));
     return null;
   }
 }
@@ -61,11 +61,11 @@ export async function readLog(
   stores: DirectoryStores,
   findings: Finding[],
 ): Promise<LogStore | null> {
-  const platform = nodePlatform({ logger: findingsLogger(directory, meaningOfLog, findings) });
+  const platform = nodePlatform({ logger: findingsLogger(directory, explainLogWarning, findings) });
   try {
     return await stores.openLog(platform, { node });
   } catch (error) {
-    findings.push(damageOf(error));
+    findings.push(toDamageFinding(error));
     return null;
   }
 }
@@ -78,7 +78,7 @@ export async function readGroup(
   findings: Finding[],
 ): Promise<GroupReport | null> {
   const log = await awaitStore<GroupLog>((done) => store.openGroup(group, done));
-  const own = isOf(checkpoints, group) ? checkpoints : null;
+  const own = belongsToGroup(checkpoints, group) ? checkpoints : null;
   try {
     if (log.last.index === 0) {
       findings.push(
@@ -93,35 +93,35 @@ export async function readGroup(
       return null;
     }
     const stores = { log, checkpoints: own?.store ?? null };
-    const remains = await inspectSurvivor(stores, nodeHasher, async (manifest) =>
-      rootIn(own as ReadCheckpoints, manifest),
+    const survivor = await inspectSurvivor(stores, nodeHasher, async (manifest) =>
+      readRoot(own as ReadCheckpoints, manifest),
     );
-    if (remains.doubt || (!hasUnreadFiles && isRolledBack(store.record?.bytes ?? new Uint8Array(0), group)))
-      findings.push(inDoubt(remains));
-    const root = remains.checkpoint === null ? null : rootIn(own as ReadCheckpoints, remains.checkpoint);
-    const version = await readEntries(log, remains.cluster, nodeHasher);
+    if (survivor.doubt || (!hasUnreadFiles && isRolledBack(store.record?.bytes ?? new Uint8Array(0), group)))
+      findings.push(logLossFinding(survivor));
+    const root = survivor.checkpoint === null ? null : readRoot(own as ReadCheckpoints, survivor.checkpoint);
+    const version = await readEntries(log, survivor.cluster, nodeHasher);
     return {
       group,
-      cluster: remains.cluster,
-      members: membersOf(remains),
+      cluster: survivor.cluster,
+      members: membersOf(survivor),
       first: log.base.index + 1,
-      last: { ...remains.last, time: remains.time },
-      committed: remains.committed,
-      term: remains.term,
+      last: { ...survivor.last, time: survivor.time },
+      committed: survivor.committed,
+      term: survivor.term,
       machine: {
         signature: root?.machine.signature ?? null,
         version: Math.max(1, version, root?.machine.version ?? 0),
       },
     };
   } catch (error) {
-    findings.push(damageOf(error));
+    findings.push(toDamageFinding(error));
     return null;
   } finally {
     await awaitStore((done) => log.close(done));
   }
 }
 
-function inDoubt({ last }: SurvivingReplica): Finding {
+function logLossFinding({ last }: SurvivingReplica): Finding {
   const text =
     `entries that the node acknowledged after entry ${last.index} may be missing: the end of its log was ` +
     'corrupt, or its directory was rolled back. Start the node: it fetches the log from its peers before its ' +

@@ -27,7 +27,7 @@ export function showReport(report: Report): string {
     ...nodes.map(showNode),
     ...backups.map((backup) => `${backup.file}: a backup\n${showSummary(backup)}`),
     ...(listed.length === 0 ? [] : ['Findings:\n', ...listed]),
-    `${path}: ${verdictOf(report)}\n`,
+    `${path}: ${formatVerdict(report)}\n`,
   ].join('');
 }
 
@@ -40,11 +40,11 @@ export function findingsIn({ nodes, findings }: Report): readonly Finding[] {
   ];
 }
 
-export function isWhole(report: Report): boolean {
+export function isIntact(report: Report): boolean {
   return findingsIn(report).every(({ weight }) => weight !== 'damage');
 }
 
-export function verdictOf(report: Report): string {
+export function formatVerdict(report: Report): string {
   const damages = findingsIn(report).filter(({ weight }) => weight === 'damage');
   if (damages.length > 0) {
     const count = damages.length === 1 ? '1 problem' : `${damages.length} problems`;
@@ -61,7 +61,7 @@ function showNode(node: NodeReport): string {
   return [
     `${directory}: ${id === null ? 'the directory of a node' : `node ${id}`}${used}\n`,
     ...groups.map(showGroup),
-    lines([
+    formatFacts([
       ['checkpoints', checkpoints.length === 0 ? none : checkpoints.map(showCheckpoint).join('; ')],
       ['space', showSpace(space)],
     ]),
@@ -74,13 +74,13 @@ function showGroup({ cluster, group, members, first, last, committed, term, mach
   const learning = learners.length === 0 ? '' : `; learners: ${learners.join(', ')}`;
   const range = first > last.index ? `empty after entry ${last.index}` : `entries ${first} to ${last.index}`;
   const written = last.time === 0 ? '' : `, written ${new Date(last.time).toISOString()}`;
-  return lines([
+  return formatFacts([
     ['cluster', cluster],
     ['group', group],
     ['members', `${voters.join(', ')}${learning}`],
     ['log', `${range}, term ${last.term}${written}`],
     ['committed', `at least up to ${committed}; the highest term seen is ${term}`],
-    ['formats', openedBy(machine)],
+    ['formats', describeReleases(machine)],
   ]);
 }
 
@@ -94,12 +94,12 @@ function showSpace({ log, checkpoints, other }: NodeReport['space']): string {
   return `log ${showBytes(log)}, checkpoints ${showBytes(checkpoints)}${rest}`;
 }
 
-function lines(facts: readonly (readonly [string, string])[]): string {
+function formatFacts(facts: readonly (readonly [string, string])[]): string {
   return facts.map(([name, text]) => `  ${name.padEnd(12)} ${text.replaceAll(/[^ -~]/g, '?')}\n`).join('');
 }
 
 /** Describes which releases can open the data. */
-function openedBy({ signature, version }: GroupReport['machine']): string {
+function describeReleases({ signature, version }: GroupReport['machine']): string {
   const formats = 'log 1, checkpoints 1';
   const { signature: ours, version: newest } = new KvMachine();
   if (signature !== null && signature !== ours)

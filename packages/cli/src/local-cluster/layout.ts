@@ -8,7 +8,7 @@ export const START_DATA = '.smalti';
 export const START_PORT = 7_000;
 
 /** The addresses and paths of one node of `smalti start`. */
-export interface NodePlace {
+export interface NodeLayout {
   readonly id: string;
   readonly resp: string;
   readonly http: string;
@@ -25,7 +25,7 @@ export interface Layout {
   /** The file with the token for the admin API. */
   readonly tokenFile: string;
   readonly lock: string;
-  readonly nodes: readonly NodePlace[];
+  readonly nodes: readonly NodeLayout[];
 }
 
 /** Files in the directory besides those of the nodes. */
@@ -37,7 +37,7 @@ export const FileName = Object.freeze({
 });
 
 /** Assigns the ports of node i, counted from 1: Redis on base + i, HTTP on base + 1000 + i, and peers on base + 2000 + i. */
-export function layoutOf(data: string, nodes: number, basePort: number): Layout {
+export function createLayout(data: string, nodes: number, basePort: number): Layout {
   return {
     directory: data,
     marker: join(data, FileName.marker),

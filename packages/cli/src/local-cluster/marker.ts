@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { listDirectory, VERSION } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
-import { FileName, layoutOf, type NodePlace, START_DATA, START_PORT } from './layout.ts';
+import { createLayout, FileName, type NodeLayout, START_DATA, START_PORT } from './layout.ts';
 
 /** Marks a directory as created by `start`, and records what it contains. */
 export interface Marker {
@@ -30,7 +30,7 @@ export async function readMarker(directory: string): Promise<Marker | null> {
     content = await readFile(join(directory, FileName.marker), 'utf8');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code !== 'ENOENT') throw unreadable(directory, error);
+    if (code !== 'ENOENT') throw unreadableError(directory, error);
     return await emptyOrForeign(directory);
   }
   return parse(directory, content);
@@ -60,7 +60,7 @@ function parse(directory: string, content: string): Marker {
     value = null;
   }
   if (value?.madeBy !== MADE_BY) {
-    throw foreign(directory, `its ${FileName.marker} was not written by ${MADE_BY}`);
+    throw foreignError(directory, `its ${FileName.marker} was not written by ${MADE_BY}`);
   }
   if (value.format !== FORMAT) {
     throw new SmaltiError(
@@ -72,10 +72,10 @@ function parse(directory: string, content: string): Marker {
   }
   const { nodes, cluster = null } = value;
   if (typeof nodes !== 'number' || !Number.isInteger(nodes) || nodes < 1 || nodes > MAX_NODES) {
-    throw foreign(directory, `its ${FileName.marker} has no valid number of nodes`);
+    throw foreignError(directory, `its ${FileName.marker} has no valid number of nodes`);
   }
   if (cluster !== null && !(typeof cluster === 'string' && /^[0-9a-f]{32}$/.test(cluster))) {
-    throw foreign(directory, `its ${FileName.marker} has an invalid cluster id`);
+    throw foreignError(directory, `its ${FileName.marker} has an invalid cluster id`);
   }
   const { basePort } = value;
   return { nodes, cluster, ...(typeof basePort === 'number' ? { basePort } : {}) };
@@ -87,10 +87,10 @@ async function emptyOrForeign(directory: string): Promise<null> {
     (name) => name !== FileName.lock && name !== `${FileName.marker}.new`,
   );
   if (others.length === 0) return null;
-  throw foreign(directory, `it contains ${others.slice(0, 3).join(', ')} but no ${FileName.marker}`);
+  throw foreignError(directory, `it contains ${others.slice(0, 3).join(', ')} but no ${FileName.marker}`);
 }
 
-function foreign(directory: string, why: string): SmaltiError {
+function foreignError(directory: string, why: string): SmaltiError {
   return new SmaltiError(
     'STORAGE_FOREIGN',
     `--data ${directory}: not created by ${MADE_BY}: ${why}; choose an empty or new directory`,
@@ -98,19 +98,19 @@ function foreign(directory: string, why: string): SmaltiError {
   );
 }
 
-function unreadable(directory: string, cause: unknown): SmaltiError {
+function unreadableError(directory: string, cause: unknown): SmaltiError {
   const { code } = cause as NodeJS.ErrnoException;
   const what = code === 'ENOTDIR' ? 'is not a directory; choose another path' : `cannot be read (${code})`;
   return new SmaltiError('STORAGE_ACCESS', `--data ${directory}: ${what}`, { cause, details: { directory } });
 }
 
 /** Returns the nodes that `smalti start` has created in this folder, if any. */
-export function startedNodes(data = START_DATA): readonly Pick<NodePlace, 'id' | 'http'>[] {
+export function startedNodes(data = START_DATA): readonly Pick<NodeLayout, 'id' | 'http'>[] {
   try {
     const made = JSON.parse(readFileSync(`${data}/${FileName.marker}`, 'utf8')) as Record<string, unknown>;
     const { nodes, basePort = START_PORT } = made;
     const areNumbers = Number.isInteger(nodes) && Number.isInteger(basePort);
-    return areNumbers ? layoutOf(data, Number(nodes), Number(basePort)).nodes : [];
+    return areNumbers ? createLayout(data, Number(nodes), Number(basePort)).nodes : [];
   } catch {
     // Ignore an invalid marker file (the file in which `smalti start` records its nodes). `smalti start` reports the problem, and other
     // commands can still contact other nodes.

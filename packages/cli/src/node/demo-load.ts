@@ -4,14 +4,14 @@ import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal'
 
 /** The interval between batches of writes, and the size of a batch. */
 const BATCH_INTERVAL_MS = 20;
-const AT_A_TIME = 12;
+const BATCH_SIZE = 12;
 /** The maximum number of writes in flight. */
 const MAX_IN_FLIGHT = 240;
 const SESSIONS = 4_000;
 const USERS = 200;
 /** Every key expires this long after its last write. */
-const KEPT_MS = 600_000;
-const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
+const KEY_TTL_MS = 600_000;
+const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
 const PADDING = 'smalti '.repeat(1_000);
 
 /** Generates the demo's load, modelled on a small shop: a few hundred commands and 3 MB per second, with 30 MB stored at a time. */
@@ -37,24 +37,30 @@ export class DemoLoad {
     const { group } = this.#service;
     if (group === null) return;
     const handle = guardedHandle(group, gatewayOf(this.#service));
-    for (let left = AT_A_TIME; left > 0 && this.#open < MAX_IN_FLIGHT; left--) {
+    for (let left = BATCH_SIZE; left > 0 && this.#open < MAX_IN_FLIGHT; left--) {
       this.#open++;
-      handle.submit(orderOf(this.#prefix, this.#sent++), () => {
+      handle.submit(createCommand(this.#prefix, this.#sent++), () => {
         this.#open--;
       });
     }
   }
 }
 
-function orderOf(prefix: string, number: number): KvCommand {
+function createCommand(prefix: string, number: number): KvCommand {
   const user = `user:${(number * 7) % USERS}`;
   switch (number % 12) {
     case 0:
-      return expiring({ op: 'hincrby', key: prefix + user, field: 'visits', delta: 1 });
+      return withExpiry({ op: 'hincrby', key: prefix + user, field: 'visits', delta: 1 });
     case 1:
-      return expiring({ op: 'zincrby', key: `${prefix}most visits`, when: ALWAYS, delta: 1, member: user });
+      return withExpiry({
+        op: 'zincrby',
+        key: `${prefix}most visits`,
+        when: NO_CONDITIONS,
+        delta: 1,
+        member: user,
+      });
     case 2:
-      return expiring({ op: 'incrby', key: `${prefix}orders`, delta: 1 });
+      return withExpiry({ op: 'incrby', key: `${prefix}orders`, delta: 1 });
     default: {
       const value = JSON.stringify({
         user,
@@ -63,12 +69,12 @@ function orderOf(prefix: string, number: number): KvCommand {
         note: PADDING,
       });
       const key = `${prefix}session:${number % SESSIONS}`;
-      return { op: 'set', key, value, when: 'always', expiry: KEPT_MS, get: false };
+      return { op: 'set', key, value, when: 'always', expiry: KEY_TTL_MS, get: false };
     }
   }
 }
 
-function expiring(write: KvPlainCommand & { readonly key: string }): KvCommand {
-  const expire = { op: 'expire', key: write.key, when: 'always', in: KEPT_MS } as const;
+function withExpiry(write: KvPlainCommand & { readonly key: string }): KvCommand {
+  const expire = { op: 'expire', key: write.key, when: 'always', in: KEY_TTL_MS } as const;
   return { op: 'transaction', conditions: [], steps: [write, expire] };
 }

@@ -17,11 +17,11 @@ import { DemoLoad } from './demo-load.ts';
 export class DemoMode implements KvDemoMode {
   view: DemoView | null = null;
   readonly #node: KvNode<AnyStateMachine>;
-  readonly #writes: DemoLoad | null;
+  readonly #load: DemoLoad | null;
 
   constructor(node: KvNode<AnyStateMachine>) {
     this.#node = node;
-    this.#writes = usesKeyspace(node) ? new DemoLoad(node) : null;
+    this.#load = usesKeyspace(node) ? new DemoLoad(node) : null;
   }
 
   /** Listens to the parent process, if there is an IPC channel. */
@@ -34,7 +34,7 @@ export class DemoMode implements KvDemoMode {
     if (message.type === 'rehearsal') this.view = message.view;
     else if (message.type === 'pause') blockUntilInput();
     else if (message.type === 'cut-off') this.#node.cutOff(message.isCutOff);
-    else if (message.type === 'write') this.#writes?.write(message.isWanted);
+    else if (message.type === 'write') this.#load?.write(message.isWanted);
   }
 
   strike(node: string, misfortune: DemoFault): void {

@@ -22,14 +22,14 @@ import { NodeSignals } from './node-signals.ts';
 import { StartupReporter } from './startup-reporter.ts';
 
 /** How long a shutdown may take before the process exits anyway. The limit is longer than the time that the servers take to drain. */
-const STOP_MS = 8_000;
+const STOP_TIMEOUT_MS = 8_000;
 /**
  * The same limit for an ephemeral node, whose vote is lost if the process exits too early. Its group waits for the handover for up to a
  * minute with the default timing.
  */
-const EPHEMERAL_STOP_MS = 60_000 + STOP_MS;
+const EPHEMERAL_STOP_MS = 60_000 + STOP_TIMEOUT_MS;
 /** How often an offline node reports why it is offline. */
-const WAITING_MS = 5_000;
+const OFFLINE_REPORT_MS = 5_000;
 /** How long a node that bootstraps waits for the archive's listing, before it reports that it could not check for earlier backups. */
 const ARCHIVE_CHECK_MS = 10_000;
 
@@ -50,7 +50,7 @@ export async function runNodeProcess(
   const statusLine = openStatusLine((text) => output.write(text));
   const write = (line: string): void => output.write(line);
   const lines = {
-    write: statusLine === undefined ? write : (line: string) => statusLine.above(() => write(line)),
+    write: statusLine === undefined ? write : (line: string) => statusLine.printAbove(() => write(line)),
   };
   const logger: Logger = pinoLogger(settings.logLevel, { node: settings.id }, lines);
   const reporter = new StartupReporter(logger, statusLine);
@@ -75,7 +75,7 @@ export async function runNodeProcess(
       signals.stopping,
       deps,
     );
-    node = await Promise.race([started, signals.stop.then(tooLate)]);
+    node = await Promise.race([started, signals.stop.then(stopDeadline)]);
   } catch (error) {
     reporter.end();
     const isAborted = signals.stopping.aborted && error instanceof SmaltiError && error.code === 'ABORTED';
@@ -84,7 +84,7 @@ export async function runNodeProcess(
     return ExitCode.done;
   }
   if (node === null) {
-    logger.error(`stopped during startup, which did not finish within ${STOP_MS} ms; check the disk`);
+    logger.error(`stopped during startup, which did not finish within ${STOP_TIMEOUT_MS} ms; check the disk`);
     return ExitCode.failed;
   }
   reporter.watch(node);
@@ -118,26 +118,26 @@ async function runNode(
     );
     void node.readFilesAgain();
   });
-  const waiting = setInterval(() => reportWaitReason(node), WAITING_MS);
+  const waiting = setInterval(() => reportWaitReason(node), OFFLINE_REPORT_MS);
   const end = await Promise.race([signals.stop, node.failed, node.removed]);
   clearInterval(waiting);
   // An ephemeral node fails when it is removed, so that its supervisor restarts it as a new member.
   if (typeof end !== 'string' && (end.code !== 'REMOVED' || settings.ephemeral)) {
     const code = fail(end, output);
-    await closeInTime(node, logger, STOP_MS);
+    await closeInTime(node, logger, STOP_TIMEOUT_MS);
     return code;
   }
   // Removal is intentional, so it is reported but is not a failure.
   if (typeof end !== 'string') sendToParent({ type: 'removed', line: errorLine(end).trim() });
   logger.info('stopping', { because: typeof end === 'string' ? end : end.message });
-  const closed = await closeInTime(node, logger, settings.ephemeral ? EPHEMERAL_STOP_MS : STOP_MS);
+  const closed = await closeInTime(node, logger, settings.ephemeral ? EPHEMERAL_STOP_MS : STOP_TIMEOUT_MS);
   logger.info('stopped');
   return closed ? ExitCode.done : ExitCode.failed;
 }
 
 /** A node that is asked to stop during startup finishes starting first. This timeout covers a disk that hangs. */
-function tooLate(): Promise<null> {
-  return new Promise((resolve) => setTimeout(resolve, STOP_MS, null).unref());
+function stopDeadline(): Promise<null> {
+  return new Promise((resolve) => setTimeout(resolve, STOP_TIMEOUT_MS, null).unref());
 }
 
 async function closeInTime(node: KvNode<AnyStateMachine>, logger: Logger, limitMs: number): Promise<boolean> {

@@ -7,7 +7,7 @@ import type { StatusLine } from '../terminal/status-line.ts';
 /** How often the node's progress is polled. */
 const POLL_INTERVAL_MS = 250;
 /** How often the startup progress is logged. */
-const LOG_MS = 5_000;
+const LOG_INTERVAL_MS = 5_000;
 
 /** Reports a node's startup progress to its parent process, or else on its terminal, or else in its log. */
 export class StartupReporter {
@@ -15,7 +15,7 @@ export class StartupReporter {
   readonly #bar: Bar | null;
   #timer: NodeJS.Timeout | null = null;
   #hasReportedStage = false;
-  #logged = performance.now();
+  #loggedAt = performance.now();
 
   /** @param statusLine undefined if there is no interactive terminal. */
   constructor(logger: Logger, statusLine: StatusLine | undefined) {
@@ -36,8 +36,8 @@ export class StartupReporter {
     this.#hasReportedStage = stage !== null;
     if (process.connected === true) sendToParent({ type: 'stage', stage });
     else if (this.#bar !== null) this.#bar.show(stage);
-    else if (stage !== null && performance.now() - this.#logged >= LOG_MS) {
-      this.#logged = performance.now();
+    else if (stage !== null && performance.now() - this.#loggedAt >= LOG_INTERVAL_MS) {
+      this.#loggedAt = performance.now();
       const { what, unit, done, all } = stage;
       this.#logger.info(what, { done, all, unit });
     }

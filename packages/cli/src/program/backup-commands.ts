@@ -40,7 +40,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     'Verify a backup offline: a file, - (stdin), or an archive in a directory or at s3://.',
     '[file]',
   );
-  addSelection(verify.option(...CONFIG_FLAG)).option(
+  addSelectorFlags(verify.option(...CONFIG_FLAG)).option(
     '--list',
     'only list the checkpoints, the restorable ranges, and the flushes and large losses of an archive',
   );
@@ -53,14 +53,14 @@ export function addBackupCommands(program: Command, run: Run): void {
     '--id <name>',
     'the name of the new node, e.g. n1; a program without a peer port needs no --id, --listen or --key-file',
   );
-  addSelection(addPlace(restore));
+  addSelectorFlags(addNewNodeFlags(restore));
   const recover = define(
     'recover',
     'Create a new cluster from one surviving data directory. Shows possible data loss first.',
     '<directory>',
   );
   recover.option('--id <name>', 'the name of the surviving node, which the new node keeps');
-  addPlace(recover)
+  addNewNodeFlags(recover)
     .option(
       '--group <id>',
       'the id of the old group, if the key it was bootstrapped with has been removed from the key file',
@@ -70,7 +70,7 @@ export function addBackupCommands(program: Command, run: Run): void {
 }
 
 /** Adds the flags that select a state in an archive. */
-function addSelection(command: Command): Command {
+function addSelectorFlags(command: Command): Command {
   return command
     .option('--cluster <id>', 'the cluster to read, if the archive has several (default: that of --config)')
     .option(
@@ -93,7 +93,7 @@ function addSelection(command: Command): Command {
 }
 
 /** Adds the flags that describe a new node. */
-function addPlace(command: Command): Command {
+function addNewNodeFlags(command: Command): Command {
   return command
     .option(...CONFIG_FLAG)
     .option('--data <dir>', 'the data directory of the new node; must be empty or not exist')

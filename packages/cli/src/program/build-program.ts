@@ -1,8 +1,8 @@
 import {
-  defaultTextOf,
-  doubtAboutDuration,
+  durationWarning,
   type Flags,
   findMistypedArgument,
+  formatDefault,
   SETTING_ROWS,
   SETTINGS,
   type Setting,
@@ -12,14 +12,14 @@ import {
 } from '@smalti/node/internal';
 import { Command } from 'commander';
 import type { AdminCommand } from '../settings/admin-settings.ts';
-import { dashed } from '../settings/config-module.ts';
+import { toKebabCase } from '../settings/config-module.ts';
 import type { CopySettings } from '../settings/copy-settings.ts';
 import { START_SETTINGS } from '../settings/start-settings.ts';
 import type { Output } from '../terminal/output.ts';
 import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-commands.ts';
 import { addAdminCommands, addBenchCommand, addCopyCommands, repeatable } from './cluster-commands.ts';
-import { completionOf } from './completion/completion-of.ts';
-import { addTicketCommand, ticketOf } from './ticket-command.ts';
+import { completionScript } from './completion/completion-script.ts';
+import { addTicketCommand, issueFromFlags } from './ticket-command.ts';
 
 type Run = (flags: Flags) => Promise<void>;
 
@@ -67,7 +67,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
   addSettings(
     node,
     SETTING_ROWS.map(([key]) => key),
-  ).action((options: Flags) => run.node(byFlag(options)));
+  ).action((options: Flags) => run.node(toFlagNames(options)));
 
   const warn = (warning: string): void => output.error(`warning: ${warning}\n`);
   program.hook('preAction', (_, command) => {
@@ -83,12 +83,14 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     .option('--base-port <port>', 'Redis protocol on port+i, HTTP on port+1000+i (default: 7000)')
     .option('--data <dir>', 'the directory for all data and logs (default: .smalti)')
     .option('--fresh', 'start over: delete only what an earlier start created in the directory');
-  addSettings(start, START_SETTINGS).action((options: Flags) => run.start(byFlag(options)));
-  addAdminCommands(program, (name, words, options) => run.admin(name, words, byFlag(options)));
-  addBenchCommand(program, (options) => run.bench(byFlag(options)));
-  addBackupCommands(program, (name, file, options) => run.backup(name, file, byFlag(options)));
-  addCopyCommands(program, (direction, url, options) => run.copy(direction, url, byFlag(options)));
-  addTicketCommand(program, async (options) => output.out(`${await ticketOf(byFlag(options), warn)}\n`));
+  addSettings(start, START_SETTINGS).action((options: Flags) => run.start(toFlagNames(options)));
+  addAdminCommands(program, (name, words, options) => run.admin(name, words, toFlagNames(options)));
+  addBenchCommand(program, (options) => run.bench(toFlagNames(options)));
+  addBackupCommands(program, (name, file, options) => run.backup(name, file, toFlagNames(options)));
+  addCopyCommands(program, (direction, url, options) => run.copy(direction, url, toFlagNames(options)));
+  addTicketCommand(program, async (options) =>
+    output.out(`${await issueFromFlags(toFlagNames(options), warn)}\n`),
+  );
   program
     .command('doctor <path>')
     .description(
@@ -96,11 +98,11 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     )
     .option('--json', 'print JSON')
     .option(...CONFIG_FLAG)
-    .action((path: string, options: Flags) => run.doctor(path, byFlag(options)));
+    .action((path: string, options: Flags) => run.doctor(path, toFlagNames(options)));
   program
     .command('completion <shell>')
     .description('Print a completion script for bash, zsh or fish: source <(smalti completion bash)')
-    .action((shell: string) => output.out(completionOf(program, shell)));
+    .action((shell: string) => output.out(completionScript(program, shell)));
   return program;
 }
 
@@ -115,8 +117,7 @@ function durationWarnings(command: Command): string[] {
   return command.options
     .filter(({ flags }) => /<(?:ms|duration)>$/.test(flags))
     .flatMap(
-      (option) =>
-        doubtAboutDuration(`--${option.name()}`, command.getOptionValue(option.attributeName())) ?? [],
+      (option) => durationWarning(`--${option.name()}`, command.getOptionValue(option.attributeName())) ?? [],
     );
 }
 
@@ -126,7 +127,7 @@ function addSettings(command: Command, keys: readonly SettingKey[]): Command {
     const setting: Setting = SETTINGS[key];
     if (setting.flag === undefined) continue;
     const { placeholder, combine } = setting.type;
-    const byDefault = defaultTextOf(setting);
+    const byDefault = formatDefault(setting);
     const flag = placeholder === undefined ? `--${setting.flag}` : `--${setting.flag} <${placeholder}>`;
     const sentence = setting.help.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, '');
     const help = byDefault === undefined ? sentence : `${sentence} (default: ${byDefault})`;
@@ -137,6 +138,6 @@ function addSettings(command: Command, keys: readonly SettingKey[]): Command {
 }
 
 /** Converts Commander's option names to flag names: `keyFile` is spelled `key-file` on the command line and in the config file. */
-function byFlag(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(options).map(([name, value]) => [dashed(name), value]));
+function toFlagNames(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(options).map(([name, value]) => [toKebabCase(name), value]));
 }

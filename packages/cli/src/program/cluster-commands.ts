@@ -8,7 +8,7 @@ type Run = (name: AdminCommand['name'], words: readonly string[], flags: Flags) 
 /** Adds the commands that talk to a running group over HTTP. */
 export function addAdminCommands(program: Command, run: Run): void {
   const define = (name: AdminCommand['name'], usage: string, text: string): Command => {
-    const command = reaching(program.command(`${name}${usage}`).description(text));
+    const command = addConnectionFlags(program.command(`${name}${usage}`).description(text));
     return command.action(() => run(name, command.args, command.opts()));
   };
   const change = (name: AdminCommand['name'], usage: string, text: string): Command =>
@@ -124,7 +124,7 @@ export function repeatable(combine = checks.joinLists): (later: string, earlier?
 }
 
 /** Adds the flags for locating the nodes and authenticating. */
-function reaching(command: Command, defaultTimeout = '10000'): Command {
+function addConnectionFlags(command: Command, defaultTimeout = '10000'): Command {
   return command
     .option(
       '--http <list>',
@@ -146,7 +146,7 @@ export function addBenchCommand(program: Command, run: (flags: Flags) => Promise
     .description(
       'Benchmark a running group with writes, linearizable reads, and a mix. Uses its own keys and deletes them afterwards.',
     );
-  reaching(command)
+  addConnectionFlags(command)
     .option(
       '--resp <list>',
       'the Redis addresses of the same nodes, if they differ from those the nodes report, as with published container ports',
@@ -169,7 +169,7 @@ export function addCopyCommands(
   program: Command,
   run: (direction: 'import' | 'export', url: string, flags: Flags) => Promise<void>,
 ): void {
-  const ways = {
+  const directions = {
     import: 'from a Redis server into the cluster',
     export: 'from the cluster into a Redis server',
   };
@@ -177,9 +177,9 @@ export function addCopyCommands(
     const command = program
       .command(`${direction} <url>`)
       .description(
-        `Copy all keys with their TTLs ${ways[direction]}, such as redis://:password@host:6379. Resumes an interrupted copy.`,
+        `Copy all keys with their TTLs ${directions[direction]}, such as redis://:password@host:6379. Resumes an interrupted copy.`,
       );
-    reaching(command, '30s')
+    addConnectionFlags(command, '30s')
       .option(
         '--resp <address>',
         'the Redis address of a node (default: the one that a node in --http reports)',

@@ -6,11 +6,11 @@ import {
   decodeText,
   type Flags,
   GRANTS,
+  readFlag,
   readNamedFile,
   SETTINGS,
   signingKeyIn,
   signTicket,
-  take,
   ticketTtl,
   UsageError,
 } from '@smalti/node/internal';
@@ -45,7 +45,7 @@ export function addTicketCommand(program: Command, run: (flags: Flags) => Promis
 }
 
 /** Returns the ticket that the flags describe. @throws UsageError. */
-export function ticketOf(flags: Flags, warn: (warning: string) => void): Promise<string> {
+export function issueFromFlags(flags: Flags, warn: (warning: string) => void): Promise<string> {
   const given = Object.entries(flags).filter(([name]) => Object.hasOwn(GRANTS, name));
   if (flags.subject === undefined)
     throw new UsageError('--subject', undefined, 'is missing: name the holder, as in --subject ada');
@@ -61,18 +61,25 @@ export function ticketOf(flags: Flags, warn: (warning: string) => void): Promise
         'has a comma: repeat the flag for each name, or use issueTicket',
       );
   }
-  const issuer = take<string | undefined>(flags, 'ticket-issuer', checks.text, undefined);
+  const issuer = readFlag<string | undefined>(flags, 'ticket-issuer', checks.text, undefined);
   const claims = {
     ...(issuer === undefined ? {} : { issuer }),
     subject: checked('--subject', flags.subject, checks.text),
     grants: checked('the grants', Object.fromEntries(given), (value) => checkGrants(value, 'refuse')),
-    expiresAt: Date.now() + take(flags, 'ttl', ticketTtl, DEFAULT_TICKET_TTL_MS),
+    expiresAt: Date.now() + readFlag(flags, 'ttl', ticketTtl, DEFAULT_TICKET_TTL_MS),
   };
-  const audience = take<string | undefined>(flags, 'ticket-audience', checks.text, undefined);
-  return signTicket(keyOf(take(flags, 'ticket-key-file', checks.path, undefined), warn), claims, audience);
+  const audience = readFlag<string | undefined>(flags, 'ticket-audience', checks.text, undefined);
+  return signTicket(
+    readSigningKey(readFlag(flags, 'ticket-key-file', checks.path, undefined), warn),
+    claims,
+    audience,
+  );
 }
 
-function keyOf(file: string | undefined, warn: (warning: string) => void): ReturnType<typeof signingKeyIn> {
+function readSigningKey(
+  file: string | undefined,
+  warn: (warning: string) => void,
+): ReturnType<typeof signingKeyIn> {
   const flag = '--ticket-key-file';
   const parse = (where: string, text: string) =>
     checked(where, file, () => signingKeyIn(text, (doubt) => warn(`${where}: ${doubt}`)));

@@ -29,7 +29,7 @@ export interface Findings {
   readonly words: string;
 }
 
-export function findingsOf(
+export function buildFindings(
   directory: string,
   id: string,
   { cluster, group, configuration, last, time, committed, term, doubt }: SurvivingReplica,
@@ -62,7 +62,7 @@ export function showFindings(findings: Findings): string {
   const facts = [
     ['last entry', `${index}, term ${term}, written ${written}`],
     ['committed', `at least up to entry ${Math.min(index, committed)}`],
-    ['uncertain', uncertain === 0 ? 'nothing' : `${countOf(uncertain, index)}: ${UNCERTAIN}`],
+    ['uncertain', uncertain === 0 ? 'nothing' : `${describeEntries(uncertain, index)}: ${UNCERTAIN}`],
     ['members', members.join(', ')],
     ['running', running.length === 0 ? 'no member responds at its last known address' : running.join(', ')],
   ];
@@ -71,7 +71,7 @@ export function showFindings(findings: Findings): string {
     successor === null
       ? ''
       : `  Already recovered: cluster ${successor.cluster} was created from it, in ${successor.data}\n`;
-  const losses = lossesOf(findings).map((loss) => `  - ${loss}\n`);
+  const losses = describeLosses(findings).map((loss) => `  - ${loss}\n`);
   return `${directory}: data of ${id} in cluster ${cluster}\n${lines}${before}What may be lost:\n${losses.join('')}${CHOICE}`;
 }
 
@@ -81,14 +81,14 @@ const CHOICE =
   "If another node's directory survives, inspect it too with --dry-run. Recover the one whose last entry " +
   'has the highest term, and among equal terms the highest index.\n';
 
-function lossesOf({ id, members, last, lost, term, doubt }: Findings): string[] {
+function describeLosses({ id, members, last, lost, term, doubt }: Findings): string[] {
   const { index } = last;
   const losses = [
     `everything that the group committed after entry ${index}. This directory cannot show how much that is, because it has no later entry`,
   ];
   if (lost > 0) {
     losses.push(
-      `${countOf(lost, index + lost)}, which were committed: the checkpoint that held them is corrupt`,
+      `${describeEntries(lost, index + lost)}, which were committed: the checkpoint that held them is corrupt`,
     );
   }
   if (term > last.term) {
@@ -108,6 +108,6 @@ function lossesOf({ id, members, last, lost, term, doubt }: Findings): string[] 
 }
 
 /** Describes the `count` entries that end at index `through`. */
-function countOf(count: number, through: number): string {
+function describeEntries(count: number, through: number): string {
   return count === 1 ? `entry ${through}` : `${count} entries, ${through - count + 1} to ${through}`;
 }

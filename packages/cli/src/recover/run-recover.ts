@@ -7,22 +7,22 @@ import {
   finishRestore,
   type GroupKeys,
   markAbandoned,
+  readSuccessor,
   refuseUsed,
-  successorOf,
   UsageError,
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromSurvivor, inspectSurvivor, type SurvivingReplica } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
 import { startInstructions } from '../data-directory/start-instructions.ts';
-import type { NewPlace, RecoverSettings } from '../settings/backup-settings.ts';
+import type { NewNodeLocation, RecoverSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
-import { type Findings, findingsOf, showFindings } from './findings.ts';
-import { callMembers, refuseRunning } from './running-members.ts';
+import { buildFindings, type Findings, showFindings } from './findings.ts';
+import { findRunningMembers, refuseRunning } from './running-members.ts';
 import { SurvivingNode } from './surviving-node.ts';
 
 /** Prompts the user and returns the answer; null if there is no terminal. */
-export type Ask = ((question: string) => Promise<string>) | null;
+export type Prompt = ((question: string) => Promise<string>) | null;
 
 /**
  * Creates the first node of a new cluster from one node's data, after showing the possible data loss and getting confirmation. The old
@@ -34,7 +34,7 @@ export async function runRecover(
   settings: RecoverSettings,
   { keys, comments = [], doubt }: GroupKeys,
   output: Output,
-  ask: Ask,
+  ask: Prompt,
 ): Promise<number> {
   const { data, into, json } = settings;
   if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
@@ -42,23 +42,23 @@ export async function runRecover(
     await refuseNested(data, into.data);
     await refuseUsed(into.data);
   }
-  const successor = await successorOf(data);
+  const successor = await readSuccessor(data);
   const old = await SurvivingNode.open({ ...settings, keyComments: comments, isDryRun: into === null }, keys);
   try {
-    const remains = await inspectSurvivor(old, nodeHasher);
-    const call = () => callMembers(remains, old.identity, settings.network, keys);
+    const survivor = await inspectSurvivor(old, nodeHasher);
+    const call = () => findRunningMembers(survivor, old.identity, settings.network, keys);
     const running = await call();
-    const findings = findingsOf(data, settings.id, remains, running, successor);
+    const findings = buildFindings(data, settings.id, survivor, running, successor);
     if (!json) output.out(showFindings(findings));
     if (into === null) {
       if (json) output.out(`${JSON.stringify(findings, null, 2)}\n`);
       return ExitCode.done;
     }
-    refuseRunning(running, remains, old.identity);
-    await expectWords(settings, findings, ask);
+    refuseRunning(running, survivor, old.identity);
+    await requireConfirmation(settings, findings, ask);
     // Check again, because the user may have taken a long time to confirm.
-    refuseRunning(await call(), remains, old.identity);
-    const { founder } = await makeNode(settings, into, keys, old, remains);
+    refuseRunning(await call(), survivor, old.identity);
+    const { founder } = await makeNode(settings, into, keys, old, survivor);
     if (json) output.out(`${JSON.stringify({ ...findings, new: { ...into, ...founder } }, null, 2)}\n`);
     else output.out(nextSteps(settings, findings, { ...into, cluster: founder.cluster }));
     return ExitCode.done;
@@ -80,8 +80,8 @@ async function refuseNested(old: string, made: string): Promise<void> {
 
 /** Also returns true if the two paths are equal. */
 function isWithin(inner: string, outer: string): boolean {
-  const way = relative(outer, inner);
-  return way !== '..' && !way.startsWith(`..${sep}`) && !isAbsolute(way);
+  const path = relative(outer, inner);
+  return path !== '..' && !path.startsWith(`..${sep}`) && !isAbsolute(path);
 }
 
 /** Resolves symbolic links in the part of the path that exists. */
@@ -93,7 +93,11 @@ async function realPath(path: string): Promise<string> {
   );
 }
 
-async function expectWords({ yes, json }: RecoverSettings, { words }: Findings, ask: Ask): Promise<void> {
+async function requireConfirmation(
+  { yes, json }: RecoverSettings,
+  { words }: Findings,
+  ask: Prompt,
+): Promise<void> {
   const rule = `must be ${JSON.stringify(words)}; nothing was changed`;
   if (yes !== null) {
     if (yes === words) return;
@@ -111,10 +115,10 @@ async function expectWords({ yes, json }: RecoverSettings, { words }: Findings, 
 
 async function makeNode(
   settings: RecoverSettings,
-  { data, address }: NewPlace,
+  { data, address }: NewNodeLocation,
   keys: readonly Uint8Array[],
   old: SurvivingNode,
-  remains: SurvivingReplica,
+  survivor: SurvivingReplica,
 ): Promise<NewNode> {
   const { data: from, id } = settings;
   const { log: folder, release } = await beginRestore(data);
@@ -122,7 +126,7 @@ async function makeNode(
     const node = await NewNode.make(folder, { ...settings, data, address }, keys);
     try {
       await node.writeLog((log) =>
-        bootstrapFromSurvivor(old, remains, node.founder, { log, checkpoints: node.store }, nodeHasher),
+        bootstrapFromSurvivor(old, survivor, node.founder, { log, checkpoints: node.store }, nodeHasher),
       );
     } finally {
       await node.close();
@@ -141,7 +145,7 @@ async function makeNode(
 function nextSteps(
   { network, keyFile, config, machine, usual }: RecoverSettings,
   { directory, id, last, members }: Findings,
-  made: NewPlace & { readonly cluster: string },
+  made: NewNodeLocation & { readonly cluster: string },
 ): string {
   const others = members.filter((member) => member !== id);
   const warning =
@@ -157,7 +161,7 @@ function nextSteps(
 }
 
 /** Returns a function that prompts the user on this process's terminal; null if there is no terminal. */
-export function terminalPrompt(): Ask {
+export function terminalPrompt(): Prompt {
   const { stdin: input, stdout: output } = process;
   if (!(input.isTTY && output.isTTY)) return null;
   return async (question) => {

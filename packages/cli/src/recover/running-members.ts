@@ -11,11 +11,11 @@ import { findRunning, type SurvivingReplica } from '@smalti/raft';
 import { wsTransport } from '@smalti/transport-ws';
 
 /** How long a member has to answer. This leaves time for TCP to retry a connection after a lost packet. */
-const ANSWER_MS = 3_000;
+const ANSWER_TIMEOUT_MS = 3_000;
 
 /** Returns the members of the old cluster that respond at their last known addresses. */
-export async function callMembers(
-  remains: SurvivingReplica,
+export async function findRunningMembers(
+  survivor: SurvivingReplica,
   self: StoreIdentity,
   network: string,
   keys: readonly Uint8Array[],
@@ -23,8 +23,8 @@ export async function callMembers(
   const platform = nodePlatform({ logger: silentLogger });
   const transport = await wsTransport({ ...platform, listen: null, followTls: true });
   try {
-    const call = { self, network: toNetworkId(network), keys, transport, withinMs: ANSWER_MS };
-    return await findRunning(remains, { ...platform, ...call });
+    const call = { self, network: toNetworkId(network), keys, transport, withinMs: ANSWER_TIMEOUT_MS };
+    return await findRunning(survivor, { ...platform, ...call });
   } finally {
     await transport.close();
   }

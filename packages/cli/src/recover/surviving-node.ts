@@ -13,10 +13,10 @@ import {
   DirectoryStores,
   declaredMachine,
   type GroupNaming,
-  groupsNamed,
+  groupCandidates,
   NODE_FOLDERS,
   NodePlugins,
-  refuseHeld,
+  refuseLocked,
 } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { GroupStores } from '@smalti/raft';
@@ -55,9 +55,9 @@ export class SurvivingNode implements GroupStores {
     const platform = nodePlatform({ logger: silentLogger });
     const { data, id, isDryRun } = settings;
     // Taking the lock would write to the directory.
-    if (isDryRun) await refuseHeld(data);
+    if (isDryRun) await refuseLocked(data);
     const { signature } = await declaredMachine(settings.machine);
-    const { named, accept } = groupsNamed({ ...settings, signature }, data, keys, platform.hasher);
+    const { named, accept } = groupCandidates({ ...settings, signature }, data, keys, platform.hasher);
     const stores = new DirectoryStores(data, new NodePlugins(settings.plugins), {
       readOnly: isDryRun ? 'shared' : true,
     });
@@ -73,7 +73,7 @@ export class SurvivingNode implements GroupStores {
         throw new SmaltiError('STORAGE_RANGE', `${data}: contains no log; give the data directory of a node`);
       }
       const log = await awaitStore<GroupLog>((done) => store.openGroup(group, done));
-      const checkpoints = (await isThere(join(data, NODE_FOLDERS.checkpoints)))
+      const checkpoints = (await exists(join(data, NODE_FOLDERS.checkpoints)))
         ? await stores.openCheckpoints(platform, { ...store.identity, group })
         : null;
       return new SurvivingNode(store, log, checkpoints, stores);
@@ -97,7 +97,7 @@ export class SurvivingNode implements GroupStores {
   }
 }
 
-async function isThere(path: string): Promise<boolean> {
+async function exists(path: string): Promise<boolean> {
   return await access(path).then(
     () => true,
     () => false,

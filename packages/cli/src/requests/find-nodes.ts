@@ -2,7 +2,7 @@ import { isWildcard, KEYSPACE_SIGNATURE, splitAddress } from '@smalti/node/inter
 import type { BenchSettings } from '../settings/bench-settings.ts';
 import { type Failure, sendRequest } from './http-request.ts';
 
-const STATUS = { method: 'GET', path: '/status', body: null } as const;
+const STATUS_REQUEST = { method: 'GET', path: '/status', body: null } as const;
 
 /** The nodes that serve the Redis protocol. */
 export interface FoundNodes {
@@ -21,13 +21,13 @@ export async function findNodes(
   const credentials = { token: null, password, tls };
   const found = await Promise.all(
     http.map(async (address, i) => {
-      const answer = await sendRequest(address, STATUS, credentials, timeoutMs);
+      const answer = await sendRequest(address, STATUS_REQUEST, credentials, timeoutMs);
       if (!answer.ok) return answer.failure;
       const machine = answer.body.machine as { readonly signature?: unknown } | undefined;
       if (machine !== undefined && machine.signature !== KEYSPACE_SIGNATURE)
         return noKeyspace(address, machine.signature);
-      const place = resp?.[i] ?? placeOf(address, answer.body.resp);
-      return place === null ? unknownPlace(address) : { id: String(answer.body.id), place };
+      const place = resp?.[i] ?? resolveRedisAddress(address, answer.body.resp);
+      return place === null ? unknownAddress(address) : { id: String(answer.body.id), place };
     }),
   );
   const nodes = found.flatMap((each) => ('place' in each ? [each] : []));
@@ -39,7 +39,7 @@ export async function findNodes(
 }
 
 /** A wildcard Redis address is resolved to the host of the node's HTTP address. */
-function placeOf(http: string, resp: unknown): string | null {
+function resolveRedisAddress(http: string, resp: unknown): string | null {
   if (typeof resp !== 'string' || resp === '') return null;
   return isWildcard(resp) ? `${http.slice(0, http.lastIndexOf(':'))}:${splitAddress(resp).port}` : resp;
 }
@@ -49,7 +49,7 @@ function noKeyspace(address: string, signature: unknown): Failure {
   return { code: 'BAD_OPTION', message, outcome: null, reason: null };
 }
 
-function unknownPlace(address: string): Failure {
+function unknownAddress(address: string): Failure {
   const message = `${address}: does not report a Redis address; start the node with --resp, or if it serves one, pass that to this command's --resp`;
   return { code: 'NOT_READY', message, outcome: null, reason: null };
 }

@@ -24,7 +24,7 @@ export interface AdminRequest {
 /** The JSON body of a node's response. */
 export type Body = Readonly<Record<string, unknown>>;
 
-export function listOf(value: unknown): Body[] {
+export function asList(value: unknown): Body[] {
   return Array.isArray(value) ? (value as Body[]) : [];
 }
 
@@ -69,7 +69,7 @@ export function sendRequest(
     let connected = false;
     const fail = (error: NodeJS.ErrnoException): void => {
       const isLate = error.name === 'AbortError' || error.name === 'TimeoutError';
-      const what = isLate ? 'timed out' : failureOf(error);
+      const what = isLate ? 'timed out' : describeError(error);
       resolve(
         connected
           ? unanswered(address, what, isChange, checkWith)
@@ -78,7 +78,7 @@ export function sendRequest(
     };
     const headers = {
       ...(body === null ? {} : { 'content-type': 'application/json' }),
-      ...authorizationOf(credentials, isChange || isForOperator),
+      ...authHeader(credentials, isChange || isForOperator),
     };
     const signal = AbortSignal.timeout(timeoutMs + SLACK_MS);
     const abort = (): void => void call.destroy(new Error('cancelled'));
@@ -93,7 +93,7 @@ export function sendRequest(
       response.on('error', fail);
       response.on('end', () => {
         const text = Buffer.concat(chunks).toString();
-        resolve(understand(address, response.statusCode ?? 0, text, isChange));
+        resolve(parseResponse(address, response.statusCode ?? 0, text, isChange));
       });
     });
     onceConnected(call, () => (connected = true));
@@ -104,7 +104,7 @@ export function sendRequest(
 }
 
 /** Describes an error. For a response that is not HTTP, it suggests which kind of port was reached. */
-export function failureOf(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
+export function describeError(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
   if (error.code?.startsWith('HPE_') !== true) return error.message;
   const received = error.rawPacket?.toString('latin1') ?? '';
   // If the request reached the wrong port of a node, the node's reply includes the correct HTTP address.
@@ -137,7 +137,7 @@ export function onceConnected(call: ClientRequest, connected: () => void): void 
 }
 
 /** Returns the `Authorization` header, if there are credentials. */
-export function authorizationOf(
+export function authHeader(
   { token, password = null }: Credentials,
   needsToken: boolean,
 ): { authorization?: string } {
@@ -149,7 +149,7 @@ export function authorizationOf(
 }
 
 /** Interprets a response that should be JSON, even if the server is not a Smalti node. */
-export function understand(address: string, status: number, text: string, isChange: boolean): NodeAnswer {
+export function parseResponse(address: string, status: number, text: string, isChange: boolean): NodeAnswer {
   let body: Readonly<Record<string, unknown>> | null;
   try {
     body = JSON.parse(text) as typeof body;

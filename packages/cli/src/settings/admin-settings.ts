@@ -8,14 +8,14 @@ import {
   clientPassword,
   clientTls,
   type Flags,
+  parseTokenArgument,
+  readFlag,
   SettingsSource,
-  take,
-  typedToken,
   UsageError,
 } from '@smalti/node/internal';
 import { START_DATA } from '../local-cluster/layout.ts';
 import { startedNodes } from '../local-cluster/marker.ts';
-import { isJobCommandName, type JobCommand, jobCommandOf } from './job-command.ts';
+import { isJobCommandName, type JobCommand, parseJobCommand } from './job-command.ts';
 
 /** An operator's command and its arguments. */
 export type AdminCommand = GroupCommand | JobCommand;
@@ -65,14 +65,16 @@ export function adminSettings(
   words: readonly string[],
   flags: Flags,
 ): AdminSettings {
-  const command = isJobCommandName(name) ? jobCommandOf(name, words, flags) : commandOf(name, words, flags);
+  const command = isJobCommandName(name)
+    ? parseJobCommand(name, words, flags)
+    : parseGroupCommand(name, words, flags);
   return {
     command,
     ...accessSettings(flags),
     started: flags.http === undefined ? startedNodes().map(({ id }) => id) : [],
-    force: take(flags, 'force', checks.flag, false),
+    force: readFlag(flags, 'force', checks.flag, false),
     timeoutMs: requestTimeout(flags),
-    json: take(flags, 'json', checks.flag, false),
+    json: readFlag(flags, 'json', checks.flag, false),
   };
 }
 
@@ -81,7 +83,7 @@ export function adminSettings(
  * @throws UsageError.
  */
 export function requestTimeout(flags: Flags): number {
-  return take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), 10_000);
+  return readFlag(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), 10_000);
 }
 
 /**
@@ -91,15 +93,15 @@ export function requestTimeout(flags: Flags): number {
 export function accessSettings(flags: Flags): Pick<AdminSettings, 'http' | 'token' | 'password' | 'tls'> {
   const started = flags.http === undefined ? startedNodes() : [];
   return {
-    http: take(
+    http: readFlag(
       flags,
       'http',
       checks.httpAddresses,
       started.length === 0 ? [DEFAULT_HTTP] : started.map(({ http }) => http),
     ),
-    token: tokenOf(flags),
+    token: resolveToken(flags),
     password: clientPassword(
-      SettingsSource.ofCommand(flags, { SMALTI_PASSWORD_FILE: process.env.SMALTI_PASSWORD_FILE }).get(
+      SettingsSource.fromCommand(flags, { SMALTI_PASSWORD_FILE: process.env.SMALTI_PASSWORD_FILE }).get(
         'passwordFile',
       ),
     ),
@@ -107,7 +109,7 @@ export function accessSettings(flags: Flags): Pick<AdminSettings, 'http' | 'toke
   };
 }
 
-function commandOf(name: GroupCommand['name'], words: readonly string[], flags: Flags): GroupCommand {
+function parseGroupCommand(name: GroupCommand['name'], words: readonly string[], flags: Flags): GroupCommand {
   const [first, second] = words;
   switch (name) {
     case 'status':
@@ -121,14 +123,14 @@ function commandOf(name: GroupCommand['name'], words: readonly string[], flags: 
       return { name, to: first === undefined ? null : node(first) };
     case 'skip': {
       const index = checked('INDEX', first, checks.wholeNumber(1, MAX_INDEX));
-      const reason = take<string | null>(flags, 'reason', checks.skipReason, null);
+      const reason = readFlag<string | null>(flags, 'reason', checks.skipReason, null);
       if (reason === null) throw new UsageError('--reason', undefined, 'must give the reason for the skip');
       return { name, index, reason };
     }
     case 'add': {
       const [id = '', incarnation = null] = node(first ?? '').split('@');
       const address = second === undefined ? null : checked('ADDRESS', second, checks.ownAddress);
-      const preference = take<Preference | null>(flags, 'preference', checks.preference, null);
+      const preference = readFlag<Preference | null>(flags, 'preference', checks.preference, null);
       return { name, id, incarnation, address, preference };
     }
     default:
@@ -150,13 +152,13 @@ function node(word: string): string {
 }
 
 /** Returns the admin token. The token of `smalti start` is sent only to the nodes of `smalti start`. */
-function tokenOf(flags: Flags): string | null {
-  const file = take<string | null>(flags, 'token-file', checks.path, null);
-  const given = take<string | null>(flags, 'token', checks.text, null);
+function resolveToken(flags: Flags): string | null {
+  const file = readFlag<string | null>(flags, 'token-file', checks.path, null);
+  const given = readFlag<string | null>(flags, 'token', checks.text, null);
   if (given !== null && file !== null) {
     throw new UsageError('--token', undefined, 'cannot be given with --token-file; give only one of them');
   }
-  if (given !== null) return typedToken('--token', given);
+  if (given !== null) return parseTokenArgument('--token', given);
   const token = adminToken('--token-file', file);
   if (token !== null || flags.http !== undefined || !existsSync(DEFAULT_TOKEN_FILE)) return token;
   return adminToken('--token-file', DEFAULT_TOKEN_FILE);

@@ -7,14 +7,14 @@ import {
   type Flags,
   isWildcard,
   PORTLESS_ID,
+  readFlag,
   SettingsSource,
-  take,
   UsageError,
 } from '@smalti/node/internal';
 import { accessSettings } from './admin-settings.ts';
-import { type NodeConfig, nodeConfigOf } from './config-module.ts';
+import { type NodeConfig, pickNodeConfig } from './config-module.ts';
 import type { UsualSettings } from './new-node-flags.ts';
-import { restoreTargetOf } from './restore-target.ts';
+import { parseRestoreTarget } from './restore-target.ts';
 
 /** The validated settings of `smalti backup`. */
 export interface BackupSettings {
@@ -90,7 +90,7 @@ export interface RestoreSettings extends NodeConfig, BackupSource {
 }
 
 /** The directory and the addresses of a new node. */
-export interface NewPlace {
+export interface NewNodeLocation {
   readonly data: string;
   readonly listen: string;
   /** The address at which peers will reach it; empty if it listens on a wildcard address and must determine that at run time. */
@@ -111,7 +111,7 @@ export interface RecoverSettings extends NodeConfig {
    */
   readonly group: GroupId | null;
   /** Null for a dry run, which only shows the possible data loss. */
-  readonly into: NewPlace | null;
+  readonly into: NewNodeLocation | null;
   /** The confirmation phrase; null to prompt for it. */
   readonly yes: string | null;
   readonly usual?: UsualSettings;
@@ -127,10 +127,10 @@ export function backupSettings(file: string, flags: Flags): BackupSettings {
   return {
     file: checked('FILE', file, checks.path),
     ...accessSettings(flags),
-    fresh: take(flags, 'fresh', checks.flag, false),
-    force: take(flags, 'force', checks.flag, false),
-    timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_BACKUP_TIMEOUT_MS),
-    json: take(flags, 'json', checks.flag, false),
+    fresh: readFlag(flags, 'fresh', checks.flag, false),
+    force: readFlag(flags, 'force', checks.flag, false),
+    timeoutMs: readFlag(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_BACKUP_TIMEOUT_MS),
+    json: readFlag(flags, 'json', checks.flag, false),
   };
 }
 
@@ -138,8 +138,8 @@ export function backupSettings(file: string, flags: Flags): BackupSettings {
 export function verifySettings(file: string | undefined, flags: Flags): VerifySettings {
   return {
     ...backupSource(file, flags),
-    ...configuredOf(file, flags, true),
-    json: take(flags, 'json', checks.flag, false),
+    ...configuredCluster(file, flags, true),
+    json: readFlag(flags, 'json', checks.flag, false),
   };
 }
 
@@ -147,13 +147,13 @@ export function verifySettings(file: string | undefined, flags: Flags): VerifySe
 export function restoreSettings(file: string | undefined, flags: Flags): RestoreSettings {
   return {
     ...backupSource(file, flags),
-    ...configuredOf(file, flags, false),
+    ...configuredCluster(file, flags, false),
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
-    ...identityOf(flags),
-    ...usualOf(flags),
-    ...nodeConfigOf(flags),
-    network: take(flags, 'network', checks.networkId, 'smalti'),
-    json: take(flags, 'json', checks.flag, false),
+    ...parseIdentity(flags),
+    ...pickUsualSettings(flags),
+    ...pickNodeConfig(flags),
+    network: readFlag(flags, 'network', checks.networkId, 'smalti'),
+    json: readFlag(flags, 'json', checks.flag, false),
   };
 }
 
@@ -163,21 +163,21 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
   const keyFile = required(flags, 'key-file', checks.path, 'give the path of the file with the group key');
   return {
     data: checked('DIRECTORY', directory, checks.path),
-    ...nodeConfigOf(flags),
-    ...usualOf(flags),
+    ...pickNodeConfig(flags),
+    ...pickUsualSettings(flags),
     id,
-    network: take(flags, 'network', checks.networkId, 'smalti'),
+    network: readFlag(flags, 'network', checks.networkId, 'smalti'),
     keyFile,
-    group: take<GroupId | null>(flags, 'group', checks.groupId, null),
-    into: take(flags, 'dry-run', checks.flag, false) ? null : newPlace(flags),
-    yes: take<string | null>(flags, 'yes', checks.text, null),
-    json: take(flags, 'json', checks.flag, false),
+    group: readFlag<GroupId | null>(flags, 'group', checks.groupId, null),
+    into: readFlag(flags, 'dry-run', checks.flag, false) ? null : parseLocation(flags),
+    yes: readFlag<string | null>(flags, 'yes', checks.text, null),
+    json: readFlag(flags, 'json', checks.flag, false),
   };
 }
 
 /** Without an argument, the source is the archive in the node's configuration. */
 function backupSource(given: string | undefined, flags: Flags): BackupSource {
-  const archive = given === undefined ? nodeConfigOf(flags).plugins?.archive : undefined;
+  const archive = given === undefined ? pickNodeConfig(flags).plugins?.archive : undefined;
   const location = given ?? flags.archive;
   if (location === undefined && archive === undefined) {
     throw new UsageError(
@@ -187,7 +187,7 @@ function backupSource(given: string | undefined, flags: Flags): BackupSource {
     );
   }
   const optional = <T>(name: string, check: checks.Check<T>) =>
-    take<T | undefined>(flags, name, check, undefined);
+    readFlag<T | undefined>(flags, name, check, undefined);
   return {
     file: archive?.location ?? checked('FILE', location, checks.archiveLocation),
     archive,
@@ -195,18 +195,18 @@ function backupSource(given: string | undefined, flags: Flags): BackupSource {
     at: optional('at', checks.wholeNumber(1, Number.MAX_SAFE_INTEGER)),
     generation: optional('generation', checks.text),
     root: optional('root', checks.text),
-    to: flags.to === undefined ? undefined : restoreTargetOf(String(flags.to)),
+    to: flags.to === undefined ? undefined : parseRestoreTarget(String(flags.to)),
     history: optional('history', checks.text)?.trim().toLowerCase(),
     list: optional('list', checks.flag),
   };
 }
 
 /** A program without a peer port needs neither an id nor a key. A command that has both is taken to have forgotten the address. */
-function identityOf(flags: Flags): Pick<RestoreSettings, 'id' | 'listen' | 'address' | 'keyFile'> {
+function parseIdentity(flags: Flags): Pick<RestoreSettings, 'id' | 'listen' | 'address' | 'keyFile'> {
   const has = (name: string): boolean => flags[name] !== undefined;
   if (!has('listen') && !has('advertise') && !(has('id') && has('key-file'))) {
-    const id = take<string>(flags, 'id', checks.peerId, PORTLESS_ID);
-    return { id, listen: '', address: '', keyFile: take(flags, 'key-file', checks.path, '') };
+    const id = readFlag<string>(flags, 'id', checks.peerId, PORTLESS_ID);
+    return { id, listen: '', address: '', keyFile: readFlag(flags, 'key-file', checks.path, '') };
   }
   return {
     id: required(
@@ -215,12 +215,12 @@ function identityOf(flags: Flags): Pick<RestoreSettings, 'id' | 'listen' | 'addr
       checks.peerId,
       'give the id that the node will be started with, such as --id n1',
     ),
-    ...reachOf(flags),
+    ...parseAddresses(flags),
     keyFile: required(flags, 'key-file', checks.path, "give the path of the file with the new group's key"),
   };
 }
 
-function configuredOf(
+function configuredCluster(
   file: string | undefined,
   flags: Flags,
   isChecked: boolean,
@@ -228,7 +228,7 @@ function configuredOf(
   if (flags.config === undefined) return {};
   // The command's own `--cluster` and `--data` are no settings of the node.
   const { cluster: _, data: __, ...rest } = flags;
-  const source = SettingsSource.ofCommand(rest, {});
+  const source = SettingsSource.fromCommand(rest, {});
   const data = source.raw('data');
   const cluster = source.get('cluster') ?? undefined;
   const isLocationGiven = file !== undefined;
@@ -238,12 +238,12 @@ function configuredOf(
 }
 
 /** @param flags the result of `newNodeFlags`. */
-function usualOf({ usual }: Flags): { readonly usual?: UsualSettings } {
+function pickUsualSettings({ usual }: Flags): { readonly usual?: UsualSettings } {
   return usual === undefined ? {} : { usual: usual as UsualSettings };
 }
 
-function newPlace(flags: Flags): NewPlace {
-  const reach = reachOf(flags);
+function parseLocation(flags: Flags): NewNodeLocation {
+  const reach = parseAddresses(flags);
   return {
     data: required(
       flags,
@@ -255,10 +255,10 @@ function newPlace(flags: Flags): NewPlace {
   };
 }
 
-function reachOf(flags: Flags): Pick<NewPlace, 'listen' | 'address'> {
+function parseAddresses(flags: Flags): Pick<NewNodeLocation, 'listen' | 'address'> {
   const advice = 'set the address at which peers will reach the new node, such as 127.0.0.1:9001';
   const listen = required(flags, 'listen', checks.dialAddress, advice);
-  const address = take(flags, 'advertise', checks.dialAddress, listen);
+  const address = readFlag(flags, 'advertise', checks.dialAddress, listen);
   return { listen, address: isWildcard(address) ? '' : address };
 }
 

@@ -1,4 +1,4 @@
-import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
+import { checks, type Flags, readFlag, UsageError } from '@smalti/node/internal';
 import { type AdminSettings, accessSettings, requestTimeout } from './admin-settings.ts';
 
 /** The validated settings of `smalti bench`. Every combination of the values in the list settings is measured. */
@@ -27,7 +27,7 @@ export function benchSettings(flags: Flags): BenchSettings {
   const { http: all, password = null, tls = null } = accessSettings(flags);
   // Benchmark a single node, unless the user names several.
   const http = flags.http === undefined ? all.slice(0, 1) : all;
-  const resp = take<readonly string[] | null>(flags, 'resp', checks.redisAddresses, null);
+  const resp = readFlag<readonly string[] | null>(flags, 'resp', checks.redisAddresses, null);
   if (resp !== null && resp.length !== http.length) {
     throw new UsageError(
       '--resp',
@@ -35,8 +35,8 @@ export function benchSettings(flags: Flags): BenchSettings {
       `must list as many addresses as --http, which lists ${http.length}`,
     );
   }
-  const sizes = take(flags, 'size', numbers(checks.size(1, MAX_SIZE)), [100]);
-  const keys = take(flags, 'keys', checks.wholeNumber(1, MAX_KEYS), 1_000);
+  const sizes = readFlag(flags, 'size', numberList(checks.size(1, MAX_SIZE)), [100]);
+  const keys = readFlag(flags, 'keys', checks.wholeNumber(1, MAX_KEYS), 1_000);
   if (keys * Math.max(...sizes) > MAX_BYTES) {
     throw new UsageError(
       '--keys',
@@ -50,17 +50,17 @@ export function benchSettings(flags: Flags): BenchSettings {
     tls,
     resp,
     timeoutMs: requestTimeout(flags),
-    json: take(flags, 'json', checks.flag, false),
-    connections: take(flags, 'connections', numbers(checks.wholeNumber(1, MAX_CONNECTIONS)), [50]),
+    json: readFlag(flags, 'json', checks.flag, false),
+    connections: readFlag(flags, 'connections', numberList(checks.wholeNumber(1, MAX_CONNECTIONS)), [50]),
     sizes,
-    pipelines: take(flags, 'pipeline', numbers(checks.wholeNumber(1, MAX_PIPELINE)), [1]),
+    pipelines: readFlag(flags, 'pipeline', numberList(checks.wholeNumber(1, MAX_PIPELINE)), [1]),
     keys,
-    seconds: take(flags, 'seconds', checks.duration(1_000, MAX_SECONDS * 1_000, 's'), 3_000) / 1_000,
+    seconds: readFlag(flags, 'seconds', checks.duration(1_000, MAX_SECONDS * 1_000, 's'), 3_000) / 1_000,
   };
 }
 
 /** Accepts a list such as `1,10,100`. */
-function numbers(one: checks.Check<number>): checks.Check<readonly number[]> {
+function numberList(one: checks.Check<number>): checks.Check<readonly number[]> {
   return (value) => [
     ...new Set(
       checks

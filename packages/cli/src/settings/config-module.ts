@@ -36,7 +36,7 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
   }
   // A module may write `keyFile` for `key-file`.
   const entries = Object.entries(config).filter(([, value]) => value !== undefined);
-  const values = Object.fromEntries(entries.map(([key, value]) => [dashed(key), value]));
+  const values = Object.fromEntries(entries.map(([key, value]) => [toKebabCase(key), value]));
   return { ...flags, config: file, [CONFIG_MODULE]: values };
 }
 
@@ -54,8 +54,8 @@ export async function withNodeConfig(
 ): Promise<Flags> {
   const flags = await withConfigModule(given);
   if (flags.config === undefined && environment === undefined) return flags;
-  const source = SettingsSource.ofCommand(flags, environment ?? {});
-  const settings = [...keys, 'config' as const].map((key) => [dashed(key), source.raw(key)]);
+  const source = SettingsSource.fromCommand(flags, environment ?? {});
+  const settings = [...keys, 'config' as const].map((key) => [toKebabCase(key), source.raw(key)]);
   return {
     ...Object.fromEntries(settings),
     ...flags,
@@ -74,7 +74,7 @@ export interface NodeConfig {
 }
 
 /** @param flags the result of {@link withNodeConfig}, which has checked these values. */
-export function nodeConfigOf({ plugins, machine, config }: Flags): NodeConfig {
+export function pickNodeConfig({ plugins, machine, config }: Flags): NodeConfig {
   return {
     ...(plugins === undefined ? {} : { plugins: plugins as Plugins }),
     ...(machine === undefined ? {} : { machine: machine as MachineFactory | MachineOpener }),
@@ -83,6 +83,6 @@ export function nodeConfigOf({ plugins, machine, config }: Flags): NodeConfig {
 }
 
 /** Converts `keyFile` to `key-file`. */
-export function dashed(name: string): string {
+export function toKebabCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }

@@ -4,9 +4,9 @@ import {
   checked,
   checks,
   type Flags,
-  take,
+  findInvisibleTypo,
+  readFlag,
   UsageError,
-  unseenIn,
 } from '@smalti/node/internal';
 import { type AdminSettings, accessSettings } from './admin-settings.ts';
 
@@ -51,7 +51,7 @@ export function copySettings(
 ): CopySettings {
   const { http, password = null, tls = null } = accessSettings(flags);
   const { database, warnings, ...redis } = checked('URL', given, () => parseUrl(given), true);
-  const resp = take<readonly string[]>(flags, 'resp', checks.redisAddresses, []);
+  const resp = readFlag<readonly string[]>(flags, 'resp', checks.redisAddresses, []);
   if (resp.length > 1) throw new UsageError('--resp', resp.join(), 'must be the address of one node');
   return {
     direction,
@@ -62,18 +62,18 @@ export function copySettings(
     password,
     tls,
     resp: resp[0] ?? null,
-    match: take<string | null>(flags, 'match', checks.text, null),
-    replace: take(flags, 'replace', checks.flag, false),
-    stateFile: take(flags, 'state-file', checks.path, `smalti-${direction}.json`),
-    timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_COPY_TIMEOUT_MS),
-    json: take(flags, 'json', checks.flag, false),
+    match: readFlag<string | null>(flags, 'match', checks.text, null),
+    replace: readFlag(flags, 'replace', checks.flag, false),
+    stateFile: readFlag(flags, 'state-file', checks.path, `smalti-${direction}.json`),
+    timeoutMs: readFlag(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_COPY_TIMEOUT_MS),
+    json: readFlag(flags, 'json', checks.flag, false),
   };
 }
 
 function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'database' | 'warnings'> {
   const url = URL.parse(text);
   const invalid = (cause: string) => new RangeError(`must be ${URL_FORM}, but ${cause}`);
-  if (!/^\s*rediss?:\/\//i.test(text)) throw invalid(unseenIn(text) ?? 'it starts with neither');
+  if (!/^\s*rediss?:\/\//i.test(text)) throw invalid(findInvisibleTypo(text) ?? 'it starts with neither');
   // Each of these characters ends the host, so the start of the password would be taken for the address.
   if (/\/\/.*[/?#].*@/s.test(text) && (url === null || !/^[^@#]*(?:@[^@#]*)?[?&][\w.-]+=[^#]*@/.test(text)))
     throw invalid(
@@ -85,13 +85,13 @@ function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'dat
     user: decode(url.username) || null,
     password: decode(url.password) || process.env.REDISCLI_AUTH?.replace(/[\r\n]+$/, '') || null,
     tls: url.protocol === 'rediss:' ? { ca: null } : null,
-    database: databaseOf(url),
-    warnings: ignoredPartsOf(url),
+    database: parseDatabase(url),
+    warnings: ignoredPartWarnings(url),
   };
 }
 
 /** Returns the database in the path or the query, or null for all. A doubtful one is refused, because a guess could overwrite another. */
-function databaseOf({ pathname, searchParams }: URL): number | null {
+function parseDatabase({ pathname, searchParams }: URL): number | null {
   const given = [...searchParams].flatMap(([name, value]) => (DATABASE_PARAMETER.test(name) ? [value] : []));
   if (pathname.length > 1) given.unshift(pathname.slice(1));
   if (!given.every((each) => /^\d{1,9}$/.test(each)))
@@ -102,7 +102,7 @@ function databaseOf({ pathname, searchParams }: URL): number | null {
 }
 
 /** The warnings repeat no text of the URL. Even the name of a parameter may be the rest of a password that contains `&` or `?`. */
-function ignoredPartsOf({ searchParams, hash, username, password }: URL): string[] {
+function ignoredPartWarnings({ searchParams, hash, username, password }: URL): string[] {
   const hasOthers = [...searchParams.keys()].some((name) => !DATABASE_PARAMETER.test(name));
   const parts = hasOthers ? ['every query parameter except db'] : [];
   if (hash !== '') parts.push('the text after #');

@@ -1,5 +1,5 @@
-import { checked, checks, type Flags, take } from '@smalti/node/internal';
-import { type NodeConfig, nodeConfigOf } from './config-module.ts';
+import { checked, checks, type Flags, readFlag } from '@smalti/node/internal';
+import { type NodeConfig, pickNodeConfig } from './config-module.ts';
 
 /** The validated settings of `smalti doctor`. */
 export interface DoctorSettings extends NodeConfig {
@@ -11,8 +11,8 @@ export interface DoctorSettings extends NodeConfig {
 /** @throws UsageError. */
 export function doctorSettings(path: string, flags: Flags): DoctorSettings {
   return {
-    ...nodeConfigOf(flags),
+    ...pickNodeConfig(flags),
     path: checked('PATH', path, checks.path),
-    json: take(flags, 'json', checks.flag, false),
+    json: readFlag(flags, 'json', checks.flag, false),
   };
 }

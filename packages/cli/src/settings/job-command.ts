@@ -1,4 +1,4 @@
-import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
+import { checks, type Flags, readFlag, UsageError } from '@smalti/node/internal';
 
 /** A command that lists queues, jobs, batches, schedules or locks. It prints at most `limit` rows. */
 export type ListCommand = { readonly limit: number } & (
@@ -67,15 +67,19 @@ export function isJobCommand(command: { readonly name: string }): command is Job
 }
 
 /** The node validates states and job ids. @throws UsageError */
-export function jobCommandOf(name: JobCommand['name'], words: readonly string[], flags: Flags): JobCommand {
+export function parseJobCommand(
+  name: JobCommand['name'],
+  words: readonly string[],
+  flags: Flags,
+): JobCommand {
   const [first = '', ...ids] = words;
-  const state = take<string | null>(flags, 'state', checks.text, null);
-  const queue = take<string | null>(flags, 'queue', checks.text, null);
+  const state = readFlag<string | null>(flags, 'state', checks.text, null);
+  const queue = readFlag<string | null>(flags, 'queue', checks.text, null);
   const byDefault = name === 'jobs' ? DEFAULT_JOB_LIMIT : DEFAULT_LIST_LIMIT;
-  const limit = take(flags, 'limit', checks.wholeNumber(1, MAX_LIST_LIMIT), byDefault);
+  const limit = readFlag(flags, 'limit', checks.wholeNumber(1, MAX_LIST_LIMIT), byDefault);
   switch (name) {
     case 'queues':
-      return { name, limit, sampleMs: take(flags, 'sample', checks.duration(0, MAX_SAMPLE_MS), 1_000) };
+      return { name, limit, sampleMs: readFlag(flags, 'sample', checks.duration(0, MAX_SAMPLE_MS), 1_000) };
     case 'schedules':
       return { name, limit, queue, schedule: words[0] ?? null };
     case 'batches':
@@ -85,7 +89,7 @@ export function jobCommandOf(name: JobCommand['name'], words: readonly string[],
     case 'jobs':
       return { name, limit, queue: first, state: state ?? 'waiting', id: ids[0] ?? null };
     case 'pause-queue':
-      return { name, queue: first, forMs: take<number | null>(flags, 'for', checks.pauseDuration, null) };
+      return { name, queue: first, forMs: readFlag<number | null>(flags, 'for', checks.pauseDuration, null) };
     case 'resume-queue':
     case 'drain-queue':
     case 'delete-queue':

@@ -1,6 +1,6 @@
 /** Collects the settings of `smalti restore` and `smalti recover` from the flags, and from what the operator has for `smalti node`. */
 import { type Environment, type Flags, SettingsSource } from '@smalti/node/internal';
-import { nodeConfigOf, withNodeConfig } from './config-module.ts';
+import { pickNodeConfig, withNodeConfig } from './config-module.ts';
 
 const NODE_KEYS = ['id', 'data', 'listen', 'advertise', 'keyFile', 'network', 'group', 'archive'] as const;
 
@@ -37,20 +37,20 @@ export async function newNodeFlags(
 
 function isComplete(source: string | undefined, flags: Flags): boolean {
   const needed = ['id', 'key-file', ...(flags['dry-run'] ? [] : ['data', 'listen'])];
-  const hasSource = (source ?? flags.archive ?? nodeConfigOf(flags).plugins?.archive) !== undefined;
+  const hasSource = (source ?? flags.archive ?? pickNodeConfig(flags).plugins?.archive) !== undefined;
   return hasSource && needed.every((name) => flags[name] !== undefined);
 }
 
 function usualSettings(flags: Flags, environment: Environment): UsualSettings {
   // The command's own `--cluster` selects a backup, and is no setting of the node.
   const { cluster: _, network: __, ...rest } = flags;
-  const source = SettingsSource.ofCommand(rest, { ...environment, SMALTI_CONFIG: undefined });
+  const source = SettingsSource.fromCommand(rest, { ...environment, SMALTI_CONFIG: undefined });
   const [network, cluster] = [source.raw('network'), source.raw('cluster')];
   const has = (key: 'archive' | 'http' | 'resp' | 'advertise' | 'bootstrap') => Boolean(source.raw(key));
   return {
     ...(typeof network === 'string' ? { network } : {}),
     ...(typeof cluster === 'string' ? { cluster } : {}),
-    ...(has('archive') || nodeConfigOf(flags).plugins?.archive ? { hasArchive: true } : {}),
+    ...(has('archive') || pickNodeConfig(flags).plugins?.archive ? { hasArchive: true } : {}),
     ...(has('http') ? { hasHttp: true } : {}),
     ...(has('resp') ? { hasResp: true } : {}),
     ...(flags.config !== undefined && (has('advertise') || has('bootstrap')) ? { isForOneNode: true } : {}),

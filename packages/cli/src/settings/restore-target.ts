@@ -10,7 +10,7 @@ const MAX_OFFSET_HOURS = 14;
 const UNIX_TIME = /^@?([1-9]\d{9})(?:\.(\d+)|((?:\d{3}){0,3}))$/;
 
 /** Parses a Unix time in seconds, milliseconds, microseconds or nanoseconds. Returns milliseconds, or null if the text is none. */
-export function unixTimeOf(text: string): number | null {
+export function parseUnixTime(text: string): number | null {
   const [, seconds, fraction, digits = ''] = UNIX_TIME.exec(text) ?? [];
   return seconds === undefined ? null : Number(seconds + (fraction ?? digits).padEnd(3, '0').slice(0, 3));
 }
@@ -20,9 +20,9 @@ export function unixTimeOf(text: string): number | null {
  * the archive shows whether the log is that long.
  * @throws UsageError.
  */
-export function restoreTargetOf(given: string): RestoreTarget {
+export function parseRestoreTarget(given: string): RestoreTarget {
   const text = given.trim().replace(/^(['"])(.*)\1$/, '$2');
-  const unixTime = /^\d{10}$/.test(text) ? null : unixTimeOf(text);
+  const unixTime = /^\d{10}$/.test(text) ? null : parseUnixTime(text);
   if (unixTime !== null) return { time: unixTime };
   if (/^[1-9]\d{0,14}$/.test(text)) return { index: Number(text) };
   const [, date, hour = '', minute, second = '00', fraction = '', zone = ''] = TIME.exec(text) ?? [];

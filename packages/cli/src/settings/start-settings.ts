@@ -3,9 +3,9 @@ import {
   checkEnvironment,
   checks,
   type Flags,
+  readFlag,
   SettingsSource,
   type StartSettings,
-  take,
   tlsFiles,
 } from '@smalti/node/internal';
 import { START_DATA, START_PORT } from '../local-cluster/layout.ts';
@@ -27,10 +27,10 @@ export const START_SETTINGS = [
 
 /** @throws UsageError naming the flag, what was given, and what to do. */
 export function startSettings(flags: Flags): StartSettings {
-  const nodes = take<number | null>(flags, 'nodes', checks.wholeNumber(1, MAX_NODES), null);
+  const nodes = readFlag<number | null>(flags, 'nodes', checks.wholeNumber(1, MAX_NODES), null);
   const highest = 65_535 - HIGHEST_OFFSET - (nodes ?? MAX_NODES);
-  const basePort = take(flags, 'base-port', checks.wholeNumber(1, highest), START_PORT);
-  const source = SettingsSource.ofCommand(flags, process.env);
+  const basePort = readFlag(flags, 'base-port', checks.wholeNumber(1, highest), START_PORT);
+  const source = SettingsSource.fromCommand(flags, process.env);
   const passwordFile = source.get('passwordFile');
   const config = source.get('config');
   // Report invalid plugins once here, instead of once for each node.
@@ -41,8 +41,8 @@ export function startSettings(flags: Flags): StartSettings {
   return {
     nodes,
     basePort,
-    data: resolve(take(flags, 'data', checks.path, START_DATA)),
-    fresh: take(flags, 'fresh', checks.flag, false),
+    data: resolve(readFlag(flags, 'data', checks.path, START_DATA)),
+    fresh: readFlag(flags, 'fresh', checks.flag, false),
     logLevel: source.get('logLevel'),
     ...(config === undefined ? {} : { config: resolve(config) }),
     ...(machine === undefined ? {} : { machine }),

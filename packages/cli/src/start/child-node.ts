@@ -7,7 +7,7 @@ import {
   type NodeMessage,
   type ParentMessage,
 } from '../local-cluster/ipc-messages.ts';
-import type { NodePlace } from '../local-cluster/layout.ts';
+import type { NodeLayout } from '../local-cluster/layout.ts';
 
 /** Receives the events of a child node. */
 export interface NodeListener {
@@ -23,7 +23,7 @@ export interface NodeListener {
 
 /** A node in a child process. It stops whenever this process exits, for any reason, because its IPC channel closes. */
 export class ChildNode {
-  readonly place: NodePlace;
+  readonly place: NodeLayout;
   readonly #process: ChildProcess;
   /** Resolves with the reason once the process has exited. */
   readonly ended: Promise<string>;
@@ -45,7 +45,7 @@ export class ChildNode {
   /** Windows has no SIGSTOP, and terminates a process at once whichever signal is sent. */
   readonly #hasSignals = process.platform !== 'win32';
 
-  constructor(place: NodePlace, command: readonly string[], listener: NodeListener) {
+  constructor(place: NodeLayout, command: readonly string[], listener: NodeListener) {
     this.place = place;
     const log = openSync(place.log, 'a', 0o600);
     try {

@@ -23,11 +23,11 @@ export class FaultInjector {
   handle(request: DemoRequest): void {
     if (request.type === 'write') this.#writes = request.isWanted;
     else this.#injectFault(request);
-    this.share();
+    this.broadcastState();
   }
 
   /** Sends the state of all nodes to every node. */
-  share(): void {
+  broadcastState(): void {
     const nodes = this.#deps.nodes();
     const states = nodes.map(
       (node): DemoNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),

@@ -24,7 +24,7 @@ const REMOVED_LAST: readonly string[] = [NODE_FILES.abandoned, NODE_FOLDERS.unfi
  * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes is running, since a node can outlive the `smalti start` process that launched
  * it. Nothing is removed then.
  */
-export async function removeMade(directory: string, { nodes }: Marker): Promise<string[]> {
+export async function removeCreatedFiles(directory: string, { nodes }: Marker): Promise<string[]> {
   const ids = Array.from({ length: nodes }, (_, at) => nodeId(at + 1));
   const kept: string[] = [];
   await whileLocked(directory, ids, async () => {

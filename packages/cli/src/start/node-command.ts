@@ -1,5 +1,5 @@
 import type { StartSettings } from '@smalti/node/internal';
-import type { Layout, NodePlace } from '../local-cluster/layout.ts';
+import type { Layout, NodeLayout } from '../local-cluster/layout.ts';
 
 /**
  * Returns the command that runs one node of the layout. The first node bootstraps the group; its bootstrap flag is ignored once the group exists.
@@ -8,7 +8,7 @@ import type { Layout, NodePlace } from '../local-cluster/layout.ts';
 export function nodeCommand(
   program: readonly string[],
   layout: Layout,
-  place: NodePlace,
+  place: NodeLayout,
   {
     logLevel,
     passwordFile,

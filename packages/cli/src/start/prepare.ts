@@ -12,9 +12,9 @@ import {
   type StartSettings,
   UsageError,
 } from '@smalti/node/internal';
-import { isWritten, type Layout, layoutOf, type NodePlace } from '../local-cluster/layout.ts';
+import { createLayout, isWritten, type Layout, type NodeLayout } from '../local-cluster/layout.ts';
 import { type Marker, readMarker, writeMarker } from '../local-cluster/marker.ts';
-import { removeMade } from './fresh.ts';
+import { removeCreatedFiles } from './fresh.ts';
 
 const DEFAULT_NODES = 3;
 
@@ -46,7 +46,7 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
   await checkDirectory(data);
   const marker = await readMarker(data);
   const nodes = settings.nodes ?? (fresh ? null : marker?.nodes) ?? DEFAULT_NODES;
-  const layout = layoutOf(data, nodes, basePort);
+  const layout = createLayout(data, nodes, basePort);
   if (!fresh) await checkMarker(marker, layout, nodes);
   await checkPorts(layout, basePort, settings.machine === undefined);
 
@@ -54,7 +54,7 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
   // The lock keeps two `smalti start` processes from sharing a directory, and from wiping it under running nodes.
   const release = await lockDirectory(data, layout.lock, 'another smalti start');
   try {
-    const kept = fresh && marker !== null ? await removeMade(data, marker) : [];
+    const kept = fresh && marker !== null ? await removeCreatedFiles(data, marker) : [];
     const made = fresh || marker === null;
     const cluster = made ? null : ((await restoredCluster(layout)) ?? marker.cluster);
     // Other commands read the marker file to find the nodes.
@@ -76,8 +76,8 @@ async function restoredCluster(layout: Layout): Promise<string | null> {
   return (await RestoreMarker.open(node.data, silentLogger).catch(() => null))?.cluster ?? null;
 }
 
-async function nodesWithData({ nodes }: Layout): Promise<NodePlace[]> {
-  const found: NodePlace[] = [];
+async function nodesWithData({ nodes }: Layout): Promise<NodeLayout[]> {
+  const found: NodeLayout[] = [];
   for (const node of nodes) if ((await listDirectory(node.data).catch(() => [])).length > 0) found.push(node);
   return found;
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { type StartSettings, showCommand } from '@smalti/node/internal';
-import type { Layout, NodePlace } from '../local-cluster/layout.ts';
+import type { Layout, NodeLayout } from '../local-cluster/layout.ts';
 import { Bar } from '../terminal/bar.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { ChildNode } from './child-node.ts';
@@ -93,9 +93,9 @@ export class Supervisor {
   }
 
   /** Launches a node, replacing any earlier process of the same node. */
-  #launch(place: NodePlace): void {
+  #launch(place: NodeLayout): void {
     const node = new ChildNode(place, this.#command(place), {
-      changed: () => this.#changed(),
+      changed: () => this.#onNodeChange(),
       advanced: () => this.#showStage(),
       warned: (text) => this.#output.error(`warning: ${text}\n`),
       requested: (request) => {
@@ -106,18 +106,18 @@ export class Supervisor {
     this.#nodes.splice(before < 0 ? this.#nodes.length : before, 1, node);
     void node.ended.then((reason) => {
       this.#showStage();
-      this.#lost(node, reason);
-      this.#faults.share();
+      this.#onNodeExit(node, reason);
+      this.#faults.broadcastState();
     });
   }
 
-  get #living(): readonly ChildNode[] {
+  get #aliveNodes(): readonly ChildNode[] {
     return this.#nodes.filter((node) => node.alive);
   }
 
-  #changed(): void {
+  #onNodeChange(): void {
     this.#checkNodes();
-    this.#faults.share();
+    this.#faults.broadcastState();
   }
 
   /** Updates the status line with the progress of the node that is furthest from being online. */
@@ -128,7 +128,7 @@ export class Supervisor {
     this.#bar?.show(isShown ? { ...last.stage, what: `${last.id}  ${last.stage.what}` } : null);
   }
 
-  #command(place: NodePlace): string[] {
+  #command(place: NodeLayout): string[] {
     return nodeCommand(this.#program, this.#layout, place, this.#settings, this.#cluster);
   }
 
@@ -146,24 +146,24 @@ export class Supervisor {
       const redis = this.#settings.machine === undefined ? `  redis ${resp}` : '';
       this.#print(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
     }
-    const living = this.#living;
+    const living = this.#aliveNodes;
     if (this.#ready || living.length === 0 || living.some((node) => !node.online)) return;
     this.#ready = true;
-    this.#print(this.#pageLine());
+    this.#print(this.#dashboardLine());
     this.#print(this.#readyLine());
   }
 
   /** On a terminal, the URL includes the token. The dashboard removes the token from the URL as soon as it has read it. */
-  #pageLine(): string {
+  #dashboardLine(): string {
     const { tokenFile } = this.#layout;
     const { tls } = this.#settings;
-    const page = `${tls && !tls.optional ? 'https' : 'http'}://${this.#living[0]?.place.http}/`;
+    const page = `${tls && !tls.optional ? 'https' : 'http'}://${this.#aliveNodes[0]?.place.http}/`;
     if (!isatty(1)) return `page  ${page}  the admin token is in ${tokenFile}`;
     return `page  ${page}#token=${readFileSync(tokenFile, 'utf8').trim()}  open the dashboard in a browser, and try killing a node`;
   }
 
   #readyLine(): string {
-    const places = this.#living.map(({ place }) => place);
+    const places = this.#aliveNodes.map(({ place }) => place);
     const list = (which: 'resp' | 'http'): string => places.map((place) => place[which]).join(' ');
     const { machineName } = this.#settings;
     if (machineName !== undefined) return `ready  machine ${machineName}  http ${list('http')}`;
@@ -175,20 +175,20 @@ export class Supervisor {
     return `ready  redis ${list('resp')}  http ${list('http')}  try: redis-cli -p ${port}${secure}${login} set greeting hello`;
   }
 
-  #lost(node: ChildNode, reason: string): void {
+  #onNodeExit(node: ChildNode, reason: string): void {
     if (this.#stopping) return;
     const { id } = node.place;
     const command = this.#command(node.place);
-    const living = this.#living;
+    const living = this.#aliveNodes;
     if (node.removed && living.length > 0) {
       const back = `stop the cluster, move ${node.place.data} aside, start the cluster again, and run smalti add ${id}`;
       this.#print(`${id} was removed from the group and has exited; to add it again: ${back}`);
       this.#checkNodes();
       return;
     }
-    this.#complain(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}`);
+    this.#printError(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}`);
     if (living.length === 0) {
-      this.#complain('no node is left');
+      this.#printError('no node is left');
       this.#end(ExitCode.failed);
       return;
     }
@@ -198,9 +198,9 @@ export class Supervisor {
       living.length >= majority
         ? 'the other nodes keep running'
         : `only ${living.length} of ${members.length} are left`;
-    this.#complain(`${rest}; to restart ${id} on its own: ${showCommand(command)}`);
+    this.#printError(`${rest}; to restart ${id} on its own: ${showCommand(command)}`);
     if (!this.#ready && living.length < majority) {
-      this.#complain(`${majority} nodes are needed to start`);
+      this.#printError(`${majority} nodes are needed to start`);
       this.#fail();
       return;
     }
@@ -225,7 +225,7 @@ export class Supervisor {
     this.#output.out(`${line}\n`);
   }
 
-  #complain(line: string): void {
+  #printError(line: string): void {
     this.#output.error(`smalti: ${line}\n`);
   }
 }

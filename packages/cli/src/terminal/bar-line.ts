@@ -10,7 +10,7 @@ export interface Stage {
 }
 
 const MIN_BAR_WIDTH = 8;
-const LONGEST_BAR = 40;
+const MAX_BAR_WIDTH = 40;
 
 /**
  * Formats a line of at most `width` characters: `what [####------] 40 % 118 MiB/s 12 s left`. Parts that do not fit are omitted.
@@ -18,16 +18,17 @@ const LONGEST_BAR = 40;
  */
 export function barLine({ what, unit, done, all }: Stage, perSecond: number, width: number): string {
   const show = (amount: number): string => (unit === 'bytes' ? showBytes(amount) : `${Math.round(amount)}`);
-  if (all === 0 && done === 0) return longest([what], width);
+  if (all === 0 && done === 0) return firstThatFits([what], width);
   const rate = perSecond > 0 ? `${show(perSecond)}/s` : '';
-  if (all <= done) return longest([joined(what, show(done), rate), joined(what, show(done))], width);
+  if (all <= done) return firstThatFits([joined(what, show(done), rate), joined(what, show(done))], width);
   const share = `${String(Math.floor((100 * done) / all)).padStart(3)} %`;
   const left = perSecond > 0 ? `${showTime((1_000 * (all - done)) / perSecond)} left` : '';
   for (const facts of [joined(share, rate, left), joined(share, rate), share]) {
-    const room = width - what.length - facts.length - '  []  '.length;
-    if (room >= MIN_BAR_WIDTH) return joined(what, bar(done / all, Math.min(room, LONGEST_BAR)), facts);
+    const freeWidth = width - what.length - facts.length - '  []  '.length;
+    if (freeWidth >= MIN_BAR_WIDTH)
+      return joined(what, bar(done / all, Math.min(freeWidth, MAX_BAR_WIDTH)), facts);
   }
-  return longest([joined(what, share), share.trim()], width);
+  return firstThatFits([joined(what, share), share.trim()], width);
 }
 
 function bar(share: number, length: number): string {
@@ -39,6 +40,6 @@ function joined(...words: readonly string[]): string {
   return words.filter((word) => word !== '').join('  ');
 }
 
-function longest(lines: readonly string[], width: number): string {
+function firstThatFits(lines: readonly string[], width: number): string {
   return lines.find((line) => line.length <= width) ?? '';
 }

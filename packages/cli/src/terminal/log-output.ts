@@ -39,8 +39,8 @@ export class LogOutput {
   #full = false;
   /** True if the last write ended in the middle of a line, and the rest of that line is lost. */
   #torn = false;
-  #lost = 0;
-  #because = '';
+  #lostLines = 0;
+  #lossReason = '';
   #hasUnreportedLoss = false;
 
   constructor(writeBytes: WriteBytes, onLostLines: LostLinesCallback, clock: Clock = nodeClock) {
@@ -52,12 +52,12 @@ export class LogOutput {
   /** Writes a line, which must include its newline. */
   write(line: string): void {
     if (this.#full) {
-      this.#lose(1, 'the output is not being read');
+      this.#recordLoss(1, 'the output is not being read');
       return;
     }
     this.#waiting += line;
     this.#full = this.#waiting.length >= MAX_WAITING;
-    if (!this.#writing) this.#next();
+    if (!this.#writing) this.#writeNext();
   }
 
   /** Removes and returns the buffered lines, for example to write them synchronously at exit. */
@@ -68,7 +68,7 @@ export class LogOutput {
     return bytes;
   }
 
-  #next(): void {
+  #writeNext(): void {
     this.#writing = this.#waiting !== '';
     if (this.#writing) this.#writeFrom(this.takeWaiting(), 0);
   }
@@ -84,7 +84,7 @@ export class LogOutput {
         this.#writeFrom(bytes, at + written);
         return;
       } else this.#succeeded();
-      this.#next();
+      this.#writeNext();
     });
   }
 
@@ -93,19 +93,19 @@ export class LogOutput {
     // Lost lines must be reported after the buffered lines, so the report is delayed while the buffer is full.
     if (!this.#hasUnreportedLoss || this.#full) return;
     this.#hasUnreportedLoss = false;
-    this.#onLostLines(this.#lost, this.#because);
+    this.#onLostLines(this.#lostLines, this.#lossReason);
   }
 
   #failed(bytes: Uint8Array, at: number, error: SystemError): void {
     // The newline that terminates an earlier torn line does not count as a lost line.
     const rest = bytes.subarray(at === 0 && this.#torn ? 1 : at);
     if (at > 0) this.#torn = bytes[at - 1] !== NEWLINE;
-    this.#lose(rest.filter((byte) => byte === NEWLINE).length, error.code ?? error.message);
+    this.#recordLoss(rest.filter((byte) => byte === NEWLINE).length, error.code ?? error.message);
   }
 
-  #lose(lines: number, because: string): void {
-    this.#lost += lines;
-    this.#because = because;
+  #recordLoss(lines: number, because: string): void {
+    this.#lostLines += lines;
+    this.#lossReason = because;
     this.#hasUnreportedLoss = true;
   }
 }

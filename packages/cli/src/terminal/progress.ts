@@ -7,7 +7,7 @@ import type { Output } from './output.ts';
 export type ProgressCallback = (done: number, all: number, stage?: string, unit?: Stage['unit']) => void;
 
 /** How often a progress line is written when there is no interactive terminal. */
-const LINE_MS = 2_000;
+const LINE_INTERVAL_MS = 2_000;
 
 /**
  * Runs a long task and shows its progress: as a bar that disappears afterwards or, without an interactive terminal, as periodic lines.
@@ -37,7 +37,7 @@ function progressLines(what: string, print: (text: string) => void, now: () => n
   let last = now();
   return (done, all, stage = what, unit = 'bytes') => {
     const at = now();
-    if (at - last < LINE_MS || (all > 0 && done >= all)) return;
+    if (at - last < LINE_INTERVAL_MS || (all > 0 && done >= all)) return;
     last = at;
     if (all > 0) print(`${stage}: ${Math.floor((100 * done) / all)} %\n`);
     else print(done > 0 ? `${stage}: ${unit === 'bytes' ? showBytes(done) : done}\n` : `${stage}\n`);

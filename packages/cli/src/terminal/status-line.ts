@@ -26,7 +26,7 @@ export class StatusLine {
   }
 
   /** Clears the line, runs `write`, which must write whole lines, and redraws the line below them. */
-  above(write: () => void): void {
+  printAbove(write: () => void): void {
     const shown = this.#shown;
     this.show('');
     write();

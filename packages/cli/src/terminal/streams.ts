@@ -29,7 +29,7 @@ function outputTo(out: Stream, error: Stream): Output {
   const statusLine = openStatusLine((text) => error.write(text));
   const write = (stream: Stream, text: string): void => {
     if (statusLine === undefined) stream.write(text);
-    else statusLine.above(() => stream.write(text));
+    else statusLine.printAbove(() => stream.write(text));
   };
   return { out: (text) => write(out, text), error: (text) => write(error, text), statusLine };
 }

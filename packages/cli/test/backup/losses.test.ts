@@ -5,7 +5,7 @@ import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { type KvCommand, kvCommands } from '@smalti/keyspace';
 import { nodeHasher } from '@smalti/platform-node';
 import { expect, it } from 'vitest';
-import { flushesIn } from '../../src/backup/losses.ts';
+import { findFlushes } from '../../src/backup/losses.ts';
 
 const SESSION = {
   type: 'command',
@@ -23,7 +23,7 @@ function plain(command: KvCommand | Uint8Array): CommandEnvelope {
 function flushesOf(...envelopes: CommandEnvelope[]) {
   const drafts = envelopes.map((each) => ({ kind: EntryKind.command, payload: encodeEnvelope(each) }));
   const entries = new Framer(OLD_CLUSTER, nodeHasher).seal(drafts, toIndex(1), toTerm(1), 5_000);
-  return flushesIn(ReadableStream.from([{ entries, leadMs: 1_000 }]));
+  return findFlushes(ReadableStream.from([{ entries, leadMs: 1_000 }]));
 }
 
 it('a flush is found alone and in a transaction, but not in a value or an invalid command', async () => {

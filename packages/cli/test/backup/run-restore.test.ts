@@ -28,7 +28,7 @@ import { SessionTableReader } from '@smalti/core/client-session';
 import { decodeGenesis } from '@smalti/core/internal';
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { KvMachine } from '@smalti/keyspace';
-import { beginRestore, groupsOf, KvNode, NODE_FOLDERS, type NodeSettings } from '@smalti/node/internal';
+import { beginRestore, deriveGroupIds, KvNode, NODE_FOLDERS, type NodeSettings } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
@@ -74,8 +74,8 @@ async function restore(changes: Partial<RestoreSettings> = {}) {
 }
 
 /** Opens a directory as a node would. */
-async function look() {
-  const [group] = groupsOf(toNetworkId(settings.network), KEYS.keys, platform.hasher);
+async function openRestored() {
+  const [group] = deriveGroupIds(toNetworkId(settings.network), KEYS.keys, platform.hasher);
   const wal = await openWal({ ...platform, disk: await openDisk(settings.data), node: toPeerId('n7') });
   const log = await called<GroupLog>((done) => wal.openGroup(group ?? toGroupId(''), done));
   const disk = await openDisk(join(settings.data, NODE_FOLDERS.checkpoints));
@@ -129,7 +129,7 @@ describe('smalti restore', () => {
     const { code, out } = await restore();
     expect(code).toBe(0);
     const facts = JSON.parse(out);
-    const found = await look();
+    const found = await openRestored();
     expect(facts).toMatchObject({ index: 42, id: 'n7', address: '127.0.0.1:9007', group: found.groups[0] });
     expect(facts.cluster).not.toBe(OLD_CLUSTER);
     expect(facts.incarnation).toBe(found.identity.incarnation);
@@ -298,7 +298,7 @@ describe('an unfinished restore', () => {
     });
     expect(readdirSync(settings.data, { recursive: true })).toEqual(before);
     expect((await restore()).code).toBe(0);
-    expect((await look()).base).not.toEqual(ORIGIN);
+    expect((await openRestored()).base).not.toEqual(ORIGIN);
   });
 
   it('counts as unfinished until the last rename', async () => {
@@ -311,7 +311,7 @@ describe('an unfinished restore', () => {
     await expect(start()).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
     await restore();
     expect(readdirSync(settings.data).toSorted()).toEqual(complete);
-    expect((await look()).hardState.commit).toBe(42);
+    expect((await openRestored()).hardState.commit).toBe(42);
   });
 });
 
@@ -320,5 +320,5 @@ it('restores from standard input', async () => {
   expect(await runRestore({ ...settings, file: '-' }, KEYS, { out: () => {}, error: () => {} }, stdin)).toBe(
     0,
   );
-  expect((await look()).machine.length).toBeGreaterThanOrEqual(400);
+  expect((await openRestored()).machine.length).toBeGreaterThanOrEqual(400);
 });

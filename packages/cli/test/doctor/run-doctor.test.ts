@@ -61,12 +61,12 @@ const platform = nodePlatform({ logger: silentLogger });
  * The directory of one of three nodes, with 20 entries and an agreed checkpoint at entry 12. Each test works on a copy of this
  * directory.
  */
-let made: string;
+let template: string;
 let dir: string;
 let data: string;
 
 beforeAll(async () => {
-  made = mkdtempSync(join(tmpdir(), 'smalti-doctor-'));
+  template = mkdtempSync(join(tmpdir(), 'smalti-doctor-'));
   const voters = ['n1', 'n2', 'n3'].map((id, i) => ({
     id: toPeerId(id),
     incarnation: toIncarnation(`${i + 1}`.repeat(32)),
@@ -83,7 +83,7 @@ beforeAll(async () => {
       (index === 1 ? 1 : 3) as Term,
       1_700_000_000_000 + index,
     )[0] as Entry;
-  const wal = await openWal({ ...platform, disk: await openDisk(made), node: toPeerId('n3') });
+  const wal = await openWal({ ...platform, disk: await openDisk(template), node: toPeerId('n3') });
   const log = await called<GroupLog>((done) => wal.openGroup(GROUP, done));
   const hardState: HardState = { term: 6 as Term, vote: null, commit: 17 as Index, doubt: false };
   await called((done) => log.write({ entries: [seal(EntryKind.genesis, 1, genesis)], hardState }, done));
@@ -91,7 +91,7 @@ beforeAll(async () => {
   await called((done) => log.write({ entries: [version] }, done));
   for (let index = 3; index <= 20; index++)
     await called((done) => log.write({ entries: [seal(EntryKind.empty, index)] }, done));
-  const checkpoints = await new DirectoryStores(made, new NodePlugins()).openCheckpoints(platform, {
+  const checkpoints = await new DirectoryStores(template, new NodePlugins()).openCheckpoints(platform, {
     ...wal.identity,
     group: GROUP,
   });
@@ -100,12 +100,12 @@ beforeAll(async () => {
   await called((done) => log.close(done));
   await called((done) => wal.close(done));
 });
-afterAll(() => rmSync(made, { recursive: true }));
+afterAll(() => rmSync(template, { recursive: true }));
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'smalti doctor '));
   data = join(dir, 'n3');
-  cpSync(made, data, { recursive: true });
+  cpSync(template, data, { recursive: true });
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
@@ -277,7 +277,7 @@ describe('smalti doctor', () => {
   });
 
   it('inspects several nodes, and all backups in a folder', async () => {
-    cpSync(made, join(dir, 'n10'), { recursive: true });
+    cpSync(template, join(dir, 'n10'), { recursive: true });
     expect((await doctor(dir)).report.nodes).toMatchObject([
       { directory: join(dir, 'n3') },
       { directory: join(dir, 'n10') },
@@ -416,7 +416,7 @@ describe('with store plugins that write whenever they open', () => {
 
   it.runIf(THOROUGH)('changes nothing if the directory was written by another store', async () => {
     rmSync(data, { recursive: true });
-    cpSync(made, data, { recursive: true });
+    cpSync(template, data, { recursive: true });
     const before = filesIn(dir);
     await expect(examine()).rejects.toThrow(`${data} was written by @smalti/storage-wal`);
     expect(filesIn(dir)).toEqual(before);

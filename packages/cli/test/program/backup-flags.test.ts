@@ -22,22 +22,22 @@ afterAll(() => rmSync(dir, { recursive: true }));
 beforeEach(() => vi.stubEnv('SMALTI_TOKEN', undefined));
 afterEach(() => vi.unstubAllEnvs());
 
-interface Ran {
+interface RunResult {
   readonly code: number;
   readonly error: string;
   readonly settings: BackupSettings | VerifySettings | RestoreSettings | RecoverSettings | null;
   readonly keys: number;
 }
 
-async function run(...args: string[]): Promise<Ran> {
+async function run(...args: string[]): Promise<RunResult> {
   let error = '';
-  let settings: Ran['settings'] = null;
+  let settings: RunResult['settings'] = null;
   let keys = 0;
   const other = (): never => {
     throw new Error('another command');
   };
   const took = async (
-    given: Ran['settings'],
+    given: RunResult['settings'],
     found?: { readonly keys: readonly unknown[] },
   ): Promise<number> => {
     settings = given;

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { CHOICES } from '../../src/program/completion/command-shape.ts';
 import { type Actions, runProgram } from '../../src/program/program.ts';
 
-const NOTHING = new Proxy({} as Actions, { get: () => async () => 0 });
+const NO_ACTIONS = new Proxy({} as Actions, { get: () => async () => 0 });
 
 async function scriptFor(shell: string) {
   const reported = { out: '', error: '' };
@@ -13,14 +13,14 @@ async function scriptFor(shell: string) {
     out: (text: string) => (reported.out += text),
     error: (text: string) => (reported.error += text),
   };
-  return { code: await runProgram(['completion', shell], NOTHING, output), ...reported };
+  return { code: await runProgram(['completion', shell], NO_ACTIONS, output), ...reported };
 }
 
 /**
  * Returns bash's completions for a command line. `words` must be split the way bash splits a line. `files` or `directories` means that
  * bash completes paths.
  */
-async function offered(...words: string[]): Promise<string[]> {
+async function completions(...words: string[]): Promise<string[]> {
   const { out } = await scriptFor('bash');
   const program = `${out}
     compopt() { [[ $1 == +o ]] || printf '%s\\n' "$2"; }
@@ -37,30 +37,36 @@ async function offered(...words: string[]): Promise<string[]> {
 
 describe('smalti completion', () => {
   it('completes commands and flags in bash', async () => {
-    expect((await offered('st')).sort()).toEqual(['start', 'status']);
-    expect(await offered('')).toEqual(
+    expect((await completions('st')).sort()).toEqual(['start', 'status']);
+    expect(await completions('')).toEqual(
       expect.arrayContaining(['node', 'backup', 'doctor', 'bench', '--version']),
     );
-    expect(await offered('node', '--tls-c')).toEqual(['--tls-cert-file']);
-    expect(await offered('status', '--j')).toEqual(['--json']);
-    expect(await offered('verify', '--force')).toEqual([]);
+    expect(await completions('node', '--tls-c')).toEqual(['--tls-cert-file']);
+    expect(await completions('status', '--j')).toEqual(['--json']);
+    expect(await completions('verify', '--force')).toEqual([]);
   });
 
   it.runIf(THOROUGH)('completes the value of a flag, also after =', async () => {
-    expect(await offered('node', '--log-level', 'de')).toEqual(['debug']);
-    expect(await offered('node', '--log-level', '=')).toEqual(['debug', 'info', 'warn', 'error', 'silent']);
-    expect(await offered('node', '--log-level', '=', 'w')).toEqual(['warn']);
-    expect(await offered('node', '--key-file', '')).toEqual(['files']);
-    expect(await offered('start', '--data', '/t')).toEqual(['directories']);
-    expect(await offered('node', '--id', '')).toEqual([]);
+    expect(await completions('node', '--log-level', 'de')).toEqual(['debug']);
+    expect(await completions('node', '--log-level', '=')).toEqual([
+      'debug',
+      'info',
+      'warn',
+      'error',
+      'silent',
+    ]);
+    expect(await completions('node', '--log-level', '=', 'w')).toEqual(['warn']);
+    expect(await completions('node', '--key-file', '')).toEqual(['files']);
+    expect(await completions('start', '--data', '/t')).toEqual(['directories']);
+    expect(await completions('node', '--id', '')).toEqual([]);
   });
 
   it.runIf(THOROUGH)('completes files and folders only where a command expects one', async () => {
-    expect(await offered('verify', '')).toEqual(['files']);
-    expect(await offered('doctor', 'a')).toEqual(['files']);
-    expect(await offered('recover', '')).toEqual(['directories']);
-    expect(await offered('completion', 'z')).toEqual(['zsh']);
-    expect(await offered('nonsense', '')).toEqual([]);
+    expect(await completions('verify', '')).toEqual(['files']);
+    expect(await completions('doctor', 'a')).toEqual(['files']);
+    expect(await completions('recover', '')).toEqual(['directories']);
+    expect(await completions('completion', 'z')).toEqual(['zsh']);
+    expect(await completions('nonsense', '')).toEqual([]);
   });
 
   it('offers the words that the program accepts', () => {

@@ -9,19 +9,19 @@ import { runProgram } from '../../src/program/program.ts';
 
 const FOLDER = new URL('../../../../apps/node-cluster/deploy/', import.meta.url);
 const read = (name: string): string => readFileSync(new URL(name, FOLDER), 'utf8');
-let place: string;
+let directory: string;
 
 beforeAll(() => {
-  place = mkdtempSync(join(tmpdir(), 'smalti-deploy-'));
-  for (const name of ['group.key', 'admin.token']) writeFileSync(join(place, name), 'k'.repeat(32));
+  directory = mkdtempSync(join(tmpdir(), 'smalti-deploy-'));
+  for (const name of ['group.key', 'admin.token']) writeFileSync(join(directory, name), 'k'.repeat(32));
 });
 
 afterEach(() => vi.unstubAllEnvs());
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Returns the arguments that a shell passes to the program. The key and token are in a folder of this test. */
-function wordsOf(script: string, env: Readonly<Record<string, string>>): string[] {
-  const own = script.replaceAll('/key/', `${place}/`).replace('exec smalti', 'smalti');
+function splitArguments(script: string, env: Readonly<Record<string, string>>): string[] {
+  const own = script.replaceAll('/key/', `${directory}/`).replace('exec smalti', 'smalti');
   const shell = `smalti() { printf '%s\\n' "$@"; }; ${own}`;
   const { stdout, stderr } = spawnSync('sh', ['-c', shell], { encoding: 'utf8', env });
   expect(stderr).toBe('');
@@ -29,7 +29,7 @@ function wordsOf(script: string, env: Readonly<Record<string, string>>): string[
 }
 
 /** Returns the settings that the program parses from these arguments. */
-async function settingsOf(words: readonly string[]): Promise<NodeSettings> {
+async function parseSettings(words: readonly string[]): Promise<NodeSettings> {
   let found: NodeSettings | undefined;
   const never = (): never => {
     throw new Error('it is no node');
@@ -63,7 +63,7 @@ describe('the deployment files', () => {
     const documents = parseAllDocuments(read('kubernetes.yaml')).map((each) => each.toJS());
     const [container] = documents.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers;
     const settings = (id: string, ips = '10.0.0.5') =>
-      settingsOf(wordsOf(container.args[0], { POD: id, POD_IPS: ips }));
+      parseSettings(splitArguments(container.args[0], { POD: id, POD_IPS: ips }));
     const peers = Object.fromEntries([0, 1, 2].map((i) => [`smalti-${i}`, `smalti-${i}.smalti:9001`]));
     expect(await settings('smalti-1')).toMatchObject({ id: 'smalti-1', peers, join: [], ...PORTS });
     const more = {
@@ -91,7 +91,7 @@ describe('the deployment files', () => {
     const peers = Object.fromEntries(nodes.map(([name]) => [name, `${name}:9001`]));
     for (const [name, { hostname, entrypoint }] of nodes) {
       const script = entrypoint.at(-1)?.replaceAll('$$', '$') ?? '';
-      expect(await settingsOf(wordsOf(script, { HOSTNAME: hostname }))).toMatchObject({
+      expect(await parseSettings(splitArguments(script, { HOSTNAME: hostname }))).toMatchObject({
         id: name,
         peers,
         ...PORTS,
@@ -112,7 +112,7 @@ describe('the deployment files', () => {
     for (const [, variable = '', value] of read(name).matchAll(/^#.*\b(SMALTI_\w+)=['"]?([^'"\n]+)/gm))
       vi.stubEnv(variable, value);
     const flags = '--id=n1 --bootstrap --listen=9001 --http=8001 --data=/data --key-file=/key/group.key';
-    expect(await settingsOf(wordsOf(`smalti node ${flags}`, {}))).toMatchObject({
+    expect(await parseSettings(splitArguments(`smalti node ${flags}`, {}))).toMatchObject({
       archive: 's3://backups/orders?region=eu-west-1',
       passwords: [expect.any(String)],
     });
@@ -139,11 +139,11 @@ describe('the deployment files', () => {
 
   it('make systemd start a node with the configuration that they show', async () => {
     const unit = read('smalti.service');
-    const config = join(place, 'node.json');
+    const config = join(directory, 'node.json');
     writeFileSync(config, /^# {3}(\{.*?^# {3}\})$/ms.exec(unit)?.[1]?.replaceAll(/^#/gm, '') ?? '');
     const command = /^ExecStart=smalti (.*?[^\\])$/ms.exec(unit)?.[1] ?? '';
-    const line = command.replaceAll('\\\n', '').replaceAll('/etc/smalti', place);
-    const settings = await settingsOf(line.split(/\s+/));
+    const line = command.replaceAll('\\\n', '').replaceAll('/etc/smalti', directory);
+    const settings = await parseSettings(line.split(/\s+/));
     expect(settings).toMatchObject({ id: 'n1', listen: '10.0.0.1:9001', data: '/var/lib/smalti' });
     expect(Object.keys(settings.peers)).toEqual(['n1', 'n2', 'n3']);
   });

@@ -47,7 +47,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 beforeEach(() => vi.stubEnv('SMALTI_TOKEN', undefined));
 afterEach(() => vi.unstubAllEnvs());
 
-interface Ran {
+interface RunResult {
   readonly code: number;
   readonly error: string;
   readonly node: ProcessSettings | null;
@@ -56,7 +56,7 @@ interface Ran {
   readonly keys: number;
 }
 
-async function run(...args: string[]): Promise<Ran> {
+async function run(...args: string[]): Promise<RunResult> {
   let error = '';
   let node: ProcessSettings | null = null;
   let start: StartSettings | null = null;

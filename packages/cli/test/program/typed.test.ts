@@ -18,7 +18,7 @@ const utf16le = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const utf16be = (text: string): Buffer => utf16le(text).swap16();
 
 /** Different ways to save the same text. */
-const SAVED: readonly (readonly [string, (text: string) => Buffer])[] = [
+const ENCODINGS: readonly (readonly [string, (text: string) => Buffer])[] = [
   ['with a byte order mark', (text) => utf8(BOM + text)],
   ['with the line ends of Windows', (text) => utf8(text.replaceAll('\n', '\r\n'))],
   ['in UTF-16, as by Windows PowerShell', (text) => utf16le(BOM + text.replaceAll('\n', '\r\n'))],
@@ -33,7 +33,7 @@ function file(content: Uint8Array): string {
 }
 
 describe('a file has the same meaning however it is saved', () => {
-  it.each(SAVED)('%s', (_, save) => {
+  it.each(ENCODINGS)('%s', (_, save) => {
     expect(readConfig(file(save('{\n  "data": "Bücher"\n}\n')))).toEqual({ data: 'Bücher' });
     expect(adminToken('--token-file', file(save(`${'t'.repeat(20)}\n`)))).toBe('t'.repeat(20));
   });

@@ -32,7 +32,7 @@ import {
 import { encodeGenesis, Framer } from '@smalti/core/internal';
 import { called } from '@smalti/fixtures/checkpoints';
 import {
-  groupsOf,
+  deriveGroupIds,
   KEYSPACE_SIGNATURE,
   KvNode,
   lockDirectory,
@@ -50,10 +50,10 @@ import { convertToRewriting, filesIn, keptBeside, rewriting } from '../rewriting
 
 const KEYS = { keys: [Buffer.from('the key of the group')], exposed: false, doubt: null };
 const CLUSTER = toClusterId('c3'.repeat(16));
-const WORDS = 'lose all after entry 20';
+const CONFIRMATION = 'lose all after entry 20';
 const platform = nodePlatform({ logger: silentLogger });
-const [GROUP] = groupsOf(toNetworkId('smalti'), KEYS.keys, platform.hasher) as [
-  ReturnType<typeof groupsOf>[0],
+const [GROUP] = deriveGroupIds(toNetworkId('smalti'), KEYS.keys, platform.hasher) as [
+  ReturnType<typeof deriveGroupIds>[0],
 ];
 let dir: string;
 let settings: RecoverSettings;
@@ -70,7 +70,7 @@ beforeEach(async () => {
     keyFile: 'unused',
     group: null,
     into: { data: join(dir, 'new'), listen: '127.0.0.1:9003', address: '127.0.0.1:9003' },
-    yes: WORDS,
+    yes: CONFIRMATION,
     json: true,
   };
   transport = await wsTransport({ ...platform, listen: '127.0.0.1:0' });
@@ -125,7 +125,7 @@ async function recover(changes: Partial<RecoverSettings> = {}, typed: string | n
 }
 
 /** Returns the contents of every file in the old directory, except the record of the lock holder. */
-function old(): Record<string, string> {
+function readOldFiles(): Record<string, string> {
   const names = readdirSync(settings.data).filter((name) => !name.startsWith('lock'));
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(settings.data, name), 'base64')]));
 }
@@ -161,7 +161,7 @@ async function start(data: string, changes: Partial<MemberSettings> = {}): Promi
 
 describe('smalti recover', () => {
   it('summarizes the surviving data and the possible loss, and changes nothing', async () => {
-    const before = old();
+    const before = readOldFiles();
     const { code, out } = await recover({ into: null, yes: null });
     expect(code).toBe(0);
     expect(JSON.parse(out)).toEqual({
@@ -178,14 +178,14 @@ describe('smalti recover', () => {
       term: 6,
       doubt: false,
       successor: null,
-      words: WORDS,
+      words: CONFIRMATION,
     });
     const { out: text } = await recover({ into: null, yes: null, json: false });
     expect(text).toMatch(/last entry +20, term 4, written 2023-11-14T22:13:20.020Z/);
     expect(text).toMatch(/uncertain +3 entries, 18 to 20: /);
     expect(text).toMatch(/everything that the group committed after entry 20\b/);
     expect(text).toMatch(/elections up to term 6/);
-    expect(old()).toEqual(before);
+    expect(readOldFiles()).toEqual(before);
     expect(readdirSync(dir)).toEqual(['old']);
   });
 
@@ -198,7 +198,7 @@ describe('smalti recover', () => {
   });
 
   it('does nothing without the confirmation phrase', async () => {
-    const before = old();
+    const before = readOldFiles();
     const refused = {
       code: 'BAD_OPTION',
       message: expect.stringMatching(/"lose all after entry 20"; nothing was changed/),
@@ -206,15 +206,15 @@ describe('smalti recover', () => {
     await expect(recover({ yes: null })).rejects.toMatchObject(refused);
     await expect(recover({ yes: 'lose all after entry 19' })).rejects.toMatchObject(refused);
     await expect(recover({ yes: null, json: false }, 'yes')).rejects.toMatchObject(refused);
-    expect(old()).toEqual(before);
+    expect(readOldFiles()).toEqual(before);
     expect(readdirSync(dir)).toEqual(['old']);
-    const { code, questions } = await recover({ yes: null, json: false }, ` ${WORDS}\n`);
+    const { code, questions } = await recover({ yes: null, json: false }, ` ${CONFIRMATION}\n`);
     expect(code).toBe(0);
-    expect(questions).toEqual([expect.stringContaining(WORDS)]);
+    expect(questions).toEqual([expect.stringContaining(CONFIRMATION)]);
   });
 
   it('creates the only member of a new cluster, and keeps nodes from using the old directory', async () => {
-    const before = old();
+    const before = readOldFiles();
     const facts = JSON.parse((await recover()).out).new;
     expect(facts).toMatchObject({ data: join(dir, 'new'), member: { id: 'n3', address: '127.0.0.1:9003' } });
     expect(facts.cluster).not.toBe(CLUSTER);
@@ -223,7 +223,7 @@ describe('smalti recover', () => {
       code: 'STORAGE_FOREIGN',
       message: expect.stringMatching(`cluster ${facts.cluster} .* ${join(dir, 'new')}`),
     });
-    const { 'given-up': _, ...after } = old();
+    const { 'given-up': _, ...after } = readOldFiles();
     expect(after).toEqual(before);
 
     const node = await start(join(dir, 'new'));
@@ -237,7 +237,7 @@ describe('smalti recover', () => {
   it.each([null, { ...FIRST, verify: false }])(
     'creates no new cluster while a member runs, even one with TLS',
     async (tls) => {
-      const before = old();
+      const before = readOldFiles();
       const { address: listen } = transport;
       await transport.close();
       transport = await wsTransport({ ...platform, listen, ...(tls === null ? {} : { tls }) });
@@ -266,7 +266,7 @@ describe('smalti recover', () => {
           /n1 is running\. Together with n3 that is a majority .* Nothing was changed/,
         ),
       });
-      expect(old()).toEqual(before);
+      expect(readOldFiles()).toEqual(before);
       expect(readdirSync(dir)).toEqual(['old']);
     },
   );
@@ -315,13 +315,13 @@ describe('smalti recover', () => {
     const file = openSync(path, 'r+');
     writeSync(file, Uint8Array.of((bytes[at] as number) ^ 1), 0, 1, at);
     closeSync(file);
-    const before = old();
+    const before = readOldFiles();
     for (const _ of [1, 2]) {
       const found = JSON.parse((await recover({ into: null })).out);
       expect(found).toMatchObject({ last: { index: 19 }, committed: 17, uncertain: 2, doubt: true });
     }
     expect((await recover({ into: null, json: false })).out).toMatch(/n3 itself acknowledged/);
-    expect(old()).toEqual(before);
+    expect(readOldFiles()).toEqual(before);
   });
 
   it('refuses a directory that is in use or does not belong to that node', async () => {
@@ -359,7 +359,7 @@ describe('with store plugins that write whenever they open', () => {
       await stop();
       const before = filesIn(dir);
       const { out } = await recover({ plugins: rewriting, into: null });
-      expect(JSON.parse(out)).toMatchObject({ words: WORDS });
+      expect(JSON.parse(out)).toMatchObject({ words: CONFIRMATION });
       expect(filesIn(dir)).toEqual(before);
     },
   );

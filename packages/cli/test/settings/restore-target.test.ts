@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { restoreTargetOf } from '../../src/settings/restore-target.ts';
+import { parseRestoreTarget } from '../../src/settings/restore-target.ts';
 
 const TIME = Date.UTC(2026, 11, 27, 10, 14, 59);
 
@@ -18,11 +18,11 @@ describe('the value of --to', () => {
     [`${TIME / 1_000}.25`, TIME + 250],
     [`@${TIME / 1_000}`, TIME],
   ])('%j is a time', (text, time) => {
-    expect(restoreTargetOf(text)).toEqual({ time });
+    expect(parseRestoreTarget(text)).toEqual({ time });
   });
 
   it('can be a log index', () => {
-    expect(restoreTargetOf('4711')).toEqual({ index: 4_711 });
+    expect(parseRestoreTarget('4711')).toEqual({ index: 4_711 });
   });
 
   it.each([
@@ -33,6 +33,6 @@ describe('the value of --to', () => {
     ['2026-12-27', /neither a log index nor a date with a time.*with the quotes/],
     ['0', /neither a log index/],
   ])('%j is refused', (text, message) => {
-    expect(() => restoreTargetOf(text)).toThrow(message);
+    expect(() => parseRestoreTarget(text)).toThrow(message);
   });
 });

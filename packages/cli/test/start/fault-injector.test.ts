@@ -6,8 +6,8 @@ import { FaultInjector } from '../../src/start/fault-injector.ts';
 /** A stand-in for a node's process, which records the actions taken on the node. */
 class FakeNode {
   readonly place: { readonly id: string; readonly http: string };
-  readonly done: string[] = [];
-  readonly told: ParentMessage[] = [];
+  readonly actions: string[] = [];
+  readonly messages: ParentMessage[] = [];
   alive = true;
   online = true;
   paused = false;
@@ -18,7 +18,7 @@ class FakeNode {
   }
 
   kill(signal: string): void {
-    this.done.push(signal);
+    this.actions.push(signal);
     this.alive = false;
   }
 
@@ -27,22 +27,22 @@ class FakeNode {
   }
 
   send(message: ParentMessage): void {
-    this.told.push(message);
+    this.messages.push(message);
   }
 }
 
 let nodes: FakeNode[];
 let faults: FaultInjector;
 
-const strike = (node: string, misfortune: 'kill' | 'pause' | 'cut-off' | 'heal') =>
+const injectFault = (node: string, misfortune: 'kill' | 'pause' | 'cut-off' | 'heal') =>
   faults.handle({ type: 'strike', node, misfortune });
 const states = () => {
-  const told = nodes[2]?.told.findLast((message) => message.type === 'rehearsal');
-  return told?.type === 'rehearsal' ? told.view.nodes.map(({ state }) => state) : [];
+  const last = nodes[2]?.messages.findLast((message) => message.type === 'rehearsal');
+  return last?.type === 'rehearsal' ? last.view.nodes.map(({ state }) => state) : [];
 };
 const writers = () =>
-  nodes.flatMap(({ place, told }) => {
-    const last = told.findLast((message) => message.type === 'write');
+  nodes.flatMap(({ place, messages }) => {
+    const last = messages.findLast((message) => message.type === 'write');
     return last?.type === 'write' && last.isWanted ? [place.id] : [];
   });
 
@@ -58,25 +58,25 @@ beforeEach(() => {
 });
 
 it('injects the requested faults, undoes them, and broadcasts the state of the nodes', () => {
-  strike('n1', 'kill');
-  strike('n2', 'pause');
+  injectFault('n1', 'kill');
+  injectFault('n2', 'pause');
   expect(states()).toEqual(['ended', 'paused', 'runs']);
-  strike('n1', 'heal');
-  strike('n2', 'heal');
-  strike('n3', 'cut-off');
-  strike('n9', 'kill');
+  injectFault('n1', 'heal');
+  injectFault('n2', 'heal');
+  injectFault('n3', 'cut-off');
+  injectFault('n9', 'kill');
   expect(states()).toEqual(['runs', 'runs', 'cut-off']);
-  expect(nodes[2]?.told).toContainEqual({ type: 'cut-off', isCutOff: true });
-  strike('n3', 'heal');
-  expect(nodes[2]?.told).toContainEqual({ type: 'cut-off', isCutOff: false });
+  expect(nodes[2]?.messages).toContainEqual({ type: 'cut-off', isCutOff: true });
+  injectFault('n3', 'heal');
+  expect(nodes[2]?.messages).toContainEqual({ type: 'cut-off', isCutOff: false });
 });
 
 it('keeps one node writing at a time, whichever node has a fault', () => {
   faults.handle({ type: 'write', isWanted: true });
   expect(writers()).toEqual(['n1']);
-  strike('n1', 'pause');
+  injectFault('n1', 'pause');
   expect(writers()).toEqual(['n2']);
-  strike('n1', 'heal');
+  injectFault('n1', 'heal');
   expect(writers()).toEqual(['n1']);
   faults.handle({ type: 'write', isWanted: false });
   expect(writers()).toEqual([]);

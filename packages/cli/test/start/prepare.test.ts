@@ -24,9 +24,9 @@ import {
   showCommand,
 } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { layoutOf } from '../../src/local-cluster/layout.ts';
+import { createLayout } from '../../src/local-cluster/layout.ts';
 import { readMarker, startedNodes, writeMarker } from '../../src/local-cluster/marker.ts';
-import { removeMade } from '../../src/start/fresh.ts';
+import { removeCreatedFiles } from '../../src/start/fresh.ts';
 import { nodeCommand } from '../../src/start/node-command.ts';
 import { checkPorts, type Prepared, prepare as prepareOnly } from '../../src/start/prepare.ts';
 
@@ -50,13 +50,13 @@ async function prepare(settings: StartSettings): Promise<Prepared> {
   return each;
 }
 
-async function settingsOf(changes: Partial<StartSettings> = {}): Promise<StartSettings> {
+async function createSettings(changes: Partial<StartSettings> = {}): Promise<StartSettings> {
   const basePort = changes.basePort ?? (await freeBase(changes.nodes ?? 3));
   return { nodes: 3, basePort, data, fresh: false, logLevel: 'info', ...changes };
 }
 
 /** Creates a group's directories as `start` leaves them. */
-function madeGroup(nodes = 3): void {
+function createGroup(nodes = 3): void {
   mkdirSync(data);
   writeFileSync(
     join(data, 'cluster.json'),
@@ -75,7 +75,7 @@ function madeGroup(nodes = 3): void {
 
 describe('preparing smalti start', () => {
   it('creates a marker, a key and a token that only their owner can access', async () => {
-    const { layout, made } = await prepare(await settingsOf());
+    const { layout, made } = await prepare(await createSettings());
     expect(made).toBe(true);
     expect(JSON.parse(readFileSync(layout.marker, 'utf8'))).toMatchObject({
       madeBy: 'smalti start',
@@ -89,10 +89,10 @@ describe('preparing smalti start', () => {
 
   it('records the addresses of its nodes for other commands, also when they change', async () => {
     expect(startedNodes(data)).toEqual([]);
-    const { layout, release } = await prepareOnly(await settingsOf());
+    const { layout, release } = await prepareOnly(await createSettings());
     await release();
     expect(startedNodes(data)).toEqual(layout.nodes);
-    const moved = await prepare(await settingsOf());
+    const moved = await prepare(await createSettings());
     expect(moved.layout.nodes).not.toEqual(layout.nodes);
     expect(startedNodes(data)).toEqual(moved.layout.nodes);
     writeFileSync(layout.marker, '{"nodes": "many"}');
@@ -100,8 +100,10 @@ describe('preparing smalti start', () => {
   });
 
   it('resumes with the existing data and the same number of nodes', async () => {
-    madeGroup(5);
-    const { layout, made } = await prepare(await settingsOf({ nodes: null, basePort: await freeBase(5) }));
+    createGroup(5);
+    const { layout, made } = await prepare(
+      await createSettings({ nodes: null, basePort: await freeBase(5) }),
+    );
     expect(made).toBe(false);
     expect(layout.nodes).toHaveLength(5);
     expect(readFileSync(layout.keyFile, 'utf8')).toBe('a key');
@@ -111,8 +113,8 @@ describe('preparing smalti start', () => {
     [['n1', 'n3'], 'b'],
     [['n1'], 'a'],
   ])('after a restore into n2 and the removal of %j, continues with cluster %s', async (removed, letter) => {
-    madeGroup();
-    const settings = await settingsOf();
+    createGroup();
+    const settings = await createSettings();
     await writeMarker(data, { nodes: 3, cluster: 'a'.repeat(32), basePort: settings.basePort });
     await RestoreMarker.create(join(data, 'n2'), 'b'.repeat(32));
     for (const id of removed) rmSync(join(data, id), { recursive: true });
@@ -124,47 +126,47 @@ describe('preparing smalti start', () => {
     mkdirSync(data);
     await writeMarker(data, { nodes: 3, cluster: null });
     for (const name of ['group.key', 'admin.token']) writeFileSync(join(data, name), '');
-    const { layout, made } = await prepare(await settingsOf({ nodes: null }));
+    const { layout, made } = await prepare(await createSettings({ nodes: null }));
     expect(made).toBe(false);
     for (const file of [layout.keyFile, layout.tokenFile])
       expect(readFileSync(file, 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
   });
 
   it('does not share a directory with another start', async () => {
-    await prepare(await settingsOf());
-    await expect(prepare(await settingsOf())).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
-    await expect(prepare(await settingsOf({ fresh: true }))).rejects.toMatchObject({
+    await prepare(await createSettings());
+    await expect(prepare(await createSettings())).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+    await expect(prepare(await createSettings({ fresh: true }))).rejects.toMatchObject({
       code: 'STORAGE_LOCKED',
     });
   });
 
   it("removes the state machine's directory for a fresh start, whatever it holds", async () => {
-    madeGroup(1);
+    createGroup(1);
     mkdirSync(join(data, 'n1/machine-state/tables'), { recursive: true });
     writeFileSync(join(data, 'n1/machine-state/tables/000001.ldb'), 'x');
-    expect((await prepare(await settingsOf({ nodes: 1, fresh: true }))).kept).toEqual([]);
+    expect((await prepare(await createSettings({ nodes: 1, fresh: true }))).kept).toEqual([]);
     expect(existsSync(join(data, 'n1/machine-state'))).toBe(false);
   });
 
   it('refuses a different number of nodes', async () => {
-    madeGroup(3);
-    await expect(prepare(await settingsOf({ nodes: 5 }))).rejects.toMatchObject({
+    createGroup(3);
+    await expect(prepare(await createSettings({ nodes: 5 }))).rejects.toMatchObject({
       code: 'BAD_OPTION',
       message: expect.stringMatching(/^--nodes 5: .* holds a group of 3; start it with --nodes 3/),
     });
   });
 
   it('refuses to resume without the key', async () => {
-    madeGroup();
+    createGroup();
     rmSync(join(data, 'group.key'));
-    await expect(prepare(await settingsOf())).rejects.toMatchObject({
+    await expect(prepare(await createSettings())).rejects.toMatchObject({
       code: 'STORAGE_FOREIGN',
       message: expect.stringMatching(/group.key is missing or empty, but n1 has data/),
     });
   });
 
   it('names the port that is in use, before changing anything', async () => {
-    const settings = await settingsOf();
+    const settings = await createSettings();
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(settings.basePort + 1_002, '127.0.0.1', resolve));
     await expect(prepare(settings)).rejects.toMatchObject({
@@ -172,11 +174,11 @@ describe('preparing smalti start', () => {
       message: `--base-port ${settings.basePort}: port ${settings.basePort + 1_002}, for HTTP of n2, is in use; stop the process that uses it, or choose another base port`,
     });
     expect(existsSync(data)).toBe(false);
-    madeGroup();
+    createGroup();
     await expect(prepare({ ...settings, fresh: true })).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });
     expect(readdirSync(join(data, 'n1'))).toHaveLength(5);
     await new Promise<void>((resolve) => server.close(() => resolve()));
-    await checkPorts(layoutOf(data, 3, settings.basePort), settings.basePort);
+    await checkPorts(createLayout(data, 3, settings.basePort), settings.basePort);
   });
 
   it.each([false, true])('H35: never uses a directory that is not its own (fresh: %s)', async (fresh) => {
@@ -188,11 +190,11 @@ describe('preparing smalti start', () => {
         /not created by smalti start: it contains precious.txt but no cluster.json/,
       ),
     };
-    await expect(prepare(await settingsOf({ fresh }))).rejects.toMatchObject(refused);
+    await expect(prepare(await createSettings({ fresh }))).rejects.toMatchObject(refused);
     writeFileSync(join(data, 'cluster.json'), '{"name": "something else"}');
-    await expect(prepare(await settingsOf({ fresh }))).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
+    await expect(prepare(await createSettings({ fresh }))).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
     writeFileSync(join(data, 'cluster.json'), 'not JSON');
-    await expect(prepare(await settingsOf({ fresh }))).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
+    await expect(prepare(await createSettings({ fresh }))).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
     expect(readdirSync(data)).toEqual(['cluster.json', 'precious.txt']);
   });
 
@@ -202,7 +204,7 @@ describe('preparing smalti start', () => {
       join(data, 'cluster.json'),
       '{"madeBy": "smalti start", "format": 2, "version": "9.0.0", "nodes": 3}',
     );
-    await expect(prepare(await settingsOf())).rejects.toMatchObject({
+    await expect(prepare(await createSettings())).rejects.toMatchObject({
       code: 'STORAGE_VERSION',
       message: expect.stringMatching(/created by smalti 9.0.0 in format 2/),
     });
@@ -210,7 +212,7 @@ describe('preparing smalti start', () => {
 
   it('refuses a path that is not a directory', async () => {
     writeFileSync(data, '');
-    await expect(prepare(await settingsOf())).rejects.toMatchObject({
+    await expect(prepare(await createSettings())).rejects.toMatchObject({
       code: 'STORAGE_ACCESS',
       message: `--data ${data}: is not a directory; choose another path`,
     });
@@ -219,14 +221,14 @@ describe('preparing smalti start', () => {
   it.skipIf(process.getuid?.() === 0)('refuses a directory that it may not read', async () => {
     mkdirSync(data);
     chmodSync(data, 0);
-    await expect(prepare(await settingsOf())).rejects.toMatchObject({ code: 'STORAGE_ACCESS' });
+    await expect(prepare(await createSettings())).rejects.toMatchObject({ code: 'STORAGE_ACCESS' });
     chmodSync(data, 0o700);
   });
 });
 
 describe('--fresh', () => {
   it('removes what smalti start created, and starts over', async () => {
-    madeGroup(3);
+    createGroup(3);
     const { lostAndFound: _, ...folders } = NODE_FOLDERS;
     for (const node of [join(data, 'n1'), join(data, 'n1', folders.beforeRemoval)]) {
       for (const name of Object.values(folders)) mkdirSync(join(node, name));
@@ -234,7 +236,7 @@ describe('--fresh', () => {
         writeFileSync(join(node, name), 'x');
       writeFileSync(join(node, folders.unfinishedRestore, 'identity'), 'x');
     }
-    const { made, kept, layout } = await prepare(await settingsOf({ fresh: true, nodes: 1 }));
+    const { made, kept, layout } = await prepare(await createSettings({ fresh: true, nodes: 1 }));
     expect({ made, kept }).toEqual({ made: true, kept: [] });
     const names = ['.smalti-start.lock', 'admin.token', 'cluster.json', 'group.key', 'start.lock'];
     expect(readdirSync(data).sort()).toEqual(names);
@@ -243,19 +245,19 @@ describe('--fresh', () => {
   });
 
   it('removes nothing while a node of an earlier start still runs', async () => {
-    madeGroup(3);
+    createGroup(3);
     const release = await lockDirectory(join(data, 'n2'), NODE_LOCK, 'nobody');
-    await expect(prepare(await settingsOf({ fresh: true }))).rejects.toMatchObject({
+    await expect(prepare(await createSettings({ fresh: true }))).rejects.toMatchObject({
       code: 'STORAGE_LOCKED',
       message: expect.stringMatching(/n2: a node is using it \(process \d+ on /),
     });
     for (const id of ['n1', 'n2', 'n3']) expect(existsSync(join(data, id, 'identity'))).toBe(true);
     await release();
-    expect((await prepare(await settingsOf({ fresh: true }))).kept).toEqual([]);
+    expect((await prepare(await createSettings({ fresh: true }))).kept).toEqual([]);
   });
 
   it('removes checkpoints and diverged states, and no other files beside them', async () => {
-    madeGroup(3);
+    createGroup(3);
     for (const id of ['n1', 'n2']) {
       const folder = join(data, id, 'checkpoints');
       mkdirSync(folder);
@@ -272,14 +274,14 @@ describe('--fresh', () => {
     mkdirSync(join(data, 'n1', 'diverged'));
     writeFileSync(join(data, 'n1', 'diverged', `42-${'a'.repeat(64)}.backup`), 'a state');
     writeFileSync(join(data, 'n2', 'checkpoints', 'notes.txt'), 'precious');
-    expect(await removeMade(data, { nodes: 3, cluster: null })).toEqual(['n2/checkpoints/notes.txt']);
+    expect(await removeCreatedFiles(data, { nodes: 3, cluster: null })).toEqual(['n2/checkpoints/notes.txt']);
     expect(readdirSync(data)).toEqual(['n2']);
     expect(readdirSync(join(data, 'n2'))).toEqual(['checkpoints']);
     expect(readdirSync(join(data, 'n2', 'checkpoints'))).toEqual(['notes.txt']);
   });
 
   it('keeps unrelated files, and follows no link', async () => {
-    madeGroup(3);
+    createGroup(3);
     const elsewhere = join(dir, 'elsewhere');
     mkdirSync(elsewhere);
     mkdirSync(join(elsewhere, 'checkpoints'));
@@ -292,7 +294,7 @@ describe('--fresh', () => {
     writeFileSync(join(data, 'notes.txt'), 'precious');
     writeFileSync(join(data, 'n1', 'notes.txt'), 'precious');
     mkdirSync(join(data, 'n3', 'wal-0000000002.log'));
-    expect(await removeMade(data, { nodes: 3, cluster: null })).toEqual([
+    expect(await removeCreatedFiles(data, { nodes: 3, cluster: null })).toEqual([
       'n1/before-removal/notes.txt',
       'n1/lost+found',
       'n1/notes.txt',
@@ -305,26 +307,26 @@ describe('--fresh', () => {
   });
 
   it('comes to the markers that prevent a start only after the data', async () => {
-    madeGroup(1);
+    createGroup(1);
     // Each of these is of the wrong type, so it is kept, and the result shows the order.
     for (const name of ['given-up', 'wal-0000000002.log']) mkdirSync(join(data, 'n1', name));
     writeFileSync(join(data, 'n1', 'restore-unfinished'), 'x');
-    const kept = await removeMade(data, { nodes: 1, cluster: null });
+    const kept = await removeCreatedFiles(data, { nodes: 1, cluster: null });
     expect(kept).toEqual(['n1/wal-0000000002.log', 'n1/given-up', 'n1/restore-unfinished']);
   });
 
   it('can be repeated after an interruption', async () => {
-    madeGroup(3);
+    createGroup(3);
     rmSync(join(data, 'n1'), { recursive: true });
     rmSync(join(data, 'group.key'));
-    expect(await removeMade(data, { nodes: 3, cluster: null })).toEqual([]);
+    expect(await removeCreatedFiles(data, { nodes: 3, cluster: null })).toEqual([]);
     expect(readdirSync(data)).toEqual([]);
   });
 });
 
 describe('the command line of a node', () => {
   it('has the announced ports, and the first node bootstraps the group', () => {
-    const layout = layoutOf('/data of mine', 3, 7_000);
+    const layout = createLayout('/data of mine', 3, 7_000);
     const [first, second] = layout.nodes;
     if (first === undefined || second === undefined) throw new Error('there are three');
     expect(first).toMatchObject({ resp: '127.0.0.1:7001', http: '127.0.0.1:8001', listen: '127.0.0.1:9001' });
@@ -337,15 +339,21 @@ describe('the command line of a node', () => {
   });
 
   it('has the certificate that smalti start was given', () => {
-    const [first] = layoutOf(data, 1, 7_000).nodes;
+    const [first] = createLayout(data, 1, 7_000).nodes;
     if (first === undefined) throw new Error('there is one');
     const tls = { certFile: 'a.crt', keyFile: 'a.key', optional: true };
-    const command = nodeCommand(['smalti'], layoutOf(data, 1, 7_000), first, { logLevel: 'warn', tls }, null);
+    const command = nodeCommand(
+      ['smalti'],
+      createLayout(data, 1, 7_000),
+      first,
+      { logLevel: 'warn', tls },
+      null,
+    );
     expect(command.join(' ')).toMatch(/--tls-cert-file a\.crt --tls-key-file a\.key --tls-optional/);
   });
 
   it('names the cluster once it is known, and then does not bootstrap', () => {
-    const layout = layoutOf(data, 3, 7_000);
+    const layout = createLayout(data, 3, 7_000);
     const cluster = 'c'.repeat(32);
     for (const place of layout.nodes) {
       const command = nodeCommand(['node', 'main.js'], layout, place, { logLevel: 'warn' }, cluster);
@@ -355,9 +363,9 @@ describe('the command line of a node', () => {
   });
 
   it('is remembered in the marker', async () => {
-    madeGroup(3);
+    createGroup(3);
     await writeMarker(data, { nodes: 3, cluster: 'c'.repeat(32) });
-    expect((await prepare(await settingsOf())).cluster).toBe('c'.repeat(32));
+    expect((await prepare(await createSettings())).cluster).toBe('c'.repeat(32));
     await expect(
       writeMarker(data, { nodes: 3, cluster: 'x' }).then(() => readMarker(data)),
     ).rejects.toMatchObject({

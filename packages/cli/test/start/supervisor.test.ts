@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { layoutOf } from '../../src/local-cluster/layout.ts';
+import { createLayout } from '../../src/local-cluster/layout.ts';
 import { ChildNode } from '../../src/start/child-node.ts';
 import { Supervisor } from '../../src/start/supervisor.ts';
 
@@ -15,7 +15,7 @@ it('treats a forwarded Ctrl-C as the same request, and kills the nodes on a late
   const settings = { nodes: 1, basePort: 7_000, data, fresh: false, logLevel: 'info' } as const;
   const program = [process.execPath, '--eval', 'setTimeout(() => {}, 30_000)', '--'];
   const output = { out() {}, error() {} };
-  const supervisor = new Supervisor(layoutOf(data, 1, 7_000), settings, program, output, null, () => {});
+  const supervisor = new Supervisor(createLayout(data, 1, 7_000), settings, program, output, null, () => {});
   const kill = vi.spyOn(ChildNode.prototype, 'kill');
   const now = vi.spyOn(performance, 'now').mockReturnValue(1_000);
   const ended = supervisor.run();
@@ -40,7 +40,7 @@ it('prints the warning of a node', async () => {
   };
   const program = [process.execPath, '--eval', script, '--'];
   const supervisor = new Supervisor(
-    layoutOf(data, 1, 7_000),
+    createLayout(data, 1, 7_000),
     settings,
     program,
     { out() {}, error },

@@ -9,9 +9,9 @@ import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { showCommand } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { layoutOf, type NodePlace } from '../../src/local-cluster/layout.ts';
+import { createLayout, type NodeLayout } from '../../src/local-cluster/layout.ts';
 import { ChildNode } from '../../src/start/child-node.ts';
-import { removeMade } from '../../src/start/fresh.ts';
+import { removeCreatedFiles } from '../../src/start/fresh.ts';
 
 /** Makes removals fail with EBUSY: once for each name in `scanned`, and always for a lock file that is held. */
 function refuseOpenFiles(scanned: Set<string>): void {
@@ -55,7 +55,7 @@ it('--fresh deletes no file that it holds open, and retries files that another p
   for (const name of ['n1/identity', 'n1/.smalti-lock', 'n1.log']) writeFileSync(join(data, name), '');
   const scanned = new Set(['identity', 'n1', 'n1.log']);
   refuseOpenFiles(scanned);
-  expect(await removeMade(data, { nodes: 1, cluster: null })).toEqual([]);
+  expect(await removeCreatedFiles(data, { nodes: 1, cluster: null })).toEqual([]);
   expect(readdirSync(data)).toEqual([]);
   expect(scanned.size).toBe(0);
 });
@@ -72,7 +72,7 @@ describe('a node without signals', () => {
     process.on('disconnect', () => process.exit(0));`;
 
   async function pausedNode(): Promise<ChildNode> {
-    const place = layoutOf(data, 1, 7_000).nodes[0] as NodePlace;
+    const place = createLayout(data, 1, 7_000).nodes[0] as NodeLayout;
     const command = [process.execPath, '--input-type=module', '--eval', program, join(data, 'resumed')];
     const node = onWindows(
       () => new ChildNode(place, command, { changed() {}, advanced() {}, warned() {}, requested() {} }),

@@ -8,9 +8,9 @@ type Done = Parameters<WriteBytes>[1];
 class Descriptor {
   written = '';
   /** The number of bytes accepted before writes fail. With `EAGAIN`, the rest is written later. */
-  room = Number.POSITIVE_INFINITY;
+  capacity = Number.POSITIVE_INFINITY;
   error = 'ENOSPC';
-  readonly #asked: { readonly bytes: Uint8Array; readonly done: Done }[] = [];
+  readonly #pendingWrites: { readonly bytes: Uint8Array; readonly done: Done }[] = [];
   readonly #timers: (() => void)[] = [];
   readonly clock: Clock = {
     now: () => 0,
@@ -21,41 +21,41 @@ class Descriptor {
     },
   };
   readonly output = new LogOutput(
-    (bytes, done) => void this.#asked.push({ bytes, done }),
+    (bytes, done) => void this.#pendingWrites.push({ bytes, done }),
     (count, because) => this.output.write(`${count} lost: ${because}\n`),
     this.clock,
   );
 
   /** Completes writes until none is pending. */
-  answer(): void {
-    for (let each = this.#asked.shift(); each !== undefined; each = this.#asked.shift()) {
+  completeWrites(): void {
+    for (let each = this.#pendingWrites.shift(); each !== undefined; each = this.#pendingWrites.shift()) {
       const { bytes, done } = each;
-      const count = Math.min(bytes.length, this.room);
+      const count = Math.min(bytes.length, this.capacity);
       if (count === 0) {
         done(Object.assign(new Error(this.error), { code: this.error }), 0);
         continue;
       }
-      this.room -= count;
+      this.capacity -= count;
       this.written += Buffer.from(bytes.subarray(0, count)).toString();
       done(null, count);
     }
   }
 
-  later(): void {
+  fireTimers(): void {
     for (const fire of this.#timers.splice(0)) fire();
-    this.answer();
+    this.completeWrites();
   }
 
-  say(...lines: readonly string[]): void {
+  writeLines(...lines: readonly string[]): void {
     for (const line of lines) this.output.write(`${line}\n`);
-    this.answer();
+    this.completeWrites();
   }
 }
 
 describe('log output', () => {
   it('writes lines in order, however few bytes each write accepts', () => {
     const to = new Descriptor();
-    to.say('a', 'b', 'ü');
+    to.writeLines('a', 'b', 'ü');
     expect(to.written).toBe('a\nb\nü\n');
   });
 
@@ -63,43 +63,43 @@ describe('log output', () => {
     'drops output that fails with %s, and reports how much',
     (error) => {
       const to = new Descriptor();
-      Object.assign(to, { room: 0, error });
-      to.say('a');
-      to.say('b', 'c');
-      to.room = Number.POSITIVE_INFINITY;
-      to.say('d');
-      to.say('e');
+      Object.assign(to, { capacity: 0, error });
+      to.writeLines('a');
+      to.writeLines('b', 'c');
+      to.capacity = Number.POSITIVE_INFINITY;
+      to.writeLines('d');
+      to.writeLines('e');
       expect(to.written).toBe(`d\n3 lost: ${error}\ne\n`);
     },
   );
 
   it('does not join a partial line to the next one, and counts it', () => {
     const to = new Descriptor();
-    to.room = 3;
-    to.say('a', 'bcd', 'e');
-    to.say('f');
-    to.room = Number.POSITIVE_INFINITY;
-    to.say('g');
+    to.capacity = 3;
+    to.writeLines('a', 'bcd', 'e');
+    to.writeLines('f');
+    to.capacity = Number.POSITIVE_INFINITY;
+    to.writeLines('g');
     expect(to.written).toBe('a\nb\ng\n3 lost: ENOSPC\n');
   });
 
   it('waits for a slow reader, and drops the excess', () => {
     const to = new Descriptor();
-    Object.assign(to, { room: 2, error: 'EAGAIN' });
-    to.say('first');
-    to.later();
+    Object.assign(to, { capacity: 2, error: 'EAGAIN' });
+    to.writeLines('first');
+    to.fireTimers();
     expect(to.written).toBe('fi');
     const long = 'x'.repeat(1024);
-    for (let i = 0; i < 2_000; i++) to.say(long);
-    to.room = Number.POSITIVE_INFINITY;
-    to.later();
+    for (let i = 0; i < 2_000; i++) to.writeLines(long);
+    to.capacity = Number.POSITIVE_INFINITY;
+    to.fireTimers();
     const lines = to.written.split('\n');
     expect(lines[0]).toBe('first');
     const kept = lines.filter((line) => line === long).length;
     // The loss is reported immediately, because the next line may not come for a long time.
     expect(lines.slice(-2)).toEqual([`${2_000 - kept} lost: the output is not being read`, '']);
     expect(kept * 1025).toBeLessThan(600_000);
-    to.say('last');
+    to.writeLines('last');
     expect(to.written.endsWith('\nlast\n')).toBe(true);
   });
 
@@ -108,7 +108,7 @@ describe('log output', () => {
     for (const line of ['a\n', 'b\n', 'c\n']) to.output.write(line);
     // The operating system is already writing the first line.
     expect(Buffer.from(to.output.takeWaiting()).toString()).toBe('b\nc\n');
-    to.answer();
+    to.completeWrites();
     expect(to.written).toBe('a\n');
   });
 });

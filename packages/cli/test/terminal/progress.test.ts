@@ -58,7 +58,7 @@ describe('withProgress', () => {
     const seen = { now: 0, written: '' };
     const write = (text: string) => (seen.written += text);
     const statusLine = new StatusLine(write, () => 60);
-    const error = (text: string): void => statusLine.above(() => write(text));
+    const error = (text: string): void => statusLine.printAbove(() => write(text));
     return { seen, output: { error, statusLine }, now: () => seen.now };
   }
 

@@ -48,12 +48,12 @@ class LoggedCalendar implements ArchiveCalendar {
   }
 
   leadMs(): number {
-    return this.#applied().leadMs;
+    return this.#appliedLead().leadMs;
   }
 
   async leadAt({ index }: Pick<LogPoint, 'index'>): Promise<number> {
     const { log } = this.#deps;
-    const applied = this.#applied();
+    const applied = this.#appliedLead();
     for await (const next of changesIn(log, index + 1, applied.index))
       return /* mark: lead-before-tick */ next.previousMs;
     let { leadMs } = applied;
@@ -63,15 +63,15 @@ class LoggedCalendar implements ArchiveCalendar {
 
   async date(entries: readonly Entry[], previousMs: number | undefined) {
     const first = entries[0] as Entry;
-    const change = entries.findIndex((entry, i) => i > 0 && changeBy(entry) !== null);
+    const change = entries.findIndex((entry, i) => i > 0 && leadChangeOf(entry) !== null);
     // The previous lead is checked unless it is the present one, because the group may have had a machine without calendar time.
     const leadMs =
-      changeBy(first)?.leadMs ?? (previousMs === this.leadMs() ? previousMs : await this.leadAt(first));
+      leadChangeOf(first)?.leadMs ?? (previousMs === this.leadMs() ? previousMs : await this.leadAt(first));
     return { count: change < 0 ? entries.length : change, leadMs: /* mark: lead-at-entry */ leadMs };
   }
 
   /** Reads the lead from the state machine, because `status().clock` lacks it on a leader that has lost its quorum. */
-  #applied(): { readonly index: number; readonly leadMs: number } {
+  #appliedLead(): { readonly index: number; readonly leadMs: number } {
     const status = this.#deps.group.status();
     const leadMs = /* mark: applied-lead */ this.#deps.machine.calendarLead?.(status.machineVersion.inForce);
     // A damaged paged state has no lead, and 0 would give wrong dates.
@@ -112,7 +112,7 @@ class EstimatedCalendar implements ArchiveCalendar {
   }
 }
 
-function changeBy(entry: Entry): CalendarLeadChange | null {
+function leadChangeOf(entry: Entry): CalendarLeadChange | null {
   return entry.kind === EntryKind.tick ? decodeCalendarLeadChange(payloadOf(entry)) : null;
 }
 
@@ -128,7 +128,7 @@ async function* changesIn(
         `the log was compacted at index ${next} before the upload was dated; the next upload begins at a later checkpoint`,
       );
     for (const entry of entries) {
-      const change = changeBy(entry);
+      const change = leadChangeOf(entry);
       if (change !== null && entry.index <= last) yield change;
     }
     next += entries.length;

@@ -23,7 +23,7 @@ export class ArchiveMemory {
   #remembered: Remembered | null = null;
   #isClosed = false;
   /** The file operations, which run one after another. */
-  #work: Promise<void> = Promise.resolve();
+  #fileQueue: Promise<void> = Promise.resolve();
 
   private constructor(data: string) {
     this.#data = data;
@@ -45,30 +45,30 @@ export class ArchiveMemory {
   }
 
   pointsOf(cluster: string): readonly LogPoint[] {
-    const { elections, uploaded } = this.#of(cluster);
+    const { elections, uploaded } = this.#recordFor(cluster);
     return uploaded === null ? elections : [...elections, uploaded];
   }
 
   hasUploaded(cluster: string, location: string): boolean {
-    return this.#of(cluster).uploaded?.location === location;
+    return this.#recordFor(cluster).uploaded?.location === location;
   }
 
   noteElection(cluster: string, point: LogPoint): void {
-    const remembered = this.#of(cluster);
+    const remembered = this.#recordFor(cluster);
     this.#save({ ...remembered, elections: [...remembered.elections, point].slice(-MAX_ELECTIONS) });
   }
 
   noteUpload(cluster: string, location: string, { index, time }: LogPoint): void {
-    this.#save({ ...this.#of(cluster), uploaded: { location, index, time } });
+    this.#save({ ...this.#recordFor(cluster), uploaded: { location, index, time } });
   }
 
   /** Waits for the pending writes. An upload that ends later must not write into a directory that the node has released. */
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#work;
+    return this.#fileQueue;
   }
 
-  #of(cluster: string): Remembered {
+  #recordFor(cluster: string): Remembered {
     return this.#remembered?.cluster === cluster
       ? this.#remembered
       : { cluster, elections: [], uploaded: null };
@@ -78,7 +78,7 @@ export class ArchiveMemory {
     this.#remembered = remembered;
     if (this.#data === '' || this.#isClosed) return;
     const file = join(this.#data, NODE_FILES.archiveMemory);
-    this.#work = this.#work
+    this.#fileQueue = this.#fileQueue
       .then(() => writeFile(`${file}.new`, `${JSON.stringify(remembered)}\n`, { mode: 0o600 }))
       .then(() => rename(`${file}.new`, file))
       .catch(() => {});

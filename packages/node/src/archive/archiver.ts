@@ -134,7 +134,7 @@ export class Archiver {
 
   heard({ type }: GroupEvent): void {
     // The log is compacted after a checkpoint.
-    if (type === 'checkpoint') this.#leadership?.log.hurry();
+    if (type === 'checkpoint') this.#leadership?.log.requestUpload();
     if (type === 'leader' && this.#previous !== null)
       this.#previous.hasSuccessor ||= this.#knowsOtherLeader();
     if (type === 'role' || type === 'checkpoint' || type === 'stopped') this.#check();
@@ -221,7 +221,7 @@ export class Archiver {
     const leadership = this.#leadership;
     leadership.log.check();
     if (leadership.isBusy || now < leadership.retryAt) return;
-    const newest = this.#newest();
+    const newest = this.#newestCheckpoint();
     const isNew = newest !== undefined && newest.anchor.index !== leadership.uploaded;
     // If a copy has continued the path of an idle group, only new entries give that group a path of its own.
     const isForked = !isNew && uploader.hasSecondWriter && !leadership.hasAnsweredFork;
@@ -243,8 +243,8 @@ export class Archiver {
     const isOfTerm = ({ anchor }: Manifest): boolean =>
       !leadership.ended.signal.aborted || anchor.index <= leadership.lastCommit;
     // An upload of a checkpoint changes the archive, and lists it too.
-    const unlessBusy = async (look: () => Promise<boolean>): Promise<boolean> =>
-      !leadership.isBusy && (await look()) && !leadership.isBusy;
+    const unlessBusy = async (check: () => Promise<boolean>): Promise<boolean> =>
+      !leadership.isBusy && (await check()) && !leadership.isBusy;
     const log: LogArchiver = new LogArchiver({
       uploader: logUploader({
         cluster,
@@ -319,7 +319,7 @@ export class Archiver {
       const startedAt = clock.now();
       // In an idle group this returns the last checkpoint, and the upload only confirms that the archive still has it.
       if (isScheduled) await checkpoints.take({ timeoutMs: CHECKPOINT_TIMEOUT_MS, signal });
-      const manifest = this.#newest();
+      const manifest = this.#newestCheckpoint();
       if (manifest === undefined) throw new Error('this node has no agreed checkpoint');
       const { index, time } = await this.#upload(manifest, leadership);
       memory.noteUpload(leadership.cluster, client.location, { index, time });
@@ -382,7 +382,7 @@ export class Archiver {
   }
 
   /** Returns the newest agreed checkpoint, unless the log no longer has the entries after it, which are needed to date it. */
-  #newest(): Manifest | undefined {
+  #newestCheckpoint(): Manifest | undefined {
     const manifests = this.#deps.checkpoints.store.manifests();
     return manifests.findLast(({ agreed, anchor }) => agreed && anchor.index >= this.#log.base);
   }

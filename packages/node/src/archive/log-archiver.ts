@@ -54,11 +54,11 @@ export class LogArchiver {
   /** Makes the next check upload the log, and verify that it follows a checkpoint in the archive. */
   refresh(): void {
     this.#deps.uploader.refresh();
-    this.hurry();
+    this.requestUpload();
   }
 
   /** Makes the next check upload the log. */
-  hurry(): void {
+  requestUpload(): void {
     this.#nextAt = 0;
   }
 

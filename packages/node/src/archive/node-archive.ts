@@ -72,7 +72,7 @@ export class NodeArchive {
         const chunks = await source.open(...args);
         return {
           has: (name) => chunks.has(name),
-          plan: (names, maxBytes) => chunks.plan(names, maxBytes).map((read) => this.#counted(read)),
+          plan: (names, maxBytes) => chunks.plan(names, maxBytes).map((read) => this.#withByteCount(read)),
         };
       },
     };
@@ -132,7 +132,7 @@ export class NodeArchive {
     return this.#archiver;
   }
 
-  #counted(read: ChunkRead): ChunkRead {
+  #withByteCount(read: ChunkRead): ChunkRead {
     const run: ChunkRead['run'] = async (signal) => {
       const chunks = await read.run(signal);
       for (const chunk of chunks) this.#receivedBytes += chunk?.length ?? 0;

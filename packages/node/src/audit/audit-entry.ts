@@ -16,7 +16,7 @@ export interface AuditEntry {
 /** The fields of an audit entry that the admin operation supplies. */
 export type AuditOrder = Omit<AuditEntry, 'time' | 'node'>;
 
-const ORDERS: readonly unknown[] = [
+const OPERATIONS: readonly unknown[] = [
   'members',
   'transfer',
   'skip',
@@ -29,13 +29,13 @@ const ORDERS: readonly unknown[] = [
 const MAX_CHARACTERS = 1_200;
 
 /** Returns the entry with its texts truncated. */
-export function bounded({ time, node, order, detail, by, outcome }: AuditEntry): AuditEntry {
+export function truncateEntry({ time, node, order, detail, by, outcome }: AuditEntry): AuditEntry {
   const [what, who, end] = [detail, by, outcome].map((text) => text.slice(0, MAX_CHARACTERS));
   return { time, node, order, detail: what ?? '', by: who ?? '', outcome: end ?? '' };
 }
 
 /** Parses a line of the audit file. Returns null if the line is invalid, since the file may have been edited. */
-export function entryOf(line: string): AuditEntry | null {
+export function parseAuditEntry(line: string): AuditEntry | null {
   let value: Partial<Record<keyof AuditEntry, unknown>> | null;
   try {
     value = JSON.parse(line) as typeof value;
@@ -46,7 +46,7 @@ export function entryOf(line: string): AuditEntry | null {
   const { time, node, order, detail, by, outcome } = value;
   const isEntry =
     Number.isFinite(time) &&
-    ORDERS.includes(order) &&
+    OPERATIONS.includes(order) &&
     [node, detail, by, outcome].every((text) => typeof text === 'string');
-  return isEntry ? bounded(value as AuditEntry) : null;
+  return isEntry ? truncateEntry(value as AuditEntry) : null;
 }

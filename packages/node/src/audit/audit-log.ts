@@ -5,12 +5,12 @@ import { type Clock, type Logger, silentLogger } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
 import { NODE_FILES } from '../data-directory/layout.ts';
 import { replaceFile } from '../data-directory/replace-file.ts';
-import { type AuditEntry, type AuditOrder, bounded, entryOf } from './audit-entry.ts';
+import { type AuditEntry, type AuditOrder, parseAuditEntry, truncateEntry } from './audit-entry.ts';
 
 /** The maximum number of entries. Beyond it, the oldest are dropped. */
 const MAX_AUDIT_ENTRIES = 500;
 /** A file with `MAX_AUDIT_ENTRIES` entries cannot exceed this size, in bytes. */
-const LARGEST_FILE = 16 * 1024 * 1024;
+const MAX_FILE_BYTES = 16 * 1024 * 1024;
 /** The delay before a failed write is retried, and the longest that `close` waits for a write. */
 const RETRY_MS = 60_000;
 const CLOSE_MS = 1_000;
@@ -54,7 +54,7 @@ export class AuditLog {
 
   record(order: AuditOrder): AuditEntry {
     const { clock, logger } = this.#deps;
-    const entry = bounded({ time: clock.wallNow(), node: this.#node, ...order });
+    const entry = truncateEntry({ time: clock.wallNow(), node: this.#node, ...order });
     this.#entries = [...this.#entries, entry].slice(-MAX_AUDIT_ENTRIES);
     const { time: _, node: __, ...facts } = entry;
     logger.info(`audit: ${entry.detail}`, { audit: true, ...facts });
@@ -118,9 +118,9 @@ export async function readAudit(directory: string): Promise<readonly AuditEntry[
   const file = join(directory, NODE_FILES.audit);
   try {
     const found = await stat(file);
-    if (!found.isFile() || found.size > LARGEST_FILE) return [];
+    if (!found.isFile() || found.size > MAX_FILE_BYTES) return [];
     const lines = (await readFile(file, 'utf8')).split('\n');
-    return lines.flatMap((line) => entryOf(line) ?? []).slice(-MAX_AUDIT_ENTRIES);
+    return lines.flatMap((line) => parseAuditEntry(line) ?? []).slice(-MAX_AUDIT_ENTRIES);
   } catch {
     return [];
   }

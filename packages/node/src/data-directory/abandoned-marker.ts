@@ -33,7 +33,7 @@ export async function markAbandoned(directory: string, { cluster, data }: Succes
 }
 
 /** Returns the cluster that superseded the directory; null if the directory was not abandoned. */
-export async function successorOf(directory: string): Promise<Successor | null> {
+export async function readSuccessor(directory: string): Promise<Successor | null> {
   let text: string;
   try {
     text = await readFile(join(directory, NODE_FILES.abandoned), 'utf8');
@@ -56,7 +56,7 @@ export async function successorOf(directory: string): Promise<Successor | null> 
  * @throws SmaltiError `STORAGE_FOREIGN` saying what to do.
  */
 export async function refuseAbandoned(directory: string, setting = '--data'): Promise<void> {
-  const successor = await successorOf(directory);
+  const successor = await readSuccessor(directory);
   if (successor === null) return;
   const { cluster, data } = successor;
   const text =

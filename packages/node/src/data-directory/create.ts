@@ -11,7 +11,7 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
   const path = resolve(directory);
   try {
     const found = await stat(path);
-    if (!found.isDirectory()) throw denied(setting, path, 'is not a directory; choose another path');
+    if (!found.isDirectory()) throw accessError(setting, path, 'is not a directory; choose another path');
     await access(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (error) {
     if (error instanceof SmaltiError) throw error;
@@ -19,7 +19,7 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
     // `ENOTDIR` means that a file stands in place of one of the parent directories.
     if (code === 'ENOENT' || code === 'ENOTDIR') return await checkParent(path, setting);
     const rule = `is not readable and writable (${code}); fix its permissions, or choose another path`;
-    throw denied(setting, path, rule, error);
+    throw accessError(setting, path, rule, error);
   }
 }
 
@@ -31,7 +31,7 @@ export async function makeDirectory(directory: string, setting = '--data'): Prom
   const path = resolve(directory);
   try {
     // Create each level separately: `recursive` retries forever on a file system that allows no directories, such as /proc.
-    for (const each of await missingIn(path)) {
+    for (const each of await missingDirectories(path)) {
       await makeOne(each);
       // Sync now, because later code that finds the directory assumes that it survives a power loss.
       await syncFolder(dirname(each));
@@ -39,20 +39,20 @@ export async function makeDirectory(directory: string, setting = '--data'): Prom
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (code !== 'ENOSPC' && code !== 'EDQUOT')
-      throw denied(setting, path, `cannot be created (${code}); choose another path`, error);
+      throw accessError(setting, path, `cannot be created (${code}); choose another path`, error);
     const message = `${setting} ${path}: cannot be created because the disk is full (${code}); free some space`;
     throw new SmaltiError('STORAGE_FULL', message, { cause: error, retryable: true, details: { path } });
   }
 }
 
 /** Returns the missing directories of a path, outermost first. */
-async function missingIn(path: string): Promise<string[]> {
+async function missingDirectories(path: string): Promise<string[]> {
   const missing: string[] = [];
-  for (let at = path; at !== dirname(at) && !(await isThere(at)); at = dirname(at)) missing.unshift(at);
+  for (let at = path; at !== dirname(at) && !(await exists(at)); at = dirname(at)) missing.unshift(at);
   return missing;
 }
 
-export async function isThere(path: string): Promise<boolean> {
+export async function exists(path: string): Promise<boolean> {
   return (await stat(path).catch(() => null)) !== null;
 }
 
@@ -61,7 +61,7 @@ async function makeOne(path: string): Promise<void> {
     await mkdir(path, { mode: 0o700 });
   } catch (error) {
     // Another process may have created it first.
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !(await isThere(path))) throw error;
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !(await exists(path))) throw error;
   }
 }
 
@@ -70,17 +70,18 @@ async function checkParent(path: string, setting: string): Promise<void> {
   for (let above = dirname(path); ; above = dirname(above)) {
     try {
       const found = await stat(above);
-      if (!found.isDirectory()) throw denied(setting, path, `cannot be created: ${above} is not a directory`);
+      if (!found.isDirectory())
+        throw accessError(setting, path, `cannot be created: ${above} is not a directory`);
       return await access(above, constants.W_OK | constants.X_OK);
     } catch (error) {
       if (error instanceof SmaltiError) throw error;
       const { code } = error as NodeJS.ErrnoException;
       if ((code === 'ENOENT' || code === 'ENOTDIR') && above !== dirname(above)) continue;
-      throw denied(setting, path, `cannot be created: ${above} is not writable (${code})`, error);
+      throw accessError(setting, path, `cannot be created: ${above} is not writable (${code})`, error);
     }
   }
 }
 
-function denied(setting: string, path: string, rule: string, cause?: unknown): SmaltiError {
+function accessError(setting: string, path: string, rule: string, cause?: unknown): SmaltiError {
   return new SmaltiError('STORAGE_ACCESS', `${setting} ${path}: ${rule}`, { cause, details: { path } });
 }

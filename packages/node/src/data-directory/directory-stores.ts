@@ -58,7 +58,7 @@ export interface ReadOnlyAccess {
 }
 
 /** The directory was written by another store than the configured one. The code is `STORAGE_FOREIGN`. */
-export class OtherStore extends SmaltiError {
+export class StoreMismatch extends SmaltiError {
   constructor(kind: StoreKind, directory: string, writtenBy: string, configured: string) {
     const advice =
       writtenBy === STORES[kind].builtIn
@@ -114,19 +114,19 @@ export class DirectoryStores {
     const { node, accept = () => {}, progress = () => {}, wal = {} } = given;
     const factory = this.#plugins.given.logStore ?? openWal;
     const isBuiltIn = factory === openWal;
-    const recorded = await this.#recordOf('logStore', directory, isBuiltIn);
-    if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseHeld(directory);
+    const recorded = await this.#readRecord('logStore', directory, isBuiltIn);
+    if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseLocked(directory);
     const isCopied =
       !isBuiltIn && this.#access !== undefined && !(await isKeptElsewhere('logStore', directory));
     if (isCopied && this.#access?.readOnly === true) await this.#lockOriginal(directory);
-    const place = await this.#placeOf('logStore', directory, platform, isBuiltIn, isCopied);
+    const place = await this.#createContext('logStore', directory, platform, isBuiltIn, isCopied);
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
     const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
     await closedOnError(store, async () => {
       // If the lock is already held at this point, the log store has taken it.
       if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared') await this.#holdLock(place.disk);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
-        throw otherLog(directory, store, isCopied);
+        throw logMismatchError(directory, store, isCopied);
       accept(store.groups);
       if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
       // These checkpoints belong to a log that was lost with the previous process.
@@ -145,7 +145,7 @@ export class DirectoryStores {
     const given = this.#plugins.given.checkpointStore ?? openChunks;
     const isBuiltIn = given === openChunks;
     if (this.#access === undefined) await makeDirectory(directory);
-    const recorded = await this.#recordOf('checkpointStore', directory, isBuiltIn);
+    const recorded = await this.#readRecord('checkpointStore', directory, isBuiltIn);
     const factory =
       isBuiltIn && this.#access !== undefined
         ? (context: CheckpointStoreContext) => openChunks({ ...context, options: READ_ONLY_CHUNKS })
@@ -155,7 +155,7 @@ export class DirectoryStores {
       !isBuiltIn &&
       this.#access?.readOnly === 'shared' &&
       !(await isKeptElsewhere('checkpointStore', directory));
-    const place = await this.#placeOf('checkpointStore', directory, platform, isBuiltIn, isCopied);
+    const place = await this.#createContext('checkpointStore', directory, platform, isBuiltIn, isCopied);
     const store = await this.#open('checkpointStore', factory, { ...place, owner }, recorded);
     if (this.#access === undefined && recorded === null)
       await closedOnError(store, () => record('checkpointStore', directory, store, owner));
@@ -181,17 +181,17 @@ export class DirectoryStores {
     { descriptor: { name }, durable }: Store,
   ): Promise<void> {
     if (this.#watch === null || name === STORES[kind].builtIn || !durable) return;
-    await watchPluginFiles(this.#watch, resolvePath(directory), name, await filesOf(kind, directory));
+    await watchPluginFiles(this.#watch, resolvePath(directory), name, await listStoreFiles(kind, directory));
   }
 
-  async #recordOf(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
+  async #readRecord(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
     const recorded = await readStoreRecord(directory);
     if (recorded !== null && isBuiltIn)
-      throw new OtherStore(kind, directory, recorded.name, STORES[kind].builtIn);
+      throw new StoreMismatch(kind, directory, recorded.name, STORES[kind].builtIn);
     return recorded;
   }
 
-  async #placeOf(
+  async #createContext(
     kind: StoreKind,
     directory: string,
     platform: Platform,
@@ -231,15 +231,16 @@ export class DirectoryStores {
     const { builtIn, identity } = STORES[kind];
     const identityFile = await readFile(join(directory, IDENTITY_FILE), 'utf8').catch(() => '');
     const writtenBy = recorded?.name ?? (identityFile.startsWith(identity) ? builtIn : null);
-    const hadFiles = (await filesOf(kind, directory)).length > 0;
+    const hadFiles = (await listStoreFiles(kind, directory)).length > 0;
     const store = await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
       throw this.#explain(error, recorded);
     });
     if (writtenBy === null || writtenBy === store.descriptor.name) return store;
     await close(store);
     if (!hadFiles && this.#access === undefined)
-      for (const name of await filesOf(kind, directory)) await rm(join(directory, name), { force: true });
-    throw new OtherStore(kind, directory, writtenBy, store.descriptor.name);
+      for (const name of await listStoreFiles(kind, directory))
+        await rm(join(directory, name), { force: true });
+    throw new StoreMismatch(kind, directory, writtenBy, store.descriptor.name);
   }
 
   /** Explains why a store did not open. The result names the data directory instead of its copy. */
@@ -282,14 +283,14 @@ export class DirectoryStores {
 }
 
 /** Refuses a directory that a process on this machine has locked. It takes no lock itself. @throws SmaltiError `STORAGE_LOCKED`. */
-export async function refuseHeld(directory: string): Promise<void> {
+export async function refuseLocked(directory: string): Promise<void> {
   const holder = await findHolder(directory, NODE_LOCK).catch(() => null);
   if (holder === null || !holder.isSeen) return;
   const message = `${directory} is in use by ${holder.name}. Two nodes cannot share a directory`;
   throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
 }
 
-function otherLog(directory: string, { descriptor }: LogStore, isCopy: boolean): SmaltiError {
+function logMismatchError(directory: string, { descriptor }: LogStore, isCopy: boolean): SmaltiError {
   const advice = isCopy
     ? '. This command opens a copy of the directory, so the log may be intact if the store derives another location from `directory` instead of `copyOf`'
     : ', or give the node an empty directory';
@@ -323,7 +324,7 @@ async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<bool
 }
 
 /** Lists `StoreContext.file` and the files whose names add a suffix to it. */
-async function filesOf(kind: StoreKind, directory: string): Promise<string[]> {
+async function listStoreFiles(kind: StoreKind, directory: string): Promise<string[]> {
   const names = await readdir(directory).catch(() => []);
   return names.filter((name) => name.startsWith(STORES[kind].file));
 }

@@ -21,7 +21,7 @@ export class DiskMeter {
 
   /** Measures now, and then periodically until `close`. Never rejects. */
   async start(): Promise<void> {
-    this.use = await diskUseOf(this.#directory).catch(() => null);
+    this.use = await measureDiskUse(this.#directory).catch(() => null);
     if (!this.#isClosed) this.#timer = this.#clock.setTimer(MEASURE_EVERY_MS, () => void this.start());
   }
 
@@ -31,7 +31,7 @@ export class DiskMeter {
   }
 }
 
-async function diskUseOf(directory: string): Promise<DiskUse> {
+async function measureDiskUse(directory: string): Promise<DiskUse> {
   const { bsize, bavail, blocks } = await statfs(directory);
   return { used: await bytesIn(directory), free: bavail * bsize, total: blocks * bsize };
 }

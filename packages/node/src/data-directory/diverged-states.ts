@@ -31,7 +31,7 @@ export class DivergedStates implements DivergedStateSaver {
   #failure: string | null = null;
   #timer: Timer | null = null;
   /** The file operations in flight. They run one after another. */
-  #work: Promise<unknown> = Promise.resolve();
+  #fileQueue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   private constructor(data: string, names: readonly string[], store: SnapshotStore, ports: Ports) {
@@ -45,7 +45,7 @@ export class DivergedStates implements DivergedStateSaver {
   /** Raises the alarm again if the directory holds diverged states. `data` is empty for a node without a directory. */
   static async open(data: string, store: SnapshotStore, ports: Ports): Promise<DivergedStates> {
     const states = new DivergedStates(data, data === '' ? [] : await divergedFiles(data), store, ports);
-    states.#raise();
+    states.#raiseAlarm();
     return states;
   }
 
@@ -64,7 +64,7 @@ export class DivergedStates implements DivergedStateSaver {
         throw error;
       } finally {
         if (this.#data !== '') this.#names = await divergedFiles(this.#data, this.#names);
-        if (this.alarm !== before && !signal.aborted) this.#raise();
+        if (this.alarm !== before && !signal.aborted) this.#raiseAlarm();
       }
     });
   }
@@ -73,12 +73,12 @@ export class DivergedStates implements DivergedStateSaver {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
-    await this.#work;
+    await this.#fileQueue;
   }
 
   #enqueue(task: () => Promise<void>): Promise<void> {
-    const done = this.#work.then(task);
-    this.#work = done.catch(() => {});
+    const done = this.#fileQueue.then(task);
+    this.#fileQueue = done.catch(() => {});
     return done;
   }
 
@@ -138,7 +138,7 @@ export class DivergedStates implements DivergedStateSaver {
     await file.sync();
   }
 
-  #raise(): void {
+  #raiseAlarm(): void {
     const { alarm } = this;
     if (alarm !== null) this.#ports.logger.error(alarm, { code: 'DIVERGED' });
     this.#poll();

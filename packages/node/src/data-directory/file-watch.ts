@@ -70,7 +70,7 @@ export class FileWatch {
     if (this.#isClosed || this.#files.has(path)) return;
     const file = { ...options, isChanging: false, isLost: false };
     this.#files.set(path, file);
-    await Promise.all([this.#hold(path, file), this.#examine(path, file)]);
+    await Promise.all([this.#holdOpen(path, file), this.#examine(path, file)]);
   }
 
   /** Announces that the store deletes or replaces a file. Call the result afterwards, with true if the file is no longer needed. */
@@ -100,9 +100,9 @@ export class FileWatch {
       if (!needsStat && !listings.has(folder))
         listings.set(folder, new Set(await readdir(folder).catch(() => [])));
       if (needsStat || !listings.get(folder)?.has(basename(path))) await this.#examine(path, file);
-      await this.#hold(path, file);
+      await this.#holdOpen(path, file);
     }
-    if (!this.#isClosed) this.#judge();
+    if (!this.#isClosed) this.#updateLoss();
   }
 
   /** Runs the waiting work. `loss` keeps its value. */
@@ -130,7 +130,7 @@ export class FileWatch {
     if (!file.isChanging) file.isLost = isLost;
   }
 
-  async #hold(path: string, file: WatchedFile): Promise<void> {
+  async #holdOpen(path: string, file: WatchedFile): Promise<void> {
     const isWanted = file.holdsOpen && process.platform === 'linux' && this.#files.get(path) === file;
     if (!isWanted || file.isLost || file.handle !== undefined) return;
     file.handle = open(path).catch(() => null);
@@ -144,7 +144,7 @@ export class FileWatch {
     await (await handle)?.close().catch(() => {});
   }
 
-  #judge(): void {
+  #updateLoss(): void {
     const [path] = [...this.#files].find(([, file]) => file.isLost) ?? [];
     if (path !== undefined && this.loss === null) {
       this.loss =

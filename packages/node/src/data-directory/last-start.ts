@@ -38,7 +38,7 @@ export class LastStartRecord {
   /** Fires when the inherited leases have run out. */
   #timer: Timer | null = null;
   /** The chain of file operations, which run in order. This promise never rejects. */
-  #work: Promise<void> = Promise.resolve();
+  #fileQueue: Promise<void> = Promise.resolve();
 
   /** @param leases null if this start can never be private, because the node has a port or its machine's leases are unknown. */
   constructor(
@@ -70,7 +70,7 @@ export class LastStartRecord {
     // Record this start only when the node is online, so that a copy counts as the original only after its node has waited for other
     // members.
     this.#isPending = isAlone;
-    await this.#work;
+    await this.#fileQueue;
     return last;
   }
 
@@ -91,7 +91,7 @@ export class LastStartRecord {
   /** Waits for the pending file operations. */
   async close(): Promise<void> {
     this.#stopRecording();
-    await this.#work;
+    await this.#fileQueue;
   }
 
   #stopRecording(): void {
@@ -105,27 +105,27 @@ export class LastStartRecord {
   }
 
   #enqueue(operation: () => Promise<void>): void {
-    this.#work = this.#work.then(operation).catch(() => {});
+    this.#fileQueue = this.#fileQueue.then(operation).catch(() => {});
   }
 
   async #read(): Promise<LastStart> {
     const stats = await stat(this.#file, { bigint: true });
     const text = await readFile(this.#file, 'utf8');
     // If the file system has no birth times, a copy with a reused inode number could pass as the original.
-    const isOriginal = stats.birthtimeNs > 0n && text.startsWith(identityOf(stats));
+    const isOriginal = stats.birthtimeNs > 0n && text.startsWith(formatFileId(stats));
     return { isOriginal, wasPrivate: text.endsWith(PRIVATE_LINE) };
   }
 
   async #record(): Promise<void> {
     const file = await open(this.#file, 'wx', 0o600);
     try {
-      await file.writeFile(identityOf(await file.stat({ bigint: true })));
+      await file.writeFile(formatFileId(await file.stat({ bigint: true })));
     } finally {
       await file.close();
     }
   }
 }
 
-function identityOf({ ino, birthtimeNs }: { readonly ino: bigint; readonly birthtimeNs: bigint }): string {
+function formatFileId({ ino, birthtimeNs }: { readonly ino: bigint; readonly birthtimeNs: bigint }): string {
   return `${ino} ${birthtimeNs}\n`;
 }

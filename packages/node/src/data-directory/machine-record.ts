@@ -36,7 +36,7 @@ export async function recordMachine(data: string, signature: string): Promise<vo
 }
 
 /** Returns the error for a directory or backup that a different state machine wrote. */
-export function otherMachine(where: string, written: string, configured: string): SmaltiError {
+export function machineMismatch(where: string, written: string, configured: string): SmaltiError {
   const describe = (signature: string): string =>
     signature === KEYSPACE_SIGNATURE ? 'the built-in keyspace' : `the state machine ${signature}`;
   const advice =

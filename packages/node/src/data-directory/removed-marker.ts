@@ -10,7 +10,7 @@ import { NODE_FILES, NODE_FOLDERS, NODE_LOCK } from './layout.ts';
 import { listDirectory, lockDirectory } from './lock.ts';
 
 /** The names that are not moved aside. */
-const STAYS: ReadonlySet<string> = new Set([
+const KEPT_NAMES: ReadonlySet<string> = new Set([
   NODE_FILES.removed,
   NODE_FOLDERS.beforeRemoval,
   NODE_FOLDERS.diverged,
@@ -32,10 +32,10 @@ export async function markRemoved(data: string, cluster: string): Promise<void> 
  */
 export async function renewIfRemoved(data: string): Promise<string | null> {
   const aside = join(data, NODE_FOLDERS.beforeRemoval);
-  if ((await clusterIn(data)) === null) return clusterIn(aside);
+  if ((await readClusterId(data)) === null) return readClusterId(aside);
   const release = await lockDirectory(data, NODE_LOCK, 'a node');
   try {
-    const names = (await listDirectory(data)).filter((name) => !STAYS.has(name));
+    const names = (await listDirectory(data)).filter((name) => !KEPT_NAMES.has(name));
     await rm(aside, { recursive: true, force: true });
     await mkdir(aside, { mode: 0o700 });
     // A log store refuses to initialize a directory that holds other files, unless it finds an unfinished creation there. Writing this
@@ -51,10 +51,10 @@ export async function renewIfRemoved(data: string): Promise<string | null> {
   } finally {
     await release();
   }
-  return clusterIn(aside);
+  return readClusterId(aside);
 }
 
-async function clusterIn(directory: string): Promise<string | null> {
+async function readClusterId(directory: string): Promise<string | null> {
   const text = await readFile(join(directory, NODE_FILES.removed), 'utf8').catch(() => '');
   return /^[0-9a-f]{32}$/.test(text) ? text : null;
 }

@@ -15,7 +15,7 @@ export class RestoreMarker implements RestoreRecord {
   readonly #data: string;
   readonly #logger: Logger;
   /** The chain of file operations, which run in order. This promise never rejects. */
-  #work: Promise<void> = Promise.resolve();
+  #fileQueue: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   private constructor(data: string, { cluster, joined }: Content, logger: Logger) {
@@ -67,12 +67,12 @@ export class RestoreMarker implements RestoreRecord {
   /** Waits for the pending file operations. The next start makes up for later changes, from the log. */
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#work;
+    return this.#fileQueue;
   }
 
   #enqueue(operation: () => Promise<void>): void {
     if (this.#isClosed) return;
-    this.#work = this.#work.then(operation).catch(({ code }: NodeJS.ErrnoException) => {
+    this.#fileQueue = this.#fileQueue.then(operation).catch(({ code }: NodeJS.ErrnoException) => {
       this.#logger.warn(
         `${join(this.#data, NODE_FILES.restored)} cannot be updated (${code}); the next start tries again`,
       );

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
-import { isThere } from './create.ts';
+import { exists } from './create.ts';
 import { NODE_FOLDERS, NODE_LOCK } from './layout.ts';
 import { listDirectory, lockDirectory, type Release } from './lock.ts';
 
@@ -90,5 +90,5 @@ export async function finishRestore(data: string): Promise<void> {
 
 /** Returns true if a restore has begun in the directory, and has not finished. */
 export function isUnfinished(data: string): Promise<boolean> {
-  return isThere(join(data, NODE_FOLDERS.unfinishedRestore));
+  return exists(join(data, NODE_FOLDERS.unfinishedRestore));
 }

@@ -17,7 +17,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export class CopyFailed extends SmaltiError {}
 
 /** A file or folder to copy. `path` is relative to the store's directory. */
-interface Listed {
+interface ListedFile {
   readonly path: string;
   readonly stats: Stats;
 }
@@ -30,14 +30,14 @@ export class StoreCopy {
   /** True if files changed while they were copied, so that the copy may be inconsistent. */
   isTorn = false;
   readonly #data: string;
-  readonly #wasRead: (bytes: number) => void;
+  readonly #onRead: (bytes: number) => void;
   /** The private folder that contains the copy, or null before the first `add`. */
   #root: string | null = null;
 
   /** @param wasRead is called with the size of each file that has been copied. */
   constructor(data: string, wasRead: (bytes: number) => void = () => {}) {
     this.#data = resolve(data);
-    this.#wasRead = wasRead;
+    this.#onRead = wasRead;
   }
 
   /**
@@ -49,7 +49,7 @@ export class StoreCopy {
   async add(directory: string, isWanted: (name: string) => boolean): Promise<string> {
     try {
       const entries = await list(directory, isWanted);
-      await this.#checkRoom(directory, entries);
+      await this.#checkFreeSpace(directory, entries);
       this.#root ??= this.#makeRoot();
       const copy = join(this.#root, basename(this.#data), relative(this.#data, directory));
       await mkdir(copy, { recursive: true });
@@ -57,13 +57,13 @@ export class StoreCopy {
         const [from, to] = [join(directory, path), join(copy, path)];
         if (stats.isDirectory()) await mkdir(to, { recursive: true });
         else {
-          await copyFile(from, to, constants.COPYFILE_FICLONE).catch(unlessGone);
+          await copyFile(from, to, constants.COPYFILE_FICLONE).catch(ignoreMissing);
           // The original may be on a read-only backup.
-          await chmod(to, 0o600).catch(unlessGone);
-          this.#wasRead(stats.size);
+          await chmod(to, 0o600).catch(ignoreMissing);
+          this.#onRead(stats.size);
         }
       }
-      this.isTorn ||= stampOf(entries) !== stampOf(await list(directory, isWanted));
+      this.isTorn ||= fingerprint(entries) !== fingerprint(await list(directory, isWanted));
       return copy;
     } catch (cause) {
       if (cause instanceof CopyFailed) throw cause;
@@ -83,12 +83,12 @@ export class StoreCopy {
 
   /** Removes the copy. Call it after the stores have closed. */
   async remove(): Promise<void> {
-    if (this.#root !== null) await rm(this.#root, REMOVAL);
+    if (this.#root !== null) await rm(this.#root, RM_OPTIONS);
     process.off('exit', this.#removeNow);
     for (const signal of SIGNALS) process.off(signal, this.#interrupt);
   }
 
-  async #checkRoom(directory: string, entries: readonly Listed[]): Promise<void> {
+  async #checkFreeSpace(directory: string, entries: readonly ListedFile[]): Promise<void> {
     if (`${await realpath(tmpdir())}${sep}`.startsWith(`${await realpath(this.#data)}${sep}`))
       throw new CopyFailed(
         'STORAGE_ACCESS',
@@ -114,7 +114,7 @@ export class StoreCopy {
   }
 
   readonly #removeNow = (): void => {
-    if (this.#root !== null) rmSync(this.#root, REMOVAL);
+    if (this.#root !== null) rmSync(this.#root, RM_OPTIONS);
   };
 
   /** A signal without a listener would end the process without the event `exit`. Any other listener decides by itself when to exit. */
@@ -123,7 +123,7 @@ export class StoreCopy {
   };
 }
 
-const REMOVAL = { recursive: true, force: true, maxRetries: 5 } as const;
+const RM_OPTIONS = { recursive: true, force: true, maxRetries: 5 } as const;
 const CHOOSE_FOLDER = `set ${process.platform === 'win32' ? 'TEMP' : 'TMPDIR'} to another folder`;
 
 function needsCopy(directory: string): string {
@@ -131,8 +131,8 @@ function needsCopy(directory: string): string {
 }
 
 /** Lists the regular files and the folders in a directory, each folder before its contents. */
-async function list(directory: string, isWanted: (name: string) => boolean): Promise<readonly Listed[]> {
-  const entries: Listed[] = [];
+async function list(directory: string, isWanted: (name: string) => boolean): Promise<readonly ListedFile[]> {
+  const entries: ListedFile[] = [];
   const visit = async (folder: string, above: readonly string[]): Promise<void> => {
     const real = await realpath(join(directory, folder));
     // A link to a folder that contains the link would be followed forever.
@@ -141,9 +141,9 @@ async function list(directory: string, isWanted: (name: string) => boolean): Pro
       // Closing a lock file would release a lock that this process holds.
       if (name.startsWith(LOCK_FILE_PREFIX) || (folder === '' && !isWanted(name))) continue;
       const path = join(folder, name);
-      const stats = await stat(join(real, name)).catch(unlessGone);
+      const stats = await stat(join(real, name)).catch(ignoreMissing);
       if (stats?.isFile() || stats?.isDirectory()) entries.push({ path, stats });
-      if (stats?.isDirectory()) await visit(path, [...above, real]).catch(unlessGone);
+      if (stats?.isDirectory()) await visit(path, [...above, real]).catch(ignoreMissing);
     }
   };
   await visit('', []);
@@ -151,11 +151,11 @@ async function list(directory: string, isWanted: (name: string) => boolean): Pro
 }
 
 /** Ignores the error for a file that a running node has removed meanwhile. */
-function unlessGone(error: NodeJS.ErrnoException): undefined {
+function ignoreMissing(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
   return undefined;
 }
 
-function stampOf(entries: readonly Listed[]): string {
+function fingerprint(entries: readonly ListedFile[]): string {
   return JSON.stringify(entries.map(({ path, stats }) => [path, stats.size, stats.mtimeMs]));
 }

@@ -1,5 +1,5 @@
 import type { GroupMeter, GroupStatusSource } from '@smalti/raft';
-import { allMetrics, keptDistributions } from '../metrics/all-metrics.ts';
+import { allMetrics, histogramBounds } from '../metrics/all-metrics.ts';
 import { measure, NodeMetrics } from '../metrics/node-metrics.ts';
 import { Recorder } from '../metrics/recorder.ts';
 import { broadcastEvents } from '../runtime/broadcast-events.ts';
@@ -10,8 +10,8 @@ import { CommandTracer } from '../telemetry/command-tracer.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
 import { type MetricsSource, reportMetrics } from '../telemetry/report-metrics.ts';
 
-const OF_GROUPS = allMetrics.filter((metric) => metric.isOfGroup);
-const OF_NODE = allMetrics.filter((metric) => !metric.isOfGroup);
+const GROUP_METRICS = allMetrics.filter((metric) => metric.isOfGroup);
+const NODE_METRICS = allMetrics.filter((metric) => !metric.isOfGroup);
 
 /**
  * Adapts an OpenTelemetry meter for a node that a program creates with `createNode`. The meter receives the same metrics as with `openSmalti`,
@@ -59,7 +59,7 @@ class ReportedNode extends Recorder implements GroupMeter {
   readonly #groups = new Map<GroupStatusSource, NodeMetrics>();
 
   constructor(meter: OpenTelemetryMeter) {
-    super(keptDistributions);
+    super(histogramBounds);
     // The callback stays registered for the meter's lifetime, and reports nothing while there is no group.
     reportMetrics(meter, allMetrics, () => this.#collectSources());
   }
@@ -82,10 +82,10 @@ class ReportedNode extends Recorder implements GroupMeter {
     if (first === undefined) return [];
     const { node } = first;
     const service = { node: { id: node, version: VERSION }, group: null, online: false };
-    const measured = measure(OF_NODE, { service, status: null, told: this, now: 0 });
+    const measured = measure(NODE_METRICS, { service, status: null, told: this, now: 0 });
     const groups = [...this.#groups].map(([group, metrics]) => ({
       attributes: { node, group: group.status().group },
-      measured: metrics.read(OF_GROUPS),
+      measured: metrics.read(GROUP_METRICS),
     }));
     return [{ attributes: { node }, measured }, ...groups];
   }

@@ -1,7 +1,7 @@
 import type { DefaultId } from '../data-directory/owner.ts';
 import { isWildcard } from '../network/reachability.ts';
 import { NO_KEY, PORTLESS_ID } from '../runtime/no-peer-port.ts';
-import { type GroupKeys, keysIn } from '../settings/key-file.ts';
+import { type GroupKeys, parseKeyOption } from '../settings/key-file.ts';
 import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings.ts';
 import type { MemberSettings } from '../settings/settings.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
@@ -9,7 +9,15 @@ import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions, ServerOptions } from './generated/options.ts';
 
 /** The options that make sense only with a peer port. */
-const NEED_PORT = ['listen', 'advertise', 'peers', 'join', 'cluster', 'discover', 'ephemeral'] as const;
+const PEER_PORT_OPTIONS = [
+  'listen',
+  'advertise',
+  'peers',
+  'join',
+  'cluster',
+  'discover',
+  'ephemeral',
+] as const;
 
 /**
  * Returns the settings of a member that is embedded in a program.
@@ -22,13 +30,13 @@ export function memberSettings(
   storedId?: string,
   owner: DefaultId = {},
 ): MemberSettings {
-  const source = SettingsSource.ofOptions(options);
+  const source = SettingsSource.fromOptions(options);
   const common = { ...optionSettings(source, options), keyFile: 'the key option' };
   const { logStore, checkpointStore, transport } = common.plugins ?? {};
   // An option that is present but undefined is usually an unset environment variable. It must not silently disable the peer port or
   // persistence.
   const hasPort =
-    NEED_PORT.some((name) => name in options) || transport !== undefined || usesDiscovery(common);
+    PEER_PORT_OPTIONS.some((name) => name in options) || transport !== undefined || usesDiscovery(common);
   const hasData = 'data' in options || hasPort || logStore !== undefined || checkpointStore !== undefined;
   const requireData = () => (hasData ? source.require('data', 'set the data directory of this process') : '');
   if (!hasPort) {
@@ -45,7 +53,7 @@ export function memberSettings(
   const address = common.advertise ?? listen;
   if (damage !== undefined && !discovers && isWildcard(address)) throw damage;
   const ownId = common.id ?? stored ?? (discovers && isWildcard(address) ? hostId() : undefined);
-  const { id, peers } = namesOf(ownId, stored, address, source.get('peerAddresses'));
+  const { id, peers } = resolvePeers(ownId, stored, address, source.get('peerAddresses'));
   return {
     ...common,
     id,
@@ -75,9 +83,9 @@ export function optionSettings(source: SettingsSource, options: ServerOptions) {
  * Returns the group keys from the `key` option. That option may be omitted only if `listen` is not set. @throws SmaltiError
  * `BAD_OPTION`.
  */
-export function keysOf(options: Partial<MemberOptions>): GroupKeys {
-  const key = SettingsSource.ofOptions(options).get('key');
-  if (key !== undefined && key.length > 0) return keysIn(key);
+export function parseKeys(options: Partial<MemberOptions>): GroupKeys {
+  const key = SettingsSource.fromOptions(options).get('key');
+  if (key !== undefined && key.length > 0) return parseKeyOption(key);
   if (key === undefined && !('listen' in options)) return NO_KEY;
   const advice =
     'generate one with node -p "crypto.randomBytes(32).toString(\'hex\')", and pass the same key to all processes of the group';
@@ -88,7 +96,7 @@ export function keysOf(options: Partial<MemberOptions>): GroupKeys {
  * Returns the id of this process, and all processes by id. `named` may include this process, so that all processes can be configured
  * with the same list.
  */
-function namesOf(
+function resolvePeers(
   given: string | undefined,
   stored: string | undefined,
   own: string,
@@ -104,13 +112,13 @@ function namesOf(
     const rule = 'is a wildcard address; set advertise to an address that peers can reach';
     throw new UsageError('listen', own, rule);
   }
-  const id = given ?? stored ?? idOf(own);
-  const peers = Object.fromEntries([[id, own], ...others.map((address) => [idOf(address), address])]);
+  const id = given ?? stored ?? deriveId(own);
+  const peers = Object.fromEntries([[id, own], ...others.map((address) => [deriveId(address), address])]);
   return { id, peers };
 }
 
 /** Derives an id from an address, so that every process computes the same id. */
-function idOf(address: string): string {
+function deriveId(address: string): string {
   return address
     .replaceAll(/[^A-Za-z0-9._-]+/g, '-')
     .replace(/^-/, '')

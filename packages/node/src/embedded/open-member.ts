@@ -9,7 +9,7 @@ import { KvNode } from '../runtime/kv-node.ts';
 import type { NodeDeps } from '../runtime/node-deps.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions } from './generated/options.ts';
-import { keysOf, memberSettings } from './member-options.ts';
+import { memberSettings, parseKeys } from './member-options.ts';
 import { StartLogger, waitForGroup, waitForVersion } from './wait-for-group.ts';
 
 /** A node that has joined its group. */
@@ -51,7 +51,7 @@ async function startMember<Machine extends AnyStateMachine>(
       ? await new StartWatch(data, clock, logger).during(Promise.all([storedId(data), defaultIdIn(data)]))
       : [];
   const settings = memberSettings(options, id, owner);
-  const { keys, comments = [], doubt } = keysOf(options);
+  const { keys, comments = [], doubt } = parseKeys(options);
   const { signal, meter, tracer } = options;
   if (doubt !== null) logger.warn(doubt);
   // Each of these options may also be null or false, which means absent.

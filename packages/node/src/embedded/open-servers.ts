@@ -43,10 +43,13 @@ export async function openServers(
   given: LoggedServers,
   deps: NodeDeps,
 ): Promise<OpenServers> {
-  const source = SettingsSource.ofOptions(given, (setting) => setting.server ?? setting === SETTINGS.logger);
+  const source = SettingsSource.fromOptions(
+    given,
+    (setting) => setting.server ?? setting === SETTINGS.logger,
+  );
   const settings = optionSettings(source, given);
   const logger = toLogger(given.logger);
-  const service = new HeldService(held);
+  const service = new ExternalGroupService(held);
   try {
     const servers = await NodeServers.open(service, settings, logger, deps.loadProtocols);
     const { resp: redis, http } = servers;
@@ -64,7 +67,7 @@ export async function openServers(
 }
 
 /** Implements `KvService` for a group that the program opened itself. */
-class HeldService implements KvService {
+class ExternalGroupService implements KvService {
   readonly group: KvGroup;
   readonly machine: KvMachine;
   readonly checkpoints = null;
@@ -73,18 +76,18 @@ class HeldService implements KvService {
   addresses = { resp: '', http: '' };
   servers: NodeServers | null = null;
   readonly #online: OnlineTracker;
-  readonly #over = new AbortController();
+  readonly #closed = new AbortController();
 
   constructor({ group, machine }: JoinedGroup) {
     this.group = group;
     this.machine = machine;
     this.#online = new OnlineTracker(group, () => {});
-    void broadcastEvents(group.events({ signal: this.#over.signal }), [this.metrics]);
+    void broadcastEvents(group.events({ signal: this.#closed.signal }), [this.metrics]);
   }
 
   /** Stops following the group's events after the servers have closed. The group may keep running. */
   forget(): void {
-    this.#over.abort();
+    this.#closed.abort();
   }
 
   get node(): KvService['node'] {

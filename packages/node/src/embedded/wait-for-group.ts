@@ -7,7 +7,7 @@ const LOG_INTERVAL_MS = 5_000;
 /** How long a sole member waits for the entry that activates its machine's newest version. */
 const VERSION_WAIT_MS = 5_000;
 /** Warning codes that are expected while processes start one after another. */
-const USUAL: ReadonlySet<unknown> = new Set(['LINK_LOST', 'UNKNOWN_GROUP']);
+const EXPECTED_WARNINGS: ReadonlySet<unknown> = new Set(['LINK_LOST', 'UNKNOWN_GROUP']);
 
 /** Logs warnings and errors to stderr, but suppresses the expected warnings until the group is online. */
 export class StartLogger implements Logger {
@@ -22,7 +22,7 @@ export class StartLogger implements Logger {
   info(): void {}
 
   warn(message: string, fields?: LogFields): void {
-    if (!this.#isStarting || !USUAL.has(fields?.code)) stderrLogger.warn(message, fields);
+    if (!this.#isStarting || !EXPECTED_WARNINGS.has(fields?.code)) stderrLogger.warn(message, fields);
   }
 
   error(message: string, fields?: LogFields): void {
@@ -35,7 +35,7 @@ export class StartLogger implements Logger {
 }
 
 /** The group to wait for, and the known reason why it is not online. */
-interface Awaited {
+interface AwaitedGroup {
   readonly group: Pick<AnyGroup, 'when' | 'status'>;
   readonly waitsFor: string;
 }
@@ -47,7 +47,7 @@ interface Awaited {
  * @throws SmaltiError `MACHINE_FAILED` if the state machine fails, unless an operator can skip the command. That needs a running node.
  */
 export async function waitForGroup(
-  member: Awaited,
+  member: AwaitedGroup,
   logger: Logger,
   signal: AbortSignal | undefined,
 ): Promise<void> {

@@ -44,7 +44,7 @@ interface Call {
 }
 
 /** The waiting calls that have the same abort signal. They share a listener, because Node.js takes linear time to add a listener. */
-interface Listening {
+interface AbortSubscription {
   readonly calls: Set<Call>;
   readonly unsubscribe: () => void;
 }
@@ -69,14 +69,14 @@ export class CallQueue<Command, Query, Result> {
   #last: Call | null = null;
   #waitingBytes = 0;
   readonly #window: SendWindow<Command>;
-  readonly #signals = new Map<AbortSignal, Listening>();
+  readonly #signals = new Map<AbortSignal, AbortSubscription>();
   #timer: Timer | null = null;
   #isSendDue = false;
   /** No waiting call expires before this time. */
   #nextDeadline = Number.POSITIVE_INFINITY;
   /** When the queue last made progress while calls were waiting. */
   #progressAt = Number.NEGATIVE_INFINITY;
-  #ended: SmaltiError | null = null;
+  #endError: SmaltiError | null = null;
 
   constructor(deps: CallQueueDeps<Command, Query, Result>) {
     this.#deps = deps;
@@ -84,7 +84,7 @@ export class CallQueue<Command, Query, Result> {
   }
 
   /** True if a read would be sent without waiting. */
-  get takesRead(): boolean {
+  get canSendRead(): boolean {
     return this.#first === null && this.#deps.handle.hasRoom?.(null) !== false;
   }
 
@@ -104,7 +104,7 @@ export class CallQueue<Command, Query, Result> {
 
   /** Fails all waiting and later calls, because the group has ended on this node. */
   end(reason: SmaltiError): void {
-    this.#ended = reason;
+    this.#endError = reason;
     while (this.#first !== null) this.#fail(this.#first, endError(reason, this.#first));
   }
 
@@ -117,7 +117,7 @@ export class CallQueue<Command, Query, Result> {
           : rules.queryBytes(request.query);
       const calledAt = this.#deps.clock.now();
       const call: Call = { request, options, bytes, calledAt, resolve, reject, previous: null, next: null };
-      if (this.#ended !== null) throw endError(this.#ended, call);
+      if (this.#endError !== null) throw endError(this.#endError, call);
       if (options.signal?.aborted) throw abortError(call);
       checkTimeout(call);
       if (this.#first === null && this.#trySend(call, calledAt)) return;
@@ -275,7 +275,7 @@ export class CallQueue<Command, Query, Result> {
     });
   }
 
-  #listen(signal: AbortSignal): Listening {
+  #listen(signal: AbortSignal): AbortSubscription {
     const calls = new Set<Call>();
     const unsubscribe = onAbort([signal], () => {
       for (const call of calls) this.#fail(call, abortError(call));

@@ -35,7 +35,7 @@ const KEYSPACE_RULES: CommandRules<KvCommand> = {
 };
 
 /** Returns the rules of the keyspace, or derives those of a custom machine from its codecs and optional members. */
-export function rulesOf<Command>(machine: AnyStateMachine): CommandRules<Command> {
+export function resolveRules<Command>(machine: AnyStateMachine): CommandRules<Command> {
   return isKeyspace(machine) ? (KEYSPACE_RULES as CommandRules<Command>) : customRules(machine);
 }
 

@@ -17,7 +17,7 @@ import { GroupError, timingScale } from '@smalti/raft';
 import { isKeyspace } from '../machine/node-machine.ts';
 import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { NodeService } from '../service/node-service.ts';
-import { type CommandRules, rulesOf } from './command-rules.ts';
+import { type CommandRules, resolveRules } from './command-rules.ts';
 import { type Caller, type Draw, Reserve } from './reserve.ts';
 
 /**
@@ -96,7 +96,7 @@ export class Gateway<Command = KvCommand> {
 
   constructor(deps: GatewayDeps) {
     this.#deps = deps;
-    this.rules = rulesOf(deps.machine);
+    this.rules = resolveRules(deps.machine);
   }
 
   /** The active machine version on this node. It never decreases, so the value is cached once it reaches the newest version. */
@@ -305,7 +305,7 @@ export class Gateway<Command = KvCommand> {
     if (refusal.refused !== 'version') {
       const text =
         refusal.refused === 'memory'
-          ? this.#shortage(refusal.isLimited === true)
+          ? this.#describeShortage(refusal.isLimited === true)
           : TOO_MUCH_WORK.message.replace('ERR ', '');
       return new GroupError(CODES[refusal.refused], text, { outcome: 'not-applied' });
     }
@@ -335,7 +335,7 @@ export class Gateway<Command = KvCommand> {
     return Math.max(0, tightest.bytes - (isLimited ? tightest.limit * UNSHARED_FRACTION : 0));
   }
 
-  #shortage(isLimited: boolean): string {
+  #describeShortage(isLimited: boolean): string {
     // The usual message names nodes and queues, which the holder of a ticket may not know.
     if (isLimited)
       return 'the cluster is short of memory, and refuses the writes of ticket holders first: try again later';

@@ -92,7 +92,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
 
   /** A read that may be answered from local state does not wait. A strong read sees the earlier writes of this process. */
   query(query: Query, consistency: Consistency, options: CallOptions = {}): Promise<Answer<Result>> {
-    if (this.#ordered.takesRead || this.#isLocal(consistency))
+    if (this.#ordered.canSendRead || this.#isLocal(consistency))
       return this.#group.query(query, consistency, options);
     return this.#ordered.query(query, consistency, options);
   }
@@ -106,7 +106,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
   ): Promise<Answer<Value>> {
     return new Promise((resolve, reject) => {
       const onAnswer = (answer: Answer<KvResult>): void => resolve({ ...answer, result: evaluate() });
-      if (this.#ordered.takesRead || this.#isLocal(consistency)) {
+      if (this.#ordered.canSendRead || this.#isLocal(consistency)) {
         this.#group.ask(
           READ_BARRIER,
           (error, answer) => (answer === null ? reject(error) : onAnswer(answer)),

@@ -15,7 +15,7 @@ export interface Backlog {
 }
 
 /** Returns null if the queues hold too little of the state to explain a memory shortage. */
-export function backlogOf(machine: KvMachine): Backlog | null {
+export function findBacklog(machine: KvMachine): Backlog | null {
   const queues = scanQueues(machine)
     .map(({ name, bytes, waiting, delayed, running, dead }) => ({
       name,
@@ -28,16 +28,16 @@ export function backlogOf(machine: KvMachine): Backlog | null {
   const jobs = queues.reduce((sum, queue) => sum + queue.jobs, 0);
   return {
     advice:
-      `job queues hold ${amountOf({ bytes, jobs })} (see smalti queues, or the dashboard); ` +
+      `job queues hold ${formatAmount({ bytes, jobs })} (see smalti queues, or the dashboard); ` +
       'add workers to drain the queues, delete jobs with smalti delete-jobs',
     largest: queues
       .slice(0, MAX_QUEUES_NAMED)
       .filter((queue, rank) => rank === 0 || queue.bytes >= MIB)
-      .map((queue) => `${percentEncoded(queue.name)} (${amountOf(queue)})`)
+      .map((queue) => `${percentEncoded(queue.name)} (${formatAmount(queue)})`)
       .join(', '),
   };
 }
 
-function amountOf({ bytes, jobs }: { readonly bytes: number; readonly jobs: number }): string {
+function formatAmount({ bytes, jobs }: { readonly bytes: number; readonly jobs: number }): string {
   return `${Math.round(bytes / MIB)} MiB in ${jobs} ${jobs === 1 ? 'job' : 'jobs'}`;
 }

@@ -5,11 +5,11 @@ import type { Heap } from './heap.ts';
 /** The percentage by which a small heap may grow before the next full collection. This is the most that V8 would choose itself. */
 const GROWTH_PERCENT = 300;
 /** Leaves the decision to V8. */
-const NONE = 0;
+const V8_DEFAULT = 0;
 /** A heap counts as small while it is within both of these limits: a fraction of the heap limit, and a fixed number of bytes. */
 const SMALL_SHARE = 1 / 32;
 const SMALL_BYTES = 128 * 1024 * 1024;
-const OPTION = /^--heap[-_]growing[-_]percent/;
+const GROWTH_FLAG = /^--heap[-_]growing[-_]percent/;
 
 /**
  * Lets a small heap grow further between full collections. V8 derives that headroom from the growth of the heap itself, but charges buffers
@@ -23,10 +23,11 @@ export function paceCollector(
   options: readonly string[],
   allowGrowth: (percent: number) => void = configureV8,
 ): void {
-  if (options.some((option) => OPTION.test(option))) return;
-  let allowed = NONE;
+  if (options.some((option) => GROWTH_FLAG.test(option))) return;
+  let allowed = V8_DEFAULT;
   const adjust = (): void => {
-    const percent = heap.lasting <= Math.min(SMALL_BYTES, heap.limit * SMALL_SHARE) ? GROWTH_PERCENT : NONE;
+    const percent =
+      heap.lasting <= Math.min(SMALL_BYTES, heap.limit * SMALL_SHARE) ? GROWTH_PERCENT : V8_DEFAULT;
     if (percent !== allowed) allowGrowth(percent);
     allowed = percent;
   };

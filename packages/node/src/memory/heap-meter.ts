@@ -4,7 +4,7 @@ import type { Heap } from './heap.ts';
 const MIN_RISE_BYTES = 1024 * 1024;
 const MIN_RISE_SHARE = 1 / 8;
 /** A rise counts as lasting after this long, in milliseconds. No script may run that long. */
-const DOUBT_MS = 8_000;
+const LASTING_RISE_MS = 8_000;
 /** A rise is measured again after these times, in milliseconds, until it has gone. */
 const RECHECK_MS = [500, 3_000, 6_500, 20_000];
 
@@ -27,9 +27,9 @@ interface Rise {
 export class HeapMeter {
   readonly #heap: Pick<Heap, 'used' | 'lasting'>;
   readonly #state: { readonly memory: number };
-  #needed: number;
+  #liveBytes: number;
   /** The size of the state at the last measurement. */
-  #stateThen: number;
+  #measuredStateBytes: number;
   /** The recent rises that have not gone, oldest first. */
   #rises: Rise[] = [];
   /** The number of rechecks that were asked for since the last rise. */
@@ -39,18 +39,18 @@ export class HeapMeter {
   constructor(heap: Pick<Heap, 'used' | 'lasting'>, state: { readonly memory: number }) {
     this.#heap = heap;
     this.#state = state;
-    this.#needed = heap.used;
-    this.#stateThen = state.memory;
+    this.#liveBytes = heap.used;
+    this.#measuredStateBytes = state.memory;
   }
 
   /** The estimated live heap, in bytes. */
   get needed(): number {
-    return Math.max(0, this.#needed + this.#state.memory - this.#stateThen);
+    return Math.max(0, this.#liveBytes + this.#state.memory - this.#measuredStateBytes);
   }
 
   /** Like {@link needed}, without the rises that are too recent to count as lasting. */
   settled(now: number): number {
-    const rise = this.#rises.find(({ at }) => now < at + DOUBT_MS);
+    const rise = this.#rises.find(({ at }) => now < at + LASTING_RISE_MS);
     return rise === undefined ? this.needed : Math.max(0, rise.overhead + this.#state.memory);
   }
 
@@ -60,11 +60,11 @@ export class HeapMeter {
     const margin = Math.max(MIN_RISE_BYTES, (limit - this.needed) * MIN_RISE_SHARE);
     if (lasting > this.needed + margin) {
       const overhead = this.needed - this.#state.memory;
-      this.#rises = this.#rises.filter(({ at }) => now < at + DOUBT_MS);
+      this.#rises = this.#rises.filter(({ at }) => now < at + LASTING_RISE_MS);
       this.#rises.push({ at: now, overhead, goneAt: overhead + margin });
       this.#rechecks = 0;
     }
-    this.#is(lasting);
+    this.#setEstimate(lasting);
   }
 
   /** Call this periodically. Returns true if a collection should now show whether a rise has lasted. */
@@ -79,12 +79,12 @@ export class HeapMeter {
   /** Call this periodically: it caps the estimate at the heap that is actually in use. */
   capEstimate(): void {
     const { used } = this.#heap;
-    if (used < this.needed) this.#is(used);
+    if (used < this.needed) this.#setEstimate(used);
   }
 
-  #is(needed: number): void {
-    this.#needed = needed;
-    this.#stateThen = this.#state.memory;
-    this.#rises = this.#rises.filter(({ goneAt }) => needed - this.#stateThen > goneAt);
+  #setEstimate(needed: number): void {
+    this.#liveBytes = needed;
+    this.#measuredStateBytes = this.#state.memory;
+    this.#rises = this.#rises.filter(({ goneAt }) => needed - this.#measuredStateBytes > goneAt);
   }
 }

@@ -26,14 +26,14 @@ export interface Heap {
 }
 
 /** The heap spaces that are the same for every program, and are not counted. */
-const COMMON = /^(read_only|shared)/;
+const UNCOUNTED_SPACES = /^(read_only|shared)/;
 
 const MIB = 1024 * 1024;
 /**
  * V8 starts a full collection when external memory has grown by 64 MiB since the last one. An allocation of this size exceeds that
  * threshold.
  */
-const PRESSING_BYTES = 72 * MIB;
+const GC_TRIGGER_BYTES = 72 * MIB;
 
 const MACHINE_BYTES = machineMemory(totalmem(), process.constrainedMemory?.() ?? 0);
 
@@ -42,15 +42,15 @@ let lastResident = 0;
 /** The heap of this process. */
 export const processHeap: Heap = {
   get used() {
-    return usedIn((space) => !COMMON.test(space));
+    return usedIn((space) => !UNCOUNTED_SPACES.test(space));
   },
   get lasting() {
     // Large objects count even while they are new, because they tend to live longer.
-    return usedIn((space) => !COMMON.test(space) && space !== 'new_space');
+    return usedIn((space) => !UNCOUNTED_SPACES.test(space) && space !== 'new_space');
   },
-  limit: lastingLimit(
+  limit: oldGenerationLimit(
     getHeapStatistics().heap_size_limit,
-    optionsOf(process),
+    listNodeOptions(process),
     process.versions.v8,
     MACHINE_BYTES,
   ),
@@ -77,7 +77,7 @@ export const processHeap: Heap = {
   },
   collect: () => {
     // Untouched external memory costs nothing, but its allocation triggers a collection.
-    new ArrayBuffer(PRESSING_BYTES);
+    new ArrayBuffer(GC_TRIGGER_BYTES);
   },
 };
 
@@ -93,7 +93,12 @@ function usedIn(counts: (space: string) => boolean): number {
  * @param v8 the version of V8.
  * @param machine the memory of the machine or container, from which V8 derives the default semi-space.
  */
-export function lastingLimit(limit: number, options: readonly string[], v8: string, machine: number): number {
+export function oldGenerationLimit(
+  limit: number,
+  options: readonly string[],
+  v8: string,
+  machine: number,
+): number {
   const given = options.flatMap((option) => /^--max[-_]semi[-_]space[-_]size=(\d+)$/.exec(option)?.[1] ?? []);
   const semiSpaceMiB = Number(given.at(-1) ?? defaultSemiSpaceMiB(Number.parseInt(v8, 10), machine));
   return Math.max(limit / 4, limit - 3 * semiSpaceMiB * MIB);
@@ -107,7 +112,7 @@ function defaultSemiSpaceMiB(v8: number, machine: number): number {
   return Math.min(max, 2 ** Math.ceil(Math.log2(oldMiB / ratio)));
 }
 
-function optionsOf({ env, execArgv }: NodeJS.Process): string[] {
+function listNodeOptions({ env, execArgv }: NodeJS.Process): string[] {
   return [...(env.NODE_OPTIONS ?? '').split(/\s+/), ...execArgv];
 }
 

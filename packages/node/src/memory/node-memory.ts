@@ -10,9 +10,9 @@ import { ProcessMeter } from './process-meter.ts';
 
 /**
  * The share of the heap, or of the host's memory, that may be used. Once the heap is 80% full, V8 kills a process that spends more time
- * on garbage collection than on work. Also, commands that were admitted earlier still need room.
+ * on garbage collection than on work. Also, commands that were admitted earlier still need memory.
  */
-const SHARE = 3 / 4;
+const USABLE_SHARE = 3 / 4;
 /** The share of the host's or container's memory that the whole process may use. */
 const PROCESS_SHARE = 0.85;
 const REPORT_EVERY_MS = 200;
@@ -73,7 +73,7 @@ export class NodeMemory implements KvMemory {
   readonly #byOperations = new Growth();
   readonly #whileFull = new Growth();
   readonly #whileShort = new Growth();
-  #scanned: { readonly at: number; readonly backlog: Backlog | null } | null = null;
+  #cachedBacklog: { readonly at: number; readonly backlog: Backlog | null } | null = null;
 
   constructor(deps: NodeMemoryDeps) {
     this.#deps = deps;
@@ -169,13 +169,13 @@ export class NodeMemory implements KvMemory {
 
   #backlog(): Backlog | null {
     const at = this.#deps.clock.now();
-    if (this.#scanned === null || at - this.#scanned.at >= BACKLOG_CACHE_MS)
-      this.#scanned = { at, backlog: this.#deps.scanBacklog?.() ?? null };
-    return this.#scanned.backlog;
+    if (this.#cachedBacklog === null || at - this.#cachedBacklog.at >= BACKLOG_CACHE_MS)
+      this.#cachedBacklog = { at, backlog: this.#deps.scanBacklog?.() ?? null };
+    return this.#cachedBacklog.backlog;
   }
 
   get #heapLimit(): number {
-    return Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, this.#deps.heap.limit * SHARE);
+    return Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, this.#deps.heap.limit * USABLE_SHARE);
   }
 
   #allowSpareHeap(): void {
@@ -188,11 +188,14 @@ export class NodeMemory implements KvMemory {
     return [
       // Exceeding V8's limit would crash the process, so only the configured limit can wait to see whether a rise lasts.
       tightestOf([
-        useOf(this.#heapMeter.settled(clock.now()), this.#heapLimit),
-        useOf(this.#heapMeter.needed, heap.limit * SHARE),
+        toMemoryUse(this.#heapMeter.settled(clock.now()), this.#heapLimit),
+        toMemoryUse(this.#heapMeter.needed, heap.limit * USABLE_SHARE),
       ]),
-      useOf(state.memory, Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, heap.machine * SHARE)),
-      useOf(this.#processMeter.needed, heap.machine * PROCESS_SHARE),
+      toMemoryUse(
+        state.memory,
+        Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, heap.machine * USABLE_SHARE),
+      ),
+      toMemoryUse(this.#processMeter.needed, heap.machine * PROCESS_SHARE),
     ];
   }
 
@@ -288,7 +291,7 @@ class Growth {
   }
 }
 
-function useOf(used: number, limit: number): MemoryUse {
+function toMemoryUse(used: number, limit: number): MemoryUse {
   return { used: Math.round(used), limit: Math.floor(limit) };
 }
 

@@ -13,7 +13,7 @@ export class ProcessMeter {
   #overhead = 0;
   #needed = 0;
   /** The size of the state at the last measurement. */
-  #stateThen = 0;
+  #measuredStateBytes = 0;
 
   constructor(heap: Pick<Heap, 'resident' | 'allocated'>, state: { readonly memory: number }) {
     this.#heap = heap;
@@ -23,7 +23,7 @@ export class ProcessMeter {
 
   /** The last measurement plus the growth of the state since then, in bytes. */
   get needed(): number {
-    return this.#needed + Math.max(0, this.#state.memory - this.#stateThen);
+    return this.#needed + Math.max(0, this.#state.memory - this.#measuredStateBytes);
   }
 
   measure(): void {
@@ -33,6 +33,6 @@ export class ProcessMeter {
       this.#overhead = Math.max(0, resident - allocated);
     }
     this.#needed = Math.min(resident, allocated + this.#overhead);
-    this.#stateThen = this.#state.memory;
+    this.#measuredStateBytes = this.#state.memory;
   }
 }

@@ -8,19 +8,25 @@ import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
-import { MAX_LABELLED_QUEUES, MAX_LOCKS_SCANNED, OTHER_QUEUES, perQueue, workOf } from './work-samples.ts';
+import {
+  MAX_LABELLED_QUEUES,
+  MAX_LOCKS_SCANNED,
+  OTHER_QUEUES,
+  perQueue,
+  scanWorkOnce,
+} from './work-samples.ts';
 
 /** Bucket bounds for network and disk latency, in seconds: from the fsync of a fast disk up to the deadline of a call. */
 const CALL_BOUNDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 const SYNC_BOUNDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
 ];
-const CUT_BOUNDS = [0.1, 0.5, 1, 5, 10, 30, 60, 120, 300, 600, 1_200, 3_600];
+const CHECKPOINT_BOUNDS = [0.1, 0.5, 1, 5, 10, 30, 60, 120, 300, 600, 1_200, 3_600];
 
 type Labels = Readonly<Record<string, string>>;
 type Status = NonNullable<Sources['status']>;
 
-const number =
+const numberMetric =
   (kind: NumberMetric['kind'], isOfGroup: boolean) =>
   (
     name: string,
@@ -30,13 +36,13 @@ const number =
     labels: Labels = {},
   ): NumberMetric => ({ kind, name: `smalti.${name}`, unit, help, labels, isOfGroup, read });
 
-const gauge = number('gauge', false);
-const counter = number('counter', false);
-const gaugeOfGroup = number('gauge', true);
-const counterOfGroup = number('counter', true);
+const gauge = numberMetric('gauge', false);
+const counter = numberMetric('counter', false);
+const gaugeOfGroup = numberMetric('gauge', true);
+const counterOfGroup = numberMetric('counter', true);
 
 /** Declares a gauge that is read from the group's status. It has no value while there is no group. */
-function ofStatus(
+function statusGauge(
   name: string,
   unit: Unit,
   help: string,
@@ -48,7 +54,7 @@ function ofStatus(
 
 const boundsByName = new Map<string, readonly number[]>();
 /** The bucket bounds of each histogram, by the name that the node's components report it under. */
-export const keptDistributions: ReadonlyMap<string, readonly number[]> = boundsByName;
+export const histogramBounds: ReadonlyMap<string, readonly number[]> = boundsByName;
 
 /** Declares a histogram of the durations that the node's components report to their meter under the name `recordedAs`. */
 function histogram(
@@ -83,7 +89,7 @@ export const workersMetric: NumberMetric = gauge(
   'queue.workers',
   '{worker}',
   'The running `work()` calls of the queue in the whole cluster. While a member does not report, it is a lower bound, and absent instead of 0.',
-  (from) => perQueue(from, ({ name }) => workOf(from)?.workers?.counts.get(name) ?? null, add),
+  (from) => perQueue(from, ({ name }) => scanWorkOnce(from)?.workers?.counts.get(name) ?? null, add),
   QUEUE_OR_OTHER,
 );
 
@@ -115,7 +121,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       stallSamples,
       { waits_for: 'what the node waits for; one sample has the empty value, and is always 0' },
     ),
-    ofStatus(
+    statusGauge(
       'node.leading',
       '',
       '1 while the node is the leader. A healthy cluster has exactly one.',
@@ -130,7 +136,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
           ? null
           : flag(status.trouble !== null || isFull(service) || backupTrouble(service) !== null),
     ),
-    ofStatus(
+    statusGauge(
       'term',
       '',
       'The current Raft term, which increases with each election.',
@@ -142,7 +148,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counterOfGroup('leader.changes', '{change}', 'Leader changes seen by this node.', (from) =>
       from.told.total('leader.changes'),
     ),
-    ofStatus(
+    statusGauge(
       'members',
       '{member}',
       'Members of the group.',
@@ -153,28 +159,28 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
         })),
       { role: '`voter`, `learner`, or `outgoing` for voters that a membership change is replacing' },
     ),
-    ofStatus(
+    statusGauge(
       'member.reachable',
       '',
       '1 if this node is connected to the member.',
-      (status) => others(status, ({ bonded }) => flag(bonded)),
+      (status) => perPeer(status, ({ bonded }) => flag(bonded)),
       MEMBER,
     ),
-    ofStatus(
+    statusGauge(
       'member.lag',
       '{entry}',
       'Entries not yet known to be durable on the member. Only the leader reports it.',
-      (status) => others(status, ({ lag }) => lag),
+      (status) => perPeer(status, ({ lag }) => lag),
       MEMBER,
     ),
-    ofStatus(
+    statusGauge(
       'member.silence',
       's',
       'Time since the last message from the member. The leader reports it for all other members, and they report it for the leader.',
-      (status) => others(status, ({ heardMs }) => seconds(heardMs)),
+      (status) => perPeer(status, ({ heardMs }) => seconds(heardMs)),
       MEMBER,
     ),
-    ofStatus(
+    statusGauge(
       'clock.ahead',
       's',
       "This node's clock minus the group's calendar time; negative if the clock is behind.",
@@ -182,16 +188,21 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ),
   ],
   Log: [
-    ofStatus('log.end', '', 'The index of the last entry in the log.', ({ log }) => log.last),
-    ofStatus('log.committed', '', 'The commit index known to this node.', ({ committed }) => committed.index),
-    ofStatus(
+    statusGauge('log.end', '', 'The index of the last entry in the log.', ({ log }) => log.last),
+    statusGauge(
+      'log.committed',
+      '',
+      'The commit index known to this node.',
+      ({ committed }) => committed.index,
+    ),
+    statusGauge(
       'log.applied',
       '',
       'The index of the last entry applied on this node.',
       ({ applied }) => applied.index,
     ),
-    ofStatus('log.size', 'By', 'The size of the log on disk.', ({ log }) => log.bytes),
-    ofStatus('state.age', 's', "An upper bound on the staleness of this node's state.", ({ ageMs }) =>
+    statusGauge('log.size', 'By', 'The size of the log on disk.', ({ log }) => log.bytes),
+    statusGauge('state.age', 's', "An upper bound on the staleness of this node's state.", ({ ageMs }) =>
       seconds(ageMs),
     ),
     histogram(
@@ -249,12 +260,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'reads',
       '{read}',
       'Finished linearizable reads on this node.',
-      ({ told }) => {
+      ({ told: recorder }) => {
         const answered =
-          told.samples('group.reads').find(({ labels }) => labels?.outcome === 'answered')?.value ?? 0;
+          recorder.samples('group.reads').find(({ labels }) => labels?.outcome === 'answered')?.value ?? 0;
         return [
           { value: answered, labels: { outcome: 'answered' } },
-          { value: told.total('group.reads') - answered, labels: { outcome: 'failed' } },
+          { value: recorder.total('group.reads') - answered, labels: { outcome: 'failed' } },
         ];
       },
       { outcome: '`answered` or `failed`' },
@@ -271,7 +282,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'scripts.slow',
       '{script}',
       'Lua scripts, and transactions with scripts, that this node ran in time slices as leader. All writes wait for such a script.',
-      ({ told }) => told.total('scripts.slow'),
+      ({ told: recorder }) => recorder.total('scripts.slow'),
     ),
     counter(
       'scripts.stopped',
@@ -280,13 +291,13 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       (from) => countsBy(from, 'scripts.stopped', 'limit', SCRIPT_LIMITS),
       { limit: '`time`, `work`, `size` or `memory`' },
     ),
-    ofStatus(
+    statusGauge(
       'pending.commands',
       '{command}',
       'Commands in flight on this node.',
       ({ pending }) => pending.commands,
     ),
-    ofStatus(
+    statusGauge(
       'pending.size',
       'By',
       'The size of the commands in flight, which `smalti_pending_limit_bytes` limits.',
@@ -298,7 +309,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'The limit on the size of commands in flight. Beyond it, commands fail with `OVERLOADED`.',
       (from) => from.told.level('group.max_pending_bytes'),
     ),
-    ofStatus(
+    statusGauge(
       'pending.reads',
       '{read}',
       'Linearizable reads in flight on this node.',
@@ -334,34 +345,39 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'checkpoint.age',
       's',
       "The age of the newest checkpoint, or the node's uptime if that is shorter.",
-      ({ status, told, now }) => {
-        const at = told.level('checkpoint.agreed_at');
-        return newestOf(status) === undefined || at === null ? null : (now - at) / 1_000;
+      ({ status, told: recorder, now }) => {
+        const at = recorder.level('checkpoint.agreed_at');
+        return newestCheckpoint(status) === undefined || at === null ? null : (now - at) / 1_000;
       },
     ),
-    ofStatus(
+    statusGauge(
       'checkpoint.divergence.alarm',
       '',
       "1 from the time that the node's state diverged from the majority's until an operator removes the saved state, and from a disputed checkpoint until one is agreed.",
       ({ checkpoints }) => flag(checkpoints?.divergenceAlarm !== undefined),
     ),
-    ofStatus('checkpoint.distance', '{entry}', 'Entries committed since the newest checkpoint.', (status) => {
-      const newest = newestOf(status);
-      return newest === undefined ? null : Math.max(0, status.committed.index - newest.anchor.index);
-    }),
-    ofStatus(
+    statusGauge(
+      'checkpoint.distance',
+      '{entry}',
+      'Entries committed since the newest checkpoint.',
+      (status) => {
+        const newest = newestCheckpoint(status);
+        return newest === undefined ? null : Math.max(0, status.committed.index - newest.anchor.index);
+      },
+    ),
+    statusGauge(
       'checkpoint.size',
       'By',
       'The size of the newest checkpoint.',
-      (status) => newestOf(status)?.bytes ?? null,
+      (status) => newestCheckpoint(status)?.bytes ?? null,
     ),
-    ofStatus(
+    statusGauge(
       'paging.cache',
       'By',
       'The memory of cached checkpoint chunks, on a node with paging.',
       ({ checkpoints }) => checkpoints?.paging?.cacheBytes ?? null,
     ),
-    ofStatus(
+    statusGauge(
       'paging.overlay',
       'By',
       'The memory of the changes that no checkpoint has yet, on a node with paging.',
@@ -377,7 +393,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'checkpoint.duration',
       'Time from capturing the state until its checkpoint was durable on this node.',
       'checkpoint.cut_ms',
-      CUT_BOUNDS,
+      CHECKPOINT_BOUNDS,
     ),
     counter(
       'checkpoint.written',
@@ -452,7 +468,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'queues',
       '{queue}',
       `Job queues, counted up to ${MAX_QUEUES_SCANNED}. The first ${MAX_LABELLED_QUEUES} by name have their own series.`,
-      (from) => workOf(from)?.queues.length ?? null,
+      (from) => scanWorkOnce(from)?.queues.length ?? null,
     ),
     gauge(
       'queue.jobs',
@@ -510,7 +526,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
         perQueue(
           from,
           ({ schedule }, time) =>
-            schedule && secondsSince(schedule.next?.[0] ?? null, time - (workOf(from)?.leadMs ?? 0)),
+            schedule && secondsSince(schedule.next?.[0] ?? null, time - (scanWorkOnce(from)?.leadMs ?? 0)),
           Math.max,
         ),
       { queue: `\`schedule:\` and the name of the schedule, or \`${OTHER_QUEUES}\`` },
@@ -519,26 +535,26 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'lock.holders',
       '{holder}',
       `Holders of the first ${MAX_LOCKS_SCANNED} locks by name.`,
-      (from) => workOf(from)?.locks.reduce((sum, lock) => sum + lock.holderCount, 0) ?? null,
+      (from) => scanWorkOnce(from)?.locks.reduce((sum, lock) => sum + lock.holderCount, 0) ?? null,
     ),
     gauge(
       'lock.waiters',
       '{process}',
       `Processes that wait for the first ${MAX_LOCKS_SCANNED} locks by name.`,
-      (from) => workOf(from)?.locks.reduce((sum, lock) => sum + lock.waiterCount, 0) ?? null,
+      (from) => scanWorkOnce(from)?.locks.reduce((sum, lock) => sum + lock.waiterCount, 0) ?? null,
     ),
     gauge(
       'lock.wait',
       's',
       'The longest current wait for one of those locks; 0 if no process waits.',
       (from) => {
-        const work = workOf(from);
+        const work = scanWorkOnce(from);
         return work && Math.max(0, ...work.locks.map((lock) => secondsSince(lock.waitingSince, work.time)));
       },
     ),
   ],
   'Catch-up': [
-    ofStatus('catchup.active', '', '1 while the node is catching up from its peers.', ({ sync }) =>
+    statusGauge('catchup.active', '', '1 while the node is catching up from its peers.', ({ sync }) =>
       sync === null ? null : flag(sync.session !== null),
     ),
     counterOfGroup(
@@ -567,28 +583,28 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'server.connections',
       '{connection}',
       'Open client connections.',
-      (from) => served(from, ({ connections }) => connections),
+      (from) => perProtocol(from, ({ connections }) => connections),
       PROTOCOL,
     ),
     counter(
       'server.accepted',
       '{connection}',
       'Accepted client connections.',
-      (from) => served(from, ({ accepted }) => accepted),
+      (from) => perProtocol(from, ({ accepted }) => accepted),
       PROTOCOL,
     ),
     counter(
       'server.refused',
       '{connection}',
       'Connections refused because of the connection limit or protected mode.',
-      (from) => served(from, ({ refused }) => refused),
+      (from) => perProtocol(from, ({ refused }) => refused),
       PROTOCOL,
     ),
     counter(
       'server.requests',
       '{request}',
       'Redis commands and HTTP requests of any kind.',
-      (from) => served(from, ({ requests }) => requests),
+      (from) => perProtocol(from, ({ requests }) => requests),
       PROTOCOL,
     ),
     counter(
@@ -626,8 +642,13 @@ function flag(is: boolean): number {
 }
 
 /** Returns the counts under a name, with 0 for each of the label's `values` that has none: `increase()` needs a sample before the first count. */
-function countsBy({ told }: Sources, name: string, label: string, values: readonly string[]): Sample[] {
-  const counted = told.samples(name);
+function countsBy(
+  { told: recorder }: Sources,
+  name: string,
+  label: string,
+  values: readonly string[],
+): Sample[] {
+  const counted = recorder.samples(name);
   const absent = values.filter((value) => !counted.some(({ labels }) => labels?.[label] === value));
   return [...counted, ...absent.map((value) => ({ value: 0, labels: { [label]: value } }))];
 }
@@ -653,7 +674,10 @@ function seconds(ms: number | null | undefined): number | null {
  * Returns a sample for each member, other than this node, that has a value. Two incarnations of one id share a label, and the later one
  * wins.
  */
-function others({ id, members }: Status, of: (member: Status['members'][number]) => number | null): Sample[] {
+function perPeer(
+  { id, members }: Status,
+  of: (member: Status['members'][number]) => number | null,
+): Sample[] {
   const found = new Map<string, number>();
   for (const member of members) {
     const value = member.id === id ? null : of(member);
@@ -662,11 +686,11 @@ function others({ id, members }: Status, of: (member: Status['members'][number])
   return [...found].map(([member, value]) => ({ value, labels: { member } }));
 }
 
-function newestOf(status: Status | null) {
+function newestCheckpoint(status: Status | null) {
   return status?.checkpoints?.kept.findLast(({ agreed }) => agreed);
 }
 
-function served({ service }: Sources, of: (counts: ServerCounts) => number): Sample[] {
+function perProtocol({ service }: Sources, of: (counts: ServerCounts) => number): Sample[] {
   return (['redis', 'http'] as const).flatMap((protocol) => {
     const counts = service.traffic?.[protocol] ?? null;
     return counts === null ? [] : [{ value: of(counts), labels: { protocol } }];

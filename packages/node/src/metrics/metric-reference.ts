@@ -12,11 +12,11 @@ export interface MetricDescription {
 
 /** Returns the descriptions of all metrics, grouped by topic. */
 export function metricDescriptions(): Readonly<Record<string, readonly MetricDescription[]>> {
-  const topics = Object.entries(METRICS).map(([title, metrics]) => [title, metrics.map(descriptionOf)]);
+  const topics = Object.entries(METRICS).map(([title, metrics]) => [title, metrics.map(describeMetric)]);
   return Object.fromEntries(topics);
 }
 
-function descriptionOf(metric: Metric): MetricDescription {
+function describeMetric(metric: Metric): MetricDescription {
   const labels = Object.entries(metric.labels ?? {}).map(([label, meaning]) => `\`${label}\`: ${meaning}.`);
   const buckets = metric.kind === 'histogram' ? [`Buckets: ${metric.bounds.join(', ')}.`] : [];
   return {

@@ -42,7 +42,7 @@ export function prometheusName({ name, unit, kind }: Pick<Metric, 'name' | 'unit
 }
 
 /** Converts a reading to samples. */
-export function samplesOf(reading: Reading): readonly Sample[] {
+export function toSamples(reading: Reading): readonly Sample[] {
   if (reading === null) return [];
   return typeof reading === 'number' ? [{ value: reading }] : reading;
 }

@@ -1,8 +1,8 @@
 import type { Meter } from '@smalti/core';
 import type { GroupEvent } from '@smalti/raft';
 import type { KvMetrics } from '../service/node-service.ts';
-import { allMetrics, keptDistributions, workersMetric } from './all-metrics.ts';
-import { type Measured, type Metric, samplesOf } from './metric.ts';
+import { allMetrics, histogramBounds, workersMetric } from './all-metrics.ts';
+import { type Measured, type Metric, toSamples } from './metric.ts';
 import { prometheusText } from './prometheus-text.ts';
 import { Recorder } from './recorder.ts';
 import type { MeasuredNode, Sources } from './sources.ts';
@@ -13,7 +13,7 @@ export function measure(metrics: readonly Metric[], from: Sources): readonly Mea
   return metrics.map((metric) =>
     metric.kind === 'histogram'
       ? { metric, samples: [], distribution: metric.read(from) }
-      : { metric, samples: samplesOf(metric.read(from)), distribution: null },
+      : { metric, samples: toSamples(metric.read(from)), distribution: null },
   );
 }
 
@@ -28,7 +28,7 @@ export class NodeMetrics implements KvMetrics {
   constructor(service: MeasuredNode, now: () => number = () => performance.now()) {
     this.#service = service;
     this.#now = now;
-    this.#recorder = new Recorder(keptDistributions, (name, ms, times) => {
+    this.#recorder = new Recorder(histogramBounds, (name, ms, times) => {
       if (name === 'group.command_ms') service.times?.took(ms, times);
     });
     this.#recorder.gauge('checkpoint.agreed_at', now());

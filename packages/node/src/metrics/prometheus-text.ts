@@ -10,7 +10,7 @@ interface Value {
 }
 
 /** The process metrics, which all nodes in the process share. */
-let ofProcess: Promise<Registry> | null = null;
+let processMetrics: Promise<Registry> | null = null;
 
 /** Formats the metrics of a node and its process in the Prometheus text format. `prom-client` is loaded on first use. */
 export async function prometheusText(node: string, measured: readonly Measured[]): Promise<string> {
@@ -18,11 +18,11 @@ export async function prometheusText(node: string, measured: readonly Measured[]
   const registry = new Registry();
   registry.setDefaultLabels({ node });
   for (const each of measured) {
-    const values = valuesOf(each);
+    const values = toValues(each);
     if (values.length > 0) registry.registerMetric(toPrometheusMetric(each, values));
   }
-  ofProcess ??= processRegistry();
-  return `${await registry.metrics()}\n${await (await ofProcess).metrics()}`;
+  processMetrics ??= processRegistry();
+  return `${await registry.metrics()}\n${await (await processMetrics).metrics()}`;
 }
 
 async function processRegistry(): Promise<Registry> {
@@ -39,13 +39,13 @@ function toPrometheusMetric({ metric }: Measured, values: readonly Value[]): Pro
   return { name, get: async () => ({ name, help, type, values }) } as unknown as PrometheusMetric;
 }
 
-function valuesOf({ metric, samples, distribution }: Measured): readonly Value[] {
-  if (distribution !== null) return linesOf(prometheusName(metric), distribution);
+function toValues({ metric, samples, distribution }: Measured): readonly Value[] {
+  if (distribution !== null) return histogramValues(prometheusName(metric), distribution);
   return samples.map(({ value, labels = {} }) => ({ value, labels }));
 }
 
 /** Prometheus buckets are cumulative: each counts all observations up to its bound. */
-function linesOf(name: string, { bounds, counts, count, sum }: Distribution): Value[] {
+function histogramValues(name: string, { bounds, counts, count, sum }: Distribution): Value[] {
   let below = 0;
   const buckets = counts.map((each, at) => {
     below += each;

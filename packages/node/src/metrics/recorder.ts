@@ -33,10 +33,10 @@ export class Recorder implements Meter {
     this.#onObserve = onObserve;
   }
 
-  count(name: string, by = 1, labels: Labels = NONE): void {
+  count(name: string, by = 1, labels: Labels = NO_LABELS): void {
     const series = this.#counts.get(name) ?? new Map<string, Counted>();
     if (series.size === 0) this.#counts.set(name, series);
-    const key = labels === NONE ? '' : Object.values(labels).join('\0');
+    const key = labels === NO_LABELS ? '' : Object.values(labels).join('\0');
     const known = series.get(key);
     if (known !== undefined) known.value += by;
     else if (series.size < MAX_SERIES) series.set(key, { value: by, labels });
@@ -77,7 +77,7 @@ export class Recorder implements Meter {
   }
 }
 
-const NONE: Labels = Object.freeze({});
+const NO_LABELS: Labels = Object.freeze({});
 
 /** A value and its labels. */
 export interface Sample {

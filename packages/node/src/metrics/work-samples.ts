@@ -33,7 +33,7 @@ interface Work {
 const scans = new WeakMap<Sources, Work>();
 
 /** Scans the state once each time that metrics are collected. Returns null for a custom machine, and while there is no group. */
-export function workOf(from: Sources): Work | null {
+export function scanWorkOnce(from: Sources): Work | null {
   const { machine, group } = from.service;
   if (group === null || machine?.signature !== KEYSPACE_SIGNATURE) return null;
   const work = scans.get(from) ?? scanWork(from.service as KvService);
@@ -41,9 +41,9 @@ export function workOf(from: Sources): Work | null {
   return work;
 }
 
-/** Asks the members for the workers of the queues that {@link workOf} has found. */
+/** Asks the members for the workers of the queues that {@link scanWorkOnce} has found. */
 export async function collectWorkers(from: Sources): Promise<void> {
-  const work = workOf(from);
+  const work = scanWorkOnce(from);
   if (work === null) return;
   const names = [...work.queues, ...work.idleQueues].map(({ name }) => name);
   work.workers = await askForWorkers(from.service as KvService, names);
@@ -84,13 +84,13 @@ export function perQueue(
   combine?: (a: number, b: number) => number,
   labels: Readonly<Record<string, string>> = {},
 ): Sample[] {
-  const { queues = [], idleQueues = [], time = 0 } = workOf(from) ?? {};
+  const { queues = [], idleQueues = [], time = 0 } = scanWorkOnce(from) ?? {};
   const values = new Map<string, number>();
   for (const [rank, queue] of [...queues, ...idleQueues].entries()) {
     const isLabelled = rank < MAX_LABELLED_QUEUES;
     const value = isLabelled || combine !== undefined ? read(queue, time) : null;
     if (value === null) continue;
-    const label = isLabelled ? labelOf(queue.name) : OTHER_QUEUES;
+    const label = isLabelled ? formatLabel(queue.name) : OTHER_QUEUES;
     const earlier = values.get(label);
     values.set(label, earlier === undefined || combine === undefined ? value : combine(earlier, value));
   }
@@ -98,7 +98,7 @@ export function perQueue(
 }
 
 /** Returns the name itself if it is plain text, and otherwise its percent-encoding, so that no two queues share a label. */
-function labelOf(name: string): string {
+function formatLabel(name: string): string {
   const text = storedText(name);
   return isUtf8(Buffer.from(name, 'latin1')) && !/[\p{C}%()]/u.test(text) ? text : percentEncoded(name);
 }

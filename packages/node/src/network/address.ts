@@ -7,7 +7,7 @@ export interface Address {
 }
 
 /** The common causes of an invalid address. The first match applies. */
-const ADDRESS_SLIPS: readonly (readonly [RegExp, string])[] = [
+const ADDRESS_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/,/, 'give one address, without a comma'],
   [/^[\w.-]+=/, 'leave out the name and the = before the address'],
   [/^\*?:\d+$/, 'the host is missing: 0.0.0.0 listens on all interfaces'],
@@ -27,7 +27,7 @@ export function splitAddress(text: string): Address {
   const port = Number(match?.[3]);
   if (host === undefined || port > 65_535) {
     const rule = 'must be HOST:PORT, such as 127.0.0.1:9001, with a port of at most 65535';
-    const slip = ADDRESS_SLIPS.find(([form]) => form.test(text));
+    const slip = ADDRESS_MISTAKES.find(([form]) => form.test(text));
     throw new RangeError(slip === undefined ? rule : `${rule}; ${slip[1]}`);
   }
   return { host, port };

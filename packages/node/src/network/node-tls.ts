@@ -10,7 +10,7 @@ export class NodeTls {
   /** True if clients may also connect without TLS. */
   readonly optional: boolean;
   #certificate: Certificate;
-  readonly #followers: ((certificate: Certificate) => void)[] = [];
+  readonly #renewalListeners: ((certificate: Certificate) => void)[] = [];
 
   constructor(certificate: Certificate, optional = false) {
     this.#certificate = certificate;
@@ -24,11 +24,11 @@ export class NodeTls {
   /** Uses another certificate for new connections. Existing connections stay open. */
   renew(certificate: Certificate): void {
     this.#certificate = certificate;
-    for (const take of this.#followers) take(certificate);
+    for (const take of this.#renewalListeners) take(certificate);
   }
 
   /** Calls `take` with each renewed certificate. */
   follow(take: (certificate: Certificate) => void): void {
-    this.#followers.push(take);
+    this.#renewalListeners.push(take);
   }
 }

@@ -7,7 +7,7 @@ import { isLoopback, splitAddress } from './address.ts';
  * Returns null if no such problem is evident.
  * @param hosts the addresses of this machine.
  */
-export function unreachable(
+export function whyUnreachable(
   address: string,
   others: readonly string[],
   hosts: readonly string[] = hostsOfThisMachine(),

@@ -6,7 +6,7 @@ import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/bac
 import { encodeMemberProgress, MEMBER_PROGRESS } from '../peer-queries/member-progress.ts';
 import { NAMED_MASTER } from '../peer-queries/named-master.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
-import { WORKERS, workerCountsOf } from '../peer-queries/worker-counts.ts';
+import { WORKERS_REQUEST, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
 import { byName } from '../view/natural-order.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from '../view/view.ts';
@@ -16,7 +16,7 @@ import { RecentEvents } from './recent-events.ts';
 
 /** How long a view is cached. All viewers share it. */
 const VIEW_CACHE_MS = 950;
-const QUESTION = Buffer.from(REPORT);
+const REQUEST_BODY = Buffer.from(REPORT);
 const NOTHING = new Uint8Array(0);
 
 type Status = ReturnType<KvGroup['status']>;
@@ -38,7 +38,7 @@ export class ClusterOverview implements KvOverview {
   readonly #now: () => number;
   #served: Served | null = null;
   #view: { readonly text: Promise<string>; readonly at: number } | null = null;
-  #own: { readonly report: NodeReport; readonly at: number } | null = null;
+  #ownReport: { readonly report: NodeReport; readonly at: number } | null = null;
 
   constructor(service: NodeService, now: () => number = () => performance.now()) {
     this.#service = service;
@@ -56,7 +56,7 @@ export class ClusterOverview implements KvOverview {
       if (text === MEMBER_PROGRESS) return encodeMemberProgress(group.status());
       if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
       const { machine } = this.#service;
-      if (text.startsWith(`${WORKERS} `) && isKeyspace(machine))
+      if (text.startsWith(`${WORKERS_REQUEST} `) && isKeyspace(machine))
         return Buffer.from(JSON.stringify(workerCountsOf(machine).answer(text)));
       return text === REPORT ? Buffer.from(JSON.stringify(this.#report())) : null;
     });
@@ -76,7 +76,7 @@ export class ClusterOverview implements KvOverview {
     if (this.#served === null) return null;
     const now = this.#now();
     if (this.#view === null || now - this.#view.at >= VIEW_CACHE_MS) {
-      this.#view = { text: this.#make(this.#served).then((view) => JSON.stringify(view)), at: now };
+      this.#view = { text: this.#buildView(this.#served).then((view) => JSON.stringify(view)), at: now };
     }
     return this.#view.text;
   }
@@ -85,18 +85,18 @@ export class ClusterOverview implements KvOverview {
   #report(): NodeReport | null {
     const now = this.#now();
     if (this.#served === null) return null;
-    if (this.#own === null || now - this.#own.at >= VIEW_CACHE_MS / 2) {
+    if (this.#ownReport === null || now - this.#ownReport.at >= VIEW_CACHE_MS / 2) {
       const { group, events, roundTrips } = this.#served;
       const report = nodeReport(this.#service, group.status(), events, roundTrips.latest());
-      this.#own = { report, at: now };
+      this.#ownReport = { report, at: now };
     }
-    return this.#own.report;
+    return this.#ownReport.report;
   }
 
-  async #make({ group }: Served): Promise<ClusterView> {
+  async #buildView({ group }: Served): Promise<ClusterView> {
     const status = group.status();
     const others = status.bonds.map(async ({ id, incarnation }) => {
-      const answer = await group.questions.ask(id, QUESTION, ANSWER_TIMEOUT_MS);
+      const answer = await group.questions.ask(id, REQUEST_BODY, ANSWER_TIMEOUT_MS);
       return [`${id}@${incarnation}`, parseAnswer(answer, isReport) ?? null] as const;
     });
     const reports = new Map(await Promise.all(others));

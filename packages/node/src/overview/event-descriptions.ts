@@ -8,7 +8,7 @@ type EventOf<Type extends GroupEvent['type']> = Extract<GroupEvent, { readonly t
 
 /** Describes an event that the node `self` has observed. Returns null for events that only programs need. */
 export function describeEvent(event: GroupEvent, self: string): EventReport | null {
-  const description = descriptionOf(event, self);
+  const description = toDescription(event, self);
   return description === null ? null : { time: event.time, ...description };
 }
 
@@ -20,7 +20,7 @@ export function describeAdminOperation({ time, node, detail, by, outcome }: Audi
   return { time, key, tone: 'bad', text: `${text}; failed: ${outcome}` };
 }
 
-function descriptionOf(event: GroupEvent, self: string): Description | null {
+function toDescription(event: GroupEvent, self: string): Description | null {
   switch (event.type) {
     case 'leader':
       return event.leader === null
@@ -41,19 +41,19 @@ function descriptionOf(event: GroupEvent, self: string): Description | null {
         ? plain(`gone ${event.peer}`, `${event.peer} has shut down or left`)
         : bad(`gone ${event.peer}`, `${event.peer} is unreachable`);
     case 'refused':
-      return refused(event, self);
+      return describeRefusal(event, self);
     case 'configuration':
-      return members(event);
+      return describeMembers(event);
     case 'catch-up':
-      return catchUp(event, self);
+      return describeCatchUp(event, self);
     case 'checkpoint':
-      return checkpoint(event, self);
+      return describeCheckpoint(event, self);
     case 'machine-failed':
       return bad(`failed ${self}`, `${self} stopped applying entries: ${event.error.message}`);
     case 'skip':
       return plain(
         `skip ${event.entry.index}`,
-        `${event.by} skipped entry ${count(event.entry.index)}: ${event.reason}`,
+        `${event.by} skipped entry ${formatCount(event.entry.index)}: ${event.reason}`,
       );
     case 'disk':
       return event.full
@@ -73,14 +73,14 @@ function descriptionOf(event: GroupEvent, self: string): Description | null {
 }
 
 /** Ignores the refusals that repeat while a peer is down, because the peer's disconnection has already been reported. */
-function refused({ refusal }: EventOf<'refused'>, self: string): Description | null {
+function describeRefusal({ refusal }: EventOf<'refused'>, self: string): Description | null {
   const { code, claimed, address, detail } = refusal;
   if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;
   const who = claimed ?? address;
   return bad(`refused ${who} ${code}`, `${self} and ${who} cannot connect: ${detail}`);
 }
 
-function members({ voters, learners, outgoing }: EventOf<'configuration'>): Description {
+function describeMembers({ voters, learners, outgoing }: EventOf<'configuration'>): Description {
   const names = (list: readonly { readonly id: string }[]): string => {
     return list
       .map(({ id }) => id)
@@ -94,11 +94,11 @@ function members({ voters, learners, outgoing }: EventOf<'configuration'>): Desc
   return plain(`members ${text}`, text);
 }
 
-function catchUp(event: EventOf<'catch-up'>, self: string): Description | null {
+function describeCatchUp(event: EventOf<'catch-up'>, self: string): Description | null {
   switch (event.stage) {
     case 'opened': {
       const lacks = event.ceiling - event.position.index;
-      const what = lacks > 0 ? `at least ${count(lacks)} entries` : 'missing entries';
+      const what = lacks > 0 ? `at least ${formatCount(lacks)} entries` : 'missing entries';
       return plain(`catch-up ${self}`, `${self} is fetching ${what} from its peers`);
     }
     case 'done':
@@ -113,9 +113,9 @@ function catchUp(event: EventOf<'catch-up'>, self: string): Description | null {
   }
 }
 
-function checkpoint(event: EventOf<'checkpoint'>, self: string): Description {
+function describeCheckpoint(event: EventOf<'checkpoint'>, self: string): Description {
   if (event.stage === 'repaired') return good(`repaired ${self}`, `the state of ${self} was repaired`);
-  const at = count(event.marker.index);
+  const at = formatCount(event.marker.index);
   const key = `checkpoint ${event.marker.index} ${event.stage}`;
   switch (event.stage) {
     case 'agreed':
@@ -131,7 +131,7 @@ function checkpoint(event: EventOf<'checkpoint'>, self: string): Description {
 }
 
 /** Avoids `toLocaleString`, whose first call loads locale data and would delay commands by 20 ms or more. */
-function count(number: number): string {
+function formatCount(number: number): string {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 

@@ -7,7 +7,7 @@ const MAX_EVENTS = 40;
 /** Texts are truncated to this length, which bounds the size of a report. */
 const MAX_CHARACTERS = 300;
 /** How long a finished sync session stays visible. */
-const SHOWN_MS = 15_000;
+const SESSION_VISIBLE_MS = 15_000;
 /** If a node is back online within this time, the gap is treated as a leadership transfer rather than an outage. */
 const MAX_TRANSFER_MS = 500;
 
@@ -29,7 +29,7 @@ export class RecentEvents {
   readonly #now: () => number;
   readonly #reports: EventReport[] = [];
   /** The peers that have disconnected and not reconnected. */
-  readonly #lost = new Set<string>();
+  readonly #disconnectedPeers = new Set<string>();
   #leader: { readonly id: string | null; readonly since: number } | null = null;
   #session: Session | null = null;
   #isDiskFull = false;
@@ -45,10 +45,10 @@ export class RecentEvents {
     if (event.type === 'leader') this.#leader = { id: event.leader, since: this.#now() };
     if (event.type === 'disk') this.#isDiskFull = event.full;
     if (event.type === 'catch-up') this.#caughtUp(event);
-    if (event.type === 'unbonded') this.#lost.add(event.peer);
+    if (event.type === 'unbonded') this.#disconnectedPeers.add(event.peer);
     if (event.type === 'online' && event.online) this.#excuseTransfer(event.time);
     // The first connection to a peer at startup is not worth reporting.
-    if (event.type === 'bonded' && !this.#lost.delete(event.peer)) return;
+    if (event.type === 'bonded' && !this.#disconnectedPeers.delete(event.peer)) return;
     const report = describeEvent(event, this.#self);
     if (report !== null) this.record(report);
   }
@@ -80,7 +80,7 @@ export class RecentEvents {
     const session = this.#session;
     if (session === null) return null;
     const { report, since, until } = session;
-    if (until !== null && this.#now() - until > SHOWN_MS) return null;
+    if (until !== null && this.#now() - until > SESSION_VISIBLE_MS) return null;
     const now = until === null && progress !== null ? progressReport(progress) : {};
     return { ...report, ...now, tookMs: Math.round((until ?? this.#now()) - since) };
   }
@@ -96,7 +96,7 @@ export class RecentEvents {
   #caughtUp(event: CatchUp): void {
     const since = this.#now();
     if (event.stage === 'opened') {
-      this.#session = { report: begun(event.strategy), since, until: null, before: this.#sources() };
+      this.#session = { report: initialReport(event.strategy), since, until: null, before: this.#sources() };
       return;
     }
     const session = this.#session;
@@ -120,7 +120,7 @@ export class RecentEvents {
   }
 }
 
-function begun(strategy: string): CatchUpReport {
+function initialReport(strategy: string): CatchUpReport {
   const nothing = { bytesDone: 0, bytesTotal: null, partsReused: 0, peers: [], sources: {}, leftMs: null };
   return { strategy, phase: 'beginning', ...nothing, tookMs: 0, outcome: null };
 }

@@ -5,7 +5,7 @@ import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 /** The request with which a node asks a peer for its {@link ArchiveReport}. */
 export const ARCHIVE_REPORT = 'smalti archive report 1';
-const QUESTION = Buffer.from(ARCHIVE_REPORT);
+const REQUEST_BODY = Buffer.from(ARCHIVE_REPORT);
 /** These limits keep a report within the 64 KiB that an answer to a peer may have. */
 const MAX_TEXT_CHARACTERS = 1_000;
 const MAX_WARNINGS = 5;
@@ -82,7 +82,7 @@ export async function askForBackups(
     peers.map(async ({ id, role }) => ({
       id,
       isVoter: role === 'voter',
-      archive: parseAnswer(await group.questions.ask(id, QUESTION, ANSWER_TIMEOUT_MS), isReport),
+      archive: parseAnswer(await group.questions.ask(id, REQUEST_BODY, ANSWER_TIMEOUT_MS), isReport),
     })),
   );
   const isVoter = members.some(({ id, role }) => id === self && role === 'voter');

@@ -4,17 +4,17 @@ import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 type Member = GroupStatus['members'][number];
 /** The fields of a member's status that only the leader knows. */
-const FIELDS = ['id', 'incarnation', 'heard', 'heardMs', 'match', 'lag'] as const;
-type MemberProgress = Pick<Member, (typeof FIELDS)[number]>;
+const LEADER_FIELDS = ['id', 'incarnation', 'heard', 'heardMs', 'match', 'lag'] as const;
+type MemberProgress = Pick<Member, (typeof LEADER_FIELDS)[number]>;
 
 /** The request with which a node asks its leader for the fields in `MemberProgress`. */
 export const MEMBER_PROGRESS = 'smalti followed members 1';
-const QUESTION = Buffer.from(MEMBER_PROGRESS);
+const REQUEST_BODY = Buffer.from(MEMBER_PROGRESS);
 
 /** Encodes the leader's answer; null if this node is not the leader. */
 export function encodeMemberProgress({ role, members }: GroupStatus): Uint8Array | null {
   if (role !== 'leader') return null;
-  return Buffer.from(JSON.stringify(members, [...FIELDS]));
+  return Buffer.from(JSON.stringify(members, [...LEADER_FIELDS]));
 }
 
 /**
@@ -26,7 +26,7 @@ export async function membersWithProgress(
 ): Promise<readonly Member[]> {
   const { role, leader, members } = group.status();
   if (role === 'leader' || leader === null) return members;
-  const answer = await group.questions.ask(leader, QUESTION, ANSWER_TIMEOUT_MS);
+  const answer = await group.questions.ask(leader, REQUEST_BODY, ANSWER_TIMEOUT_MS);
   const isValid = (list: readonly MemberProgress[]) => list.every((each) => typeof each?.heard === 'boolean');
   const followed = parseAnswer(answer, isValid) ?? [];
   return members.map((member) => {

@@ -4,7 +4,7 @@ import type { KvService } from '../service/node-service.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 /** The start of the request with which a node asks a peer for its numbers of workers. The digests of the queues follow, separated by spaces. */
-export const WORKERS = 'smalti queue workers 1';
+export const WORKERS_REQUEST = 'smalti queue workers 1';
 /** With digests of this length, a request for 2,000 queues stays within the 64 KiB that a peer accepts, however long their names are. */
 const DIGEST_CHARACTERS = 22;
 
@@ -26,7 +26,7 @@ export class WorkerCounts {
 
   /** Counts an observation that stands for this many workers. Returns the function that ends it, which must be called once. */
   add(name: string, workers: number): () => void {
-    const digest = digestOf(name);
+    const digest = hashName(name);
     const queue = this.#queues.get(digest) ?? { name, workers: 0, observations: 0 };
     this.#queues.set(digest, queue);
     queue.workers += workers;
@@ -37,9 +37,9 @@ export class WorkerCounts {
     };
   }
 
-  /** Returns the number of workers for each digest in a {@link WORKERS} request. */
+  /** Returns the number of workers for each digest in a {@link WORKERS_REQUEST} request. */
   answer(request: string): number[] {
-    const digests = request.slice(WORKERS.length).split(' ').slice(1);
+    const digests = request.slice(WORKERS_REQUEST.length).split(' ').slice(1);
     return digests.map((digest) => this.#queues.get(digest)?.workers ?? 0);
   }
 }
@@ -66,7 +66,7 @@ export async function askForWorkers(
   { group, machine }: Pick<KvService, 'group' | 'machine'>,
   names: readonly string[],
 ): Promise<ClusterWorkers> {
-  const request = [WORKERS, ...names.map(digestOf)].join(' ');
+  const request = [WORKERS_REQUEST, ...names.map(hashName)].join(' ');
   const status = names.length === 0 ? undefined : group?.status();
   // A member that has been replaced shares its id with its successor, which must not be counted twice.
   const peers = [...new Set(status?.members.map(({ id }) => id))].filter((id) => id !== status?.id);
@@ -87,6 +87,6 @@ export async function askForWorkers(
   return { counts: new Map(counts), unreported };
 }
 
-function digestOf(name: string): string {
+function hashName(name: string): string {
   return hash('sha256', name, 'base64url').slice(0, DIGEST_CHARACTERS);
 }

@@ -166,7 +166,7 @@ function factoryKind<Given>(
   return { contract, check };
 }
 
-function strategyOf(create: () => unknown, position: number): unknown {
+function createStrategy(create: () => unknown, position: number): unknown {
   try {
     const strategy = create();
     // A promise is not a valid strategy. Suppress its rejection, which could crash the process before that mistake is reported.
@@ -182,7 +182,8 @@ function strategyOf(create: () => unknown, position: number): unknown {
 function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnyStateSync))[] {
   if (!Array.isArray(value)) throw new RangeError('must be a list of sync strategies, such as [mirror()]');
   const strategies = value.map((each: unknown, position) => {
-    const strategy: unknown = typeof each === 'function' ? strategyOf(each as () => unknown, position) : each;
+    const strategy: unknown =
+      typeof each === 'function' ? createStrategy(each as () => unknown, position) : each;
     const descriptor = descriptorOf(strategy);
     if (descriptor === undefined) {
       throw new RangeError(

@@ -57,7 +57,7 @@ export class NodePlugins {
         throw error;
       }
     } catch (error) {
-      throw failureOf(kind, factory, error);
+      throw toPluginError(kind, factory, error);
     }
   }
 
@@ -95,7 +95,11 @@ export function closeRefused(kind: PluginKindName, plugin: unknown, { clock }: P
 }
 
 /** Adds the name of the `plugins` option to an error that would not otherwise point the user to that option. */
-function failureOf(kind: PluginKindName, factory: { name: string; length: number }, error: unknown): unknown {
+function toPluginError(
+  kind: PluginKindName,
+  factory: { name: string; length: number },
+  error: unknown,
+): unknown {
   if (error instanceof SmaltiError && error.code !== 'PLUGIN_MISMATCH') return error;
   const reason = error instanceof Error ? error.message : String(error);
   const advice =

@@ -1,7 +1,7 @@
 /** The checks of a node's own addresses that depend on whether its directory is new. */
 import type { Logger } from '@smalti/core';
 import { listDirectory } from '../data-directory/lock.ts';
-import { isOwnAddress, isWildcard, unreachable } from '../network/reachability.ts';
+import { isOwnAddress, isWildcard, whyUnreachable } from '../network/reachability.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
@@ -15,7 +15,7 @@ export async function refuseUnreachable(settings: AllSettings, logger: Logger): 
   const { id, listen, advertise, peers, join, data } = settings;
   const own = [advertise, peers[id]].find((each) => each && !isWildcard(each)) ?? listen;
   const others = Object.entries(peers).flatMap(([peer, place]) => (peer === id ? [] : [place]));
-  const why = unreachable(own, [...join, ...others]);
+  const why = whyUnreachable(own, [...join, ...others]);
   if (why === null) return;
   const rule = `${why}: listen on an address that they can reach or on 0.0.0.0, or set ${settingName(settings, 'advertise')}`;
   const name = settingName(settings, 'listen');

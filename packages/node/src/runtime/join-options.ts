@@ -13,7 +13,7 @@ import { BUILT_IN_SIGNATURE, strategies } from './sync-strategies.ts';
  * read, equal to that of a few KiB of data. With smaller chunks, a state of small values would have millions of chunks. Changing a value
  * rewrites its chunk.
  */
-const FORMAT: CheckpointFormat = {
+const CHECKPOINT_FORMAT: CheckpointFormat = {
   version: CHECKPOINT_VERSION,
   minBytes: 8 * 1024,
   targetBytes: 16 * 1024,
@@ -62,7 +62,12 @@ export function joinOptions(
     ...(checkpoints === null
       ? {}
       : {
-          checkpoints: { ...settings.checkpoints, ...checkpoints, format: FORMAT, ...(paging && { paging }) },
+          checkpoints: {
+            ...settings.checkpoints,
+            ...checkpoints,
+            format: CHECKPOINT_FORMAT,
+            ...(paging && { paging }),
+          },
         }),
     ordered,
   };

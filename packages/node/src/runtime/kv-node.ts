@@ -23,7 +23,7 @@ import { StartWatch } from '../data-directory/start-watch.ts';
 import { gatewayOf } from '../gateway/gateway.ts';
 import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
-import { backlogOf } from '../memory/backlog.ts';
+import { findBacklog } from '../memory/backlog.ts';
 import { type Heap, processHeap } from '../memory/heap.ts';
 import { NodeMemory } from '../memory/node-memory.ts';
 import type { NodeMetrics } from '../metrics/node-metrics.ts';
@@ -379,7 +379,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
           },
         })
       : null;
-    const ordered = (order: AdminOperation): void => this.#ordered(order);
+    const ordered = (order: AdminOperation): void => this.#onAdminOperation(order);
     const claim = settings.data === '' ? {} : await withSpace(() => this.#directory.claim(platform));
     const named = { ...settings, cluster, group: opened.group };
     const warning = await this.#bootstrapWarningOption(keys, platform);
@@ -451,7 +451,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return servers;
   }
 
-  #ordered({ error, ...order }: AdminOperation): void {
+  #onAdminOperation({ error, ...order }: AdminOperation): void {
     // A failed transfer at shutdown, as when no other node can lead, is not worth recording.
     if (order.by === STOPPING_NODE && error !== null) return;
     const outcome = error === null ? 'done' : `${error.code} ${error.message}`;
@@ -463,8 +463,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { machine } = this;
     const memory = new NodeMemory({
       heap,
-      state: measured(machine),
-      scanBacklog: isKeyspace(machine) ? () => backlogOf(machine) : undefined,
+      state: memoryView(machine),
+      scanBacklog: isKeyspace(machine) ? () => findBacklog(machine) : undefined,
       clock,
       logger,
       limit,
@@ -515,7 +515,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 }
 
 /** Returns the view of a machine that `NodeMemory` measures. A custom machine need not estimate its memory. */
-function measured(
+function memoryView(
   machine: AnyStateMachine,
 ): Pick<KvMachine, 'memory' | 'writtenBytes' | 'gainedBytes' | 'allowHeap'> {
   if (isKeyspace(machine)) return machine;

@@ -69,7 +69,7 @@ export class MachineHost {
     if (signal?.aborted) throw aborted();
   }
 
-  /** Warns if clients can bypass the schemas although nobody has chosen that. Call it after {@link open}, if the node serves clients. */
+  /** Warns if clients can bypass the schemas while `requireCheckedInput` is unset. Call it after {@link open}, if the node serves clients. */
   warnOfUncheckedInput(acceptsTickets: boolean, logger: Logger): void {
     const { requireCheckedInput, origin } = this.#settings;
     const { inner } = this.machine;

@@ -14,7 +14,7 @@ import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';
 import type { DirectoryStores } from '../data-directory/directory-stores.ts';
 import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';
-import { otherMachine, recordedMachine, recordMachine } from '../data-directory/machine-record.ts';
+import { machineMismatch, recordedMachine, recordMachine } from '../data-directory/machine-record.ts';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import type { NodeTls } from '../network/node-tls.ts';
 import { isHub, type TransportContext } from '../plugins/kinds.ts';
@@ -115,7 +115,7 @@ export async function openNode(
   stores: DirectoryStores,
 ): Promise<OpenNode> {
   const { data } = settings;
-  const { named, fromComments, portless, accept } = groupsNamed(
+  const { named, fromComments, portless, accept } = groupCandidates(
     settings,
     `${settingName(settings, 'data')} ${data}`,
     keys,
@@ -179,7 +179,7 @@ export interface GroupNaming extends SettingsOrigin {
 }
 
 /** The group ids under which a node looks for its log. The log store calls `accept` to check the ids that it finds in the directory. */
-export interface GroupsNamed {
+export interface GroupCandidates {
   readonly named: readonly GroupId[];
   /**
    * The ids in `named` that are derived from comments in the key file. They are used only to find an existing log, never to create a new
@@ -193,34 +193,34 @@ export interface GroupsNamed {
 }
 
 /** @param where how the directory was given, for messages. */
-export function groupsNamed(
+export function groupCandidates(
   naming: GroupNaming,
   where: string,
   keys: readonly Uint8Array[],
   hasher: Hasher,
-): GroupsNamed {
+): GroupCandidates {
   const { data, network, keyFile, keyComments = [], group, signature } = naming;
-  const derived = groupsOf(toNetworkId(network), keys, hasher, signature);
-  const commented = groupsOf(
+  const derived = deriveGroupIds(toNetworkId(network), keys, hasher, signature);
+  const commented = deriveGroupIds(
     toNetworkId(network),
     keyComments.filter(({ length }) => length >= MIN_KEY_BYTES),
     hasher,
     signature,
   );
   const fromComments = commented.filter((id) => !derived.includes(id));
-  const portless = groupsOf(toNetworkId(network), [PORTLESS_KEY], hasher, signature)[0] as GroupId;
+  const portless = deriveGroupIds(toNetworkId(network), [PORTLESS_KEY], hasher, signature)[0] as GroupId;
   const named = [...(group === null ? [] : [group]), ...derived, ...fromComments, portless];
   const accept = (groups: readonly GroupId[]): void => {
     // An id derived from the keys includes the state machine's signature, so a match proves that the state machine is the same. An
     // explicitly given id proves no such thing, so in that case check the directory's machine record.
     if (groups.length === 0 || [...derived, portless].some((id) => groups.includes(id))) return;
     const recorded = recordedMachine(data);
-    if (recorded !== signature) throw otherMachine(where, recorded, signature);
+    if (recorded !== signature) throw machineMismatch(where, recorded, signature);
     if (named.some((id) => groups.includes(id))) return;
     throw new SmaltiError(
       'STORAGE_FOREIGN',
-      `${where}: holds the log of group ${short(groups[0])}, but the key in ${keyFile} and the network ` +
-        `${network} give group ${short(named[0])}: use the key that the group was bootstrapped with, set ` +
+      `${where}: holds the log of group ${shortGroupId(groups[0])}, but the key in ${keyFile} and the network ` +
+        `${network} give group ${shortGroupId(named[0])}: use the key that the group was bootstrapped with, set ` +
         `${settingName(naming, 'group')} ${groups[0]} if that key was retired, or use an empty directory`,
       { details: { data, groups, named } },
     );
@@ -229,7 +229,7 @@ export function groupsNamed(
 }
 
 /** Returns the group id derived from each key, in the order of the keys. */
-export function groupsOf(
+export function deriveGroupIds(
   network: NetworkId,
   keys: readonly Uint8Array[],
   hasher: Hasher,
@@ -246,6 +246,6 @@ export function groupsOf(
   );
 }
 
-function short(group: string | undefined): string {
+function shortGroupId(group: string | undefined): string {
   return `${group?.slice(0, 12) ?? ''}…`;
 }

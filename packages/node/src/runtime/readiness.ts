@@ -6,7 +6,7 @@ import { OnlineTracker } from './online-tracker.ts';
 /** How long a node waits for silent peers before it reports ready anyway. Those peers may be started only once this node is ready. */
 const PEER_WAIT_MS = 5_000;
 /** The refusal codes that only a member of a group produces, as opposed to an unrelated server or a dead address. */
-const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
+const MEMBER_REFUSALS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'UNKNOWN_GROUP',
   'BAD_PROOF',
   'WRONG_CLUSTER',
@@ -15,7 +15,7 @@ const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'ALREADY_BONDED',
 ]);
 /** How long a command waits for the log to open, which is as long as it would wait for a leader. */
-const OPENING_MS = 10_000;
+const LOG_OPEN_WAIT_MS = 10_000;
 
 /** Follows a node from its start, through the opening of its log, to being online. */
 export class Readiness {
@@ -33,10 +33,10 @@ export class Readiness {
     return this.#tracker?.onlineMs ?? 0;
   }
 
-  /** Resolves at `releaseCallers`, or after `OPENING_MS`. */
+  /** Resolves at `releaseCallers`, or after `LOG_OPEN_WAIT_MS`. */
   waitForLog(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(() => done(), OPENING_MS).unref();
+      const timer = setTimeout(() => done(), LOG_OPEN_WAIT_MS).unref();
       const done = (): void => {
         clearTimeout(timer);
         this.#callers.delete(done);
@@ -61,7 +61,7 @@ export class Readiness {
 }
 
 /** Returns the last refusal whose code the `matters` predicate accepts. Refusals of peers that have connected since are ignored. */
-function refusalIn(
+function findRefusal(
   { refusals, bonds }: Pick<GroupStatus, 'refusals' | 'bonds'>,
   matters: (code: Refusal['code']) => boolean = () => true,
 ): Refusal | null {
@@ -82,7 +82,7 @@ export function awaitedPeers(status: GroupStatus, waitedMs: number): string | nu
   const { founding } = status;
   if (founding === null || waitedMs < PEER_WAIT_MS) return null;
   if (founding.missing === null || founding.missing.length === 0) return null;
-  return refusalIn(status, (code) => OF_MEMBERS.has(code)) === null ? founding.why : null;
+  return findRefusal(status, (code) => MEMBER_REFUSALS.has(code)) === null ? founding.why : null;
 }
 
 /** Returns a human-readable reason why a node is not online, as far as it is known. */
@@ -104,7 +104,7 @@ export function whyWaiting(status: GroupStatus | null): string {
   }
   // For a member, its own diagnosis is more useful than a peer's refusal.
   if (role !== 'blank' && trouble !== null) return trouble;
-  const refusal = refusalIn(status);
+  const refusal = findRefusal(status);
   if (refusal !== null) return `${refusal.address}: ${refusal.code} ${refusal.detail}`;
   return trouble ?? 'it cannot reach a leader';
 }

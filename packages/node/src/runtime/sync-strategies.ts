@@ -24,22 +24,26 @@ export function strategies(
   choice: SyncChoice = 'auto',
   archive: ChunkArchive | null = null,
 ): readonly AnyStateSync[] {
-  const withArchive = (strategy: AnyStateSync) => (archive === null ? strategy : archived(strategy, archive));
+  const withArchive = (strategy: AnyStateSync) =>
+    archive === null ? strategy : attachArchive(strategy, archive);
   const given = (plugins.given.strategies ?? []).map((each) =>
     withArchive(typeof each === 'function' ? each() : each),
   );
   const builtIn = [logReplay(), snapshotSync()].map((strategy: AnyStateSync) =>
-    configured(withArchive(strategy), given),
+    configuredOrBuiltIn(withArchive(strategy), given),
   );
   const ordered = choice === 'snapshot' ? builtIn.toReversed() : builtIn;
-  const combined = configured(autoSync(ordered, { choose: choice === 'auto' ? 'cheapest' : 'first' }), given);
+  const combined = configuredOrBuiltIn(
+    autoSync(ordered, { choose: choice === 'auto' ? 'cheapest' : 'first' }),
+    given,
+  );
   const added = given.filter((strategy) => strategy !== combined && !builtIn.includes(strategy));
   plugins.use('strategies', [...added, ...builtIn]);
   return [...added, combined];
 }
 
 /** @throws PluginMismatch if `withArchive` returns anything but the same strategy. */
-function archived(strategy: AnyStateSync, archive: ChunkArchive): AnyStateSync {
+function attachArchive(strategy: AnyStateSync, archive: ChunkArchive): AnyStateSync {
   const method = `withArchive of ${strategy.name}`;
   const result = synchronous(strategy.withArchive?.(archive), method) ?? strategy;
   const identityOf = ({ name, signature, wireVersions }: AnyStateSync): string =>
@@ -53,7 +57,7 @@ function archived(strategy: AnyStateSync, archive: ChunkArchive): AnyStateSync {
 }
 
 /** Returns the configured strategy that replaces a built-in one, or else the built-in one. @throws UsageError. */
-function configured(builtIn: AnyStateSync, given: readonly AnyStateSync[]): AnyStateSync {
+function configuredOrBuiltIn(builtIn: AnyStateSync, given: readonly AnyStateSync[]): AnyStateSync {
   const strategy = given.find(({ name }) => name === builtIn.name) ?? builtIn;
   if (strategy.signature === builtIn.signature) return strategy;
   const rule = `has the name of a built-in strategy, but the signature ${strategy.signature}; give it another name`;

@@ -11,7 +11,7 @@ import type {
 import type { KvLease } from '../service/kv-checkpoints.ts';
 
 /** A checkpoint lease and its expiry time, in milliseconds of the monotonic clock. */
-interface Held {
+interface HeldLease {
   readonly root: ChunkName | null;
   until: number;
 }
@@ -23,7 +23,7 @@ export class WatchedLeases implements SnapshotStore {
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
   readonly #store: SnapshotStore;
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #held = new Set<Held>();
+  readonly #held = new Set<HeldLease>();
 
   constructor(store: SnapshotStore, clock: Pick<Clock, 'now'>) {
     this.descriptor = store.descriptor;
@@ -66,7 +66,7 @@ export class WatchedLeases implements SnapshotStore {
   lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     this.#forgetEnded();
     const lease = this.#store.lease(root, untilMs);
-    const held: Held = { root, until: untilMs };
+    const held: HeldLease = { root, until: untilMs };
     this.#held.add(held);
     return {
       root,

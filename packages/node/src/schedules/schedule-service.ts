@@ -133,7 +133,7 @@ export class ScheduleService {
       result = await this.#deps.execute(batch);
     } catch (error) {
       if (!(error instanceof SmaltiError) || !SIZE_REFUSALS.has(error.code)) throw error;
-      return await this.#giveWay(batch, error);
+      return await this.#shrinkOrPostpone(batch, error);
     }
     this.#batchSchedules = Math.min(2 * this.#batchSchedules, MAX_BATCH_SCHEDULES);
     if (result.kind !== 'value')
@@ -162,7 +162,7 @@ export class ScheduleService {
     for (const [place, schedule] of due.entries()) {
       const { name, id, record } = schedule;
       const named = { name, id, revision: record?.revision ?? 0 };
-      const plan = record === null ? null : this.#planOne(whereOf(schedule), record, leadMs, time);
+      const plan = record === null ? null : this.#planOne(describeSchedule(schedule), record, leadMs, time);
       if (plan === 'unreadable') delays.push({ ...named, ms: UNREADABLE_DELAY_MS });
       else if (plan?.kind !== 'fire') moves.push({ ...named, next: plan?.next ?? null });
       else if (firings.length > 0 && bytes + schedule.bytes > MAX_BATCH_BYTES) break;
@@ -202,7 +202,7 @@ export class ScheduleService {
   }
 
   /** Tries ever smaller batches, and then puts off the one schedule, whose job may be the only one that does not fit. */
-  async #giveWay(batch: Batch, error: SmaltiError): Promise<number> {
+  async #shrinkOrPostpone(batch: Batch, error: SmaltiError): Promise<number> {
     this.#batchSchedules = Math.ceil(sizeOf(batch) / 2);
     if (sizeOf(batch) > 1) return 0;
     this.#warn('memory', `the jobs of stored schedules are put off: ${error.message}`);
@@ -226,10 +226,10 @@ export class ScheduleService {
     const wasBehind = this.#behind.delete(key);
     const isBehind = isNextOccurrenceDue(plan, now);
     if (isBehind) this.#behind.add(key);
-    if (missed > 0) this.#warn('missed', `${whereOf(schedule)}: ${missedText(plan, missed)}`);
-    if (overlapped > 0) this.#warn('overlap', `${whereOf(schedule)}: ${overlapText(plan.overlap)}`);
+    if (missed > 0) this.#warn('missed', `${describeSchedule(schedule)}: ${missedText(plan, missed)}`);
+    if (overlapped > 0) this.#warn('overlap', `${describeSchedule(schedule)}: ${overlapText(plan.overlap)}`);
     if (unfinished >= PILED_UP_RUNS && plan.overlap === 'queue' && !isBehind && !wasBehind)
-      this.#warn('pile', `${whereOf(schedule)}: ${pileUpText(unfinished)}`);
+      this.#warn('pile', `${describeSchedule(schedule)}: ${pileUpText(unfinished)}`);
   }
 
   #warn(kind: string, text: string): void {
@@ -276,7 +276,7 @@ function sizeOf({ moves, firings, delays }: Batch): number {
   return moves.length + firings.length + delays.length;
 }
 
-function whereOf({ name, id }: Pick<DueSchedule, 'name' | 'id'>): string {
+function describeSchedule({ name, id }: Pick<DueSchedule, 'name' | 'id'>): string {
   const textOf = (stored: string): string => Buffer.from(stored, 'latin1').toString();
   return `queue ${textOf(name)}: schedule ${textOf(id)}`;
 }

@@ -4,12 +4,12 @@ import { isLoopback } from '../network/address.ts';
 import { NodeTls } from '../network/node-tls.ts';
 import type { KvTraffic } from '../service/node-service.ts';
 import { type NodeService, usesKeyspace } from '../service/node-service.ts';
-import { certificateOf } from '../settings/certificates.ts';
+import { parseCertificate } from '../settings/certificates.ts';
 import { checked } from '../settings/flag-values.ts';
 import { requireTicketClaims } from '../settings/node-settings.ts';
-import { passwordsOf } from '../settings/passwords.ts';
+import { decodePasswords } from '../settings/passwords.ts';
 import { type SettingsOrigin, settingName } from '../settings/schema.ts';
-import { doubtsAboutSecrets } from '../settings/secret-lines.ts';
+import { secretWarnings } from '../settings/secret-lines.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { decodeText } from '../settings/text-encoding.ts';
 import { UsageError } from '../settings/usage-error.ts';
@@ -103,21 +103,21 @@ export class NodeServers {
     load: LoadProtocols,
   ): Promise<void> {
     for (const warning of settings.warnings ?? []) logger.warn(warning);
-    const access = await accessOf(settings, this.#files, logger);
+    const access = await createAccess(settings, this.#files, logger);
     if (settings.ticketJwksUrl !== undefined) {
       // `KvNode.start` also takes settings that a program has built itself, which no parser has checked.
       requireTicketClaims(settings, settingName(settings, 'ticketJwksUrl'));
       const clock = service.ports?.clock ?? nodeClock;
       this.#keySet = new RemoteKeySet(settings.ticketJwksUrl, { clock, fetch, logger });
     }
-    this.tickets = await ticketValidatorOf(settings, this.#files, this.#keySet, logger);
+    this.tickets = await createTicketValidator(settings, this.#files, this.#keySet, logger);
     access.tickets = this.tickets;
     if (this.tickets !== null && !access.needsPassword && (settings.resp ?? settings.http) !== null) {
       const rule =
         'is missing: a node that accepts tickets needs a password; otherwise clients without a ticket would have full access';
       throw new UsageError(settingName(settings, 'passwordFile'), undefined, rule);
     }
-    this.tls = await tlsOf(settings, this.#files, logger);
+    this.tls = await loadTls(settings, this.#files, logger);
     const deps = { service, settings, logger, access, tls: this.tls };
     if (settings.resp !== null) {
       if (!usesKeyspace(service)) {
@@ -133,7 +133,7 @@ export class NodeServers {
       this.http = await this.#listen(http, settingName(settings, 'http'), settings.http);
       this.#serverOf.http = http;
     }
-    this.exposed = exposureOf(this.#ports, access, settings);
+    this.exposed = exposureWarning(this.#ports, access, settings);
     if (this.exposed !== null) logger.warn(this.exposed);
   }
 
@@ -152,21 +152,21 @@ function missingProtocols(): never {
   );
 }
 
-async function accessOf(settings: ServedSettings, files: ReloadedFiles, logger: Logger): Promise<Access> {
+async function createAccess(settings: ServedSettings, files: ReloadedFiles, logger: Logger): Promise<Access> {
   const { passwords = [], passwordFile: file = null, protectedMode = false } = settings;
   const access = new Access(passwords, protectedMode);
   if (file !== null) {
     const flag = settingName(settings, 'passwordFile');
     await files.add([{ flag, file }], ([bytes = NOTHING]) => {
-      access.accept(passwordsOf(file, bytes, flag));
-      for (const doubt of doubtsAboutSecrets(decodeText(bytes), 'password'))
+      access.accept(decodePasswords(file, bytes, flag));
+      for (const doubt of secretWarnings(decodeText(bytes), 'password'))
         logger.warn(`${flag}: ${doubt}`, { file });
     });
   }
   return access;
 }
 
-async function ticketValidatorOf(
+async function createTicketValidator(
   settings: ServerSettings,
   files: ReloadedFiles,
   keySet: RemoteKeySet | undefined,
@@ -221,7 +221,7 @@ function withFailureLog(validator: TicketValidator, logger: Logger): TicketValid
   };
 }
 
-async function tlsOf(
+async function loadTls(
   settings: ServedSettings,
   files: ReloadedFiles,
   logger: Logger,
@@ -235,7 +235,7 @@ async function tlsOf(
     { flag: settingName(settings, 'tlsKeyFile'), file: keyFile },
   ];
   await files.add(both, ([cert = NOTHING, key = NOTHING]) => {
-    const certificate = certificateOf(named, cert, key, settings);
+    const certificate = parseCertificate(named, cert, key, settings);
     const until = certificate.until.toISOString();
     if (certificate.until.getTime() < Date.now())
       logger.warn('the certificate has expired: clients will reject it', { certFile, until });
@@ -254,7 +254,7 @@ export interface ClientPort {
 }
 
 /** Returns a warning, with advice, if other machines can use any of the ports without a password; otherwise null. */
-export function exposureOf(
+export function exposureWarning(
   ports: readonly ClientPort[],
   access: Access,
   origin: SettingsOrigin = {},

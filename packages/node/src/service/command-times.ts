@@ -1,12 +1,12 @@
 import type { CommandReport } from '../view/view.ts';
 
 /** How long a sample stays in the report. */
-const LATELY_MS = 10_000;
+const SAMPLE_WINDOW_MS = 10_000;
 /** The maximum number of samples taken between two reports. */
-const AT_A_TIME = 64;
+const SAMPLES_PER_REPORT = 64;
 
 /** Commands with the same latency, and the time at which they were answered. */
-interface Taken {
+interface LatencySample {
   readonly at: number;
   readonly ms: number;
   readonly times: number;
@@ -15,8 +15,8 @@ interface Taken {
 /** Samples the recent latency of client commands. It takes a few samples after each report, and none while no reports are requested. */
 export class CommandTimes {
   readonly #now: () => number;
-  #taken: Taken[] = [];
-  #left = 0;
+  #taken: LatencySample[] = [];
+  #samplesLeft = 0;
 
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
@@ -24,15 +24,15 @@ export class CommandTimes {
 
   /** Records that `times` commands were answered after `ms` milliseconds. */
   took(ms: number, times: number): void {
-    if (this.#left === 0) return;
-    this.#left--;
+    if (this.#samplesLeft === 0) return;
+    this.#samplesLeft--;
     this.#taken.push({ at: this.#now(), ms, times });
   }
 
   /** Returns the latency percentiles, or null if there are no samples, and enables the next round of sampling. */
   report(): CommandReport | null {
-    this.#left = AT_A_TIME;
-    const since = this.#now() - LATELY_MS;
+    this.#samplesLeft = SAMPLES_PER_REPORT;
+    const since = this.#now() - SAMPLE_WINDOW_MS;
     this.#taken = this.#taken.filter(({ at }) => at > since);
     if (this.#taken.length === 0) return null;
     const sorted = this.#taken.toSorted((a, b) => a.ms - b.ms);

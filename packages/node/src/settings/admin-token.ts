@@ -34,10 +34,10 @@ export function readTokenFile(flag: string, file: string): string {
  * Parses a token given on the command line. Only the nodes can decide whether the token is correct.
  * @throws UsageError.
  */
-export function typedToken(flag: string, given: string): string {
+export function parseTokenArgument(flag: string, given: string): string {
   const token = withoutComments(given);
   if (!PRINTABLE.test(token))
-    throw new UsageError(flag, undefined, `must be a token, but ${oddityOf(token)}`);
+    throw new UsageError(flag, undefined, `must be a token, but ${describeFlaw(token)}`);
   return token;
 }
 
@@ -54,7 +54,7 @@ export function checkToken(where: string, shown: string | undefined, text: strin
   const isRight = token.length >= MIN_LENGTH && token.length <= MAX_LENGTH && PRINTABLE.test(token);
   if (isRight) return token;
   const rule = `must contain a token of ${MIN_LENGTH} to ${MAX_LENGTH} printable characters without spaces`;
-  throw new UsageError(where, shown, `${rule}, but ${oddityOf(token)}`);
+  throw new UsageError(where, shown, `${rule}, but ${describeFlaw(token)}`);
 }
 
 function withoutComments(text: string): string {
@@ -62,7 +62,7 @@ function withoutComments(text: string): string {
 }
 
 /** Describes what is wrong with a token, without revealing it. */
-function oddityOf(token: string): string {
+function describeFlaw(token: string): string {
   if (token === '') return 'is empty';
   if (/[\r\n]/.test(token)) return 'has more than one line';
   if (/\s/.test(token)) return 'contains whitespace';

@@ -1,6 +1,6 @@
 /** Tells the URL of a bucket from the path of a directory. Almost any text is a valid path, so a mistyped URL must be recognized here. */
 import { existsSync } from 'node:fs';
-import { unseenIn } from './typing-hints.ts';
+import { findInvisibleTypo } from './typing-hints.ts';
 
 const S3_FORM = 'write s3://bucket/prefix, and add ?endpoint=https://HOST for a server other than AWS';
 const WRAPPING = /^[\s"'\u2018-\u201f\u200b-\u200f\u2060]+|[\s"'\u2018-\u201f\u200b-\u200f\u2060]+$/g;
@@ -37,14 +37,14 @@ export function whyNoPath(location: string): string | null {
       ? `${rule}. A local folder of this name exists; to use it, give a path that starts with ./`
       : rule;
   // Only a doubtful location is looked up. A hung network mount would block the call, and with it the start of the node.
-  const doubt = doubtAbout(location, bare);
+  const doubt = locationWarning(location, bare);
   return doubt === null || existsSync(location) ? null : doubt;
 }
 
-function doubtAbout(location: string, bare: string): string | null {
+function locationWarning(location: string, bare: string): string | null {
   if (/[?;]\w+=/.test(bare)) return `has parameters, but is not a URL: ${S3_FORM}`;
   if (/^(undefined|null|true|false|none|off)(\/|$)/i.test(bare))
     return 'is not a location: give a directory or s3://bucket/prefix, or omit the setting';
-  const unseen = unseenIn(location);
+  const unseen = findInvisibleTypo(location);
   return unseen === null ? null : `does not exist, and ${unseen}`;
 }

@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { Certificate } from '../network/node-tls.ts';
 import * as checks from './checks.ts';
-import { type Flags, readNamedFile, take } from './flag-values.ts';
+import { type Flags, readFlag, readNamedFile } from './flag-values.ts';
 import { describePem } from './pem-hints.ts';
 import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';
@@ -35,19 +35,19 @@ export function tlsFiles(source: SettingsSource): TlsFiles | null {
  * Parses the contents of the node's TLS files.
  * @throws UsageError if they are invalid or do not match. The message never shows the key.
  */
-export function certificateOf(
+export function parseCertificate(
   { certFile, keyFile }: TlsFiles,
   cert: Uint8Array,
   key: Uint8Array,
   origin: SettingsOrigin = {},
 ): Certificate {
   const [chain, secret] = [decodeText(cert), decodeText(key)];
-  const first = firstOf(settingName(origin, 'tlsCertFile'), certFile, chain);
+  const first = parseFirstCertificate(settingName(origin, 'tlsCertFile'), certFile, chain);
   let known: KeyObject;
   try {
     known = createPrivateKey(secret);
   } catch (error) {
-    const rule = `contains no unencrypted PEM private key (${reasonOf(error)}): ${describePem(secret)}`;
+    const rule = `contains no unencrypted PEM private key (${describeError(error)}): ${describePem(secret)}`;
     throw new UsageError(settingName(origin, 'tlsKeyFile'), keyFile, rule);
   }
   if (!first.checkPrivateKey(known)) {
@@ -57,7 +57,7 @@ export function certificateOf(
   try {
     createSecureContext({ cert: chain, key: secret });
   } catch (error) {
-    const rule = `is invalid (${reasonOf(error)}); check that the file is complete`;
+    const rule = `is invalid (${describeError(error)}); check that the file is complete`;
     throw new UsageError(settingName(origin, 'tlsCertFile'), certFile, rule);
   }
   return { cert: chain, key: secret, until: new Date(first.validTo) };
@@ -68,24 +68,29 @@ export function certificateOf(
  * @throws UsageError.
  */
 export function clientTls(flags: Flags): ClientTls | null {
-  const file = take<string | null>(flags, 'tls-ca-file', checks.path, null);
-  const isAsked = take(flags, 'tls', checks.flag, false) || [flags.http, flags.resp].some(checks.isTlsUrl);
+  const file = readFlag<string | null>(flags, 'tls-ca-file', checks.path, null);
+  const isAsked =
+    readFlag(flags, 'tls', checks.flag, false) || [flags.http, flags.resp].some(checks.isTlsUrl);
   if (file === null) return isAsked ? { ca: null } : null;
   const advice = "give the certificate of the CA that signed the nodes' certificates";
   const ca = decodeText(readNamedFile(CA_FLAG, file, advice));
-  firstOf(CA_FLAG, file, ca);
+  parseFirstCertificate(CA_FLAG, file, ca);
   return { ca };
 }
 
-function firstOf(flag: string, file: string, pem: string): X509Certificate {
+function parseFirstCertificate(flag: string, file: string, pem: string): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch (error) {
-    throw new UsageError(flag, file, `contains no PEM certificate (${reasonOf(error)}): ${describePem(pem)}`);
+    throw new UsageError(
+      flag,
+      file,
+      `contains no PEM certificate (${describeError(error)}): ${describePem(pem)}`,
+    );
   }
 }
 
-function reasonOf(error: unknown): string {
+function describeError(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return code ?? message;
 }

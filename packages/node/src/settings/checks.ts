@@ -7,7 +7,7 @@ import { dnsDiscovery } from '@smalti/platform-node';
 import { isLoopback, splitAddress } from '../network/address.ts';
 import { isWildcard } from '../network/reachability.ts';
 import { s3UrlIn, whyNoPath } from './archive-location.ts';
-import { mistypedIn, unreplacedIn } from './typing-hints.ts';
+import { findTypo, findUnexpanded } from './typing-hints.ts';
 
 /** Parses a value as it was given. @throws RangeError with the rule that the value breaks. */
 export type Check<T> = (value: unknown) => T;
@@ -27,7 +27,7 @@ export const path: Check<string> = (value) => {
   const name = text(value);
   if (name.includes('\0')) throw new RangeError('must be a path');
   // Accept a name that looks mistyped if the path exists, so that existing data under that name stays reachable.
-  const mistyped = mistypedIn(name) ?? unreplacedIn(name);
+  const mistyped = findTypo(name) ?? findUnexpanded(name);
   if (mistyped !== null && !existsSync(name)) throw new RangeError(`does not exist, and ${mistyped}`);
   return name;
 };
@@ -221,7 +221,7 @@ export function isTlsUrl(value: unknown): boolean {
 }
 
 /** Accepts `host:port`, a URL, or a bare port on 127.0.0.1, and returns `host:port`. Port 0 asks for any free port. */
-function addressOf(schemes: Schemes): Check<string> {
+function addressCheck(schemes: Schemes): Check<string> {
   return (value) => {
     const given = typeof value === 'string' ? text(value) : String(value);
     const place = /^\d+$/.test(given) ? `127.0.0.1:${given}` : withoutScheme(given, schemes);
@@ -244,7 +244,7 @@ function withoutScheme(given: string, schemes: Schemes): string {
   return /:\d+$/.test(host) || schemes[scheme] === null ? host : `${host}:${schemes[scheme]}`;
 }
 
-/** Rejects port 0, which nobody can connect to. */
+/** Rejects port 0, which cannot be dialled. */
 function dialable(check: Check<string>): Check<string> {
   return (value) => {
     const place = check(value);
@@ -255,7 +255,7 @@ function dialable(check: Check<string>): Check<string> {
 }
 
 /** Accepts an array of addresses, or a comma-separated list. */
-function listOf(check: Check<string>): Check<readonly string[]> {
+function addressListCheck(check: Check<string>): Check<readonly string[]> {
   return (value) => {
     const places = Array.isArray(value) ? value : typeof value === 'string' ? splitList(value) : [value];
     if (places.length === 0) throw new RangeError('must list at least one HOST:PORT');
@@ -265,13 +265,13 @@ function listOf(check: Check<string>): Check<readonly string[]> {
   };
 }
 
-export const redisAddress = addressOf(REDIS_SCHEMES);
-export const httpAddress = addressOf(HTTP_SCHEMES);
+export const redisAddress = addressCheck(REDIS_SCHEMES);
+export const httpAddress = addressCheck(HTTP_SCHEMES);
 /** Accepts the address of a node's peer port. */
-export const dialAddress = dialable(addressOf(PEER_SCHEMES));
-export const addresses = listOf(dialAddress);
-export const redisAddresses = listOf(dialable(redisAddress));
-export const httpAddresses = listOf(dialable(httpAddress));
+export const dialAddress = dialable(addressCheck(PEER_SCHEMES));
+export const addresses = addressListCheck(dialAddress);
+export const redisAddresses = addressListCheck(dialable(redisAddress));
+export const httpAddresses = addressListCheck(dialable(httpAddress));
 
 /** Accepts an address at which peers can dial this node. Wildcard addresses are rejected. */
 export const ownAddress: Check<string> = (value) => {
@@ -297,9 +297,9 @@ export const peers: Check<Readonly<Record<string, string>>> = (value) => {
   if (pairs.length === 0) throw new RangeError('must list at least one node, as in n1=127.0.0.1:9001');
   const places = new Map<string, string>();
   for (const [id, place] of pairs) {
-    const name = rule(() => peerName(id), `the id ${JSON.stringify(id)}`);
+    const name = withErrorPrefix(() => peerName(id), `the id ${JSON.stringify(id)}`);
     if (places.has(name)) throw new RangeError(`lists ${name} twice`);
-    const where = listItem(place, () => rule(() => dialAddress(place), `the address of ${name}`));
+    const where = listItem(place, () => withErrorPrefix(() => dialAddress(place), `the address of ${name}`));
     const other = [...places].find(([, taken]) => taken === where);
     if (other !== undefined) throw new RangeError(`gives ${other[0]} and ${name} the same address, ${where}`);
     places.set(name, where);
@@ -365,7 +365,7 @@ function quantity(
     const given = typeof value === 'string' || typeof value === 'number' ? String(value).toLowerCase() : '?';
     const amount = /^\d+$/.test(given) ? Number(given) * bareUnit : Math.round(parse(given));
     if (!(amount >= min && amount <= max)) {
-      const slip = Number.isNaN(amount) ? QUANTITY_SLIPS.find(([form]) => form.test(given)) : undefined;
+      const slip = Number.isNaN(amount) ? QUANTITY_MISTAKES.find(([form]) => form.test(given)) : undefined;
       throw new RangeError(slip === undefined ? rule : `${rule}; ${slip[1]}`);
     }
     return amount;
@@ -373,7 +373,7 @@ function quantity(
 }
 
 /** The ways to write a size or a duration that seem to meet its rule. The first match applies. */
-const QUANTITY_SLIPS: readonly (readonly [RegExp, string])[] = [
+const QUANTITY_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/\d[,_']\d/, 'write it without a comma or another separator, and a fraction with a point'],
   [/^[^#]*(?:\w,?\s+\d|\d\s{2,}\w)/, 'write it without spaces'],
   [/^\d+\.\d+$/, 'a fraction needs a unit'],
@@ -441,7 +441,7 @@ function objectPeers(value: unknown): [string, string][] {
 }
 
 /** Runs `check`, and prefixes its error message with `what`. */
-function rule<T>(check: () => T, what: string): T {
+function withErrorPrefix<T>(check: () => T, what: string): T {
   try {
     return check();
   } catch (error) {

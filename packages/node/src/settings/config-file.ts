@@ -15,7 +15,11 @@ export function readConfig(file: string): Record<string, unknown> {
   try {
     value = JSON.parse(content);
   } catch (error) {
-    throw new UsageError('--config', file, `is not valid JSON: ${whyNot(content, error as Error)}`);
+    throw new UsageError(
+      '--config',
+      file,
+      `is not valid JSON: ${explainInvalidJson(content, error as Error)}`,
+    );
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new UsageError('--config', file, 'must be a JSON object, such as {"id": "n1"}');
@@ -24,18 +28,18 @@ export function readConfig(file: string): Record<string, unknown> {
 }
 
 /** Common mistakes in JSON, matched outside of string literals. */
-const HABITS: readonly (readonly [RegExp, string])[] = [
+const JSON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/\/\/|\/\*|^[ \t]*#/m, 'JSON does not allow comments'],
   [/,\s*[}\]]/, 'JSON does not allow trailing commas'],
   [/['\u2018-\u201f]/, 'keys and strings need straight double quotes'],
   [/[{,]\s*[A-Za-z_]/, 'keys need double quotes'],
 ];
 
-function whyNot(content: string, error: Error): string {
+function explainInvalidJson(content: string, error: Error): string {
   if (content.trim() === '') return 'it is empty';
   const message = error.message.replaceAll(/\s+/g, ' ');
   const bare = content.replaceAll(/"(?:[^"\\\n]|\\.)*"/g, (text) => ' '.repeat(text.length));
-  for (const [pattern, rule] of HABITS) {
+  for (const [pattern, rule] of JSON_MISTAKES) {
     const at = pattern.exec(bare)?.index;
     if (at !== undefined) return `${rule}, see line ${bare.slice(0, at).split('\n').length} (${message})`;
   }

@@ -6,7 +6,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const VARIABLES = SETTING_ROWS.flatMap(([, setting]) => variableOf(setting) ?? []);
 const PASSWORD_VARIABLES = [SETTINGS.password, SETTINGS.passwordFile].flatMap((row) => variableOf(row) ?? []);
 /** Kubernetes and Docker set these for every service whose name starts with `smalti`. */
-const INJECTED = /_SERVICE_(HOST|PORT)|_PORT(_\d+_(TCP|UDP|SCTP).*)?$/;
+const PLATFORM_VARIABLE = /_SERVICE_(HOST|PORT)|_PORT(_\d+_(TCP|UDP|SCTP).*)?$/;
 /** Matches the variable names that other servers use for their password. */
 const PASSWORD_WORDS = /^SMALTI.*(PASS|PWD|_PW$|_AUTH$)/;
 /** A variable name within this edit distance of a known name is reported as a misspelling. */
@@ -46,7 +46,7 @@ export function checkEnvironment(environment: Environment, hasPassword: boolean)
 }
 
 function intendedVariable(name: string): string | undefined {
-  if (!mayHavePrefix(name) || INJECTED.test(name)) return undefined;
+  if (!mayHavePrefix(name) || PLATFORM_VARIABLE.test(name)) return undefined;
   // A short name is close to many others: SMALTI_CI is not a misspelling of SMALTI_ID.
   const near = VARIABLES.find((known) => isWithin(name, known, known.length > 13 ? MAX_TYPOS : 1));
   if (near !== undefined) return near;
@@ -63,9 +63,9 @@ function intendedVariable(name: string): string | undefined {
 function adviceByWords(name: string, value: string): string | undefined {
   if (!/^SMALTI[_.-]/.test(name) || APPLICATION_VARIABLES.includes(name)) return undefined;
   if (isSetByPlatform(name, value)) return undefined;
-  const given = wordsOf(name).slice(1);
+  const given = splitWords(name).slice(1);
   const matches = knownNames().flatMap(([known, advice]) => {
-    const words = wordsOf(known);
+    const words = splitWords(known);
     const shared = words.filter((word) => given.includes(word)).length;
     if (shared === 0 || shared < Math.min(words.length, given.length)) return [];
     // The first word counts extra: SMALTI_CLUSTER_ID means the cluster, and not the id.
@@ -98,7 +98,7 @@ function knownNames(): (readonly [name: string, advice: string])[] {
 }
 
 /** Splits `MAX_VOTERS` or `maxVoters` into upper-case words, without the S of a plural. */
-function wordsOf(name: string): string[] {
+function splitWords(name: string): string[] {
   const words =
     name
       .replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_')

@@ -6,7 +6,7 @@ import { UsageError } from './usage-error.ts';
 export type Flags = Readonly<Record<string, unknown>>;
 
 /** Returns the checked value of a flag, or `otherwise` if it was not given. @throws UsageError. */
-export function take<T>(flags: Flags, name: string, check: checks.Check<T>, otherwise: T): T {
+export function readFlag<T>(flags: Flags, name: string, check: checks.Check<T>, otherwise: T): T {
   const value = flags[name];
   return value === undefined ? otherwise : checked(`--${name}`, value, check);
 }

@@ -1,13 +1,13 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
 import { IS_DIRECTORY, whyUnreadable } from './flag-values.ts';
 import {
-  doubtsAboutSecrets,
+  describeWrapping,
   GENERATE_SECRET,
   secretLines,
+  secretWarnings,
   withUnescaped,
-  wrappingIn,
 } from './secret-lines.ts';
-import { encodingOf, type TextEncoding } from './text-encoding.ts';
+import { detectEncoding, type TextEncoding } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 export const MIN_KEY_BYTES = 16;
@@ -53,8 +53,8 @@ export function readKeyFile(file: string): GroupKeys {
   }
   // Never re-encode the bytes, because a group may have been bootstrapped with them.
   const bytes = Buffer.from(content, 'latin1');
-  const encoding = encodingOf(bytes);
-  const lines = linesOf(content);
+  const encoding = detectEncoding(bytes);
+  const lines = splitLines(content);
   const { secrets: texts, comments } = secretLines(lines);
   if (texts.length === 0)
     throw new UsageError('--key-file', file, 'contains no key: expected a line of 16 bytes or more');
@@ -62,18 +62,19 @@ export function readKeyFile(file: string): GroupKeys {
     throw new UsageError('--key-file', file, `contains more than ${MAX_KEYS} keys: each line counts as one`);
   for (const text of texts) {
     if (text.length < MIN_KEY_BYTES || text.length > MAX_KEY_BYTES) {
-      if (encoding !== 'utf-8') throw new UsageError('--key-file', file, `is ${NAMES[encoding]}: ${SAVE}`);
+      if (encoding !== 'utf-8')
+        throw new UsageError('--key-file', file, `is ${ENCODING_NAMES[encoding]}: ${SAVE}`);
       const rule = `must have ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES} bytes, but has ${text.length}`;
       throw new UsageError(
         '--key-file',
         file,
-        wrappingIn(lines) ?? `the key on line ${lines.indexOf(text) + 1} ${rule}`,
+        describeWrapping(lines) ?? `the key on line ${lines.indexOf(text) + 1} ${rule}`,
       );
     }
   }
   if (new Set(texts).size < texts.length)
     throw new UsageError('--key-file', file, 'contains a duplicate key');
-  const doubt = doubtOf(texts, encoding) ?? misreadLines(content);
+  const doubt = keyWarning(texts, encoding) ?? misreadLines(content);
   const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(latin1Bytes);
   return { keys, comments: comments.map(latin1Bytes), exposed, doubt };
 }
@@ -83,13 +84,13 @@ export function readKeyFile(file: string): GroupKeys {
  *
  * @throws UsageError.
  */
-export function keysIn(key: string | Uint8Array): GroupKeys {
+export function parseKeyOption(key: string | Uint8Array): GroupKeys {
   const whole = typeof key === 'string' ? new TextEncoder().encode(key.trim()) : key;
   if (whole.length < MIN_KEY_BYTES) {
     throw new UsageError('key', undefined, `has ${whole.length} bytes, but needs at least ${MIN_KEY_BYTES}`);
   }
   const text = Buffer.from(whole).toString('latin1');
-  const { secrets, comments } = secretLines(linesOf(text));
+  const { secrets, comments } = secretLines(splitLines(text));
   // Never split a PEM key into lines: its header and footer lines are public, so they must not become keys.
   const isKeyFile =
     !text.includes('-----BEGIN') &&
@@ -108,7 +109,7 @@ function latin1Bytes(line: string): Uint8Array {
 }
 
 function misreadLines(text: string): string | null {
-  const doubts = doubtsAboutSecrets(text, 'key');
+  const doubts = secretWarnings(text, 'key');
   if (doubts.length === 0) return null;
   return `the group key: ${doubts.join('; ')}. To change the key of an existing group, rotate it as docs/operating/security.md describes`;
 }
@@ -125,7 +126,7 @@ function commentAsKey(keys: readonly string[]): string | null {
 }
 
 /** Splits a key file into trimmed lines. */
-function linesOf(text: string): readonly string[] {
+function splitLines(text: string): readonly string[] {
   return text.split(/\r?\n/).map((line) => line.trim());
 }
 
@@ -140,14 +141,14 @@ function isExposed({ mode, uid }: Stats): boolean {
   return (mode & (isOwn ? 0o077 : 0o037)) !== 0;
 }
 
-const NAMES: Readonly<Record<Exclude<TextEncoding, 'utf-8'>, string>> = {
+const ENCODING_NAMES: Readonly<Record<Exclude<TextEncoding, 'utf-8'>, string>> = {
   'utf-8 with a byte order mark': 'text with a byte order mark',
   'utf-16le': 'text in UTF-16',
   'utf-16be': 'text in UTF-16',
 };
 const SAVE = 'save it as plain ASCII, or UTF-8 without a byte order mark';
 
-function doubtOf(texts: readonly string[], encoding: TextEncoding): string | null {
+function keyWarning(texts: readonly string[], encoding: TextEncoding): string | null {
   if (texts.some((text) => text.startsWith('-----BEGIN')))
     return (
       'the key file is in PEM format: each line counts as a key, and the first line is public knowledge. ' +
@@ -158,7 +159,7 @@ function doubtOf(texts: readonly string[], encoding: TextEncoding): string | nul
   const other = texts.some((text) => text.includes('\r'))
     ? 'has CR line endings, which do not separate keys'
     : 'has non-ASCII characters';
-  const what = encoding === 'utf-8' ? other : `is ${NAMES[encoding]}`;
+  const what = encoding === 'utf-8' ? other : `is ${ENCODING_NAMES[encoding]}`;
   return (
     `the key file ${what}, and every byte is part of the key: the same text saved differently is a different ` +
     `key. Copy this exact file to all members; for a new group, ${SAVE}`

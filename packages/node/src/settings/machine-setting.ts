@@ -14,7 +14,7 @@ const RULE =
   'must be the result of defineMachine, a function that returns a new StateMachine, or { signature, version, oldestVersion, open }';
 
 /** A node replays its log into the state machine, so an instance that is used again would apply commands twice. */
-const used = new WeakSet<object>();
+const usedMachines = new WeakSet<object>();
 const declarations = new WeakMap<MachineFactory, Promise<DeclaredMachine>>();
 
 /** The name, signature and versions of a state machine, for a command that does not run it. */
@@ -40,7 +40,7 @@ export function checkMachineSetting(value: unknown): MachineFactory | MachineOpe
 /** Calls a `machine` function. @throws UsageError if the result is no new state machine; what the function throws. */
 export function createMachine(create: MachineFactory): AnyStateMachine {
   const machine = create();
-  const flaw = flawOf(machine);
+  const flaw = findFlaw(machine);
   if (flaw === null) return markUsed(machine);
   void discard(machine);
   throw new UsageError('machine', create, `${RULE}: ${flaw}`);
@@ -48,7 +48,7 @@ export function createMachine(create: MachineFactory): AnyStateMachine {
 
 /** Records that a node runs this state machine, so that no other node accepts it. */
 export function markUsed(machine: AnyStateMachine): AnyStateMachine {
-  used.add(machine);
+  usedMachines.add(machine);
   return machine;
 }
 
@@ -65,7 +65,7 @@ export async function openMachine(opener: MachineOpener, context: MachineContext
     throw machineError(method, error);
   }
   try {
-    const flaw = flawOf(machine);
+    const flaw = findFlaw(machine);
     if (flaw !== null)
       throw new PluginMismatch('PLUGIN_MISMATCH', `${method} must return a new StateMachine: ${flaw}`);
     checkDescriptor(machine.descriptor, 'state-machine');
@@ -92,7 +92,7 @@ export function declaredMachine(
 
 /** Closes a refused machine, unless a node runs it. The reason for the refusal matters more than an error of `close`. */
 async function discard(machine: AnyStateMachine): Promise<void> {
-  if (used.has(machine) || typeof machine?.close !== 'function') return;
+  if (usedMachines.has(machine) || typeof machine?.close !== 'function') return;
   await CheckedMachine.of(machine)
     .close()
     ?.catch(() => {});
@@ -122,11 +122,11 @@ function describe({ signature, version = 1, oldestVersion = 1 }: Omit<DeclaredMa
 }
 
 /** Returns why a value cannot serve as a node's state machine, or null. */
-function flawOf(machine: AnyStateMachine): string | null {
+function findFlaw(machine: AnyStateMachine): string | null {
   if (isThenable(machine)) {
     machine.then(undefined, () => {});
     return 'it returned a promise, which only open may do';
   }
   if (typeof machine?.signature !== 'string') return 'its result has no signature';
-  return used.has(machine) ? 'it returns the same object each time' : null;
+  return usedMachines.has(machine) ? 'it returns the same object each time' : null;
 }

@@ -7,7 +7,7 @@ import { tlsFiles } from './certificates.ts';
 import { isTlsUrl } from './checks.ts';
 import type { Environment } from './environment.ts';
 import type { Flags } from './flag-values.ts';
-import { passwordsIn } from './passwords.ts';
+import { parsePasswords } from './passwords.ts';
 import { SERVER_LIMITS, settingName } from './schema.ts';
 import { settingWarnings } from './setting-warnings.ts';
 import type { AllSettings, MemberSettings, ProcessSettings } from './settings.ts';
@@ -26,7 +26,7 @@ export async function nodeSettings(
   flags: Flags,
   environment: Environment = process.env,
 ): Promise<ProcessSettings> {
-  const source = SettingsSource.ofCommand(flags, environment);
+  const source = SettingsSource.fromCommand(flags, environment);
   const common = commonSettings(source);
   const { id = common.id, damage } =
     common.id === undefined && common.data !== undefined ? await defaultIdIn(common.data) : {};
@@ -84,9 +84,9 @@ export function commonSettings(source: SettingsSource) {
       checkpointBytes === undefined ? checkpoints : { ...checkpoints, everyBytes: checkpointBytes },
     passwords:
       plain.passwordFile === null && password !== undefined
-        ? passwordsIn(source.where('password'), undefined, password)
+        ? parsePasswords(source.where('password'), undefined, password)
         : [],
-    adminToken: tokenOf(source),
+    adminToken: resolveAdminToken(source),
     tls: tlsFiles(source),
   };
   for (const name of ['listen', 'resp', 'http'] as const) {
@@ -177,7 +177,7 @@ function checkArchive(source: SettingsSource): void {
   }
 }
 
-function tokenOf(source: SettingsSource): string | null {
+function resolveAdminToken(source: SettingsSource): string | null {
   const [file, token] = [source.get('adminTokenFile'), source.get('adminToken')];
   if (file !== null) return readTokenFile(source.where('adminTokenFile'), file);
   return token === undefined ? null : checkToken(source.where('adminToken'), undefined, token);

@@ -20,7 +20,7 @@ const ADVICE = 'put a password in it, on a line of its own';
  *
  * @param where the flag, option or variable. @throws UsageError. The message never shows a password.
  */
-export function passwordsIn(
+export function parsePasswords(
   where: string,
   file: string | undefined,
   texts: string | readonly string[],
@@ -32,14 +32,14 @@ export function passwordsIn(
     throw new UsageError(where, file, rule);
   }
   for (const [i, password] of passwords.entries()) {
-    const problem = problemOf(password);
+    const problem = findProblem(password);
     if (problem !== null) throw new UsageError(where, file, `password ${i + 1} ${problem}`);
   }
   return withUnescaped(passwords);
 }
 
 /** Returns why a password is unusable or probably unintended; null if it is fine. */
-function problemOf(password: string): string | null {
+function findProblem(password: string): string | null {
   const bytes = Buffer.byteLength(password);
   if (bytes > MAX_BYTES) return `must have at most ${MAX_BYTES} bytes, but has ${bytes}`;
   if (password.includes('\ufffd')) return 'is not valid UTF-8: save the file as UTF-8';
@@ -48,11 +48,15 @@ function problemOf(password: string): string | null {
 }
 
 /**
- * Like `passwordsIn`, for the bytes of a file in any common text encoding.
+ * Like `parsePasswords`, for the bytes of a file in any common text encoding.
  * @throws UsageError.
  */
-export function passwordsOf(file: string, bytes: Uint8Array, where = '--password-file'): readonly string[] {
-  return passwordsIn(where, file, decodeText(bytes));
+export function decodePasswords(
+  file: string,
+  bytes: Uint8Array,
+  where = '--password-file',
+): readonly string[] {
+  return parsePasswords(where, file, decodeText(bytes));
 }
 
 /**
@@ -63,7 +67,7 @@ export function passwordsOfEnvironment(
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): readonly string[] {
   const value = environment[PASSWORD_VARIABLE];
-  return value === undefined || value === '' ? [] : passwordsIn(PASSWORD_VARIABLE, undefined, value);
+  return value === undefined || value === '' ? [] : parsePasswords(PASSWORD_VARIABLE, undefined, value);
 }
 
 /**
@@ -72,5 +76,5 @@ export function passwordsOfEnvironment(
  */
 export function clientPassword(file: string | null): string | null {
   if (file === null) return passwordsOfEnvironment()[0] ?? null;
-  return passwordsOf(file, readNamedFile('--password-file', file, ADVICE))[0] ?? null;
+  return decodePasswords(file, readNamedFile('--password-file', file, ADVICE))[0] ?? null;
 }

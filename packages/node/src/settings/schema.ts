@@ -666,7 +666,7 @@ export function fileKeyOf(setting: Setting): string | undefined {
 }
 
 /** Returns the default as the help shows it, or undefined if it is empty or off. */
-export function defaultTextOf(setting: Setting): string | undefined {
+export function formatDefault(setting: Setting): string | undefined {
   return setting.defaultText ?? (typeof setting.default === 'string' ? setting.default : undefined);
 }
 

@@ -2,7 +2,7 @@
  * Keys, passwords and tokens share one format: one secret per line. A line that starts with `#` is a comment if another line holds a
  * secret. Otherwise that line is the secret, because generated passwords may start with any character.
  */
-import { slipIn } from './typing-hints.ts';
+import { findShellTypo } from './typing-hints.ts';
 
 /** Key files are read as bytes, so a byte order mark and the zero bytes of UTF-16 may precede the `#`. */
 const COMMENT = /^(?:ï»¿|ÿþ|þÿ)?[\s\0]*#/;
@@ -46,7 +46,7 @@ const FOREIGN_LINES: readonly (readonly [RegExp, string])[] = [
  * Describes the lines that are probably not read as their author intended. The result never shows a secret.
  * @param kind is `password` for passwords and tokens, which are compared without their quotation marks.
  */
-export function doubtsAboutSecrets(text: string, kind: 'password' | 'key'): string[] {
+export function secretWarnings(text: string, kind: 'password' | 'key'): string[] {
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
   const comments = new Set(secretLines(lines).comments);
   const doubts = lines.flatMap((line, at) => {
@@ -58,14 +58,14 @@ export function doubtsAboutSecrets(text: string, kind: 'password' | 'key'): stri
           ]
         : [];
     const bare = kind === 'password' ? line.replace(/^(["'])(.*)\1$/, '$2') : line;
-    const slip = FOREIGN_LINES.find(([pattern]) => pattern.test(bare))?.[1] ?? slipIn(bare);
+    const slip = FOREIGN_LINES.find(([pattern]) => pattern.test(bare))?.[1] ?? findShellTypo(bare);
     return slip === null ? [] : [`all of ${name} is used as a secret, although ${slip}`];
   });
-  return [wrappingIn(lines) ?? [], doubts].flat();
+  return [describeWrapping(lines) ?? [], doubts].flat();
 }
 
 /** Describes a secret that its generator has wrapped; null if there is none. `openssl` wraps at 64 columns, `base64` at 76, and `xxd -p` at 60. */
-export function wrappingIn(lines: readonly string[]): string | null {
+export function describeWrapping(lines: readonly string[]): string | null {
   const at = lines.findIndex((tail, index) => {
     const head = lines[index - 1] ?? '';
     if (tail.length > head.length || (tail.length === head.length && !tail.endsWith('='))) return false;

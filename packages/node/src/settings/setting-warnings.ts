@@ -1,8 +1,8 @@
 /** Finds settings that are valid, but probably do not mean what the operator intended. Released nodes start with them, so none is refused. */
 import { SETTING_ROWS, type Setting, type SettingKey } from './schema.ts';
-import { doubtsAboutSecrets } from './secret-lines.ts';
+import { secretWarnings } from './secret-lines.ts';
 import type { SettingsSource } from './settings-source.ts';
-import { doubtAboutDuration, slipIn } from './typing-hints.ts';
+import { durationWarning, findShellTypo } from './typing-hints.ts';
 
 /** Each pair is a secret, and the file that replaces it. An operator may expect a node to accept both. */
 const REPLACED_BY_FILE = [
@@ -18,13 +18,15 @@ const REPLACED_BY_FILE = [
 export function settingWarnings(source: SettingsSource, adminToken: string | null): string[] {
   const isGiven = (key: SettingKey): boolean => source.raw(key) !== undefined;
   const aboutSecret = (key: SettingKey, text: string): string[] =>
-    doubtsAboutSecrets(text, 'password').map((doubt) => `${source.where(key)}: ${doubt}`);
+    secretWarnings(text, 'password').map((doubt) => `${source.where(key)}: ${doubt}`);
   // The admin commands read the token from the same variable, so it often repeats the file.
   const repeatsToken = (key: SettingKey): boolean =>
     key === 'adminToken' && String(source.raw(key)).trim() === adminToken;
   return [
     ...SETTING_ROWS.flatMap(([key, setting]) =>
-      isGiven(key) ? (aboutDuration(source, key, setting) ?? aboutText(source, key, setting) ?? []) : [],
+      isGiven(key)
+        ? (warningForDuration(source, key, setting) ?? warningForText(source, key, setting) ?? [])
+        : [],
     ),
     ...REPLACED_BY_FILE.filter((pair) => pair.every(isGiven) && !repeatsToken(pair[0])).map(
       ([key, file]) =>
@@ -35,7 +37,7 @@ export function settingWarnings(source: SettingsSource, adminToken: string | nul
   ];
 }
 
-function aboutDuration(
+function warningForDuration(
   source: SettingsSource,
   key: SettingKey,
   { type, defaultText }: Setting,
@@ -48,13 +50,13 @@ function aboutDuration(
     // The value is not valid as seconds, so it was not meant that way.
     return null;
   }
-  return doubtAboutDuration(source.where(key), source.raw(key), Number(defaultText));
+  return durationWarning(source.where(key), source.raw(key), Number(defaultText));
 }
 
 /** Examines the parsed value, because some checks remove quotation marks and blanks. */
-function aboutText(source: SettingsSource, key: SettingKey, { secret }: Setting): string | null {
+function warningForText(source: SettingsSource, key: SettingKey, { secret }: Setting): string | null {
   if (secret && key !== 'joinTicket') return null;
   const texts = [source.get(key)].flat().filter((each) => typeof each === 'string');
-  const slip = [texts.join(), ...texts].map(slipIn).find((each) => each !== null);
+  const slip = [texts.join(), ...texts].map(findShellTypo).find((each) => each !== null);
   return slip === undefined ? null : `${source.where(key)} is used exactly as given, although ${slip}`;
 }

@@ -20,7 +20,7 @@ import { UsageError } from './usage-error.ts';
 export const CONFIG_MODULE = 'config module';
 
 /** A value as it was given. */
-interface Given {
+interface RawValue {
   readonly value: unknown;
   /** Names the place where the value, or one of its fields, was given. */
   where(field?: string): string;
@@ -29,17 +29,17 @@ interface Given {
 /** Reads and checks the settings of the schema, either from a command or from the options of a program. */
 export class SettingsSource implements SettingsOrigin {
   readonly origin: 'flags' | 'options';
-  readonly #find: (setting: Setting) => Given | undefined;
+  readonly #find: (setting: Setting) => RawValue | undefined;
   /** Each setting is checked once, because a check can create a plugin. */
   readonly #values = new Map<SettingKey, unknown>();
 
-  private constructor(origin: 'flags' | 'options', find: (setting: Setting) => Given | undefined) {
+  private constructor(origin: 'flags' | 'options', find: (setting: Setting) => RawValue | undefined) {
     this.origin = origin;
     this.#find = find;
   }
 
   /** Flags override environment variables, which override the config file. @throws UsageError if that file is invalid. */
-  static ofCommand(flags: Flags, environment: Environment): SettingsSource {
+  static fromCommand(flags: Flags, environment: Environment): SettingsSource {
     const find = (setting: Setting) => inFlags(flags, setting) ?? inEnvironment(environment, setting);
     const named = find(SETTINGS.config);
     if (named === undefined) return new SettingsSource('flags', find);
@@ -52,7 +52,7 @@ export class SettingsSource implements SettingsOrigin {
    * @param accepts selects the settings that the caller takes as options.
    * @throws SmaltiError `BAD_OPTION` for any other option.
    */
-  static ofOptions(options: object, accepts: (setting: Setting) => boolean = () => true): SettingsSource {
+  static fromOptions(options: object, accepts: (setting: Setting) => boolean = () => true): SettingsSource {
     const paths = SETTING_ROWS.flatMap(([, row]) =>
       row.option && accepts(row) ? [row.option.split('.')] : [],
     );
@@ -104,7 +104,7 @@ export class SettingsSource implements SettingsOrigin {
     return new UsageError(this.where(key), value, rule);
   }
 
-  #parse({ value, where }: Given, { check, fields }: ValueType, { secret }: Setting): unknown {
+  #parse({ value, where }: RawValue, { check, fields }: ValueType, { secret }: Setting): unknown {
     const parsed = checked(where(), value, check, secret);
     if (fields === undefined || parsed === null) return parsed;
     if (this.origin === 'options') checkOptions(where(), parsed as object, nameSet(Object.keys(fields)));
@@ -119,19 +119,19 @@ export class SettingsSource implements SettingsOrigin {
   }
 }
 
-function inFlags(flags: Flags, { flag }: Setting): Given | undefined {
+function inFlags(flags: Flags, { flag }: Setting): RawValue | undefined {
   const value = flag === undefined ? undefined : flags[flag];
   return value === undefined ? undefined : { value, where: () => `--${flag}` };
 }
 
 /** An empty variable counts as unset. `checkEnvironment` reports it. */
-function inEnvironment(environment: Environment, setting: Setting): Given | undefined {
+function inEnvironment(environment: Environment, setting: Setting): RawValue | undefined {
   const variable = variableOf(setting);
   if (variable === undefined || !environment[variable]) return undefined;
   return { value: environment[variable], where: () => variable };
 }
 
-function configFile(file: string, config: Flags): (setting: Setting) => Given | undefined {
+function configFile(file: string, config: Flags): (setting: Setting) => RawValue | undefined {
   const known = SETTING_ROWS.flatMap(([, setting]) => fileKeyOf(setting) ?? []);
   for (const key of Object.keys(config)) {
     if (!known.includes(key)) throw unknownKey(`"${key}" in ${file}`, key, known);
@@ -143,7 +143,7 @@ function configFile(file: string, config: Flags): (setting: Setting) => Given | 
   };
 }
 
-function inOptions(options: object, { option, type, default: byDefault }: Setting): Given | undefined {
+function inOptions(options: object, { option, type, default: byDefault }: Setting): RawValue | undefined {
   if (option === undefined) return undefined;
   const value = option
     .split('.')

@@ -4,7 +4,7 @@
  */
 
 /** Describes an evident typing mistake in a word or path; null if there is none. */
-export function mistypedIn(text: string): string | null {
+export function findTypo(text: string): string | null {
   if (/[\r\n]$/.test(text))
     return 'it ends with a line break: save the script or file that it comes from with LF line endings, not CRLF';
   if (/^[\u2010-\u2015\u2212]/.test(text)) return 'it starts with a typographic dash: flags start with --';
@@ -14,14 +14,14 @@ export function mistypedIn(text: string): string | null {
   return null;
 }
 
-/** Like `mistypedIn`, and also detects surrounding whitespace and invisible characters. */
-export function unseenIn(word: string): string | null {
+/** Like `findTypo`, and also detects surrounding whitespace and invisible characters. */
+export function findInvisibleTypo(word: string): string | null {
   const hasBlank = /^\s|\s$|[\u00a0\u200b-\u200f\u2060\ufeff]/.test(word);
-  return mistypedIn(word) ?? (hasBlank ? 'it contains whitespace or an invisible character' : null);
+  return findTypo(word) ?? (hasBlank ? 'it contains whitespace or an invisible character' : null);
 }
 
 /** Describes a `~` or variable that was not expanded, as happens in a config file or inside a word; null if there is none. */
-export function unreplacedIn(path: string): string | null {
+export function findUnexpanded(path: string): string | null {
   if (/^~[^/]*(\/|$)/.test(path))
     return 'a shell expands ~ only at the start of a word: use the full path, or a space instead of the = before it';
   if (/\$[({]?[A-Za-z_]|%[A-Za-z_]+%/.test(path))
@@ -29,19 +29,19 @@ export function unreplacedIn(path: string): string | null {
   return null;
 }
 
-/** Like `unseenIn`, and also detects the syntax that a shell interprets, but that an env file or a manifest passes on. */
-export function slipIn(value: string): string | null {
+/** Like `findInvisibleTypo`, and also detects the syntax that a shell interprets, but that an env file or a manifest passes on. */
+export function findShellTypo(value: string): string | null {
   if (/\s#/.test(value)) return 'it includes a comment: put the comment on a line of its own';
   if (/\$\{\w+\}|\$\([A-Z_]+\)|^\$[A-Z_]+$|^%[A-Z_]+%$/.test(value))
     return 'variables in it are not expanded';
-  return unseenIn(value);
+  return findInvisibleTypo(value);
 }
 
 /**
  * Returns a warning if a duration is a bare number, which means milliseconds, but was evidently meant as seconds; otherwise null. Such a
  * number is tiny, or is round only as seconds, like 300 and 3600.
  */
-export function doubtAboutDuration(where: string, value: unknown, defaultMs = 0): string | null {
+export function durationWarning(where: string, value: unknown, defaultMs = 0): string | null {
   if (!/^[1-9]\d*$/.test(String(value))) return null;
   const count = Number(value);
   const isTiny = count < 100 || (count < 1_000 && count * 100 <= defaultMs);
@@ -55,7 +55,7 @@ export function findMistypedArgument(
   args: readonly string[],
 ): { readonly word: string; readonly why: string } | null {
   for (const [i, arg] of args.entries()) {
-    const why = /token$/.test(args[i - 1] ?? '') ? null : unseenIn(arg);
+    const why = /token$/.test(args[i - 1] ?? '') ? null : findInvisibleTypo(arg);
     if (why !== null) return { word: withoutSecrets(arg).replace(/=.*/s, '=…'), why };
   }
   return null;

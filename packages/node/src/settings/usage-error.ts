@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { SmaltiError } from '@smalti/core';
-import { slipIn, withoutSecrets } from './typing-hints.ts';
+import { findShellTypo, withoutSecrets } from './typing-hints.ts';
 
 const SECRET_FIELD = /secret|password|token|credentials/i;
 
@@ -14,7 +14,7 @@ export class UsageError extends SmaltiError {
    */
   constructor(where: string, value: unknown, rule: string) {
     const shown = value === undefined ? '' : ` ${show(value)}`;
-    const unseen = typeof value === 'string' ? slipIn(value) : null;
+    const unseen = typeof value === 'string' ? findShellTypo(value) : null;
     const hint = unseen === null || rule.includes(unseen) ? '' : ` (${unseen})`;
     super('BAD_OPTION', `${where}${shown}: ${rule}${hint}`, { details: { flag: where } });
   }

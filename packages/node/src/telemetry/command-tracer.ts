@@ -4,11 +4,11 @@ import { ignoringFailure } from './ignoring-failure.ts';
 import type { OpenTelemetryApi, OpenTelemetrySpan, OpenTelemetryTracer } from './open-telemetry.ts';
 
 /** The values of OpenTelemetry's `SpanKind` and `SpanStatusCode`. */
-const KIND = { internal: 0, server: 1, client: 2 } as const;
-const FAILED = 2;
+const SPAN_KIND = { internal: 0, server: 1, client: 2 } as const;
+const STATUS_ERROR = 2;
 
 /** The result of a command or query. */
-interface Ended {
+interface CallResult {
   readonly at: Cursor;
 }
 
@@ -25,28 +25,31 @@ export class CommandTracer implements KvTracer {
     this.#node = node;
   }
 
-  ofProgram<Answer extends Ended>(operation: string, work: () => Promise<Answer>): Promise<Answer> {
-    return this.#follow(operation, KIND.client, undefined, work);
+  ofProgram<Answer extends CallResult>(operation: string, work: () => Promise<Answer>): Promise<Answer> {
+    return this.#runInSpan(operation, SPAN_KIND.client, undefined, work);
   }
 
-  ofRequest<Answer extends Ended>(
+  ofRequest<Answer extends CallResult>(
     operation: string,
     header: string | undefined,
     work: () => Promise<Answer>,
   ): Promise<Answer> {
-    const parent = traceParentOf(header);
+    const parent = parseTraceParent(header);
     const api = this.#api;
     if (parent === null || api === null) return work();
     const place = ignoringFailure(() => {
       const active = api.context.active();
       // If the program instruments HTTP, the request already has a span.
-      if (api.trace.getSpan(active) !== undefined) return { kind: KIND.internal, context: active };
-      return { kind: KIND.server, context: api.trace.setSpanContext(active, { ...parent, isRemote: true }) };
+      if (api.trace.getSpan(active) !== undefined) return { kind: SPAN_KIND.internal, context: active };
+      return {
+        kind: SPAN_KIND.server,
+        context: api.trace.setSpanContext(active, { ...parent, isRemote: true }),
+      };
     });
-    return place === undefined ? work() : this.#follow(operation, place.kind, place.context, work);
+    return place === undefined ? work() : this.#runInSpan(operation, place.kind, place.context, work);
   }
 
-  async #follow<Answer extends Ended>(
+  async #runInSpan<Answer extends CallResult>(
     operation: string,
     kind: number,
     context: object | undefined,
@@ -80,7 +83,7 @@ function recordFailure(span: OpenTelemetrySpan, error: unknown): void {
   const ending = outcome === 'not-applied' || outcome === 'unknown' ? outcome : 'failed';
   ignoringFailure(() => span.setAttribute('smalti.outcome', ending));
   ignoringFailure(() => span.setAttribute('error.type', typeof code === 'string' ? code : 'INTERNAL'));
-  ignoringFailure(() => span.setStatus({ code: FAILED }));
+  ignoringFailure(() => span.setStatus({ code: STATUS_ERROR }));
 }
 
 /** The remote parent span of a request, as defined by W3C Trace Context. */
@@ -90,11 +93,12 @@ interface TraceParent {
   readonly traceFlags: number;
 }
 
-const HEADER = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
+const TRACEPARENT = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
 
 /** Parses a `traceparent` header. Returns null if it is missing or invalid. */
-function traceParentOf(header: string | undefined): TraceParent | null {
-  const [, version, traceId = '', spanId = '', flags = '', more] = HEADER.exec(header?.trim() ?? '') ?? [];
+function parseTraceParent(header: string | undefined): TraceParent | null {
+  const [, version, traceId = '', spanId = '', flags = '', more] =
+    TRACEPARENT.exec(header?.trim() ?? '') ?? [];
   if (version === undefined || version === 'ff' || (version === '00' && more !== undefined)) return null;
   if (/^0+$/.test(traceId) || /^0+$/.test(spanId)) return null;
   return { traceId, spanId, traceFlags: Number.parseInt(flags, 16) };

@@ -2,7 +2,7 @@ import { VERSION } from '../service/version.ts';
 import type { OpenTelemetryApi, OpenTelemetryMeter, OpenTelemetryTracer } from './open-telemetry.ts';
 
 /** The key of the global variable in which every copy of `@opentelemetry/api` 1.x stores the program's setup. */
-const SET_UP = Symbol.for('opentelemetry.js.api.1');
+const GLOBAL_API_KEY = Symbol.for('opentelemetry.js.api.1');
 
 /** Returns the program's copy of `@opentelemetry/api`, or null if it is not installed. */
 export function openTelemetryApi(): OpenTelemetryApi | null {
@@ -21,7 +21,7 @@ export function openTelemetryOfProcess(): {
   readonly tracer: OpenTelemetryTracer | null;
 } | null {
   // Load the package only if the process has set up OpenTelemetry, because loading takes a twentieth of a node's startup time.
-  const api = SET_UP in globalThis ? openTelemetryApi() : null;
+  const api = GLOBAL_API_KEY in globalThis ? openTelemetryApi() : null;
   if (api === null) return null;
   const provider = api.trace.getTracerProvider();
   // A proxy provider returns no tracer until it has a delegate.

@@ -68,7 +68,7 @@ class SampledHistogram {
   #counts: readonly number[] = [];
   #sums: readonly number[] = [];
   /** The fractional observations that are not recorded yet, by bucket. */
-  readonly #owed: number[] = [];
+  readonly #remainders: number[] = [];
 
   constructor(histogram: ReturnType<OpenTelemetryMeter['createHistogram']>) {
     this.#histogram = histogram;
@@ -81,9 +81,9 @@ class SampledHistogram {
     for (const [at, count] of fresh.entries()) {
       if (count === 0) continue;
       const mean = ((sums[at] ?? 0) - (this.#sums[at] ?? 0)) / count;
-      let owed = (this.#owed[at] ?? 0) + count * share;
+      let owed = (this.#remainders[at] ?? 0) + count * share;
       for (; owed >= 1; owed--) ignoringFailure(() => this.#histogram.record(mean, attributes));
-      this.#owed[at] = owed;
+      this.#remainders[at] = owed;
     }
     this.#counts = [...counts];
     this.#sums = [...sums];

@@ -3,7 +3,7 @@ import type { TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
 import { VERSION } from '../service/version.ts';
 import type { RemoteKeySet } from './remote-key-set.ts';
 import { denied, ticketExpired } from './ticket.ts';
-import { isPublicKeyAlgorithm, type TicketKey, verificationKeysIn, type WarnOfDoubt } from './ticket-keys.ts';
+import { isPublicKeyAlgorithm, type TicketKey, verificationKeysIn, type Warn } from './ticket-keys.ts';
 
 /** The claim that holds the grants. A token that was signed for another purpose lacks it, and is denied. */
 export const GRANTS_CLAIM = 'smalti';
@@ -17,7 +17,7 @@ const MIN_DATE_IN_MS = 1e12;
 /** The values of the header `typ` for a plain JWT and for an access token (RFC 9068). Other types, such as logout tokens, are no tickets. */
 const TICKET_TYPE = /^(?:application\/)?(?:at\+)?jwt$/i;
 
-type Members = Readonly<Record<string, unknown>>;
+type JsonObject = Readonly<Record<string, unknown>>;
 
 export interface JwtValidatorOptions {
   /** Without it, a ticket must have no audience. */
@@ -46,7 +46,7 @@ export class JwtValidator implements TicketValidator {
   }
 
   /** Replaces the verification keys. @throws RangeError that states the violated rule. */
-  accept(texts: string | readonly string[], warn?: WarnOfDoubt): this {
+  accept(texts: string | readonly string[], warn?: Warn): this {
     this.#keys = verificationKeysIn(texts, warn);
     return this;
   }
@@ -54,7 +54,7 @@ export class JwtValidator implements TicketValidator {
   async validate(ticket: string, now: number): Promise<TicketClaims> {
     const { header, payload } = await decode(ticket);
     // The claims are checked first, so that a ticket which no key could make valid causes no request, and is denied during an outage too.
-    const claims = this.#claimsOf(header, payload, now);
+    const claims = this.#parseClaims(header, payload, now);
     const verify = (keys: readonly TicketKey[]): Promise<boolean> => isSignedBy(keys, ticket, now);
     const { keySet, issuer } = this.#options;
     const isSigned =
@@ -66,7 +66,7 @@ export class JwtValidator implements TicketValidator {
   }
 
   /** Beside a JWKS URL, a provider's token with a wrong issuer is checked as a ticket of the key file. The error must then name the issuer. */
-  #deniedFor(reason: string, { iss }: Members): Error {
+  #deniedFor(reason: string, { iss }: JsonObject): Error {
     const { issuer } = this.#options;
     return denied(
       issuer === undefined || iss == null || iss === issuer ? reason : `${reason}, and ${wrongIssuer(iss)}`,
@@ -74,25 +74,25 @@ export class JwtValidator implements TicketValidator {
   }
 
   /** @throws SmaltiError `DENIED` */
-  #checkAudience(payload: Members): void {
+  #checkAudience(payload: JsonObject): void {
     const { audience, clientId, issuer } = this.#options;
     const { iss, aud, client_id: client, token_use: use } = payload;
     if (clientId !== undefined && iss === issuer && aud === undefined) {
-      if (use !== 'access') throw invalid(`its claim token_use must be "access", but is ${shown(use)}`);
+      if (use !== 'access') throw invalid(`its claim token_use must be "access", but is ${formatValue(use)}`);
       if (client !== clientId)
         throw denied(
-          `the ticket's client_id differs from the ticket client id of the node: it is ${shown(client)}`,
+          `the ticket's client_id differs from the ticket client id of the node: it is ${formatValue(client)}`,
         );
     } else if (![aud].flat().includes(audience)) {
       const advice =
         clientId !== undefined && use === 'id' ? '; send the access token, not the ID token' : '';
-      const reason = `the ticket's audience differs from the ticket audience of the node: it is ${shown(aud)}${advice}`;
+      const reason = `the ticket's audience differs from the ticket audience of the node: it is ${formatValue(aud)}${advice}`;
       throw this.#deniedFor(reason, payload);
     }
   }
 
   /** @throws SmaltiError `DENIED` */
-  #claimsOf({ typ = 'JWT' }: Members, payload: Members, now: number): TicketClaims {
+  #parseClaims({ typ = 'JWT' }: JsonObject, payload: JsonObject, now: number): TicketClaims {
     const { issuer, keySet } = this.#options;
     const { sub, iss, exp, [GRANTS_CLAIM]: grants } = payload;
     if (typeof sub !== 'string') throw invalid('its claim sub must be a string');
@@ -104,15 +104,15 @@ export class JwtValidator implements TicketValidator {
     if (iss !== issuer && !hasOtherIssuers) throw denied(wrongIssuer(iss));
     this.#checkAudience(payload);
     if (issuer !== undefined && iss === issuer && !(typeof typ === 'string' && TICKET_TYPE.test(typ)))
-      throw invalid(`its type must be JWT or at+jwt, but is ${shown(typ)}`);
+      throw invalid(`its type must be JWT or at+jwt, but is ${formatValue(typ)}`);
     if (grants === undefined) throw invalid(`it lacks the claim ${GRANTS_CLAIM}, which holds the grants`);
     const named = typeof iss === 'string' ? { issuer: iss } : {};
-    return { subject: sub, ...named, expiresAt: exp * 1_000, grants: grantsIn(grants) };
+    return { subject: sub, ...named, expiresAt: exp * 1_000, grants: parseGrants(grants) };
   }
 }
 
 /** Some providers, such as Microsoft Entra, cannot put an object into a claim. `Ticket` validates the result. @throws SmaltiError `DENIED` */
-function grantsIn(claim: unknown): TicketGrants {
+function parseGrants(claim: unknown): TicketGrants {
   try {
     return (typeof claim === 'string' ? JSON.parse(claim) : claim) as TicketGrants;
   } catch {
@@ -121,14 +121,14 @@ function grantsIn(claim: unknown): TicketGrants {
 }
 
 function wrongIssuer(iss: unknown): string {
-  return `the ticket's issuer differs from the ticket issuer of the node: it is ${shown(iss)}`;
+  return `the ticket's issuer differs from the ticket issuer of the node: it is ${formatValue(iss)}`;
 }
 
 /** Returns the parts of a ticket without verifying them. @throws SmaltiError `DENIED` */
-async function decode(ticket: string): Promise<{ header: Members; payload: Members }> {
+async function decode(ticket: string): Promise<{ header: JsonObject; payload: JsonObject }> {
   const { decodeJwt } = await import('jose/jwt/decode');
   const { decodeProtectedHeader } = await import('jose/decode/protected_header');
-  let parts: { header: Members; payload: Members };
+  let parts: { header: JsonObject; payload: JsonObject };
   try {
     parts = { payload: decodeJwt(ticket), header: decodeProtectedHeader(ticket) };
   } catch {
@@ -154,7 +154,7 @@ async function isSignedBy(keys: readonly TicketKey[], ticket: string, now: numbe
 }
 
 /** Handles a failed verification. Returns null if another key might still verify the ticket. @throws SmaltiError `DENIED` otherwise. */
-function refuseUnlessOtherKey({ code, claim, reason, message }: Error & Members): null {
+function refuseUnlessOtherKey({ code, claim, reason, message }: Error & JsonObject): null {
   if (code === 'ERR_JWS_SIGNATURE_VERIFICATION_FAILED' || code === 'ERR_JOSE_ALG_NOT_ALLOWED') return null;
   if (claim !== 'nbf' || reason !== 'check_failed') throw invalid(message.slice(0, 200));
   throw denied(
@@ -166,6 +166,6 @@ function invalid(reason: string): Error {
   return denied(`the ticket is invalid: ${reason}`);
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return JSON.stringify(value)?.slice(0, 200) ?? 'missing';
 }

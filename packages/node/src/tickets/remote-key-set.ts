@@ -33,7 +33,8 @@ export class RemoteKeySet {
   /** The request in flight. Its promise resolves with true if it has replaced the keys. */
   #request: { readonly done: Promise<boolean>; readonly abort: AbortController } | null = null;
   /** The last request that an unknown key id has caused. */
-  #demand: { readonly id: unknown; readonly at: number; readonly done: Promise<boolean> } | null = null;
+  #lastOnDemandFetch: { readonly id: unknown; readonly at: number; readonly done: Promise<boolean> } | null =
+    null;
   #timer: Timer | null = null;
   #isClosed = false;
 
@@ -75,10 +76,11 @@ export class RemoteKeySet {
    */
   async #awaitKeys(id: unknown): Promise<boolean> {
     const now = this.#deps.clock.now();
-    if (this.#demand !== null && now - this.#demand.at >= COOLDOWN_MS) this.#demand = null;
-    if (this.#request === null) this.#demand ??= { id, at: now, done: this.#refresh() };
-    const isForId = this.#demand !== null && this.#demand.id === id;
-    if (!(await (isForId ? this.#demand : this.#request)?.done)) throw new KeysUnavailable();
+    if (this.#lastOnDemandFetch !== null && now - this.#lastOnDemandFetch.at >= COOLDOWN_MS)
+      this.#lastOnDemandFetch = null;
+    if (this.#request === null) this.#lastOnDemandFetch ??= { id, at: now, done: this.#refresh() };
+    const isForId = this.#lastOnDemandFetch !== null && this.#lastOnDemandFetch.id === id;
+    if (!(await (isForId ? this.#lastOnDemandFetch : this.#request)?.done)) throw new KeysUnavailable();
     return isForId;
   }
 

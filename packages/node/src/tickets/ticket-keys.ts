@@ -7,7 +7,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import { describePem } from '../settings/pem-hints.ts';
-import { doubtsAboutSecrets, secretLines, wrappingIn } from '../settings/secret-lines.ts';
+import { describeWrapping, secretLines, secretWarnings } from '../settings/secret-lines.ts';
 import { describeNonSecret } from './mistaken-secrets.ts';
 
 /** RFC 7518 requires a secret to be at least as long as the output of SHA-256. */
@@ -20,10 +20,10 @@ const PEM_BLOCK = /-----BEGIN ([A-Z ]+)-----([^-]*)-----END [A-Z ]+-----/g;
 const PEM_ATTRIBUTE = /^(?:(?:Bag|Key) Attributes|subject=|issuer=|\s+(?:localKeyID|friendlyName):)/;
 
 type Algorithms = readonly [string, ...string[]];
-type Half = 'public' | 'private';
+type KeyHalf = 'public' | 'private';
 
 /** Receives the description of a part of a text that is ignored, or probably misread. The description never shows a key. */
-export type WarnOfDoubt = (doubt: string) => void;
+export type Warn = (doubt: string) => void;
 
 /** The algorithms of each type of key or elliptic curve. The first algorithm in each list is used for signing. */
 const PUBLIC_KEY_ALGORITHMS: Readonly<Record<string, Algorithms>> = {
@@ -52,19 +52,16 @@ export function isPublicKeyAlgorithm(algorithm: string): boolean {
 }
 
 /** @throws RangeError that states the violated rule. The message never shows a key. */
-export function verificationKeysIn(
-  texts: string | readonly string[],
-  warn?: WarnOfDoubt,
-): readonly TicketKey[] {
-  const keys = [texts].flat().flatMap((text) => keysIn(text, 'public', warn));
+export function verificationKeysIn(texts: string | readonly string[], warn?: Warn): readonly TicketKey[] {
+  const keys = [texts].flat().flatMap((text) => parseKeys(text, 'public', warn));
   if (keys.length === 0) throw noKey([texts].flat().join('\n'));
   if (keys.length > MAX_KEYS) throw new RangeError(`contains more than ${MAX_KEYS} keys`);
   return keys;
 }
 
 /** Returns the first key in `text`. That key must be a shared secret or a private key. @throws RangeError that states the violated rule. */
-export function signingKeyIn(text: string, warn?: WarnOfDoubt): TicketKey {
-  const [key] = keysIn(text, 'private', warn);
+export function signingKeyIn(text: string, warn?: Warn): TicketKey {
+  const [key] = parseKeys(text, 'private', warn);
   if (key === undefined) throw noKey(text);
   return key;
 }
@@ -83,12 +80,12 @@ export function publishedKeysIn(members: readonly unknown[]): readonly TicketKey
   return readKeySet(members.filter(isPublic), 'public').keys;
 }
 
-function keysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
-  if (text.includes('-----BEGIN')) return pemKeysIn(text, half, warn);
-  return /^\s*\{|"kty"/.test(text) ? jsonKeysIn(text, half, warn) : secretsIn(text, warn);
+function parseKeys(text: string, half: KeyHalf, warn?: Warn): TicketKey[] {
+  if (text.includes('-----BEGIN')) return parsePemKeys(text, half, warn);
+  return /^\s*\{|"kty"/.test(text) ? parseJsonKeys(text, half, warn) : parseSecrets(text, warn);
 }
 
-function pemKeysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
+function parsePemKeys(text: string, half: KeyHalf, warn?: Warn): TicketKey[] {
   const content = text.replaceAll(/^[ \t]*#.*/gm, '');
   const blocks = [...content.matchAll(PEM_BLOCK)];
   // Other text never becomes a secret, because tools write public facts, such as a certificate's subject, around the blocks.
@@ -109,14 +106,19 @@ function pemKeysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
       // In an environment variable, the line breaks are often escaped, or replaced by spaces.
       const pem = `-----BEGIN ${label}-----\n${body.replaceAll(/\\[nr]|\s/g, '')}\n-----END ${label}-----\n`;
       const create = half === 'public' ? createPublicKey : createPrivateKey;
-      return withAlgorithms(parsed(half, 'PEM', () => create(pem), describePem(pem)));
+      return withAlgorithms(parseOrThrow(half, 'PEM', () => create(pem), describePem(pem)));
     });
 }
 
-function jsonKeysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
+function parseJsonKeys(text: string, half: KeyHalf, warn?: Warn): TicketKey[] {
   const notJson =
     'it is not one JSON value; put several keys into {"keys": […]}, with no comment, secret or quotation mark around it';
-  const json = parsed(half, 'JWK', () => Object(JSON.parse(text.trim())) as { keys?: unknown }, notJson);
+  const json = parseOrThrow(
+    half,
+    'JWK',
+    () => Object(JSON.parse(text.trim())) as { keys?: unknown },
+    notJson,
+  );
   if (Array.isArray(json))
     throw new RangeError(`must contain a valid ${half} key in JWK format: put the array into {"keys": […]}`);
   const { keys, refusals } = readKeySet(Array.isArray(json.keys) ? json.keys : [json], half);
@@ -134,7 +136,7 @@ function withRs256(key: TicketKey): TicketKey {
 }
 
 /** Skips the keys that cannot be used, as RFC 7517, section 5, recommends. */
-function readKeySet(members: readonly unknown[], half: Half) {
+function readKeySet(members: readonly unknown[], half: KeyHalf) {
   const keys: TicketKey[] = [];
   const refusals: { at: number; error: Error }[] = [];
   for (const [at, member] of members.entries()) {
@@ -147,7 +149,7 @@ function readKeySet(members: readonly unknown[], half: Half) {
   return { keys, refusals };
 }
 
-function keyOfJwk(jwk: JsonWebKey, half: Half): TicketKey {
+function keyOfJwk(jwk: JsonWebKey, half: KeyHalf): TicketKey {
   const { use = 'sig', key_ops: operations, alg, kid } = jwk;
   // A private key that may sign also serves to verify its own signatures.
   const needed = half === 'private' ? ['sign'] : jwk.d === undefined ? ['verify'] : ['verify', 'sign'];
@@ -157,7 +159,7 @@ function keyOfJwk(jwk: JsonWebKey, half: Half): TicketKey {
   )
     throw new RangeError(`contains a key whose use or key_ops does not allow it to ${needed[0]} signatures`);
   const { key, algorithms } = withAlgorithms(
-    parsed(
+    parseOrThrow(
       half,
       'JWK',
       () => {
@@ -178,7 +180,7 @@ function keyOfJwk(jwk: JsonWebKey, half: Half): TicketKey {
   return { key, algorithms: [alg, ...aliases], ...id };
 }
 
-function parsed<T>(half: Half, format: string, parse: () => T, cause: string): T {
+function parseOrThrow<T>(half: KeyHalf, format: string, parse: () => T, cause: string): T {
   try {
     return parse();
   } catch {
@@ -186,7 +188,7 @@ function parsed<T>(half: Half, format: string, parse: () => T, cause: string): T
   }
 }
 
-function secretsIn(text: string, warn?: WarnOfDoubt): TicketKey[] {
+function parseSecrets(text: string, warn?: Warn): TicketKey[] {
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
   const { secrets } = secretLines(lines);
   // A key may be a binary file, or be wrapped over several lines.
@@ -199,10 +201,11 @@ function secretsIn(text: string, warn?: WarnOfDoubt): TicketKey[] {
     const [name, bytes] = [`line ${lines.indexOf(line) + 1}`, Buffer.byteLength(line)];
     // A line with spaces is a comment, or a public key in another format.
     if (/\s/.test(line)) throw invalidSecret(`${name} contains a space`);
-    if (bytes < MIN_SECRET_BYTES) throw invalidSecret(wrappingIn(lines) ?? `${name} has ${bytes} bytes`);
+    if (bytes < MIN_SECRET_BYTES)
+      throw invalidSecret(describeWrapping(lines) ?? `${name} has ${bytes} bytes`);
     return withAlgorithms(createSecretKey(line, 'utf8'));
   });
-  if (warn !== undefined) for (const doubt of doubtsAboutSecrets(text, 'key')) warn(doubt);
+  if (warn !== undefined) for (const doubt of secretWarnings(text, 'key')) warn(doubt);
   return keys;
 }
 

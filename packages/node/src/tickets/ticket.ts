@@ -24,7 +24,7 @@ const GRANTED_BY: { readonly [Needed in Right | 'join']?: readonly PatternGrant[
   join: ['join'],
 };
 /** The grants that allow their holder to send commands. */
-const WRITING: readonly PatternGrant[] = ['write', 'lock', 'put', 'work', 'batch', 'limit'];
+const WRITE_GRANTS: readonly PatternGrant[] = ['write', 'lock', 'put', 'work', 'batch', 'limit'];
 
 /** A validated ticket. Every entry point that accepts tickets authorizes its calls here. */
 export class Ticket {
@@ -46,7 +46,7 @@ export class Ticket {
     this.#grants = checkGrants(grants, 'ignore');
     this.isLimited = grants.all !== true;
     this.mayWrite =
-      grants.all === true || grants.commands === true || WRITING.some((name) => grants[name]?.length);
+      grants.all === true || grants.commands === true || WRITE_GRANTS.some((name) => grants[name]?.length);
   }
 
   /**

@@ -53,27 +53,27 @@ export class MessageFences {
 
   /** Delivers or holds a peer's message. */
   receive(topic: string, payload: string | null, id?: TopicMessageId): void {
-    if (topic === FENCE_TOPIC) this.#raise(Number(payload));
+    if (topic === FENCE_TOPIC) this.#raiseFence(Number(payload));
     else if (this.#newest <= this.#passed) this.#deps.deliver(topic, payload, id);
     else this.#held.add({ fence: this.#newest, topic, payload, id });
   }
 
   /** Must be called when an entry's messages have been delivered, and before those of a later entry are. */
   applied(index = this.#deps.lastMessageIndex()): void {
-    if (this.#newest > this.#passed) this.#pass(index);
+    if (this.#newest > this.#passed) this.#releaseThrough(index);
   }
 
-  #raise(index: number): void {
+  #raiseFence(index: number): void {
     if (!(index > this.#newest && index > this.#deps.lastMessageIndex())) return;
     this.#newest = index;
-    const pass = (): void => this.#pass(index);
+    const pass = (): void => this.#releaseThrough(index);
     this.#deps
       .when()
       ?.reaches('applied', index, { timeoutMs: /* mark: fence-timeout */ MAX_HOLD_MS })
       .then(pass, pass);
   }
 
-  #pass(index: number): void {
+  #releaseThrough(index: number): void {
     this.#passed = Math.max(this.#passed, index);
     for (let next = this.#held.at(0); next !== undefined && next.fence <= index; next = this.#held.at(0)) {
       this.#held.shift();

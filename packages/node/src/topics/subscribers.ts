@@ -89,13 +89,13 @@ export class Subscribers {
       const matches = matchesChannel(pattern, channel, budget);
       if (matches === true) deliverTo(subscribers, pattern);
       // No pattern is matched until the budget is renewed, so all pattern subscribers may miss messages.
-      if (matches === null) this.lose((each) => each === 'pattern');
+      if (matches === null) this.reportLoss((each) => each === 'pattern');
     }
     return count;
   }
 
   /** Reports lost messages to the subscribers of each name that `isAffected` accepts. */
-  lose(isAffected: (kind: SubscriptionKind, name: string) => boolean): void {
+  reportLoss(isAffected: (kind: SubscriptionKind, name: string) => boolean): void {
     for (const kind of ['channel', 'shard', 'pattern'] as const) {
       for (const [name, subscribers] of this.#tables[kind])
         if (isAffected(kind, name)) for (const subscriber of subscribers) subscriber.lost();

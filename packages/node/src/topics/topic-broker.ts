@@ -332,7 +332,7 @@ export class TopicBroker {
       message: (topic, { buffer, byteOffset, length }, id) =>
         this.#fences.receive(topic, Buffer.from(buffer, byteOffset, length).toString('latin1'), id),
       lost: (topics) => {
-        if (topics === null) this.#subscribers.lose(() => true);
+        if (topics === null) this.#subscribers.reportLoss(() => true);
         else for (const topic of topics) this.#fences.receive(topic, null);
       },
       announced: (peer) => {
@@ -363,12 +363,12 @@ export class TopicBroker {
       defaultFlags,
       wantsOnlyMessages: wanted === 'messages',
       publish: (channel, payload) => /* mark: publishes-notification */ this.publishLocally(channel, payload),
-      lost: () => this.#subscribers.lose(mayMatchKeyspace),
+      lost: () => this.#subscribers.reportLoss(mayMatchKeyspace),
       message: (kind, channel, payload) =>
         /* mark: delivers-logged-message */ this.#subscribers.deliver(kind, channel, payload),
       flushing: (index) => this.#fences.applied(index - 1),
       flushed: () => this.#fences.applied(),
-      lostMessages: () => this.#subscribers.lose(() => true),
+      lostMessages: () => this.#subscribers.reportLoss(() => true),
     };
     machine.notifyTo(wanted === 'nothing' ? null : sink);
   }

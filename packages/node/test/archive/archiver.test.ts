@@ -13,7 +13,7 @@ const UPLOAD_MS = 3_000;
 const LOG_UPLOAD_MS = 500;
 
 /** An archiver on virtual time, with a scripted group and uploaders. */
-class Bench {
+class Harness {
   readonly sim = new Simulation({ microtaskTurns: 64 });
   role = 'leader';
   /** The log index of the last write. */
@@ -120,131 +120,131 @@ class Bench {
   }
 }
 
-async function afterFirstBackup(): Promise<Bench> {
-  const bench = new Bench(await ArchiveMemory.open(''));
-  await bench.sim.runFor(5_000);
-  expect(bench.uploaded).toEqual([1]);
-  return bench;
+async function afterFirstBackup(): Promise<Harness> {
+  const harness = new Harness(await ArchiveMemory.open(''));
+  await harness.sim.runFor(5_000);
+  expect(harness.uploaded).toEqual([1]);
+  return harness;
 }
 
 describe('the archiver of a leader', () => {
   it('takes and uploads a checkpoint when the last backup is too old', async () => {
-    const bench = await afterFirstBackup();
-    bench.written = 2;
-    await bench.sim.run(EVERY_MS - 1);
-    expect(bench.manifests).toHaveLength(1);
-    await bench.sim.runFor(5_000);
-    expect(bench.uploaded).toEqual([1, 2]);
+    const harness = await afterFirstBackup();
+    harness.written = 2;
+    await harness.sim.run(EVERY_MS - 1);
+    expect(harness.manifests).toHaveLength(1);
+    await harness.sim.runFor(5_000);
+    expect(harness.uploaded).toEqual([1, 2]);
   });
 
   it('uploads an unscheduled checkpoint at once, but only if it is agreed', async () => {
-    const bench = await afterFirstBackup();
+    const harness = await afterFirstBackup();
     for (const agreed of [false, true]) {
-      bench.written += 1;
-      bench.checkpoint(agreed);
-      await bench.sim.runFor(5_000);
+      harness.written += 1;
+      harness.checkpoint(agreed);
+      await harness.sim.runFor(5_000);
     }
-    expect(bench.uploaded).toEqual([1, 3]);
+    expect(harness.uploaded).toEqual([1, 3]);
   });
 
   it('reports a recent backup of an idle group', async () => {
-    const bench = await afterFirstBackup();
-    await bench.sim.runFor(10 * EVERY_MS);
-    expect(bench.archiver.status.ageMs).toBeLessThan(EVERY_MS + 5_000);
+    const harness = await afterFirstBackup();
+    await harness.sim.runFor(10 * EVERY_MS);
+    expect(harness.archiver.status.ageMs).toBeLessThan(EVERY_MS + 5_000);
   });
 
   it('reports a growing age and the error during an outage, and recovers afterwards', async () => {
-    const bench = await afterFirstBackup();
-    [bench.written, bench.isArchiveDown] = [2, true];
-    await bench.sim.run(10 * EVERY_MS);
-    expect(bench.archiver.status.error).toBe('connection refused');
-    expect(bench.archiver.status.ageMs).toBeGreaterThanOrEqual(10 * EVERY_MS - 5_000);
-    expect(bench.archiver.status.uploads.failed).toBeLessThan(80);
-    [bench.written, bench.isArchiveDown] = [3, false];
-    await bench.sim.runFor(EVERY_MS + 10_000);
-    expect(bench.uploaded.at(-1)).toBe(3);
-    expect(bench.archiver.status.error).toBeNull();
-    expect(bench.archiver.status.ageMs).toBeLessThan(EVERY_MS + 5_000);
+    const harness = await afterFirstBackup();
+    [harness.written, harness.isArchiveDown] = [2, true];
+    await harness.sim.run(10 * EVERY_MS);
+    expect(harness.archiver.status.error).toBe('connection refused');
+    expect(harness.archiver.status.ageMs).toBeGreaterThanOrEqual(10 * EVERY_MS - 5_000);
+    expect(harness.archiver.status.uploads.failed).toBeLessThan(80);
+    [harness.written, harness.isArchiveDown] = [3, false];
+    await harness.sim.runFor(EVERY_MS + 10_000);
+    expect(harness.uploaded.at(-1)).toBe(3);
+    expect(harness.archiver.status.error).toBeNull();
+    expect(harness.archiver.status.ageMs).toBeLessThan(EVERY_MS + 5_000);
   });
 
   it('reports no good backup while the archive lists no checkpoint', async () => {
-    const bench = await afterFirstBackup();
-    bench.uploader.listed = { newest: null };
-    expect(bench.archiver.status).toMatchObject({ ageMs: null, logIndex: null });
+    const harness = await afterFirstBackup();
+    harness.uploader.listed = { newest: null };
+    expect(harness.archiver.status).toMatchObject({ ageMs: null, logIndex: null });
   });
 
   it('leases the checkpoint during an upload, and aborts when leadership ends', async () => {
-    const bench = new Bench(await ArchiveMemory.open(''));
-    await bench.sim.runFor(500);
-    expect(bench.leases).toBe(1);
-    bench.role = 'follower';
-    await bench.sim.runFor(2 * EVERY_MS);
-    expect([bench.leases, bench.uploaded]).toEqual([0, []]);
-    expect(bench.archiver.status).toMatchObject({ ageMs: null, uploads: { done: 0, failed: 0 } });
+    const harness = new Harness(await ArchiveMemory.open(''));
+    await harness.sim.runFor(500);
+    expect(harness.leases).toBe(1);
+    harness.role = 'follower';
+    await harness.sim.runFor(2 * EVERY_MS);
+    expect([harness.leases, harness.uploaded]).toEqual([0, []]);
+    expect(harness.archiver.status).toMatchObject({ ageMs: null, uploads: { done: 0, failed: 0 } });
   });
 });
 
 describe('the log of a leader', () => {
   it('is in the archive at most 12 seconds after a write', async () => {
-    const bench = await afterFirstBackup();
+    const harness = await afterFirstBackup();
     for (let second = 0; second < 100; second++) {
-      bench.written += 1;
-      await bench.sim.runFor(1_000);
-      expect(bench.written - bench.archived).toBeLessThanOrEqual(12);
+      harness.written += 1;
+      await harness.sim.runFor(1_000);
+      expect(harness.written - harness.archived).toBeLessThanOrEqual(12);
     }
   });
 
   it('is listed once a minute, however often it is written', async () => {
-    const bench = new Bench(await ArchiveMemory.open(''), 3_600_000);
+    const harness = new Harness(await ArchiveMemory.open(''), 3_600_000);
     for (let second = 0; second < 300; second++) {
-      bench.written += 1;
-      await bench.sim.runFor(1_000);
+      harness.written += 1;
+      await harness.sim.runFor(1_000);
     }
-    expect(bench.listings).toBe(5);
+    expect(harness.listings).toBe(5);
   });
 
   it("is judged again after another writer's segment, and gets one new checkpoint if that is a copy", async () => {
-    const bench = new Bench(await ArchiveMemory.open(''), 3_600_000);
-    await bench.sim.runFor(30_000);
-    bench.otherSegments.push('late');
-    await bench.sim.runFor(70_000);
-    expect([bench.uploaded, bench.checkpoints]).toEqual([[1, 1], 1]);
-    bench.uploader.hasSecondWriter = true;
-    await bench.sim.runFor(70_000);
-    expect(bench.checkpoints).toBe(2);
+    const harness = new Harness(await ArchiveMemory.open(''), 3_600_000);
+    await harness.sim.runFor(30_000);
+    harness.otherSegments.push('late');
+    await harness.sim.runFor(70_000);
+    expect([harness.uploaded, harness.checkpoints]).toEqual([[1, 1], 1]);
+    harness.uploader.hasSecondWriter = true;
+    await harness.sim.runFor(70_000);
+    expect(harness.checkpoints).toBe(2);
   });
 
   it('is uploaded once more when the leader steps down', async () => {
-    const bench = await afterFirstBackup();
-    [bench.written, bench.role] = [2, 'follower'];
-    await bench.sim.runFor(2_000);
-    expect(bench.archived).toBe(2);
+    const harness = await afterFirstBackup();
+    [harness.written, harness.role] = [2, 'follower'];
+    await harness.sim.runFor(2_000);
+    expect(harness.archived).toBe(2);
   });
 
   it.each([
     ['after the first backup', 5_000],
     ['before the first backup', 0],
   ])('is uploaded at a clean stop %s', async (_, ms) => {
-    const bench = new Bench(await ArchiveMemory.open(''));
-    await bench.sim.runFor(ms);
-    bench.written = 2;
-    await bench.sim.complete(bench.archiver.finish());
-    expect([bench.archived, bench.warnings]).toEqual([2, []]);
+    const harness = new Harness(await ArchiveMemory.open(''));
+    await harness.sim.runFor(ms);
+    harness.written = 2;
+    await harness.sim.complete(harness.archiver.finish());
+    expect([harness.archived, harness.warnings]).toEqual([2, []]);
   });
 
   it('is uploaded again if a write is committed during the last upload', async () => {
-    const bench = await afterFirstBackup();
-    bench.written = 2;
-    bench.sim.schedule(LOG_UPLOAD_MS / 2, 'write', () => bench.written++);
-    await bench.sim.complete(bench.archiver.finish());
-    expect([bench.archived, bench.warnings]).toEqual([3, []]);
+    const harness = await afterFirstBackup();
+    harness.written = 2;
+    harness.sim.schedule(LOG_UPLOAD_MS / 2, 'write', () => harness.written++);
+    await harness.sim.complete(harness.archiver.finish());
+    expect([harness.archived, harness.warnings]).toEqual([3, []]);
   });
 
   it('delays a stop by five seconds if the store hangs, and warns', async () => {
-    const bench = await afterFirstBackup();
-    [bench.written, bench.isArchiveHanging] = [2, true];
-    await bench.sim.complete(bench.archiver.finish());
-    expect(bench.sim.now).toBe(10_000);
-    expect(bench.warnings.at(-1)).toMatch(/the archive may lack the last writes/);
+    const harness = await afterFirstBackup();
+    [harness.written, harness.isArchiveHanging] = [2, true];
+    await harness.sim.complete(harness.archiver.finish());
+    expect(harness.sim.now).toBe(10_000);
+    expect(harness.warnings.at(-1)).toMatch(/the archive may lack the last writes/);
   });
 });

@@ -9,7 +9,7 @@ import { NODE_FILES } from '../../src/data-directory/layout.ts';
 let directory: string;
 let output: [level: string, message: string, fields: LogFields | undefined][];
 let timers: (() => void)[];
-let parts: AuditDeps;
+let deps: AuditDeps;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'smalti-audit-'));
@@ -24,7 +24,7 @@ beforeEach(() => {
     timers.push(fire);
     return { cancel: () => {} };
   };
-  parts = { logger, clock: { wallNow: () => 1_700_000_000_000, setTimer } };
+  deps = { logger, clock: { wallNow: () => 1_700_000_000_000, setTimer } };
 });
 
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
@@ -33,12 +33,12 @@ const removal = { order: 'members', detail: 'remove n3', by: '10.0.0.9', outcome
 
 describe('the audit log of a node', () => {
   it('survives a restart, and is also written to the logger', async () => {
-    const first = await AuditLog.open(directory, 'n1', parts);
+    const first = await AuditLog.open(directory, 'n1', deps);
     first.record(removal);
     first.record({ ...removal, detail: 'skip entry 7: "a\nb"' });
     await first.close();
     expect(output[0]).toEqual(['info', 'audit: remove n3', { audit: true, ...removal }]);
-    const { entries } = await AuditLog.open(directory, 'n1', parts);
+    const { entries } = await AuditLog.open(directory, 'n1', deps);
     expect(entries).toEqual([
       { time: 1_700_000_000_000, node: 'n1', ...removal },
       { time: 1_700_000_000_000, node: 'n1', ...removal, detail: 'skip entry 7: "a\nb"' },
@@ -47,7 +47,7 @@ describe('the audit log of a node', () => {
   });
 
   it('keeps the newest records, and truncates long ones', async () => {
-    const audit = await AuditLog.open(directory, 'n1', parts);
+    const audit = await AuditLog.open(directory, 'n1', deps);
     for (let i = 0; i < 600; i++) audit.record({ ...removal, detail: `${i} ${'long '.repeat(1_000)}` });
     await audit.close();
     expect(audit.entries).toHaveLength(500);
@@ -57,7 +57,7 @@ describe('the audit log of a node', () => {
   });
 
   it('reads the valid records of a file that was edited', async () => {
-    const audit = await AuditLog.open(directory, 'n1', parts);
+    const audit = await AuditLog.open(directory, 'n1', deps);
     audit.record(removal);
     await audit.close();
     const odd = [
@@ -73,7 +73,7 @@ describe('the audit log of a node', () => {
   it('continues if the file cannot be written, warns once, and retries', async () => {
     const inTheWay = join(directory, `${NODE_FILES.audit}.new`);
     mkdirSync(inTheWay);
-    const audit = await AuditLog.open(directory, 'n1', parts);
+    const audit = await AuditLog.open(directory, 'n1', deps);
     audit.record(removal);
     await expect.poll(() => timers.length).toBe(1);
     timers.shift()?.();
@@ -89,7 +89,7 @@ describe('the audit log of a node', () => {
   });
 
   it('does not block on close', async () => {
-    const audit = await AuditLog.open(join(directory, 'gone'), 'n1', parts);
+    const audit = await AuditLog.open(join(directory, 'gone'), 'n1', deps);
     audit.record(removal);
     await audit.close();
     expect(await readAudit(join(directory, 'gone'))).toEqual([]);

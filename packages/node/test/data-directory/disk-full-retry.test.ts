@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { retryWhileFull } from '../../src/data-directory/disk-full-retry.ts';
 
 /** Returns a task that fails with each of these codes in order and then succeeds. Also returns a record of the waits and messages. */
-function tried(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
+function failingTask(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
   const waits: number[] = [];
   const warnings: string[] = [];
   const left = [...codes];
@@ -24,14 +24,14 @@ function tried(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
 }
 
 it('waits for free space, and logs that once', async () => {
-  const { waits, warnings, outcome } = tried(['STORAGE_FULL', 'STORAGE_FULL', 'STORAGE_FULL']);
+  const { waits, warnings, outcome } = failingTask(['STORAGE_FULL', 'STORAGE_FULL', 'STORAGE_FULL']);
   expect(await outcome).toBe('done');
   expect(waits).toEqual([1_000, 1_000, 1_000]);
   expect(warnings).toEqual([expect.stringContaining('waiting for free disk space')]);
 });
 
 it('does not retry other errors', async () => {
-  const { waits, outcome } = tried(['STORAGE_FULL', 'STORAGE_ACCESS']);
+  const { waits, outcome } = failingTask(['STORAGE_FULL', 'STORAGE_ACCESS']);
   await expect(outcome).rejects.toMatchObject({ code: 'STORAGE_ACCESS' });
   expect(waits).toHaveLength(1);
 });

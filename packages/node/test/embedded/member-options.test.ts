@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { keysOf, memberSettings } from '../../src/embedded/member-options.ts';
+import { memberSettings, parseKeys } from '../../src/embedded/member-options.ts';
 
 const common = { data: 'data', listen: '10.0.0.1:9001', key: 'k'.repeat(32) };
 
@@ -92,7 +92,7 @@ it.each([
   [{ maxMemoryBytes: 512 }, 'maxMemoryBytes 512: must be a size from 32MiB'],
 ])('explains what is wrong with %j', (wrong, message) => {
   const options = { ...common, ...wrong };
-  expect(() => [memberSettings(options), keysOf(options)]).toThrow(message);
+  expect(() => [memberSettings(options), parseKeys(options)]).toThrow(message);
 });
 
 it.each([
@@ -134,14 +134,14 @@ describe('a key that was read from a file', () => {
   const [one, two] = ['1', '2'].map((each) => Buffer.from(each.repeat(32))) as [Buffer, Buffer];
 
   it('is the same as text and as bytes', () => {
-    expect(keysOf({ ...common, key: `${one}\r\n` }).keys).toEqual([one]);
+    expect(parseKeys({ ...common, key: `${one}\r\n` }).keys).toEqual([one]);
     const bytes = Buffer.from(`${one}\n`);
     // The raw bytes stay a key too, because an existing group may have derived its id from them.
-    expect(keysOf({ ...common, key: bytes }).keys).toEqual([one, bytes]);
+    expect(parseKeys({ ...common, key: bytes }).keys).toEqual([one, bytes]);
   });
 
   it('may be one of several, one per line', () => {
-    const keys = keysOf({ ...common, key: `${one}\n${two}\n` }).keys.map((key) => Buffer.from(key));
+    const keys = parseKeys({ ...common, key: `${one}\n${two}\n` }).keys.map((key) => Buffer.from(key));
     expect(keys).toEqual([one, two, Buffer.from(`${one}\n${two}`)]);
   });
 
@@ -150,6 +150,6 @@ describe('a key that was read from a file', () => {
     ['PEM, whose first line is public', Buffer.from(`-----BEGIN PRIVATE KEY-----\n${one}\n`)],
     ['a text whose lines are not keys', Buffer.from(`${one}\nabc`)],
   ])('is unchanged if it is %s', (_, key) => {
-    expect(keysOf({ ...common, key }).keys).toEqual([key]);
+    expect(parseKeys({ ...common, key }).keys).toEqual([key]);
   });
 });

@@ -28,7 +28,7 @@ const MAX_WAITING_BYTES = 8_192;
 type Done = (error: SmaltiError | null, value: object | null) => void;
 
 /** A group that applies each call after a delay, and the real gateway and queues in front of it. */
-class Bench {
+class Harness {
   readonly sim = new Simulation();
   readonly leaks = new Leaks();
   readonly machine = new KvMachine();
@@ -38,14 +38,14 @@ class Bench {
   /** The keys or names of the calls that have reached the group, in order. */
   readonly sent: string[] = [];
   /** How many calls the group takes at a time. */
-  room = Number.POSITIVE_INFINITY;
+  capacity = Number.POSITIVE_INFINITY;
   version = this.machine.version;
   readonly #clock: Clock = this.leaks.timersOf(this.sim.node('n1').clock);
   #inFlight = 0;
 
   constructor() {
     const group = {
-      hasRoom: () => this.#inFlight < this.room,
+      hasRoom: () => this.#inFlight < this.capacity,
       submit: (command: KvCommand, done: Done, options: CallOptions) => this.#send(command, done, options),
       ask: (query: KvQuery, done: Done, options: CallOptions) => this.#send(query, done, options),
       query: (query: KvQuery, _: unknown, options: CallOptions) =>
@@ -83,10 +83,10 @@ class Bench {
    * a window that counts no command in flight refuses it without waiting.
    */
   errorOfOversizedWrite(): Promise<string> {
-    this.room = 0;
+    this.capacity = 0;
     this.memory.full.push('n1');
     const write = this.calls.execute(COMMANDS['a write']('k'.repeat(MAX_WAITING_BYTES)));
-    this.room = 1;
+    this.capacity = 1;
     return this.sim.complete(
       write.then(String, ({ code }) => code),
       POLL_MS,
@@ -105,7 +105,7 @@ class Bench {
     const timedOut = timeoutMs < COMMIT_MS ? new SmaltiError('TIMEOUT', 'timed out', { outcome }) : null;
     const timer = this.#clock.setTimer(Math.min(timeoutMs, COMMIT_MS), () => end(timedOut));
     const unsubscribe = onAbort([signal], () => end(abortedError({ outcome })));
-    if (this.#inFlight++ >= this.room) this.leaks.open('call for which the group had no room');
+    if (this.#inFlight++ >= this.capacity) this.leaks.open('call for which the group had no room');
     this.sent.push(/(?:victim|neighbour \d)/.exec(JSON.stringify(call))?.[0] ?? call.op);
   }
 }
@@ -150,34 +150,34 @@ const CALLS: Readonly<Record<string, Call>> = {
 };
 
 /** Each obstacle makes calls wait, and returns the function that removes it. */
-const OBSTACLES: Readonly<Record<string, (bench: Bench) => () => void>> = {
-  'an outage'(bench) {
-    bench.room = 0;
+const OBSTACLES: Readonly<Record<string, (harness: Harness) => () => void>> = {
+  'an outage'(harness) {
+    harness.capacity = 0;
     return () => {
-      bench.room = 1;
+      harness.capacity = 1;
     };
   },
-  'a call that needs a newer machine version'(bench) {
-    bench.version = 4;
-    void bench.calls.execute({ op: 'deletequeue', name: 'q' });
+  'a call that needs a newer machine version'(harness) {
+    harness.version = 4;
+    void harness.calls.execute({ op: 'deletequeue', name: 'q' });
     return () => {
-      bench.version = bench.machine.version;
+      harness.version = harness.machine.version;
     };
   },
 };
 
-const FULL_GRANTS = new Bench().grants();
+const FULL_GRANTS = new Harness().grants();
 
 async function run(
   call: Call,
-  obstacle: (bench: Bench) => () => void,
+  obstacle: (harness: Harness) => () => void,
   neighbours: readonly Neighbour[],
   trial: Trial,
 ): Promise<void> {
-  const bench = new Bench();
-  const { sim, calls } = bench;
+  const harness = new Harness();
+  const { sim, calls } = harness;
   const sleep = (ms: number) => new Promise<void>((resolve) => sim.schedule(ms, 'sleep', resolve));
-  sim.schedule(CLEARED_AT_MS, 'cleared', obstacle(bench));
+  sim.schedule(CLEARED_AT_MS, 'cleared', obstacle(harness));
   const called: string[] = [];
   const victim = sleep(VICTIM_AT_MS).then(() =>
     trial.victim(sim, (limits) => {
@@ -192,12 +192,12 @@ async function run(
   });
   const [end] = await sim.complete(Promise.all([victim, ...others, sleep(CLEARED_AT_MS)]), 100);
   await sim.complete(calls.flush(), 2 * POLL_MS);
-  const sent = bench.sent.filter((name) => called.includes(name));
+  const sent = harness.sent.filter((name) => called.includes(name));
   expect(sent, 'calls are sent once, in call order').toEqual(called.filter((name) => sent.includes(name)));
   if ('outcome' in end && end.outcome !== 'none')
     expect(sent.includes('victim'), `the outcome ${end.outcome}`).toBe(end.outcome === 'unknown');
-  expect([bench.leaks.remaining, calls.hasWrites]).toEqual([[], false]);
-  expect([bench.grants(), await bench.errorOfOversizedWrite()]).toEqual([FULL_GRANTS, 'OUT_OF_MEMORY']);
+  expect([harness.leaks.remaining, calls.hasWrites]).toEqual([[], false]);
+  expect([harness.grants(), await harness.errorOfOversizedWrite()]).toEqual([FULL_GRANTS, 'OUT_OF_MEMORY']);
 }
 
 describe.each(Object.entries(CALLS))('%s that ends at any step', (_, call) => {

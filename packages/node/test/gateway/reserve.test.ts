@@ -79,7 +79,7 @@ const fields: KvCommand = {
 };
 const jobs: KvCommand = { op: 'put', name: 'q', delay: 0, payloads: ['a', 'b'] };
 const streamKeys = times(100).map((at) => `s${at}`);
-const groupOf = (key: string, group: string): KvCommand => ({
+const addGroup = (key: string, group: string): KvCommand => ({
   op: 'xgroupadd',
   key,
   group,
@@ -125,7 +125,7 @@ describe('while memory is full', () => {
     expect(fullAfter(...before).exhaust(command)).toBeLessThanOrEqual(RESERVE / 2 + 1_000);
   });
 
-  it('steps are recorded on three eighths of the reserve, which leaves room for locks, and for the oldest job to finish', () => {
+  it('steps are recorded on three eighths of the reserve, which leaves memory for locks, and for the oldest job to finish', () => {
     const { exhaust, send, take } = fullAfter(jobs);
     const leases = [take(), take()].filter((lease) => lease !== undefined);
     const save = (at: number) =>
@@ -141,7 +141,7 @@ describe('while memory is full', () => {
     expect(send(save(101))).toEqual({ kind: 'integer', value: 1 });
   });
 
-  it("the oldest job's first step is refused once, and then leaves room for the oldest half-finished job", () => {
+  it("the oldest job's first step is refused once, and then leaves memory for the oldest half-finished job", () => {
     const { exhaust, send, take } = fullAfter(jobs, jobs);
     const [first, second, ...halfFinished] = times(4).map(take);
     const save = (lease: typeof first, step: number, bytes: number) =>
@@ -155,7 +155,7 @@ describe('while memory is full', () => {
     expect(send(save(halfFinished[0], 999, 130_000))).not.toBeNull();
   });
 
-  it('a first step of the largest size gets the room of half-finished jobs once all of those are dead', () => {
+  it('a first step of the largest size gets the memory of half-finished jobs once all of those are dead', () => {
     const { exhaust, send, take } = fullAfter(jobs, jobs);
     const [first, ...others] = times(4).map(take);
     const save = (lease: typeof first, step: number, bytes: number) =>
@@ -185,7 +185,7 @@ describe('while memory is full', () => {
 
   it('settings of queues and consumers of streams take at most the reserve', () => {
     expect(fullAfter().exhaust((at) => configure(long(at)))).toBeLessThanOrEqual(RESERVE);
-    const { exhaust } = fullAfter(groupOf('s', 'g'));
+    const { exhaust } = fullAfter(addGroup('s', 'g'));
     const read = { op: 'xreadgroup', group: 'g', streams: [['s', 0n]], count: 1, noAck: false } as const;
     expect(exhaust((at) => ({ ...read, consumer: long(at) }))).toBeLessThanOrEqual(RESERVE);
   });
@@ -228,8 +228,8 @@ describe('while memory is full', () => {
     ['reads of many streams', (at) => ({ ...readAll, group: long(0), consumer: long(at) })],
   ])('%s in flight count a name each time that they store it', (_, command) => {
     const { machine, gateway, memory } = fullAfter(
-      ...streamKeys.map((key) => groupOf(key, long(0))),
-      ...times(50).map((at) => groupOf('s0', long(at))),
+      ...streamKeys.map((key) => addGroup(key, long(0))),
+      ...times(50).map((at) => addGroup('s0', long(at))),
       ...claim.ids.map((id) => ({ ...entry, id })),
     );
     const admitted = times(50).flatMap((at) => {
@@ -252,13 +252,13 @@ const store = (field: number | string, bytes: number): KvStep => ({
   ...fields,
   items: [[String(field), long(0, bytes)]],
 });
-const whole = (...steps: KvStep[]) => ({ op: 'transaction', whole: true, conditions: [], steps }) as const;
+const atomic = (...steps: KvStep[]) => ({ op: 'transaction', whole: true, conditions: [], steps }) as const;
 const done = (lease: Lease): KvStep => ({ op: 'settle', ...lease, how: 'done', delay: 0, reason: '' });
 
 function completing(lease: Lease | undefined, ...steps: KvStep[]) {
   if (lease === undefined) throw new Error('a take was refused');
   const conditions = [{ key: jobsKey(lease.name), member: lease.id, token: lease.token }];
-  return { ...whole(done(lease), ...steps), conditions };
+  return { ...atomic(done(lease), ...steps), conditions };
 }
 
 describe.each([false, true])('a transaction while memory is full (with a ticket: %s)', (isLimited) => {
@@ -289,10 +289,10 @@ describe.each([false, true])('a transaction while memory is full (with a ticket:
     const list: KvCommand = { op: 'push', key: 'l', side: 'left', when: 'always', values: [long(0, 9_000)] };
     const { send } = fullAfter(list, fields);
     const pop: KvStep = { op: 'pop', keys: ['l'], side: 'left', count: null };
-    expect(send(whole(pop, store('a', 10_000)), isLimited)).toBeNull();
+    expect(send(atomic(pop, store('a', 10_000)), isLimited)).toBeNull();
     expect(send({ op: 'transaction', conditions: [], steps: [pop, store('a', 1)] }, isLimited)).toBeNull();
-    expect(send(whole(pop, store('a', 8_000)), isLimited)).not.toBeNull();
-    expect(send(whole(pop, store('b', 8_000)), isLimited)).toBeNull();
+    expect(send(atomic(pop, store('a', 8_000)), isLimited)).not.toBeNull();
+    expect(send(atomic(pop, store('b', 8_000)), isLimited)).toBeNull();
   });
 
   it('is bounded although those in flight count on the same deletion', () => {
@@ -304,7 +304,7 @@ describe.each([false, true])('a transaction while memory is full (with a ticket:
       const drop: KvStep = { op: 'hdel', key: 'h', fields: [`${round} 0`] };
       const size = 100_000 - 1_000 * round;
       const verdicts = times(50).map((at) =>
-        gateway.admit(whole(drop, store(`${round + 1} ${at}`, size)), isLimited),
+        gateway.admit(atomic(drop, store(`${round + 1} ${at}`, size)), isLimited),
       );
       for (const verdict of verdicts) {
         if (verdict.refused !== null) continue;
@@ -323,7 +323,7 @@ describe('a transaction that completes a job', () => {
     const back = { ...done(lease), how: 'back' } as KvStep;
     const transactions = [
       completing(lease, done(lease)),
-      whole(done(lease)),
+      atomic(done(lease)),
       { ...completing(lease), steps: [back, done(lease)] },
       { ...completing(lease), steps: [done({ ...lease, token: 2 })] },
     ];

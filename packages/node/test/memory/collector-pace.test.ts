@@ -13,19 +13,19 @@ function reported(
   options: readonly string[] = [],
 ) {
   const percents: number[] = [];
-  let look = () => {};
+  let onCollected = () => {};
   const heap = {
     lasting: first * MIB,
     limit: limitMiB * MIB,
     collected: (listener: () => void) => {
-      look = listener;
+      onCollected = listener;
       return () => {};
     },
   };
   paceCollector(heap, options, (percent) => percents.push(percent));
   for (const mib of left) {
     heap.lasting = mib * MIB;
-    look();
+    onCollected();
   }
   return percents;
 }

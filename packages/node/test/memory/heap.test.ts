@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { lastingLimit, processHeap } from '../../src/memory/heap.ts';
+import { oldGenerationLimit, processHeap } from '../../src/memory/heap.ts';
 
 const MIB = 1024 * 1024;
 
@@ -34,7 +34,7 @@ describe('the heap of a process', () => {
   ])(
     'finds the old generation in a limit of %d MiB on %d MiB with %j, V8 %s',
     (limit, machine, options, v8, old) => {
-      expect(lastingLimit(limit * MIB, options, v8, machine * MIB)).toBe(old * MIB);
+      expect(oldGenerationLimit(limit * MIB, options, v8, machine * MIB)).toBe(old * MIB);
     },
   );
 

@@ -14,13 +14,13 @@ const heap = {
   machine: 80_000,
   resident: 0,
   allocated: 0,
-  collected: (look: () => void) => collect(look),
+  collected: (listener: () => void) => collect(listener),
   collect: () => void asked.push(now),
 };
 const state = { memory: 0, writtenBytes: 0, gainedBytes: 0, allowHeap: vi.fn() };
 let now = 0;
 let timer: (() => void) | null;
-let looks: () => void;
+let onCollected: () => void;
 const asked: number[] = [];
 let reported: MemoryUse[];
 let warned: string[];
@@ -29,10 +29,10 @@ let tightest: { voter: string; bytes: number; limit?: number } | null;
 let applied: () => void;
 let isOnline: boolean;
 
-function collect(look: () => void): () => void {
-  looks = look;
+function collect(listener: () => void): () => void {
+  onCollected = listener;
   return () => {
-    looks = () => {};
+    onCollected = () => {};
   };
 }
 
@@ -157,7 +157,7 @@ describe('the memory of a node', () => {
   it('is the heap after a full collection, or the current heap if that is smaller', () => {
     state.memory = 500;
     Object.assign(heap, { used: 1_150, lasting: 1_100 });
-    looks();
+    onCollected();
     expect(memory.use.used).toBe(1_100);
     expect(memory.full).toEqual(['n1']);
     heap.used = 800;
@@ -187,11 +187,11 @@ describe('the memory of a node', () => {
   it('forces a garbage collection while full, at growing intervals', () => {
     timer?.();
     Object.assign(heap, { used: 1_300, lasting: 1_300 });
-    looks();
+    onCollected();
     for (now = 1_000; now < 200_000; now += 200) timer?.();
     expect(asked).toEqual([1_000, 6_000, 16_000, 36_000, 76_000, 136_000, 196_000]);
     Object.assign(heap, { used: 300, lasting: 300 });
-    looks();
+    onCollected();
     expect(memory.full).toEqual([]);
     timer?.();
     heap.used = 1_500;
@@ -205,7 +205,7 @@ describe('the memory of a node', () => {
     const MIB = 2 ** 20;
     const find = (mib: number): void => {
       Object.assign(heap, { used: mib * MIB, lasting: mib * MIB });
-      looks();
+      onCollected();
     };
     const waitUntil = (end: number): void => {
       for (; now <= end; now += 100) timer?.();

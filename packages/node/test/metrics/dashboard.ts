@@ -3,7 +3,7 @@ type Query = readonly [expression: string, legend: string];
 
 interface Panel {
   readonly title: string;
-  readonly says: string;
+  readonly description: string;
   /** The Grafana name of the unit. */
   readonly unit: string;
   readonly queries: readonly Query[];
@@ -23,7 +23,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   Cluster: [
     {
       title: 'Leader',
-      says: 'The current leader. Without one, writes fail.',
+      description: 'The current leader. Without one, writes fail.',
       unit: 'none',
       queries: [['smalti_node_leading == 1', '{{node}}']],
       width: 6,
@@ -31,7 +31,8 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Nodes online',
-      says: 'The leader, and the followers that have caught up with it. A stalled node may be online, but cannot serve.',
+      description:
+        'The leader, and the followers that have caught up with it. A stalled node may be online, but cannot serve.',
       unit: 'none',
       queries: [
         ['sum(smalti_node_online)', 'online'],
@@ -42,7 +43,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Degraded nodes',
-      says: 'Nodes that report a problem; their /status gives the reason.',
+      description: 'Nodes that report a problem; their /status gives the reason.',
       unit: 'none',
       queries: [['sum(smalti_node_trouble)', 'in trouble']],
       width: 6,
@@ -50,7 +51,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Elections',
-      says: 'The Raft term increases with each election.',
+      description: 'The Raft term increases with each election.',
       unit: 'none',
       queries: [['max(smalti_term)', 'term']],
       width: 6,
@@ -59,13 +60,13 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   'Commands and reads': [
     {
       title: 'Commands',
-      says: 'Commands per second, by outcome.',
+      description: 'Commands per second, by outcome.',
       unit: 'ops',
       queries: [[rate('smalti_commands_total', 'outcome'), '{{outcome}}']],
     },
     {
       title: 'Command latency',
-      says: 'From the call until the command was applied on the node that received it.',
+      description: 'From the call until the command was applied on the node that received it.',
       unit: 's',
       queries: [
         [quantile(0.5, 'smalti_command_duration_seconds'), '{{node}} half'],
@@ -74,7 +75,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Linearizable read latency',
-      says: 'From the call to its result.',
+      description: 'From the call to its result.',
       unit: 's',
       queries: [
         [quantile(0.5, 'smalti_read_duration_seconds'), '{{node}} half'],
@@ -83,19 +84,19 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Errors',
-      says: 'Failed commands and reads per second, by error code.',
+      description: 'Failed commands and reads per second, by error code.',
       unit: 'ops',
       queries: [[rate('smalti_errors_total', 'code'), '{{code}}']],
     },
     {
       title: 'Commands in flight',
-      says: 'The share of the limit in use. At 100 %, commands fail with OVERLOADED.',
+      description: 'The share of the limit in use. At 100 %, commands fail with OVERLOADED.',
       unit: 'percentunit',
       queries: [['smalti_pending_size_bytes / smalti_pending_limit_bytes', '{{node}}']],
     },
     {
       title: 'Replication lag',
-      says: 'Entries not yet known to be durable on a member.',
+      description: 'Entries not yet known to be durable on a member.',
       unit: 'short',
       queries: [['smalti_member_lag', '{{member}}']],
     },
@@ -103,7 +104,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   'Disk and memory': [
     {
       title: 'Disk sync latency',
-      says: 'Each write waits for an fsync on a majority of the nodes.',
+      description: 'Each write waits for an fsync on a majority of the nodes.',
       unit: 's',
       queries: [
         [quantile(0.5, 'smalti_disk_sync_duration_seconds'), '{{node}} half'],
@@ -112,7 +113,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Written to disk',
-      says: 'Bytes written for the log and for checkpoints.',
+      description: 'Bytes written for the log and for checkpoints.',
       unit: 'Bps',
       queries: [
         [rate('smalti_disk_written_bytes_total', 'node'), '{{node}} log'],
@@ -121,7 +122,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Size of log and checkpoint',
-      says: 'Checkpoints allow the log to be compacted.',
+      description: 'Checkpoints allow the log to be compacted.',
       unit: 'bytes',
       queries: [
         ['smalti_log_size_bytes', '{{node}} log'],
@@ -130,25 +131,25 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Free disk space',
-      says: "The free share of the data directory's file system.",
+      description: "The free share of the data directory's file system.",
       unit: 'percentunit',
       queries: [['smalti_disk_free_bytes / smalti_disk_capacity_bytes', '{{node}}']],
     },
     {
       title: 'Memory',
-      says: 'The share of the limit in use. At 100 %, writes that grow the state are refused.',
+      description: 'The share of the limit in use. At 100 %, writes that grow the state are refused.',
       unit: 'percentunit',
       queries: [['smalti_memory_used_bytes / smalti_memory_limit_bytes', '{{node}}']],
     },
     {
       title: 'Age of the newest checkpoint',
-      says: 'By default, a checkpoint is due after an hour or after 64 MiB of log.',
+      description: 'By default, a checkpoint is due after an hour or after 64 MiB of log.',
       unit: 's',
       queries: [['smalti_checkpoint_age_seconds', '{{node}}']],
     },
     {
       title: 'Catching up',
-      says: 'Data that nodes fetch from their peers to catch up.',
+      description: 'Data that nodes fetch from their peers to catch up.',
       unit: 'Bps',
       queries: [[rate('smalti_catchup_received_bytes_total', 'node'), '{{node}}']],
     },
@@ -156,19 +157,19 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   'Queues and locks': [
     {
       title: 'Waiting jobs',
-      says: 'Jobs that are due and that no worker has taken.',
+      description: 'Jobs that are due and that no worker has taken.',
       unit: 'short',
       queries: [[ofQueues('smalti_queue_jobs{state="waiting"}'), '{{queue}}']],
     },
     {
       title: 'Oldest waiting job',
-      says: 'It grows while the workers of a queue are missing or too slow.',
+      description: 'It grows while the workers of a queue are missing or too slow.',
       unit: 's',
       queries: [[ofQueues('smalti_queue_wait_seconds'), '{{queue}}']],
     },
     {
       title: 'Job throughput',
-      says: 'Completed jobs, failed attempts and dead jobs per second.',
+      description: 'Completed jobs, failed attempts and dead jobs per second.',
       unit: 'ops',
       queries: [
         [
@@ -179,19 +180,19 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Dead jobs',
-      says: 'Jobs that stay in the dead-letter queue until they are retried or deleted.',
+      description: 'Jobs that stay in the dead-letter queue until they are retried or deleted.',
       unit: 'short',
       queries: [[ofQueues('smalti_queue_jobs{state="dead"}'), '{{queue}}']],
     },
     {
       title: 'Memory of queues',
-      says: 'The estimated memory of each queue.',
+      description: 'The estimated memory of each queue.',
       unit: 'bytes',
       queries: [[ofQueues('smalti_queue_memory_bytes'), '{{queue}}']],
     },
     {
       title: 'Locks',
-      says: 'Holders of locks, and the processes that wait for one.',
+      description: 'Holders of locks, and the processes that wait for one.',
       unit: 'short',
       queries: [
         ['max(smalti_lock_holders)', 'holders'],
@@ -202,25 +203,25 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   'Clients and processes': [
     {
       title: 'Connections',
-      says: 'Open client connections.',
+      description: 'Open client connections.',
       unit: 'short',
       queries: [['smalti_server_connections', '{{node}} {{protocol}}']],
     },
     {
       title: 'Requests',
-      says: 'Redis commands and HTTP requests per second.',
+      description: 'Redis commands and HTTP requests per second.',
       unit: 'reqps',
       queries: [[rate('smalti_server_requests_total', 'node, protocol'), '{{node}} {{protocol}}']],
     },
     {
       title: 'Processor',
-      says: 'The share of one core that a process uses.',
+      description: 'The share of one core that a process uses.',
       unit: 'percentunit',
       queries: [[rate('smalti_process_cpu_seconds_total', 'node'), '{{node}}']],
     },
     {
       title: 'Event loop',
-      says: 'The 99th percentile of event loop delay.',
+      description: 'The 99th percentile of event loop delay.',
       unit: 's',
       queries: [['smalti_process_eventloop_delay_seconds', '{{node}}']],
     },
@@ -254,7 +255,7 @@ export function dashboard(): string {
     for (const panel of row) {
       const { width: w = WIDTH } = panel;
       if (x + w > 24) [x, y] = [0, y + HEIGHT];
-      panels.push({ id: panels.length + 1, ...shown(panel), gridPos: { x, y, w, h: HEIGHT } });
+      panels.push({ id: panels.length + 1, ...renderPanel(panel), gridPos: { x, y, w, h: HEIGHT } });
       x += w;
     }
     y += HEIGHT;
@@ -286,11 +287,11 @@ export function dashboard(): string {
   return `${JSON.stringify(whole, null, 2)}\n`;
 }
 
-function shown({ title, says, unit, queries, stat }: Panel): Record<string, unknown> {
+function renderPanel({ title, description, unit, queries, stat }: Panel): Record<string, unknown> {
   return {
     type: stat === undefined ? 'timeseries' : 'stat',
     title,
-    description: says,
+    description: description,
     datasource: SOURCE,
     fieldConfig: { defaults: { unit, min: 0 }, overrides: [] },
     options:
@@ -300,7 +301,7 @@ function shown({ title, says, unit, queries, stat }: Panel): Record<string, unkn
     targets: queries.map(([expression, legendFormat], at) => ({
       refId: String.fromCharCode(65 + at),
       datasource: SOURCE,
-      expr: ofJob(expression),
+      expr: filterByJob(expression),
       legendFormat,
     })),
   };
@@ -310,7 +311,7 @@ function shown({ title, says, unit, queries, stat }: Panel): Record<string, unkn
  * Restricts an expression to the selected Prometheus job, and makes units optional: OpenTelemetry's exporter for Node.js omits them from
  * names.
  */
-export function ofJob(expression: string): string {
+export function filterByJob(expression: string): string {
   return expression.replaceAll(/\b(smalti_\w+)(?:\{([^}]+)\})?/g, (_, name: string, labels?: string) => {
     const selector = labels === undefined ? 'job="$job"' : `job="$job",${labels}`;
     const pattern = name.replace(/_(seconds|bytes)(?=$|_total$|_bucket$)/, '($&)?');

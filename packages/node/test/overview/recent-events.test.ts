@@ -9,7 +9,7 @@ let now: number;
 let sources: Record<string, number>;
 let events: RecentEvents;
 
-const happens = (news: GroupEventBody) => events.onGroupEvent({ ...news, time: now });
+const emit = (news: GroupEventBody) => events.onGroupEvent({ ...news, time: now });
 
 beforeEach(() => {
   now = 1_000;
@@ -23,11 +23,11 @@ beforeEach(() => {
 
 describe('recent events', () => {
   it('are described in words, omitting those meant for programs', () => {
-    happens({ type: 'role', role: 'follower', term: 3 as never });
-    happens({ type: 'leader', leader: n2, term: 3 as never });
-    happens({ type: 'online', online: false });
-    happens({ type: 'disk', full: true });
-    happens({ type: 'checkpoint', stage: 'agreed', marker: cursor(3, 12_345), root: 'ab' as never });
+    emit({ type: 'role', role: 'follower', term: 3 as never });
+    emit({ type: 'leader', leader: n2, term: 3 as never });
+    emit({ type: 'online', online: false });
+    emit({ type: 'disk', full: true });
+    emit({ type: 'checkpoint', stage: 'agreed', marker: cursor(3, 12_345), root: 'ab' as never });
     expect(events.reports.map(({ tone, text }) => `${tone}: ${text}`)).toEqual([
       'good: n2 became leader in term 3',
       'bad: n1 is offline',
@@ -38,7 +38,7 @@ describe('recent events', () => {
 
   it('keep only the newest, and are truncated', () => {
     for (let at = 0; at < 100; at++)
-      happens({ type: 'note', level: 'warn', text: `${at} ${'long '.repeat(100)}` });
+      emit({ type: 'note', level: 'warn', text: `${at} ${'long '.repeat(100)}` });
     expect(events.reports).toHaveLength(40);
     expect(events.reports.at(-1)?.text).toMatch(/^n1: 99 long/);
     expect(events.reports.at(-1)?.text).toHaveLength(301);
@@ -46,15 +46,15 @@ describe('recent events', () => {
 
   it('report that a node is back, but not its first connection', () => {
     const peer = { peer: n2, incarnation: 'ab' as never };
-    happens({ type: 'bonded', ...peer, address: '' });
-    happens({ type: 'unbonded', ...peer, code: 'LINK_LOST', reason: 'gone' });
-    happens({ type: 'bonded', ...peer, address: '' });
+    emit({ type: 'bonded', ...peer, address: '' });
+    emit({ type: 'unbonded', ...peer, code: 'LINK_LOST', reason: 'gone' });
+    emit({ type: 'bonded', ...peer, address: '' });
     expect(events.reports.map(({ text }) => text)).toEqual(['n2 is unreachable', 'n2 is reachable']);
   });
 
   it('show how long the leader has led', () => {
     expect(events.ledMs(n2)).toBeNull();
-    happens({ type: 'leader', leader: n2, term: 3 as never });
+    emit({ type: 'leader', leader: n2, term: 3 as never });
     now += 5_000;
     expect(events.ledMs(n2)).toBe(5_000);
     expect(events.ledMs('n3')).toBeNull();
@@ -75,14 +75,14 @@ describe('a catch-up session', () => {
   it('is shown while it runs, and for a while afterwards with its outcome', () => {
     expect(events.catchUp(null)).toBeNull();
     sources = { n2: 100 };
-    happens({
+    emit({
       type: 'catch-up',
       stage: 'opened',
       strategy: 'replay',
       position: cursor(1, 5),
       ceiling: toIndex(9),
     });
-    happens({ type: 'catch-up', stage: 'progress', strategy: 'replay', progress });
+    emit({ type: 'catch-up', stage: 'progress', strategy: 'replay', progress });
     now += 500;
     expect(events.catchUp({ ...progress, bytesDone: 20 })).toMatchObject({
       bytesDone: 20,
@@ -91,7 +91,7 @@ describe('a catch-up session', () => {
       outcome: null,
     });
     sources = { n2: 107, n3: 4 };
-    happens({ type: 'catch-up', stage: 'done', strategy: 'replay' });
+    emit({ type: 'catch-up', stage: 'done', strategy: 'replay' });
     now += 10_000;
     const over = {
       bytesDone: 40,
@@ -112,10 +112,10 @@ describe('a catch-up session', () => {
     ['as done if the disk was full once', [true, false], { outcome: 'done', bytesDone: 40 }],
   ])('that is no longer needed is shown %s', (_, fills, shown) => {
     const strategy = 'replay';
-    happens({ type: 'catch-up', stage: 'opened', strategy, position: cursor(1, 5), ceiling: toIndex(9) });
-    happens({ type: 'catch-up', stage: 'progress', strategy, progress });
-    for (const full of fills) happens({ type: 'disk', full });
-    happens({ type: 'catch-up', stage: 'ended', strategy });
+    emit({ type: 'catch-up', stage: 'opened', strategy, position: cursor(1, 5), ceiling: toIndex(9) });
+    emit({ type: 'catch-up', stage: 'progress', strategy, progress });
+    for (const full of fills) emit({ type: 'disk', full });
+    emit({ type: 'catch-up', stage: 'ended', strategy });
     expect(events.catchUp(null)).toMatchObject(shown);
   });
 });

@@ -85,25 +85,25 @@ class Leader {
     this.service.heard({ type: 'role', role: isLeader ? 'leader' : 'follower', term: 1 as never, time: 0 });
   }
 
-  pass(minutes: number): Promise<void> {
+  advance(minutes: number): Promise<void> {
     return this.sim.runFor(minutes * MINUTE_MS);
   }
 }
 
 const AT_1 = { expression: '1 0 * * *' };
-const idsOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `user ${i}`);
+const createIds = (count: number): string[] => Array.from({ length: count }, (_, i) => `user ${i}`);
 
 describe('the service of stored schedules', () => {
   it('logs no pile while it catches up after an outage, but does if the pile stays', async () => {
     const leader = new Leader();
     leader.set(['a'], { expression: '*/5 * * * * *' });
-    await leader.pass(0.01);
+    await leader.advance(0.01);
     leader.setLeader(false);
-    await leader.pass(0.75);
+    await leader.advance(0.75);
     leader.setLeader(true);
-    await leader.pass(0.01);
+    await leader.advance(0.01);
     expect([leader.waiting, leader.warnings]).toEqual([9, []]);
-    await leader.pass(0.1);
+    await leader.advance(0.1);
     expect(leader.warnings).toEqual([expect.stringContaining('runs pile up: 10 have not ended')]);
   });
 
@@ -111,7 +111,7 @@ describe('the service of stored schedules', () => {
     const leader = new Leader();
     leader.machine.setCalendarLead(60 * MINUTE_MS, { time: leader.time, version: 5 });
     leader.set(['a'], { expression: '*/5 * * * * *' });
-    await leader.pass(0.3);
+    await leader.advance(0.3);
     expect([leader.machine.leadMs, leader.warnings]).toEqual([
       60 * MINUTE_MS,
       [expect.stringContaining('runs pile up')],
@@ -121,9 +121,9 @@ describe('the service of stored schedules', () => {
   it('sets no timer without schedules, as a follower, or after it was closed', async () => {
     const leader = new Leader();
     const isIdle = async (): Promise<boolean> => {
-      await leader.pass(0.1);
+      await leader.advance(0.1);
       const { timers } = leader;
-      await leader.pass(0.1);
+      await leader.advance(0.1);
       return leader.timers === timers;
     };
     expect([await isIdle(), leader.timers]).toEqual([true, 0]);
@@ -142,11 +142,11 @@ describe('the service of stored schedules', () => {
 
   it('fires a burst in bounded batches, and writes nothing while none is due', async () => {
     const leader = new Leader();
-    leader.set(idsOf(1_000), AT_1);
+    leader.set(createIds(1_000), AT_1);
     leader.set(['large 1', 'large 2'], AT_1, 'x'.repeat(1_000_000));
-    await leader.pass(0.5);
+    await leader.advance(0.5);
     leader.batches.length = 0;
-    await leader.pass(2);
+    await leader.advance(2);
     expect(leader.waiting).toBe(1_002);
     expect(leader.batches.map((batch) => batch.op === 'fireschedules' && batch.firings.length)).toEqual([
       1, 1, 200, 200, 200, 200, 200,
@@ -159,22 +159,22 @@ describe('the service of stored schedules', () => {
     [],
   ])('is not blocked by the unreadable schedule %j', async (spec) => {
     const leader = new Leader();
-    leader.set(idsOf(500), spec);
+    leader.set(createIds(500), spec);
     leader.set(['z'], AT_1);
-    await leader.pass(2);
+    await leader.advance(2);
     expect([leader.waiting, leader.batches.length < 6]).toEqual([1, true]);
     expect(leader.warnings).toEqual([expect.stringContaining('queue q: schedule user 0')]);
   });
 
-  it('fires what fits into the memory reserve, and the rest when there is room', async () => {
+  it('fires what fits into the memory reserve, and the rest when memory is free', async () => {
     const leader = new Leader();
     leader.set(['large'], AT_1, 'x'.repeat(100_000));
-    leader.set(idsOf(100), AT_1);
+    leader.set(createIds(100), AT_1);
     leader.reserveBytes = 50_000;
-    await leader.pass(1);
+    await leader.advance(1);
     expect([leader.waiting, leader.warnings]).toEqual([100, [expect.stringContaining('put off: full')]]);
     leader.reserveBytes = Number.POSITIVE_INFINITY;
-    await leader.pass(0.5);
+    await leader.advance(0.5);
     expect(leader.waiting).toBe(101);
   });
 
@@ -184,8 +184,8 @@ describe('the service of stored schedules', () => {
   ])('closes a batch early if planning takes %i ms for each schedule', async (planningMs, largest) => {
     const leader = new Leader();
     leader.planningMs = planningMs;
-    leader.set(idsOf(50), AT_1);
-    await leader.pass(1);
+    leader.set(createIds(50), AT_1);
+    await leader.advance(1);
     const sizes = leader.batches.map((batch) => (batch.op === 'fireschedules' ? batch.firings.length : 0));
     expect([leader.waiting, Math.max(...sizes)]).toEqual([50, largest]);
   });
@@ -193,8 +193,8 @@ describe('the service of stored schedules', () => {
   it('sends smaller batches if maxCommandBytes is low', async () => {
     const leader = new Leader();
     leader.maxCommandBytes = 1_024;
-    leader.set(idsOf(300), AT_1);
-    await leader.pass(1);
+    leader.set(createIds(300), AT_1);
+    await leader.advance(1);
     expect([leader.waiting, leader.warnings]).toEqual([300, []]);
   });
 
@@ -206,12 +206,12 @@ describe('the service of stored schedules', () => {
     async (count, isSwept) => {
       const leader = new Leader();
       leader.set(['kept'], AT_1);
-      leader.set(idsOf(count).slice(1), AT_1, '', 'deleted');
+      leader.set(createIds(count).slice(1), AT_1, '', 'deleted');
       leader.set(['last'], AT_1, '', 'deleted');
-      await leader.pass(0.1);
+      await leader.advance(0.1);
       leader.batches.length = 0;
       leader.machine.apply({ op: 'deletequeue', name: 'deleted' }, { time: leader.time });
-      await leader.pass(0.1);
+      await leader.advance(0.1);
       const { due } = leader.machine.dueSchedules(Number.POSITIVE_INFINITY, 5);
       expect([due.map(({ id }) => id), leader.batches.length > 0]).toEqual([['kept'], isSwept]);
     },
@@ -220,15 +220,15 @@ describe('the service of stored schedules', () => {
   it('brings all schedules back after clocks that were a year ahead, also across a change of leader', async () => {
     const leader = new Leader();
     leader.aheadMs = 365 * 24 * 60 * MINUTE_MS;
-    leader.set(idsOf(500), AT_1);
-    await leader.pass(0.1);
+    leader.set(createIds(500), AT_1);
+    await leader.advance(0.1);
     leader.setLeader(false);
     leader.set(['unplanned'], AT_1);
     leader.machine.setCalendarLead(leader.aheadMs, { time: leader.time, version: 5 });
     leader.setLeader(true);
-    await leader.pass(0.5);
+    await leader.advance(0.5);
     expect(leader.waiting).toBe(0);
-    await leader.pass(0.5);
+    await leader.advance(0.5);
     expect([leader.waiting, leader.warnings]).toEqual([
       501,
       [expect.stringContaining('occurrences may repeat')],

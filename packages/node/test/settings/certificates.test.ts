@@ -3,18 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FIRST, SECOND } from '@smalti/config/certificates';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { certificateOf, clientTls, tlsFiles } from '../../src/settings/certificates.ts';
+import { clientTls, parseCertificate, tlsFiles } from '../../src/settings/certificates.ts';
 import { SettingsSource } from '../../src/settings/settings-source.ts';
 
 const files = { certFile: 'c', keyFile: 'k', optional: false };
 
 describe('the certificate of a node', () => {
   it('is accepted with its key, however it was saved, and with a chain', () => {
-    const { until, cert } = certificateOf(files, Buffer.from(FIRST.cert), Buffer.from(FIRST.key));
+    const { until, cert } = parseCertificate(files, Buffer.from(FIRST.cert), Buffer.from(FIRST.key));
     expect([until, cert]).toEqual([FIRST.until, FIRST.cert]);
     const windows = Buffer.from(`\ufeff${FIRST.cert.replaceAll('\n', '\r\n')}`, 'utf16le');
-    expect(certificateOf(files, windows, Buffer.from(FIRST.key)).until).toEqual(FIRST.until);
-    certificateOf(files, Buffer.from(FIRST.cert + SECOND.cert), Buffer.from(FIRST.key));
+    expect(parseCertificate(files, windows, Buffer.from(FIRST.key)).until).toEqual(FIRST.until);
+    parseCertificate(files, Buffer.from(FIRST.cert + SECOND.cert), Buffer.from(FIRST.key));
   });
 
   it.each([
@@ -31,11 +31,11 @@ describe('the certificate of a node', () => {
     [FIRST.cert, SECOND.key, /"k": does not match the first certificate in c/],
     [`${SECOND.cert}${FIRST.cert}`, FIRST.key, /"k": does not match the first certificate in c/],
   ])('is refused if it is partly written or does not match: %#', (cert, key, rule) => {
-    expect(() => certificateOf(files, Buffer.from(cert), Buffer.from(key))).toThrow(rule);
+    expect(() => parseCertificate(files, Buffer.from(cert), Buffer.from(key))).toThrow(rule);
   });
 
   it('needs both files', () => {
-    const of = (flags: Record<string, unknown>) => tlsFiles(SettingsSource.ofCommand(flags, {}));
+    const of = (flags: Record<string, unknown>) => tlsFiles(SettingsSource.fromCommand(flags, {}));
     expect(of({})).toBeNull();
     expect(of({ 'tls-cert-file': 'c', 'tls-key-file': 'k' })).toEqual(files);
     expect(() => of({ 'tls-cert-file': 'c' })).toThrow(/^--tls-key-file: is missing/);

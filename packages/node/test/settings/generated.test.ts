@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { defaultTextOf, SETTING_ROWS, type Setting, variableOf } from '../../src/settings/schema.ts';
+import { formatDefault, SETTING_ROWS, type Setting, variableOf } from '../../src/settings/schema.ts';
 
 const OPTIONS = SETTING_ROWS.map(([, setting]) => setting).filter(({ option }) => option !== undefined);
 const isOfTls = ({ option }: Setting): boolean => option?.startsWith('tls.') === true;
 
 function property(setting: Setting): string {
-  const byDefault = defaultTextOf(setting);
+  const byDefault = formatDefault(setting);
   const help =
     (setting.optionHelp ?? setting.help) + (byDefault === undefined ? '' : ` Default: ${byDefault}.`);
   const name = `${setting.option?.split('.').at(-1)}${setting.required ? '' : '?'}`;

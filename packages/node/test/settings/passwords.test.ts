@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { clientPassword, passwordsOf, passwordsOfEnvironment } from '../../src/settings/passwords.ts';
+import { clientPassword, decodePasswords, passwordsOfEnvironment } from '../../src/settings/passwords.ts';
 
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
 
@@ -17,7 +17,7 @@ describe('a password in a file', () => {
     ['with umlauts, quotes and a hash', 'pä#"ß\' ✓\n', ['pä#"ß\' ✓']],
     ['that is long', 'x'.repeat(4_096), ['x'.repeat(4_096)]],
   ])('%s', (_, content, passwords) => {
-    expect(passwordsOf('p', Buffer.from(content as string))).toEqual(passwords);
+    expect(decodePasswords('p', Buffer.from(content as string))).toEqual(passwords);
   });
 
   it.each([
@@ -28,7 +28,7 @@ describe('a password in a file', () => {
     [Buffer.from('p\u00e4ss', 'latin1'), /password 1 is not valid UTF-8: save the file as UTF-8/],
     ['é'.repeat(2_049), /password 1 must have at most 4096 bytes, but has 4098/],
   ])('that no client could send is refused: %j', (content, rule) => {
-    expect(() => passwordsOf('p', Buffer.from(content as string))).toThrow(rule);
+    expect(() => decodePasswords('p', Buffer.from(content as string))).toThrow(rule);
   });
 });
 

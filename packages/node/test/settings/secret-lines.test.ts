@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { adminToken, checkToken, typedToken } from '../../src/settings/admin-token.ts';
-import { keysIn, readKeyFile } from '../../src/settings/key-file.ts';
-import { passwordsIn, passwordsOf, passwordsOfEnvironment } from '../../src/settings/passwords.ts';
+import { adminToken, checkToken, parseTokenArgument } from '../../src/settings/admin-token.ts';
+import { parseKeyOption, readKeyFile } from '../../src/settings/key-file.ts';
+import { decodePasswords, parsePasswords, passwordsOfEnvironment } from '../../src/settings/passwords.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'smalti-secrets-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function saved(content: string): string {
+function writeSecret(content: string): string {
   const file = join(directory, 'secret');
   writeFileSync(file, content);
   return file;
@@ -19,15 +19,15 @@ const SECRET = 's'.repeat(32);
 const texts = (keys: readonly Uint8Array[]): string[] => keys.map((key) => Buffer.from(key).toString());
 
 describe.each<[string, (content: string) => readonly unknown[]]>([
-  ['a key file', (content) => texts(readKeyFile(saved(content)).keys)],
+  ['a key file', (content) => texts(readKeyFile(writeSecret(content)).keys)],
   // The whole, unsplit option value is also accepted as a key. It contains the secret, so filter it out.
-  ['the key option', (content) => texts(keysIn(content).keys).filter((key) => !key.includes('\n'))],
-  ['a password file', (content) => passwordsOf('file', Buffer.from(content))],
-  ['the password option', (content) => passwordsIn('password', undefined, content)],
+  ['the key option', (content) => texts(parseKeyOption(content).keys).filter((key) => !key.includes('\n'))],
+  ['a password file', (content) => decodePasswords('file', Buffer.from(content))],
+  ['the password option', (content) => parsePasswords('password', undefined, content)],
   ['SMALTI_PASSWORD', (content) => passwordsOfEnvironment({ SMALTI_PASSWORD: content })],
-  ['a token file', (content) => [adminToken('--token-file', saved(content))]],
+  ['a token file', (content) => [adminToken('--token-file', writeSecret(content))]],
   ['the adminToken option', (content) => [checkToken('adminToken', undefined, content)]],
-  ['--token', (content) => [typedToken('--token', content)]],
+  ['--token', (content) => [parseTokenArgument('--token', content)]],
 ])('%s', (_, read) => {
   it.each([
     ['a long comment first', `# the secret of production\n${SECRET}\n`],
@@ -44,12 +44,12 @@ describe.each<[string, (content: string) => readonly unknown[]]>([
 });
 
 it('keeps a password that starts with # in an array, or behind a backslash', () => {
-  expect(passwordsIn('password', undefined, ['#old', 'new'])).toEqual(['#old', 'new']);
-  expect(passwordsIn('password', undefined, 'new\n\\#old')).toContain('#old');
+  expect(parsePasswords('password', undefined, ['#old', 'new'])).toEqual(['#old', 'new']);
+  expect(parsePasswords('password', undefined, 'new\n\\#old')).toContain('#old');
 });
 
 it('warns if the only key reads like a comment', () => {
   const content = '# paste the key here\n';
-  for (const { doubt } of [readKeyFile(saved(content)), keysIn(content)])
+  for (const { doubt } of [readKeyFile(writeSecret(content)), parseKeyOption(content)])
     expect(doubt).toMatch(/looks like a comment/);
 });

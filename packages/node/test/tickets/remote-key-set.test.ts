@@ -14,7 +14,7 @@ import { Ticket } from '../../src/tickets/ticket.ts';
 const [issuer, audience] = ['https://login.example.test/', 'smalti'];
 const pairs = { old: generateKeyPairSync('ed25519'), new: generateKeyPairSync('ed25519') };
 type Name = keyof typeof pairs;
-const setOf = (...names: Name[]) =>
+const keySetJson = (...names: Name[]) =>
   JSON.stringify({ keys: names.map((kid) => ({ ...pairs[kid].publicKey.export({ format: 'jwk' }), kid })) });
 const token = (name: Name, header: object = {}, claims: object = {}) =>
   new SignJWT({ iss: issuer, aud: ['account', audience], sub: 'ada', exp: 4e9, smalti: {}, ...claims })
@@ -37,7 +37,7 @@ function nodeWith(fetch: typeof globalThis.fetch, url = 'http://127.0.0.1/keys')
 }
 
 /** Returns a node whose provider is a mock. The provider is down while `body` is null. */
-function bench(body: string | null) {
+function setUp(body: string | null) {
   const provider = { body, requests: 0 };
   const node = nodeWith(async () => {
     provider.requests++;
@@ -48,21 +48,21 @@ function bench(body: string | null) {
 
 describe('the keys of a provider', () => {
   it('are cached, and follow a rotation', async () => {
-    const { provider, sim, verdict } = bench(setOf('old'));
+    const { provider, sim, verdict } = setUp(keySetJson('old'));
     expect([await verdict(token('old')), await verdict(token('old', { kid: undefined }))]).toEqual([
       'valid',
       'valid',
     ]);
-    provider.body = setOf('old', 'new');
+    provider.body = keySetJson('old', 'new');
     expect(await Promise.all([verdict(token('new')), verdict(token('new'))])).toEqual(['valid', 'valid']);
     expect(provider.requests).toBe(2);
-    provider.body = setOf('new');
+    provider.body = keySetJson('new');
     await sim.runFor(301_000);
     expect([provider.requests, await verdict(token('old'))]).toEqual([3, 'DENIED']);
   });
 
   it('are fetched once in five seconds for unknown key ids, and only a confirmed absence is final', async () => {
-    const { provider, sim, verdict } = bench(setOf('old'));
+    const { provider, sim, verdict } = setUp(keySetJson('old'));
     await verdict(token('old'));
     const verdicts: string[] = [];
     for (const kid of ['a', 'a', 'b', 'old']) verdicts.push(await verdict(token('new', { kid })));
@@ -72,10 +72,10 @@ describe('the keys of a provider', () => {
   });
 
   it('may be unavailable at the start, and outlast an outage by a day', async () => {
-    const { provider, sim, logger, verdict } = bench(null);
+    const { provider, sim, logger, verdict } = setUp(null);
     expect(await verdict(token('old'))).toBe('OFFLINE');
     expect(await verdict(token('old', {}, { iss: 'another' }))).toBe('DENIED');
-    provider.body = setOf('old');
+    provider.body = keySetJson('old');
     await sim.runFor(10_001);
     expect(await verdict(token('old'))).toBe('valid');
     provider.body = null;
@@ -87,14 +87,14 @@ describe('the keys of a provider', () => {
   });
 
   it('may be replaced under the same key id', async () => {
-    const { provider, verdict } = bench(setOf('old'));
+    const { provider, verdict } = setUp(keySetJson('old'));
     await verdict(token('old'));
-    provider.body = setOf('new').replace('"new"', '"old"');
+    provider.body = keySetJson('new').replace('"new"', '"old"');
     expect(await verdict(token('new', { kid: 'old' }))).toBe('valid');
   });
 
   it.each([audience, 'other'])('name a wrong issuer beside a key file, with the audience %s', async (aud) => {
-    const { validator } = bench(setOf('old'));
+    const { validator } = setUp(keySetJson('old'));
     const ticket = await token('old', {}, { iss: 'https://login.example.test', aud });
     await expect(validator.accept('s'.repeat(32)).validate(ticket, 2e12)).rejects.toThrow(
       'issuer differs from the ticket issuer of the node: it is "https://login.example.test"',
@@ -102,8 +102,8 @@ describe('the keys of a provider', () => {
   });
 
   it('verify only the tickets of their issuer, and local keys only those of others', async () => {
-    const { validator, verdict } = bench(setOf('old'));
-    validator.accept(setOf('new'));
+    const { validator, verdict } = setUp(keySetJson('old'));
+    validator.accept(keySetJson('new'));
     const verdicts: string[] = [];
     for (const name of ['old', 'new'] as const)
       for (const iss of [issuer, undefined]) verdicts.push(await verdict(token(name, {}, { iss })));
@@ -111,7 +111,7 @@ describe('the keys of a provider', () => {
   });
 
   it('are not fetched after close', async () => {
-    const { provider, sim, keySet, verdict } = bench(setOf('old'));
+    const { provider, sim, keySet, verdict } = setUp(keySetJson('old'));
     await verdict(token('old'));
     keySet.close();
     await sim.runFor(600_000);
@@ -119,7 +119,7 @@ describe('the keys of a provider', () => {
   });
 
   it('exclude a private key that was published', async () => {
-    const { verdict } = bench(JSON.stringify({ keys: [pairs.old.privateKey.export({ format: 'jwk' })] }));
+    const { verdict } = setUp(JSON.stringify({ keys: [pairs.old.privateKey.export({ format: 'jwk' })] }));
     expect(await verdict(token('old'))).toBe('DENIED');
   });
 });
@@ -136,7 +136,7 @@ it.each([
   ['an issuer whose clock is 30 s ahead', 'valid', {}, { nbf: 2e9 + 30, iat: 2e9 + 30 }],
   ['an issuer whose clock is 31 s ahead', 'DENIED', {}, { nbf: 2e9 + 31 }],
 ])('a token with %s is %s', async (_, expected, header, claims) => {
-  expect(await bench(setOf('old')).verdict(token('old', header, claims))).toBe(expected);
+  expect(await setUp(keySetJson('old')).verdict(token('old', header, claims))).toBe(expected);
 });
 
 it.each([
@@ -148,7 +148,10 @@ it.each([
   const server = createServer(({ url }, response) => {
     if (url === '/moved') response.writeHead(302, { location: '/keys' }).end();
     else if (url === '/endless') response.write('{');
-    else response.end(url === '/configuration' ? '{}' : setOf('old').padEnd(url === '/large' ? 300_000 : 0));
+    else
+      response.end(
+        url === '/configuration' ? '{}' : keySetJson('old').padEnd(url === '/large' ? 300_000 : 0),
+      );
   }).listen(0, '127.0.0.1');
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');

@@ -29,7 +29,7 @@ export function isLockFile(name: string): boolean {
 /** Acquires the lock `name` in a directory. Fails with `locked`, naming the process that holds it. */
 export function lockDirectory(folder: string, name: string, done: DiskCallback<DiskLock>): void {
   // Call `done` outside the promise chain, so that an exception from it does not become a rejection.
-  take(folder, name).then(
+  acquire(folder, name).then(
     (lock) => process.nextTick(done, null, lock),
     (error: Error) => {
       process.nextTick(done, error instanceof DiskError ? error : toDiskError(error, name), undefined);
@@ -56,16 +56,16 @@ export interface LockHolder {
  */
 export async function findHolder(folder: string, name: string): Promise<LockHolder | null> {
   const found = await stat(folder, { bigint: true });
-  const note = await noteOf(folder, name);
+  const note = await readHolder(folder, name);
   if (await isSocketHeld(found, name)) return { name: note || UNKNOWN_HOLDER, isSeen: true };
   const [, host] = /^process \d+ on (.+)$/.exec(note) ?? [];
   return host === undefined || host === hostname() ? null : { name: note, isSeen: false };
 }
 
-async function take(folder: string, name: string): Promise<DiskLock> {
+async function acquire(folder: string, name: string): Promise<DiskLock> {
   const found = await stat(folder, { bigint: true });
   const file = lockFile(join(folder, LOCK_FILE_PREFIX + name));
-  if (file.state === 'taken') throw await locked(folder, name);
+  if (file.state === 'taken') throw await lockedError(folder, name);
   const releaseFile = file.state === 'held' ? file.release : () => {};
   try {
     const socket = await takeSocket(found, folder, name);
@@ -80,7 +80,7 @@ async function take(folder: string, name: string): Promise<DiskLock> {
 /** Acquires the socket lock, and writes the file that names the holder. */
 async function takeSocket(found: BigIntStats, folder: string, name: string): Promise<SocketLock> {
   const socket = await lockSocket(found, name);
-  if (socket === null) throw await locked(folder, name);
+  if (socket === null) throw await lockedError(folder, name);
   try {
     const holder = `${thisProcess()}\n`;
     await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
@@ -110,8 +110,8 @@ function heldLock(note: string, socket: SocketLock, releaseFile: () => void): Di
   };
 }
 
-async function locked(folder: string, name: string): Promise<DiskError> {
-  const holder = (await noteOf(folder, name)) || UNKNOWN_HOLDER;
+async function lockedError(folder: string, name: string): Promise<DiskError> {
+  const holder = (await readHolder(folder, name)) || UNKNOWN_HOLDER;
   const hint = ' (this same process; in a module that is hot-reloaded, use sharedSmalti)';
   return new DiskError('locked', name, `${holder}${holder === thisProcess() ? hint : ''} holds it`);
 }
@@ -121,7 +121,7 @@ function thisProcess(): string {
 }
 
 /** Reads the holder file. Returns an empty string if there is none, as after a clean release. */
-async function noteOf(folder: string, name: string): Promise<string> {
+async function readHolder(folder: string, name: string): Promise<string> {
   return (await readFile(join(folder, name), 'utf8').catch(() => '')).trim();
 }
 

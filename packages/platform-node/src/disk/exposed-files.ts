@@ -2,8 +2,8 @@ import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 /** The mode bits that let the group and other users read a file, and traverse a directory. */
-const READ = 0o044;
-const PASS = 0o011;
+const READ_BITS = 0o044;
+const EXECUTE_BITS = 0o011;
 
 /**
  * Emits a warning if other users can read files in a directory. It does not change the modes of existing files.
@@ -25,19 +25,19 @@ export async function warnIfExposed(folder: string, except: string): Promise<voi
  */
 export async function findExposed(folder: string, except: string): Promise<string | null> {
   if (process.platform === 'win32') return null;
-  const passing = await traverseBitsOf(folder);
+  const passing = await readTraverseBits(folder);
   if (passing === 0) return null;
   for (const name of await readdir(folder)) {
     if (name === except) continue;
     const found = await stat(join(folder, name)).catch(() => null);
-    if (found?.isFile() && found.size > 0 && (((found.mode & READ) >> 2) & passing) !== 0) return name;
+    if (found?.isFile() && found.size > 0 && (((found.mode & READ_BITS) >> 2) & passing) !== 0) return name;
   }
   return null;
 }
 
-/** Returns the `PASS` (execute) bits of the classes of users, group or other, that can traverse the whole path to a directory. */
-async function traverseBitsOf(folder: string): Promise<number> {
-  let passing = PASS;
+/** Returns the execute bits of the classes of users, group or other, that can traverse the whole path to a directory. */
+async function readTraverseBits(folder: string): Promise<number> {
+  let passing = EXECUTE_BITS;
   for (let at = folder; passing !== 0; at = dirname(at)) {
     passing &= (await stat(at)).mode;
     if (at === dirname(at)) break;

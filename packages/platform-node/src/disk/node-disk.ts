@@ -55,7 +55,7 @@ export async function openDisk(directory: string, options: NodeDiskOptions = {})
     if (create) await makeFolder(location);
     else await access(location);
   } catch (error) {
-    throw unusable(location, toDiskError(error as Error, location));
+    throw unusableError(location, toDiskError(error as Error, location));
   }
   if (readOnly === false) return new NodeDisk(location, sync, 'r+');
   const disk = new NodeDisk(location, sync, 'r');
@@ -74,18 +74,18 @@ class NodeDisk implements Disk {
   readonly location: string;
   readonly #mode: SyncMode;
   /** The flag with which existing files are opened. */
-  readonly #existing: 'r' | 'r+';
+  readonly #openFlag: 'r' | 'r+';
 
   constructor(location: string, mode: SyncMode, existing: 'r' | 'r+') {
     this.location = location;
     this.#mode = mode;
-    this.#existing = existing;
+    this.#openFlag = existing;
   }
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
-    const at = this.#at(path);
+    const at = this.#resolvePath(path);
     retryTemporaryErrors<number>(
-      (opened) => fs.open(at, mode === 'create' ? 'wx+' : this.#existing, PRIVATE_FILE, opened),
+      (opened) => fs.open(at, mode === 'create' ? 'wx+' : this.#openFlag, PRIVATE_FILE, opened),
       (error, descriptor) => {
         if (error === null) done(null, new NodeFile(path, descriptor, this.#mode));
         else done(toDiskError(error, path), undefined as unknown as DiskFile);
@@ -94,12 +94,12 @@ class NodeDisk implements Disk {
   }
 
   makeDirectory(path: string, done: DiskCallback): void {
-    const at = this.#at(path);
-    change(path, (made) => fs.mkdir(at, PRIVATE_FOLDER, made), done);
+    const at = this.#resolvePath(path);
+    runWithRetry(path, (made) => fs.mkdir(at, PRIVATE_FOLDER, made), done);
   }
 
   list(path: string, done: DiskCallback<readonly string[]>): void {
-    const at = this.#at(path);
+    const at = this.#resolvePath(path);
     retryTemporaryErrors<string[]>(
       (read) => fs.readdir(at, read),
       (error, names) => {
@@ -111,17 +111,17 @@ class NodeDisk implements Disk {
   }
 
   rename(from: string, to: string, done: DiskCallback): void {
-    const [at, toBe] = [this.#at(from), this.#at(to)];
-    change(from, (renamed) => fs.rename(at, toBe, renamed), done);
+    const [at, toBe] = [this.#resolvePath(from), this.#resolvePath(to)];
+    runWithRetry(from, (renamed) => fs.rename(at, toBe, renamed), done);
   }
 
   unlink(path: string, done: DiskCallback): void {
-    const at = this.#at(path);
-    change(path, (removed) => fs.unlink(at, removed), done);
+    const at = this.#resolvePath(path);
+    runWithRetry(path, (removed) => fs.unlink(at, removed), done);
   }
 
   syncDirectory(path: string, done: DiskCallback): void {
-    const at = this.#at(path);
+    const at = this.#resolvePath(path);
     retryTemporaryErrors<number>(
       (opened) => fs.open(at, 'r', opened),
       (openError, descriptor) => {
@@ -139,9 +139,9 @@ class NodeDisk implements Disk {
   }
 
   lock(path: string, done: DiskCallback<DiskLock>): void {
-    this.#at(path);
+    this.#resolvePath(path);
     const slash = path.lastIndexOf('/');
-    const [folder, name] = [this.#at(path.slice(0, Math.max(0, slash))), path.slice(slash + 1)];
+    const [folder, name] = [this.#resolvePath(path.slice(0, Math.max(0, slash))), path.slice(slash + 1)];
     lockDirectory(folder, name, (error, lock) => {
       // The file `name` only identifies the holder, which is no secret.
       if (error === null) void warnIfExposed(folder, name);
@@ -149,7 +149,7 @@ class NodeDisk implements Disk {
     });
   }
 
-  #at(path: string): string {
+  #resolvePath(path: string): string {
     const parts = path === '' ? [] : path.split('/');
     const inside = parts.every(
       (part) => part !== '' && part !== '.' && part !== '..' && !part.includes('\0'),
@@ -159,7 +159,7 @@ class NodeDisk implements Disk {
   }
 }
 
-function change(path: string, call: SystemCall<void>, done: DiskCallback): void {
+function runWithRetry(path: string, call: SystemCall<void>, done: DiskCallback): void {
   retryTemporaryErrors(call, (error) => done(error === null ? null : toDiskError(error, path)));
 }
 
@@ -177,7 +177,7 @@ async function makeFolder(location: string): Promise<void> {
   }
 }
 
-function unusable(location: string, cause: DiskError): SmaltiError {
+function unusableError(location: string, cause: DiskError): SmaltiError {
   const code =
     cause.code === 'full' ? 'STORAGE_FULL' : cause.code === 'io' ? 'STORAGE_FAILED' : 'STORAGE_ACCESS';
   const message = `the directory ${location} cannot be opened or created: ${cause.message}. Check the path and its permissions`;

@@ -88,7 +88,7 @@ export class NodeFile implements DiskFile {
       });
     // Use a single synced write, unless the file has other changes that must be synced too.
     const isClean = this.#changes === this.#syncedChanges && this.#syncFailed === null;
-    const underWay =
+    const inFlight =
       isClean &&
       this.#synced.write(offset, bytes, (error) => {
         if (error === null) finished(this.#syncFailed);
@@ -96,7 +96,7 @@ export class NodeFile implements DiskFile {
         else if (isResourceError(error)) inTwo();
         else finished(this.#failedSync(error));
       });
-    if (!underWay) inTwo();
+    if (!inFlight) inTwo();
   }
 
   allocate(length: number, done: DiskCallback): void {
@@ -104,7 +104,7 @@ export class NodeFile implements DiskFile {
     if (finished === null) return;
     fs.fstat(this.#descriptor, (error, stats) => {
       if (error) finished(toDiskError(error, this.path));
-      else this.#fill(stats.size, stats.size, length, finished);
+      else this.#writeZeros(stats.size, stats.size, length, finished);
     });
   }
 
@@ -114,14 +114,14 @@ export class NodeFile implements DiskFile {
     this.#changes += 1;
     fs.ftruncate(this.#descriptor, length, (error) => {
       this.#changes += 1;
-      finished(this.#mapped(error));
+      finished(this.#mapError(error));
     });
   }
 
   size(done: DiskCallback<number>): void {
     const finished = this.#begin(done);
     if (finished === null) return;
-    fs.fstat(this.#descriptor, (error, stats) => finished(this.#mapped(error), stats?.size ?? 0));
+    fs.fstat(this.#descriptor, (error, stats) => finished(this.#mapError(error), stats?.size ?? 0));
   }
 
   /** Closes the file after all calls in flight have completed. A descriptor closed too early could be reused for another file. */
@@ -132,7 +132,7 @@ export class NodeFile implements DiskFile {
     }
     this.#closed = true;
     const close = (): void =>
-      this.#synced.close(() => fs.close(this.#descriptor, (error) => done(this.#mapped(error))));
+      this.#synced.close(() => fs.close(this.#descriptor, (error) => done(this.#mapError(error))));
     if (this.#inFlight === 0) close();
     else this.#closing = close;
   }
@@ -215,14 +215,14 @@ export class NodeFile implements DiskFile {
   }
 
   /** Writes zeros from `at` up to `length`. Node.js has no fallocate, but writing allocates blocks too. */
-  #fill(before: number, at: number, length: number, done: (error: DiskError | null) => void): void {
+  #writeZeros(before: number, at: number, length: number, done: (error: DiskError | null) => void): void {
     if (at >= length) {
       done(null);
       return;
     }
     const piece = ZEROS.subarray(0, Math.min(ZEROS.length, length - at));
     this.#write(at, piece, (error) => {
-      if (error === null) this.#fill(before, at + piece.length, length, done);
+      if (error === null) this.#writeZeros(before, at + piece.length, length, done);
       // Release the blocks allocated so far, and report the original error.
       else {
         fs.ftruncate(this.#descriptor, before, () => {
@@ -234,7 +234,7 @@ export class NodeFile implements DiskFile {
   }
 
   /** Deno reports success with undefined where Node.js passes null. */
-  #mapped(error: Error | null | undefined): DiskError | null {
+  #mapError(error: Error | null | undefined): DiskError | null {
     return error ? toDiskError(error, this.path) : null;
   }
 

@@ -28,7 +28,7 @@ type ReadableDisk = Pick<Disk, 'location' | 'open' | 'list' | 'lock'>;
 export class OverlayDisk implements Disk {
   readonly location: string;
   readonly #disk: ReadableDisk;
-  readonly #wasRead: (bytes: number) => void;
+  readonly #onRead: (bytes: number) => void;
   /** The files that have been opened, created, renamed or removed. Null marks a removed file. */
   readonly #changed = new Map<string, Content | null>();
 
@@ -36,19 +36,19 @@ export class OverlayDisk implements Disk {
   constructor(disk: ReadableDisk, wasRead: (bytes: number) => void) {
     this.location = disk.location;
     this.#disk = disk;
-    this.#wasRead = wasRead;
+    this.#onRead = wasRead;
   }
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     const known = this.#changed.get(path);
     if (mode === 'create') {
-      this.#list(path, (error, isThere) => {
+      this.#exists(path, (error, isThere) => {
         if (error === null && isThere) refuse(new DiskError('exists', path, `${path} already exists`), done);
         else if (error !== null) refuse(error, done);
         else this.#begin(path, { origin: null, shown: 0, length: 0, patches: [] }, done);
       });
-    } else if (known === null) later(() => refuse(missing(path), done));
-    else if (known?.origin === null) later(() => done(null, this.#fileOf(path, known, null)));
+    } else if (known === null) later(() => refuse(missingError(path), done));
+    else if (known?.origin === null) later(() => done(null, this.#wrapFile(path, known, null)));
     else this.#openReal(path, known, done);
   }
 
@@ -80,9 +80,9 @@ export class OverlayDisk implements Disk {
   }
 
   unlink(path: string, done: DiskCallback): void {
-    this.#list(path, (error, isThere) => {
+    this.#exists(path, (error, isThere) => {
       if (error === null && isThere) this.#changed.set(path, null);
-      done(error ?? (isThere ? null : missing(path)));
+      done(error ?? (isThere ? null : missingError(path)));
     });
   }
 
@@ -94,7 +94,7 @@ export class OverlayDisk implements Disk {
     this.#disk.lock(path, done);
   }
 
-  #list(path: string, done: (error: DiskError | null, isThere: boolean) => void): void {
+  #exists(path: string, done: (error: DiskError | null, isThere: boolean) => void): void {
     const slash = path.lastIndexOf('/');
     this.list(path.slice(0, Math.max(0, slash)), (error, names) =>
       done(error, names.includes(path.slice(slash + 1))),
@@ -103,42 +103,42 @@ export class OverlayDisk implements Disk {
 
   #begin(path: string, content: Content, done: DiskCallback<DiskFile>): void {
     this.#changed.set(path, content);
-    done(null, this.#fileOf(path, content, null));
+    done(null, this.#wrapFile(path, content, null));
   }
 
   #openReal(path: string, known: Content | undefined, done: DiskCallback<DiskFile>): void {
     this.#disk.open(known?.origin ?? path, 'existing', (error, file) => {
       if (error !== null) return refuse(error, done);
-      if (known !== undefined) return done(null, this.#fileOf(path, known, file));
+      if (known !== undefined) return done(null, this.#wrapFile(path, known, file));
       file.size((unknown, length) => {
         if (unknown !== null) return file.close(() => refuse(unknown, done));
         // Another caller may have opened the file meanwhile.
         const content = this.#changed.get(path) ?? { origin: path, shown: length, length, patches: [] };
         this.#changed.set(path, content);
-        done(null, this.#fileOf(path, content, file));
+        done(null, this.#wrapFile(path, content, file));
       });
     });
   }
 
-  #fileOf(path: string, content: Content, file: DiskFile | null): DiskFile {
-    return new UntouchedFile(path, content, file, this.#wasRead);
+  #wrapFile(path: string, content: Content, file: DiskFile | null): DiskFile {
+    return new OverlayFile(path, content, file, this.#onRead);
   }
 }
 
-class UntouchedFile implements DiskFile {
+class OverlayFile implements DiskFile {
   readonly path: string;
   declare readonly readNow?: (offset: number, length: number) => Uint8Array;
   readonly #content: Content;
   /** The underlying real file, or null if there is none. */
   readonly #file: DiskFile | null;
-  readonly #wasRead: (bytes: number) => void;
+  readonly #onRead: (bytes: number) => void;
 
   constructor(path: string, content: Content, file: DiskFile | null, wasRead: (bytes: number) => void) {
     this.path = path;
     this.#content = content;
     this.#file = file;
     if (file === null || file.readNow !== undefined) this.readNow = this.#readNow.bind(this);
-    this.#wasRead = wasRead;
+    this.#onRead = wasRead;
   }
 
   writeAt(offset: number, bytes: Uint8Array, done: DiskCallback): void {
@@ -153,7 +153,7 @@ class UntouchedFile implements DiskFile {
     if (this.#file === null || through <= 0) later(() => done(null, patched(new Uint8Array(0))));
     else
       this.#file.readAt(offset, through, (error, below) => {
-        this.#wasRead(through);
+        this.#onRead(through);
         done(error, error === null ? patched(below) : below);
       });
   }
@@ -193,7 +193,7 @@ class UntouchedFile implements DiskFile {
   #readNow(offset: number, length: number): Uint8Array {
     const { through, patched } = this.#overlay(offset, length);
     if (this.#file?.readNow === undefined || through <= 0) return patched(new Uint8Array(0));
-    this.#wasRead(through);
+    this.#onRead(through);
     return patched(this.#file.readNow(offset, through));
   }
 
@@ -219,7 +219,7 @@ function later(work: () => void): void {
   setImmediate(work);
 }
 
-function missing(path: string): DiskError {
+function missingError(path: string): DiskError {
   return new DiskError('missing', path, `${path} does not exist`);
 }
 

@@ -39,7 +39,7 @@ export async function lockSocket(folder: BigIntStats, name: string): Promise<Soc
 
 /** Returns true if the lock `name` for a directory is held. The check does not affect the holder. */
 export async function isSocketHeld(folder: BigIntStats, name: string): Promise<boolean> {
-  return await answers(addressOf(folder, name));
+  return await isListening(addressOf(folder, name));
 }
 
 function addressOf(folder: BigIntStats, name: string): string {
@@ -72,12 +72,12 @@ function listen(address: string): Promise<Server | null> {
 /** Replaces a stale socket file and listens on it. Returns null if the address is not a file, or its owner is alive. */
 async function removeDead(address: string): Promise<Server | null> {
   const isFile = !address.startsWith('\0') && process.platform !== 'win32';
-  if (!isFile || (await answers(address))) return null;
+  if (!isFile || (await isListening(address))) return null;
   await unlink(address).catch(() => {});
   return await listen(address);
 }
 
-function answers(address: string): Promise<boolean> {
+function isListening(address: string): Promise<boolean> {
   const socket = connect(address);
   return new Promise((resolve) => {
     const answer = (alive: boolean): void => {

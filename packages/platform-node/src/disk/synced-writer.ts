@@ -9,14 +9,14 @@ const MIN_WRITES_FOR_DSYNC = 4;
  * Linux, because elsewhere the flag is weaker or missing.
  */
 export class SyncedWriter {
-  readonly #of: number;
+  readonly #mainDescriptor: number;
   #writes = 0;
   #descriptor: number | null = null;
   #opening = false;
   #whenOpened: (() => void) | null = null;
 
   constructor(descriptor: number) {
-    this.#of = descriptor;
+    this.#mainDescriptor = descriptor;
   }
 
   /** Starts a synced write, or returns false without writing if that is not possible. An error may come from the write or the sync. */
@@ -58,7 +58,7 @@ export class SyncedWriter {
   #open(): void {
     this.#opening = true;
     fs.open(
-      `/proc/self/fd/${this.#of}`,
+      `/proc/self/fd/${this.#mainDescriptor}`,
       fs.constants.O_WRONLY | fs.constants.O_DSYNC,
       (error, descriptor) => {
         this.#opening = false;

@@ -43,7 +43,7 @@ export function isNodeFault(error: SmaltiError): boolean {
 }
 
 /** Converts an error of a call. The query of a custom state machine may throw anything. */
-export function callErrorOf(error: unknown): SmaltiError {
+export function toCallError(error: unknown): SmaltiError {
   if (error instanceof SmaltiError) return error;
   const message = error instanceof Error ? error.message : String(error);
   return new SmaltiError('REJECTED', message, { cause: error instanceof RejectCommand ? error : undefined });
@@ -51,7 +51,7 @@ export function callErrorOf(error: unknown): SmaltiError {
 
 /** @throws SmaltiError `ENCODING`, like the other decoders in this file. */
 export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown {
-  return decoded('command', () => {
+  return decodeOrThrow('command', () => {
     if (!usesKeyspace(service)) return checkedMachineOf(service).commands.decode(new Uint8Array(bytes));
     const command = decodePlain(bytes) as KvCommand;
     if (command.limits !== undefined) throw new RangeError('a client may not set the limits of a command');
@@ -60,7 +60,7 @@ export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown 
 }
 
 export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
-  return decoded('query', () =>
+  return decodeOrThrow('query', () =>
     usesKeyspace(service)
       ? normalized(kvQueries, decodePlain(bytes) as KvQuery)
       : checkedMachineOf(service).queries.decode(new Uint8Array(bytes)),
@@ -69,19 +69,19 @@ export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
 
 /** Decodes conditions into a transaction that checks them and has no steps. */
 export function decodeConditions(bytes: Uint8Array): KvTransaction {
-  return decoded('list of conditions', () => {
+  return decodeOrThrow('list of conditions', () => {
     const given = { op: 'transaction', conditions: decodePlain(bytes), steps: [BARRIER] } as KvCommand;
     return normalized(kvCommands, given) as KvTransaction;
   });
 }
 
 export function decodeObserved(service: NodeService, bytes: Uint8Array): KvQuery {
-  decoded('subscription', () => checkSubscriptionSize(bytes));
+  decodeOrThrow('subscription', () => checkSubscriptionSize(bytes));
   return decodeQuery(service, bytes) as KvQuery;
 }
 
 export function decodeSubject(bytes: Uint8Array): FeedSubject {
-  return decoded('subscription', () => {
+  return decodeOrThrow('subscription', () => {
     checkSubscriptionSize(bytes);
     const { key, type, content } = decodePlain(bytes) as FeedSubject;
     if (typeof key !== 'string' || !FEED_TYPES.has(type)) throw new RangeError('it names no collection');
@@ -111,11 +111,11 @@ function normalized<T>(codec: Codec<T>, value: T): T {
   return codec.decode(codec.encode(value));
 }
 
-function decoded<T>(subject: string, decode: () => T): T {
+function decodeOrThrow<T>(subject: string, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    const text = `invalid ${subject}: ${callErrorOf(error).message.slice(0, MAX_REASON_LENGTH)}`;
+    const text = `invalid ${subject}: ${toCallError(error).message.slice(0, MAX_REASON_LENGTH)}`;
     throw new SmaltiError('ENCODING', text, { outcome: subject === 'command' ? 'not-applied' : 'none' });
   }
 }

@@ -8,7 +8,7 @@ import { checkedMachineOf, type Gateway, gatewayOf, SendWindow, usesKeyspace } f
 import type { Consistency, GroupHandle } from '@smalti/raft';
 import { HANDSHAKE_MS, PAGED_READ_MS, transferMs } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
-import { callErrorOf, decodeCommand, decodeQuery, encodeKvResult, isNodeFault } from './call-codec.ts';
+import { decodeCommand, decodeQuery, encodeKvResult, isNodeFault, toCallError } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
@@ -29,7 +29,7 @@ const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
 const NO_QUERY = new GuardedQuery(() => null);
 const READ_ONLY = 'the ticket grants no writes, locks or jobs';
 /** The errors of `Group.outcome` that the replicated client session table decides. They are therefore the same on every node. */
-const VERDICTS: ReadonlySet<string> = new Set([
+const SESSION_ERRORS: ReadonlySet<string> = new Set([
   'REJECTED',
   'COMMAND_SKIPPED',
   'REPLY_GONE',
@@ -69,14 +69,14 @@ export class ClientCalls {
   readonly #gateway: Gateway<unknown>;
   readonly #handle: GroupHandle<unknown, unknown, unknown>;
   readonly #ordered = new Fifo<Waiting>();
-  readonly #weak = new Fifo<Waiting>();
+  readonly #weakReads = new Fifo<Waiting>();
   readonly #inFlight = { writes: 0, fills: 0, reads: 0, renewals: 0 };
   /** Null if queries have no time limit. */
-  readonly #limited: LimitedQueries | null;
+  readonly #limitedQueries: LimitedQueries | null;
   #session: ClientSessionId | null = null;
   /** The client session that this connection has opened. No other connection may close it. */
-  #opened: ClientSessionId | null = null;
-  #opening: Timer | null = null;
+  #ownSession: ClientSessionId | null = null;
+  #openTimer: Timer | null = null;
   /** True while the rate limit on new client sessions delays the opening of this connection's session. */
   #isOpeningDelayed = false;
   #poll: Timer | null = null;
@@ -94,7 +94,7 @@ export class ClientCalls {
     this.#window = new SendWindow(this.#gateway, this.#handle, context.clock);
     this.#tenant = rights.tenant;
     const { queryLimiter, clock } = context;
-    this.#limited = queryLimiter && new LimitedQueries(queryLimiter, outbox, this.#tenant, clock);
+    this.#limitedQueries = queryLimiter && new LimitedQueries(queryLimiter, outbox, this.#tenant, clock);
   }
 
   /**
@@ -107,34 +107,34 @@ export class ClientCalls {
 
   /** True if a query is in flight, or may be among the calls that wait. */
   get hasQueries(): boolean {
-    return this.#inFlight.reads + this.#ordered.size + this.#weak.size > 0;
+    return this.#inFlight.reads + this.#ordered.size + this.#weakReads.size > 0;
   }
 
   openSession(id: number): void {
     const { group, clock, random } = this.#context;
-    if (this.#opening !== null) throw protocolError('a session is already being opened');
+    if (this.#openTimer !== null) throw protocolError('a session is already being opened');
     if (!this.#rights.mayWrite) {
       this.#outbox.fail(id, new SmaltiError('DENIED', READ_ONLY));
       return;
     }
     const secret = random.bytes(SECRET_BYTES);
     const open = async (): Promise<void> => {
-      this.#session = await group.openSession({ id: this.#sessionOf(secret) });
-      this.#opened = this.#session;
-      this.#opening = null;
+      this.#session = await group.openSession({ id: this.#deriveSessionId(secret) });
+      this.#ownSession = this.#session;
+      this.#openTimer = null;
       this.#outbox.send({ id, answer: { results: [secret] } });
     };
     this.#tenant.charge(HANDSHAKE_MS);
     this.#isOpeningDelayed = true;
-    this.#opening = clock.setTimer(this.#tenant.takeSession(1), () => {
+    this.#openTimer = clock.setTimer(this.#tenant.takeSession(1), () => {
       this.#isOpeningDelayed = false;
-      open().catch((error: unknown) => this.#outbox.end(callErrorOf(error)));
+      open().catch((error: unknown) => this.#outbox.end(toCallError(error)));
     });
   }
 
   resumeSession(secret: Uint8Array): void {
     if (secret.length !== SECRET_BYTES) throw protocolError(`a session secret has ${secret.length} bytes`);
-    this.#session = this.#sessionOf(secret);
+    this.#session = this.#deriveSessionId(secret);
   }
 
   /**
@@ -143,9 +143,9 @@ export class ClientCalls {
    */
   goodbye(): void {
     const { writes, fills } = this.#inFlight;
-    const session = this.#opened;
+    const session = this.#ownSession;
     if (session === null || writes + fills + this.#ordered.size > 0) return;
-    this.#opened = null;
+    this.#ownSession = null;
     this.#session = null;
     this.#context.group.closeSession?.(session);
     this.#tenant.takeSession(-1);
@@ -182,7 +182,7 @@ export class ClientCalls {
     read.query = new Uint8Array(read.query);
     if (read.given != null) read.given = new Uint8Array(read.given);
     this.#context.queryLimiter?.connections.add(this.#outbox);
-    this.#add(read.weak ? this.#weak : this.#ordered, bytesOf(read), () => this.#ask(id, read));
+    this.#add(read.weak ? this.#weakReads : this.#ordered, bytesOf(read), () => this.#startQuery(id, read));
   }
 
   /** Starts a call in arrival order, once the earlier writes have settled. `start` returns false if the call has to wait. */
@@ -192,7 +192,7 @@ export class ClientCalls {
 
   /** Starts the waiting calls for which there is capacity. */
   pump(): void {
-    for (const line of [this.#ordered, this.#weak]) {
+    for (const line of [this.#ordered, this.#weakReads]) {
       for (
         let call = line.at(0);
         call !== undefined && this.#mayStart && this.#tenant.timed(call.start);
@@ -203,12 +203,15 @@ export class ClientCalls {
       }
     }
     this.#copyWaiting();
-    if (this.#isStopped || (this.#ordered.size + this.#weak.size === 0 && !this.#limited?.mayLackTime))
+    if (
+      this.#isStopped ||
+      (this.#ordered.size + this.#weakReads.size === 0 && !this.#limitedQueries?.mayLackTime)
+    )
       return;
     // The group's capacity and the active machine version change without notice.
     this.#poll ??= this.#tenant.whenReady(() => {
       this.#poll = null;
-      this.#limited?.runCharged();
+      this.#limitedQueries?.runCharged();
       this.pump();
     });
   }
@@ -225,11 +228,11 @@ export class ClientCalls {
   }
 
   get #mayStart(): boolean {
-    return !this.#isStopped && this.#tenant.hasTime && this.#tenant.hasRoom('calls');
+    return !this.#isStopped && this.#tenant.hasTime && this.#tenant.hasCapacity('calls');
   }
 
   /** Counts a call that was started, or with -1 one that has settled. */
-  #count(kind: 'writes' | 'fills' | 'reads', change: 1 | -1, bytes = 0): void {
+  #countInFlight(kind: 'writes' | 'fills' | 'reads', change: 1 | -1, bytes = 0): void {
     this.#inFlight[kind] += change;
     if (change === 1) this.#tenant.charge(transferMs(bytes));
     this.#tenant.add('calls', change);
@@ -240,8 +243,8 @@ export class ClientCalls {
   stop(): void {
     this.#isStopped = true;
     this.#context.queryLimiter?.connections.delete(this.#outbox);
-    this.#limited?.stop();
-    this.#opening?.cancel();
+    this.#limitedQueries?.stop();
+    this.#openTimer?.cancel();
     this.#poll?.cancel();
     if (this.#isOpeningDelayed) this.#tenant.takeSession(-1);
     this.#isOpeningDelayed = false;
@@ -252,7 +255,7 @@ export class ClientCalls {
    * Returns the session id for a secret. A client presents a secret and never an id, because ids appear in logs and errors. The secret
    * is useless with another holder's ticket.
    */
-  #sessionOf(secret: Uint8Array): ClientSessionId {
+  #deriveSessionId(secret: Uint8Array): ClientSessionId {
     const hash = createHash('sha256').update(
       `smalti client session\0${this.#context.group.status().cluster}\0${this.#rights.principal}\0`,
     );
@@ -261,7 +264,7 @@ export class ClientCalls {
 
   #add(line: Fifo<Waiting>, bytes: number, start: () => boolean, write?: Write): void {
     const { writes, fills, reads } = this.#inFlight;
-    if (this.#ordered.size + this.#weak.size + writes + fills + reads >= MAX_PENDING_CALLS)
+    if (this.#ordered.size + this.#weakReads.size + writes + fills + reads >= MAX_PENDING_CALLS)
       throw protocolError(`more than ${MAX_PENDING_CALLS} calls are in flight`);
     line.add({ bytes, start, write });
     if (line === this.#ordered) this.#arrived++;
@@ -277,16 +280,17 @@ export class ClientCalls {
       this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY, { outcome: 'unknown' }));
       return true;
     }
-    if (this.#handle.hasRoom?.(write.command.length) === false || !tenant.hasRoom('callBytes')) return false;
-    if (this.#limited?.holdWrites) return false;
+    if (this.#handle.hasRoom?.(write.command.length) === false || !tenant.hasCapacity('callBytes'))
+      return false;
+    if (this.#limitedQueries?.holdWrites) return false;
     if (write.fill)
-      return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
+      return this.#consumeSequence(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
     let command: unknown;
     let bytes: number;
     try {
       ({ command, bytes } = accept());
     } catch (error) {
-      return this.#fill(id, as, callErrorOf(error));
+      return this.#consumeSequence(id, as, toCallError(error));
     }
     const now = clock.now();
     const { isLimited } = tenant;
@@ -297,14 +301,14 @@ export class ClientCalls {
       isLimited,
     });
     if (verdict === null) return false;
-    if (verdict.refused !== null) return this.#fill(id, as, gateway.errorOf(verdict));
+    if (verdict.refused !== null) return this.#consumeSequence(id, as, gateway.errorOf(verdict));
     if (isLimited) tenant.charge(gateway.estimateMs(command));
-    this.#count('writes', 1, bytes);
-    this.#limited?.writeFollows();
+    this.#countInFlight('writes', 1, bytes);
+    this.#limitedQueries?.writeFollows();
     this.#handle.submit(
       verdict.command,
       (error, executed) => {
-        this.#count('writes', -1, bytes);
+        this.#countInFlight('writes', -1, bytes);
         this.#window.settled(verdict, bytes, now, this.#ordered.size > 0);
         // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends the write and notices
         // that the write overtook those reads.
@@ -326,18 +330,18 @@ export class ClientCalls {
   }
 
   #failWrite(id: number, as: CommandId, error: SmaltiError): void {
-    if (!isNodeFault(error)) this.#fill(id, as, error);
+    if (!isNodeFault(error)) this.#consumeSequence(id, as, error);
     // End the connection: the write's sequence number may be unused, and later calls have already overtaken the write.
     if (isNodeFault(error) || error.code === 'COMMAND_TOO_LARGE') this.#outbox.end(error);
   }
 
   /** Uses up the write's sequence number, and replies with `refusal` unless a copy of the write was applied. */
-  #fill(id: number, as: CommandId, refusal: SmaltiError): true {
+  #consumeSequence(id: number, as: CommandId, refusal: SmaltiError): true {
     const outbox = this.#outbox;
-    this.#count('fills', 1);
+    this.#countInFlight('fills', 1);
     this.#context.group.outcome(as).then(
       (outcome) => {
-        this.#count('fills', -1);
+        this.#countInFlight('fills', -1);
         const { code, message, retryable, details, cause } = refusal;
         if (/* mark: applied-elsewhere */ outcome.applied)
           this.#answer(id, outcome.results[0], outcome.at, 'unknown');
@@ -348,11 +352,11 @@ export class ClientCalls {
           );
       },
       (error: SmaltiError) => {
-        this.#count('fills', -1);
+        this.#countInFlight('fills', -1);
         // The session table knows only that the result codec failed. This node's own error has the reason.
         const hasReason =
           error.code === 'ENCODING' && refusal.code === 'ENCODING' && refusal.outcome === error.outcome;
-        if (VERDICTS.has(error.code)) outbox.fail(id, hasReason ? refusal : error);
+        if (SESSION_ERRORS.has(error.code)) outbox.fail(id, hasReason ? refusal : error);
         else outbox.end(error);
       },
     );
@@ -373,7 +377,7 @@ export class ClientCalls {
       this.#fail(id, error);
       return;
     }
-    if (!tenant.hasRoom('renewals')) {
+    if (!tenant.hasCapacity('renewals')) {
       this.#outbox.fail(id, overloaded("the ticket's subject is renewing too many leases at once"));
       return;
     }
@@ -392,7 +396,7 @@ export class ClientCalls {
       });
   }
 
-  #ask(id: number, read: Read): boolean {
+  #startQuery(id: number, read: Read): boolean {
     const { service, inputChecker } = this.#context;
     if (this.#outbox.isCongested || this.#inFlight.reads >= MAX_READS_IN_FLIGHT) return false;
     // A fill (the entry that replaces a refused write) does not go through the handle, so the handle cannot order a read after a fill.
@@ -415,16 +419,18 @@ export class ClientCalls {
     // Many reads are answered in one event loop turn, so their time is reserved before they start.
     const reservedMs = !isLimited ? 0 : read.paged ? PAGED_READ_MS : this.#gateway.estimateMs(query);
     tenant.charge(reservedMs);
-    this.#count('reads', 1);
-    if (this.#limited !== null) {
-      const passed = this.#limited.add(query, read, (outcome) => this.#endLimited(id, reservedMs, outcome));
+    this.#countInFlight('reads', 1);
+    if (this.#limitedQueries !== null) {
+      const passed = this.#limitedQueries.add(query, read, (outcome) =>
+        this.#endLimited(id, reservedMs, outcome),
+      );
       this.#handle.ask(NO_QUERY, passed, { consistency });
       return true;
     }
     this.#handle.ask(
       runsInCallback ? READ_BARRIER : query,
       (error, answer) => {
-        this.#count('reads', -1);
+        this.#countInFlight('reads', -1);
         tenant.charge(-reservedMs);
         if (tenant.isOverrunning)
           this.#outbox.end(overloaded("the ticket's reads take too long: read less at once"));
@@ -441,7 +447,7 @@ export class ClientCalls {
 
   /** A ticket that overruns its time keeps its connection here, because the client would only take its queries to the next node. */
   #endLimited(id: number, reservedMs: number, outcome: QueryOutcome): void {
-    this.#count('reads', -1);
+    this.#countInFlight('reads', -1);
     this.#tenant.charge(-reservedMs);
     if (this.#isStopped) return;
     if ('error' in outcome) this.#fail(id, outcome.error);
@@ -456,7 +462,7 @@ export class ClientCalls {
         ? encodeKvResult(result as KvResult)
         : checkedMachineOf(service).results.encode(result);
     } catch (error) {
-      const text = `the machine's codec rejected the result: ${callErrorOf(error).message}`;
+      const text = `the machine's codec rejected the result: ${toCallError(error).message}`;
       this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome }));
       return;
     }
@@ -464,7 +470,7 @@ export class ClientCalls {
   }
 
   #fail(id: number, thrown: unknown): void {
-    const error = callErrorOf(thrown);
+    const error = toCallError(thrown);
     if (isNodeFault(error)) this.#outbox.end(error);
     else this.#outbox.fail(id, error);
   }

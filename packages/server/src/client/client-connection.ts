@@ -18,9 +18,9 @@ import { catchUpHint, usesKeyspace, whyNotServing } from '@smalti/node/internal'
 import type { GroupStatus } from '@smalti/raft';
 import { transferMs } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
-import { callErrorOf } from './call-codec.ts';
+import { toCallError } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
-import { type ClientContext, dismissalOf, type Outbox } from './client-context.ts';
+import { type ClientContext, dismissalError, type Outbox } from './client-context.ts';
 import { ClientRights, overloaded } from './client-rights.ts';
 import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
@@ -76,10 +76,10 @@ export class ClientConnection implements Outbox {
   #continuation: Timer | null = null;
   #isPaused = false;
   #state: 'new' | 'greeting' | 'open' | 'ending' | 'closed' = 'new';
-  #reason: SmaltiError | null = null;
+  #endReason: SmaltiError | null = null;
   #replies: OutgoingReply[] = [];
   #replyBytes = 0;
-  #isDue = false;
+  #isFlushDue = false;
   #isRenewing = false;
   /** The last frame, without the parts that a keep-alive frame must not repeat. */
   #emptyFrame: OutgoingFrame = {};
@@ -134,7 +134,7 @@ export class ClientConnection implements Outbox {
     const [tenant, frames] = [this.#tenant, this.#frames];
     this.#rights.checkExpiry();
     try {
-      while (!this.hasEnded && frames.size > 0 && tenant.takesFrame((frames.at(0) as Uint8Array).length))
+      while (!this.hasEnded && frames.size > 0 && tenant.mayReadFrame((frames.at(0) as Uint8Array).length))
         this.#read(frames.shift() as Uint8Array);
       while (!this.hasEnded && tenant.hasTime) {
         const deferred = this.#deferred.shift();
@@ -143,7 +143,7 @@ export class ClientConnection implements Outbox {
       }
     } catch (error) {
       this.end(
-        error instanceof DecodeError ? new SmaltiError('ENCODING', error.message) : callErrorOf(error),
+        error instanceof DecodeError ? new SmaltiError('ENCODING', error.message) : toCallError(error),
       );
     }
     if (this.hasEnded) return;
@@ -195,8 +195,8 @@ export class ClientConnection implements Outbox {
   }
 
   wake(): void {
-    if (this.#isDue || this.#state === 'closed') return;
-    this.#isDue = true;
+    if (this.#isFlushDue || this.#state === 'closed') return;
+    this.#isFlushDue = true;
     this.#port.defer(() => this.#flush(false));
   }
 
@@ -212,7 +212,7 @@ export class ClientConnection implements Outbox {
   end(reason: SmaltiError): void {
     this.wake();
     if (this.hasEnded) return;
-    this.#reason = reason;
+    this.#endReason = reason;
     this.#state = 'ending';
     this.#release();
   }
@@ -243,7 +243,7 @@ export class ClientConnection implements Outbox {
   #serve(request: Request): void {
     const { id } = request;
     const calls = this.#calls;
-    if (this.#state === 'new' && request.hello != null) this.#greet(request.hello);
+    if (this.#state === 'new' && request.hello != null) this.#handleHello(request.hello);
     else if (!this.isOpen) throw protocolError('a client must send a hello, and wait for the welcome');
     else if (request.write != null) calls.write(id, request.write);
     else if (request.read != null) calls.read(id, request.read);
@@ -305,15 +305,15 @@ export class ClientConnection implements Outbox {
     );
   }
 
-  #greet(hello: Hello): void {
+  #handleHello(hello: Hello): void {
     if (hello.minVersion > PROTOCOL_VERSION || hello.maxVersion < PROTOCOL_VERSION) {
       const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, but this node supports version ${PROTOCOL_VERSION}: upgrade the older one`;
       throw new SmaltiError('VERSION_MISMATCH', text);
     }
     // The group may have ended since the socket was accepted.
-    if (this.#context.renewals.ended.aborted) throw dismissalOf(this.#context);
+    if (this.#context.renewals.ended.aborted) throw dismissalError(this.#context);
     this.#state = 'greeting';
-    this.#admit(hello).catch((error: unknown) => this.end(callErrorOf(error)));
+    this.#admit(hello).catch((error: unknown) => this.end(toCallError(error)));
   }
 
   async #admit(hello: Hello): Promise<void> {
@@ -332,7 +332,7 @@ export class ClientConnection implements Outbox {
   /** Explains to an authenticated client why this node has not applied the index that the client has seen. */
   #whyBehind(seen: number): SmaltiError {
     const { renewals, group } = this.#context;
-    if (renewals.ended.aborted) return dismissalOf(this.#context);
+    if (renewals.ended.aborted) return dismissalError(this.#context);
     const text = `the node has not applied log index ${seen}`;
     // The status can name addresses, paths and errors, which are not for the holder of a ticket.
     if (this.#tenant.isLimited) return new SmaltiError('OFFLINE', text);
@@ -362,7 +362,7 @@ export class ClientConnection implements Outbox {
       this.#welcome();
       this.send({ id, answer: {} });
     } catch (error) {
-      this.fail(id, callErrorOf(error));
+      this.fail(id, toCallError(error));
     }
     this.#isRenewing = false;
   }
@@ -387,21 +387,21 @@ export class ClientConnection implements Outbox {
     const { service, group } = this.#context;
     this.#rights.checkExpiry();
     this.#context.queryLimiter?.runDue();
-    this.#isDue = false;
+    this.#isFlushDue = false;
     if (this.#state === 'closed') return;
     this.#calls.pump();
     // Mark a frame as already due. Otherwise a reply sent from here on would schedule another, empty frame.
-    this.#isDue = true;
+    this.#isFlushDue = true;
     const caughtUp = this.#views.poll(isContinued);
     this.#topics.poll();
     if (!this.hasEnded && (this.#views.isWaiting || (this.#topics.queuedBytes > 0 && !this.isCongested)))
       this.#continueLater();
-    this.#isDue = false;
+    this.#isFlushDue = false;
     const replies = this.#replies;
     const isHeldUp = this.isCongested || this.#views.hasMore;
     this.#replies = [];
     this.#replyBytes = 0;
-    const reason = this.#calls.isFilling ? null : this.#reason;
+    const reason = this.#calls.isFilling ? null : this.#endReason;
     if (reason !== null) replies.push({ closing: failureOf(reason) });
     if (isContinued && !isHeldUp && replies.length + caughtUp.length === 0) return;
     const status = group.status();

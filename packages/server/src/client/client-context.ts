@@ -27,7 +27,7 @@ export interface ClientContext {
 }
 
 /** Creates the context of a node's client endpoint. */
-export function clientContextOf(
+export function createClientContext(
   deps: Omit<ClientContext, 'renewals' | 'limitedRenewals' | 'inputChecker' | 'queryLimiter'> &
     QueryLimiterDeps,
 ): ClientContext {
@@ -37,7 +37,7 @@ export function clientContextOf(
     renewals: newQueue(),
     limitedRenewals: newQueue(),
     inputChecker: usesKeyspace(deps.service) ? null : new InputChecker(deps.service, deps.logger),
-    queryLimiter: QueryLimiter.of(deps),
+    queryLimiter: QueryLimiter.create(deps),
   };
 }
 
@@ -45,7 +45,7 @@ export function clientContextOf(
  * Returns the error that sends a client to another node, because this node is stopping or its group has ended. It names only the kind of
  * cause, because the client may not have authenticated.
  */
-export function dismissalOf({ renewals, group }: ClientContext): SmaltiError {
+export function dismissalError({ renewals, group }: ClientContext): SmaltiError {
   const { reason } = renewals.ended;
   const code = reason instanceof SmaltiError ? reason.code : 'GROUP_CLOSED';
   const because = (text: string) => new SmaltiError('OFFLINE', text);

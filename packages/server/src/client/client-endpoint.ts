@@ -8,7 +8,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { processClock } from '../shares/process-clock.ts';
 import { largestOf, type Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
-import { type ClientContext, clientContextOf, dismissalOf } from './client-context.ts';
+import { type ClientContext, createClientContext, dismissalError } from './client-context.ts';
 import { vmWatchdog } from './watchdog.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
@@ -19,7 +19,7 @@ const HEAP_SHARE = 1 / 8;
 /** Ticket holders are dropped first, unless the other clients hold more than this fraction of that memory. */
 const MAX_UNLIMITED_FRACTION = 3 / 4;
 
-/** When the node has no room for a new client, a socket that has not been welcomed after this time gives way. */
+/** When the node has no capacity for a new client, a socket that has not been welcomed after this time is closed. */
 const SLOW_HELLO_MS = 1_000;
 
 /**
@@ -57,7 +57,7 @@ export class ClientEndpoint {
     logger: Logger,
   ) {
     const random = { bytes: randomBytes };
-    this.#context = clientContextOf({
+    this.#context = createClientContext({
       service,
       group,
       access,
@@ -75,7 +75,7 @@ export class ClientEndpoint {
 
   /** The reason why this node serves no more clients; null until its group has ended. */
   get dismissal(): string | null {
-    return this.#context.renewals.ended.aborted ? dismissalOf(this.#context).message : null;
+    return this.#context.renewals.ended.aborted ? dismissalError(this.#context).message : null;
   }
 
   upgrade(request: IncomingMessage, raw: Socket, head: Buffer): void {
@@ -83,7 +83,7 @@ export class ClientEndpoint {
   }
 
   /** Closes a socket that is not being served, so that a new client can take its place. Returns false if there is none. */
-  makeRoom(): boolean {
+  evictUnserved(): boolean {
     const slowSince = processClock.now() - SLOW_HELLO_MS;
     for (const [connection, { connectedAt }] of this.#clients) {
       if (connection.isOpen || (!connection.hasEnded && connectedAt > slowSince)) continue;
@@ -95,7 +95,7 @@ export class ClientEndpoint {
 
   /** Asks all clients to move to another node. */
   drain(): void {
-    const reason = dismissalOf(this.#context);
+    const reason = dismissalError(this.#context);
     for (const connection of this.#clients.keys()) connection.end(reason);
   }
 

@@ -50,7 +50,7 @@ export class ClientRights {
   /** @throws SmaltiError `DENIED`, `OVERLOADED`, or `OFFLINE` if the validator has failed. */
   async authenticate({ password, ticket }: Hello, remoteAddress: string | undefined): Promise<void> {
     const { access } = this.#context;
-    if (ticket !== '') return this.#use(await this.#validate(ticket));
+    if (ticket !== '') return this.#adoptTicket(await this.#validate(ticket));
     if (access.keepsOut(remoteAddress)) {
       const text = 'this node runs in protected mode without a password, so it serves only local clients';
       throw new SmaltiError('DENIED', text);
@@ -74,7 +74,7 @@ export class ClientRights {
     const ticket = await this.#validate(text);
     if (ticket.principal !== this.principal)
       throw new SmaltiError('DENIED', 'the new ticket has another subject or issuer: connect again with it');
-    this.#use(ticket);
+    this.#adoptTicket(ticket);
   }
 
   /** Checks a decoded command or query, and returns it. @throws SmaltiError `DENIED` */
@@ -136,7 +136,7 @@ export class ClientRights {
     return Ticket.validate(access.tickets, text, clock.wallNow());
   }
 
-  #use(ticket: Ticket): void {
+  #adoptTicket(ticket: Ticket): void {
     if (this.#isClosed) return;
     this.#ticket = ticket;
     this.tenant.assign(ticket);

@@ -4,7 +4,7 @@ import { Fifo, latin1Of } from '@smalti/keyspace/wire';
 import { brokerOf, type TopicBroker } from '@smalti/node/internal';
 import type { TopicMessageId } from '@smalti/raft';
 import { transferMs } from '../shares/costs.ts';
-import { callErrorOf, isNodeFault } from './call-codec.ts';
+import { isNodeFault, toCallError } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 
@@ -74,7 +74,7 @@ export class ClientTopics {
         if (typeof receivers !== 'number') throw receivers;
         this.#broker.whenUncongested(() => this.#outbox.send({ id, answer: { receivers } }));
       } catch (error) {
-        this.#outbox.fail(id, callErrorOf(error));
+        this.#outbox.fail(id, toCallError(error));
       }
       return true;
     };
@@ -97,7 +97,7 @@ export class ClientTopics {
       };
       this.#subscriptions.set(id, { name, unsubscribe });
     } catch (error) {
-      this.#outbox.fail(id, callErrorOf(error));
+      this.#outbox.fail(id, toCallError(error));
     }
   }
 
@@ -160,7 +160,7 @@ export class ClientTopics {
       this.#rights.authorizeTopic('read', name);
       return true;
     } catch (error) {
-      this.#outbox.fail(id, callErrorOf(error));
+      this.#outbox.fail(id, toCallError(error));
       return false;
     }
   }
@@ -173,7 +173,7 @@ export class ClientTopics {
     this.#readiness = readiness === null ? 'waiting' : null;
     if (readiness !== null) throw readiness;
     this.#broker.ready().catch((error: unknown) => {
-      this.#readiness = callErrorOf(error);
+      this.#readiness = toCallError(error);
     });
     return false;
   }

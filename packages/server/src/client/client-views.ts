@@ -33,11 +33,11 @@ import { UNKNOWN_JOB_MS } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import {
-  callErrorOf,
   decodeConditions,
   decodeObserved,
   decodeSubject,
   encodeKvResult,
+  toCallError,
 } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
@@ -89,7 +89,7 @@ class Pages {
 
   /** @throws SmaltiError `OVERLOADED` if the node has closed the result before its end. */
   next(): { readonly part: { results: Uint8Array[]; index: number; more: boolean }; readonly bytes: number } {
-    if (this.#pages === null) throw tooOld();
+    if (this.#pages === null) throw tooOldError();
     const part = { results: [] as Uint8Array[], index: this.index, more: true };
     let bytes = 0;
     while (part.more && bytes < FRAME_BYTES && part.results.length < MAX_PAGES_PER_PART) {
@@ -115,7 +115,7 @@ export class ClientViews {
   readonly #outbox: Outbox;
   readonly #rights: ClientRights;
   readonly #tenant: Tenant;
-  readonly #all = new Map<number, Subscription>();
+  readonly #subscriptions = new Map<number, Subscription>();
   /** The subscriptions that wait for time or for a snapshot, in the order in which they are polled. */
   readonly #due = new Set<number>();
 
@@ -126,7 +126,7 @@ export class ClientViews {
     this.#tenant = rights.tenant;
   }
 
-  /** True if the last {@link poll} has left work for which the ticket holder's share has no room now. */
+  /** True if the last {@link poll} has left work for which the ticket holder's share has no capacity now. */
   get isWaiting(): boolean {
     return this.#due.size > 0;
   }
@@ -150,7 +150,7 @@ export class ClientViews {
       const { part, bytes } = pages.next();
       if (!paged) part.more = false;
       if (!part.more) pages.close();
-      else if (this.#pin(pages, () => pages.close()))
+      else if (this.#pinSnapshot(pages, () => pages.close()))
         this.#add(id, 0, { reads: [query], pages, close: () => pages.close() });
       else
         throw overloaded(
@@ -163,7 +163,7 @@ export class ClientViews {
 
   nextPages(id: number, readId: number): void {
     this.#guard(id, () => {
-      const pages = this.#all.get(readId)?.pages;
+      const pages = this.#subscriptions.get(readId)?.pages;
       if (pages === undefined) throw new SmaltiError('LINK_LOST', 'the paged read has ended; read again');
       const { part, bytes } = pages.next();
       if (!part.more) this.cancel(readId);
@@ -229,17 +229,17 @@ export class ClientViews {
   }
 
   follow(id: number, follow: Follow): void {
-    this.#guard(id, () => this.#add(id, follow.subject.length, this.#feedOf(id, follow)));
+    this.#guard(id, () => this.#add(id, follow.subject.length, this.#openFeed(id, follow)));
   }
 
   grant(id: number, credit: number): void {
-    this.#all.get(id)?.grant?.(credit);
+    this.#subscriptions.get(id)?.grant?.(credit);
     this.#outbox.wake();
   }
 
   cancel(id: number): void {
-    const subscription = this.#all.get(id);
-    this.#all.delete(id);
+    const subscription = this.#subscriptions.get(id);
+    this.#subscriptions.delete(id);
     this.#due.delete(id);
     subscription?.close();
     subscription?.release?.();
@@ -256,11 +256,11 @@ export class ClientViews {
     const tenant = this.#tenant;
     this.hasMore = false;
     // The subscriptions that were left over stay first, so that none starves.
-    if (!isContinued) for (const id of this.#all.keys()) this.#due.add(id);
+    if (!isContinued) for (const id of this.#subscriptions.keys()) this.#due.add(id);
     for (const id of [...this.#due]) {
       if (!tenant.hasTime) break;
       this.#due.delete(id);
-      const poll = this.#all.get(id)?.poll;
+      const poll = this.#subscriptions.get(id)?.poll;
       this.#guard(id, () => {
         if (poll !== undefined && tenant.timed(poll)) caughtUp.push(id);
       });
@@ -270,11 +270,12 @@ export class ClientViews {
 
   /** Ends the subscriptions that a renewed ticket does not allow. */
   reauthorize(): void {
-    for (const [id, subscription] of this.#all) this.#guard(id, () => this.#authorize(subscription));
+    for (const [id, subscription] of this.#subscriptions)
+      this.#guard(id, () => this.#authorize(subscription));
   }
 
   close(): void {
-    for (const id of this.#all.keys()) this.cancel(id);
+    for (const id of this.#subscriptions.keys()) this.cancel(id);
   }
 
   get #machine(): KvMachine {
@@ -304,7 +305,7 @@ export class ClientViews {
     return this.#context.group.status().applied.index;
   }
 
-  #feedOf(id: number, follow: Follow): Subscription {
+  #openFeed(id: number, follow: Follow): Subscription {
     const machine = this.#machine;
     const outbox = this.#outbox;
     const { group, clock } = this.#context;
@@ -317,7 +318,7 @@ export class ClientViews {
         peek: (query) => machine.query(query),
         clock,
       },
-      { ...subject, merges: follow.merges, from: startOf(follow) },
+      { ...subject, merges: follow.merges, from: parseFeedStart(follow) },
     );
     feed.changed(() => outbox.wake());
     const { contentOnly } = follow;
@@ -342,7 +343,7 @@ export class ClientViews {
         if (change === 'content' || contentOnly) {
           const pages = new Pages(this.#read(subject.content), this.#applied());
           // A feed cannot start its content again, but the client does so on its next connection.
-          needsContent = !this.#pin(pages, () => outbox.end(tooOld()));
+          needsContent = !this.#pinSnapshot(pages, () => outbox.end(tooOldError()));
           if (needsContent) {
             this.#due.add(id);
             return false;
@@ -380,7 +381,7 @@ export class ClientViews {
    * Counts a snapshot until it is closed, or closes it and returns false if the ticket holder may not keep it.
    * @param end is called if the snapshot keeps too much old data.
    */
-  #pin(pages: Pages, end: () => void): boolean {
+  #pinSnapshot(pages: Pages, end: () => void): boolean {
     const [tenant, { service }] = [this.#tenant, this.#context];
     if (pages.source === null || !usesKeyspace(service)) return true;
     // Old versions of the state count as used memory, so a ticket holder may keep only one while memory is short.
@@ -397,9 +398,9 @@ export class ClientViews {
   /** @param bytes the size of the request that the subscription keeps. */
   #add(id: number, bytes: number, subscription: Subscription): void {
     this.cancel(id);
-    this.#all.set(id, subscription);
+    this.#subscriptions.set(id, subscription);
     subscription.release = this.#rights.claimSubscription(bytes);
-    if (this.#all.size > MAX_SUBSCRIPTIONS) throw tooManySubscriptions();
+    if (this.#subscriptions.size > MAX_SUBSCRIPTIONS) throw tooManySubscriptions();
     this.#authorize(subscription);
     this.#outbox.wake();
   }
@@ -413,7 +414,7 @@ export class ClientViews {
     try {
       step();
     } catch (thrown) {
-      const error = callErrorOf(thrown);
+      const error = toCallError(thrown);
       this.cancel(id);
       if (this.#context.renewals.ended.aborted) this.#outbox.end(error);
       else this.#outbox.fail(id, error);
@@ -421,13 +422,13 @@ export class ClientViews {
   }
 }
 
-function tooOld(): SmaltiError {
+function tooOldError(): SmaltiError {
   return overloaded(
     'the node has ended this read of a large collection, because unfinished reads kept too much overwritten data in memory: read again, and finish or leave loops sooner',
   );
 }
 
-function startOf({ index, ordinal }: Follow): FeedStart | null {
+function parseFeedStart({ index, ordinal }: Follow): FeedStart | null {
   if (index == null) return null;
   if (ordinal == null) return { index };
   return { index, ordinal: ordinal >= END_OF_ENTRY ? Number.POSITIVE_INFINITY : ordinal };

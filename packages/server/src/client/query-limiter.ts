@@ -75,7 +75,7 @@ export class QueryLimiter {
   #unpolledMs = 0;
 
   /** Returns null if the node's queries have no time limit. */
-  static of(deps: QueryLimiterDeps): QueryLimiter | null {
+  static create(deps: QueryLimiterDeps): QueryLimiter | null {
     const limiter = usesKeyspace(deps.service) ? null : new QueryLimiter(deps);
     return limiter !== null && limiter.#limitMs > 0 ? limiter : null;
   }
@@ -136,7 +136,7 @@ export class QueryLimiter {
         const attempt: Attempt = { due, outcome: null, ms: this.#limitMs };
         attempts.push(attempt);
         const startedAt = clock.now();
-        attempt.outcome = this.#outcomeOf(due, ask, at, startedAt);
+        attempt.outcome = this.#runQuery(due, ask, at, startedAt);
         attempt.ms = clock.now() - startedAt;
         if (startedAt + attempt.ms >= endsAt) return;
       }
@@ -150,11 +150,11 @@ export class QueryLimiter {
     // A handler may have caught the error of a damaged chunk.
     this.#machine.checkReads();
     for (const { due, outcome, ms } of attempts)
-      if (this.#due.delete(due)) due.settle(outcome ?? { error: this.#warnOf(due.query) }, ms);
+      if (this.#due.delete(due)) due.settle(outcome ?? { error: this.#reportOverrun(due.query) }, ms);
   }
 
   /** Returns null if the query has run out of time, even if its handler has caught that error. */
-  #outcomeOf({ query, index }: DueQuery, ask: Ask, at: Cursor, startedAt: number): QueryOutcome | null {
+  #runQuery({ query, index }: DueQuery, ask: Ask, at: Cursor, startedAt: number): QueryOutcome | null {
     if (at.index < index) {
       const text = `a repair has taken this node's state back to entry ${at.index}: try another node`;
       return { error: new SmaltiError('OFFLINE', text, { retryable: true }) };
@@ -165,7 +165,7 @@ export class QueryLimiter {
     const beforeRead = (): void => {
       const now = clock.now();
       hasExpired ||= now > startedAt + this.#limitMs;
-      if (hasExpired) throw this.#errorOf(query);
+      if (hasExpired) throw this.#overrunError(query);
       this.#unpolledMs += now - countedTo;
       countedTo = now;
       this.#pollConnections(now);
@@ -192,8 +192,8 @@ export class QueryLimiter {
     }
   }
 
-  #warnOf(query: unknown): SmaltiError {
-    const error = this.#errorOf(query);
+  #reportOverrun(query: unknown): SmaltiError {
+    const error = this.#overrunError(query);
     if (!this.#warned.has(error.message)) this.#deps.logger.warn(error.message);
     this.#warned.add(error.message);
     return error;
@@ -205,7 +205,7 @@ export class QueryLimiter {
     for (const connection of this.connections) connection.keepAlive(now);
   }
 
-  #errorOf(query: unknown): SmaltiError {
+  #overrunError(query: unknown): SmaltiError {
     const [name, how] = this.#isDefined
       ? [` ${(query as DefinedCall).name}`, ' (scan takes a limit)']
       : ['', ''];

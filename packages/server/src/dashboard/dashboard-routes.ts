@@ -14,7 +14,7 @@ import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts'
 import { checkWeakRead } from '../http-requests/group-handles.ts';
 import { HttpError, notReady } from '../http-requests/http-error.ts';
 import { binaryParameter } from '../http-requests/parameters.ts';
-import { etagOf } from '../http-requests/preconditions.ts';
+import { computeEtag } from '../http-requests/preconditions.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { dashboardNeedsHtml, noSuchPath } from '../http-routes/route-catalogue.ts';
 import { keyContent } from './key-content.ts';
@@ -49,19 +49,19 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
   if (usesKeyspace(service)) addKeyRoutes(app, service, access, token);
 
   app.post('/page/nodes/:node/:fault', (context) => {
-    const demo = demoOf(context, service, token);
+    const demo = requireDemoMode(context, service, token);
     const { node, fault } = context.req.param();
     if (!FAULTS.includes(fault)) throw noSuchPath();
-    refuseLast(demo, node, fault as DemoFault);
-    return answerFirst(context, () => demo.strike(node, fault as DemoFault));
+    refuseLastNode(demo, node, fault as DemoFault);
+    return respondThenRun(context, () => demo.strike(node, fault as DemoFault));
   });
 
   app.post('/page/writes/:wanted', (context) => {
-    const demo = demoOf(context, service, token);
+    const demo = requireDemoMode(context, service, token);
     const { wanted } = context.req.param();
     if (!usesKeyspace(service))
       throw new HttpError(409, 'BAD_REQUEST', 'demo writes need the built-in keyspace', 'not-applied');
-    return answerFirst(context, () => demo.write(wanted === 'on'));
+    return respondThenRun(context, () => demo.write(wanted === 'on'));
   });
 
   app.get('/page/:file', (context) => sendFile(context, context.req.param('file')));
@@ -90,7 +90,7 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
     const content = keyContent(service.machine, timeOf(service), key, binaryParameter(context, 'from'));
     if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
     const { value, size } = content;
-    const etag = value?.length === size ? await etagOf(value) : undefined;
+    const etag = value?.length === size ? await computeEtag(value) : undefined;
     return json(context, JSON.stringify({ ...content, etag }));
   });
 }
@@ -101,7 +101,7 @@ function json(context: Context<HttpEnv>, text: string): Response {
   return context.body(text);
 }
 
-function demoOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvDemoMode {
+function requireDemoMode(context: Context<HttpEnv>, service: NodeService, token: string | null): KvDemoMode {
   checkToken(context, token);
   const { rehearsal: demo = null } = service;
   if (demo !== null && demo.view !== null) return demo;
@@ -110,7 +110,7 @@ function demoOf(context: Context<HttpEnv>, service: NodeService, token: string |
 }
 
 /** Refuses to stop the last running node, because no dashboard would be left to heal the others. */
-function refuseLast(demo: KvDemoMode, node: string, fault: DemoFault): void {
+function refuseLastNode(demo: KvDemoMode, node: string, fault: DemoFault): void {
   const nodes = demo.view?.nodes ?? [];
   if (!nodes.some(({ id }) => id === node)) {
     throw new HttpError(404, 'NOT_FOUND', `smalti start is not running a node ${node}`, 'not-applied');
@@ -123,7 +123,7 @@ function refuseLast(demo: KvDemoMode, node: string, fault: DemoFault): void {
 }
 
 /** Responds before running the action, because the action may kill this node. */
-function answerFirst(context: Context<HttpEnv>, then: () => void): Response {
+function respondThenRun(context: Context<HttpEnv>, then: () => void): Response {
   context.env.outgoing.once('finish', then);
   return context.body(null, 202);
 }

@@ -7,7 +7,7 @@ import {
   streamId,
 } from '@smalti/keyspace';
 import type { EntryView, KeyContent, KeyType } from '@smalti/node/view';
-import { MAX_NAME_BYTES, summaryOf } from './key-pages.ts';
+import { MAX_NAME_BYTES, summarizeKey } from './key-pages.ts';
 
 /** The number of entries per page. */
 const ENTRIES_PER_PAGE = 50;
@@ -28,16 +28,16 @@ export function keyContent(
   key: string,
   from: string | null,
 ): KeyContent | null {
-  const summary = summaryOf(machine, now, key);
+  const summary = summarizeKey(machine, now, key);
   if (summary === null) return null;
   if (summary.type !== 'string') {
-    return { ...summary, value: null, ...entriesOf(machine, key, summary.type, summary.size, from) };
+    return { ...summary, value: null, ...readEntries(machine, key, summary.type, summary.size, from) };
   }
   const found = machine.query({ op: 'getrange', key, from: 0, to: STRING_BYTES - 1 });
   return { ...summary, value: found.kind === 'value' ? found.value : null, entries: [], next: null };
 }
 
-function entriesOf(
+function readEntries(
   machine: KvMachine,
   key: string,
   type: Exclude<KeyType, 'string'>,
@@ -54,12 +54,12 @@ function entriesOf(
 }
 
 function namedEntries(machine: KvMachine, key: string, type: 'hash' | 'set', after: string | null): Entries {
-  const names = valuesOf(machine, { op: 'members', key, type, after, count: ENTRIES_PER_PAGE + 1 });
+  const names = queryValues(machine, { op: 'members', key, type, after, count: ENTRIES_PER_PAGE + 1 });
   const shown = withinBytes(names.slice(0, ENTRIES_PER_PAGE).map((name) => entry(name ?? '', null))).map(
     ({ name }) => name,
   );
   const next = names.length > shown.length ? (shown.at(-1) ?? null) : null;
-  const values = type === 'set' ? [] : valuesOf(machine, { op: 'hget', key, fields: shown });
+  const values = type === 'set' ? [] : queryValues(machine, { op: 'hget', key, fields: shown });
   return { entries: shown.map((name, at) => entry(name, values[at] ?? null)), next };
 }
 
@@ -68,7 +68,7 @@ function streamEntries(machine: KvMachine, key: string, before: string | null): 
   const [, milliseconds, sequence = '0'] = /^(\d{1,20})-(\d{1,20})$/.exec(before ?? '') ?? [];
   const to =
     milliseconds === undefined ? MAX_STREAM_ID : streamId(BigInt(milliseconds), BigInt(sequence)) - 1n;
-  const [, ...tokens] = valuesOf(machine, {
+  const [, ...tokens] = queryValues(machine, {
     op: 'xrange',
     key,
     from: 0n,
@@ -84,13 +84,13 @@ function streamEntries(machine: KvMachine, key: string, before: string | null): 
 }
 
 function elements(machine: KvMachine, key: string, from: number): EntryView[] {
-  const values = valuesOf(machine, { op: 'lrange', key, from, to: from + ENTRIES_PER_PAGE - 1 });
+  const values = queryValues(machine, { op: 'lrange', key, from, to: from + ENTRIES_PER_PAGE - 1 });
   return values.map((value, at) => entry(String(from + at), value ?? ''));
 }
 
 function scores(machine: KvMachine, key: string, offset: number): EntryView[] {
   const range = { by: 'rank', from: 0, to: -1 } as const;
-  const pages = pagesOf(machine, {
+  const pages = queryPages(machine, {
     op: 'zrange',
     key,
     range,
@@ -107,7 +107,7 @@ function scores(machine: KvMachine, key: string, offset: number): EntryView[] {
 }
 
 /** Returns the result of a query for a few items. Long values are shared with the state, so they cost nothing until they are encoded. */
-function pagesOf(machine: KvMachine, query: KvQuery): readonly KvPage[] {
+function queryPages(machine: KvMachine, query: KvQuery): readonly KvPage[] {
   const found = machine.read(query);
   if (found.kind !== 'stream') return found.kind === 'values' || found.kind === 'scored' ? [found] : [];
   const pages = [...found.pages()];
@@ -115,8 +115,8 @@ function pagesOf(machine: KvMachine, query: KvQuery): readonly KvPage[] {
   return pages;
 }
 
-function valuesOf(machine: KvMachine, query: KvQuery): readonly (string | null)[] {
-  return pagesOf(machine, query).flatMap((page) => (page.kind === 'values' ? page.values : []));
+function queryValues(machine: KvMachine, query: KvQuery): readonly (string | null)[] {
+  return queryPages(machine, query).flatMap((page) => (page.kind === 'values' ? page.values : []));
 }
 
 /** Ends the page at the entry that brings the total size of the names to `MAX_NAME_BYTES`. */

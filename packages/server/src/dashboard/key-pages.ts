@@ -6,7 +6,7 @@ const KEYS_PER_PAGE = 50;
 /** The maximum number of keys examined for one page, because examining them blocks the event loop. */
 const MAX_EXAMINED_KEYS = 2_000;
 /** The number of keys per scan query. */
-const AT_ONCE = 100;
+const KEYS_PER_SCAN = 100;
 
 /** A page ends early when its keys or member names total this many bytes, because names are never truncated. */
 export const MAX_NAME_BYTES = 256 * 1024;
@@ -31,7 +31,7 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
     total: machine.keyCounts.find(({ db }) => db === 0)?.size ?? 0,
   });
   const examine = (key: string): void => {
-    const found = summaryOf(machine, now, key);
+    const found = summarizeKey(machine, now, key);
     if (found !== null && (type === null || found.type === type)) keys.push(found);
     last = key;
     examined++;
@@ -39,7 +39,7 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
   };
   if (after === null && prefix !== '') examine(prefix);
   while (examined < MAX_EXAMINED_KEYS) {
-    const found = machine.query({ op: 'scan', after: last, count: AT_ONCE });
+    const found = machine.query({ op: 'scan', after: last, count: KEYS_PER_SCAN });
     if (found.kind !== 'page') return page(null);
     for (const key of found.keys) {
       if (!key.startsWith(prefix)) return page(null);
@@ -53,7 +53,7 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
 }
 
 /** Returns the type, size and expiry of a key, or null if it does not exist. */
-export function summaryOf(machine: KvMachine, now: number, key: string): KeySummary | null {
+export function summarizeKey(machine: KvMachine, now: number, key: string): KeySummary | null {
   const type = textIn(machine.query({ op: 'type', key }));
   if (type === null || !isKeyType(type)) return null;
   const size: KvQuery =
@@ -65,10 +65,10 @@ export function summaryOf(machine: KvMachine, now: number, key: string): KeySumm
   const expiry = machine.query({ op: 'expiry', key });
   const expiresMs =
     expiry.kind === 'expiry' && expiry.at !== null ? Math.max(0, Number(expiry.at) - now) : null;
-  return { key, type, size: numberOf(machine, size), expiresMs };
+  return { key, type, size: queryNumber(machine, size), expiresMs };
 }
 
-function numberOf(machine: KvMachine, query: KvQuery): number {
+function queryNumber(machine: KvMachine, query: KvQuery): number {
   const found = machine.query(query);
   return found.kind === 'integer' ? Number(found.value) : 0;
 }

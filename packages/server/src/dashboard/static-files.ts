@@ -11,7 +11,7 @@ interface StaticFile {
   readonly tag: string;
 }
 
-const TYPES: ReadonlyMap<string, string> = new Map([
+const CONTENT_TYPES: ReadonlyMap<string, string> = new Map([
   ['html', 'text/html; charset=utf-8'],
   ['css', 'text/css; charset=utf-8'],
   ['js', 'text/javascript; charset=utf-8'],
@@ -19,7 +19,7 @@ const TYPES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The content security policy: load only from this server, and forbid framing. */
-const POLICY = [
+const SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
@@ -37,7 +37,7 @@ export async function sendFile(context: Context<HttpEnv>, name: string): Promise
   const found = await loadFile(name);
   if (found === null) throw noSuchPath();
   const { type, bytes, tag } = found;
-  context.header('content-security-policy', POLICY);
+  context.header('content-security-policy', SECURITY_POLICY);
   context.header('x-content-type-options', 'nosniff');
   context.header('referrer-policy', 'no-referrer');
   context.header('cache-control', 'no-cache');
@@ -51,7 +51,7 @@ async function loadFile(name: string): Promise<StaticFile | null> {
   const known = files.get(name);
   if (known !== undefined) return known;
   const text = (await import('#dashboard-files')).FILES.get(name);
-  const type = TYPES.get(name.slice(name.lastIndexOf('.') + 1));
+  const type = CONTENT_TYPES.get(name.slice(name.lastIndexOf('.') + 1));
   if (text === undefined || type === undefined) return null;
   const bytes = new TextEncoder().encode(text);
   const file = { type, bytes, tag: `"${createHash('sha256').update(bytes).digest('hex').slice(0, 16)}"` };

@@ -40,7 +40,7 @@ export function isToken(given: string, token: string | null): boolean {
 }
 
 /** Describes the client for the audit log. */
-export function callerOf(context: Context<HttpEnv>): string {
+export function describeCaller(context: Context<HttpEnv>): string {
   const { remoteAddress = 'an unknown address' } = context.env.incoming.socket;
   return `${remoteAddress.replace(/^::ffff:/, '')}, with the admin token`;
 }

@@ -6,7 +6,7 @@ import { hasToken } from './admin-token.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
-const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
+const READ_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 /**
  * Protects writes against DNS rebinding, in which a foreign page points its own host name at this server, so that the browser
@@ -21,7 +21,7 @@ export function guardWrites(token: string | null): MiddlewareHandler<HttpEnv> {
     const [origin, host = ''] = [req.header('origin'), req.header('host')];
     const { socket } = env.incoming;
     const isOwn = origin?.toLowerCase() === `${schemeOf(socket)}://${host.toLowerCase()}`;
-    if (!READS.has(req.method) && isOwn && isRebindable(host, socket) && !hasToken(context, token)) {
+    if (!READ_METHODS.has(req.method) && isOwn && isRebindable(host, socket) && !hasToken(context, token)) {
       throw new HttpError(
         403,
         'FOREIGN_PAGE',

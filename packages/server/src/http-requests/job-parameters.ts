@@ -8,7 +8,7 @@ import type { HttpEnv } from './raw-path.ts';
 const MAX_JOB_IDS = 100;
 
 /** Returns the name of a queue or a schedule. It is a query parameter, because browsers resolve `..` in a path. */
-export function nameOf(context: Context<HttpEnv>, parameter: 'queue' | 'schedule'): string {
+export function parseName(context: Context<HttpEnv>, parameter: 'queue' | 'schedule'): string {
   const name = binaryParameter(context, parameter);
   if (name === null) throw badRequest(`the parameter ${parameter} is missing: add ?${parameter}=NAME`);
   return name;
@@ -23,7 +23,7 @@ export function notFoundText(kind: 'queue' | 'schedule', name: string, command: 
 }
 
 /** Returns the stored form of the comma-separated job ids in `id`; null if the parameter is absent. */
-export function idsOf(context: Context<HttpEnv>, max = MAX_JOB_IDS): string[] | null {
+export function parseJobIds(context: Context<HttpEnv>, max = MAX_JOB_IDS): string[] | null {
   const given = context.req.query('id')?.split(',');
   if (given === undefined) return null;
   if (given.length > max) throw badRequest(`id lists ${given.length} jobs, but the limit is ${max}`);
@@ -37,7 +37,7 @@ export function idsOf(context: Context<HttpEnv>, max = MAX_JOB_IDS): string[] | 
 }
 
 /** Returns the length of a timed pause, in milliseconds. */
-export function pauseMsOf(context: Context<HttpEnv>): number {
+export function parsePauseMs(context: Context<HttpEnv>): number {
   const given = context.req.query('for');
   if (given === undefined) throw badRequest('the parameter for is missing: add a duration, such as &for=15m');
   try {
@@ -48,7 +48,7 @@ export function pauseMsOf(context: Context<HttpEnv>): number {
 }
 
 /** Returns the parameter `state`; null if it is absent. */
-export function stateOf<State extends string>(
+export function parseState<State extends string>(
   context: Context<HttpEnv>,
   states: readonly State[],
 ): State | null {

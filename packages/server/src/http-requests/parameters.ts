@@ -6,14 +6,14 @@ const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 300_000;
 
 /** Parses a boolean query parameter, which defaults to false. @throws HttpError 400. */
-export function flagOf(context: Context<HttpEnv>, name: string): boolean {
+export function parseFlag(context: Context<HttpEnv>, name: string): boolean {
   const text = context.req.query(name) ?? 'false';
   if (text === 'true' || text === 'false') return text === 'true';
   throw invalidParameter(name, text, 'true or false');
 }
 
 /** Returns a timeout parameter, in milliseconds. @throws HttpError 400. */
-export function timeoutOf(
+export function parseTimeout(
   context: Context<HttpEnv>,
   maxMs = MAX_WAIT_MS,
   defaultMs = DEFAULT_WAIT_MS,

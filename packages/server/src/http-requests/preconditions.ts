@@ -25,7 +25,7 @@ export interface Resource {
 }
 
 /** Returns the strong entity tag of a value: the first 128 bits of its SHA-256. The tag is the same on every node and in every release. */
-export async function etagOf(latin1: string): Promise<string> {
+export async function computeEtag(latin1: string): Promise<string> {
   const hash = createHash('sha256');
   for (let at = 0; at < latin1.length; at += HASH_SLICE_BYTES) {
     if (at > 0) await setImmediate();
@@ -39,12 +39,12 @@ export async function etagOf(latin1: string): Promise<string> {
  *
  * @throws HttpError 400 for a malformed header in a write, because ignoring it could overwrite a value.
  */
-export function preconditionsOf(context: Context<HttpEnv>): Preconditions | null {
-  const [ifMatch, ifNoneMatch] = [tagsOf(context, 'if-match'), tagsOf(context, 'if-none-match')];
+export function parsePreconditions(context: Context<HttpEnv>): Preconditions | null {
+  const [ifMatch, ifNoneMatch] = [parseTags(context, 'if-match'), parseTags(context, 'if-none-match')];
   return ifMatch === null && ifNoneMatch === null ? null : { ifMatch, ifNoneMatch };
 }
 
-function tagsOf(context: Context<HttpEnv>, header: 'if-match' | 'if-none-match'): TagList {
+function parseTags(context: Context<HttpEnv>, header: 'if-match' | 'if-none-match'): TagList {
   const text = context.env.incoming.headers[header];
   if (text === undefined) return null;
   if (text === '*') return text;
@@ -72,7 +72,7 @@ export function failedHeader(
  */
 export function isNotModified(context: Context<HttpEnv>, etag: string): boolean {
   context.header('etag', etag);
-  const preconditions = preconditionsOf(context);
+  const preconditions = parsePreconditions(context);
   const failed = preconditions === null ? null : failedHeader(preconditions, { exists: true, etag });
   if (failed === 'if-match') throw preconditionFailed('none');
   return failed !== null;

@@ -3,7 +3,7 @@ import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 /** An oversized body is read and discarded up to this size, because most clients read no response until they have sent the whole body. */
-const MAX_PASSED_BYTES = 1024 * 1024 * 1024;
+const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
 
 /**
  * Reads a request's body, with or without a `content-length`. A missing body is empty.
@@ -12,14 +12,14 @@ const MAX_PASSED_BYTES = 1024 * 1024 * 1024;
  */
 export async function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<Buffer> {
   const announced = Number(context.req.header('content-length') ?? 0);
-  if (announced > MAX_PASSED_BYTES) throw endless(context, maxBytes);
+  if (announced > MAX_DISCARDED_BYTES) throw tooLargeToDrain(context, maxBytes);
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   // A web stream is iterable on every supported Node.js, although its type does not declare that.
   const body = context.req.raw.body as AsyncIterable<Uint8Array> | null;
   for await (const chunk of body ?? []) {
     bytes += chunk.length;
-    if (bytes > MAX_PASSED_BYTES) throw endless(context, maxBytes);
+    if (bytes > MAX_DISCARDED_BYTES) throw tooLargeToDrain(context, maxBytes);
     if (bytes > maxBytes) chunks.length = 0;
     else chunks.push(chunk);
   }
@@ -27,7 +27,7 @@ export async function readBody(context: Context<HttpEnv>, maxBytes: number): Pro
   return Buffer.concat(chunks, bytes);
 }
 
-function endless(context: Context<HttpEnv>, maxBytes: number): HttpError {
+function tooLargeToDrain(context: Context<HttpEnv>, maxBytes: number): HttpError {
   // Close the connection instead of reading the rest of the body.
   context.header('connection', 'close');
   return tooLarge(maxBytes);

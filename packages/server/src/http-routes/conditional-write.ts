@@ -11,7 +11,7 @@ import {
 } from '@smalti/keyspace';
 import { HttpError, toHttpError } from '../http-requests/http-error.ts';
 import {
-  etagOf,
+  computeEtag,
   failedHeader,
   type Preconditions,
   preconditionFailed,
@@ -61,13 +61,15 @@ export async function writeIf(
     return result;
   }
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    await preparing(deps.readBarrier());
+    await awaitBeforeWrite(deps.readBarrier());
     const current = deps.machine.conditionOn(key);
-    const resource = await resourceOf(current);
+    const resource = await toResource(current);
     // RFC 9110, section 13.2.1: preconditions are ignored if the request would get 404 without them.
     const passes = (write.op === 'del' && !resource.exists) || failedHeader(preconditions, resource) === null;
     if (!passes && !deps.isNumbered) throw preconditionFailed('not-applied');
-    const conditions = passes ? await preparing(unchanged(current, deps)) : [never(key)];
+    const conditions = passes
+      ? await awaitBeforeWrite(unchangedConditions(current, deps))
+      : [falseCondition(key)];
     const result = await deps.execute({ op: 'transaction', conditions, steps: passes ? [write] : [] });
     if (result.kind === 'results' && result.results[0] !== undefined) return result.results[0];
     if (deps.isNumbered) throw preconditionFailed('not-applied');
@@ -82,19 +84,23 @@ function singleCommand({ ifMatch, ifNoneMatch }: Preconditions, write: KeyWrite)
   return ifMatch === null && ifNoneMatch === '*' && write.op === 'set' ? { ...write, when: 'nx' } : null;
 }
 
-async function resourceOf(current: KvCondition): Promise<Resource> {
+async function toResource(current: KvCondition): Promise<Resource> {
   if (!('held' in current)) return { exists: true, etag: null };
   const { held } = current;
-  return held === null ? { exists: false, etag: null } : { exists: true, etag: await etagOf(textOf(held)) };
+  return held === null
+    ? { exists: false, etag: null }
+    : { exists: true, etag: await computeEtag(textOf(held)) };
 }
 
 /** Returns conditions that hold only while the key is unchanged. */
-async function unchanged(current: KvCondition, deps: ConditionalWriteDeps): Promise<KvCondition[]> {
+async function unchangedConditions(current: KvCondition, deps: ConditionalWriteDeps): Promise<KvCondition[]> {
   if (conditionBytes(current) <= MAX_COMPARED_BYTES) return [current];
   try {
     const guarded = await deps.guard();
     // The guard detects changes made after its own log entry, and this check detects earlier changes.
-    return deps.machine.holds(current) ? guardConditions([current.key], guarded) : [never(current.key)];
+    return deps.machine.holds(current)
+      ? guardConditions([current.key], guarded)
+      : [falseCondition(current.key)];
   } catch (error) {
     // The gateway refuses `guard` commands before state machine version 4, and when memory is full.
     if (error instanceof SmaltiError && ['REJECTED', 'OUT_OF_MEMORY'].includes(error.code)) return [current];
@@ -103,12 +109,12 @@ async function unchanged(current: KvCondition, deps: ConditionalWriteDeps): Prom
 }
 
 /** Returns a condition that is always false: no lease has the token 0. */
-function never(key: string): KvCondition {
+function falseCondition(key: string): KvCondition {
   return { key, member: '', token: 0 };
 }
 
 /** Waits for a step that precedes the write. If that step fails, the write was certainly not applied. */
-async function preparing<T>(step: Promise<T>): Promise<T> {
+async function awaitBeforeWrite<T>(step: Promise<T>): Promise<T> {
   try {
     return await step;
   } catch (error) {

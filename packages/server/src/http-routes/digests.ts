@@ -10,7 +10,7 @@ export interface Digest {
 }
 
 /** A digest that callers wait for, or that is being computed. */
-interface Sought {
+interface PendingDigest {
   callers: number;
   /** The running computation. It is set from the moment the index is applied until the digest is known. */
   work: Promise<Digest> | null;
@@ -18,7 +18,7 @@ interface Sought {
 
 /** The maximum numbers of cached digests and of pending indices. */
 const MAX_CACHED_DIGESTS = 256;
-const MAX_SOUGHT = 256;
+const MAX_PENDING = 256;
 /** Digests that are requested without an index use at most 1/`TIME_SHARE_DIVISOR` of the time. */
 const TIME_SHARE_DIVISOR = 10;
 
@@ -29,12 +29,12 @@ const SLICE_MS = 4;
 /** Computes digests of the state, one at a time and once per index. */
 export class Digests {
   readonly #service: NodeService;
-  readonly #known = new Map<number, Digest>();
-  readonly #sought = new Map<number, Sought>();
+  readonly #cache = new Map<number, Digest>();
+  readonly #pending = new Map<number, PendingDigest>();
   #latest: Promise<Digest | null> | null = null;
   #newest: Digest | null = null;
   /** The earliest start time for the next digest that was requested without an index. */
-  #restUntil = 0;
+  #nextStartAt = 0;
   #work: Promise<unknown> = Promise.resolve();
 
   constructor(service: NodeService) {
@@ -46,7 +46,7 @@ export class Digests {
    * result may be for a slightly older state, which its `index` identifies.
    */
   latest(): Promise<Digest | null> {
-    this.#latest ??= this.#now().finally(() => {
+    this.#latest ??= this.#digestCurrentState().finally(() => {
       this.#latest = null;
     });
     return this.#latest;
@@ -59,22 +59,22 @@ export class Digests {
    * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`; `BAD_OPTION` if the state machine has no snapshots.
    */
   async at(group: AnyGroup, index: number, timeoutMs: number): Promise<Digest> {
-    const known = this.#known.get(index);
+    const known = this.#cache.get(index);
     if (known !== undefined) return known;
-    if (this.#sought.size >= MAX_SOUGHT && !this.#sought.has(index)) {
+    if (this.#pending.size >= MAX_PENDING && !this.#pending.has(index)) {
       throw new SmaltiError(
         'OVERLOADED',
-        `too many digest requests: ${MAX_SOUGHT} other indices are already pending`,
+        `too many digest requests: ${MAX_PENDING} other indices are already pending`,
       );
     }
     const until = performance.now() + timeoutMs;
-    const sought = this.#seek(index);
-    sought.callers += 1;
+    const pending = this.#pendingAt(index);
+    pending.callers += 1;
     try {
       // The first caller starts the computation for all callers. After that, the state machine may move past the index.
       const begin = () => ({ work: this.#begin(index) });
-      const work = sought.work ?? (await group.at(index, begin, { timeoutMs })).work;
-      return await within(
+      const work = pending.work ?? (await group.at(index, begin, { timeoutMs })).work;
+      return await withTimeout(
         work,
         until,
         `timed out after ${timeoutMs} ms waiting for the digest at index ${index}`,
@@ -82,19 +82,19 @@ export class Digests {
     } catch (error) {
       throw error instanceof SmaltiError ? withTrouble(error, group) : error;
     } finally {
-      sought.callers -= 1;
-      this.#leave(index, sought);
+      pending.callers -= 1;
+      this.#dropIfUnused(index, pending);
     }
   }
 
-  async #now(): Promise<Digest | null> {
+  async #digestCurrentState(): Promise<Digest | null> {
     for (;;) {
       const { group } = this.#service;
       if (group === null || !isSnapshotStateMachine(this.#service.machine)) return null;
       const index = group.status().applied.index;
-      const known = this.#known.get(index);
+      const known = this.#cache.get(index);
       if (known !== undefined) return known;
-      if (this.#newest !== null && performance.now() < this.#restUntil) return this.#newest;
+      if (this.#newest !== null && performance.now() < this.#nextStartAt) return this.#newest;
       try {
         return await group.at(index, () => this.#begin(index));
       } catch (error) {
@@ -105,29 +105,29 @@ export class Digests {
     }
   }
 
-  #seek(index: number): Sought {
-    const sought = this.#sought.get(index) ?? { callers: 0, work: null };
-    this.#sought.set(index, sought);
-    return sought;
+  #pendingAt(index: number): PendingDigest {
+    const pending = this.#pending.get(index) ?? { callers: 0, work: null };
+    this.#pending.set(index, pending);
+    return pending;
   }
 
-  #leave(index: number, { callers, work }: Sought): void {
-    if (callers === 0 && work === null) this.#sought.delete(index);
+  #dropIfUnused(index: number, { callers, work }: PendingDigest): void {
+    if (callers === 0 && work === null) this.#pending.delete(index);
   }
 
   /** Takes a snapshot of the state and queues the computation of its digest. The state machine must be at exactly `index`. */
   #begin(index: number): Promise<Digest> {
-    const sought = this.#seek(index);
-    if (sought.work !== null) return sought.work;
-    const capture = captureOf(this.#service);
-    sought.work = this.#enqueue(async () => ({ index, sha256: await capture.digest() }))
+    const pending = this.#pendingAt(index);
+    if (pending.work !== null) return pending.work;
+    const capture = takeSnapshot(this.#service);
+    pending.work = this.#enqueue(async () => ({ index, sha256: await capture.digest() }))
       .then((digest) => this.#remember(digest))
       .finally(() => {
         capture.release();
-        sought.work = null;
-        this.#leave(index, sought);
+        pending.work = null;
+        this.#dropIfUnused(index, pending);
       });
-    return sought.work;
+    return pending.work;
   }
 
   /** Runs computations one at a time, because concurrent ones would only block the event loop longer. */
@@ -138,7 +138,7 @@ export class Digests {
         return await work();
       } finally {
         const ended = performance.now();
-        this.#restUntil = ended + (TIME_SHARE_DIVISOR - 1) * (ended - began);
+        this.#nextStartAt = ended + (TIME_SHARE_DIVISOR - 1) * (ended - began);
       }
     });
     this.#work = result.catch(() => {});
@@ -146,18 +146,18 @@ export class Digests {
   }
 
   #remember(digest: Digest): Digest {
-    this.#known.set(digest.index, digest);
+    this.#cache.set(digest.index, digest);
     if (this.#newest === null || digest.index > this.#newest.index) this.#newest = digest;
-    for (const oldest of this.#known.keys()) {
-      if (this.#known.size <= MAX_CACHED_DIGESTS) break;
-      this.#known.delete(oldest);
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size <= MAX_CACHED_DIGESTS) break;
+      this.#cache.delete(oldest);
     }
     return digest;
   }
 }
 
 /** Takes a snapshot of a node's state machine in O(1). */
-function captureOf(service: NodeService): { digest(): Promise<string>; release(): void } {
+function takeSnapshot(service: NodeService): { digest(): Promise<string>; release(): void } {
   if (isKeyspace(service.machine)) return service.machine.capture();
   const machine: AnyStateMachine = checkedMachineOf(service);
   if (!isSnapshotStateMachine(machine)) {
@@ -165,10 +165,10 @@ function captureOf(service: NodeService): { digest(): Promise<string>; release()
     throw new SmaltiError('BAD_OPTION', text);
   }
   const snapshot = machine.createSnapshot(service.group?.status().machineVersion.inForce ?? 1);
-  return { digest: () => digestOf(snapshot), release: () => snapshot.release() };
+  return { digest: () => computeDigest(snapshot), release: () => snapshot.release() };
 }
 
-async function digestOf(snapshot: Snapshot): Promise<string> {
+async function computeDigest(snapshot: Snapshot): Promise<string> {
   const hash = createHash('sha256');
   let sliceEnd = performance.now() + SLICE_MS;
   for (let at = 0; at < snapshot.length; at += BATCH_ITEMS) {
@@ -182,7 +182,7 @@ async function digestOf(snapshot: Snapshot): Promise<string> {
 }
 
 /** @throws SmaltiError `TIMEOUT` if `performance.now()` reaches `until` first. */
-function within<T>(work: Promise<T>, until: number, text: string): Promise<T> {
+function withTimeout<T>(work: Promise<T>, until: number, text: string): Promise<T> {
   return new Promise((resolve, reject) => {
     const late = (): void => reject(new SmaltiError('TIMEOUT', text));
     const timer = setTimeout(late, Math.max(until - performance.now(), 0));

@@ -8,7 +8,7 @@ import { type Context, Hono } from 'hono';
 import { handleOf, openGroup } from '../http-requests/group-handles.ts';
 import { badRequest, HttpError } from '../http-requests/http-error.ts';
 import { invalidParameter, wholeNumber } from '../http-requests/parameters.ts';
-import { etagOf, isNotModified, preconditionsOf } from '../http-requests/preconditions.ts';
+import { computeEtag, isNotModified, parsePreconditions } from '../http-requests/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { readBody } from '../http-requests/read-body.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
@@ -29,20 +29,20 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
   });
 
   app.get(`${KEY_PATH}*`, async (context) => {
-    const key = keyOf(context);
+    const key = parseKey(context);
     const { signal } = context.req.raw;
-    const consistency = consistencyOf(context);
+    const consistency = parseConsistency(context);
     const handle = handleOf(context, await openGroup(service));
     const answer = await traced(context, service, 'get', () =>
       handle.query({ op: 'get', key }, consistency, { signal }),
     );
     const { result, at, ageMs } = answer;
-    mark(context, at);
+    setPositionHeaders(context, at);
     if (ageMs !== null) context.header('smalti-age-ms', String(ageMs));
     if (result.kind === 'error') throw wrongType();
     if (result.kind !== 'value') throw unexpected(result);
     if (result.value === null) throw notFound();
-    if (isNotModified(context, await etagOf(result.value))) return context.body(null, 304);
+    if (isNotModified(context, await computeEtag(result.value))) return context.body(null, 304);
     context.header('content-type', 'application/octet-stream');
     // A HEAD response has no body from which to derive the length.
     context.header('content-length', String(result.value.length));
@@ -51,7 +51,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
   });
 
   app.put(`${KEY_PATH}*`, async (context) => {
-    const key = keyOf(context);
+    const key = parseKey(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
     // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole value.
     if (context.req.header('content-range') !== undefined) {
@@ -59,12 +59,12 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     }
     const plain = { when: 'always', expiry: 'never', get: false } as const;
     await write(context, service, key, { op: 'set', key, value, ...plain });
-    context.header('etag', await etagOf(value));
+    context.header('etag', await computeEtag(value));
     return context.body(null, 204);
   });
 
   app.delete(`${KEY_PATH}*`, async (context) => {
-    const key = keyOf(context);
+    const key = parseKey(context);
     const result = await write(context, service, key, { op: 'del', keys: [key] });
     if (result.kind === 'integer' && result.value === 0) throw notFound();
     return context.body(null, 204);
@@ -107,11 +107,11 @@ async function write(
   key: string,
   command: KeyWrite,
 ): Promise<KvResult> {
-  const [preconditions, number] = [preconditionsOf(context), numberOf(context)];
+  const [preconditions, number] = [parsePreconditions(context), parseSequence(context)];
   const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
   const execute = async (sent: KvCommand): Promise<KvResult> => {
     const { result, at } = await traced(context, service, command.op, () => handle.execute(sent, number));
-    mark(context, at);
+    setPositionHeaders(context, at);
     return result;
   };
   if (preconditions === null) return await execute(command);
@@ -135,7 +135,7 @@ function traced<Answer extends { readonly at: Cursor }>(
 }
 
 /** Returns the request's client session and sequence number, if it has them. A resent request is then applied only once. */
-function numberOf(context: Context<HttpEnv>): CommandOptions {
+function parseSequence(context: Context<HttpEnv>): CommandOptions {
   const session = context.req.header('smalti-session');
   if (session === undefined) return {};
   const sequence = headerNumber(context, 'smalti-number') ?? 0;
@@ -151,12 +151,12 @@ function headerNumber(context: Context<HttpEnv>, name: string): number | null {
 }
 
 /** Sets the headers with the log position of the response. */
-function mark(context: Context<HttpEnv>, at: Cursor): void {
+function setPositionHeaders(context: Context<HttpEnv>, at: Cursor): void {
   context.header('smalti-index', String(at.index));
   context.header('smalti-term', String(at.term));
 }
 
-export function keyOf(context: Context<HttpEnv>): string {
+export function parseKey(context: Context<HttpEnv>): string {
   return decodeKey(context.req.path.slice(KEY_PATH.length));
 }
 
@@ -164,7 +164,7 @@ export function keyOf(context: Context<HttpEnv>): string {
  * Parses the read consistency. `strong`, the default, is linearizable, and `weak` reads the local state. `maxAge` reads the local
  * state if it is known to be at most that many milliseconds old, and is otherwise strong.
  */
-function consistencyOf(context: Context<HttpEnv>): Consistency {
+function parseConsistency(context: Context<HttpEnv>): Consistency {
   const maxAge = context.req.query('maxAge');
   const named = context.req.query('consistency');
   if (maxAge !== undefined) {

@@ -4,7 +4,7 @@ import type { Listing } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
 import { checkWeakRead } from '../http-requests/group-handles.ts';
-import { idsOf, nameOf, notFoundText, stateOf } from '../http-requests/job-parameters.ts';
+import { notFoundText, parseJobIds, parseName, parseState } from '../http-requests/job-parameters.ts';
 import { binaryParameter, wholeNumber } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
@@ -28,7 +28,7 @@ const MAX_ROWS_PER_PAGE = 100;
 /** Describes what a listing lacks at older state machine versions. Each text applies to its version and to those before it. */
 type Limitations = readonly (readonly [version: number, text: string])[];
 
-const OF_QUEUES: Limitations = [
+const QUEUE_LIMITATIONS: Limitations = [
   [3, 'running jobs count as delayed, throughput is not measured, and only dead jobs can be changed'],
   [4, 'a job whose delay or lease has ended counts as waiting only after the next write'],
 ];
@@ -79,22 +79,22 @@ export function listingRoutes(service: KvService, access: Access, token: string 
     });
   };
 
-  list('/queues', OF_QUEUES, (context, from) => queuePage(from, binaryParameter(context, 'after')));
+  list('/queues', QUEUE_LIMITATIONS, (context, from) => queuePage(from, binaryParameter(context, 'after')));
   list('/queues/attention', [], (context, from) => attentionPage(from, binaryParameter(context, 'after')));
-  list('/jobs', OF_QUEUES, (context, from) => {
-    const name = nameOf(context, 'queue');
-    const [id] = idsOf(context, 1) ?? [];
+  list('/jobs', QUEUE_LIMITATIONS, (context, from) => {
+    const name = parseName(context, 'queue');
+    const [id] = parseJobIds(context, 1) ?? [];
     if (id !== undefined) return singleJobPage(from, name, id);
     const [state, after] = [
-      stateOf(context, JOB_STATES) ?? 'waiting',
+      parseState(context, JOB_STATES) ?? 'waiting',
       binaryParameter(context, 'after') ?? '',
     ];
-    return jobPage(from, name, state, after, limitOf(context, 'jobs'));
+    return jobPage(from, name, state, after, parseLimit(context, 'jobs'));
   });
   list('/batches', [[5, 'batches need version 6']], (context, from) => {
     const name = binaryParameter(context, 'batch');
-    if (name !== null) return singleBatchPage(from, { name, run: runOf(context, 'run') ?? 0 });
-    return batchPage(from, runOf(context, 'after'), limitOf(context, 'batches'));
+    if (name !== null) return singleBatchPage(from, { name, run: parseRun(context, 'run') ?? 0 });
+    return batchPage(from, parseRun(context, 'after'), parseLimit(context, 'batches'));
   });
   list(
     '/schedules',
@@ -106,9 +106,9 @@ export function listingRoutes(service: KvService, access: Access, token: string 
       schedulePage(from, binaryParameter(context, 'after'), binaryParameter(context, 'schedule')),
   );
   list('/stored-schedules', [[4, 'stored schedules need version 5']], (context, from) =>
-    storedSchedulePage(from, nameOf(context, 'queue'), {
+    storedSchedulePage(from, parseName(context, 'queue'), {
       after: binaryParameter(context, 'after'),
-      count: limitOf(context, 'schedules'),
+      count: parseLimit(context, 'schedules'),
       only: binaryParameter(context, 'schedule'),
     }),
   );
@@ -118,12 +118,12 @@ export function listingRoutes(service: KvService, access: Access, token: string 
   return app;
 }
 
-function runOf(context: Context<HttpEnv>, name: string): number | null {
+function parseRun(context: Context<HttpEnv>, name: string): number | null {
   const text = context.req.query(name);
   return text === undefined ? null : wholeNumber(name, text, Number.MAX_SAFE_INTEGER, 'the run of a batch');
 }
 
-function limitOf(context: Context<HttpEnv>, rows: string): number {
+function parseLimit(context: Context<HttpEnv>, rows: string): number {
   const limit = context.req.query('limit') ?? String(DEFAULT_ROWS_PER_PAGE);
   return Math.max(1, wholeNumber('limit', limit, MAX_ROWS_PER_PAGE, `the number of ${rows}`));
 }

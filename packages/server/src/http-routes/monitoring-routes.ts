@@ -68,16 +68,16 @@ function eventView(event: GroupEvent): Record<string, unknown> {
   return {
     time,
     type,
-    ...Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, plain(value)])),
+    ...Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, toPlainData(value)])),
   };
 }
 
-function plain(value: unknown): unknown {
+function toPlainData(value: unknown): unknown {
   if (value instanceof SmaltiError) return { code: value.code, message: value.message };
   if (value instanceof Map) return Object.fromEntries(value);
-  if (Array.isArray(value)) return value.map(plain);
+  if (Array.isArray(value)) return value.map(toPlainData);
   if (typeof value !== 'object' || value === null) return value;
   const fields = Object.entries(value);
   if (fields.length === 2 && 'index' in value && 'term' in value) return value.index;
-  return Object.fromEntries(fields.map(([name, field]) => [name, plain(field)]));
+  return Object.fromEntries(fields.map(([name, field]) => [name, toPlainData(field)]));
 }

@@ -11,7 +11,7 @@ import {
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { HttpError, notReady, onlyGet } from '../http-requests/http-error.ts';
-import { timeoutOf, wholeNumber } from '../http-requests/parameters.ts';
+import { parseTimeout, wholeNumber } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { type Digest, Digests } from './digests.ts';
 
@@ -55,9 +55,9 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
       digest = await digests.latest();
     } else {
       const index = wholeNumber('digest', wanted, Number.MAX_SAFE_INTEGER, 'the index of a log entry');
-      digest = await digests.at(group, index, timeoutOf(context));
+      digest = await digests.at(group, index, parseTimeout(context));
     }
-    return context.json({ ...statusOf(service, digest), ...backups });
+    return context.json({ ...buildStatus(service, digest), ...backups });
   });
 
   for (const path of ['/healthz', '/readyz', '/status'])
@@ -109,7 +109,7 @@ interface NodeFacts {
   readonly digest: Digest | null;
 }
 
-function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Record<string, unknown> {
+function buildStatus(service: NodeService, digest: Digest | null): NodeFacts & Record<string, unknown> {
   const { group, node } = service;
   if (group === null) throw notReady();
   const { committed, applied, sync, checkpoints, ...status } = group.status();

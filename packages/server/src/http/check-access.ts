@@ -4,10 +4,10 @@ import type { Context, MiddlewareHandler } from 'hono';
 import { isToken } from '../http-requests/admin-token.ts';
 import { HttpError } from '../http-requests/http-error.ts';
 import type { HttpEnv } from '../http-requests/raw-path.ts';
-import { KEY_PATH, keyOf } from '../http-routes/kv-routes.ts';
+import { KEY_PATH, parseKey } from '../http-routes/kv-routes.ts';
 
 /** The health checks of orchestrators and load balancers need no password, and expose no data. */
-const HEALTH: ReadonlySet<string> = new Set(['/healthz', '/readyz']);
+const HEALTH_PATHS: ReadonlySet<string> = new Set(['/healthz', '/readyz']);
 /** The only user is `default`. Some clients send an empty name. */
 const USERS: ReadonlySet<string> = new Set(['default', '']);
 const BEARER = /^Bearer /i;
@@ -21,11 +21,11 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
     const { remoteAddress } = context.env.incoming.socket;
     const isOpen = !access.needsPassword && !access.keepsOut(remoteAddress);
     const { method, path } = context.req;
-    if (isOpen || HEALTH.has(path) || (method === 'OPTIONS' && path === '/')) return await next();
+    if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return await next();
     const authorization = context.req.header('authorization') ?? '';
     const given = passwordIn(authorization);
     if (given !== null && (access.isPassword(given) || isToken(given, adminToken))) return await next();
-    if (!access.needsPassword) throw keptOut();
+    if (!access.needsPassword) throw protectedModeError();
     let why = given === null ? 'is missing' : 'is wrong';
     if (given !== null && access.tickets !== null && BEARER.test(authorization)) {
       const ticket = await Ticket.validate(access.tickets, given, Date.now()).catch(
@@ -59,7 +59,7 @@ function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
     const text = `a ticket allows only requests for ${KEY_PATH}{key} without a client session: send a password instead`;
     throw new HttpError(403, 'DENIED', text, 'not-applied');
   }
-  ticket.require(method === 'GET' || method === 'HEAD' ? 'read' : 'write', keyOf(context));
+  ticket.require(method === 'GET' || method === 'HEAD' ? 'read' : 'write', parseKey(context));
 }
 
 /**
@@ -80,7 +80,7 @@ function passwordIn(header: string): string | null {
   return colon >= 0 && USERS.has(pair.slice(0, colon)) ? pair.slice(colon + 1) : '';
 }
 
-function keptOut(): HttpError {
+function protectedModeError(): HttpError {
   return new HttpError(
     403,
     'PROTECTED_MODE',

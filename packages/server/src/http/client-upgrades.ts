@@ -61,9 +61,9 @@ export class ClientUpgrades {
     });
   }
 
-  /** See {@link ClientEndpoint.makeRoom}. */
-  makeRoom(): boolean {
-    return this.#endpoint?.makeRoom() ?? false;
+  /** See {@link ClientEndpoint.evictUnserved}. */
+  evictUnserved(): boolean {
+    return this.#endpoint?.evictUnserved() ?? false;
   }
 
   drain(): void {

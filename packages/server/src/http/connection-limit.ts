@@ -36,11 +36,11 @@ export class ConnectionLimit {
   /**
    * Counts a connection as a client WebSocket from now on. Returns false if it is refused.
    *
-   * @param makeRoom is called at the limit. It returns true if it has closed another client's socket.
+   * @param evictUnserved is called at the limit. It returns true if it has closed another client's socket.
    */
-  admitClient(socket: Socket, makeRoom: () => boolean): boolean {
+  admitClient(socket: Socket, evictUnserved: () => boolean): boolean {
     if (this.hasRefused(socket)) return false;
-    if (this.#clients >= this.#maxConnections && !makeRoom()) {
+    if (this.#clients >= this.#maxConnections && !evictUnserved()) {
       this.refused += 1;
       refuseConnection(socket, tooMany(), false);
       return false;

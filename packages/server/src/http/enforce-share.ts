@@ -4,7 +4,7 @@ import { gatewayOf, type KvService, type Ticket } from '@smalti/node/internal';
 import type { Context, MiddlewareHandler } from 'hono';
 import { clientAborted, HttpError } from '../http-requests/http-error.ts';
 import type { HttpEnv } from '../http-requests/raw-path.ts';
-import { keyOf } from '../http-routes/kv-routes.ts';
+import { parseKey } from '../http-routes/kv-routes.ts';
 import { HANDSHAKE_MS, HTTP_REQUEST_MS, transferMs } from '../shares/costs.ts';
 import type { Shares } from '../shares/shares.ts';
 import { Tenant } from '../shares/tenant.ts';
@@ -49,7 +49,7 @@ export function enforceShare(
     if (context.req.method === 'PUT')
       return Math.min(Number(context.req.header('content-length') ?? maxValueBytes), maxValueBytes);
     const result =
-      context.req.method === 'GET' ? service.machine.query({ op: 'strlen', key: keyOf(context) }) : null;
+      context.req.method === 'GET' ? service.machine.query({ op: 'strlen', key: parseKey(context) }) : null;
     return result?.kind === 'integer' ? Number(result.value) : 0;
   };
 
@@ -59,7 +59,7 @@ export function enforceShare(
     const tenant = tenantOf(context, ticket);
     const { incoming, outgoing } = context.env;
     const waitEnd = shares.clock.now() + MAX_WAIT_MS;
-    while (!(tenant.hasTime && tenant.hasRoom('bodyBytes'))) {
+    while (!(tenant.hasTime && tenant.hasCapacity('bodyBytes'))) {
       if (shares.clock.now() >= waitEnd)
         throw overloaded(context, 'sends too many requests: try again later');
       const timers: Timer[] = [];

@@ -50,9 +50,9 @@ const REQUEST_TIMEOUT_MS = 60_000;
 /** Load balancers keep idle connections for 60 s. If the node closed a connection first, a request sent at that moment would get a 502. */
 const KEEP_ALIVE_MS = 75_000;
 /** How often the header and request timeouts are checked. With Node's default, they can fire 30 s late. */
-const CHECK_MS = 1_000;
+const TIMEOUT_CHECK_MS = 1_000;
 /** How long a client has to send one more request when the server stops, in milliseconds. */
-const LEAVING_MS = 100;
+const DRAIN_GRACE_MS = 100;
 
 /** The HTTP server of a node: keys and values, health and status, the admin API and the dashboard. */
 export class HttpServer {
@@ -84,12 +84,12 @@ export class HttpServer {
       headersTimeout: HEADERS_TIMEOUT_MS,
       requestTimeout: REQUEST_TIMEOUT_MS,
       keepAliveTimeout: KEEP_ALIVE_MS,
-      connectionsCheckingInterval: CHECK_MS,
+      connectionsCheckingInterval: TIMEOUT_CHECK_MS,
       // The listener rejects a request without a Host header itself, with an error code.
       requireHostHeader: false,
     };
     const serve = serializeRequests((request, response) => {
-      if (this.#responses.begins(response)) void listener(request, response);
+      if (this.#responses.register(response)) void listener(request, response);
     });
     this.#server = createServer(options, (request, response) => {
       if (connectionLimit.hasRefused(request.socket)) return;
@@ -102,7 +102,7 @@ export class HttpServer {
     this.#connections = connectionLimit;
     this.#clients = new ClientUpgrades(service, logger, access, shares, served);
     this.#server.on('upgrade', (request, socket: Socket, head) => {
-      if (connectionLimit.admitClient(socket, () => this.#clients.makeRoom()))
+      if (connectionLimit.admitClient(socket, () => this.#clients.evictUnserved()))
         this.#clients.accept(request, socket, head);
     });
     refuseMalformed(this.#server);
@@ -130,14 +130,14 @@ export class HttpServer {
    * closes idle connections. Resolves when all have closed, or after `maxMs`.
    */
   async drain(maxMs: number): Promise<void> {
-    this.#responses.leave();
+    this.#responses.beginDrain();
     this.#clients.drain();
     let late: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, maxMs);
     });
     // Closing an idle connection can race with a request, whose client would then not know the outcome.
-    if (this.#closed === null && (await this.#isConnected())) await pause(Math.min(LEAVING_MS, maxMs));
+    if (this.#closed === null && (await this.#isConnected())) await pause(Math.min(DRAIN_GRACE_MS, maxMs));
     this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#tlsAcceptor?.close();
     await Promise.race([this.#closed, over]);
@@ -191,23 +191,23 @@ function needsTls(): string {
 class ResponseDrain {
   readonly #inFlight = new Set<ServerResponse>();
   readonly #ending = new WeakSet<Socket>();
-  #leaving = false;
+  #isDraining = false;
 
   /**
    * Registers a request before it starts. Returns false if an earlier response closes the connection, in which case the request must not
    * run.
    */
-  begins(response: ServerResponse): boolean {
+  register(response: ServerResponse): boolean {
     if (this.#ending.has(response.req.socket)) return false;
     this.#inFlight.add(response);
     response.once('close', () => this.#inFlight.delete(response));
-    if (this.#leaving) this.#isLast(response);
+    if (this.#isDraining) this.#isLast(response);
     return true;
   }
 
   /** Makes each response from now on the last of its connection. */
-  leave(): void {
-    this.#leaving = true;
+  beginDrain(): void {
+    this.#isDraining = true;
     for (const response of this.#inFlight) this.#isLast(response);
   }
 

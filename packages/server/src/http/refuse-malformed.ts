@@ -13,7 +13,7 @@ const REFUSALS: ReadonlyMap<string, readonly [ContentfulStatusCode, string]> = n
 export function refuseMalformed(server: Server): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     // Send nothing if the client is gone, or if a response is in progress, which a second response would corrupt.
-    if (error.code === 'ECONNRESET' || !socket.writable || started(socket)) {
+    if (error.code === 'ECONNRESET' || !socket.writable || hasResponseStarted(socket)) {
       socket.destroy();
       return;
     }
@@ -35,7 +35,7 @@ export function malformed(error: unknown): Response {
 }
 
 /** Returns true if a response is in progress. Node.js checks the same private field. */
-function started(socket: object): boolean {
+function hasResponseStarted(socket: object): boolean {
   const { _httpMessage: answer } = socket as {
     readonly _httpMessage?: { readonly headersSent: boolean } | null;
   };

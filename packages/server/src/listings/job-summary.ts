@@ -1,7 +1,7 @@
 import { createdAt, formatJobId, type JobView } from '@smalti/keyspace/wire';
 import { storedText } from '@smalti/node/internal';
 import type { Excerpt, JobSummary } from '@smalti/node/view';
-import { named } from './queue-summary.ts';
+import { nameFields } from './queue-summary.ts';
 
 const MAX_REASON_BYTES = 4_096;
 const MAX_STACK_LENGTH = 16_384;
@@ -31,25 +31,25 @@ export function jobSummary(
     createdAt: createdAt(id) - leadMs,
     dueAt: state === 'delayed' && after === undefined ? at : null,
     endedAt: state === 'delayed' ? null : at,
-    data: payload === null ? null : excerptOf(payload, maxBytes),
-    progress: progress ? excerptOf(progress, maxBytes) : null,
-    result: result ? excerptOf(result, maxBytes) : null,
+    data: payload === null ? null : toExcerpt(payload, maxBytes),
+    progress: progress ? toExcerpt(progress, maxBytes) : null,
+    result: result ? toExcerpt(result, maxBytes) : null,
     reason: reason ? storedText(reason.slice(0, MAX_REASON_BYTES)) : null,
-    stack: error ? stackOf(objectIn(error)) : null,
+    stack: error ? joinStacks(parseObject(error)) : null,
     errors: (view.errors ?? []).map((each) => ({
       attempt: each.attempt,
       at: each.time - leadMs,
       reason: storedText(each.reason),
     })),
     cancelling: view.isCancelling === true,
-    batch: batch ? { ...batch, ...named(batch.name) } : null,
-    after: after ? { ...after, ...named(after.name) } : null,
+    batch: batch ? { ...batch, ...nameFields(batch.name) } : null,
+    after: after ? { ...after, ...nameFields(after.name) } : null,
     startBy: view.startBy === undefined ? null : view.startBy - leadMs,
   };
 }
 
 /** Parses a JSON object that a client has stored. Anything else yields an empty object. */
-export function objectIn(stored: string): Readonly<Record<string, unknown>> {
+export function parseObject(stored: string): Readonly<Record<string, unknown>> {
   try {
     return Object(JSON.parse(storedText(stored)));
   } catch {
@@ -61,7 +61,7 @@ export function stringOr(value: unknown, otherwise = ''): string {
   return typeof value === 'string' ? value : otherwise;
 }
 
-export function excerptOf(stored: string, maxBytes: number): Excerpt {
+export function toExcerpt(stored: string, maxBytes: number): Excerpt {
   const start = Buffer.from(stored.slice(0, maxBytes), 'latin1');
   const size = { bytes: stored.length, truncated: stored.length > maxBytes };
   try {
@@ -74,7 +74,7 @@ export function excerptOf(stored: string, maxBytes: number): Excerpt {
 }
 
 /** Joins the stacks of a `JobError` and of its nested errors. Any client can store an error, so its shape is not trusted. */
-function stackOf(error: unknown): string | null {
+function joinStacks(error: unknown): string | null {
   const pending = [error];
   const texts: string[] = [];
   for (let at = 0; at < Math.min(pending.length, MAX_ERRORS_SHOWN); at++) {

@@ -22,8 +22,8 @@ import type {
   ScheduleListing,
   StoredScheduleListing,
 } from '@smalti/node/view';
-import { excerptOf, jobSummary } from './job-summary.ts';
-import { named, queueSummary } from './queue-summary.ts';
+import { jobSummary, toExcerpt } from './job-summary.ts';
+import { nameFields, queueSummary } from './queue-summary.ts';
 import { scheduleFacts } from './schedule-summary.ts';
 
 /* Each function reads one page of the local state, with work that does not depend on the number of jobs or keys. Names and cursors are latin1. */
@@ -50,7 +50,7 @@ export interface StoredJobs extends JobPage {
 }
 
 export async function queuePage(from: PageSource, after: string | null): Promise<Page<QueueListing>> {
-  const { views, next } = pageOf<QueueView>(from.machine, { op: 'queues', after, scheduled: false });
+  const { views, next } = readPage<QueueView>(from.machine, { op: 'queues', after, scheduled: false });
   const workers = await from.workers(views);
   return { queues: views.map((view) => queueSummary(view, from.leadMs, workers)), next };
 }
@@ -72,7 +72,7 @@ export async function schedulePage(
 ): Promise<Page<ScheduleListing>> {
   const { views, next } =
     only === null
-      ? pageOf<QueueView>(from.machine, { op: 'queues', after, scheduled: true })
+      ? readPage<QueueView>(from.machine, { op: 'queues', after, scheduled: true })
       : { views: [queueView(from.machine, SCHEDULE_QUEUE_PREFIX + only)], next: null };
   const workers = await from.workers(views);
   const schedules = views.flatMap((view) => {
@@ -101,7 +101,7 @@ export function storedSchedulePage(
     return {
       ...facts,
       paused: record.isPaused === true,
-      data: excerptOf(payloads[at] ?? '', only === null ? LISTED_DATA_BYTES : SINGLE_DATA_BYTES),
+      data: toExcerpt(payloads[at] ?? '', only === null ? LISTED_DATA_BYTES : SINGLE_DATA_BYTES),
     };
   });
   return {
@@ -125,13 +125,13 @@ export function singleBatchPage(from: PageSource, batch: RunReference): Page<Bat
 }
 
 function batchSummary({ leadMs }: PageSource, view: BatchView): BatchSummary {
-  return { ...view, ...named(view.name), createdAt: view.createdAt - leadMs };
+  return { ...view, ...nameFields(view.name), createdAt: view.createdAt - leadMs };
 }
 
 export function lockPage({ machine, leadMs }: PageSource, after: string | null): Page<LockListing> {
-  const { views, next } = pageOf<LockView>(machine, { op: 'locks', after });
+  const { views, next } = readPage<LockView>(machine, { op: 'locks', after });
   const locks = views.map(({ name, holders, ...counts }) => ({
-    ...named(name),
+    ...nameFields(name),
     ...counts,
     waitingSince: counts.waitingSince === null ? null : counts.waitingSince - leadMs,
     holders: holders.map(({ token, note, until }) => ({
@@ -207,7 +207,7 @@ function declaredSchedule({ time, leadMs }: PageSource, { name, schedule }: Queu
 }
 
 /** The state machine marks the end of a listing with an empty page, so this function reads one page ahead. */
-function pageOf<View extends { readonly name: string }>(
+function readPage<View extends { readonly name: string }>(
   machine: KvMachine,
   query: Extract<KvQuery, { op: 'queues' | 'locks' }>,
 ): { readonly views: readonly View[]; readonly next: string | null } {

@@ -10,7 +10,7 @@ import type { Named, QueueSummary } from '@smalti/node/view';
 export function queueSummary(view: QueueView, leadMs: number, workers: ClusterWorkers | null): QueueSummary {
   const { name, waiting, delayed, running, dead, oldestWaitingAt, bytes, settings } = view;
   return {
-    ...named(name),
+    ...nameFields(name),
     waiting,
     delayed,
     running,
@@ -27,6 +27,6 @@ export function queueSummary(view: QueueView, leadMs: number, workers: ClusterWo
   };
 }
 
-export function named(stored: string): Named {
+export function nameFields(stored: string): Named {
   return { name: storedText(stored), encodedName: percentEncoded(stored) };
 }

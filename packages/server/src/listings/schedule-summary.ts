@@ -1,8 +1,8 @@
 import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace/wire';
 import { storedText } from '@smalti/node/internal';
 import type { RunSummary, ScheduleFacts } from '@smalti/node/view';
-import { objectIn, stringOr } from './job-summary.ts';
-import { named } from './queue-summary.ts';
+import { parseObject, stringOr } from './job-summary.ts';
+import { nameFields } from './queue-summary.ts';
 
 /** A schedule is overdue when its next occurrence is this late. */
 const OVERDUE_MS = 60_000;
@@ -18,10 +18,10 @@ export function scheduleFacts(
   time: number,
   leadMs: number,
 ): ScheduleFacts {
-  const { expression, timeZone, overlap } = objectIn(spec);
+  const { expression, timeZone, overlap } = parseObject(spec);
   const nextAt = next?.[0] ?? null;
   return {
-    ...named(name),
+    ...nameFields(name),
     expression: stringOr(expression),
     timeZone: stringOr(timeZone),
     nextAt,

@@ -22,8 +22,8 @@ export class ClientMemory {
   readonly #holders: Iterable<MemoryHolder>;
   readonly #logger: Logger;
   readonly #now: () => number;
-  #sum = 0;
-  #ended = 0;
+  #totalBytes = 0;
+  #closedCount = 0;
   #warnedAt = Number.NEGATIVE_INFINITY;
 
   /** @param limit in bytes. */
@@ -41,8 +41,8 @@ export class ClientMemory {
 
   /** Records that a connection's memory has changed by `by` bytes, and enforces the limit. */
   changed(by: number): void {
-    this.#sum += by;
-    if (by > 0) while (this.#sum > this.#limit && this.#endLargest());
+    this.#totalBytes += by;
+    if (by > 0) while (this.#totalBytes > this.#limit && this.#endLargest());
   }
 
   /** Closes the largest connection. Returns false if none holds any memory. */
@@ -52,7 +52,7 @@ export class ClientMemory {
     if (largest === null) return false;
     const { client, held } = largest;
     largest.destroy();
-    this.#ended++;
+    this.#closedCount++;
     this.#warn(client, held);
     return true;
   }
@@ -62,7 +62,7 @@ export class ClientMemory {
     this.#warnedAt = this.#now();
     this.#logger.warn(
       'closing client connections: their pending requests, transactions and unread replies together exceed maxClientBytes',
-      { limit: this.#limit, client, held, ended: this.#ended },
+      { limit: this.#limit, client, held, ended: this.#closedCount },
     );
   }
 }

@@ -2,9 +2,9 @@ import { feedMonitors } from './commands/monitor.ts';
 import { refuseWhileSubscribed } from './commands/pubsub.ts';
 import { notePurpose } from './commands/sentinel.ts';
 import { TABLE } from './commands/table.ts';
-import { queue, spoil } from './commands/transactions.ts';
+import { abortTransaction, queue } from './commands/transactions.ts';
 import { type Call, type ClientCall, word } from './context/command.ts';
-import { NO_AUTH, refusalOf } from './execution/refusals.ts';
+import { findRefusal, NO_AUTH } from './execution/refusals.ts';
 import { unsupportedCommand } from './execution/unsupported.ts';
 import { failure } from './protocol/reply.ts';
 
@@ -13,7 +13,7 @@ import { failure } from './protocol/reply.ts';
  * browser can reach. Every request that a page can make starts with `POST` or has a `Host:` header before any line that the page
  * controls.
  */
-const HTTP: ReadonlySet<string> = new Set(['post', 'host:']);
+const HTTP_WORDS: ReadonlySet<string> = new Set(['post', 'host:']);
 
 /** Starts a request. Returns its reply or error if that is known immediately, and otherwise null. */
 export function runCommand(call: ClientCall): string | null {
@@ -29,7 +29,7 @@ export function runCommand(call: ClientCall): string | null {
   const { connection } = call;
   call.command = command;
   connection.lastCommand = command.name;
-  const refusal = refusalOf(call, command) ?? refuseWhileSubscribed(call, name);
+  const refusal = findRefusal(call, command) ?? refuseWhileSubscribed(call, name);
   if (refusal !== null) return refuseCommand(call, refusal);
   call.accepted = true;
   notePurpose(connection, name);
@@ -40,7 +40,9 @@ export function runCommand(call: ClientCall): string | null {
 
 /** Refuses a request with `reply` without running it. An open transaction is aborted. */
 export function refuseCommand(call: Call, reply: string): string {
-  return call.connection.transaction.open ? spoil(call, word(call, 0).toLowerCase(), reply) : reply;
+  return call.connection.transaction.open
+    ? abortTransaction(call, word(call, 0).toLowerCase(), reply)
+    : reply;
 }
 
 /** Returns Redis's message for an unknown command, with up to 128 characters of its arguments. */
@@ -54,7 +56,7 @@ function unknownCommand(words: readonly string[]): string {
 
 /** Closes the connection if the request is a line of HTTP, as Redis does. Returns the error reply, or null for other requests. */
 function refuseHttp(call: Call, name: string): string | null {
-  if (!HTTP.has(name)) return null;
+  if (!HTTP_WORDS.has(name)) return null;
   const { server, client, service } = call.connection;
   server.httpWarning.report(client);
   call.hangUp();

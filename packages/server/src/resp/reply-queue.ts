@@ -30,25 +30,25 @@ export interface ReplyQueueOwner {
 /** Queues a connection's replies, which become ready in any order, so that they are sent in request order. */
 export class ReplyQueue {
   readonly #owner: ReplyQueueOwner;
-  #places: Place[] = [];
+  #slots: ReplySlot[] = [];
   #head = 0;
   /** The bytes, or declared weights, of unanswered requests, plus the bytes of unsent replies. */
   #bytes = 0;
-  #held = 0;
+  #heldBytes = 0;
   #unanswered = 0;
   #pushedBytes = 0;
   /** The streamed replies that have not finished, each with the function that stops watching its snapshot. */
   readonly #streams = new Map<StreamedReply, () => void>();
   #closed = false;
   /** The blocking request that holds back later ones, and the function that stops it. */
-  #waiting: { readonly place: Place; readonly stop: (reason: StopReason) => void } | null = null;
+  #waiting: { readonly slot: ReplySlot; readonly stop: (reason: StopReason) => void } | null = null;
 
   constructor(owner: ReplyQueueOwner) {
     this.#owner = owner;
   }
 
   get length(): number {
-    return this.#places.length - this.#head;
+    return this.#slots.length - this.#head;
   }
 
   get bytes(): number {
@@ -65,7 +65,7 @@ export class ReplyQueue {
    * values with the state.
    */
   get held(): number {
-    return this.#held + this.#pushedBytes + (this.nextStream?.memory ?? 0);
+    return this.#heldBytes + this.#pushedBytes + (this.nextStream?.memory ?? 0);
   }
 
   /** The memory of the push messages that wait to be sent. */
@@ -75,7 +75,7 @@ export class ReplyQueue {
 
   /** The next reply to send, if it is streamed. */
   get nextStream(): StreamedReply | null {
-    return this.#places[this.#head]?.stream ?? null;
+    return this.#slots[this.#head]?.stream ?? null;
   }
 
   /** True while a streamed reply is sent or waits. */
@@ -84,7 +84,7 @@ export class ReplyQueue {
   }
 
   /** True while a request is blocked. */
-  get waits(): boolean {
+  get isBlocked(): boolean {
     return this.#waiting !== null;
   }
 
@@ -95,7 +95,7 @@ export class ReplyQueue {
 
   /** Makes the blocked request reply now. It replies with `error`, or as if it had timed out if `error` is null. */
   unblock(error: string | null): void {
-    if (this.#waiting !== null) this.#waiting.place.timeoutError = error;
+    if (this.#waiting !== null) this.#waiting.slot.timeoutError = error;
     this.stop('unblocked');
   }
 
@@ -104,12 +104,12 @@ export class ReplyQueue {
    * @param isLastDeferred is true if the last request has not started yet. The message then goes ahead of that request too.
    */
   push(message: string, isLastDeferred: boolean): void {
-    const place = new Place(this, [], 0, MESSAGE_OVERHEAD_BYTES + message.length);
-    place.pushed = true;
-    place.text = message;
-    this.#pushedBytes += place.held;
-    if (this.waits || isLastDeferred) this.#places.splice(-1, 0, place);
-    else this.#places.push(place);
+    const slot = new ReplySlot(this, [], 0, MESSAGE_OVERHEAD_BYTES + message.length);
+    slot.pushed = true;
+    slot.text = message;
+    this.#pushedBytes += slot.held;
+    if (this.isBlocked || isLastDeferred) this.#slots.splice(-1, 0, slot);
+    else this.#slots.push(slot);
     this.#owner.replied();
   }
 
@@ -118,26 +118,26 @@ export class ReplyQueue {
     let bytes = 0;
     for (const each of words) bytes += each.length;
     const held = bytes + WORD_OVERHEAD * words.length;
-    const place = new Place(this, words, bytes, held);
+    const slot = new ReplySlot(this, words, bytes, held);
     const { state } = this.#owner;
-    place.muted = state.replyMode !== 'on';
+    slot.muted = state.replyMode !== 'on';
     if (state.replyMode === 'skip') state.replyMode = 'on';
     this.#bytes += bytes;
-    this.#held += held;
-    if (this.#places.length === 0) this.#places = [place];
-    else this.#places.push(place);
+    this.#heldBytes += held;
+    if (this.#slots.length === 0) this.#slots = [slot];
+    else this.#slots.push(slot);
     this.#unanswered++;
-    return place;
+    return slot;
   }
 
   /** Returns the next piece of {@link nextStream}. After the last one, {@link take} goes on with the replies behind it. */
   takePiece(): string {
-    const place = this.#places[this.#head];
-    if (place?.stream == null) return '';
-    const next = place.stream.pieces.next();
+    const slot = this.#slots[this.#head];
+    if (slot?.stream == null) return '';
+    const next = slot.stream.pieces.next();
     if (next.done !== true) return next.value;
-    this.#release(place.stream);
-    place.stream = null;
+    this.#release(slot.stream);
+    slot.stream = null;
     return '';
   }
 
@@ -157,50 +157,50 @@ export class ReplyQueue {
   take(enough: number): string {
     let text = '';
     while (text.length < enough) {
-      const place = this.#places[this.#head];
-      if (place === undefined || place.text === null || place.stream !== null) break;
-      text += place.text;
-      this.#bytes -= place.bytes;
-      if (place.pushed) this.#pushedBytes -= place.held;
+      const slot = this.#slots[this.#head];
+      if (slot === undefined || slot.text === null || slot.stream !== null) break;
+      text += slot.text;
+      this.#bytes -= slot.bytes;
+      if (slot.pushed) this.#pushedBytes -= slot.held;
       this.#head++;
     }
-    if (this.#head === this.#places.length) {
-      this.#places = [];
+    if (this.#head === this.#slots.length) {
+      this.#slots = [];
       this.#head = 0;
     } else if (this.#head > 1_024) {
-      this.#places = this.#places.slice(this.#head);
+      this.#slots = this.#slots.slice(this.#head);
       this.#head = 0;
     }
     return text;
   }
 
-  /** The connection that owns this queue. Only {@link Place} uses this getter. */
+  /** The connection that owns this queue. Only {@link ReplySlot} uses this getter. */
   get owner(): ReplyQueueOwner {
     return this.#owner;
   }
 
-  /** Called by a {@link Place} (a reply slot) when its size has changed by `more` bytes. */
-  grown(more: number): void {
+  /** Called by a {@link ReplySlot} when its size has changed by `more` bytes. */
+  onResized(more: number): void {
     this.#bytes += more;
   }
 
-  /** Called by a {@link Place} (a reply slot) when its request blocks. */
-  hold(place: Place, stop: (reason: StopReason) => void): void {
-    this.#waiting = { place, stop };
+  /** Called by a {@link ReplySlot} when its request blocks. */
+  hold(slot: ReplySlot, stop: (reason: StopReason) => void): void {
+    this.#waiting = { slot, stop };
   }
 
-  /** Called by a {@link Place} (a reply slot) when its reply is ready. */
-  filled(place: Place): void {
-    if (this.#waiting?.place === place) this.#waiting = null;
-    this.#held -= place.held;
+  /** Called by a {@link ReplySlot} when its reply is ready. */
+  onReplyReady(slot: ReplySlot): void {
+    if (this.#waiting?.slot === slot) this.#waiting = null;
+    this.#heldBytes -= slot.held;
     this.#unanswered--;
-    if (place.stream !== null) this.#streams.set(place.stream, this.#owner.watchSnapshot(place.stream));
+    if (slot.stream !== null) this.#streams.set(slot.stream, this.#owner.watchSnapshot(slot.stream));
     if (this.#closed) this.close();
-    if (place.stream !== null || this.#places[this.#head] === place) this.#owner.replied();
+    if (slot.stream !== null || this.#slots[this.#head] === slot) this.#owner.replied();
   }
 }
 
-class Place implements ClientCall {
+class ReplySlot implements ClientCall {
   command: RespCommand | null = null;
   accepted = false;
   /**
@@ -241,7 +241,7 @@ class Place implements ClientCall {
   }
 
   weigh(bytes: number): void {
-    if (this.text === null) this.#count(bytes);
+    if (this.text === null) this.#resize(bytes);
   }
 
   hold(stop: (reason: StopReason) => void): void {
@@ -263,21 +263,21 @@ class Place implements ClientCall {
       return;
     }
     // Check the command before the reply, because inspecting a long reply flattens its string.
-    if (this.#decides() && isFailure(text)) this.hangUp();
+    if (this.#closesIfRefused() && isFailure(text)) this.hangUp();
     this.#record(text);
     if (this.muted) stream?.release();
     this.text = this.muted ? '' : text;
     this.stream = this.muted ? null : stream;
-    this.#count(this.stream === null ? this.text.length : Math.max(this.bytes, STREAM_BYTES));
+    this.#resize(this.stream === null ? this.text.length : Math.max(this.bytes, STREAM_BYTES));
     this.words = [];
-    this.#queue.filled(this);
+    this.#queue.onReplyReady(this);
   }
 
   /**
    * Returns true if a refusal must close the connection. An unauthenticated client is exempt: all its commands fail, and it may
    * still log in.
    */
-  #decides(): boolean {
+  #closesIfRefused(): boolean {
     return this.connection.authenticated && endsWhenRefused(this.words, this.connection.transaction.open);
   }
 
@@ -286,7 +286,7 @@ class Place implements ClientCall {
     const { command, connection } = this;
     const { stats, slowLog } = connection.server;
     const failed = text.length <= MAX_INSPECTED_BYTES && isFailure(text);
-    if (failed) stats.errorReplied(text);
+    if (failed) stats.recordError(text);
     if (command === null) return;
     if (!this.accepted) {
       stats.rejected(command.name);
@@ -294,12 +294,12 @@ class Place implements ClientCall {
     }
     const now = performance.now();
     const ms = now - (this.#startedAt ?? now);
-    stats.called(command.name, ms, failed, now);
+    stats.recordCall(command.name, ms, failed, now);
     slowLog.record(command.name, this.words, ms, connection);
   }
 
-  #count(bytes: number): void {
-    this.#queue.grown(bytes - this.bytes);
+  #resize(bytes: number): void {
+    this.#queue.onResized(bytes - this.bytes);
     this.bytes = bytes;
   }
 

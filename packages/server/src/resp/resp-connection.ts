@@ -11,7 +11,7 @@ import { scheduleStep } from './execution/time-slices.ts';
 import { LOADING } from './execution/writes.ts';
 import type { RespLimits } from './protocol/limits.ts';
 import { failure, type StreamedReply } from './protocol/reply.ts';
-import { ProtocolError, RespParser, STRANGER_LIMITS } from './protocol/resp-parser.ts';
+import { PRE_AUTH_LIMITS, ProtocolError, RespParser } from './protocol/resp-parser.ts';
 import { ReaderProbe } from './reader-probe.ts';
 import { ReplyQueue, type ReplyQueueOwner } from './reply-queue.ts';
 import type { Flushable, TurnFlusher } from './turn-flusher.ts';
@@ -54,20 +54,20 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** Null until a pop is answered after the client has ended its input. */
   #probe: ReaderProbe | null = null;
   /** True while the socket's write buffer is full. */
-  #full = false;
+  #isSocketFull = false;
   #readAheadTimer: NodeJS.Timeout | undefined;
   #readsAhead = false;
-  #marked = false;
+  #isFlushDue = false;
   /** True if the connection should close as soon as a reply is sent and no request remains in flight. */
-  #leaving = false;
+  #isDraining = false;
   #answered = false;
   /** True if only the requests of a transaction that has begun are still started. */
   #closesAfterTransaction = false;
   /** A request that waits for the log to open. Later requests wait behind it. */
-  #early: ClientCall | null = null;
+  #deferredCall: ClientCall | null = null;
   #opening = false;
   /** A request that changes the protocol version. It waits until the earlier replies are encoded, and later requests wait behind it. */
-  #switching: ClientCall | null = null;
+  #protocolSwitch: ClientCall | null = null;
   /** The number of calls of {@link pause} that have not been resumed. */
   #pauses = 0;
   /** True if no more requests are read. The connection closes once all replies are sent. */
@@ -102,7 +102,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#read();
     });
     socket.on('drain', () => {
-      this.#full = false;
+      this.#isSocketFull = false;
       this.#clearTimers();
       this.flush();
     });
@@ -118,7 +118,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#replies.stop('gone');
       this.#replies.close();
       this.#clearTimers();
-      this.#weigh(0);
+      this.#reportMemory(0);
     });
   }
 
@@ -139,7 +139,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   get blocked(): boolean {
-    return this.#replies.waits;
+    return this.#replies.isBlocked;
   }
 
   get held(): number {
@@ -154,7 +154,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
    * request that arrives anyway is not started, so the client can safely resend it to another node.
    */
   leave(): void {
-    this.#leaving = true;
+    this.#isDraining = true;
   }
 
   /** Stops reading, and closes the connection once the requests in flight are answered. */
@@ -201,9 +201,9 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   push(message: string): void {
     if (this.#closing || this.#socket.destroyed) return;
-    this.#replies.push(message, this.#switching !== null);
+    this.#replies.push(message, this.#protocolSwitch !== null);
     if (this.#replies.pushedBytes <= MAX_PUSHED_BYTES) {
-      this.#weigh(this.held);
+      this.#reportMemory(this.held);
       return;
     }
     this.#logger.warn('closed a Redis connection: the client does not keep up with its messages', {
@@ -220,7 +220,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   destroy(): void {
     this.#socket.destroy();
-    this.#weigh(0);
+    this.#reportMemory(0);
   }
 
   watchSnapshot({ source }: StreamedReply): () => void {
@@ -239,16 +239,16 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   replied(): void {
-    if (this.#marked) return;
-    this.#marked = true;
-    this.#flusher.mark(this);
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    this.#flusher.schedule(this);
   }
 
   /** Sends as many ready replies as the socket accepts, and then continues reading. */
   flush(): void {
-    this.#marked = false;
+    this.#isFlushDue = false;
     if (this.#ended || this.#socket.destroyed) return;
-    while (!this.#full && !this.#isProbing) {
+    while (!this.#isSocketFull && !this.#isProbing) {
       const text = this.#replies.take(WRITE_BYTES);
       if (text === '') break;
       if (this.#probe?.isNeeded) void this.#probe.run(text, (rest) => this.#endProbe(rest));
@@ -276,14 +276,14 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   #write(text: string): void {
-    this.#answered = this.#leaving;
+    this.#answered = this.#isDraining;
     this.bytesWritten += text.length;
-    this.#full = !this.#socket.write(text, 'latin1');
-    if (this.#full) this.#readAheadTimer ??= setTimeout(() => this.#readAhead(), READ_AHEAD_AFTER_MS);
+    this.#isSocketFull = !this.#socket.write(text, 'latin1');
+    if (this.#isSocketFull) this.#readAheadTimer ??= setTimeout(() => this.#readAhead(), READ_AHEAD_AFTER_MS);
   }
 
   #continueStreams(): void {
-    if (this.#full) this.#stallTimer ??= setTimeout(() => this.#closeStalled(), MAX_STALL_MS);
+    if (this.#isSocketFull) this.#stallTimer ??= setTimeout(() => this.#closeStalled(), MAX_STALL_MS);
     else if (this.#replies.nextStream !== null) scheduleStep(this.#sendPiece);
   }
 
@@ -336,17 +336,17 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     const { batcher } = this.state;
     batcher.begin();
     try {
-      const switching = this.#switching;
+      const switching = this.#protocolSwitch;
       if (switching !== null && this.#replies.unanswered === 1) {
-        this.#switching = null;
+        this.#protocolSwitch = null;
         this.#start(switching, false);
       }
       while (!this.#closing && !this.#stalled() && !this.#waits()) {
-        const early = this.#early;
-        const call = early ?? this.#next();
+        const early = this.#deferredCall;
+        const call = early ?? this.#nextCall();
         if (call === null) break;
-        this.#early = null;
-        if (this.#replies.unanswered > 1 && changesProtocol(call)) this.#switching = call;
+        this.#deferredCall = null;
+        if (this.#replies.unanswered > 1 && changesProtocol(call)) this.#protocolSwitch = call;
         else this.#start(call, early !== null);
       }
     } catch (error) {
@@ -355,11 +355,11 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#replies.add([]).reply(failure(`ERR Protocol error: ${error.message}`));
     } finally {
       this.#reading = false;
-      batcher.end(this.#parser.between && this.#replies.unanswered === batcher.size);
+      batcher.end(this.#parser.isBetweenRequests && this.#replies.unanswered === batcher.size);
     }
     if ((this.#stalled() || this.#hasEnough()) && !this.#closing && !this.#readsAhead) this.#socket.pause();
     else if (this.#socket.isPaused()) this.#socket.resume();
-    this.#weigh(this.held);
+    this.#reportMemory(this.held);
   }
 
   #start(call: ClientCall, hasAwaitedGroup: boolean): void {
@@ -369,15 +369,15 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     else if (reply !== null) call.reply(reply);
   }
 
-  #weigh(held: number): void {
+  #reportMemory(held: number): void {
     const by = held - this.#reportedBytes;
     if (by === 0) return;
     this.#reportedBytes = held;
     this.#memory.changed(by);
   }
 
-  #next(): ClientCall | null {
-    this.#parser.limits = this.state.authenticated ? this.#limits : STRANGER_LIMITS;
+  #nextCall(): ClientCall | null {
+    this.#parser.limits = this.state.authenticated ? this.#limits : PRE_AUTH_LIMITS;
     const words = this.#parser.next();
     if (words === null) return null;
     this.commands++;
@@ -387,7 +387,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   /** Defers a request that has had no effect yet. It is retried once the log is open, or the wait has timed out. */
   #awaitGroup(call: ClientCall): void {
-    this.#early = call;
+    this.#deferredCall = call;
     this.#opening = true;
     void this.state.service.opened().then(() => {
       this.#opening = false;
@@ -397,15 +397,15 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   /** Returns true if a reply was sent since {@link leave}, and the client is not in the middle of a request or transaction. */
   #isQuiet(): boolean {
-    return this.#answered && this.#parser.between && !this.state.transaction.hasBegun;
+    return this.#answered && this.#parser.isBetweenRequests && !this.state.transaction.hasBegun;
   }
 
   /** While a request blocks or is in a write batch shared with other clients, later requests are buffered but not started. */
   #waits(): boolean {
     return (
-      this.#replies.waits ||
+      this.#replies.isBlocked ||
       this.state.batcher.isShared ||
-      (this.#isPastTransaction() && this.#early === null)
+      (this.#isPastTransaction() && this.#deferredCall === null)
     );
   }
 
@@ -415,9 +415,9 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   #stalled(): boolean {
     return (
-      this.#full ||
+      this.#isSocketFull ||
       this.#opening ||
-      this.#switching !== null ||
+      this.#protocolSwitch !== null ||
       this.#pauses > 0 ||
       this.#replies.length >= this.#limits.maxOutstanding ||
       this.#replies.bytes >= this.#limits.maxOutstandingBytes

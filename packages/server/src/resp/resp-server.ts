@@ -33,10 +33,10 @@ import { RespConnection } from './resp-connection.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 
 /** How long a stopping server keeps serving a client that is idle or always has requests in flight, in milliseconds. */
-const LEAVING_MS = 100;
+const DRAIN_GRACE_MS = 100;
 
 /** The reply to a remote client in protected mode, modelled on Redis's. */
-const PROTECTED = failure(
+const PROTECTED_MODE_REPLY = failure(
   'DENIED this node runs in protected mode, because protected mode is enabled and no password is set: it ' +
     'serves only local clients. Start it with --password-file, or without --protected-mode to serve anyone ' +
     'who can reach it',
@@ -46,7 +46,7 @@ const NEEDS_TLS = failure(
   'ERR this port accepts only TLS connections: use a rediss:// URL, or redis-cli --tls',
 );
 
-const SUMMED = ['commands', 'bytesRead', 'bytesWritten'] as const;
+const TRAFFIC_COUNTERS = ['commands', 'bytesRead', 'bytesWritten'] as const;
 
 /** The Redis server of a node, for RESP2 and RESP3. */
 export class RespServer implements ServerState {
@@ -79,7 +79,7 @@ export class RespServer implements ServerState {
   /** The id of the newest served connection, as `CLIENT ID` returns it. */
   #lastId = 0;
   /** The totals of the closed connections. */
-  readonly #ofClosed = { commands: 0, bytesRead: 0, bytesWritten: 0 };
+  readonly #closedTotals = { commands: 0, bytesRead: 0, bytesWritten: 0 };
   #trafficAtReset: Traffic | null = null;
 
   constructor(
@@ -184,8 +184,8 @@ export class RespServer implements ServerState {
     };
   }
 
-  #total(name: (typeof SUMMED)[number]): number {
-    let total = this.#ofClosed[name];
+  #total(name: (typeof TRAFFIC_COUNTERS)[number]): number {
+    let total = this.#closedTotals[name];
     for (const each of this.#connections) total += each[name];
     return total;
   }
@@ -207,7 +207,7 @@ export class RespServer implements ServerState {
   async drain(maxMs: number): Promise<void> {
     this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const each of this.#connections) each.leave();
-    const busy = setTimeout(() => this.#hangUp(), Math.min(LEAVING_MS, maxMs));
+    const busy = setTimeout(() => this.#hangUp(), Math.min(DRAIN_GRACE_MS, maxMs));
     let late: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, maxMs);
@@ -262,7 +262,7 @@ export class RespServer implements ServerState {
   serve(socket: Socket): void {
     if (this.access.keepsOut(socket.remoteAddress)) {
       this.#refused++;
-      refuseConnection(socket, PROTECTED, false);
+      refuseConnection(socket, PROTECTED_MODE_REPLY, false);
       return;
     }
     const connection = new RespConnection(
@@ -283,7 +283,7 @@ export class RespServer implements ServerState {
       this.#connections.delete(connection);
       this.clients.delete(state.id);
       state.end();
-      for (const name of SUMMED) this.#ofClosed[name] += connection[name];
+      for (const name of TRAFFIC_COUNTERS) this.#closedTotals[name] += connection[name];
     });
   }
 }

@@ -7,26 +7,26 @@ export interface Flushable {
 const MAX_EAGER_CONNECTIONS = 4;
 
 /**
- * Flushes the connections passed to `mark` at the end of the event loop's turn, so that each sends that turn's replies in one write.
+ * Flushes the connections passed to `schedule` at the end of the event loop's turn, so that each sends that turn's replies in one write.
  * With many clients, the delay lets their next commands go to the group first. With only a few, the group has little else to do, so
  * their replies are flushed in a microtask.
  */
 export class TurnFlusher {
-  #marked: Flushable[] = [];
+  #scheduled: Flushable[] = [];
   readonly #flushFew = (): void => {
-    if (this.#marked.length <= MAX_EAGER_CONNECTIONS) this.#flush();
+    if (this.#scheduled.length <= MAX_EAGER_CONNECTIONS) this.#flush();
   };
 
   /** Schedules a flush. A connection calls this at most once between flushes. */
-  mark(each: Flushable): void {
-    if (this.#marked.push(each) > 1) return;
+  schedule(each: Flushable): void {
+    if (this.#scheduled.push(each) > 1) return;
     queueMicrotask(this.#flushFew);
     setImmediate(() => this.#flush());
   }
 
   #flush(): void {
-    const marked = this.#marked;
-    this.#marked = [];
+    const marked = this.#scheduled;
+    this.#scheduled = [];
     for (const each of marked) each.flush();
   }
 }

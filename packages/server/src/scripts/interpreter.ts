@@ -85,7 +85,7 @@ const LONG_JUMP = Symbol('longjmp');
 
 const compiledModules = new Map<string, object>();
 
-const IDLE: LuaHost = { call: () => '_\r\n', setProtocol() {}, log() {}, usedSlice() {} };
+const IDLE_HOST: LuaHost = { call: () => '_\r\n', setProtocol() {}, log() {}, usedSlice() {} };
 
 /**
  * One instance of Redis's Lua 5.1, in a fixed amount of WebAssembly memory. It can reach only its {@link LuaHost}: every system call throws. After
@@ -98,7 +98,7 @@ export class Interpreter {
   readonly #result: number;
   readonly #isSliceOver: (() => boolean) | null;
   readonly #frames: number = 0;
-  #host = IDLE;
+  #host = IDLE_HOST;
   /**
    * A script pauses by returning from all WebAssembly functions (`unwinding`), and continues by calling them again (`rewinding`). That is
    * possible only while it is `running`, and not while an import has called back into the module.
@@ -201,7 +201,7 @@ export class Interpreter {
     const text = memory.toString('latin1', reply + HEAD_BYTES, reply + memory.readUInt32LE(this.#result + 4));
     wasm.free_mem(start);
     wasm.free_mem(reply);
-    this.#host = IDLE;
+    this.#host = IDLE_HOST;
     if (tag !== Tag.bulk && tag !== Tag.null) throw new Error(`the interpreter failed: ${text}`);
     return tag === Tag.bulk ? text : null;
   }
@@ -287,7 +287,7 @@ export class Interpreter {
       // Run the prelude now: when the module asks for its constants, the Lua globals are still writable.
       host_redis_props: (result: number) => {
         const code = `math.randomseed(${randomInt(2 ** 31)}) assert(loadstring(ARGV[1], '=redis'))()`;
-        this.#evaluate(code, [], [PRELUDE], IDLE);
+        this.#evaluate(code, [], [PRELUDE], IDLE_HOST);
         this.#memory.fill(0, result, result + 8);
       },
       host_redis_pcall: (result: number, words: number, bytes: number) => {

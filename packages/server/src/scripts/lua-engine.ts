@@ -63,7 +63,9 @@ export class LuaEngine implements ScriptEngine {
     const shebang = parseShebang(source);
     if (typeof shebang === 'string') return failure(shebang);
     if (this.#compiledBytes > MAX_COMPILED_BYTES) this.#discard();
-    const problem = this.#use((lua) => lua.compile(sha, shebang.code, this.#hostOf(script, host, true)));
+    const problem = this.#withInterpreter((lua) =>
+      lua.compile(sha, shebang.code, this.#createHost(script, host, true)),
+    );
     if (problem !== null) return failure(`ERR Error compiling script (new function): ${problem}`);
     this.#compiled.set(sha, shebang.flags);
     this.#compiledBytes += source.length + COMPILED_OVERHEAD_BYTES;
@@ -73,19 +75,21 @@ export class LuaEngine implements ScriptEngine {
   run(script: Script, host: ScriptHost): string {
     const luaHost = this.#admit(script, host);
     if (typeof luaHost === 'string') return luaHost;
-    return replyOf(
+    return toReply(
       script,
-      this.#use((lua) => lua.run(script.sha, script.keys, script.args, luaHost)),
+      this.#withInterpreter((lua) => lua.run(script.sha, script.keys, script.args, luaHost)),
     );
   }
 
   *#runInSlices(script: Script, host: ScriptHost): Generator<void, string> {
     const luaHost = this.#admit(script, host);
     if (typeof luaHost === 'string') return luaHost;
-    const slices = this.#use((lua) => lua.runInSlices(script.sha, script.keys, script.args, luaHost));
+    const slices = this.#withInterpreter((lua) =>
+      lua.runInSlices(script.sha, script.keys, script.args, luaHost),
+    );
     for (;;) {
-      const { done, value } = this.#use(() => slices.next());
-      if (done) return replyOf(script, value);
+      const { done, value } = this.#withInterpreter(() => slices.next());
+      if (done) return toReply(script, value);
       yield;
     }
   }
@@ -98,11 +102,11 @@ export class LuaEngine implements ScriptEngine {
       if (script.readOnly) return failure('ERR Can not execute a script with write flag using *_ro command.');
       if (host.isFull && !flags.includes('allow-oom')) return failure(OUT_OF_MEMORY.message);
     }
-    return this.#hostOf(script, host, script.readOnly || noWrites);
+    return this.#createHost(script, host, script.readOnly || noWrites);
   }
 
   /** An exception leaves the interpreter in the middle of its work, so the interpreter is then discarded. */
-  #use<Result>(work: (lua: Interpreter) => Result): Result {
+  #withInterpreter<Result>(work: (lua: Interpreter) => Result): Result {
     try {
       this.#interpreter ??= new Interpreter(this.#isSliceOver);
       return work(this.#interpreter);
@@ -122,7 +126,7 @@ export class LuaEngine implements ScriptEngine {
     this.#compiledBytes = 0;
   }
 
-  #hostOf({ sha, db }: Script, host: ScriptHost, readOnly: boolean): LuaHost {
+  #createHost({ sha, db }: Script, host: ScriptHost, readOnly: boolean): LuaHost {
     const client = new ScriptClient(host, db, readOnly);
     let [fuel, messages] = [0, 0];
     return {
@@ -147,7 +151,7 @@ export class LuaEngine implements ScriptEngine {
 }
 
 /** Converts the interpreter's result, which may describe an error, to a reply. */
-function replyOf({ sha, source }: Script, result: string): string {
+function toReply({ sha, source }: Script, result: string): string {
   if (!result.startsWith('E')) return result;
   const space = result.indexOf(' ');
   const line = Number(result.slice(1, space)) || lineOfTailCall(source);

@@ -4,7 +4,7 @@ import { type Call, fitsArity, type Render, type RespCommand } from '../resp/con
 import type { ConnectionState } from '../resp/context/connection-state.ts';
 import { CALL_AGAIN } from '../resp/execution/scan-index.ts';
 import { unsupportedCommand } from '../resp/execution/unsupported.ts';
-import { rendererOf } from '../resp/execution/writes.ts';
+import { defaultRenderer } from '../resp/execution/writes.ts';
 import { DEFAULT_RESP_LIMITS } from '../resp/protocol/limits.ts';
 import { failure, type Protocol, type StreamedReply } from '../resp/protocol/reply.ts';
 
@@ -117,7 +117,7 @@ export class ScriptClient {
         later = typeof reply === 'string' ? reply : this.#beginReply(reply);
       },
       collect(step: KvStep, render: Render) {
-        later = render(host.run(step), rendererOf(call)) ?? later;
+        later = render(host.run(step), defaultRenderer(call)) ?? later;
       },
     };
     return command.run(call) ?? later;

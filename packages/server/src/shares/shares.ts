@@ -83,7 +83,7 @@ export interface Evictable {
 /** An account holds the limits and the current usage of one subject, or of all subjects together. */
 export class Account {
   readonly limits: Readonly<Record<Resource, number>>;
-  readonly used = amountsOf(() => 0);
+  readonly used = mapResources(() => 0);
   readonly time: Bucket;
   /** The small frames that are read although the time is used up. */
   readonly smallFrames = new Bucket(SMALL_FRAME_INTERVAL_MS);
@@ -113,7 +113,7 @@ export class Account {
   }
 }
 
-export function amountsOf(amountOf: (resource: Resource) => number): Record<Resource, number> {
+export function mapResources(amountOf: (resource: Resource) => number): Record<Resource, number> {
   const resources = Object.keys(POOL_LIMITS) as Resource[];
   return Object.fromEntries(resources.map((each) => [each, amountOf(each)])) as Record<Resource, number>;
 }
@@ -141,7 +141,7 @@ export class Shares {
   ) {
     this.clock = clock;
     this.#fraction = ticketSharePercent / 100;
-    const limits = amountsOf((each) =>
+    const limits = mapResources((each) =>
       Math.max(1, Math.floor(POOL_LIMITS[each] * (POOL_LIMITS[each] < 1 ? maxConnections : 1))),
     );
     this.pool = new Account(limits, POOL_TIME_FRACTION, SESSION_BURST / 2, 2 * SESSION_INTERVAL_MS);
@@ -157,7 +157,7 @@ export class Shares {
     const account =
       this.#subjects.get(principal) ??
       new Account(
-        amountsOf((each) => Math.ceil(this.pool.limits[each] * fraction)),
+        mapResources((each) => Math.ceil(this.pool.limits[each] * fraction)),
         POOL_TIME_FRACTION * fraction,
         SUBJECT_SESSION_BURST * fraction,
         SUBJECT_SESSION_INTERVAL_MS / fraction,

@@ -2,10 +2,10 @@ import type { Timer } from '@smalti/core';
 import type { Ticket } from '@smalti/node/internal';
 import {
   type Account,
-  amountsOf,
   BURST_MS,
   type Evictable,
   largestOf,
+  mapResources,
   POLL_MS,
   type Resource,
   type Shares,
@@ -19,7 +19,7 @@ const SMALL_FRAME_BURST = 100;
 
 /** One connection's use of its subject's share. A connection without a limited ticket has no share, and is never held back. */
 export class Tenant implements Evictable {
-  readonly used = amountsOf(() => 0);
+  readonly used = mapResources(() => 0);
   readonly #shares: Shares;
   readonly #evict: () => void;
   #account: Account | null = null;
@@ -54,7 +54,7 @@ export class Tenant implements Evictable {
    * Returns true if a frame of this size may be read now. Frames carry pings and lease renewals, so they are read whatever other subjects
    * do, and a bounded number of small ones even while the subject is in debt.
    */
-  takesFrame(bytes: number): boolean {
+  mayReadFrame(bytes: number): boolean {
     if (this.#account === null || !this.isInDebt) return true;
     const [{ smallFrames }, now] = [this.#account, this.#shares.clock.now()];
     if (bytes > SMALL_FRAME_BYTES || smallFrames.used(now) >= SMALL_FRAME_BURST) return false;
@@ -83,7 +83,7 @@ export class Tenant implements Evictable {
   }
 
   /** Returns true if a resource that callers wait for is below its limits. The last caller may exceed them, so large calls get their turn. */
-  hasRoom(resource: Resource): boolean {
+  hasCapacity(resource: Resource): boolean {
     const [account, { pool }] = [this.#account, this.#shares];
     if (account === null) return true;
     // A subject that uses none of the resource must not wait for ever behind those that take it again at once.

@@ -13,7 +13,7 @@ const WARNING_INTERVAL_MS = 60_000;
  * inspect the node. The third is for refusing HTTP clients with an error. No client gets the last quarter.
  */
 export type ClientKind = 'redis' | 'refused redis' | 'http' | 'nobody';
-const KEPT_FROM: Readonly<Record<ClientKind, number>> = {
+const OFF_LIMITS_SHARE: Readonly<Record<ClientKind, number>> = {
   redis: 1,
   'refused redis': 3 / 4,
   http: 1 / 2,
@@ -36,7 +36,7 @@ export class DescriptorReserve {
 
   /** Returns true if the socket's descriptor is in the part of the reserve that this kind of client may not use. */
   isTouchedBy(socket: Socket, kind: ClientKind): boolean {
-    const kept = Math.min(MAX_RESERVED_DESCRIPTORS, this.#limit * RESERVED_SHARE) * KEPT_FROM[kind];
+    const kept = Math.min(MAX_RESERVED_DESCRIPTORS, this.#limit * RESERVED_SHARE) * OFF_LIMITS_SHARE[kind];
     if (descriptorOf(socket) < this.#limit - kept) return false;
     this.#warn();
     return true;

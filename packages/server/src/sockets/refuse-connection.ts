@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 
 /** How long a client has to read its refusal, in milliseconds. */
-const READ_MS = 200;
+const CLOSE_DELAY_MS = 200;
 
 /**
  * Sends a refusal in the client's protocol, and closes the connection.
@@ -17,6 +17,6 @@ export function refuseConnection(socket: Socket, words: string, atOnce: boolean)
   socket.end(words);
   // Discard the client's input, because closing with unread data sends a reset, which can drop the refusal.
   socket.resume();
-  const timer = setTimeout(() => socket.destroy(), READ_MS);
+  const timer = setTimeout(() => socket.destroy(), CLOSE_DELAY_MS);
   socket.once('close', () => clearTimeout(timer));
 }

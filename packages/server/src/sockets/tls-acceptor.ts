@@ -22,22 +22,22 @@ export interface TlsAcceptorDeps {
 export class TlsAcceptor {
   readonly #tls: NodeTls;
   readonly #deps: TlsAcceptorDeps;
-  readonly #secured: Server;
+  readonly #tlsServer: Server;
   readonly #sockets = new Set<Socket>();
-  readonly #silent = new Map<Socket, () => void>();
+  readonly #awaitingFirstByte = new Map<Socket, () => void>();
 
   constructor(tls: NodeTls, deps: TlsAcceptorDeps) {
     this.#tls = tls;
     this.#deps = deps;
     const { cert, key } = tls.certificate;
     // This server never listens; `accept` passes connections to it.
-    this.#secured = createServer(
+    this.#tlsServer = createServer(
       { cert, key, handshakeTimeout: HANDSHAKE_TIMEOUT_MS, noDelay: true },
       deps.serve,
     );
     // A failed handshake is not logged, because the client gets the more useful error.
-    this.#secured.on('tlsClientError', (_, socket) => socket.destroy());
-    tls.follow((renewed) => this.#secured.setSecureContext({ cert: renewed.cert, key: renewed.key }));
+    this.#tlsServer.on('tlsClientError', (_, socket) => socket.destroy());
+    tls.follow((renewed) => this.#tlsServer.setSecureContext({ cert: renewed.cert, key: renewed.key }));
   }
 
   /** The number of open connections, including those that are being served. */
@@ -53,20 +53,20 @@ export class TlsAcceptor {
       if (first !== null) {
         socket.unshift(first);
         settle();
-        if (first[0] === HANDSHAKE) this.#secured.emit('connection', socket);
-        else this.#plain(socket);
+        if (first[0] === HANDSHAKE) this.#tlsServer.emit('connection', socket);
+        else this.#acceptPlaintext(socket);
       } else if (socket.readableEnded) socket.destroy();
     };
     const timer = setTimeout(() => {
       settle();
-      this.#plain(socket);
+      this.#acceptPlaintext(socket);
     }, this.#deps.firstByteTimeoutMs ?? HANDSHAKE_TIMEOUT_MS);
     const settle = (): void => {
       clearTimeout(timer);
       socket.off('readable', peek);
-      this.#silent.delete(socket);
+      this.#awaitingFirstByte.delete(socket);
     };
-    this.#silent.set(socket, settle);
+    this.#awaitingFirstByte.set(socket, settle);
     socket.on('readable', peek);
     socket.once('close', () => {
       settle();
@@ -76,7 +76,7 @@ export class TlsAcceptor {
 
   /** Closes the connections that have not sent anything yet. */
   close(): void {
-    for (const socket of [...this.#silent.keys()]) socket.destroy();
+    for (const socket of [...this.#awaitingFirstByte.keys()]) socket.destroy();
   }
 
   /** Ends all connections. */
@@ -84,7 +84,7 @@ export class TlsAcceptor {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #plain(socket: Socket): void {
+  #acceptPlaintext(socket: Socket): void {
     if (this.#tls.optional) this.#deps.serve(socket);
     else refuseConnection(socket, this.#deps.refusal, false);
   }

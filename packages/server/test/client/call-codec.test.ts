@@ -23,7 +23,7 @@ import {
   decodeSubject,
   encodeKvResult,
 } from '../../src/client/call-codec.ts';
-import { drawOperations, isQuery, machineWith, type Operation, run, TYPES } from './drawn-operations.ts';
+import { isQuery, machineWith, type Operation, randomOperations, run, TYPES } from './random-operations.ts';
 
 const service = { machine: new KvMachine() } as unknown as NodeService;
 const DIGITS = '9'.repeat(1_000);
@@ -117,10 +117,10 @@ function strictly<T>(decode: (bytes: Uint8Array) => T): (value: unknown) => T | 
 it.each(operations.filter(({ op }) => op !== 'effects'))(
   '$op with a wrong type or size is refused, or runs',
   (row) => {
-    const drawn = drawOperations(row, THOROUGH ? 2 : 1);
-    const asks = isQuery(drawn[0] as Operation);
+    const samples = randomOperations(row, THOROUGH ? 2 : 1);
+    const asks = isQuery(samples[0] as Operation);
     const decode = strictly((bytes) => (asks ? decodeQuery : decodeCommand)(service, bytes) as Operation);
-    const all = drawn.flatMap((each) => [...variantsOf({ ...each, db: 0 })]);
+    const all = samples.flatMap((each) => [...variantsOf({ ...each, db: 0 })]);
     const variants = THOROUGH
       ? all
       : fc.sample(fc.noBias(fc.constantFrom(...all)), { seed: 45, numRuns: 60 });

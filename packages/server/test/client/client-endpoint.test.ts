@@ -65,13 +65,13 @@ const ticketOf = (subject: string) => ({
   ticket: ticketFor({ read: ['*'] }, { subject, expiresAt: Date.now() + 3_600_000 }),
 });
 
-it('makes room for a client by closing a socket that has shown no credential for a second', async () => {
+it('admits a client by closing a socket that has shown no credential for a second', async () => {
   const now = vi.spyOn(processClock, 'now').mockReturnValue(0);
   const { endpoint, connect } = await serve();
   const clients = [await connect({ password: PASSWORD }), await connect()];
-  expect(endpoint.makeRoom()).toBe(false);
+  expect(endpoint.evictUnserved()).toBe(false);
   now.mockReturnValue(1_000);
-  expect([endpoint.makeRoom(), endpoint.makeRoom()]).toEqual([true, false]);
+  expect([endpoint.evictUnserved(), endpoint.evictUnserved()]).toEqual([true, false]);
   expect(clients.map(({ served }) => served.destroyed)).toEqual([false, true]);
 });
 

@@ -13,7 +13,7 @@ const AT = { index: 5, term: 1 };
 const answer = (byte: number) => ({ bytes: Uint8Array.of(byte), at: AT });
 
 /** Sets up a node with default settings. Its machine answers with the length of the query's name, always in the same buffer. */
-function nodeOf(machine: object) {
+function createNode(machine: object) {
   const buffer = new Uint8Array(1);
   const checkedMachine = {
     inner: machine,
@@ -27,7 +27,7 @@ function nodeOf(machine: object) {
     return name.length;
   }
   const watchdog = vi.fn(vmWatchdog());
-  const limiter = QueryLimiter.of({
+  const limiter = QueryLimiter.create({
     service: { machine, checkedMachine } as never,
     group: { query: async (query: GuardedQuery) => query.run(ask), status: () => ({ applied: AT }) } as never,
     clock: { now: () => 0 },
@@ -48,14 +48,14 @@ function nodeOf(machine: object) {
 }
 
 it('hand-written code is not terminated by default', async () => {
-  expect(nodeOf(HAND_WRITTEN).limiter).toBeNull();
-  const { run, watchdog } = nodeOf(WRAPPER);
+  expect(createNode(HAND_WRITTEN).limiter).toBeNull();
+  const { run, watchdog } = createNode(WRAPPER);
   expect(await run(['a', 'ab'])).toEqual([answer(1), answer(2)]);
   expect(watchdog).not.toHaveBeenCalled();
 });
 
 it('a termination fails only the running query, and clears the cache of a paged state', async () => {
-  const { run, watchdog, views } = nodeOf(DEFINED);
+  const { run, watchdog, views } = createNode(DEFINED);
   watchdog.mockImplementationOnce((_, work) => vmWatchdog()(400, work));
   expect(await run(['a', 'spin', 'ab'])).toMatchObject([
     answer(1),
@@ -66,7 +66,7 @@ it('a termination fails only the running query, and clears the cache of a paged 
 });
 
 it('no result of a round counts if the state turns out to be damaged', async () => {
-  const { run, checkReads } = nodeOf(DEFINED);
+  const { run, checkReads } = createNode(DEFINED);
   const error = new Error('damaged');
   checkReads.mockImplementation(() => {
     throw error;
@@ -75,7 +75,7 @@ it('no result of a round counts if the state turns out to be damaged', async () 
 });
 
 it('a query does not read a state from before its barrier', async () => {
-  expect(await nodeOf(DEFINED).run(['a'], AT.index + 1)).toMatchObject([{ error: { code: 'OFFLINE' } }]);
+  expect(await createNode(DEFINED).run(['a'], AT.index + 1)).toMatchObject([{ error: { code: 'OFFLINE' } }]);
 });
 
 it('the watchdog passes on an exception', () => {
@@ -83,7 +83,7 @@ it('the watchdog passes on an exception', () => {
 });
 
 it('a due query fails if an installed checkpoint may contain the next write of its connection', () => {
-  const { limiter } = nodeOf(DEFINED);
+  const { limiter } = createNode(DEFINED);
   const queries = new LimitedQueries(
     limiter as QueryLimiter,
     { wake() {} } as never,

@@ -12,7 +12,7 @@ import { Access } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { beforeAll, onTestFinished } from 'vitest';
 import { ClientConnection, type ClientContext, Shares } from '../../src/internal.ts';
-import { isQuery, type Operation } from './drawn-operations.ts';
+import { isQuery, type Operation } from './random-operations.ts';
 
 export const PASSWORD = 'a password';
 export const TICKET_MS = 60_000;

@@ -3,7 +3,7 @@ import type { TicketGrants } from '@smalti/core';
 import { type KvCommand, operations, touchesOf } from '@smalti/keyspace';
 import { askForWorkers, GRANTS } from '@smalti/node/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { drawOperations, isQuery } from './drawn-operations.ts';
+import { isQuery, randomOperations } from './random-operations.ts';
 import {
   follow,
   member,
@@ -28,12 +28,12 @@ function everyRightOn(pattern: string): TicketGrants {
  * Random operations for every row of the operation table. They use only the names k0 to k7. The read barrier names no key, and is always
  * allowed.
  */
-const DRAWN = operations
+const RANDOM_OPERATIONS = operations
   .filter(({ op }) => op !== 'effects')
-  .flatMap((row) => drawOperations(row, 2))
+  .flatMap((row) => randomOperations(row, 2))
   .filter((each) => touchesOf(each).length > 0);
-const QUERIES = DRAWN.filter(isQuery);
-const STEPS = DRAWN.filter((each) => operations.find(({ op }) => op === each.op)?.step !== false);
+const QUERIES = RANDOM_OPERATIONS.filter(isQuery);
+const STEPS = RANDOM_OPERATIONS.filter((each) => operations.find(({ op }) => op === each.op)?.step !== false);
 const keepLock = { op: 'acquire', name: 'k0', holder: 'h', ttl: 1_000, permits: 1, note: '', when: 'held' };
 const observeQueue = { observe: encodePlain({ op: 'jobs', name: 'k0', after: null, dead: 0 }) };
 
@@ -56,8 +56,8 @@ describe('a ticket with every right on other names', () => {
 
   it('is denied every operation, and the session stays usable', async () => {
     const client = await connect();
-    expect(new Set(DRAWN.map(({ op }) => op)).size).toBe(operations.length - 1);
-    expect(await allowed(client, DRAWN, (each) => client.requestOf(each))).toEqual([]);
+    expect(new Set(RANDOM_OPERATIONS.map(({ op }) => op)).size).toBe(operations.length - 1);
+    expect(await allowed(client, RANDOM_OPERATIONS, (each) => client.requestOf(each))).toEqual([]);
     expect(outcomeOf(await client.call(set('mine')))).toBe('ok');
   });
 
@@ -99,8 +99,8 @@ describe('a ticket with every right on other names', () => {
 it('a ticket with every right on its names is allowed exactly the operations that name them', async () => {
   const client = await RawClient.connect(ticketFor(everyRightOn('k*')));
   await client.openSession();
-  const scoped = DRAWN.filter((each) => touchesOf(each) !== 'all');
-  expect(await allowed(client, DRAWN, (each) => client.requestOf(each))).toEqual(scoped);
+  const scoped = RANDOM_OPERATIONS.filter((each) => touchesOf(each) !== 'all');
+  expect(await allowed(client, RANDOM_OPERATIONS, (each) => client.requestOf(each))).toEqual(scoped);
 });
 
 it('a ticket with the grant all is allowed operations without keys', async () => {

@@ -4,15 +4,15 @@ import { queryJson } from '@smalti/node/internal';
 import { describe, expect, it, vi } from 'vitest';
 import { WorkFixture } from '../support/work-fixture.ts';
 import {
-  drawOperations,
   isQuery,
   machineWith,
   NAMES,
   type Operation,
   type Row,
+  randomOperations,
   run,
   TYPES,
-} from './drawn-operations.ts';
+} from './random-operations.ts';
 
 type Database = Parameters<Row['run']>[0];
 type Use = readonly [right: 'read' | 'write' | 'system' | 'all', key: string];
@@ -72,7 +72,7 @@ const UNSCOPED = operations.filter(({ op }) => op === 'effects');
 const ROWS = operations.filter((row) => !UNSCOPED.includes(row));
 
 it.each(ROWS)('$op uses only the names that its row declares', (row) => {
-  const drawn = drawOperations(row, 20, [...NAMES, 'k*', '1', '2', '3', 'four', 'five', 'nine']).filter(
+  const samples = randomOperations(row, 20, [...NAMES, 'k*', '1', '2', '3', 'four', 'five', 'nine']).filter(
     (each) => touchesOf(each) !== 'all',
   );
   const uses: Use[] = [];
@@ -86,7 +86,7 @@ it.each(ROWS)('$op uses only the names that its row declares', (row) => {
   let used = 0;
   for (const type of TYPES) {
     const machine = machineWith(type);
-    for (const operation of drawn) {
+    for (const operation of samples) {
       uses.length = 0;
       run(machine, operation);
       const streamed = isQuery(operation) ? machine.read(operation as never, true) : null;
@@ -96,7 +96,7 @@ it.each(ROWS)('$op uses only the names that its row declares', (row) => {
     }
   }
   vi.restoreAllMocks();
-  expect(used > 0).toBe(drawn.length > 0);
+  expect(used > 0).toBe(samples.length > 0);
 });
 
 it('the name of a batch does not reach a run of another batch', () => {
@@ -116,7 +116,7 @@ it('the name of a batch does not reach a run of another batch', () => {
 
 it('no fallback uses a name that its operation does not', () => {
   for (const row of ROWS.filter(({ fallback }) => fallback !== undefined)) {
-    for (const operation of drawOperations(row, 5)) {
+    for (const operation of randomOperations(row, 5)) {
       const touches = touchesOf(operation);
       const older = touchesOf(downgrade(operation as KvCommand, 3));
       if (touches !== 'all') expect(touches, row.op).toEqual(expect.arrayContaining([...older]));

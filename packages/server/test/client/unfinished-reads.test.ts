@@ -21,7 +21,7 @@ const rewrite = (key: string): KvCommand => ({
 });
 
 describe('the registry', () => {
-  function bench() {
+  function setUp() {
     const machine = new KvMachine();
     const reads = new UnfinishedReads(machine, () => LIMIT);
     const ended: string[] = [];
@@ -32,7 +32,7 @@ describe('the registry', () => {
   }
 
   it('ends no read whose data is unchanged, is shared with the others, or is small', async () => {
-    const { machine, ended, write, begin } = bench();
+    const { machine, ended, write, begin } = setUp();
     for (const key of ['still', 'busy']) await write(rewrite(key));
     for (let reader = 0; reader < 10; reader++)
       for (const key of ['still', 'busy']) begin(key, machine.read(all(key)));
@@ -50,7 +50,7 @@ describe('the registry', () => {
     ['renamed', [{ op: 'rename', key: 'k', to: 'old', when: 'always' }]],
     ['flushed', [{ op: 'flushall' }]],
   ])('ends the reads of the client with the most, as their data is %s', async (_, commands) => {
-    const { machine, ended, write, begin } = bench();
+    const { machine, ended, write, begin } = setUp();
     const hoarder = {};
     await write(rewrite('k'));
     for (const name of ['modest', 'first', 'second', 'finished']) {
@@ -62,7 +62,7 @@ describe('the registry', () => {
   });
 
   it('ends the reads of ticket holders first, and counts strings for a read of the whole database', async () => {
-    const { machine, ended, write, begin } = bench();
+    const { machine, ended, write, begin } = setUp();
     const setAll = (): KvCommand => ({ op: 'mset', items: [...'0123456789'].map((key) => [key, VALUE]) });
     const backend = {};
     await write(setAll());

@@ -11,7 +11,7 @@ const token = 'the-token-of-the-operator';
 let group: FakeGroup;
 let service: ReturnType<typeof fakeService>;
 let server: HttpServer;
-let here: string;
+let nodeAddress: string;
 let other: Server | null = null;
 
 beforeEach(async () => {
@@ -22,7 +22,7 @@ beforeEach(async () => {
     ['n1', 'voter'],
   ]) {
     const member = { id, role, incarnation: 'ab'.repeat(16), address: `10.0.0.1:${id?.slice(1)}` };
-    group.says.members.push({
+    group.extraStatus.members.push({
       ...member,
       preference: 'normal',
       heard: true,
@@ -31,7 +31,7 @@ beforeEach(async () => {
   }
   service = fakeService(group);
   server = new HttpServer(service, silentLogger, { adminToken: token });
-  here = `127.0.0.1:${await server.listen('127.0.0.1:0')}`;
+  nodeAddress = `127.0.0.1:${await server.listen('127.0.0.1:0')}`;
 });
 
 afterEach(async () => {
@@ -41,7 +41,7 @@ afterEach(async () => {
 });
 
 /** Starts a server that sends `answer` to every client, or disconnects. */
-async function foreign(answer: string): Promise<string> {
+async function startForeignServer(answer: string): Promise<string> {
   other = createServer((socket) => {
     socket.on('error', () => {});
     socket.once('data', () => socket.end(answer));
@@ -53,7 +53,15 @@ async function foreign(answer: string): Promise<string> {
 async function run(command: AdminCommand, changes: Partial<AdminSettings> = {}) {
   let out = '';
   let error = '';
-  const settings = { command, http: [here], token, force: false, timeoutMs: 10_000, json: false, ...changes };
+  const settings = {
+    command,
+    http: [nodeAddress],
+    token,
+    force: false,
+    timeoutMs: 10_000,
+    json: false,
+    ...changes,
+  };
   const code = await runAdmin(settings, {
     out: (text) => (out += text),
     error: (text) => (error += text),
@@ -130,8 +138,8 @@ describe('smalti status on the backups', () => {
     follow('n2');
     const archive = { location: 's3://b/p', ageMs: FAILING.ageMs, error: FAILING.error };
     const body = JSON.stringify({ id: 'n2', role: 'leader', leader: 'n2', term: 2, archive });
-    const old = await foreign(`HTTP/1.1 200 OK\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
-    expect(await lines({ http: [here, old] })).toEqual([FAILURE_LINES[0]]);
+    const old = await startForeignServer(`HTTP/1.1 200 OK\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+    expect(await lines({ http: [nodeAddress, old] })).toEqual([FAILURE_LINES[0]]);
   });
 });
 
@@ -160,7 +168,7 @@ describe('operator output shows', () => {
       'n1 can reach 1 of 3 voters (unreachable: n2, n3): writes through this node fail until it reaches 1 more',
     ],
   ])('the consequence if, of %i voters, %j are unreachable', async (count, silent, line) => {
-    group.says.members = Array.from({ length: count }, (_, i) => {
+    group.extraStatus.members = Array.from({ length: count }, (_, i) => {
       const id = `n${i + 1}`;
       return { id, role: 'voter', incarnation: 'ab', address: `${id}:1`, heard: !silent.includes(id) };
     });
@@ -176,7 +184,11 @@ describe('operator output shows', () => {
     [['n2', 'n3'], '1 of 3 voters are up (down: n2, n3): a majority needs 1 more'],
   ])('that the stalled voters %j count as down', async (stalled, line) => {
     const voter = { role: 'voter', incarnation: 'ab', address: 'x:1', heard: true };
-    group.says.members = ['n1', 'n2', 'n3'].map((id) => ({ ...voter, id, stalled: stalled.includes(id) }));
+    group.extraStatus.members = ['n1', 'n2', 'n3'].map((id) => ({
+      ...voter,
+      id,
+      stalled: stalled.includes(id),
+    }));
     const { out } = await run({ name: 'status' });
     expect(out).toContain('n3 is stalled');
     expect(out).toContain(line);
@@ -185,14 +197,14 @@ describe('operator output shows', () => {
   it('the connections of a node of release 0.1.0, which reports nothing else', async () => {
     const member = { role: 'voter', incarnation: 'ab', address: 'x:1' };
     const bonded = { n1: false, n2: true, n3: false };
-    group.says.members = Object.entries(bonded).map(([id, each]) => ({ ...member, id, bonded: each }));
+    group.extraStatus.members = Object.entries(bonded).map(([id, each]) => ({ ...member, id, bonded: each }));
     const { out } = await run({ name: 'members' });
     expect(out).toMatch(/^n1 +leader +yes .*\nn2 +voter +yes .*\nn3 +voter +no /m);
   });
 
   it('that two nodes run under one id, and what to do', async () => {
     const member = { id: 'n2', heard: true };
-    group.says.members = [
+    group.extraStatus.members = [
       { ...member, role: 'learner', incarnation: 'cd', address: '10.0.0.9:2' },
       { ...member, role: 'voter', incarnation: 'ab', address: '10.0.0.1:2' },
     ];
@@ -218,7 +230,7 @@ describe('operator output shows', () => {
 
   it('no node of smalti start that the group has removed', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
-    const http = [here, nowhere];
+    const http = [nodeAddress, nowhere];
     expect(await run({ name: 'status' }, { http, started: ['n1', 'n3'] })).toMatchObject({
       code: 0,
       error: '',
@@ -240,7 +252,7 @@ describe('operator output shows', () => {
         { ...entry, detail: 'remove n3', time: 0 },
       ],
     };
-    expect(await run({ name: 'audit' }, { http: [here, here] })).toEqual({
+    expect(await run({ name: 'audit' }, { http: [nodeAddress, nodeAddress] })).toEqual({
       code: 0,
       error: '',
       out: [
@@ -260,12 +272,14 @@ describe('operator output shows', () => {
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({ id: 'n1', leader: 'n1', members: [{}, {}, {}] });
     const statuses = await run({ name: 'status' }, { json: true });
-    expect(JSON.parse(statuses.out)).toMatchObject([{ http: here, status: { id: 'n1', role: 'leader' } }]);
+    expect(JSON.parse(statuses.out)).toMatchObject([
+      { http: nodeAddress, status: { id: 'n1', role: 'leader' } },
+    ]);
   });
 
   it('the status of every listed node, and which are unreachable', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
-    const { code, out, error } = await run({ name: 'status' }, { http: [here, nowhere] });
+    const { code, out, error } = await run({ name: 'status' }, { http: [nodeAddress, nowhere] });
     expect(code).toBe(1);
     const [head, first, second] = out.split('\n');
     expect(head).toMatch(/^NODE +HTTP +ROLE +VOTES +LEADER +TERM +COMMITTED +APPLIED +STATE$/);
@@ -294,7 +308,12 @@ describe('operator output shows', () => {
   });
 
   it('no control characters', async () => {
-    group.says.members.splice(0, 3, { id: 'n1', role: 'voter', address: '\u001b[2Jx', incarnation: 'x' });
+    group.extraStatus.members.splice(0, 3, {
+      id: 'n1',
+      role: 'voter',
+      address: '\u001b[2Jx',
+      incarnation: 'x',
+    });
     expect((await run({ name: 'members' })).out).toContain('?[2Jx');
   });
 });
@@ -302,7 +321,7 @@ describe('operator output shows', () => {
 describe('an admin operation', () => {
   it('goes through the first node that can run it, and is reported', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
-    const { code, out } = await run(REMOVE, { http: [nowhere, here], force: true, timeoutMs: 77 });
+    const { code, out } = await run(REMOVE, { http: [nowhere, nodeAddress], force: true, timeoutMs: 77 });
     expect(code).toBe(0);
     expect(out).toMatch(/^n2: removed\nNODE /);
     expect(group.asked).toEqual([
@@ -342,7 +361,10 @@ describe('an admin operation', () => {
   it('asks the next node for a skip if the first does not lead', async () => {
     const no = new SmaltiError('SKIP_REFUSED', 'n2 does: ask there', { details: { reason: 'not-leader' } });
     group.failures.push(no);
-    const done = await run({ name: 'skip', index: 7, reason: 'ticket 17' }, { http: [here, here] });
+    const done = await run(
+      { name: 'skip', index: 7, reason: 'ticket 17' },
+      { http: [nodeAddress, nodeAddress] },
+    );
     expect(done).toMatchObject({ code: 0, error: '' });
     expect(done.out).toMatch(/^the command in entry 7 is skipped: restart the nodes whose state machine/);
     expect(group.asked.map(([what, index]) => [what, index])).toEqual([
@@ -350,10 +372,10 @@ describe('an admin operation', () => {
       ['skip', 7],
     ]);
     group.failures.push(new SmaltiError('SKIP_REFUSED', 'n3 may', { details: { reason: 'not-all-failed' } }));
-    const refused = await run({ name: 'skip', index: 8, reason: 'x' }, { http: [here, here] });
+    const refused = await run({ name: 'skip', index: 8, reason: 'x' }, { http: [nodeAddress, nodeAddress] });
     expect(refused).toMatchObject({
       code: 1,
-      error: `smalti: SKIP_REFUSED (not-all-failed) ${here}: n3 may\n`,
+      error: `smalti: SKIP_REFUSED (not-all-failed) ${nodeAddress}: n3 may\n`,
     });
     expect(group.asked.length).toBe(3);
   });
@@ -366,7 +388,7 @@ describe('an admin operation', () => {
     group.failures.push(no, no);
     const people = await run(REMOVE);
     expect(people).toMatchObject({ code: 1, out: '' });
-    expect(people.error).toBe(`smalti: MEMBERSHIP_REFUSED (quorum-at-risk) ${here}: too risky\n`);
+    expect(people.error).toBe(`smalti: MEMBERSHIP_REFUSED (quorum-at-risk) ${nodeAddress}: too risky\n`);
     const programs = await run(REMOVE, { json: true });
     expect(programs.code).toBe(1);
     expect(JSON.parse(programs.out)).toMatchObject({
@@ -377,7 +399,7 @@ describe('an admin operation', () => {
   });
 
   it('needs the token, and asks no other node when it is wrong', async () => {
-    const { code, error } = await run(REMOVE, { token: 'another', http: [here, here] });
+    const { code, error } = await run(REMOVE, { token: 'another', http: [nodeAddress, nodeAddress] });
     expect(code).toBe(1);
     expect(error).toMatch(/^smalti: UNAUTHORIZED /);
     expect(group.asked).toEqual([]);
@@ -396,8 +418,8 @@ describe('an admin operation', () => {
   });
 
   it('does not claim that nothing happened when the response is lost, and does not try another node', async () => {
-    const lost = await foreign('');
-    const { code, error } = await run(REMOVE, { http: [lost, here] });
+    const lost = await startForeignServer('');
+    const { code, error } = await run(REMOVE, { http: [lost, nodeAddress] });
     expect(code).toBe(1);
     expect(error).toMatch(
       /^smalti: NO_ANSWER .*may have been applied, or may still be: check with smalti members/,
@@ -418,13 +440,13 @@ describe('an admin operation', () => {
     ],
     ['220 mail\r\n', "this is not an HTTP port; use the node's --http address"],
   ])('detects a server that does not speak HTTP: %j', async (answer, why) => {
-    const elsewhere = await foreign(answer);
+    const elsewhere = await startForeignServer(answer);
     const { code, error } = await run({ name: 'status' }, { http: [elsewhere] });
     expect([code, error]).toEqual([1, `smalti: NO_ANSWER ${elsewhere}: ${why}\n`]);
   });
 
   it('detects a server that is not Smalti', async () => {
-    const elsewhere = await foreign('HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n<html>');
+    const elsewhere = await startForeignServer('HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n<html>');
     const { code, error } = await run({ name: 'members' }, { http: [elsewhere] });
     expect(code).toBe(1);
     expect(error).toMatch(/unexpected response with status \d+; use the node's --http address\n$/);

@@ -28,7 +28,7 @@ let file: string;
 let checkpoints: TestCheckpoints;
 let service: ReturnType<typeof fakeService>;
 let server: HttpServer;
-let here: string;
+let nodeAddress: string;
 let other: Server | null = null;
 
 beforeEach(async () => {
@@ -38,7 +38,7 @@ beforeEach(async () => {
   service = fakeService(new FakeGroup());
   service.checkpoints = checkpoints;
   server = new HttpServer(service, silentLogger, { adminToken: token });
-  here = `127.0.0.1:${await server.listen('127.0.0.1:0')}`;
+  nodeAddress = `127.0.0.1:${await server.listen('127.0.0.1:0')}`;
 });
 
 afterEach(async () => {
@@ -50,7 +50,15 @@ afterEach(async () => {
 
 async function run(changes: Partial<BackupSettings> = {}, stdout: Writable = new Writable()) {
   const reported = { out: '', error: '' };
-  const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 5_000, json: false };
+  const settings = {
+    file,
+    http: [nodeAddress],
+    token,
+    fresh: false,
+    force: false,
+    timeoutMs: 5_000,
+    json: false,
+  };
   const code = await runBackup(
     { ...settings, ...changes },
     { out: (text) => (reported.out += text), error: (text) => (reported.error += text) },
@@ -66,7 +74,7 @@ async function verify(json = false) {
 }
 
 /** Starts a server that sends the beginning of a backup and disconnects. */
-async function broken(): Promise<string> {
+async function startBrokenServer(): Promise<string> {
   const head =
     'HTTP/1.1 200 OK\r\ncontent-type: application/vnd.smalti.backup\r\ntransfer-encoding: chunked\r\n\r\n';
   other = createServer((socket) => {
@@ -122,9 +130,9 @@ describe('smalti backup', () => {
     const none = new HttpServer(fakeService(new FakeGroup()), silentLogger, { adminToken: token });
     const http = [
       `127.0.0.1:${await freePort()}`,
-      await broken(),
+      await startBrokenServer(),
       `127.0.0.1:${await none.listen('127.0.0.1:0')}`,
-      here,
+      nodeAddress,
     ];
     const { code, error } = await run({ http });
     await none.close(10);
@@ -147,7 +155,7 @@ describe('smalti backup', () => {
     const cutOff = new HttpServer({ ...fakeService(new FakeGroup()), checkpoints: behind }, silentLogger, {
       adminToken: token,
     });
-    const http = [`127.0.0.1:${await cutOff.listen('127.0.0.1:0')}`, here];
+    const http = [`127.0.0.1:${await cutOff.listen('127.0.0.1:0')}`, nodeAddress];
     const kept = [await checkpoints.keep(machineOf(3), 42)];
     group.kept = { kept, open: null, cutting: null, waiting: null } as never;
     service.group = group;
@@ -173,7 +181,15 @@ describe('smalti backup', () => {
     // Five polls together last longer than the client's timeout for a node that does not respond.
     const show = (line: string): void => void (lines.push(line) === 5 && finish());
     const output = { out: () => {}, error: () => {}, statusLine: { width: 100, show } as never };
-    const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 1, json: false };
+    const settings = {
+      file,
+      http: [nodeAddress],
+      token,
+      fresh: false,
+      force: false,
+      timeoutMs: 1,
+      json: false,
+    };
     expect(await runBackup(settings, output)).toBe(0);
     expect(lines[0]).toMatch(/^checkpoint on .*\[#+-+\] +50 %/);
   });
@@ -241,7 +257,10 @@ describe('smalti backup', () => {
       [{}, /^smalti: NO_CHECKPOINT .*try another/],
       [{ token: 'another-token-than-theirs' }, /^smalti: UNAUTHORIZED /],
       [{ http: [`127.0.0.1:${await freePort()}`] }, /^smalti: UNREACHABLE /],
-      [{ http: [await broken()] }, /^smalti: NO_ANSWER .*the backup was interrupted after 5 bytes/],
+      [
+        { http: [await startBrokenServer()] },
+        /^smalti: NO_ANSWER .*the backup was interrupted after 5 bytes/,
+      ],
     ];
     for (const [changes, text] of failures) {
       const { code, out, error } = await run(changes);

@@ -41,13 +41,13 @@ afterEach(async () => {
 });
 
 async function run(changes: Partial<BenchSettings> = {}, signal = new AbortController().signal) {
-  const said = { out: '', error: '' };
+  const printed = { out: '', error: '' };
   const output = {
-    out: (text: string) => (said.out += text),
-    error: (text: string) => (said.error += text),
+    out: (text: string) => (printed.out += text),
+    error: (text: string) => (printed.error += text),
   };
   const code = await runBench({ ...settings, ...changes }, output, signal);
-  return { code, ...said };
+  return { code, ...printed };
 }
 
 /** How many keys there are. */
@@ -103,7 +103,7 @@ describe('latencies', () => {
   it('are rounded up slightly, and never down', () => {
     const latencies = new Latencies();
     expect(latencies.quantile(0.5)).toBeNull();
-    for (let ms = 1; ms <= 1_000; ms++) latencies.note(ms);
+    for (let ms = 1; ms <= 1_000; ms++) latencies.record(ms);
     for (const [share, ms] of [
       [0.5, 500],
       [0.99, 990],

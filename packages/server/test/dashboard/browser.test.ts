@@ -2,17 +2,17 @@ import { BACKUPS_FAIL } from '@smalti/node/internal';
 import type { BackupReport, ClusterView, DemoNode, MemberView, NodeReport } from '@smalti/node/view';
 import { describe, expect, it } from 'vitest';
 import {
-  draftOf,
-  dumpOf,
-  jsonOf,
-  latin1Of,
-  nameOf,
-  percentOf,
-  textOf,
+  createDraft,
+  decodeText,
+  formatJson,
+  formatName,
+  hexDump,
+  percentEncode,
+  toLatin1,
 } from '../../src/dashboard/browser/bytes.ts';
 import { bytes, duration, milliseconds, syncItems } from '../../src/dashboard/browser/format.ts';
-import { summaryOf } from '../../src/dashboard/browser/health.ts';
-import { eventsOf, latencyOf, Rates } from '../../src/dashboard/browser/history.ts';
+import { summarizeHealth } from '../../src/dashboard/browser/health.ts';
+import { describeLatency, mergeEvents, Rates } from '../../src/dashboard/browser/history.ts';
 import { otherDashboards } from '../../src/dashboard/browser/other-dashboards.ts';
 
 const report = (id: string, more: Partial<NodeReport> = {}): NodeReport =>
@@ -36,7 +36,7 @@ const member = (id: string, more: Partial<NodeReport> | null = {}): MemberView =
   report: more === null ? null : report(id, more),
 });
 const leader = member('n1', { role: 'leader', ledMs: 65_000 });
-const viewOf = (members: readonly MemberView[], more: Partial<ClusterView> = {}): ClusterView => {
+const createView = (members: readonly MemberView[], more: Partial<ClusterView> = {}): ClusterView => {
   return {
     by: 'n1',
     cluster: 'c',
@@ -52,7 +52,7 @@ const viewOf = (members: readonly MemberView[], more: Partial<ClusterView> = {})
 const backupsIn = (state: BackupReport['state'], ...warnings: string[]) => ({
   backups: { state, location: 's3://b', ageMs: null, reason: null, warnings },
 });
-const rehearsalOf = (...states: DemoNode['state'][]) => ({
+const demoView = (...states: DemoNode['state'][]) => ({
   writes: false,
   nodes: states.map((state, at) => ({ id: `n${at + 1}`, http: `127.0.0.1:800${at + 1}`, state })),
 });
@@ -60,48 +60,48 @@ const rehearsalOf = (...states: DemoNode['state'][]) => ({
 describe('the dashboard’s summary of a cluster', () => {
   const goes = { outcome: null } as never;
   it.each([
-    ['All 3 nodes are healthy', viewOf([leader, member('n2'), member('n3')])],
-    ['The only node is healthy', viewOf([leader])],
-    ['n3 is down; the cluster is still available', viewOf([leader, member('n2'), member('n3', null)])],
+    ['All 3 nodes are healthy', createView([leader, member('n2'), member('n3')])],
+    ['The only node is healthy', createView([leader])],
+    ['n3 is down; the cluster is still available', createView([leader, member('n2'), member('n3', null)])],
     [
       'n2 and n3 are down; the cluster is still available',
-      viewOf([leader, member('n2', null), member('n3', null)]),
+      createView([leader, member('n2', null), member('n3', null)]),
     ],
-    ['n3 is catching up', viewOf([leader, member('n2'), member('n3', { online: false, catchUp: goes })])],
-    ['The only node is healthy', viewOf([leader], backupsIn('good'))],
+    ['n3 is catching up', createView([leader, member('n2'), member('n3', { online: false, catchUp: goes })])],
+    ['The only node is healthy', createView([leader], backupsIn('good'))],
     [
       'Backups fail',
-      viewOf([member('n1', { role: 'leader', trouble: `${BACKUPS_FAIL}: 403` })], backupsIn('failing')),
+      createView([member('n1', { role: 'leader', trouble: `${BACKUPS_FAIL}: 403` })], backupsIn('failing')),
     ],
-    ['Backups fail', viewOf([leader, member('n2', { catchUp: goes })], backupsIn('failing'))],
-    ['n2 is down, and backups fail', viewOf([leader, member('n2', null)], backupsIn('failing'))],
-    ['Backups need attention', viewOf([leader], backupsIn('good', 'a second writer'))],
-    ['No backup is known yet', viewOf([leader], backupsIn('pending'))],
-    ['The state of the backups is unknown', viewOf([leader], backupsIn('unknown'))],
-    ['n2 is degraded', viewOf([leader, member('n2', { trouble: 'the disk is full' })])],
-    ['No leader', viewOf([member('n1'), member('n2'), member('n3', null)])],
+    ['Backups fail', createView([leader, member('n2', { catchUp: goes })], backupsIn('failing'))],
+    ['n2 is down, and backups fail', createView([leader, member('n2', null)], backupsIn('failing'))],
+    ['Backups need attention', createView([leader], backupsIn('good', 'a second writer'))],
+    ['No backup is known yet', createView([leader], backupsIn('pending'))],
+    ['The state of the backups is unknown', createView([leader], backupsIn('unknown'))],
+    ['n2 is degraded', createView([leader, member('n2', { trouble: 'the disk is full' })])],
+    ['No leader', createView([member('n1'), member('n2'), member('n3', null)])],
     [
       'n1 is cut off from the others',
-      viewOf([leader, member('n2')], { rehearsal: rehearsalOf('cut-off', 'runs') }),
+      createView([leader, member('n2')], { rehearsal: demoView('cut-off', 'runs') }),
     ],
     [
       'n2 is down; the cluster is still available',
-      viewOf([leader, member('n2')], { rehearsal: rehearsalOf('runs', 'paused') }),
+      createView([leader, member('n2')], { rehearsal: demoView('runs', 'paused') }),
     ],
     [
       'The state of n2 diverged from other replicas',
-      viewOf([
+      createView([
         leader,
         member('n2', { checkpoints: { newest: null, kept: 0, cutting: null, hasDiverged: true } }),
       ]),
     ],
   ])('%s', (title, view) => {
-    expect(summaryOf(view).title).toBe(title);
+    expect(summarizeHealth(view).title).toBe(title);
   });
 
   it('names a stalled node and what it waits for, also if it leads', () => {
     const stalled = member('n1', { role: 'leader', stall: { waitsFor: 'its disk' } });
-    expect(summaryOf(viewOf([stalled, member('n2'), member('n3', null)]))).toEqual({
+    expect(summarizeHealth(createView([stalled, member('n2'), member('n3', null)]))).toEqual({
       isWell: false,
       title: 'n1 is stalled, and n3 is down',
       more: 'n1 waits for its disk.',
@@ -109,15 +109,15 @@ describe('the dashboard’s summary of a cluster', () => {
   });
 
   it('shows how long the leader has led, or what is missing for an election', () => {
-    expect(summaryOf(viewOf([leader])).more).toBe('n1 has been the leader for 1 min, in term 4.');
-    expect(summaryOf(viewOf([member('n1'), member('n2', null), member('n3', null)])).more).toMatch(
+    expect(summarizeHealth(createView([leader])).more).toBe('n1 has been the leader for 1 min, in term 4.');
+    expect(summarizeHealth(createView([member('n1'), member('n2', null), member('n3', null)])).more).toMatch(
       /^Only 1 of 3 voters/,
     );
   });
 
   it('raises no alarm for an observer that is gone', () => {
     const observer: MemberView = { ...member('n3', null), role: 'learner', preference: 'observer' };
-    expect(summaryOf(viewOf([leader, member('n2'), observer]))).toEqual({
+    expect(summarizeHealth(createView([leader, member('n2'), observer]))).toEqual({
       isWell: true,
       title: 'All 2 nodes are healthy',
       more: 'n1 has been the leader for 1 min, in term 4. Observers that are not connected: n3.',
@@ -127,17 +127,19 @@ describe('the dashboard’s summary of a cluster', () => {
   it('shows an event once if several nodes have seen it, and again when it recurs', () => {
     const event = (time: number, key: string) =>
       ({ time, key, tone: 'plain', text: `${key} ${time}` }) as const;
-    const view = viewOf([
+    const view = createView([
       member('n1', { events: [event(10, 'a'), event(9_000, 'a')] }),
       member('n2', { events: [event(15, 'a'), event(20, 'b')] }),
     ]);
-    expect(eventsOf(view).map(({ text }) => text)).toEqual(['a 9000', 'b 20', 'a 10']);
+    expect(mergeEvents(view).map(({ text }) => text)).toEqual(['a 9000', 'b 20', 'a 10']);
   });
 
   it('counts the writes that share entries, but not those that a node replays', () => {
     const rates = new Rates(3);
     const see = (time: number, n1: Partial<NodeReport>, n2: Partial<NodeReport>) =>
-      rates.see(viewOf([member('n1', { upMs: time, ...n1 }), member('n2', { upMs: time, ...n2 })], { time }));
+      rates.addSample(
+        createView([member('n1', { upMs: time, ...n1 }), member('n2', { upMs: time, ...n2 })], { time }),
+      );
     see(1_000, { applied: 0, writes: 0 }, { applied: 100, writes: 9_000 });
     // n1 catches up, and then restarts.
     see(2_000, { applied: 110, writes: 9_500 }, { applied: 110, writes: 9_500 });
@@ -153,7 +155,8 @@ describe('the dashboard’s summary of a cluster', () => {
 
   it('counts entries per second if no node counts writes, whichever node leads', () => {
     const rates = new Rates(2);
-    const see = (time: number, applied: number) => rates.see(viewOf([member('n1', { applied })], { time }));
+    const see = (time: number, applied: number) =>
+      rates.addSample(createView([member('n1', { applied })], { time }));
     see(0, 100);
     see(1_000, 300);
     // The same view again.
@@ -168,7 +171,7 @@ describe('the dashboards of other nodes', () => {
   const own = new URL('http://10.0.0.1:8001/');
   it('are at the hosts that the group lists, on their own ports', () => {
     const far = { http: '0.0.0.0:8001' };
-    const view = viewOf([
+    const view = createView([
       member('n1', far),
       member('n2', { http: '0.0.0.0:8005' }),
       member('n3', null),
@@ -179,26 +182,26 @@ describe('the dashboards of other nodes', () => {
   });
 
   it('are those of the running nodes of smalti start', () => {
-    const view = viewOf([leader], { rehearsal: rehearsalOf('runs', 'ended', 'runs') });
+    const view = createView([leader], { rehearsal: demoView('runs', 'ended', 'runs') });
     expect(otherDashboards(view, own)).toEqual([{ id: 'n3', url: 'http://127.0.0.1:8003/' }]);
   });
 });
 
 describe('keys and values', () => {
   it('are shown as text if they are text, and otherwise as bytes', () => {
-    expect(textOf(latin1Of('grüße\n'))).toBe('grüße\n');
-    expect(textOf('\xff')).toBeNull();
-    expect(textOf('a\0b')).toBeNull();
-    expect(nameOf(latin1Of('a\tß'))).toBe('a\\tß');
-    expect(nameOf('a\xff')).toBe('a\\xff');
-    expect(percentOf('../\xff a')).toBe('%2e%2e%2f%ff%20a');
-    expect(dumpOf('smalti\0!')).toMatch(/^000000 {2}73 6d 61 6c 74 69 00 21 +smalti\.!$/);
+    expect(decodeText(toLatin1('grüße\n'))).toBe('grüße\n');
+    expect(decodeText('\xff')).toBeNull();
+    expect(decodeText('a\0b')).toBeNull();
+    expect(formatName(toLatin1('a\tß'))).toBe('a\\tß');
+    expect(formatName('a\xff')).toBe('a\\xff');
+    expect(percentEncode('../\xff a')).toBe('%2e%2e%2f%ff%20a');
+    expect(hexDump('smalti\0!')).toMatch(/^000000 {2}73 6d 61 6c 74 69 00 21 +smalti\.!$/);
   });
 
   it('are shown as JSON if that loses nothing', () => {
-    expect(jsonOf('{"a":[1]}')).toBe('{\n  "a": [\n    1\n  ]\n}');
-    expect(jsonOf('12')).toBeNull();
-    expect(jsonOf('[1')).toBeNull();
+    expect(formatJson('{"a":[1]}')).toBe('{\n  "a": [\n    1\n  ]\n}');
+    expect(formatJson('12')).toBeNull();
+    expect(formatJson('[1')).toBeNull();
   });
 });
 
@@ -218,10 +221,10 @@ it('formats numbers for humans', () => {
 describe('user data in the dashboard', () => {
   it('keeps every token of JSON as it was written', () => {
     const json = '{"b":1.10,"1":[1e400,-0,12345678901234567890,{}],"b":"\\u00e9\\", [x"}';
-    expect(jsonOf(json)).toBe(
+    expect(formatJson(json)).toBe(
       '{\n  "b": 1.10,\n  "1": [\n    1e400,\n    -0,\n    12345678901234567890,\n    {}\n  ],\n  "b": "\\u00e9\\", [x"\n}',
     );
-    expect(jsonOf('['.repeat(1_000) + ']'.repeat(1_000))).toBeNull();
+    expect(formatJson('['.repeat(1_000) + ']'.repeat(1_000))).toBeNull();
   });
 
   it.each([
@@ -235,26 +238,26 @@ describe('user data in the dashboard', () => {
     ['', '(empty)'],
     ['(empty)', '\\x28empty)'],
   ])('shows the key %j as %s', (key, shown) => {
-    expect(nameOf(latin1Of(key))).toBe(shown);
+    expect(formatName(toLatin1(key))).toBe(shown);
   });
 
   it.each(['a\r\nb\r\n', 'a\rb', 'a\nb', 'a\r\nb\nc\r', '\ufeffa\r\n\u21b5\nb'])(
     'edits %j without changing other bytes',
     (value) => {
-      const draft = draftOf(textOf(latin1Of(value)) ?? '');
+      const draft = createDraft(decodeText(toLatin1(value)) ?? '');
       expect(draft.text).not.toContain('\r');
       expect(draft.restore(draft.text.replace('b', 'B!'))).toBe(value.replace('b', 'B!'));
     },
   );
 
   it('gives a new line the line end of the others', () => {
-    expect(draftOf('a\r\nb').restore('a\nb\nc')).toBe('a\r\nb\r\nc');
+    expect(createDraft('a\r\nb').restore('a\nb\nc')).toBe('a\r\nb\r\nc');
   });
 });
 
 it('says that there are no recent writes only after it has measured none', () => {
   const latency = (commands: NodeReport['commands'], ...rates: number[]) =>
-    latencyOf({ members: [{ report: report('n1', { commands }) }] } as unknown as ClusterView, rates);
+    describeLatency({ members: [{ report: report('n1', { commands }) }] } as unknown as ClusterView, rates);
   expect([latency(null), latency(null, 0, 40, 0)]).toEqual(Array(2).fill('Latency: not measured yet.'));
   expect(latency(null, 40, ...Array(10).fill(0))).toBe('No recent writes.');
   expect(latency({ looked: 9, halfMs: 2, mostMs: 30 })).toBe(

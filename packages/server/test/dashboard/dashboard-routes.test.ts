@@ -24,7 +24,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  group.news.push(null);
+  group.pendingEvents.push(null);
   await server.close(10);
 });
 
@@ -113,8 +113,8 @@ describe('the dashboard', () => {
 describe('the cluster view', () => {
   it('is computed once for all viewers', async () => {
     const report = { id: 'n2', events: [], applied: 7 };
-    group.says.bonds.push({ id: 'n2', incarnation: 'b2'.repeat(16), boot: 'x', address: '' });
-    group.says.members.push({
+    group.extraStatus.bonds.push({ id: 'n2', incarnation: 'b2'.repeat(16), boot: 'x', address: '' });
+    group.extraStatus.members.push({
       id: 'n2',
       incarnation: 'b2'.repeat(16),
       address: '10.0.0.2:9001',
@@ -134,8 +134,8 @@ describe('the cluster view', () => {
   });
 
   it('omits peer reports that it cannot parse', async () => {
-    group.says.bonds.push({ id: 'n2', incarnation: 'b2'.repeat(16), boot: 'x', address: '' });
-    group.says.members.push({ id: 'n2', incarnation: 'b2'.repeat(16), address: '', role: 'voter' });
+    group.extraStatus.bonds.push({ id: 'n2', incarnation: 'b2'.repeat(16), boot: 'x', address: '' });
+    group.extraStatus.members.push({ id: 'n2', incarnation: 'b2'.repeat(16), address: '', role: 'voter' });
     group.answers.set('n2 smalti node report 1', '{"id":');
     expect((await call('/page/cluster')).json.members).toMatchObject([{}, { id: 'n2', report: null }]);
   });

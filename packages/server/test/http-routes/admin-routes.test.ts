@@ -17,7 +17,7 @@ let port: number;
 
 beforeEach(async () => {
   group = new FakeGroup();
-  group.says.members.push({
+  group.extraStatus.members.push({
     id: 'n2',
     incarnation: n2,
     address: '10.0.0.2:9001',
@@ -25,7 +25,7 @@ beforeEach(async () => {
     role: 'voter',
     match: 5,
   });
-  group.says.bonds.push({ id: 'n4', incarnation: n4, boot: 'x', address: '10.0.0.4:9001' });
+  group.extraStatus.bonds.push({ id: 'n4', incarnation: n4, boot: 'x', address: '10.0.0.4:9001' });
   service = fakeService(group);
   server = new HttpServer(service, silentLogger, { adminToken: token });
   port = await server.listen('127.0.0.1:0');
@@ -58,15 +58,15 @@ describe('GET /admin/members', () => {
   });
 
   it('includes the leader’s view of them, whichever node is asked', async () => {
-    const [known] = group.says.members as { bonded?: boolean }[];
+    const [known] = group.extraStatus.members as { bonded?: boolean }[];
     Object.assign(known ?? {}, { bonded: false, heard: false, heardMs: null, match: null, lag: null });
-    Object.assign(group.says, { role: 'follower', leader: 'n3' });
+    Object.assign(group.extraStatus, { role: 'follower', leader: 'n3' });
     const members = async () => (await call('GET', '/admin/members')).json.members;
     // This is the result when the leader runs another release, or does not answer.
     expect(await members()).toMatchObject([{ id: 'n2', heard: false, match: null }]);
     const led = new FakeGroup();
     const reported = { id: 'n2', incarnation: n2, heard: true, heardMs: 9, match: 4, lag: 1 };
-    led.says.members.push({ ...reported, bonded: true, address: 'not asked for' });
+    led.extraStatus.members.push({ ...reported, bonded: true, address: 'not asked for' });
     new ClusterOverview(fakeService(led)).serve(led);
     const answer = led.answerer(Buffer.from(MEMBER_PROGRESS), 'n1' as never);
     group.answers.set(`n3 ${MEMBER_PROGRESS}`, Buffer.from(answer ?? []).toString());
@@ -222,7 +222,7 @@ describe('changes through /admin', () => {
 
   it('refuse to add a node at an address that remote members cannot dial', async () => {
     const there = { address: '203.0.113.9:9001', preference: 'normal', role: 'voter', match: 5 } as const;
-    group.says.members.push({ id: 'n3', incarnation: 'c3'.repeat(16), ...there });
+    group.extraStatus.members.push({ id: 'n3', incarnation: 'c3'.repeat(16), ...there });
     const answer = await call('POST', '/admin/members', { id: 'n4', address: 'localhost:9001' });
     expect(answer).toMatchObject({ status: 400, json: { code: 'BAD_REQUEST', outcome: 'not-applied' } });
     expect(answer.json.message).toContain('give an address at which they can reach n4');
@@ -230,7 +230,7 @@ describe('changes through /admin', () => {
   });
 
   it('refuse to guess between incarnations of one id', async () => {
-    group.says.bonds.push({ id: 'n2', incarnation: n4, boot: 'y', address: '10.0.0.2:9001' });
+    group.extraStatus.bonds.push({ id: 'n2', incarnation: n4, boot: 'y', address: '10.0.0.2:9001' });
     const answer = await call('POST', '/admin/members', { id: 'n2' });
     expect(answer).toMatchObject({ status: 400, json: { message: expect.stringContaining(n4) } });
     expect(await call('POST', '/admin/members', { id: 'n2', incarnation: n4 })).toMatchObject({

@@ -34,11 +34,11 @@ describe('a digest with several waiters', () => {
     [LONG_MS, 1],
   ])('respects the timeout of each: %d ms, then %d ms', async (first, second) => {
     const both = [first, second].map((timeoutMs) => digests.at(group, 1, timeoutMs));
-    const [hasty, patient] = first < second ? both : both.toReversed();
-    await expect(hasty).rejects.toMatchObject({ code: 'TIMEOUT' });
+    const [shortWait, longWait] = first < second ? both : both.toReversed();
+    await expect(shortWait).rejects.toMatchObject({ code: 'TIMEOUT' });
     await write();
     captures[0]?.();
-    expect(await patient).toMatchObject({ index: 1 });
+    expect(await longWait).toMatchObject({ index: 1 });
     expect(captures).toHaveLength(1);
   });
 

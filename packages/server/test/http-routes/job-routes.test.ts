@@ -61,7 +61,7 @@ async function get<Body>(work: WorkFixture, path: string): Promise<Body> {
   return body as Body;
 }
 
-const jobsOf = (work: WorkFixture, query: string) => get<JobListing>(work, `/jobs?queue=mails&${query}`);
+const fetchJobs = (work: WorkFixture, query: string) => get<JobListing>(work, `/jobs?queue=mails&${query}`);
 const numbered = (count: number) => Array.from({ length: count }, (_, at) => String(at).padStart(4, '0'));
 
 describe('the listings', () => {
@@ -99,8 +99,8 @@ describe('the listings', () => {
   it('page through jobs, and end with the last full page', async () => {
     await using work = await new WorkFixture().listen();
     work.put('mails', numbered(40));
-    const first = await jobsOf(work, '');
-    const second = await jobsOf(work, `after=${first.next}`);
+    const first = await fetchJobs(work, '');
+    const second = await fetchJobs(work, `after=${first.next}`);
     expect([...first.jobs, ...second.jobs].map(({ data }) => data?.text)).toEqual(numbered(40));
     expect(second.next).toBeNull();
   });
@@ -108,13 +108,13 @@ describe('the listings', () => {
   it('truncate data between characters, encode binary data, and show more of a single job', async () => {
     await using work = await new WorkFixture().listen();
     work.put('mails', [stored('€'.repeat(1_000)), '\xff\0']);
-    const [long, binary] = (await jobsOf(work, '')).jobs;
+    const [long, binary] = (await fetchJobs(work, '')).jobs;
     expect(long?.data).toEqual({ text: '€'.repeat(682), encoding: 'utf8', bytes: 3_000, truncated: true });
     expect(binary?.data).toEqual({ text: '/wA=', encoding: 'base64', bytes: 2, truncated: false });
-    expect((await jobsOf(work, `id=${long?.id}`)).jobs).toMatchObject([
+    expect((await fetchJobs(work, `id=${long?.id}`)).jobs).toMatchObject([
       { data: { text: '€'.repeat(1_000) } },
     ]);
-    expect((await jobsOf(work, 'id=1-0')).jobs).toEqual([]);
+    expect((await fetchJobs(work, 'id=1-0')).jobs).toEqual([]);
   });
 
   it.each([
@@ -133,7 +133,7 @@ describe('the listings', () => {
   ])('show the stack of the error %j', async (error, stack) => {
     await using work = await new WorkFixture().listen();
     work.putDead('mails', 'x', 'refused', error);
-    expect((await jobsOf(work, 'state=dead')).jobs).toMatchObject([
+    expect((await fetchJobs(work, 'state=dead')).jobs).toMatchObject([
       { reason: 'refused', stack, attempts: 1 },
     ]);
   });
@@ -185,7 +185,7 @@ describe('the listings', () => {
     work.put('mails', ['later'], 5_000);
     work.put('mails', ['now']);
     for (const process of ['a', 'b']) work.lock('report', process);
-    expect(await jobsOf(work, 'state=delayed')).toMatchObject({
+    expect(await fetchJobs(work, 'state=delayed')).toMatchObject({
       time,
       queue: { oldestWaitingAt: time },
       jobs: [{ createdAt: time, dueAt: time + 5_000 }],
@@ -208,7 +208,7 @@ describe('the listings', () => {
     work.apply({ op: 'failjob', ...lease, delay: 0, reason: stored('über quota') });
     const limits = { queueConcurrency: 3, keyRate: [2, 1_000], keepDead: [0, 0] } as const;
     work.apply({ op: 'setlimits', name: 'mails', pauseMs: 60_000, ...limits });
-    expect(await jobsOf(work, '')).toMatchObject({
+    expect(await fetchJobs(work, '')).toMatchObject({
       queue: {
         paused: true,
         pausedUntil: time + 60_000,
@@ -224,7 +224,7 @@ describe('the listings', () => {
     await using work = await new WorkFixture().listen();
     const [peer, longName] = [new WorkFixture(), 'x'.repeat(1_000)];
     new ClusterOverview(peer.service).serve(peer.group);
-    work.group.says.members = [{ id: 'n1' }, { id: 'n2' }];
+    work.group.extraStatus.members = [{ id: 'n1' }, { id: 'n2' }];
     work.group.questions.ask = async (id, question) =>
       id === 'n2' ? peer.group.answerer(question, id) : null;
     for (const name of ['mails', 'unserved', longName]) work.put(name, ['x']);
@@ -237,7 +237,7 @@ describe('the listings', () => {
     };
     expect(await seen()).toEqual([3, 0, 4, false]);
     stop();
-    work.group.says.members.push({ id: 'n3' });
+    work.group.extraStatus.members.push({ id: 'n3' });
     expect(await seen()).toEqual([3, null, null, true, expect.stringContaining('on n3 are not counted')]);
   });
 
@@ -298,15 +298,15 @@ describe('the changes', () => {
     work.take('mails');
     work.put('mails', ['delayed'], 60_000);
     const listed = await Promise.all(
-      ['dead', 'running', 'delayed'].map((state) => jobsOf(work, `state=${state}`)),
+      ['dead', 'running', 'delayed'].map((state) => fetchJobs(work, `state=${state}`)),
     );
     const ids = listed.map(({ jobs }) => jobs[0]?.id);
     const change = async (action: string) =>
       (await call(work, `/admin/jobs/${action}?queue=mails&id=${ids}`, ADMIN)).body;
     expect(await change('retry')).toEqual({ changed: 2, done: true });
-    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 2, running: 1, delayed: 0, dead: 0 });
+    expect((await fetchJobs(work, '')).queue).toMatchObject({ waiting: 2, running: 1, delayed: 0, dead: 0 });
     expect(await change('delete')).toEqual({ changed: 2, done: true });
-    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 0, running: 1 });
+    expect((await fetchJobs(work, '')).queue).toMatchObject({ waiting: 0, running: 1 });
     expect(work.audit[0]).toEqual({
       order: 'jobs',
       detail: `retry 2 jobs of queue mails (${ids.join(', ')})`,
@@ -324,7 +324,7 @@ describe('the changes', () => {
     expect((await call(work, path, ADMIN)).body).toEqual({ changed: 1_200, done: true });
     expect(work.group.applied).toBe(4);
     expect(work.audit.map(({ outcome }) => outcome)).toEqual([expect.stringMatching(/^TIMEOUT/), 'done']);
-    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 0, delayed: 1 });
+    expect((await fetchJobs(work, '')).queue).toMatchObject({ waiting: 0, delayed: 1 });
   });
 
   it('pause and resume a queue, and delete a schedule', async () => {
@@ -339,7 +339,7 @@ describe('the changes', () => {
       expect((await call(work, `/admin/queues/${action}?queue=mails`, ADMIN)).body).toMatchObject({
         changed,
       });
-      expect((await jobsOf(work, '')).queue.paused).toBe(paused);
+      expect((await fetchJobs(work, '')).queue.paused).toBe(paused);
     }
     expect((await call(work, '/admin/schedules/delete?schedule=nightly', ADMIN)).status).toBe(200);
     expect((await get<ScheduleListing>(work, '/schedules')).schedules).toEqual([]);
@@ -352,9 +352,9 @@ describe('the changes', () => {
     const cancel = async () =>
       (await call(work, '/admin/jobs/cancel?queue=mails&state=running', ADMIN)).body.changed;
     expect([await cancel(), await cancel()]).toEqual([1, 0]);
-    expect((await jobsOf(work, 'state=running')).jobs).toMatchObject([{ cancelling: true }]);
+    expect((await fetchJobs(work, 'state=running')).jobs).toMatchObject([{ cancelling: true }]);
     work.apply({ op: 'settle', ...lease, how: 'again', delay: 0, reason: 'aborted' });
-    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 1, running: 0, dead: 0 });
+    expect((await fetchJobs(work, '')).queue).toMatchObject({ waiting: 1, running: 0, dead: 0 });
     expect(work.audit[0]?.detail).toBe('cancel 1 job of queue mails (running)');
   });
 
@@ -367,7 +367,7 @@ describe('the changes', () => {
     const path = '/admin/queues/drain?queue=mails';
     expect((await call(work, `${path}&timeout=0`, ADMIN)).body).toEqual({ changed: 1_000, done: false });
     expect((await call(work, path, ADMIN)).body).toEqual({ changed: 1_500, done: true });
-    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 0, delayed: 0, running: 1, dead: 1 });
+    expect((await fetchJobs(work, '')).queue).toMatchObject({ waiting: 0, delayed: 0, running: 1, dead: 1 });
     await call(work, '/admin/queues/delete?queue=mails', ADMIN);
     expect((await get<QueueListing>(work, '/queues')).queues).toEqual([]);
     expect(work.audit.slice(1).map(({ detail }) => detail)).toEqual([
@@ -442,7 +442,7 @@ it('at machine version 4, the newer changes name version 5, and the counts state
     });
   }
   expect(work.group.applied).toBe(0);
-  expect((await jobsOf(work, '')).notices).toEqual([expect.stringContaining('only after the next write')]);
+  expect((await fetchJobs(work, '')).notices).toEqual([expect.stringContaining('only after the next write')]);
 });
 
 describe('access', () => {

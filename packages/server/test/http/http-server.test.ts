@@ -127,18 +127,18 @@ describe('a connection with pipelined requests', () => {
 
   it('starts them one after the other, and answers in order', async () => {
     let inFlight = 0;
-    let most = 0;
+    let peak = 0;
     const query = group.query.bind(group);
     group.query = (...args) => {
       inFlight++;
-      most = Math.max(most, inFlight);
+      peak = Math.max(peak, inFlight);
       return query(...args).finally(() => inFlight--);
     };
     const client = new RawClient(port);
     client.send(`${get.repeat(20)}GET /kv/b HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n`);
     const text = await client.rest();
     expect(text.split('HTTP/1.1 404')).toHaveLength(22);
-    expect(most).toBe(1);
+    expect(peak).toBe(1);
   });
 
   it('starts none while an earlier one is in flight, queues some, and is closed if there are too many', async () => {
@@ -447,12 +447,12 @@ describe('paths and methods', () => {
 
 describe('/healthz and /readyz', () => {
   it('report a stalled node as alive but not ready, with the cause', async () => {
-    group.says.stall = DISK_STALL;
+    group.extraStatus.stall = DISK_STALL;
     const { status, body } = await call('GET', '/readyz');
     expect(status).toBe(503);
     expect(String(body)).toContain('this node is stalled: it cannot store entries, and waits for its disk');
     expect((await call('GET', '/healthz')).status).toBe(200);
-    group.says.stall = null;
+    group.extraStatus.stall = null;
     expect((await call('GET', '/readyz')).status).toBe(200);
   });
 
@@ -650,7 +650,7 @@ describe('/events', () => {
   ];
 
   it('streams events, one JSON object per line, until the group ends', async () => {
-    group.news.push(...news, null);
+    group.pendingEvents.push(...news, null);
     const { status, headers, body } = await call('GET', '/events');
     expect(status).toBe(200);
     expect(headers['content-type']).toBe('application/x-ndjson');
@@ -662,7 +662,7 @@ describe('/events', () => {
   });
 
   it('uses server-sent events for a client that accepts them', async () => {
-    group.news.push(...news, null);
+    group.pendingEvents.push(...news, null);
     const answer = await fetch(`http://127.0.0.1:${port}/events`, {
       headers: { accept: 'text/event-stream' },
     });
@@ -681,8 +681,8 @@ describe('/events', () => {
     while (group.readers === 0) await new Promise((resolve) => setImmediate(resolve));
     stop.abort();
     while (group.readers > 0) await new Promise((resolve) => setImmediate(resolve));
-    group.news.push(...news);
-    expect(group.news).toHaveLength(news.length);
+    group.pendingEvents.push(...news);
+    expect(group.pendingEvents).toHaveLength(news.length);
   });
 
   it('is read-only, and unavailable before the group is open', async () => {

@@ -30,15 +30,15 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-type Place = Omit<MemberOptions, 'key'> & { readonly listen: string };
+type NodeLocation = Omit<MemberOptions, 'key'> & { readonly listen: string };
 
-async function place(name: string, contact?: Place): Promise<Place> {
+async function newLocation(name: string, contact?: NodeLocation): Promise<NodeLocation> {
   const own = { data: join(directory, name), listen: `127.0.0.1:${await freePort()}`, timing };
   return contact === undefined ? own : { ...own, join: [contact.listen], preference: 'observer' };
 }
 
 /** Starts a node that treats every line of the key file as a key, even a comment, as releases up to 0.2.0 do. */
-async function startWithKeys(at: Place, ...lines: string[]): Promise<Member> {
+async function startWithKeys(at: NodeLocation, ...lines: string[]): Promise<Member> {
   const keys = lines.map((line) => Buffer.from(line));
   const node = await KvNode.start(memberSettings({ ...at, key: KEY }), keys, silentLogger, {
     online: () => {},
@@ -47,7 +47,7 @@ async function startWithKeys(at: Place, ...lines: string[]): Promise<Member> {
   return node as Member;
 }
 
-async function open(at: Place, key: string, more: Partial<MemberOptions> = {}) {
+async function open(at: NodeLocation, key: string, more: Partial<MemberOptions> = {}) {
   const warnings: string[] = [];
   const member = await openMember({ ...at, key, logger: { warn: (line) => warnings.push(line) }, ...more });
   running.push(member);
@@ -59,7 +59,7 @@ async function open(at: Place, key: string, more: Partial<MemberOptions> = {}) {
 }
 
 it('opens a group whose first key was a comment, keeps strangers out, and rotates the key', async () => {
-  const first = await place('first');
+  const first = await newLocation('first');
   const released = await startWithKeys(first, COMMENT, KEY);
   await released.group.when.online();
   const { cluster, group } = released.group.status();
@@ -71,14 +71,14 @@ it('opens a group whose first key was a comment, keeps strangers out, and rotate
     warning: expect.stringContaining(`started with group ${group}`),
   });
 
-  const stranger = await startWithKeys(await place('stranger', first), COMMENT, 'x'.repeat(32));
+  const stranger = await startWithKeys(await newLocation('stranger', first), COMMENT, 'x'.repeat(32));
   await expect.poll(() => stranger.group.status().refusals.map(({ code }) => code)).toContain('BAD_PROOF');
   expect(stranger.group.status().cluster).toBeNull();
 
-  const notUpgraded = await startWithKeys(await place('old', first), COMMENT, KEY);
+  const notUpgraded = await startWithKeys(await newLocation('old', first), COMMENT, KEY);
   await notUpgraded.group.when.online();
 
-  const second = await place('second', first);
+  const second = await newLocation('second', first);
   const joined = await open(second, `${COMMENT}\n${KEY}\n`);
   expect(joined).toMatchObject({ cluster, warning: undefined });
 
@@ -99,12 +99,12 @@ it('opens a group whose first key was a comment, keeps strangers out, and rotate
 });
 
 it('rotates a key that starts with #, by escaping it', async () => {
-  const first = await place('first');
+  const first = await newLocation('first');
   const alone = await open(first, `#${KEY}`);
   await alone.member.close();
   expect(await open(first, `\\#${KEY}\n${NEW_KEY}`)).toMatchObject({
     cluster: alone.cluster,
     warning: undefined,
   });
-  expect(await open(await place('second', first), `#${KEY}`)).toMatchObject({ cluster: alone.cluster });
+  expect(await open(await newLocation('second', first), `#${KEY}`)).toMatchObject({ cluster: alone.cluster });
 });

@@ -1,4 +1,4 @@
-import { backlogOf, NodeMetrics, workerCountsOf } from '@smalti/node/internal';
+import { findBacklog, NodeMetrics, workerCountsOf } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
 import { stored, WorkFixture } from '../support/work-fixture.ts';
 
@@ -58,7 +58,7 @@ describe('the metrics', () => {
     workerCountsOf(work.group.machine).add('mails', 2);
     const workers = async () => (await series(work)).filter((line) => line.startsWith('queue_workers'));
     expect(await workers()).toEqual(['queue_workers{queue="mails"} 2', 'queue_workers{queue="unserved"} 0']);
-    work.group.says.members = [{ id: 'n2' }];
+    work.group.extraStatus.members = [{ id: 'n2' }];
     expect(await workers()).toEqual(['queue_workers{queue="mails"} 2']);
   });
 
@@ -87,7 +87,7 @@ it('a backlog explains a memory shortage only if the queues hold much of the sta
   const mebibyte = 'x'.repeat(2 ** 20);
   work.put('small', ['x']);
   work.put('thumbnails', [mebibyte, mebibyte]);
-  expect(backlogOf(work.group.machine)).toEqual({
+  expect(findBacklog(work.group.machine)).toEqual({
     advice: expect.stringMatching(/^job queues hold \d MiB in 3 jobs \(see smalti queues/),
     largest: expect.stringMatching(/^thumbnails \(\d MiB in 2 jobs\)$/),
   });
@@ -99,5 +99,5 @@ it('a backlog explains a memory shortage only if the queues hold much of the sta
     expiry: 'never',
     get: false,
   });
-  expect(backlogOf(work.group.machine)).toBeNull();
+  expect(findBacklog(work.group.machine)).toBeNull();
 });

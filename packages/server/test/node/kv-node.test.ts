@@ -31,7 +31,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-async function settingsOf(changes: Partial<NodeSettings> = {}): Promise<NodeSettings> {
+async function createSettings(changes: Partial<NodeSettings> = {}): Promise<NodeSettings> {
   const listen = `127.0.0.1:${await freePort()}`;
   return {
     id: 'n1',
@@ -66,7 +66,7 @@ async function start(
   key: Uint8Array = KEY,
   logger: Logger = silentLogger,
 ): Promise<KvNode> {
-  const node = await KvNode.start(await settingsOf(changes), [key], logger, { online: () => {} });
+  const node = await KvNode.start(await createSettings(changes), [key], logger, { online: () => {} });
   running.push(node);
   return node;
 }
@@ -75,7 +75,7 @@ async function online(node: KvNode): Promise<void> {
   await node.group?.when.online({ timeoutMs: 10_000 });
 }
 
-function redisOf(node: KvNode): Redis {
+function connectRedis(node: KvNode): Redis {
   return new Redis({ host: '127.0.0.1', port: Number(node.node.resp.split(':')[1]) });
 }
 
@@ -107,7 +107,7 @@ describe('KvNode, alone in its group', () => {
     const node = await start({ plugins: { archive } });
     await online(node);
     await vi.waitFor(() => expect(hang).toHaveBeenCalled());
-    const redis = redisOf(node);
+    const redis = connectRedis(node);
     expect(await redis.set('a', '1')).toBe('OK');
     redis.disconnect();
     expect((await get(node, '/status')).json.archive).toMatchObject({ location: 'hung', index: null });
@@ -120,7 +120,7 @@ describe('KvNode, alone in its group', () => {
   it('serves Redis clients and HTTP from one state, and keeps it over a restart', async () => {
     const first = await start();
     await online(first);
-    const redis = redisOf(first);
+    const redis = connectRedis(first);
     expect(await redis.set('a', '1')).toBe('OK');
     expect(await redis.incr('a')).toBe(2);
     const replies = await redis.pipeline().set('b', 'x').del('b').get('b').incr('a').exec();
@@ -154,7 +154,7 @@ describe('KvNode, alone in its group', () => {
   it('keeps the order of each of many pipelining clients', async () => {
     const node = await start();
     await online(node);
-    const clients = Array.from({ length: 20 }, () => redisOf(node));
+    const clients = Array.from({ length: 20 }, () => connectRedis(node));
     const all = await Promise.all(
       clients.map(async (redis, i) => {
         const pipeline = redis.pipeline();
@@ -176,7 +176,7 @@ describe('KvNode, alone in its group', () => {
     async (limits) => {
       const node = await start({ limits: { maxCommandBytes: 100_000, ...limits } });
       await online(node);
-      const redis = redisOf(node);
+      const redis = connectRedis(node);
       const pipeline = redis.pipeline();
       for (let n = 0; n < 300; n++) pipeline.append('a', 'x'.repeat(100));
       const replies = (await pipeline.exec()) ?? [];
@@ -188,7 +188,7 @@ describe('KvNode, alone in its group', () => {
   it('refuses a value that is too long for a command, and continues', async () => {
     const node = await start();
     await online(node);
-    const redis = redisOf(node);
+    const redis = connectRedis(node);
     await expect(redis.set('k'.repeat(100), 'v'.repeat(99_990))).rejects.toThrow(/^ERR COMMAND_TOO_LARGE /);
     expect(await redis.ping()).toBe('PONG');
     await redis.quit();

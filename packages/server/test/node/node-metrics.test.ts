@@ -2,7 +2,7 @@ import { cursor, silentLogger } from '@smalti/core';
 import {
   allMetrics,
   CommandTimes,
-  keptDistributions,
+  histogramBounds,
   measure,
   NodeMetrics,
   Recorder,
@@ -36,7 +36,7 @@ async function lines(name: string): Promise<string[]> {
 describe('the metrics of a node', () => {
   it('report the leader, and the lag of members', async () => {
     const member = { incarnation: 'b2'.repeat(16), address: '10.0.0.2:9001', role: 'voter', bonded: true };
-    group.says.members.push(
+    group.extraStatus.members.push(
       { ...member, id: 'n1', lag: 0, heardMs: null },
       { ...member, id: 'n2', lag: 7, heardMs: 250 },
     );
@@ -52,9 +52,9 @@ describe('the metrics of a node', () => {
   });
 
   it('name the cause of a stall, and reset its sample afterwards', async () => {
-    group.says.stall = DISK_STALL;
+    group.extraStatus.stall = DISK_STALL;
     expect(await lines('smalti_node_stalled')).toEqual(['{waits_for=""} 0', '{waits_for="its disk"} 1']);
-    group.says.stall = null;
+    group.extraStatus.stall = null;
     expect(await lines('smalti_node_stalled')).toEqual(['{waits_for=""} 0', '{waits_for="its disk"} 0']);
   });
 
@@ -156,7 +156,7 @@ describe('the metrics of a node', () => {
     group.kept = {
       kept: [{ anchor: cursor(1, 5), root: 'ab', format: 1, bytes: 4_096, agreed: true }],
     } as never;
-    const from = { service, told: new Recorder(keptDistributions), now };
+    const from = { service, told: new Recorder(histogramBounds), now };
     const ofNode = allMetrics.filter(
       ({ isOfGroup, name }) => !isOfGroup && !name.startsWith('smalti.process.'),
     );
@@ -179,7 +179,7 @@ describe('the metrics of a node', () => {
 
   it('escape external input', async () => {
     const member = { incarnation: 'b2'.repeat(16), address: '', role: 'voter', bonded: true, heardMs: 0 };
-    group.says.members.push({ ...member, id: 'a"b\\c\nd', lag: 1 });
+    group.extraStatus.members.push({ ...member, id: 'a"b\\c\nd', lag: 1 });
     expect(await lines('smalti_member_lag')).toEqual(['{member="a\\"b\\\\c\\nd"} 1']);
   });
 

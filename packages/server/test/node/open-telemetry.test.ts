@@ -17,7 +17,7 @@ import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 /** A `Meter` that records its measurements. */
-class ShownMeter {
+class RecordingMeter {
   readonly options = new Map<string, MetricOptions | undefined>();
   readonly records: [name: string, value: number, attributes: unknown][] = [];
   readonly #callbacks = new Set<BatchObservableCallback>();
@@ -55,12 +55,12 @@ class ShownMeter {
 }
 
 describe('a Meter', () => {
-  let shown: ShownMeter;
+  let shown: RecordingMeter;
   let metrics: NodeMetrics;
   let stop: () => void;
 
   beforeEach(() => {
-    shown = new ShownMeter();
+    shown = new RecordingMeter();
     metrics = new NodeMetrics(fakeService(new FakeGroup()));
     stop = reportMetrics(shown.meter, metrics.all, () => [
       { attributes: { node: 'n1' }, measured: metrics.read() },
@@ -111,7 +111,7 @@ describe('a Meter', () => {
 
 describe('a Meter of a program that assembles its own node', () => {
   it('gets the measurements of the node’s components, and of each group while it is open', async () => {
-    const shown = new ShownMeter();
+    const shown = new RecordingMeter();
     const meter = adaptMeter(shown.meter);
     meter.count('group.commands', 3, { outcome: 'applied' });
     expect(shown.collect()).toEqual([]);
@@ -122,8 +122,8 @@ describe('a Meter of a program that assembles its own node', () => {
       meter.joined?.(group);
       return group;
     });
-    groups[1]?.news.push({ type: 'leader', leader: 'n1' as never, term: 2 as never, time: 0 });
-    await vi.waitFor(() => expect(groups[1]?.news).toEqual([]));
+    groups[1]?.pendingEvents.push({ type: 'leader', leader: 'n1' as never, term: 2 as never, time: 0 });
+    await vi.waitFor(() => expect(groups[1]?.pendingEvents).toEqual([]));
     const [one, other] = [`"group":"${'a1'.repeat(32)}"`, `"group":"${'b2'.repeat(32)}"`];
     const seen = shown.collect();
     expect(seen).toContain('smalti.commands {"node":"n1","outcome":"applied"} 3');
@@ -131,12 +131,12 @@ describe('a Meter of a program that assembles its own node', () => {
     expect(seen).toContain(`smalti.leader.changes {"node":"n1",${one}} 0`);
     expect(seen).toContain(`smalti.leader.changes {"node":"n1",${other}} 1`);
     expect(seen.join('\n')).not.toContain('smalti.keys');
-    for (const group of groups) group.news.push(null);
+    for (const group of groups) group.pendingEvents.push(null);
     await vi.waitFor(() => expect(shown.collect()).toEqual([]));
   });
 });
 
-interface ShownSpan {
+interface RecordedSpan {
   readonly name: string;
   readonly above: api.SpanContext | undefined;
   readonly attributes: Record<string, unknown>;
@@ -145,10 +145,10 @@ interface ShownSpan {
 }
 
 /** Returns a `Tracer` that records its spans. */
-function shownTracer(spans: ShownSpan[]): Tracer {
+function recordingTracer(spans: RecordedSpan[]): Tracer {
   const startSpan = (name: string, options?: SpanOptions, context?: Context): Span => {
     const above = context === undefined ? undefined : api.trace.getSpanContext(context);
-    const span: ShownSpan = {
+    const span: RecordedSpan = {
       name,
       above,
       attributes: { ...options?.attributes },
@@ -177,7 +177,7 @@ function shownTracer(spans: ShownSpan[]): Tracer {
 describe('a Tracer', () => {
   const traceId = '0af7651916cd43dd8448eb211c80319c';
   const traceparent = `00-${traceId}-b7ad6b7169203331-01`;
-  let spans: ShownSpan[];
+  let spans: RecordedSpan[];
   let group: FakeGroup;
   let server: HttpServer;
   let url: string;
@@ -186,7 +186,7 @@ describe('a Tracer', () => {
     spans = [];
     group = new FakeGroup();
     const service = fakeService(group);
-    service.tracer = new CommandTracer(shownTracer(spans), api, 'n1');
+    service.tracer = new CommandTracer(recordingTracer(spans), api, 'n1');
     server = new HttpServer(service, silentLogger);
     url = `http://127.0.0.1:${await server.listen('127.0.0.1:0')}/kv/a`;
   });
@@ -239,7 +239,7 @@ describe('a Tracer', () => {
   });
 
   it('gets a span for each command of the program itself, as a child of the active span', async () => {
-    const tracer = new CommandTracer(shownTracer(spans), null, 'n1');
+    const tracer = new CommandTracer(recordingTracer(spans), null, 'n1');
     const answer = await tracer.ofProgram('hset', async () => ({ at: cursor(2, 9), result: 'x' }));
     expect(answer.result).toBe('x');
     expect(spans).toMatchObject([{ name: 'smalti hset', attributes: { 'smalti.index': 9 }, ended: true }]);

@@ -7,13 +7,13 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FakeGroup } from '../support/fake-group.ts';
 
 /** A group that records checkpoint requests and their replies, in order. */
-class AskedGroup extends FakeGroup {
-  readonly said: string[] = [];
+class RecordingGroup extends FakeGroup {
+  readonly calls: string[] = [];
 
   override checkpoints: Checkpoints = {
     list: () => [],
     take: () => {
-      this.said.push('taken');
+      this.calls.push('taken');
       return Promise.resolve({ marker: cursor(2, 9), root: 'ab'.repeat(32) as never });
     },
   };
@@ -24,12 +24,12 @@ class AskedGroup extends FakeGroup {
       options?.signal?.addEventListener('abort', () => reject(options.signal?.reason));
     });
     const answer = await Promise.race([super.query(...asked), over]);
-    this.said.push(`read ${consistency}`);
+    this.calls.push(`read ${consistency}`);
     return answer;
   }
 }
 
-function served(group: AskedGroup): ReturnType<typeof servedCheckpoints> {
+function served(group: RecordingGroup): ReturnType<typeof servedCheckpoints> {
   const setTimer = (ms: number, fire: () => void) => {
     const timer = setTimeout(fire, ms);
     return { cancel: () => clearTimeout(timer) };
@@ -42,13 +42,13 @@ function served(group: AskedGroup): ReturnType<typeof servedCheckpoints> {
 
 describe('a checkpoint requested over HTTP', () => {
   it('includes writes that other nodes acknowledged, because this node catches up first', async () => {
-    const group = new AskedGroup();
+    const group = new RecordingGroup();
     await served(group).take({ timeoutMs: 10_000 });
-    expect(group.said).toEqual(['read strong', 'taken']);
+    expect(group.calls).toEqual(['read strong', 'taken']);
   });
 
   it('names the stall of this node instead of blaming the majority', async () => {
-    const group = new AskedGroup();
+    const group = new RecordingGroup();
     group.held = true;
     const status = { ...group.status(), stall: { work: 'store', waitsFor: 'its disk', ms: 5_000 } } as const;
     vi.spyOn(group, 'status').mockReturnValue(status);
@@ -58,21 +58,21 @@ describe('a checkpoint requested over HTTP', () => {
   });
 
   it('is not served stale while this node cannot confirm that it is current', async () => {
-    const group = new AskedGroup();
+    const group = new RecordingGroup();
     group.held = true;
     await expect(served(group).take({ timeoutMs: 1 })).rejects.toMatchObject({ code: 'TIMEOUT' });
-    expect(group.said).toEqual([]);
+    expect(group.calls).toEqual([]);
   });
 });
 
 describe('the wait for a checkpoint', () => {
   const marker = cursor(2, 9);
-  let group: AskedGroup;
+  let group: RecordingGroup;
   let outcome: string;
 
   beforeEach(() => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
-    group = new AskedGroup();
+    group = new RecordingGroup();
     group.checkpoints = { list: () => [], take: () => new Promise(() => {}) };
     outcome = 'waiting';
     served(group)

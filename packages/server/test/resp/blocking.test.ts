@@ -35,17 +35,17 @@ function connect(): RawClient {
 const POPPED = '*2\r\n$1\r\nl\r\n$1\r\n';
 
 /** Returns a client that is blocked on `l`, after it has found nothing. */
-async function waiting(...words: string[]): Promise<RawClient> {
+async function blockedClient(...words: string[]): Promise<RawClient> {
   const client = connect();
   const { blockedClients } = server;
   client.send(request(...(words.length > 0 ? words : ['BLPOP', 'l', '0'])));
   await until('the client blocks', () => server.blockedClients > blockedClients, WAIT_TIMEOUT_MS, 0);
-  await turn();
-  await turn();
+  await nextTurn();
+  await nextTurn();
   return client;
 }
 
-function turn(): Promise<void> {
+function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -55,7 +55,7 @@ function elements(): unknown {
 
 describe('a client blocked on an element', () => {
   it('gets it when it arrives, in the order in which clients blocked', async () => {
-    const [first, second] = [await waiting(), await waiting()];
+    const [first, second] = [await blockedClient(), await blockedClient()];
     const pusher = connect();
     expect(await pusher.ask(request('RPUSH', 'l', 'a', 'b', 'c'), ':3\r\n')).toBe(':3\r\n');
     expect(await first.take(POPPED.length + 3)).toBe(`${POPPED}a\r\n`);
@@ -64,7 +64,7 @@ describe('a client blocked on an element', () => {
   });
 
   it('has its next command run only afterwards', async () => {
-    const client = await waiting();
+    const client = await blockedClient();
     client.send(request('LLEN', 'l'));
     const pusher = connect();
     await pusher.ask(request('RPUSH', 'l', 'a'), ':1\r\n');
@@ -72,7 +72,7 @@ describe('a client blocked on an element', () => {
   });
 
   it('is not woken by a key of another type, and is served once a list replaces it', async () => {
-    const client = await waiting('BLPOP', 'other', 'l', '0');
+    const client = await blockedClient('BLPOP', 'other', 'l', '0');
     const pusher = connect();
     await pusher.ask(request('SET', 'other', 'x') + request('SADD', 'l', 'x'), '+OK\r\n:1\r\n');
     await pusher.ask(request('DEL', 'l') + request('LPUSH', 'l', 'a'), ':1\r\n:1\r\n');
@@ -80,7 +80,7 @@ describe('a client blocked on an element', () => {
   });
 
   it('gets nothing after it has disconnected or closed its sending side', async () => {
-    const [gone, half, last] = [await waiting(), await waiting(), await waiting()];
+    const [gone, half, last] = [await blockedClient(), await blockedClient(), await blockedClient()];
     gone.socket.destroy();
     half.socket.end();
     expect(await half.rest()).toBe('*-1\r\n');
@@ -91,28 +91,28 @@ describe('a client blocked on an element', () => {
   });
 
   it('learns of an element that it moved after closing its sending side', async () => {
-    const client = await waiting();
+    const client = await blockedClient();
     const move = request('BLMOVE', 'from', 'to', 'LEFT', 'LEFT', '0');
     client.socket.end(request('RPUSH', 'from', 'a') + move);
     expect(await client.rest()).toBe('*-1\r\n:1\r\n$1\r\na\r\n');
   });
 
   it('does not block in its next command once it has closed its sending side', async () => {
-    const client = await waiting();
+    const client = await blockedClient();
     client.socket.end(request('BLPOP', 'l', '0'));
     expect(await client.rest()).toBe('*-1\r\n*-1\r\n');
   });
 
   it('loses no element if it disconnects during the pop', async () => {
-    const client = await waiting();
+    const client = await blockedClient();
     group.machine.apply(
       { op: 'push', key: 'l', side: 'right', when: 'always', values: ['a', 'b'] },
       { time: group.time },
     );
     // The client is woken and queries again, but disconnects before the reply.
     group.held = true;
-    await turn();
-    await turn();
+    await nextTurn();
+    await nextTurn();
     client.socket.resetAndDestroy();
     await until('the connection closes', () => server.connections === 0, WAIT_TIMEOUT_MS, 0);
     const { applied } = group;
@@ -124,7 +124,7 @@ describe('a client blocked on an element', () => {
   it('gets a reply at its timeout, or when the server stops', async () => {
     const client = connect();
     expect(await client.ask(request('BLPOP', 'l', '0.001'), '*-1\r\n')).toBe('*-1\r\n');
-    const other = await waiting();
+    const other = await blockedClient();
     const closed = server.close(1_000);
     expect(await other.rest()).toBe('*-1\r\n');
     await closed;
@@ -139,8 +139,8 @@ describe('a client blocked on an element', () => {
 
   it('can move it, or pop the members with the lowest scores', async () => {
     const [mover, popper] = [
-      await waiting('BLMOVE', 'l', 'm', 'LEFT', 'RIGHT', '0'),
-      await waiting('BZPOPMIN', 'z', '0'),
+      await blockedClient('BLMOVE', 'l', 'm', 'LEFT', 'RIGHT', '0'),
+      await blockedClient('BZPOPMIN', 'z', '0'),
     ];
     const pusher = connect();
     await pusher.ask(request('RPUSH', 'l', 'a') + request('ZADD', 'z', '2', 'b', '1', 'a'), ':1\r\n:2\r\n');
@@ -158,7 +158,7 @@ async function exchange(client: RawClient, lines = ''): Promise<string[]> {
   return replies.map((reply) => reply.replace(/\*\d+\s|"/g, '').replaceAll('\n', ' '));
 }
 
-const blockedIn = (line: string): Promise<RawClient> => waiting(...line.split(' '));
+const blockedIn = (line: string): Promise<RawClient> => blockedClient(...line.split(' '));
 
 describe('a newcomer', () => {
   const READ = 'XREADGROUP GROUP g c COUNT 1';
@@ -216,7 +216,7 @@ describe('a newcomer', () => {
   });
 
   it('pops in parallel with the blocked clients if there is enough for all, and costs no entry if there is not', async () => {
-    const clients = [await waiting(), await waiting(), await waiting()];
+    const clients = [await blockedClient(), await blockedClient(), await blockedClient()];
     expect(group.applied).toBe(1);
     const submit = vi.spyOn(group, 'submit');
     group.held = true;
@@ -249,8 +249,8 @@ async function sendAndClose(select: string, pops: string): Promise<void> {
   await until('the pop is sent', () => submit.mock.calls.length > 0, WAIT_TIMEOUT_MS, 0);
   clock.mockRestore();
   await once(client.socket.destroy(), 'close');
-  await turn();
-  await turn();
+  await nextTurn();
+  await nextTurn();
   group.release();
 }
 
@@ -265,7 +265,7 @@ describe('a pipeline of pops', () => {
     group.held = true;
     client.socket.end(`PING\r\n${pipeline}`);
     await client.take('+PONG\r\n'.length);
-    await turn();
+    await nextTurn();
     group.release();
     expect(await client.rest()).toBe(`${POPPED}a\r\n${POPPED}b\r\n:2\r\n`);
     expect(elements()).toMatchObject({ values: ['c', 'd'] });
@@ -301,8 +301,8 @@ describe.each([
     await until('the pop is sent', () => submit.mock.calls.length > 0, WAIT_TIMEOUT_MS, 0);
     client.socket.end();
     await until('the input has ended', () => client.socket.writableFinished, WAIT_TIMEOUT_MS, 0);
-    await turn();
-    await turn();
+    await nextTurn();
+    await nextTurn();
     shiftClock(MAX_HALF_CLOSED_MS);
     group.release();
     afterPop();
@@ -316,7 +316,7 @@ describe.each([
     group.held = true;
     client.socket.end(`SELECT 2\r\n${pop}\r\n`);
     await client.take('+OK\r\n'.length);
-    await turn();
+    await nextTurn();
     group.release();
     expect(await client.rest()).toContain('item');
     expect(expiry()).toEqual({ kind: 'value', value: null });

@@ -2,7 +2,7 @@ import { silentLogger } from '@smalti/core';
 import { type Member, openMember } from '@smalti/node';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { SERVED } from '../../src/served-node.ts';
+import { SERVER_NODE_DEPS } from '../../src/served-node.ts';
 
 const HOUR_MS = 3_600_000;
 const { now } = Date;
@@ -14,7 +14,7 @@ beforeAll(async () => {
   vi.spyOn(Date, 'now').mockImplementation(() => now() - behindMs);
   member = await openMember(
     { redis: '127.0.0.1:0', logger: silentLogger, timing: { electionMinMs: 8_000 } },
-    SERVED,
+    SERVER_NODE_DEPS,
   );
   redis = new Redis(member.node.resp);
   await vi.waitFor(() => redis.eval('return 1', 0), 20_000);

@@ -148,7 +148,7 @@ describe('INFO', () => {
   });
 
   it('counts a bounded number of error codes', () => {
-    for (let code = 0; code < 1_000; code++) server.stats.errorReplied(`-E${code} failed\r\n`);
+    for (let code = 0; code < 1_000; code++) server.stats.recordError(`-E${code} failed\r\n`);
     expect([server.stats.errors.size, server.stats.errorReplies]).toEqual([128, 1_000]);
   });
 });

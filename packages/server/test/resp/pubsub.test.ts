@@ -10,7 +10,7 @@ import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts
 import { readReplies } from '../support/replies.ts';
 import * as calls from './calls-of-redis.ts';
 import { bitCalls, databaseCalls, sortCalls, streamCalls } from './calls-of-version-4.ts';
-import { drawnCalls } from './drawn-calls.ts';
+import { randomCalls } from './random-calls.ts';
 
 const group = new FakeGroup();
 group.machineVersion = { inForce: 5, newest: 5 };
@@ -115,10 +115,10 @@ describe('publish and subscribe behave as in Redis', needs('redisServer'), () =>
       'EAn',
       lines,
     ]),
-    ['random commands', 'KEAn', drawnCalls(1, 1_000)],
-    ['random stream commands', 'EAn', drawnCalls(1, 500, ['stream'])],
-    ['some classes', 'Klh', drawnCalls(2, 300)],
-    ['no kind of channel', 'A', drawnCalls(2, 20)],
+    ['random commands', 'KEAn', randomCalls(1, 1_000)],
+    ['random stream commands', 'EAn', randomCalls(1, 500, ['stream'])],
+    ['some classes', 'Klh', randomCalls(2, 300)],
+    ['no kind of channel', 'A', randomCalls(2, 20)],
   ];
   it.for(cases)('in the keyspace notifications of %s', async ([, flags, all]) => {
     // If a key is set with an expiry in the past, Redis removes it when it is next used, whereas Smalti removes it at once.

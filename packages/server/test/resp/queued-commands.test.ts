@@ -113,7 +113,7 @@ describe('a transaction', () => {
     const found: string[] = [];
     for (let [cursor, calls] = ['0', 0]; calls === 0 || cursor !== '0'; calls++) {
       const args = [...key, cursor, 'COUNT', '100'];
-      const ways = [
+      const variants = [
         async () =>
           (
             await client
@@ -125,7 +125,7 @@ describe('a transaction', () => {
         () => client.call(scan, ...args),
         () => client.eval('return redis.call(unpack(ARGV))', 0, scan, ...args),
       ];
-      const page = (await ways[calls % ways.length]?.()) as Page;
+      const page = (await variants[calls % variants.length]?.()) as Page;
       cursor = page[0];
       found.push(...page[1]);
     }

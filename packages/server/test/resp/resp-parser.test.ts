@@ -41,9 +41,9 @@ describe('RespParser', () => {
     const parser = new RespParser(limits);
     // Chunks that arrive behind a backlog join it.
     for (let at = 0; at < bytes.length; at += 5) parser.push(bytes.subarray(at, at + 5), at === 5);
-    expect([parser.held, parser.between]).toEqual([bytes.length, false]);
+    expect([parser.held, parser.isBetweenRequests]).toEqual([bytes.length, false]);
     expect([parser.next(), parser.next(), parser.next(), parser.next()]).toEqual([...all, null]);
-    expect([parser.held, parser.between]).toEqual([0, true]);
+    expect([parser.held, parser.isBetweenRequests]).toEqual([0, true]);
   });
 
   it('parses requests that arrive byte by byte, or split in two anywhere', () => {
@@ -123,20 +123,20 @@ describe('RespParser', () => {
     for (const piece of [1, 7, 1_000, bytes.length]) {
       const parser = new RespParser(limits);
       const found: unknown[] = [];
-      let most = 0;
+      let peak = 0;
       for (let at = 0; at < bytes.length; at += piece) {
         parser.push(Buffer.from(bytes.slice(at, at + piece), 'latin1'));
         for (let next = parser.next(); next !== null; next = parser.next())
           found.push([next, parser.refusal]);
-        most = Math.max(most, parser.buffered);
+        peak = Math.max(peak, parser.buffered);
       }
       expect(found).toEqual([
         [['GET', 'a'], null],
         [rest, refusal],
         [['GET', 'b'], null],
       ]);
-      expect(most).toBeLessThanOrEqual(1_000 + piece);
-      expect(parser.between).toBe(true);
+      expect(peak).toBeLessThanOrEqual(1_000 + piece);
+      expect(parser.isBetweenRequests).toBe(true);
     }
   });
 

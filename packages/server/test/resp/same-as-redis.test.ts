@@ -8,7 +8,7 @@ import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts
 import { readReplies, sorted } from '../support/replies.ts';
 import * as calls from './calls-of-redis.ts';
 import * as callsOfVersion4 from './calls-of-version-4.ts';
-import { drawnCalls, FURTHER_TYPES } from './drawn-calls.ts';
+import { FURTHER_TYPES, randomCalls } from './random-calls.ts';
 
 /** Every exported list of calls with its name, so that a new list runs without being registered. */
 const LISTS = Object.entries({ ...calls, ...callsOfVersion4 }).flatMap(([name, lines]) =>
@@ -80,9 +80,9 @@ async function compare(lines: readonly string[]): Promise<void> {
 describe('replies match those of Redis', needs('redisServer'), () => {
   it.for(LISTS)('for $name', ({ lines }) => compare(lines));
   it.for(FURTHER_TYPES)('for random commands of the type %s', async (type) => {
-    for (const seed of [1, 2, 3]) await compare(drawnCalls(seed, 1_000, [type]));
+    for (const seed of [1, 2, 3]) await compare(randomCalls(seed, 1_000, [type]));
   });
-  it.for([1, 2, 3, 4, 5])('for random commands: seed %i', (seed) => compare(drawnCalls(seed, 1_000)));
+  it.for([1, 2, 3, 4, 5])('for random commands: seed %i', (seed) => compare(randomCalls(seed, 1_000)));
 });
 
 describe('replies inside MULTI match those of Redis', needs('redisServer'), () => {

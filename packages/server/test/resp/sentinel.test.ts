@@ -22,14 +22,14 @@ let client: Redis;
 
 /** Makes only these members reachable. */
 function connected(...ids: string[]): void {
-  group.says.members = [1, 2, 3].map((n) => ({
+  group.extraStatus.members = [1, 2, 3].map((n) => ({
     id: `n${n}`,
     incarnation: `run${n}`,
     role: 'voter',
     address: `node${n}.test:9000`,
     heard: ids.includes(`n${n}`),
   }));
-  group.news.push({} as GroupEvent);
+  group.pendingEvents.push({} as GroupEvent);
 }
 
 beforeEach(async () => {
@@ -97,9 +97,9 @@ it('WAIT reports the replicas that a majority includes', async () => {
 
 it('WAITAOF reports the disks that a majority includes', async () => {
   expect(await client.call('WAITAOF', 1, 2, 0)).toEqual([1, 1]);
-  Object.assign(group.says.members[1] as object, { ephemeral: true });
+  Object.assign(group.extraStatus.members[1] as object, { ephemeral: true });
   expect(await client.call('WAITAOF', 1, 0, 0)).toEqual([1, 0]);
-  Object.assign(group.says.members[0] as object, { ephemeral: true });
+  Object.assign(group.extraStatus.members[0] as object, { ephemeral: true });
   expect(await client.call('WAITAOF', 0, 0, 0)).toEqual([0, 0]);
   await expect(client.call('WAITAOF', 1, 0, 0)).rejects.toThrow('this node is ephemeral');
   await expect(client.call('WAITAOF', 2, 0, 0)).rejects.toThrow('between 0 and 1');
@@ -182,10 +182,10 @@ it('lists the configured names, and publishes events for them and for those that
 });
 
 function stall(...ids: string[]): void {
-  for (const member of group.says.members as { id: string; stalled?: boolean }[])
+  for (const member of group.extraStatus.members as { id: string; stalled?: boolean }[])
     member.stalled = ids.includes(member.id);
-  group.says.stall = ids.includes('n1') ? DISK_STALL : null;
-  group.news.push({} as GroupEvent);
+  group.extraStatus.stall = ids.includes('n1') ? DISK_STALL : null;
+  group.pendingEvents.push({} as GroupEvent);
 }
 
 /** Leaves this node without a leader, and connected only to these peers. */
@@ -283,7 +283,9 @@ describe('a connection for data', () => {
 
   const killPeers = (): void => {
     loseLeader();
-    group.says.refusals = [{ address: 'node2.test:9000', code: 'LINK_LOST', detail: 'connection refused' }];
+    group.extraStatus.refusals = [
+      { address: 'node2.test:9000', code: 'LINK_LOST', detail: 'connection refused' },
+    ];
   };
 
   it.each([

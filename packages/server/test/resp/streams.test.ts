@@ -36,12 +36,12 @@ function run(commands: string): Promise<string> {
 async function blocked(commands: string): Promise<{ readonly replies: Promise<string> }> {
   const before = server.blockedClients;
   const replies = run(commands);
-  while (server.blockedClients === before) await turn();
+  while (server.blockedClients === before) await nextTurn();
   await run('DBSIZE');
   return { replies };
 }
 
-function turn(): Promise<void> {
+function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 

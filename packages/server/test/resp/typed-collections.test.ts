@@ -52,23 +52,23 @@ async function redis(...calls: readonly (readonly string[])[]): Promise<string[]
   });
 }
 
-async function all<T>(from: AsyncIterable<T>): Promise<T[]> {
+async function collect<T>(from: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];
   for await (const each of from) found.push(each);
   return found;
 }
 
 let state = 7;
-function below(end: number): number {
+function randomBelow(end: number): number {
   state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
   return (state >>> 8) % end;
 }
-const name = (): string => 'abcdef'.charAt(below(6));
+const name = (): string => 'abcdef'.charAt(randomBelow(6));
 /** Both APIs encode numbers identically. */
-const value = (): number => below(10);
+const value = (): number => randomBelow(10);
 /** Runs `count` steps, each through either the typed API or the Redis protocol. */
 async function steps(typed: readonly (() => Promise<unknown>)[], count = 60): Promise<void> {
-  for (let i = 0; i < count; i++) await typed[below(typed.length)]?.();
+  for (let i = 0; i < count; i++) await typed[randomBelow(typed.length)]?.();
 }
 
 describe('written by the typed API or by Redis clients, and read by both', () => {
@@ -91,7 +91,7 @@ describe('written by the typed API or by Redis clients, and read by both', () =>
       () => redis(['HDEL', 'k', remove()]),
     ]);
     const expected = [...model].sort(([a], [b]) => (a < b ? -1 : 1));
-    expect(await all(map)).toEqual(expected);
+    expect(await collect(map)).toEqual(expected);
     expect(await redis(['HGETALL', 'k'])).toEqual([expected.flat().map(String)]);
   });
 
@@ -114,7 +114,7 @@ describe('written by the typed API or by Redis clients, and read by both', () =>
       () => redis(['SREM', 'k', remove()]),
     ]);
     const expected = [...model].sort();
-    expect(await all(set)).toEqual(expected);
+    expect(await collect(set)).toEqual(expected);
     expect((await redis(['SMEMBERS', 'k']))[0]?.sort()).toEqual(expected);
   });
 
@@ -134,12 +134,12 @@ describe('written by the typed API or by Redis clients, and read by both', () =>
         expect(await redis(['RPOP', 'k'])).toEqual([[last === undefined ? '$-1' : String(last)]]);
       },
       async () => {
-        const [at, each] = [below(model.length + 1), value()];
+        const [at, each] = [randomBelow(model.length + 1), value()];
         model.splice(at, 0, each);
         await vec.insert(at, [each]);
       },
     ]);
-    expect(await all(vec)).toEqual(model);
+    expect(await collect(vec)).toEqual(model);
     expect(await redis(['LRANGE', 'k', '0', '-1'])).toEqual([model.map(String)]);
   });
 
@@ -170,7 +170,7 @@ describe('written by the typed API or by Redis clients, and read by both', () =>
         expect((await redis(['ZPOPMAX', 'k']))[0]?.[0]).toBe(last?.[0]);
       },
     ]);
-    expect(await all(queue)).toEqual(sorted().map(([key, entry]) => ({ key, ...entry })));
+    expect(await collect(queue)).toEqual(sorted().map(([key, entry]) => ({ key, ...entry })));
     const scores = sorted().flatMap(([key, { priority }]) => [key, String(priority)]);
     expect(await redis(['ZRANGE', 'k', '0', '-1', 'WITHSCORES'])).toEqual([scores]);
   });

@@ -67,7 +67,7 @@ describe('the commands that clients send in one turn', () => {
         ? ({ op: 'incrby', key: 'a', delta: 1 } as const)
         : ({ op: 'append', key: 'a', value } as const);
     run.begin();
-    run.take(command, [value], (error, result) => {
+    run.tryAdd(command, [value], (error, result) => {
       const { code } = (error ?? {}) as SmaltiError;
       replies.push(code ?? (result?.kind === 'integer' ? String(result.value) : String(result?.kind)));
     });

@@ -91,7 +91,7 @@ async function evaluate(at: number, scripts: readonly string[], protocol = 2): P
 }
 
 /** Runs a script that returns an array of strings. */
-async function stringsOf(at: number, script: string): Promise<string[]> {
+async function evalStrings(at: number, script: string): Promise<string[]> {
   const [head, ...items] = (await evaluate(at, [script]))[0]?.split('\n') ?? [];
   expect(head).toMatch(/^\*[1-9]/);
   return items.map((item) => JSON.parse(item) as string);
@@ -128,10 +128,10 @@ describe.runIf(process.arch === 'x64')(
   () => {
     it('both have the same functions, and each has a generator', async () => {
       const generated = Object.keys(FUNCTIONS);
-      expect((await stringsOf(port, LIST_FUNCTIONS)).sort()).toEqual(
+      expect((await evalStrings(port, LIST_FUNCTIONS)).sort()).toEqual(
         [...generated, ...NEWER_FUNCTIONS].sort(),
       );
-      expect(await stringsOf(portOf(redis), LIST_FUNCTIONS)).toEqual(expect.arrayContaining(generated));
+      expect(await evalStrings(portOf(redis), LIST_FUNCTIONS)).toEqual(expect.arrayContaining(generated));
     });
 
     const functions = Object.entries(FUNCTIONS).map(([name, generator]) => [name, generator(name)] as const);
@@ -140,7 +140,7 @@ describe.runIf(process.arch === 'x64')(
         const calls = sample(code, name, round);
         const tries = calls.map((call) => `try(function() return all(${call}) end)`);
         const script = `${HARNESS}\nreturn {${tries.join(',\n')}}`;
-        await compare(calls, (at) => stringsOf(at, script), APPROXIMATE.test(name) ? isClose : undefined);
+        await compare(calls, (at) => evalStrings(at, script), APPROXIMATE.test(name) ? isClose : undefined);
       }
     });
 

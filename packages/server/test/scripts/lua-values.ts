@@ -30,13 +30,16 @@ export function quoted(content: Code): Code {
 
 const between = (min: number, max: number): fc.Arbitrary<number> => fc.integer({ min, max });
 const signs = fc.constantFrom(1, 1, -1);
-const borders = fc.constantFrom(7, 8, 15, 16, 24, 31, 31, 32, 32, 33, 40, 52, 53, 62, 63, 63, 64, 65);
+const boundaries = fc.constantFrom(7, 8, 15, 16, 24, 31, 31, 32, 32, 33, 40, 52, 53, 62, 63, 63, 64, 65);
 const distances = fc.constantFrom(0, 0, 1, -1, 2, 3, -3, 0.5, -0.5, 65, 2048, -2048);
 
 const numbers = fc.oneof(
   { weight: 4, arbitrary: between(-4, 12) },
   { weight: 2, arbitrary: between(-400, 400).map((hundredths) => hundredths / 100) },
-  { weight: 6, arbitrary: fc.tuple(signs, borders, distances).map(([s, bits, by]) => s * (2 ** bits + by)) },
+  {
+    weight: 6,
+    arbitrary: fc.tuple(signs, boundaries, distances).map(([s, bits, by]) => s * (2 ** bits + by)),
+  },
   {
     weight: 2,
     arbitrary: fc.tuple(fc.maxSafeInteger(), between(0, 40)).map(([n, by]) => Math.trunc(n / 2 ** by)),

@@ -2,7 +2,7 @@ import { type ApplyContext, silentLogger } from '@smalti/core';
 import { type KvCommand, KvMachine, type KvStep, ScriptPreparer } from '@smalti/keyspace';
 import { beforeAll, expect, it } from 'vitest';
 import { LuaEngine } from '../../src/scripts/lua-engine.ts';
-import { shaOf } from './script-calls.ts';
+import { sha1Hex } from './script-calls.ts';
 
 const CONTEXT = { at: { index: 16, term: 1 }, time: 1e12, version: 5 } as ApplyContext;
 const WORK =
@@ -19,7 +19,7 @@ const preparer = new ScriptPreparer({
 beforeAll(() => new Promise<void>((resolve) => preparer.isReady(resolve)));
 
 function requestOf(source: string): KvCommand {
-  return { op: 'eval', mode: 'write', sha: shaOf(source), source, keys: [], args: [] };
+  return { op: 'eval', mode: 'write', sha: sha1Hex(source), source, keys: [], args: [] };
 }
 
 function runSlowly(command: KvCommand, maxMs = 1e9) {

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 
 type Calls = readonly (readonly string[])[];
 
-export const shaOf = (source: string): string => createHash('sha1').update(source, 'latin1').digest('hex');
+export const sha1Hex = (source: string): string => createHash('sha1').update(source, 'latin1').digest('hex');
 
 /** Makes an EVAL of each line, with one key and two arguments. */
 function scripts(text: string): Calls {
@@ -193,7 +193,7 @@ const shebangs: Calls = [
 ].flatMap((source) => ['EVAL', 'EVAL_RO'].map((name) => [name, source, '0']));
 
 const [LOADED, EVALUATED] = ["return redis.call('incr', KEYS[1])", 'return ARGV[1]'];
-const [loaded, evaluated] = [shaOf(LOADED), shaOf(EVALUATED)];
+const [loaded, evaluated] = [sha1Hex(LOADED), sha1Hex(EVALUATED)];
 
 const cache: Calls = [
   ...words(`SCRIPT FLUSH; EVALSHA ${loaded} 1 k`),
@@ -201,7 +201,7 @@ const cache: Calls = [
   ['SCRIPT', 'LOAD', 'return ('],
   ['EVAL', EVALUATED, '0', 'x'],
   ...words(`EVALSHA ${loaded.toUpperCase()} 1 k; EVALSHA_RO ${loaded} 1 k; EVALSHA_RO ${evaluated} 0 y; FLUSHALL;
-    SCRIPT EXISTS ${loaded} ${evaluated} ${shaOf('return (')} x; SCRIPT FLUSH ASYNC; SCRIPT EXISTS ${loaded}; EVALSHA ${loaded} 1 k;
+    SCRIPT EXISTS ${loaded} ${evaluated} ${sha1Hex('return (')} x; SCRIPT FLUSH ASYNC; SCRIPT EXISTS ${loaded}; EVALSHA ${loaded} 1 k;
     SCRIPT FLUSH x; SCRIPT LOAD; SCRIPT EXISTS; SCRIPT KILL; SCRIPT nothing; SCRIPT`),
 ];
 

@@ -11,7 +11,7 @@ import { type Member, openMember } from '../../src/index.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';
 import { readReplies } from '../support/replies.ts';
-import { SCRIPT_CALLS, shaOf } from './script-calls.ts';
+import { SCRIPT_CALLS, sha1Hex } from './script-calls.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'smalti-scripts-'));
 const warn = vi.fn();
@@ -98,7 +98,7 @@ it.runIf(THOROUGH)(
       ':0',
       ':2',
     ]);
-    const script = shaOf(large[1] as string);
+    const script = sha1Hex(large[1] as string);
     expect(warn).toHaveBeenCalledWith(expect.stringContaining(script), { script, limit: 'size' });
   },
 );
@@ -170,5 +170,5 @@ it('deeply nested data gets an error, and the next script runs', async () => {
 it('redis.log writes to the log of the leader', async () => {
   const source = "redis.log(redis.LOG_WARNING, 'low stock:', 3)";
   await send([evaluate(source)]);
-  expect(warn).toHaveBeenCalledWith('low stock: 3', { script: shaOf(source) });
+  expect(warn).toHaveBeenCalledWith('low stock: 3', { script: sha1Hex(source) });
 });

@@ -37,7 +37,7 @@ function plainClient(port: number): RawClient {
 }
 
 /** Returns the identity in the certificate that a new client receives. */
-async function shown(port: number): Promise<string> {
+async function servedIdentity(port: number): Promise<string> {
   const socket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
   await new Promise((resolve) => socket.once('secureConnect', resolve));
   const { subject } = socket.getPeerCertificate();
@@ -105,9 +105,9 @@ describe('the Redis port with TLS', () => {
     const port = await redisPort(tls);
     const redis = new Redis({ port, host: '127.0.0.1', tls: { ca: FIRST.cert } });
     await redis.ping();
-    expect(await shown(port)).toBe('smalti test');
+    expect(await servedIdentity(port)).toBe('smalti test');
     tls.renew(SECOND);
-    expect(await shown(port)).toBe('smalti test 2');
+    expect(await servedIdentity(port)).toBe('smalti test 2');
     expect(await redis.ping()).toBe('PONG');
     redis.disconnect();
   });
@@ -135,7 +135,7 @@ describe('the HTTP port with TLS', () => {
     const value = 'x'.repeat(1_000_000);
     expect(await ask(port, 'PUT', '/kv/a', value)).toEqual([204, '']);
     expect(await ask(port, 'GET', '/kv/a')).toEqual([200, value]);
-    expect(await shown(port)).toBe('smalti test');
+    expect(await servedIdentity(port)).toBe('smalti test');
   });
 
   it('explains to plaintext clients that it requires TLS', async () => {

@@ -46,7 +46,7 @@ export class FakeGroup implements KvGroup {
   /** While true, replies are held back. */
   held = false;
   #queue: (() => void)[] = [];
-  #looks = new Map<number, (() => void)[]>();
+  #indexWaiters = new Map<number, (() => void)[]>();
 
   leader = 'n1';
 
@@ -136,7 +136,7 @@ export class FakeGroup implements KvGroup {
       const result = this.machine.apply(commands.decode(commands.encode(command)), context);
       this.applied++;
       done(null, { result, at: cursor(2, this.applied) });
-      for (const look of this.#looks.get(this.applied) ?? []) look();
+      for (const look of this.#indexWaiters.get(this.applied) ?? []) look();
     });
   }
 
@@ -153,7 +153,7 @@ export class FakeGroup implements KvGroup {
   }
 
   /** Additional fields of the status. */
-  readonly says: {
+  readonly extraStatus: {
     members: unknown[];
     bonds: unknown[];
     refusals?: unknown[];
@@ -180,13 +180,13 @@ export class FakeGroup implements KvGroup {
   }
 
   /** The events to emit. Null ends the stream. */
-  readonly news: (GroupEvent | null)[] = [];
+  readonly pendingEvents: (GroupEvent | null)[] = [];
   readers = 0;
 
   async *events({ signal }: EventOptions = {}): AsyncIterable<GroupEvent> {
     this.readers++;
     for (;;) {
-      const event = this.news.shift();
+      const event = this.pendingEvents.shift();
       if (event === null || signal?.aborted) break;
       if (event !== undefined) yield event;
       else await new Promise((resolve) => setImmediate(resolve));
@@ -235,7 +235,7 @@ export class FakeGroup implements KvGroup {
       applied: cursor(2, this.applied),
       log: { first: 1, last: this.applied, bytes: 123 },
       refusals: [],
-      ...this.says,
+      ...this.extraStatus,
       voter: true,
       trouble: null,
       doubt: false,
@@ -259,7 +259,7 @@ export class FakeGroup implements KvGroup {
     return new Promise((resolve, reject) => {
       const now = (): void => resolve(look(this.machine, cursor(2, index)));
       if (index === this.applied) return now();
-      this.#looks.set(index, [...(this.#looks.get(index) ?? []), now]);
+      this.#indexWaiters.set(index, [...(this.#indexWaiters.get(index) ?? []), now]);
       setTimeout(() => reject(new SmaltiError('TIMEOUT', 'no such index yet')), options?.timeoutMs ?? 10_000);
     });
   }

@@ -17,7 +17,7 @@ export async function startRedis(flags: readonly string[] = []): Promise<RedisSe
   const options = { bind: '127.0.0.1', port, save: '', appendonly: 'no', dir: '/' };
   const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]);
   const child = spawn('redis-server', [...words, ...flags], { stdio: ['ignore', 'pipe', 'ignore'] });
-  const version = await versionOf(child);
+  const version = await waitForVersion(child);
   return {
     port,
     version,
@@ -36,7 +36,7 @@ export function portOf(server: RedisServer | null): number {
 }
 
 /** Resolves with the version once the server accepts connections. */
-function versionOf(child: ChildProcess): Promise<string> {
+function waitForVersion(child: ChildProcess): Promise<string> {
   return new Promise<string>((resolve, reject) => {
     let output = '';
     child.stdout?.setEncoding('utf8').on('data', (text: string) => {

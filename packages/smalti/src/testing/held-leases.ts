@@ -28,13 +28,13 @@ export interface Lease {
 /** Derives the locks and jobs that each process holds from its commands and their results. */
 export class HeldLeases {
   readonly #simulation: Simulation;
-  readonly #note: (text: string) => void;
+  readonly #log: (text: string) => void;
   readonly #leases = new Map<SimProcess, Map<string, Lease>>();
 
   /** @param note receives a line for each grant of a lock. */
   constructor(simulation: Simulation, note: (text: string) => void) {
     this.#simulation = simulation;
-    this.#note = note;
+    this.#log = note;
   }
 
   get holders(): SimProcess[] {
@@ -81,7 +81,7 @@ export class HeldLeases {
         // The lock that orders contending transactions is internal, and protects nothing.
         if (result.kind !== 'integer' || name.startsWith(TRANSACTION_LOCK_PREFIX)) break;
         const subject = `lock ${toText(name)}`;
-        this.#note(`${process.node} gets ${subject}, with the token ${result.value}`);
+        this.#log(`${process.node} gets ${subject}, with the token ${result.value}`);
         leases.set(keyOf(name, holder), {
           kind: 'lock',
           subject,

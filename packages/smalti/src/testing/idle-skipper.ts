@@ -100,7 +100,7 @@ export class IdleSkipper {
   /** Returns 0 unless the cluster has been quiet for long enough, and every lease was renewed in that period. */
   #skippableMs(leader: AnyMember): number {
     const { now } = this.#time.simulation;
-    const outlook = this.#outlookOf(leader);
+    const outlook = this.#computeOutlook(leader);
     if (this.#quiet?.outlook.signature !== outlook.signature) this.#quiet = { outlook, since: now };
     const { since, outlook: first } = this.#quiet;
     const quietMs = this.#nodes.some(({ process }) => process === null)
@@ -113,10 +113,10 @@ export class IdleSkipper {
     return Number.isFinite(outlook.idleMs) ? Math.max(0, Math.floor(outlook.idleMs)) : 0;
   }
 
-  #outlookOf({ machine, group }: AnyMember): Outlook {
+  #computeOutlook({ machine, group }: AnyMember): Outlook {
     const time = this.#time;
     const now = group.time ?? 0;
-    const { nextAt, leaseEnds, hasLockWaiters } = this.#agendaOf(machine, now);
+    const { nextAt, leaseEnds, hasLockWaiters } = this.#readAgenda(machine, now);
     const hosts = time.simulation.nodes.map(({ process }) => (process.alive ? process.epoch : 0));
     const timerMs = time.nextTimerAt - time.now;
     const { term, members } = group.status();
@@ -128,7 +128,7 @@ export class IdleSkipper {
     };
   }
 
-  #agendaOf(machine: AnyStateMachine, now: number) {
+  #readAgenda(machine: AnyStateMachine, now: number) {
     if (!isKeyspace(machine)) {
       // A machine that handles jumps has leases of its own, and only the machine knows whether their holders live.
       const nextAt = machine.timeJumped === undefined ? (machine.nextDeadline?.() ?? Infinity) : now;

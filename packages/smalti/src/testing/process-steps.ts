@@ -8,7 +8,7 @@ import type { TestClient } from './test-client.ts';
 import type { TestNode } from './test-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** Intercepts the sleeps, reads and writes of processes, so that faults can strike at them, and the leases of processes are known. */
+/** Intercepts the sleeps, reads and writes of processes, so that faults can be injected there, and the leases of processes are known. */
 export class ProcessSteps {
   /** Null between the periods of faults. */
   faults: RandomFaults | null = null;

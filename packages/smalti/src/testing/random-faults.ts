@@ -15,11 +15,11 @@ const TAKEOVER_MS = [5_000, 25_000] as const;
 const MAX_OVERRUN_MS = 60_000;
 /**
  * Each period draws one of these for each lock and queue, as the chance that a holder is paused at a step of its work. A high chance
- * strikes a program with a single job, and a low one lets the later steps and jobs have their turn.
+ * hits a program with a single job, and a low one lets the later steps and jobs have their turn.
  */
-const HOLDER_PAUSE_CHANCES = [0.05, 0.4, 0.8, 1];
+const HOLDER_PAUSE_RATES = [0.05, 0.4, 0.8, 1];
 /** Each period of faults draws one of these as the chance that a write crashes its process. */
-const WRITE_CRASH_CHANCES = [0.01, 0.1, 0.3, 0.6];
+const WRITE_CRASH_RATES = [0.01, 0.1, 0.3, 0.6];
 /** These writes ask for work or keep it. No side effect precedes them, so they would use up the crashes for little. */
 const ROUTINE_WRITES: ReadonlySet<unknown> = new Set(['takejobs', 'lock', 'acquire', 'declare']);
 const ROUTINE_WEIGHT = 0.05;
@@ -52,11 +52,11 @@ export class RandomFaults {
   readonly #repairs = new Set<() => void>();
   /** The repairs that have begun, and the pauses of holders, which end by themselves. */
   readonly #repaired: Promise<unknown>[] = [];
-  readonly #writeCrashChance: number;
+  readonly #writeCrashRate: number;
   /** In half of the periods, no fault begins while a holder is paused. Such a fault often takes the majority that the next holder needs. */
   readonly #sparesTakeovers: boolean;
   #writeCrashesLeft = MAX_WRITE_CRASHES;
-  readonly #holderPauseChances = new Map<string, number>();
+  readonly #holderPauseRates = new Map<string, number>();
   /** At most one holder of each kind is paused at a time, so that others are left to take over. */
   readonly #pausedKinds = new Set<Lease['kind']>();
   #end = 0;
@@ -67,7 +67,7 @@ export class RandomFaults {
 
   constructor(deps: FaultDeps) {
     this.#deps = deps;
-    this.#writeCrashChance = deps.random.pick(WRITE_CRASH_CHANCES);
+    this.#writeCrashRate = deps.random.pick(WRITE_CRASH_RATES);
     this.#sparesTakeovers = deps.random.chance(0.5);
   }
 
@@ -78,7 +78,11 @@ export class RandomFaults {
     this.#end = end;
     for (const holder of leases.holders) this.beforeStep(holder);
     // The first fault comes within the period, however short that is.
-    for (let gapMs = this.#draw(GAP_MS) % ms; time.now + gapMs < end; gapMs = this.#draw(GAP_MS)) {
+    for (
+      let gapMs = this.#randomDuration(GAP_MS) % ms;
+      time.now + gapMs < end;
+      gapMs = this.#randomDuration(GAP_MS)
+    ) {
       await this.#sleep(gapMs);
       this.#inject();
     }
@@ -98,10 +102,13 @@ export class RandomFaults {
     const held = leases.of(process).filter(({ kind }) => !this.#pausedKinds.has(kind));
     if (held.length === 0) return;
     const { kind, subject, durationMs } = random.pick(held);
-    const chance = this.#holderPauseChances.get(subject) ?? random.pick(HOLDER_PAUSE_CHANCES);
-    this.#holderPauseChances.set(subject, chance);
-    if (!random.chance(chance) || !this.#mayInject) return;
-    const ms = Math.min(durationMs + this.#draw(TAKEOVER_MS), this.#end + MAX_OVERRUN_MS - time.now);
+    const probability = this.#holderPauseRates.get(subject) ?? random.pick(HOLDER_PAUSE_RATES);
+    this.#holderPauseRates.set(subject, probability);
+    if (!random.chance(probability) || !this.#mayInject) return;
+    const ms = Math.min(
+      durationMs + this.#randomDuration(TAKEOVER_MS),
+      this.#end + MAX_OVERRUN_MS - time.now,
+    );
     const addedMs = Math.max(0, time.now + ms - this.#end - this.#overrunMs);
     this.#overrunMs += addedMs;
     this.#deps.onOverrun(addedMs);
@@ -123,8 +130,8 @@ export class RandomFaults {
     const { random } = this.#deps;
     const { process } = host.host;
     const mayCrash = () => process.alive && this.#mayInject && this.#targets.includes(host);
-    const chance = this.#writeCrashChance * (ROUTINE_WRITES.has(Object(command).op) ? ROUTINE_WEIGHT : 1);
-    if (this.#writeCrashesLeft === 0 || !random.chance(chance) || !mayCrash()) return send();
+    const probability = this.#writeCrashRate * (ROUTINE_WRITES.has(Object(command).op) ? ROUTINE_WEIGHT : 1);
+    if (this.#writeCrashesLeft === 0 || !random.chance(probability) || !mayCrash()) return send();
     this.#writeCrashesLeft -= 1;
     const crash = (when: string): Promise<never> => {
       this.#crash(host, when);
@@ -139,7 +146,7 @@ export class RandomFaults {
     return !this.#deps.leases.isJobAtRisk;
   }
 
-  /** The hosts that a fault may strike now. */
+  /** The hosts that a fault may hit now. */
   get #targets(): Host[] {
     const { nodes, workerClients } = this.#deps;
     return [...nodes, ...workerClients()].filter(
@@ -212,12 +219,12 @@ export class RandomFaults {
       this.#repairs.delete(repair);
       this.#repaired.push(undo());
     };
-    const timer = this.#deps.time.setTimer(this.#draw(range), repair);
+    const timer = this.#deps.time.setTimer(this.#randomDuration(range), repair);
     this.#repairs.add(repair);
   }
 
   /** Returns a duration. Short ones are more likely than long ones. */
-  #draw([min, max]: readonly [number, number]): number {
+  #randomDuration([min, max]: readonly [number, number]): number {
     return Math.round(min + (max - min) * this.#deps.random.next() ** 2);
   }
 }

@@ -4,8 +4,8 @@ import type { NodeDeps, ProtocolDeps, ProtocolServer } from '@smalti/node/intern
 import {
   ClientConnection,
   type ClientContext,
-  clientContextOf,
-  dismissalOf,
+  createClientContext,
+  dismissalError,
   Shares,
 } from '@smalti/server/internal';
 import type { Accept } from './test-sockets.ts';
@@ -64,12 +64,12 @@ export class TestEndpoint implements ProtocolServer {
     return 0;
   }
 
-  /** Asks all clients to move to another node. Resolves when they have disconnected, or after `mostMs`. */
-  async drain(mostMs: number): Promise<void> {
+  /** Asks all clients to move to another node. Resolves when they have disconnected, or after `maxMs`. */
+  async drain(maxMs: number): Promise<void> {
     await this.close();
     if (this.#connections.size === 0) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#ports.clock.setTimer(mostMs, resolve);
+      const timer = this.#ports.clock.setTimer(maxMs, resolve);
       this.#drained = () => {
         timer.cancel();
         resolve();
@@ -80,7 +80,7 @@ export class TestEndpoint implements ProtocolServer {
   async close(): Promise<void> {
     this.#isDraining = true;
     if (this.#context === null) return;
-    const reason = dismissalOf(this.#context);
+    const reason = dismissalError(this.#context);
     for (const connection of this.#connections) connection.end(reason);
   }
 
@@ -93,13 +93,13 @@ export class TestEndpoint implements ProtocolServer {
   #serving(): ClientContext | Error {
     const { service, access, settings, logger } = this.#deps;
     if (this.#isDraining)
-      return this.#context ? dismissalOf(this.#context) : new Error('the node is stopping');
+      return this.#context ? dismissalError(this.#context) : new Error('the node is stopping');
     if (service.group === null) return new Error('the node is starting');
     if (this.#context === null) {
       const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = settings.limits;
       const { clock, random } = this.#ports;
       const { maxHttpConnections, ticketSharePercent } = settings.servers;
-      this.#context = clientContextOf({
+      this.#context = createClientContext({
         service,
         group: service.group,
         access,

@@ -3,15 +3,15 @@ import { KvNode, type Member, type MemberOptions, type MemberSettings } from '@s
 import {
   type Access,
   isKeyspace,
-  keysOf,
   memberSettings,
   type NodeDeps,
   type Protocols,
+  parseKeys,
 } from '@smalti/node/internal';
 import { toLogger } from '@smalti/platform-node';
 import type { SimNode } from '@smalti/simulator';
 import { MemorySnapshotStore, type MemoryStore, memoryStore } from '@smalti/storage-memory';
-import { apiOf, type MemberApi } from '../open-smalti.ts';
+import { createApi, type MemberApi } from '../open-smalti.ts';
 import { DrivenCalls } from './driven-calls.ts';
 import { TestEndpoint } from './test-endpoint.ts';
 import type { TestHosts } from './test-hosts.ts';
@@ -103,7 +103,7 @@ export class TestNode {
       sockets.listen(this.host, this.id, this.endpoint.accept);
       return this.endpoint;
     };
-    const member = (await KvNode.start({ ...all, machine }, keysOf({}).keys, logger, events, undefined, {
+    const member = (await KvNode.start({ ...all, machine }, parseKeys({}).keys, logger, events, undefined, {
       ports,
       ...(heap && { heap }),
       plugins: { transport: hub, ...settings?.plugins },
@@ -115,7 +115,7 @@ export class TestNode {
     member.node = { ...member.node, http: '' };
     this.process = this.#driven(
       member,
-      this.#hosts.loops.track(apiOf(member, options, logger), this.host.process),
+      this.#hosts.loops.track(createApi(member, options, logger), this.host.process),
     );
   }
 

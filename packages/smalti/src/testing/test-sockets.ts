@@ -45,9 +45,9 @@ export class TestSockets {
     const ends = [near, far] as const;
     this.#connections.add(ends);
     const close = (from: End, to: End, refusal?: Error): void =>
-      this.#carry(from, to, 0, () => {
+      this.#transmit(from, to, 0, () => {
         closeEnd(to, refusal);
-        this.#carry(to, from, 0, () => {
+        this.#transmit(to, from, 0, () => {
           this.#connections.delete(ends);
           closeEnd(from);
         });
@@ -55,20 +55,20 @@ export class TestSockets {
     const socketOf = (from: End, to: End): ClientSocket => ({
       send: (bytes) => {
         const copy = new Uint8Array(bytes);
-        this.#carry(from, to, copy.length, () => to.events?.received(copy));
+        this.#transmit(from, to, copy.length, () => to.events?.received(copy));
       },
       close: () => close(from, to),
     });
-    this.#carry(near, far, 0, () => {
+    this.#transmit(near, far, 0, () => {
       const accepted = listener.accept(socketOf(far, near));
       if (accepted instanceof Error) return close(far, near, accepted);
       far.events = accepted;
-      this.#carry(far, near, 0, () => near.events !== null && events.opened());
+      this.#transmit(far, near, 0, () => near.events !== null && events.opened());
     });
     return socketOf(near, far);
   }
 
-  #carry(from: End, to: End, bytes: number, deliver: () => void): void {
+  #transmit(from: End, to: End, bytes: number, deliver: () => void): void {
     if (!from.process.alive) return;
     const { network } = this.#time.simulation;
     network.carry(from.process.node, to.process.node, bytes, () => to.process.run('socket', deliver));

@@ -49,7 +49,7 @@ export class VirtualTime {
   /** How many reads and writes of running processes are pending. */
   pendingCalls = 0;
   readonly #timers = new Set<ContinuousTimer>();
-  readonly #test: TimerOwner = { alive: true, post: (...event) => this.simulation.schedule(...event) };
+  readonly #testOwner: TimerOwner = { alive: true, post: (...event) => this.simulation.schedule(...event) };
   #skippedMs = 0;
   /** The pending promises that keep the clock moving, each with the process that has to settle it. */
   readonly #drivers = new Set<{ readonly process: SimProcess | undefined }>();
@@ -60,9 +60,9 @@ export class VirtualTime {
   #isMoving = false;
   #isRunning = false;
   /** The end of the real work that the simulation waits for, or null. */
-  #held: Promise<unknown> | null = null;
+  #realWork: Promise<unknown> | null = null;
   /** Callbacks that wait until no event is due. */
-  readonly #awaitingRest: (() => void)[] = [];
+  readonly #idleCallbacks: (() => void)[] = [];
 
   constructor(seed: number | string, wallStart: number) {
     preloadCron();
@@ -90,7 +90,7 @@ export class VirtualTime {
   }
 
   /** Sets a timer on the continuous clock. It never fires once its owner has died. */
-  setTimer(delayMs: number, run: () => void, owner = this.#test): Timer {
+  setTimer(delayMs: number, run: () => void, owner = this.#testOwner): Timer {
     const fire = (): void => {
       this.#timers.delete(timer);
       this.firedTimers += 1;
@@ -191,7 +191,7 @@ export class VirtualTime {
     await (abandoned === undefined ? work : Promise.race([work, abandoned])).catch(() => {});
     this.#drivers.delete(driver);
     await new Promise<void>((resolve) => {
-      this.#awaitingRest.push(resolve);
+      this.#idleCallbacks.push(resolve);
       this.wake();
     });
     return await (process === undefined ? work : this.whenResumed(process, () => work));
@@ -212,12 +212,12 @@ export class VirtualTime {
 
   /** Runs work that uses real I/O, after any earlier such work. No event runs meanwhile, so a seed still replays exactly. */
   hold<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#held?.then(work) ?? work();
+    const result = this.#realWork?.then(work) ?? work();
     const end = (): void => {
-      if (this.#held === held) this.#held = null;
+      if (this.#realWork === held) this.#realWork = null;
     };
     const held = result.then(end, end);
-    this.#held = held;
+    this.#realWork = held;
     return result;
   }
 
@@ -240,12 +240,12 @@ export class VirtualTime {
     try {
       for (;;) {
         await simulation.settle();
-        if (this.#held !== null) await this.#held;
+        if (this.#realWork !== null) await this.#realWork;
         else if (simulation.nextAt <= simulation.now) simulation.step();
         else if (this.#resuming.size > 0) this.#endPauses();
-        else if (this.#awaitingRest.length > 0) {
+        else if (this.#idleCallbacks.length > 0) {
           if (!this.#isDriven) this.#isMoving = false;
-          for (const resolve of this.#awaitingRest.splice(0)) resolve();
+          for (const resolve of this.#idleCallbacks.splice(0)) resolve();
         } else if (this.#isDriven && (this.skipper?.step() || simulation.step())) this.#isMoving = true;
         else return;
       }

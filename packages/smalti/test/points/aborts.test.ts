@@ -11,7 +11,7 @@ const MAX_RUN_MS = 500;
 /** A group rounds the deadlines of its calls up to a multiple of this. */
 const DEADLINE_GRAIN_MS = 25;
 
-interface Stage<Api> {
+interface ScenarioContext<Api> {
   /** The process of the victim and of its neighbours. */
   readonly smalti: Api;
   readonly other: Smalti;
@@ -20,21 +20,21 @@ interface Stage<Api> {
 
 interface Scenario<Api> extends Abortable {
   /** Runs before the calls. */
-  prepare?(stage: Stage<Api>): Promise<unknown>;
+  prepare?(stage: ScenarioContext<Api>): Promise<unknown>;
   /** Makes a call, and checks its result. The victim is number 2, between two neighbours. */
-  call(stage: Stage<Api>, limits: Limits, number: number): Promise<unknown>;
+  call(stage: ScenarioContext<Api>, limits: Limits, number: number): Promise<unknown>;
   /** Runs beside the calls, and provides what they wait for. */
-  provide?(stage: Stage<Api>): Promise<unknown>;
+  provide?(stage: ScenarioContext<Api>): Promise<unknown>;
   /** Returns the numbers of the calls that have taken effect, in order. */
-  effects?(stage: Stage<Api>): Promise<unknown[]>;
+  effects?(stage: ScenarioContext<Api>): Promise<unknown[]>;
 }
 
-const listed = ({ other, name }: Stage<unknown>) => eventsUntil(other.vec(name).values());
-const fill = ({ other, name }: Stage<unknown>) => other.map(name).set('key', 1);
-const nextIndex = ({ other }: Stage<unknown>) => other.group.status().log.last + 1;
+const listed = ({ other, name }: ScenarioContext<unknown>) => eventsUntil(other.vec(name).values());
+const fill = ({ other, name }: ScenarioContext<unknown>) => other.map(name).set('key', 1);
+const nextIndex = ({ other }: ScenarioContext<unknown>) => other.group.status().log.last + 1;
 const messages = new Map<string, unknown[]>();
 
-const TYPED: Readonly<Record<string, Scenario<Collections>>> = {
+const TYPED_SCENARIOS: Readonly<Record<string, Scenario<Collections>>> = {
   'a write': {
     call: ({ smalti, name }, limits, number) => smalti.vec(name).push(number, limits),
     effects: listed,
@@ -81,7 +81,7 @@ const TYPED: Readonly<Record<string, Scenario<Collections>>> = {
 const push = (key: string, number: number) =>
   ({ op: 'push', key, side: 'right', when: 'always', values: [String(number)] }) as const;
 
-const OF_GROUP: Readonly<Record<string, Scenario<Smalti>>> = {
+const GROUP_SCENARIOS: Readonly<Record<string, Scenario<Smalti>>> = {
   execute: {
     call: ({ smalti, name }, limits, number) => smalti.group.execute(push(name, number), limits),
     effects: listed,
@@ -150,7 +150,7 @@ function abortOn<Api>(
 }
 
 describe('a call that ends at any step leaks nothing, and delays nobody', () => {
-  it.each<[string, Scenario<Smalti>]>(Object.entries({ ...TYPED, ...OF_GROUP }))(
+  it.each<[string, Scenario<Smalti>]>(Object.entries({ ...TYPED_SCENARIOS, ...GROUP_SCENARIOS }))(
     '%s on a member',
     async (_, scenario) => {
       const rig = await Rig.start();
@@ -158,7 +158,7 @@ describe('a call that ends at any step leaks nothing, and delays nobody', () => 
     },
   );
 
-  it.each(Object.entries(TYPED))('%s on a client', async (_, scenario) => {
+  it.each(Object.entries(TYPED_SCENARIOS))('%s on a client', async (_, scenario) => {
     const rig = await Rig.start();
     const { client, connection } = rig.dial('client');
     await rig.cluster.run(

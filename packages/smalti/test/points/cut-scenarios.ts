@@ -12,7 +12,7 @@ export type Kind =
   | Exclude<keyof OutgoingRequest, 'id' | 'body' | `$${string}`>
   | ObservedQuery['op'];
 
-interface Stage {
+interface ScenarioContext {
   readonly client: SmaltiClient;
   /** A member, whose calls are not disturbed. */
   readonly other: Collections;
@@ -29,7 +29,7 @@ export interface Scenario {
   readonly also?: readonly ('late' | 'drained' | 'twice')[];
   /** Runs once, before all runs. */
   prepare?(other: Collections): Promise<unknown>;
-  run(stage: Stage): Promise<void>;
+  run(stage: ScenarioContext): Promise<void>;
 }
 
 /** A map that takes three frames to send. */
@@ -47,7 +47,7 @@ function upTo(count: number): number[] {
 
 /** Starts `count` calls at intervals, without waiting for the earlier ones. */
 function paced<T>(
-  { sleep }: Pick<Stage, 'sleep'>,
+  { sleep }: Pick<ScenarioContext, 'sleep'>,
   count: number,
   intervalMs: number,
   call: (number: number) => Promise<T>,
@@ -64,7 +64,7 @@ function errorOf(call: Promise<unknown>): Promise<SmaltiError | null> {
 }
 
 /** Checks that the numbers from 1 took effect in order and at most once, and that each call has reported its effect honestly. */
-function expectHonest(errors: readonly (SmaltiError | null)[], applied: readonly unknown[]): void {
+function expectOutcomesMatch(errors: readonly (SmaltiError | null)[], applied: readonly unknown[]): void {
   const expected = upTo(errors.length).filter((number) => {
     const error = errors[number - 1];
     return error === null || (error?.outcome === 'unknown' && applied.includes(number));
@@ -97,7 +97,7 @@ export const SCENARIOS = {
       );
       expect(errors).toMatchObject([null, { code: 'DENIED', outcome: 'not-applied' }, null, null]);
       await sleep(SETTLE_MS);
-      expectHonest(errors, await eventsUntil(other.vec(name).values()));
+      expectOutcomesMatch(errors, await eventsUntil(other.vec(name).values()));
     },
   },
 
@@ -124,7 +124,7 @@ export const SCENARIOS = {
       );
       expect([errors[1], errors[4]]).toEqual([null, null]);
       await sleep(SETTLE_MS);
-      expectHonest([null, ...errors], await eventsUntil(other.vec(name).values()));
+      expectOutcomesMatch([null, ...errors], await eventsUntil(other.vec(name).values()));
     },
   },
 
@@ -297,7 +297,7 @@ export const SCENARIOS = {
       // A message that the old node has not forwarded yet can be overtaken.
       const sure = received.filter((number) => errors[number - 1] === null);
       expect(sure).toEqual(sure.toSorted());
-      expectHonest(errors, received.toSorted());
+      expectOutcomesMatch(errors, received.toSorted());
     },
   },
 

@@ -55,7 +55,7 @@ async function run(rig: Rig, scenario: Scenario, cuts: Cuts) {
 
 /** Returns the ways to end a connection at one frame. */
 function cutsAt(frame: number, isFromClient: boolean, { also = [] }: Scenario): Cuts[] {
-  const tries = (way: (typeof also)[number]): boolean => THOROUGH || also.includes(way);
+  const tries = (variant: (typeof also)[number]): boolean => THOROUGH || also.includes(variant);
   const endings: Ending[] = ['lost', 'delivered'];
   if (isFromClient && tries('late')) endings.push('late');
   if (tries('drained')) endings.push('drained');

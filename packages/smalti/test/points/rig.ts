@@ -3,7 +3,7 @@ import { Leaks } from '@smalti/config/leaks';
 import { type Clock, SmaltiError, silentLogger, type TicketGrants } from '@smalti/core';
 import type { Member } from '@smalti/node';
 import { Access, brokerOf, gatewayOf, workerCountsOf } from '@smalti/node/internal';
-import { ClientConnection, type ClientContext, clientContextOf, Shares } from '@smalti/server/internal';
+import { ClientConnection, type ClientContext, createClientContext, Shares } from '@smalti/server/internal';
 import { expect, onTestFinished } from 'vitest';
 import type { Smalti } from '../../src/index.ts';
 import { CLUSTER_INTERNALS, type ClusterInternals } from '../../src/testing/cluster-internals.ts';
@@ -67,7 +67,8 @@ export class Rig {
     this.ids = [...(cluster.ids.filter((id) => id !== leader) as [string, string]), leader];
     time.simulation.network.set({ delay: [PEER_MS, PEER_MS] });
     time.simulation.network.setDirection(leader, this.ids[1], { delay: [LAGGING_PEER_MS, LAGGING_PEER_MS] });
-    for (const { id, process } of nodes) this.#endpoints.set(id, this.#endpointOf(process?.member as Member));
+    for (const { id, process } of nodes)
+      this.#endpoints.set(id, this.#createEndpoint(process?.member as Member));
   }
 
   get follower(): Smalti {
@@ -135,7 +136,7 @@ export class Rig {
     return { ...this.#leaks.timersOf(clock), continuous: this.#leaks.timersOf(clock.continuous ?? clock) };
   }
 
-  #endpointOf(member: Member): ClientContext {
+  #createEndpoint(member: Member): ClientContext {
     const access = new Access(['a password']);
     access.tickets = {
       descriptor: { name: 'test', version: '1.0.0', contract: 'ticket-validator', contractVersion: 1 },
@@ -148,7 +149,7 @@ export class Rig {
     const clock = this.#counted(member.ports.clock);
     const { random } = member.ports;
     const shares = new Shares(member.ports.clock);
-    const context = clientContextOf({
+    const context = createClientContext({
       service: member,
       group: member.group,
       access,

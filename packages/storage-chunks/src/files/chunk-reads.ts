@@ -1,7 +1,7 @@
 import { type ChunkName, DiskError } from '@smalti/core';
 import { isNameOf } from '@smalti/core/checkpoint';
 import { run as runSteps, type Steps, TimeSlice } from '@smalti/core/steps';
-import type { ChunkIndex, Place } from '../chunk-index.ts';
+import type { ChunkIndex, ChunkLocation } from '../chunk-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';
 import type { IndexFiles } from './index-files.ts';
 
@@ -11,7 +11,7 @@ const MAX_GAP = 16 * 1024;
 const MAX_RUN = 512 * 1024;
 
 /** A pending request for a chunk. */
-interface ChunkRequest extends Place {
+interface ChunkRequest extends ChunkLocation {
   readonly name: ChunkName;
   readonly done: (bytes: Uint8Array | null) => void;
 }
@@ -31,7 +31,7 @@ export class ChunkReads {
   readonly #env: Environment;
   readonly #index: ChunkIndex;
   readonly #indexFiles: IndexFiles;
-  #wanted: ChunkRequest[] = [];
+  #requests: ChunkRequest[] = [];
   #missing: (() => void)[] = [];
   #due = false;
 
@@ -50,7 +50,7 @@ export class ChunkReads {
       const { pack, at, length } = place;
       // Keep the file open until this read has finished.
       pack.reading += 1;
-      this.#wanted.push({ name, pack, at, length, done });
+      this.#requests.push({ name, pack, at, length, done });
     }
     if (this.#due) return;
     this.#due = true;
@@ -79,12 +79,12 @@ export class ChunkReads {
   }
 
   #begin(): void {
-    const wanted = this.#wanted;
+    const wanted = this.#requests;
     const missing = this.#missing;
-    this.#wanted = [];
+    this.#requests = [];
     this.#missing = [];
     this.#due = false;
-    for (const run of runsOf(wanted)) this.#read(run);
+    for (const run of groupIntoRuns(wanted)) this.#read(run);
     for (const notify of missing) notify();
   }
 
@@ -129,14 +129,14 @@ export class ChunkReads {
     scheduler.pacer?.worked(timeSlice.elapsedMs);
   }
 
-  #verify(name: ChunkName, { length }: Place, bytes: Uint8Array): boolean {
+  #verify(name: ChunkName, { length }: ChunkLocation, bytes: Uint8Array): boolean {
     const isGood = bytes.length === length && isNameOf(name, bytes, this.#env.hasher);
-    if (isGood) this.#index.wasRead(name);
+    if (isGood) this.#index.markVerified(name);
     return isGood;
   }
 
   /** Handles wrong bytes (`error` is null) or a failed read. An I/O error may pass, so it is no evidence of damage. */
-  #failed(name: ChunkName, place: Place, error: unknown): void {
+  #failed(name: ChunkName, place: ChunkLocation, error: unknown): void {
     const { logger, meter, disk } = this.#env;
     const fields = { file: `${disk.location}/${place.pack.file.path}`, offset: place.at, part: name, error };
     const isDamage = error === null || (error instanceof DiskError && error.code === 'missing');
@@ -145,7 +145,7 @@ export class ChunkReads {
         logger.warn('a checkpoint chunk cannot be read at the moment', fields);
       return;
     }
-    this.#index.lose(name, place);
+    this.#index.removeDamaged(name, place);
     this.#indexFiles.distrust(place.pack);
     meter.count('chunks.damaged_parts');
     logger.warn('a checkpoint chunk is damaged, and must be fetched again', fields);
@@ -161,7 +161,7 @@ function retryOnce(read: () => Uint8Array): Uint8Array {
 }
 
 /** Groups requests into runs that can be read together, in disk order. */
-function runsOf(wanted: readonly ChunkRequest[]): readonly (readonly ChunkRequest[])[] {
+function groupIntoRuns(wanted: readonly ChunkRequest[]): readonly (readonly ChunkRequest[])[] {
   const inOrder = [...wanted].sort((a, b) => a.pack.number - b.pack.number || a.at - b.at);
   const runs: ChunkRequest[][] = [];
   let run: ChunkRequest[] = [];

@@ -36,7 +36,7 @@ export interface ChunksOwner {
 const IDENTITY_PREFIX = 'smalti chunks ';
 /** The format version, which covers every file in the directory but the index files. */
 const VERSION = `${IDENTITY_PREFIX}1`;
-const FORM = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a-f]{64})$/;
+const BODY_PATTERN = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a-f]{64})$/;
 
 const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, UNFINISHED_MANIFEST];
 
@@ -46,21 +46,21 @@ export const chunkFiles = {
   identityPrefix: IDENTITY_PREFIX as string,
   /** Returns true if the store may write a file of this name. */
   includes: (name: string): boolean =>
-    isOfCheckpoints(name) || packOfIndex(name) !== null || OTHER_FILES.includes(name),
+    isCheckpointFile(name) || packOfIndex(name) !== null || OTHER_FILES.includes(name),
   /** Returns true for a file with chunks or a manifest. */
-  holdsData: (name: string): boolean => isOfCheckpoints(name),
+  holdsData: (name: string): boolean => isCheckpointFile(name),
 } as const;
 
-function linesOf({ node, incarnation, group }: ChunksOwner): readonly string[] {
+function formatLines({ node, incarnation, group }: ChunksOwner): readonly string[] {
   return [`node ${node}`, `incarnation ${incarnation}`, `group ${group}`];
 }
 
 export function encodeIdentity(owner: ChunksOwner, hasher: Hasher): Uint8Array {
-  return encodeText([VERSION, ...linesOf(owner)], hasher);
+  return encodeText([VERSION, ...formatLines(owner)], hasher);
 }
 
 /** Returns the checks that recognize the directory at `location` as belonging to `owner`. */
-export function directoryOf(
+export function directoryChecks(
   owner: ChunksOwner,
   location: string,
   hasher: Hasher,
@@ -71,13 +71,13 @@ export function directoryOf(
   return {
     users: 'stores',
     identify: (bytes) => {
-      checkIdentity(linesIn(bytes, location, hasher, repair), owner, location);
+      checkIdentity(parseLines(bytes, location, hasher, repair), owner, location);
       return owner;
     },
     checkUnmade: (names) => {
       // An earlier release that empties the directory leaves the index files, which opening removes.
       const others = names.filter((name) => name !== UNFINISHED_IDENTITY_FILE && packOfIndex(name) === null);
-      if (others.some(isOfCheckpoints)) throw damaged(location, 'missing', repair);
+      if (others.some(isCheckpointFile)) throw damageError(location, 'missing', repair);
       if (others.length > 0)
         throw notEmpty(location, 'is not a Smalti checkpoint directory', others, owner.node);
     },
@@ -89,27 +89,27 @@ export function directoryOf(
  *
  * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; DiskError.
  */
-export function* ownerIn(disk: Disk, hasher: Hasher): Steps<ChunksOwner | null> {
+export function* readOwner(disk: Disk, hasher: Hasher): Steps<ChunksOwner | null> {
   if (!(yield* list(disk)).includes(IDENTITY_FILE)) return null;
-  const lines = linesIn(yield* readFile(disk, IDENTITY_FILE), disk.location, hasher);
-  const [, node, incarnation, group] = FORM.exec(lines.join('\n')) ?? [];
+  const lines = parseLines(yield* readFile(disk, IDENTITY_FILE), disk.location, hasher);
+  const [, node, incarnation, group] = BODY_PATTERN.exec(lines.join('\n')) ?? [];
   if (node === undefined || incarnation === undefined || group === undefined)
-    throw damaged(disk.location, 'damaged');
+    throw damageError(disk.location, 'damaged');
   return { node: toPeerId(node), incarnation: toIncarnation(incarnation), group: toGroupId(group) };
 }
 
 /** @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; `STORAGE_FOREIGN` naming both the expected and the actual owner. */
 function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: string): void {
-  const ours = linesOf(owner);
+  const ours = formatLines(owner);
   if (lines.join('\n') === ours.join('\n')) return;
   const message = `${location} holds the checkpoints of ${lines.join(', ')}, but was opened for ${ours.join(', ')}: use a separate directory for each node and group`;
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { location, found: lines, owner } });
 }
 
 /** Returns the lines of the identity file after the version. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
-function linesIn(bytes: Uint8Array, location: string, hasher: Hasher, repair?: string): readonly string[] {
+function parseLines(bytes: Uint8Array, location: string, hasher: Hasher, repair?: string): readonly string[] {
   const [version, ...lines] = decodeText(bytes, hasher) ?? [];
-  if (version === undefined) throw damaged(location, 'damaged', repair);
+  if (version === undefined) throw damageError(location, 'damaged', repair);
   if (version !== VERSION) {
     const message = `${location} has format "${version}", but this program reads "${VERSION}": use the release that wrote it`;
     throw new SmaltiError('STORAGE_VERSION', message, { details: { location, version } });
@@ -117,11 +117,11 @@ function linesIn(bytes: Uint8Array, location: string, hasher: Hasher, repair?: s
   return lines;
 }
 
-function isOfCheckpoints(name: string): boolean {
+function isCheckpointFile(name: string): boolean {
   return packNumber(name) !== null || indexOfManifest(name) !== null;
 }
 
-function damaged(
+function damageError(
   location: string,
   how: 'damaged' | 'missing',
   repair = 'The node logs how to repair the file when it opens them',

@@ -1,18 +1,18 @@
 import { ByteWriter } from '@smalti/core';
 
 /** The largest writer that is kept for reuse. It fits a batch of 4 MiB plus one more chunk. */
-const KEPT_BYTES = 5 * 1024 * 1024;
+const MAX_SPARE_BYTES = 5 * 1024 * 1024;
 
 /** All stores in a process share one spare `ByteWriter`: there may be thousands of stores, but few write at the same time. */
-let kept: ByteWriter | null = null;
+let spare: ByteWriter | null = null;
 
 /**
  * Returns a writer for a batch, reusing the previous writer's buffer if that buffer is free. New buffers would be allocated off-heap,
  * and V8 runs a full garbage collection for about every 64 MiB of such memory.
  */
 export function takeWriter(): ByteWriter {
-  const writer = kept ?? new ByteWriter();
-  kept = null;
+  const writer = spare ?? new ByteWriter();
+  spare = null;
   return writer;
 }
 
@@ -21,5 +21,5 @@ export function takeWriter(): ByteWriter {
  * flight.
  */
 export function returnWriter(writer: ByteWriter): void {
-  if (writer.length <= KEPT_BYTES) kept = writer;
+  if (writer.length <= MAX_SPARE_BYTES) spare = writer;
 }

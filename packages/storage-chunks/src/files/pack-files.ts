@@ -36,7 +36,7 @@ export class PackFiles {
   /** The pack being written, or null if a new one must be created. */
   #current: Pack | null = null;
   /** True if a new pack's directory entry has not been synced yet. */
-  #unnamed = false;
+  #needsDirectorySync = false;
   #lastNumber = 0;
   #sequence = 0;
 
@@ -59,7 +59,7 @@ export class PackFiles {
   }
 
   /** Continues batch numbering after `sequence`, the highest number that recovery found. */
-  goOnAfter(sequence: number): void {
+  continueAfter(sequence: number): void {
     this.#sequence = Math.max(this.#sequence, sequence);
   }
 
@@ -150,7 +150,7 @@ export class PackFiles {
     scheduler.pacer?.worked(clock.now() - began);
     // Large batches skip preallocation, because zero-filling would write their bytes twice.
     if (bytes.length < PREALLOCATION_BYTES) yield* this.#allocate(pack, pack.end + bytes.length);
-    yield* this.#orCut(pack, writeAndSync(pack.file, pack.end, bytes));
+    yield* this.#truncateIfFull(pack, writeAndSync(pack.file, pack.end, bytes));
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
     for (const { name, bytes: chunk, at } of placed) this.#index.set(name, pack, pack.end + at, chunk.length);
     this.indexFiles.add(pack, { at: pack.end, head, chunks: placed.map(listedChunk) });
@@ -160,14 +160,14 @@ export class PackFiles {
   }
 
   *#packToWrite(): Steps<Pack> {
-    const pack = this.#hasRoom(this.#current) ? this.#current : yield* this.#newPack();
+    const pack = this.#hasSpace(this.#current) ? this.#current : yield* this.#newPack();
     // The pack's directory entry must be durable before any write to it is acknowledged.
-    if (this.#unnamed) yield* syncDirectory(this.#env.disk);
-    this.#unnamed = false;
+    if (this.#needsDirectorySync) yield* syncDirectory(this.#env.disk);
+    this.#needsDirectorySync = false;
     return pack;
   }
 
-  #hasRoom(pack: Pack | null): pack is Pack {
+  #hasSpace(pack: Pack | null): pack is Pack {
     return pack !== null && pack.end < this.#env.options.packBytes;
   }
 
@@ -175,7 +175,7 @@ export class PackFiles {
     const number = this.#lastNumber + 1;
     this.#lastNumber = number;
     const file = yield* open(this.#env.disk, packPath(number), 'create');
-    this.#unnamed = true;
+    this.#needsDirectorySync = true;
     const pack = { number, file, end: 0, allocated: 0, chunks: 0, reading: 0, removed: false };
     this.#packs.add(pack);
     this.#current = pack;
@@ -186,12 +186,12 @@ export class PackFiles {
   *#allocate(pack: Pack, bytes: number): Steps<void> {
     if (bytes <= pack.allocated) return;
     const wanted = Math.ceil(bytes / PREALLOCATION_BYTES) * PREALLOCATION_BYTES;
-    yield* this.#orCut(pack, allocate(pack.file, wanted));
+    yield* this.#truncateIfFull(pack, allocate(pack.file, wanted));
     pack.allocated = wanted;
   }
 
   /** Runs `work`. If the disk is full, truncates any partial write so that the work can be retried. */
-  *#orCut(pack: Pack, work: Steps<void>): Steps<void> {
+  *#truncateIfFull(pack: Pack, work: Steps<void>): Steps<void> {
     try {
       yield* work;
     } catch (error) {

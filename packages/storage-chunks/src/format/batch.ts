@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter, type ChunkName, fromHex, type Hasher, toHex } f
 export const SECTOR_BYTES = 512;
 export const HEAD_BYTES = 32;
 /** The overhead of a chunk in a batch: its name and length. */
-const CHUNK_HEAD = 36;
+const CHUNK_HEAD_BYTES = 36;
 const MAGIC = 0x6b_63_61_70;
 
 /** The header of a batch. */
@@ -28,7 +28,7 @@ export interface PlacedChunk {
 
 /** Returns the space that a chunk of `length` bytes takes in a batch. */
 export function bytesInBatch(length: number): number {
-  return CHUNK_HEAD + length;
+  return CHUNK_HEAD_BYTES + length;
 }
 
 /** Rounds `bytes` up to the next batch boundary. */
@@ -75,7 +75,7 @@ export function decodeHead(bytes: Uint8Array, pack: number, hasher: Hasher): Bat
 export function readBody(body: Uint8Array): readonly PlacedChunk[] {
   const chunks: PlacedChunk[] = [];
   const reader = new ByteReader(body);
-  while (reader.remaining >= CHUNK_HEAD) {
+  while (reader.remaining >= CHUNK_HEAD_BYTES) {
     const name = toHex(reader.raw(32)) as ChunkName;
     const length = reader.u32();
     if (length > reader.remaining) break;

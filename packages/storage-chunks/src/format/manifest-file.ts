@@ -33,13 +33,13 @@ export function encodeManifest(
   return encodeText(lines, hasher);
 }
 
-const FORM =
+const MANIFEST_PATTERN =
   /^smalti manifest 1\nindex (\d{1,16})\nterm (\d{1,16})\nroot ([0-9a-f]{64})\nformat (\d{1,9})\nbytes (\d{1,16})\nagreed (yes|no)$/;
 
 /** Decodes a manifest. Returns null if it is damaged or has an unknown version. */
 export function decodeManifest(bytes: Uint8Array, hasher: Hasher): Manifest | null {
   const text = decodeText(bytes, hasher)?.join('\n');
-  const [, index, term, root, format, all, agreed] = FORM.exec(text ?? '') ?? [];
+  const [, index, term, root, format, all, agreed] = MANIFEST_PATTERN.exec(text ?? '') ?? [];
   if (root === undefined) return null;
   try {
     return {

@@ -34,8 +34,8 @@ import { RECORD_FILE, UNFINISHED_RECORD_FILE } from './record-file.ts';
 const FORMAT_VERSION = 1;
 
 const IDENTITY_PREFIX = 'smalti wal ';
-const FORM = new RegExp(`^${IDENTITY_PREFIX}(\\d{1,9})(?:\\n([\\s\\S]*))?$`);
-const BODY = /^node (\S+)\nincarnation ([0-9a-f]{32})$/;
+const IDENTITY_PATTERN = new RegExp(`^${IDENTITY_PREFIX}(\\d{1,9})(?:\\n([\\s\\S]*))?$`);
+const BODY_PATTERN = /^node (\S+)\nincarnation ([0-9a-f]{32})$/;
 
 const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, RECORD_FILE, UNFINISHED_RECORD_FILE];
 
@@ -44,13 +44,13 @@ export const walFiles = {
   /** The identity file starts with this text in every format version. */
   identityPrefix: IDENTITY_PREFIX as string,
   /** Returns true if the store may write a file of this name. */
-  includes: (name: string): boolean => isOfLog(name) || OTHER_FILES.includes(name),
+  includes: (name: string): boolean => isLogFile(name) || OTHER_FILES.includes(name),
   /** Returns true for a file with log entries or votes. */
-  holdsData: (name: string): boolean => isOfLog(name),
+  holdsData: (name: string): boolean => isLogFile(name),
 } as const;
 
 /** Returns the checks that recognize a directory as the log directory of `node`. */
-export function directoryOf(
+export function directoryChecks(
   node: PeerId,
   { disk: { location }, hasher }: Pick<StorePorts, 'disk' | 'hasher'>,
 ): DirectoryOwner<StoreIdentity> {
@@ -59,7 +59,7 @@ export function directoryOf(
     identify: (bytes) => decodeIdentity(bytes, node, location, hasher),
     checkUnmade: (names) => {
       if (names.length === 0 || names.includes(UNFINISHED_IDENTITY_FILE)) return;
-      const ours = names.find(isOfLog);
+      const ours = names.find(isLogFile);
       if (ours === undefined) throw notEmpty(location, 'is not a Smalti data directory', names, node);
       throw noIdentity(location, ours);
     },
@@ -71,11 +71,14 @@ export function directoryOf(
  *
  * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; DiskError.
  */
-export function* ownerIn({ disk, hasher }: Pick<StorePorts, 'disk' | 'hasher'>): Steps<StoreIdentity | null> {
+export function* readOwner({
+  disk,
+  hasher,
+}: Pick<StorePorts, 'disk' | 'hasher'>): Steps<StoreIdentity | null> {
   const names = yield* list(disk);
   if (names.includes(IDENTITY_FILE))
     return readIdentity(yield* readFile(disk, IDENTITY_FILE), disk.location, hasher);
-  const ours = names.find(isOfLog);
+  const ours = names.find(isLogFile);
   if (ours === undefined || names.includes(UNFINISHED_IDENTITY_FILE)) return null;
   throw noIdentity(disk.location, ours);
 }
@@ -95,7 +98,7 @@ export function* beginDirectory(
   names: readonly string[],
 ): Steps<StoreIdentity> {
   const { disk, hasher, random } = ports;
-  for (const name of names) if (isOfLog(name)) yield* unlink(disk, name);
+  for (const name of names) if (isLogFile(name)) yield* unlink(disk, name);
   yield* syncDirectory(disk);
   if (names.includes(UNFINISHED_IDENTITY_FILE)) yield* unlink(disk, UNFINISHED_IDENTITY_FILE);
   const identity = { node, incarnation: toIncarnation(toHex(random.bytes(16))) };
@@ -113,7 +116,7 @@ export function* finishDirectory(ports: StorePorts): Steps<void> {
   yield* syncDirectory(ports.disk);
 }
 
-function isOfLog(name: string): boolean {
+function isLogFile(name: string): boolean {
   return segmentNumber(name) !== null || name === HARD_STATE_FILE;
 }
 
@@ -135,7 +138,7 @@ function decodeIdentity(bytes: Uint8Array, node: PeerId, location: string, hashe
 
 /** Decodes the identity file without checking its owner. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
 function readIdentity(bytes: Uint8Array, location: string, hasher: Hasher): StoreIdentity {
-  const [, version, body = ''] = FORM.exec(decodeText(bytes, hasher)?.join('\n') ?? '') ?? [];
+  const [, version, body = ''] = IDENTITY_PATTERN.exec(decodeText(bytes, hasher)?.join('\n') ?? '') ?? [];
   if (version === undefined) {
     throw corrupt(location, IDENTITY_FILE, 0, 'the identity file is damaged');
   }
@@ -145,7 +148,7 @@ function readIdentity(bytes: Uint8Array, location: string, hasher: Hasher): Stor
       'release that wrote it, or give this node another directory';
     throw new SmaltiError('STORAGE_VERSION', message, { details: { location, version: Number(version) } });
   }
-  const [, owner, incarnation] = BODY.exec(body) ?? [];
+  const [, owner, incarnation] = BODY_PATTERN.exec(body) ?? [];
   if (owner === undefined || incarnation === undefined) {
     const what = 'the identity file is invalid';
     throw corrupt(location, IDENTITY_FILE, 0, what);

@@ -3,7 +3,7 @@ import { read, type Steps } from '@smalti/core/steps';
 import { corrupt } from '../errors.ts';
 import { offsetOf, SECTOR_BYTES, SECTOR_PAYLOAD, SectorReader } from '../format/sector.ts';
 import { segmentName } from '../format/segment-name.ts';
-import type { EntryIndex, FramePlace } from '../group/entry-index.ts';
+import type { EntryIndex, FrameLocation } from '../group/entry-index.ts';
 import type { Segment, SegmentFiles } from './segment-files.ts';
 
 /** Frames separated by more than this many bytes are fetched with separate reads. */
@@ -12,7 +12,7 @@ const MAX_GAP = 16 * 1024;
 /** The frames that one disk read fetches. */
 interface Span {
   readonly segment: Segment;
-  readonly frames: FramePlace[];
+  readonly frames: FrameLocation[];
 }
 
 /** Reads frames from segments, and verifies every sector that contributes to them. */
@@ -67,7 +67,7 @@ export class FrameReader {
       const from = Math.floor((place - shift) / SECTOR_PAYLOAD);
       const until = Math.ceil((place - shift + length) / SECTOR_PAYLOAD);
       for (let sector = Math.max(from, verified); sector < until; sector++) {
-        if (sector >= sectors.count || !sectors.isGood(sector)) {
+        if (sector >= sectors.count || !sectors.isIntact(sector)) {
           const where = (firstSector + sector) * SECTOR_BYTES;
           throw corrupt(
             this.#location,
@@ -103,7 +103,7 @@ export class FrameReader {
     return entries;
   }
 
-  #add(spans: Span[], frame: FramePlace): void {
+  #add(spans: Span[], frame: FrameLocation): void {
     const span = spans.at(-1);
     const last = span?.frames.at(-1);
     if (span !== undefined && last !== undefined && span.segment.number === frame.segment) {

@@ -25,7 +25,7 @@ const MAGIC = 0x616d_5332;
 const HEAD_BYTES = 12;
 
 /** A position in a segment. The rest of the segment after this position has been abandoned, or is about to be. */
-export interface Cut {
+export interface TruncationPoint {
   readonly segment: number;
   readonly sectors: number;
 }
@@ -44,7 +44,7 @@ export interface HardStateSlot extends DurablePosition {
   readonly version: number;
   readonly groups: ReadonlyMap<GroupId, HardState>;
   /** Recorded before a damaged tail is abandoned, so that recovery can recognize a crash in the middle of that step. */
-  readonly cut: Cut | null;
+  readonly cut: TruncationPoint | null;
 }
 
 /*
@@ -71,7 +71,7 @@ export class HardStateFile {
   }
 
   /** The number of groups that the file can hold. */
-  get room(): number {
+  get capacity(): number {
     return Math.floor(this.#slotBytes / GROUP_BYTES);
   }
 
@@ -88,7 +88,7 @@ export class HardStateFile {
   }
 
   /** @throws SmaltiError `STORAGE_CORRUPT` if both slots are damaged; DiskError if no slot is valid and one could not be read. */
-  static *open(file: DiskFile, env: Environment): Steps<{ file: HardStateFile; promises: HardStateSlot }> {
+  static *open(file: DiskFile, env: Environment): Steps<{ file: HardStateFile; slot: HardStateSlot }> {
     const slotBytes = Math.floor((yield* size(file)) / 2);
     const slots: HardStateSlot[] = [];
     let unreadable: DiskError | null = null;
@@ -113,7 +113,7 @@ export class HardStateFile {
       if (unreadable !== null) throw unreadable;
       throw corrupt(env.disk.location, HARD_STATE_FILE, 0, 'both copies of the terms and votes are damaged');
     }
-    return { file: new HardStateFile(file, env.hasher, slotBytes, newest.version), promises: newest };
+    return { file: new HardStateFile(file, env.hasher, slotBytes, newest.version), slot: newest };
   }
 
   /**
@@ -121,13 +121,17 @@ export class HardStateFile {
    * the other slot, so a power loss could destroy both. The slot is rewritten because, after a failed fsync, the next fsync succeeds
    * without writing the lost data.
    */
-  *settle(): Steps<void> {
+  *makeDurable(): Steps<void> {
     const at = (this.#version % 2) * this.#slotBytes;
     yield* writeAndSync(this.#file, at, (yield* readUsed(this.#file, at, this.#slotBytes)).slice());
   }
 
   /** Makes the hard states of all groups durable. Calls must not overlap. */
-  *write(reached: DurablePosition, groups: ReadonlyMap<GroupId, HardState>, cut: Cut | null): Steps<void> {
+  *write(
+    reached: DurablePosition,
+    groups: ReadonlyMap<GroupId, HardState>,
+    cut: TruncationPoint | null,
+  ): Steps<void> {
     const version = this.#version + 1;
     const bytes = encodeSlot({ version, ...reached, groups, cut }, this.#hasher);
     invariant(bytes.length <= this.#slotBytes, `${groups.size} groups fit into the hard-state file`);
@@ -148,12 +152,12 @@ function* readUsed(file: DiskFile, at: number, slotBytes: number): Steps<Uint8Ar
   return yield* read(file, at, Math.min(HEAD_BYTES + length, slotBytes));
 }
 
-function encodeSlot(promises: HardStateSlot, hasher: Hasher): Uint8Array {
+function encodeSlot(slot: HardStateSlot, hasher: Hasher): Uint8Array {
   const writer = new ByteWriter(512);
-  writer.u64(promises.version).u64(promises.sequence).u64(promises.segment);
-  writer.varint(promises.cut?.segment ?? 0).varint(promises.cut?.sectors ?? 0);
-  writer.varint(promises.groups.size);
-  for (const [group, state] of promises.groups) writeHardState(writer.raw(groupBytes(group)), state);
+  writer.u64(slot.version).u64(slot.sequence).u64(slot.segment);
+  writer.varint(slot.cut?.segment ?? 0).varint(slot.cut?.sectors ?? 0);
+  writer.varint(slot.groups.size);
+  for (const [group, state] of slot.groups) writeHardState(writer.raw(groupBytes(group)), state);
   const body = writer.finish();
   const bytes = new Uint8Array(HEAD_BYTES + body.length);
   const view = new DataView(bytes.buffer);

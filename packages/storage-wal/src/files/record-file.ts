@@ -11,7 +11,7 @@ import {
   unlink,
   writeAndSync,
 } from '@smalti/core/steps';
-import { closed, failed, full } from '../errors.ts';
+import { closed, failedError, fullError } from '../errors.ts';
 import type { StorePorts } from './environment.ts';
 
 /** The name of the file that holds the node record. */
@@ -115,7 +115,7 @@ export class RecordFile implements NodeRecord {
   #errorOf(error: DiskError | SmaltiError): SmaltiError {
     if (!(error instanceof DiskError)) return error;
     const { location } = this.#ports.disk;
-    return error.code === 'full' ? full(location, error) : failed(location, error);
+    return error.code === 'full' ? fullError(location, error) : failedError(location, error);
   }
 }
 

@@ -44,7 +44,7 @@ export class SegmentFiles {
   readonly #env: Environment;
   readonly #segments: Segment[];
   #nextNumber: number;
-  #ready: Segment | null = null;
+  #prepared: Segment | null = null;
   #preparing = false;
   /** True if a caller is waiting for the segment that is being prepared. */
   #isAwaited = false;
@@ -96,7 +96,7 @@ export class SegmentFiles {
 
   /** Starts to preallocate the next segment, unless preallocation has already started. Never throws: `take` reports any failure. */
   prepare(): void {
-    if (this.#ready !== null || this.#preparing || this.#stopped) return;
+    if (this.#prepared !== null || this.#preparing || this.#stopped) return;
     this.#preparing = true;
     this.#problem = null;
     this.#isAwaited = false;
@@ -107,7 +107,7 @@ export class SegmentFiles {
       (error, segment) => {
         this.#preparing = false;
         if (error instanceof DiskError) this.#problem = error;
-        else if (segment !== undefined) this.#ready = segment;
+        else if (segment !== undefined) this.#prepared = segment;
         this.#wake();
       },
     );
@@ -130,7 +130,7 @@ export class SegmentFiles {
   }
 
   /** Stops pausing, because a caller is waiting for the segment that is being prepared. */
-  #hurry(): void {
+  #stopPausing(): void {
     this.#isAwaited = true;
     this.#endPause?.();
   }
@@ -138,7 +138,7 @@ export class SegmentFiles {
   /** Takes an empty segment of at least `bytes` bytes. @throws DiskError if there is no space for it. */
   *take(bytes: number): Steps<Segment> {
     const segment = yield* this.ensureAhead(bytes);
-    this.#ready = null;
+    this.#prepared = null;
     return segment;
   }
 
@@ -147,12 +147,12 @@ export class SegmentFiles {
     for (;;) {
       this.prepare();
       while (this.#preparing) {
-        this.#hurry();
-        yield* this.#settled();
+        this.#stopPausing();
+        yield* this.#waitForChange();
       }
       if (this.#stopped) throw new DiskError('closed', '', 'the store is closed');
       if (this.#problem !== null) throw this.#problem;
-      const segment = this.#ready;
+      const segment = this.#prepared;
       if (segment !== null && segment.bytes >= bytes) return segment;
       if (segment !== null) yield* this.#extend(segment, bytes);
     }
@@ -177,8 +177,8 @@ export class SegmentFiles {
     try {
       yield* sync(segment.file);
     } catch (error) {
-      this.#ready = null;
-      yield* giveUp(this.#env, segment.file, segmentName(segment.number));
+      this.#prepared = null;
+      yield* abandonSegment(this.#env, segment.file, segmentName(segment.number));
       throw error;
     }
   }
@@ -189,7 +189,7 @@ export class SegmentFiles {
    *
    * @throws DiskError if there is no space.
    */
-  *rehearse(bytes: number): Steps<void> {
+  *probeSpace(bytes: number): Steps<void> {
     const segment = yield* this.ensureAhead(bytes);
     this.#preparing = true;
     try {
@@ -235,11 +235,11 @@ export class SegmentFiles {
   /** Stops preparing segments, waits for all I/O in flight, and closes all files. */
   *close(): Steps<void> {
     this.#stopped = true;
-    this.#hurry();
-    while (this.busy) yield* this.#settled();
+    this.#stopPausing();
+    while (this.busy) yield* this.#waitForChange();
     for (const { file } of this.#segments) yield* close(file);
-    const ready = this.#ready;
-    this.#ready = null;
+    const ready = this.#prepared;
+    this.#prepared = null;
     if (ready !== null) {
       yield* close(ready.file);
       yield* unlink(this.#env.disk, segmentName(ready.number));
@@ -266,7 +266,7 @@ export class SegmentFiles {
     if (segment.dropped && segment.readers === 0) segment.file.close(() => {});
   }
 
-  *#settled(): Steps<void> {
+  *#waitForChange(): Steps<void> {
     yield (resume) => this.#waiters.push(() => resume(null, undefined));
   }
 
@@ -300,7 +300,7 @@ export function* createSegment(
     }
     yield* syncDirectory(env.disk);
   } catch (error) {
-    yield* giveUp(env, file, name);
+    yield* abandonSegment(env, file, name);
     throw error;
   }
   return openedSegment(env, number, file, bytes);
@@ -325,7 +325,7 @@ export function openedSegment(
   };
 }
 
-function* giveUp(env: Environment, file: DiskFile, name: string): Steps<void> {
+function* abandonSegment(env: Environment, file: DiskFile, name: string): Steps<void> {
   try {
     yield* close(file);
     yield* unlink(env.disk, name);

@@ -72,7 +72,7 @@ export interface BatchHead {
 
 /** Returns the header of the batch that starts at sector `first`, or null if there is no valid header. */
 export function readBatchHead(sectors: SectorReader, first: number): BatchHead | null {
-  if (first >= sectors.count || sectors.numberOf(first) !== 0 || !sectors.isGood(first)) return null;
+  if (first >= sectors.count || sectors.numberOf(first) !== 0 || !sectors.isIntact(first)) return null;
   const head = sectors.take(first * SECTOR_PAYLOAD, BATCH_HEAD_BYTES);
   const view = new DataView(head.buffer);
   if (view.getUint32(0, true) !== MAGIC) return null;
@@ -101,7 +101,7 @@ export function isSectorOf(sectors: SectorReader, sector: number, sequence: numb
     sector < sectors.count &&
     sectors.numberOf(sector) === number &&
     sectors.stampOf(sector) === sequence >>> 0 &&
-    sectors.isGood(sector)
+    sectors.isIntact(sector)
   );
 }
 
@@ -113,7 +113,7 @@ export function readBatch(sectors: SectorReader, first: number, hasher: Hasher):
   const view = new DataView(sums.buffer);
   for (let i = 0; i < head.sectors; i++) {
     if (!isSectorOf(sectors, first + i, head.sequence, i)) return null;
-    view.setUint32(i * 4, sectors.sum(first + i), true);
+    view.setUint32(i * 4, sectors.checksum(first + i), true);
   }
   const tableAt = first * SECTOR_PAYLOAD + BATCH_HEAD_BYTES;
   const framesAt = tableAt + head.tableBytes;

@@ -254,16 +254,16 @@ export function readHardState(reader: ByteReader): HardState {
   return { term, vote, commit, doubt: (flags & 1) === 1 };
 }
 
-const known = new Map<GroupId, Uint8Array>();
-const KNOWN_GROUPS = 1024;
+const groupBytesCache = new Map<GroupId, Uint8Array>();
+const MAX_CACHED_GROUPS = 1024;
 
 /** Returns the 32 bytes of a group id. The bytes are cached because nearly every record includes a group id. */
 export function groupBytes(group: GroupId): Uint8Array {
-  let bytes = known.get(group);
+  let bytes = groupBytesCache.get(group);
   if (bytes === undefined) {
     bytes = fromHex(group);
-    if (known.size >= KNOWN_GROUPS) known.clear();
-    known.set(group, bytes);
+    if (groupBytesCache.size >= MAX_CACHED_GROUPS) groupBytesCache.clear();
+    groupBytesCache.set(group, bytes);
   }
   return bytes;
 }

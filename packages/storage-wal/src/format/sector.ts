@@ -17,7 +17,7 @@ export const SECTOR_PAYLOAD = 500;
 
 const PAYLOAD_AT = 8;
 const CRC_AT = 508;
-const WRITTEN = 0x8000_0000;
+const WRITTEN_BIT = 0x8000_0000;
 
 /** Returns the number of sectors needed for `payloadBytes`. */
 export function sectorsFor(payloadBytes: number): number {
@@ -66,7 +66,7 @@ export class SectorWriter {
     const sumsView = new DataView(sums.buffer);
     for (let at = 0, i = 0; at < bytes.length; at += SECTOR_BYTES, i++) {
       view.setUint32(at, sequence >>> 0, true);
-      view.setUint32(at + 4, WRITTEN + i, true);
+      view.setUint32(at + 4, WRITTEN_BIT + i, true);
       const sum = hasher.crc32(bytes.subarray(at, at + CRC_AT), salt);
       view.setUint32(at + CRC_AT, sum, true);
       sumsView.setUint32(i * 4, sum, true);
@@ -105,13 +105,13 @@ export class SectorReader {
   }
 
   /** Returns true if the sector was written and its CRC matches. */
-  isGood(sector: number): boolean {
+  isIntact(sector: number): boolean {
     const at = sector * SECTOR_BYTES;
-    if (this.#view.getUint32(at + 4, true) < WRITTEN) return false;
-    return this.sum(sector) === this.#hasher.crc32(this.#bytes.subarray(at, at + CRC_AT), this.#salt);
+    if (this.#view.getUint32(at + 4, true) < WRITTEN_BIT) return false;
+    return this.checksum(sector) === this.#hasher.crc32(this.#bytes.subarray(at, at + CRC_AT), this.#salt);
   }
 
-  sum(sector: number): number {
+  checksum(sector: number): number {
     return this.#view.getUint32(sector * SECTOR_BYTES + CRC_AT, true);
   }
 
@@ -123,7 +123,7 @@ export class SectorReader {
   /** Returns the sector's number within its batch, or -1 if its header is invalid. */
   numberOf(sector: number): number {
     const word = this.#view.getUint32(sector * SECTOR_BYTES + 4, true);
-    return word < WRITTEN ? -1 : word - WRITTEN;
+    return word < WRITTEN_BIT ? -1 : word - WRITTEN_BIT;
   }
 
   /** Copies `length` payload bytes into `into`, starting at `place`, which is relative to the start of this range. */

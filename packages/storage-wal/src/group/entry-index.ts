@@ -1,7 +1,7 @@
 import { type Index, invariant } from '@smalti/core';
 
 /** The location of an entry's frame. */
-export interface FramePlace {
+export interface FrameLocation {
   /** The segment number, or 0 while it is unknown, which happens only during recovery. */
   readonly segment: number;
   /** The frame's payload offset within the segment (see sector.ts). */
@@ -26,7 +26,7 @@ export class EntryIndex {
   push(segment: number, place: number, length: number): void {
     const slot = this.#head + this.count;
     if (slot === this.#lengths.length) {
-      this.#makeRoom();
+      this.#ensureCapacity();
       this.push(segment, place, length);
       return;
     }
@@ -36,7 +36,7 @@ export class EntryIndex {
     this.count += 1;
   }
 
-  at(index: Index): FramePlace {
+  at(index: Index): FrameLocation {
     const slot = this.#slot(index);
     return {
       segment: this.#segments[slot] as number,
@@ -80,7 +80,7 @@ export class EntryIndex {
     return this.#head + at;
   }
 
-  #makeRoom(): void {
+  #ensureCapacity(): void {
     const grow = this.count * 2 > this.#lengths.length;
     const end = this.#head + this.count;
     const moved = (old: Uint32Array<ArrayBuffer>): Uint32Array<ArrayBuffer> => {

@@ -11,7 +11,7 @@ interface Pending {
 }
 
 /** The entries that a read returns. */
-export interface Choice {
+export interface ReadPlan {
   /** The number of leading entries that must be read from disk. */
   readonly onDisk: number;
   /** The remaining entries, which are still in memory. */
@@ -72,7 +72,7 @@ export class PendingEntries {
   }
 
   /** Chooses as many entries as fit in `maxBytes`, but at least one. The range from `from` to `until` must be in the log. */
-  choose(from: Index, until: Index, maxBytes: number): Choice {
+  choose(from: Index, until: Index, maxBytes: number): ReadPlan {
     const durable = Math.min(this.#lastDurable(), until);
     let bytes = 0;
     let onDisk = 0;

@@ -29,7 +29,7 @@ export interface LogDeps {
   readonly onClose: () => void;
 }
 
-const NOTHING: readonly Uint8Array[] = [];
+const NO_FRAMES: readonly Uint8Array[] = [];
 
 /**
  * A group's log as the runtime sees it: the durable state ({@link GroupState}) plus the submitted writes. When writes are
@@ -84,7 +84,7 @@ export class WalGroupLog implements GroupLog {
   }
 
   write(write: LogWrite, done: StoreCallback): void {
-    if (this.#refused(done)) return;
+    if (this.#failIfRefused(done)) return;
     const { entries = [], truncateFrom, hardState } = write;
     this.#log.check(write);
     const record: WriteRecord = {
@@ -139,7 +139,7 @@ export class WalGroupLog implements GroupLog {
   }
 
   prunePrefix(through: Index, done: StoreCallback): void {
-    if (this.#refused(done)) return;
+    if (this.#failIfRefused(done)) return;
     const record: PruneRecord = { kind: 'prune', group: this.group, through };
     const beyond = through > this.last.index ? outOfRange(through, this.last.index) : null;
     const empty = through <= this.base.index || beyond !== null;
@@ -149,14 +149,14 @@ export class WalGroupLog implements GroupLog {
     }
     const ticket = this.#pending.add([], null);
     const onWritten: StoreCallback = (error) => done(error ?? beyond);
-    this.#submit(empty ? null : record, NOTHING, 0, onWritten, () => {
+    this.#submit(empty ? null : record, NO_FRAMES, 0, onWritten, () => {
       if (!empty) this.#state.prune(record);
       this.#pending.settle(ticket);
     });
   }
 
   resetTo(cursor: Cursor, hardState: HardState, configuration: Entry | null, done: StoreCallback): void {
-    if (this.#refused(done)) return;
+    if (this.#failIfRefused(done)) return;
     const { base } = this;
     const keep = this.#log.rebase(cursor, configuration && detached(configuration));
     const record: ResetRecord = { kind: 'reset', group: this.group, cursor, keep, hardState, configuration };
@@ -164,14 +164,14 @@ export class WalGroupLog implements GroupLog {
     else this.#bytes = 0;
     this.#hardState = hardState;
     const ticket = this.#pending.add([], keep ? null : (1 as Index));
-    this.#submit(record, NOTHING, 0, done, () => {
+    this.#submit(record, NO_FRAMES, 0, done, () => {
       this.#state.reset(record);
       this.#pending.settle(ticket);
     });
   }
 
   probe(bytes: number, done: StoreCallback): void {
-    if (this.#refused(done)) return;
+    if (this.#failIfRefused(done)) return;
     const { journal } = this.#deps;
     run(journal.probe(bytes), (error) => {
       const failure = error instanceof DiskError ? journal.fail(error) : error;
@@ -190,7 +190,7 @@ export class WalGroupLog implements GroupLog {
       done(null);
     };
     if (this.#deps.journal.refusal !== null) this.#deps.journal.env.scheduler.endOfTurn(finish);
-    else this.#submit(null, NOTHING, 0, finish, () => {});
+    else this.#submit(null, NO_FRAMES, 0, finish, () => {});
   }
 
   #submit(
@@ -216,7 +216,7 @@ export class WalGroupLog implements GroupLog {
     return journal.refusal ?? (this.#closed ? closed(journal.env.disk.location) : null);
   }
 
-  #refused(done: StoreCallback): boolean {
+  #failIfRefused(done: StoreCallback): boolean {
     const refusal = this.#refusal();
     if (refusal === null) return false;
     this.#deps.journal.refuse(this.group, refusal, done);

@@ -11,7 +11,12 @@ import {
 } from '@smalti/core/steps';
 import { corrupt } from '../errors.ts';
 import type { Environment } from '../files/environment.ts';
-import { type Cut, HARD_STATE_FILE, HardStateFile, type HardStateSlot } from '../files/hard-state-file.ts';
+import {
+  HARD_STATE_FILE,
+  HardStateFile,
+  type HardStateSlot,
+  type TruncationPoint,
+} from '../files/hard-state-file.ts';
 import { createSegment, type Segment, SegmentFiles } from '../files/segment-files.ts';
 import { type ChainEnd, encodeBatch, NO_CHAIN, readBatch } from '../format/batch.ts';
 import { SECTOR_BYTES, SectorReader } from '../format/sector.ts';
@@ -21,9 +26,9 @@ import { SegmentUse } from '../group/segment-use.ts';
 import { segmentBytesOf } from '../options.ts';
 import type { JournalDeps } from '../writing/journal.ts';
 import { headSectors, segmentHead } from '../writing/segment-head.ts';
-import { damage, Replay } from './replay.ts';
+import { corruptError, Replay } from './replay.ts';
 import { openSegments, type SegmentChain, type StartedSegment } from './segment-chain.ts';
-import { judgeTail, type Tail } from './tail.ts';
+import { classifyTail, type Tail } from './tail.ts';
 
 /** The state of a store after recovery. */
 export interface Recovered extends JournalDeps {
@@ -57,14 +62,14 @@ export function* recover(
   if (!names.includes(HARD_STATE_FILE)) {
     throw corrupt(location, HARD_STATE_FILE, 0, 'the file with the terms and votes is missing');
   }
-  const hardStateFile = yield* open(env.disk, HARD_STATE_FILE, 'existing');
-  const { file: promises, promises: second } = yield* HardStateFile.open(hardStateFile, env);
+  const opened = yield* open(env.disk, HARD_STATE_FILE, 'existing');
+  const { file: hardStateFile, slot: second } = yield* HardStateFile.open(opened, env);
   const numbers = names.map(segmentNumber).filter((number) => number !== null);
   const found = yield* openSegments(env, numbers, second.segment);
 
   const use = new SegmentUse();
   const replay = new Replay(use);
-  const logEnd = yield* walk(env, found.chain, replay, second, progress);
+  const logEnd = yield* replaySegments(env, found.chain, replay, second, progress);
   yield* checkNotBegun(env, found, logEnd, second.cut);
   const { groups } = replay;
   checkComplete(env, groups, found);
@@ -81,13 +86,13 @@ export function* recover(
   // lost.
   yield* settleLastBatch(logEnd);
   yield* syncDirectory(env.disk);
-  yield* promises.settle();
+  yield* hardStateFile.makeDurable();
   const reached = { sequence: Math.max(second.sequence, end.sequence), segment: segment.number };
-  yield* promises.write(reached, states, cut);
+  yield* hardStateFile.write(reached, states, cut);
   yield* removeUnused(env, found);
   const highest = Math.max(...numbers);
   const kept = found.chain.map(({ segment: one }) => one);
-  const common = { env, promises, groups, use };
+  const common = { env, hardStateFile, groups, use };
   if (isClean) return { ...common, segments: new SegmentFiles(env, kept, highest + 1), end };
 
   env.logger.warn('the end of the log was damaged and is discarded', {
@@ -100,7 +105,7 @@ export function* recover(
   const fresh = yield* beginSegment(env, highest + 1, end, continued, groups);
   // The sequence number in the hard-state file is a lower bound on what is synced. Batch numbering continues from the point where the
   // damaged tail was cut off, so update the file.
-  yield* promises.write({ sequence: fresh.end.sequence, segment: fresh.segment.number }, states, null);
+  yield* hardStateFile.write({ sequence: fresh.end.sequence, segment: fresh.segment.number }, states, null);
   return {
     ...common,
     segments: new SegmentFiles(env, [...kept, fresh.segment], highest + 2),
@@ -121,11 +126,11 @@ function* settleLastBatch({ segment, lastBatch }: LogEnd): Steps<void> {
 /** Creates the first segment and the hard-state file of a new directory. The caller must sync the directory. */
 export function* makeFiles(env: Environment): Steps<Recovered> {
   const file = yield* open(env.disk, HARD_STATE_FILE, 'create');
-  const promises = yield* HardStateFile.create(file, env);
+  const hardStateFile = yield* HardStateFile.create(file, env);
   const groups = new Map<GroupId, GroupState>();
   const first = yield* beginSegment(env, 1, NO_CHAIN, { previous: 0, previousSectors: 0 }, groups);
   const segments = new SegmentFiles(env, [first.segment], 2);
-  return { env, promises, groups, use: new SegmentUse(), segments, end: first.end };
+  return { env, hardStateFile, groups, use: new SegmentUse(), segments, end: first.end };
 }
 
 function* beginSegment(
@@ -135,8 +140,12 @@ function* beginSegment(
   continued: { readonly previous: number; readonly previousSectors: number },
   groups: ReadonlyMap<GroupId, GroupState>,
 ): Steps<{ readonly segment: Segment; readonly end: ChainEnd }> {
-  const room = (headSectors(env.identity, groups.values()) + 8) * SECTOR_BYTES;
-  const segment = yield* createSegment(env, number, Math.max(segmentBytesOf(env.options, number), room));
+  const neededBytes = (headSectors(env.identity, groups.values()) + 8) * SECTOR_BYTES;
+  const segment = yield* createSegment(
+    env,
+    number,
+    Math.max(segmentBytesOf(env.options, number), neededBytes),
+  );
   const table = segmentHead(env.identity, segment, continued, groups.values());
   const { bytes, end } = encodeBatch(before, table, [], 0, segment.salt, env.hasher);
   yield* writeAndSync(segment.file, 0, bytes);
@@ -145,7 +154,7 @@ function* beginSegment(
 }
 
 /** Reads every batch, in order. */
-function* walk(
+function* replaySegments(
   env: Environment,
   chain: readonly StartedSegment[],
   replay: Replay,
@@ -165,7 +174,7 @@ function* walk(
       const follows = head.head.sequence === end.sequence + 1 && head.head.before === end.digest;
       if (!follows || record.previousSectors !== before.sectors) {
         const at = before.sectors * SECTOR_BYTES;
-        throw damage(
+        throw corruptError(
           { location, segment: before.number, offset: at },
           'a batch is damaged, and later batches exist',
         );
@@ -175,7 +184,7 @@ function* walk(
     end = head.end;
     segment.sectors = head.head.sectors;
     if (segment.bytes < record.bytes) {
-      throw damage(
+      throw corruptError(
         { ...start, offset: segment.bytes },
         `the file is truncated: it had ${record.bytes} bytes`,
       );
@@ -194,10 +203,10 @@ function* walk(
       segment.sectors += batch.head.sectors;
     }
     if (chain[i + 1] === undefined) {
-      const tail = judgeTail(sectors, segment.sectors, end, second.sequence);
+      const tail = classifyTail(sectors, segment.sectors, end, second.sequence);
       if (tail.kind === 'corrupt') {
         const at = { ...start, offset: segment.sectors * SECTOR_BYTES };
-        throw damage(
+        throw corruptError(
           at,
           `a batch is damaged, but a later batch exists at byte ${tail.sector * SECTOR_BYTES}`,
         );
@@ -217,7 +226,12 @@ function* walk(
  * a truncation of that segment's tail was recorded. So a non-blank segment may hold no more than a torn header. Such a segment may
  * follow a damaged batch only if the truncation was recorded.
  */
-function* checkNotBegun(env: Environment, found: SegmentChain, logEnd: LogEnd, cut: Cut | null): Steps<void> {
+function* checkNotBegun(
+  env: Environment,
+  found: SegmentChain,
+  logEnd: LogEnd,
+  cut: TruncationPoint | null,
+): Steps<void> {
   const { segment: last, tail, end } = logEnd;
   const noted = cut !== null && cut.segment === last.number && cut.sectors === last.sectors;
   for (const segment of found.notBegun) {
@@ -225,16 +239,19 @@ function* checkNotBegun(env: Environment, found: SegmentChain, logEnd: LogEnd, c
     const sectors = new SectorReader(bytes, segment.salt, env.hasher);
     if (sectors.isBlankFrom(0)) continue;
     const where = { location: env.disk.location, segment: segment.number, offset: 0 };
-    const judged = judgeTail(sectors, 0, end, 0);
+    const judged = classifyTail(sectors, 0, end, 0);
     if (judged.kind === 'corrupt') {
-      throw damage(
+      throw corruptError(
         where,
         `the beginning of the segment is damaged, but a batch exists at byte ${judged.sector * SECTOR_BYTES}`,
       );
     }
     if (tail.kind !== 'clean' && !noted) {
       const at = { ...where, segment: last.number, offset: last.sectors * SECTOR_BYTES };
-      throw damage(at, `a batch is damaged, and a later segment, ${segmentName(segment.number)}, exists`);
+      throw corruptError(
+        at,
+        `a batch is damaged, and a later segment, ${segmentName(segment.number)}, exists`,
+      );
     }
   }
 }
@@ -273,7 +290,7 @@ function checkCommit(
       segment: segment.number,
       offset: segment.sectors * SECTOR_BYTES,
     };
-    throw damage(where, `a damaged batch held committed entries of group ${group}, up to ${commit}`);
+    throw corruptError(where, `a damaged batch held committed entries of group ${group}, up to ${commit}`);
   }
 }
 
@@ -296,14 +313,14 @@ function mergeHardStates(
   for (const group of new Set([...groups.keys(), ...second.groups.keys(), ...doubtful])) {
     const state = groups.get(group) ?? new GroupState(group, use);
     groups.set(group, state);
-    const merged = higher(state.hardState, second.groups.get(group) ?? NO_HARD_STATE);
-    if (merged === null) throw contradiction(env, group);
+    const merged = mergeHardState(state.hardState, second.groups.get(group) ?? NO_HARD_STATE);
+    if (merged === null) throw voteConflictError(env, group);
     states.set(group, doubtful.has(group) ? { ...merged, doubt: true } : merged);
   }
   return states;
 }
 
-function contradiction(env: Environment, group: GroupId): SmaltiError {
+function voteConflictError(env: Environment, group: GroupId): SmaltiError {
   const what = `this file and the log record different votes in one term of group ${group}`;
   return corrupt(env.disk.location, HARD_STATE_FILE, 0, what);
 }
@@ -321,7 +338,7 @@ function* removeUnused(env: Environment, { leftOver, notBegun }: SegmentChain): 
  * Merges the two copies of a hard state. Term and vote come from the newer copy. The commit index comes from the log's copy, which is
  * never behind the hard-state file's. Returns null if the copies hold different votes in one term, which no crash can cause.
  */
-function higher(log: HardState, second: HardState): HardState | null {
+function mergeHardState(log: HardState, second: HardState): HardState | null {
   const doubt = log.doubt || second.doubt;
   if (second.term > log.term) return { ...log, term: second.term, vote: second.vote, doubt };
   if (second.term < log.term || second.vote === null) return { ...log, doubt };

@@ -24,13 +24,17 @@ export interface BatchLocation {
 }
 
 /** Decodes the records of a batch. @throws SmaltiError `STORAGE_CORRUPT`. */
-export function recordsOf(batch: Batch, where: BatchLocation): WalRecord[] {
-  return explained(where, () => readRecords(batch.table));
+export function decodeRecords(batch: Batch, where: BatchLocation): WalRecord[] {
+  return reportAsCorrupt(where, () => readRecords(batch.table));
 }
 
 /** Returns the first record of a segment, after checking its owner and number. @throws SmaltiError `STORAGE_CORRUPT`. */
-export function segmentRecordOf(batch: Batch, identity: StoreIdentity, where: BatchLocation): SegmentRecord {
-  const [record] = recordsOf(batch, where);
+export function checkSegmentRecord(
+  batch: Batch,
+  identity: StoreIdentity,
+  where: BatchLocation,
+): SegmentRecord {
+  const [record] = decodeRecords(batch, where);
   if (
     record?.kind === 'segment' &&
     record.number === where.segment &&
@@ -39,7 +43,7 @@ export function segmentRecordOf(batch: Batch, identity: StoreIdentity, where: Ba
   ) {
     return record;
   }
-  throw damage(where, 'the segment belongs to another store');
+  throw corruptError(where, 'the segment belongs to another store');
 }
 
 /** Rebuilds the state of every group by applying batches in order. */
@@ -53,7 +57,7 @@ export class Replay {
 
   /** Initializes the groups from the header of the oldest remaining segment. */
   begin(head: Batch, where: BatchLocation): void {
-    for (const record of recordsOf(head, where)) {
+    for (const record of decodeRecords(head, where)) {
       if (record.kind === 'group') this.#stateOf(record.group, true).begin(record);
     }
   }
@@ -66,22 +70,22 @@ export class Replay {
    */
   continueWith(head: Batch, where: BatchLocation): void {
     const missing = new Set(this.groups.keys());
-    for (const record of recordsOf(head, where)) {
+    for (const record of decodeRecords(head, where)) {
       if (record.kind !== 'group') continue;
       missing.delete(record.group);
       const state = this.#stateOf(record.group, true);
       const { base, last } = state.log;
       if (!sameCursor(record.base, base) || !sameCursor(record.last, last)) {
-        throw damage(where, `the segment does not continue the log of group ${record.group}`);
+        throw corruptError(where, `the segment does not continue the log of group ${record.group}`);
       }
       state.hardState = record.hardState;
     }
-    if (missing.size > 0) throw damage(where, `the segment does not list group ${[...missing][0]}`);
+    if (missing.size > 0) throw corruptError(where, `the segment does not list group ${[...missing][0]}`);
   }
 
   /** Applies the next batch. @throws SmaltiError `STORAGE_CORRUPT` if it does not follow from the earlier batches. */
   apply(batch: Batch, where: BatchLocation): void {
-    explained(where, () => {
+    reportAsCorrupt(where, () => {
       let at = 0;
       for (const record of readRecords(batch.table)) {
         invariant(record.kind !== 'segment' && record.kind !== 'group', 'such a record begins a segment');
@@ -105,7 +109,7 @@ export class Replay {
       case 'open':
         break;
       case 'write': {
-        const entries = followed(readFrames(frames), record.first);
+        const entries = checkConsecutive(readFrames(frames), record.first);
         state.log.check(
           record.truncateFrom > 0 ? { truncateFrom: record.truncateFrom, entries } : { entries },
         );
@@ -119,7 +123,7 @@ export class Replay {
         state.reset(record);
         break;
       case 'copy': {
-        const entries = followed(readFrames(frames), record.first);
+        const entries = checkConsecutive(readFrames(frames), record.first);
         invariant(entries.length === record.count, 'a copy has as many entries as it declares');
         state.copy(
           record,
@@ -143,22 +147,26 @@ export class Replay {
 }
 
 /** Creates a `STORAGE_CORRUPT` error for a location. */
-export function damage({ location, segment, offset }: BatchLocation, what: string, cause?: unknown): Error {
+export function corruptError(
+  { location, segment, offset }: BatchLocation,
+  what: string,
+  cause?: unknown,
+): Error {
   return corrupt(location, segmentName(segment), offset, what, cause);
 }
 
-function followed(entries: readonly Entry[], first: number): readonly Entry[] {
+function checkConsecutive(entries: readonly Entry[], first: number): readonly Entry[] {
   for (const [i, { index }] of entries.entries()) invariant(index === first + i, 'entries follow each other');
   return entries;
 }
 
 /** Runs `work`, and reports a batch with valid checksums but inconsistent contents as corruption. */
-function explained<T>(where: BatchLocation, work: () => T): T {
+function reportAsCorrupt<T>(where: BatchLocation, work: () => T): T {
   try {
     return work();
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof InvariantError || error instanceof RangeError))
       throw error;
-    throw damage(where, `a batch is invalid: ${error.message}`, error);
+    throw corruptError(where, `a batch is invalid: ${error.message}`, error);
   }
 }

@@ -7,7 +7,7 @@ import { type Batch, readBatch, readBatchHead } from '../format/batch.ts';
 import type { SegmentRecord } from '../format/records.ts';
 import { SECTOR_BYTES, SectorReader } from '../format/sector.ts';
 import { segmentName } from '../format/segment-name.ts';
-import { segmentRecordOf } from './replay.ts';
+import { checkSegmentRecord } from './replay.ts';
 
 /** A segment whose header is intact. */
 export interface StartedSegment {
@@ -78,7 +78,7 @@ function* readHead(env: Environment, segment: Segment): Steps<StartedSegment | n
   const head = readBatch(new SectorReader(bytes, segment.salt, env.hasher), 0, env.hasher);
   if (head === null) return null;
   const where = { location: env.disk.location, segment: segment.number, offset: 0 };
-  return { segment, head, record: segmentRecordOf(head, env.identity, where) };
+  return { segment, head, record: checkSegmentRecord(head, env.identity, where) };
 }
 
 function noSegment(env: Environment, number: number | undefined): SmaltiError {

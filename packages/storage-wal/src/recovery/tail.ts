@@ -22,7 +22,7 @@ export type Tail =
  * with its batch and its position in that batch. Damage to one of these fields cannot imitate a later batch, because both fields would have
  * to change.
  */
-export function judgeTail(sectors: SectorReader, first: number, end: ChainEnd, synced: number): Tail {
+export function classifyTail(sectors: SectorReader, first: number, end: ChainEnd, synced: number): Tail {
   const wasSynced = synced > end.sequence;
   let lastWritten = first - 1;
   for (let sector = first; sector < sectors.count; sector++)

@@ -27,7 +27,7 @@ export class Housekeeper {
   readonly #use: SegmentUse;
   readonly #reader: FrameReader;
   /** The bytes that may still be copied. After a restart, the volume of earlier writes is unknown, so the whole log may be copied once. */
-  #allowance = Number.POSITIVE_INFINITY;
+  #copyBudget = Number.POSITIVE_INFINITY;
 
   constructor(
     segments: SegmentFiles,
@@ -44,12 +44,12 @@ export class Housekeeper {
   /** Called between batches with the bytes written since the last call. Returns the copies to write now, or null. */
   work(written: number): Steps<readonly Operation[]> | null {
     const segments = this.#segments;
-    this.#allowance = Math.min(this.#allowance + written, segments.bytes);
+    this.#copyBudget = Math.min(this.#copyBudget + written, segments.bytes);
     while (segments.oldest !== segments.current && !this.#use.isUsed(segments.oldest.number)) {
       this.#use.forget(segments.oldest.number);
       segments.dropOldest();
     }
-    if (segments.count <= SPARE_SEGMENTS || this.#allowance <= 0) return null;
+    if (segments.count <= SPARE_SEGMENTS || this.#copyBudget <= 0) return null;
     const wanted = this.#use.total * MAX_SPREAD + SPARE_SEGMENTS * (segments.bytes / segments.count);
     return segments.bytes > wanted ? this.#copySlice(segments.oldest.number) : null;
   }
@@ -60,12 +60,12 @@ export class Housekeeper {
     for (const state of this.#groups.values()) {
       for (const { first, count, size } of runsIn(state, segment, SLICE_BYTES - bytes)) {
         const entries = yield* this.#reader.read(state.index, first, count);
-        operations.push(copyOf(state, entries, size));
+        operations.push(createCopyOperation(state, entries, size));
         bytes += size;
       }
       if (bytes >= SLICE_BYTES) break;
     }
-    this.#allowance -= bytes;
+    this.#copyBudget -= bytes;
     return operations;
   }
 }
@@ -94,7 +94,7 @@ function runsIn({ index }: GroupState, segment: number, limit: number): Run[] {
   return runs;
 }
 
-function copyOf(state: GroupState, entries: readonly Entry[], frameBytes: number): Operation {
+function createCopyOperation(state: GroupState, entries: readonly Entry[], frameBytes: number): Operation {
   const first = entries[0]?.index ?? (0 as Index);
   const record: CopyRecord = { kind: 'copy', group: state.group, first, count: entries.length, frameBytes };
   return {

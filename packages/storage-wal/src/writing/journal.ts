@@ -8,9 +8,9 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { call, run, type Steps, writeAndSync } from '@smalti/core/steps';
-import { closed, failed, full, isFull } from '../errors.ts';
+import { closed, failedError, fullError, isFull } from '../errors.ts';
 import type { Environment } from '../files/environment.ts';
-import type { Cut, HardStateFile } from '../files/hard-state-file.ts';
+import type { HardStateFile, TruncationPoint } from '../files/hard-state-file.ts';
 import type { Segment, SegmentFiles } from '../files/segment-files.ts';
 import { BATCH_HEAD_BYTES, batchSectors, type ChainEnd, encodeBatch } from '../format/batch.ts';
 import { writeRecord } from '../format/records.ts';
@@ -23,7 +23,7 @@ import { headSectors, segmentHead } from './segment-head.ts';
 export interface JournalDeps {
   readonly env: Environment;
   readonly segments: SegmentFiles;
-  readonly promises: HardStateFile;
+  readonly hardStateFile: HardStateFile;
   readonly groups: Map<GroupId, GroupState>;
   readonly end: ChainEnd;
 }
@@ -58,17 +58,17 @@ export class Journal {
   /** The bytes written since housekeeping last ran, excluding its own writes. */
   #written = 0;
   /** True if a failed write may have left data at the end of the current segment. */
-  #spoiled = false;
+  #hasDirtyTail = false;
   /** True until the hard-state file records the current segment's number. Meanwhile no segment is removed and no batch is written. */
-  #unnamed = false;
+  #isSegmentUnrecorded = false;
   #fault: SmaltiError | null = null;
-  #idle: (() => void)[] = [];
+  #idleCallbacks: (() => void)[] = [];
 
   constructor(deps: JournalDeps) {
     this.env = deps.env;
     this.groups = deps.groups;
     this.#segments = deps.segments;
-    this.#hardStateFile = deps.promises;
+    this.#hardStateFile = deps.hardStateFile;
     this.#end = deps.end;
   }
 
@@ -114,7 +114,7 @@ export class Journal {
    */
   fail(error: DiskError | SmaltiError, batch: readonly Operation[] = []): SmaltiError {
     const first = this.#fault === null;
-    this.#fault ??= error instanceof SmaltiError ? error : failed(this.env.disk.location, error);
+    this.#fault ??= error instanceof SmaltiError ? error : failedError(this.env.disk.location, error);
     const fault = this.#fault;
     // If a batch is in flight, it completes first, and the queue is failed afterwards.
     if (!this.#busy) this.#failPending(batch);
@@ -132,15 +132,15 @@ export class Journal {
     const sectors = batchSectors(256, bytes) + RESERVED_SECTORS;
     // If a write to preallocated space has failed, as it can on a copy-on-write file system, only a real write proves that there is
     // space.
-    const wasRefused = this.#spoiled || this.#unnamed;
+    const wasRefused = this.#hasDirtyTail || this.#isSegmentUnrecorded;
     if (!wasRefused && (current.sectors + sectors) * SECTOR_BYTES <= current.bytes) return;
     const wanted = this.#bytesOfNext(sectors);
     try {
-      if (wasRefused) yield* this.#segments.rehearse(wanted);
+      if (wasRefused) yield* this.#segments.probeSpace(wanted);
       else yield* this.#segments.ensureAhead(wanted);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      if (error.code === 'full') throw full(this.env.disk.location, error);
+      if (error.code === 'full') throw fullError(this.env.disk.location, error);
       throw error.code === 'closed' ? closed(this.env.disk.location) : error;
     }
   }
@@ -148,7 +148,7 @@ export class Journal {
   /** Refuses new operations, and waits until all submitted ones have completed. */
   *drain(): Steps<void> {
     this.#closing = true;
-    if (!this.#isIdle()) yield* call<void>((done) => this.#idle.push(() => done(null, undefined)));
+    if (!this.#isIdle()) yield* call<void>((done) => this.#idleCallbacks.push(() => done(null, undefined)));
   }
 
   /** Schedules a check for work. Called when housekeeping may have some. */
@@ -172,7 +172,7 @@ export class Journal {
       this.#startHousekeeping();
       if (this.#busy) return;
     }
-    const batch = this.#gather();
+    const batch = this.#takeBatch();
     if (batch.length === 0) return;
     this.#housekeepingIsNext = true;
     this.#start(this.#commit(batch), batch);
@@ -191,7 +191,7 @@ export class Journal {
   }
 
   /** Takes the operations of the next batch: as many as fit in `maxBatchBytes`, and at least one. */
-  #gather(): Operation[] {
+  #takeBatch(): Operation[] {
     let bytes = 0;
     let count = 0;
     for (const { frameBytes } of this.#queue) {
@@ -203,7 +203,7 @@ export class Journal {
   }
 
   #startHousekeeping(): void {
-    if (this.#closing || this.#unnamed) return;
+    if (this.#closing || this.#isSegmentUnrecorded) return;
     const work = this.housekeeping(this.#written);
     this.#written = 0;
     if (work === null) return;
@@ -245,7 +245,7 @@ export class Journal {
   ): Steps<{ readonly segment: number; readonly place: number }> {
     const { env } = this;
     const sectors = batchSectors(table.length, frameBytes);
-    yield* this.#makeRoom(sectors, frameBytes > 0 ? RESERVED_SECTORS : 0);
+    yield* this.#ensureSpace(sectors, frameBytes > 0 ? RESERVED_SECTORS : 0);
     const { current } = this.#segments;
     const frames = operations.flatMap((operation) => operation.frames);
     const { bytes, end } = encodeBatch(this.#end, table, frames, frameBytes, current.salt, env.hasher);
@@ -259,8 +259,8 @@ export class Journal {
       if (!isFull(error)) throw error;
       // Some or all of the batch may be on disk, so never overwrite it. The next batch goes into a new segment, whose header
       // records that the log continues from the last successful batch.
-      this.#spoiled = true;
-      throw full(env.disk.location, error);
+      this.#hasDirtyTail = true;
+      throw fullError(env.disk.location, error);
     }
     const place = current.sectors * SECTOR_PAYLOAD + BATCH_HEAD_BYTES + table.length;
     current.sectors += sectors;
@@ -290,22 +290,23 @@ export class Journal {
    */
   *#writeHardStates(
     states: ReadonlyMap<GroupId, HardState>,
-    cut: Cut | null,
+    cut: TruncationPoint | null,
     end: ChainEnd = this.#end,
   ): Steps<void> {
     const reached = { sequence: end.sequence, segment: this.#segments.current.number };
     yield* this.#hardStateFile.write(reached, states, cut);
-    this.#unnamed = false;
+    this.#isSegmentUnrecorded = false;
   }
 
-  *#makeRoom(sectors: number, reserved: number): Steps<void> {
+  *#ensureSpace(sectors: number, reserved: number): Steps<void> {
     const { current } = this.#segments;
     try {
-      if (this.#unnamed) yield* this.#writeHardStates(this.#hardStates(), null);
-      if (!this.#spoiled && (current.sectors + sectors + reserved) * SECTOR_BYTES <= current.bytes) return;
+      if (this.#isSegmentUnrecorded) yield* this.#writeHardStates(this.#hardStates(), null);
+      if (!this.#hasDirtyTail && (current.sectors + sectors + reserved) * SECTOR_BYTES <= current.bytes)
+        return;
       yield* this.#roll(this.#bytesOfNext(sectors + reserved));
     } catch (error) {
-      throw isFull(error) ? full(this.env.disk.location, error) : error;
+      throw isFull(error) ? fullError(this.env.disk.location, error) : error;
     }
   }
 
@@ -313,7 +314,7 @@ export class Journal {
   *#roll(bytes: number): Steps<void> {
     const { env } = this;
     const { current } = this.#segments;
-    if (this.#spoiled) {
+    if (this.#hasDirtyTail) {
       yield* this.#writeHardStates(this.#hardStates(), { segment: current.number, sectors: current.sectors });
     }
     const next = yield* this.#segments.take(bytes);
@@ -328,8 +329,8 @@ export class Journal {
     }
     next.sectors = head.length / SECTOR_BYTES;
     this.#end = end;
-    this.#spoiled = false;
-    this.#unnamed = true;
+    this.#hasDirtyTail = false;
+    this.#isSegmentUnrecorded = true;
     this.#segments.begin(next);
     // Record the new segment, so that recovery can detect its loss.
     yield* this.#writeHardStates(this.#hardStates(), null);
@@ -344,7 +345,7 @@ export class Journal {
     try {
       yield* this.#segments.discard(segment);
     } catch (error) {
-      this.#spoiled = true;
+      this.#hasDirtyTail = true;
       throw error;
     }
   }
@@ -391,8 +392,8 @@ export class Journal {
   #checkIdle(): void {
     if (!this.#isIdle()) return;
     invariant(!this.#busy, 'idle is not busy');
-    const waiting = this.#idle;
-    this.#idle = [];
+    const waiting = this.#idleCallbacks;
+    this.#idleCallbacks = [];
     for (const resume of waiting) resume();
   }
 }

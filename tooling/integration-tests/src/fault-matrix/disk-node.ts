@@ -6,7 +6,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { groupsOf, keysOf } from '@smalti/node/internal';
+import { deriveGroupIds, parseKeys } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import type { GroupStatus } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';
@@ -57,7 +57,8 @@ export class DiskNode extends TestNode {
       node: toPeerId(this.id),
       options: { segmentBytes: 64 * 1024 },
     });
-    const group = groupsOf(toNetworkId(NETWORK), keysOf({}).keys, nodeHasher, signature)[0] as GroupId;
+    const { keys } = parseKeys({});
+    const group = deriveGroupIds(toNetworkId(NETWORK), keys, nodeHasher, signature)[0] as GroupId;
     const owner = { ...log.identity, group };
     const checkpoints = await openChunks({
       ...portsOf('checkpoint store'),

@@ -17,7 +17,7 @@ _smalti() {
     words='${commands.map(({ name }) => name).join(' ')} --help --version'
   else
     case \${COMP_WORDS[1]}:$before in
-${behindFlags(commands)}    esac
+${flagValueCases(commands)}    esac
   fi
   if [[ -z $words ]]; then
     case \${COMP_WORDS[1]}:$word in
@@ -30,7 +30,7 @@ complete -o default -F _smalti smalti
 }
 
 /** Returns the `case` branches that complete the values of flags. */
-function behindFlags(commands: readonly CommandShape[]): string {
+function flagValueCases(commands: readonly CommandShape[]): string {
   const places = new Map<string, string[]>();
   for (const { name: command, flags } of commands) {
     for (const { name, value } of flags) {

@@ -34,27 +34,27 @@ export const CHOICES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the commands, flags and arguments of a program, as its help lists them. */
-export function shapeOf(program: Command): readonly CommandShape[] {
+export function describeCommand(program: Command): readonly CommandShape[] {
   return program.commands.map((command) => ({
     name: command.name(),
     text: command.description(),
-    flags: [...command.options.map(flagOf), { name: '--help', text: 'show help', value: null }],
-    words: wordsOf(command.registeredArguments),
+    flags: [...command.options.map(describeFlag), { name: '--help', text: 'show help', value: null }],
+    words: describeArgument(command.registeredArguments),
   }));
 }
 
-function flagOf(option: Option): FlagShape {
+function describeFlag(option: Option): FlagShape {
   const takes = /<(.+)>/.exec(option.flags)?.[1];
-  const value = takes === undefined ? null : valueBehind(option.name(), takes);
+  const value = takes === undefined ? null : valueKindFor(option.name(), takes);
   return { name: `--${option.name()}`, text: option.description, value };
 }
 
-function wordsOf([argument]: readonly Argument[]): Value | null {
-  return argument === undefined ? null : valueBehind(argument.name(), argument.name());
+function describeArgument([argument]: readonly Argument[]): Value | null {
+  return argument === undefined ? null : valueKindFor(argument.name(), argument.name());
 }
 
 /** @param takes the value's placeholder in the help. */
-function valueBehind(name: string, takes: string): Value {
+function valueKindFor(name: string, takes: string): Value {
   const words = CHOICES[name];
   if (words !== undefined) return { kind: 'words', words };
   if (takes === 'dir' || takes === 'directory') return { kind: 'directory' };

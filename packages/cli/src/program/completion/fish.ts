@@ -6,12 +6,12 @@ export function fishScript(commands: readonly CommandShape[]): string {
     return [
       `complete -c smalti -n __fish_use_subcommand -a ${name} -d ${quoted(text)}`,
       ...flags.map((flag) => {
-        const value = flag.value === null ? '' : ` ${takes(flag.value)}`;
+        const value = flag.value === null ? '' : ` ${formatValue(flag.value)}`;
         return `${within} -l ${flag.name.slice(2)}${value} -d ${quoted(flag.text)}`;
       }),
       ...(words === null || words.kind === 'unknown'
         ? []
-        : [`${within} ${takes(words).replace(/^-[rx] /, '')}`]),
+        : [`${within} ${formatValue(words).replace(/^-[rx] /, '')}`]),
     ];
   });
   return `# fish completion for smalti. To load it: smalti completion fish | source
@@ -20,7 +20,7 @@ ${lines.join('\n')}
 `;
 }
 
-function takes(value: Value): string {
+function formatValue(value: Value): string {
   if (value.kind === 'words') return `-x -a ${quoted(value.words.join(' '))}`;
   if (value.kind === 'unknown') return '-x';
   return value.kind === 'file' ? '-r -F' : "-x -a '(__fish_complete_directories)'";

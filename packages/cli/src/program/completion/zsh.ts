@@ -17,7 +17,7 @@ ${described.join('')}      )
       ;;
     rest)
       case $words[1] in
-${commands.map(specsOf).join('')}      esac
+${commands.map(formatSpecs).join('')}      esac
       ;;
   esac
 }
@@ -25,19 +25,19 @@ if [[ $funcstack[1] == _smalti ]]; then _smalti "$@"; else compdef _smalti smalt
 `;
 }
 
-function specsOf({ name, flags, words }: CommandShape): string {
-  const specs = flags.map(specOf);
-  if (words !== null) specs.push(quoted(`*:${messageOf(words)}`));
+function formatSpecs({ name, flags, words }: CommandShape): string {
+  const specs = flags.map(formatSpec);
+  if (words !== null) specs.push(quoted(`*:${formatAction(words)}`));
   return `        ${name})\n          _arguments \\\n            ${specs.join(' \\\n            ')}\n          ;;\n`;
 }
 
-function specOf({ name, text, value }: FlagShape): string {
+function formatSpec({ name, text, value }: FlagShape): string {
   const explained = `[${text.replaceAll(/[\\[\]:]/g, '\\$&')}]`;
-  return quoted(value === null ? `${name}${explained}` : `${name}=${explained}:${messageOf(value)}`);
+  return quoted(value === null ? `${name}${explained}` : `${name}=${explained}:${formatAction(value)}`);
 }
 
 /** Returns zsh's `message:action` pair, which names a value and says how to complete it. */
-function messageOf(value: Value): string {
+function formatAction(value: Value): string {
   if (value.kind === 'words') return `word:(${value.words.join(' ')})`;
   if (value.kind === 'unknown') return ' : ';
   return value.kind === 'file' ? 'file:_files' : 'directory:_files -/';

@@ -1,7 +1,7 @@
 import type { ClusterView, DemoFault, MemberView } from '@smalti/node/view';
-import { openDialog, type Question } from './confirm-dialog.ts';
+import { type DialogSpec, openDialog } from './confirm-dialog.ts';
 import type { Condition } from './health.ts';
-import { type Asked, ask } from './requests.ts';
+import { fetchJson, type RequestOptions } from './requests.ts';
 
 /** An action and the label of its button. */
 export interface Action {
@@ -10,9 +10,9 @@ export interface Action {
 }
 
 /** The timeout of an admin request. It is longer than the node's own timeout. */
-const CHANGE_MS = 12_000;
+const CHANGE_TIMEOUT_MS = 12_000;
 /** The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last resort. */
-const CHECKPOINT_MS = 3_600_000;
+const CHECKPOINT_TIMEOUT_MS = 3_600_000;
 
 const FAULTS: readonly (readonly [fault: DemoFault, label: string, text: string])[] = [
   [
@@ -29,7 +29,7 @@ const FAULTS: readonly (readonly [fault: DemoFault, label: string, text: string]
 ];
 
 /** Returns the actions for one node. @param left is called when the node that serves this page is killed or paused. */
-export function actionsOf(
+export function nodeActions(
   view: ClusterView,
   member: MemberView,
   condition: Condition,
@@ -37,43 +37,47 @@ export function actionsOf(
 ): Action[] {
   const actions: Action[] = [];
   const { id, role } = member;
-  if (role === 'voter' && condition === 'follower') actions.push(asks('Make leader', transfer(id)));
+  if (role === 'voter' && condition === 'follower')
+    actions.push(dialogAction('Make leader', transferDialog(id)));
   if (view.rehearsal?.nodes.some((node) => node.id === id)) {
     if (condition === 'killed' || condition === 'paused' || condition === 'cut off') {
       actions.push({ label: 'Heal', act: () => void injectFault(id, 'heal') });
     } else
       for (const [fault, label, text] of FAULTS)
-        actions.push(asks(label, faultQuestion(view, id, fault, label, text, left)));
+        actions.push(dialogAction(label, faultDialog(view, id, fault, label, text, left)));
   }
-  if (role !== 'blank' && view.members.length > 1) actions.push(asks('Remove', removal(id)));
+  if (role !== 'blank' && view.members.length > 1) actions.push(dialogAction('Remove', removeDialog(id)));
   return actions;
 }
 
 /** Returns the actions for the whole cluster. */
 export function clusterActions(view: ClusterView): Action[] {
-  const actions = [asks('Take a checkpoint', CHECKPOINT), asks('Add a node', addition(view))];
+  const actions = [
+    dialogAction('Take a checkpoint', CHECKPOINT_DIALOG),
+    dialogAction('Add a node', addDialog(view)),
+  ];
   if (view.rehearsal === null || view.machine !== undefined) return actions;
   const { writes } = view.rehearsal;
-  const act = (): void => void ask(`page/writes/${writes ? 'off' : 'on'}`, { method: 'POST' });
+  const act = (): void => void fetchJson(`page/writes/${writes ? 'off' : 'on'}`, { method: 'POST' });
   return [{ label: writes ? 'Stop writing' : 'Write continuously', act }, ...actions];
 }
 
-function asks(label: string, asked: Question): Action {
+function dialogAction(label: string, asked: DialogSpec): Action {
   return { label, act: () => openDialog(asked) };
 }
 
 function injectFault(id: string, fault: DemoFault): Promise<unknown> {
-  return ask(`page/nodes/${encodeURIComponent(id)}/${fault}`, { method: 'POST' });
+  return fetchJson(`page/nodes/${encodeURIComponent(id)}/${fault}`, { method: 'POST' });
 }
 
-function faultQuestion(
+function faultDialog(
   view: ClusterView,
   id: string,
   fault: DemoFault,
   label: string,
   text: string,
   left: () => void,
-): Question {
+): DialogSpec {
   const leaves = id === view.by && fault !== 'cut-off';
   return {
     title: `${label} ${id}?`,
@@ -86,7 +90,7 @@ function faultQuestion(
   };
 }
 
-function transfer(id: string): Question {
+function transferDialog(id: string): DialogSpec {
   return {
     title: `Make ${id} the leader?`,
     text: 'Leadership is transferred. Commands that arrive during the transfer wait briefly.',
@@ -95,7 +99,7 @@ function transfer(id: string): Question {
   };
 }
 
-function removal(id: string): Question {
+function removeDialog(id: string): DialogSpec {
   return {
     title: `Remove ${id}?`,
     text: 'The node leaves the group and shuts down. To come back, it must join with an empty directory.',
@@ -104,7 +108,7 @@ function removal(id: string): Question {
   };
 }
 
-function addition({ strangers }: ClusterView): Question {
+function addDialog({ strangers }: ClusterView): DialogSpec {
   const known =
     strangers.length === 0 ? '' : ` No address is needed for connected nodes: ${strangers.join(', ')}.`;
   return {
@@ -123,13 +127,13 @@ function addition({ strangers }: ClusterView): Question {
   };
 }
 
-const CHECKPOINT: Question = {
+const CHECKPOINT_DIALOG: DialogSpec = {
   title: 'Take a checkpoint?',
   text: 'The nodes write a snapshot of the whole state now, and agree on its hash. Older log entries can then be compacted.',
   confirmLabel: 'Take checkpoint',
-  act: () => change('admin/checkpoint?timeout=60000', { method: 'POST', timeoutMs: CHECKPOINT_MS }),
+  act: () => change('admin/checkpoint?timeout=60000', { method: 'POST', timeoutMs: CHECKPOINT_TIMEOUT_MS }),
 };
 
-async function change(path: string, asked: Asked): Promise<void> {
-  await ask(path, { timeoutMs: CHANGE_MS, ...asked });
+async function change(path: string, asked: RequestOptions): Promise<void> {
+  await fetchJson(path, { timeoutMs: CHANGE_TIMEOUT_MS, ...asked });
 }

@@ -1,7 +1,7 @@
 /** Keys and values are bytes: latin1 strings here, one character a byte. */
 
 /** Decodes the bytes as UTF-8, or returns null if they are not text. */
-export function textOf(latin1: string): string | null {
+export function decodeText(latin1: string): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(
       Uint8Array.from(latin1, (each) => each.charCodeAt(0)),
@@ -21,19 +21,19 @@ const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '
 const EMPTY = '(empty)';
 
 /** Returns a key or an entry on one line, with escapes where different bytes would otherwise look the same. */
-export function nameOf(latin1: string): string {
+export function formatName(latin1: string): string {
   if (latin1 === '') return EMPTY;
   if (latin1 === EMPTY) return `\\x28${EMPTY.slice(1)}`;
-  const text = textOf(latin1);
+  const text = decodeText(latin1);
   if (text === null) return latin1.replaceAll(/[^!-~]|\\/g, (each) => ESCAPES[each] ?? `\\x${hex(each)}`);
   const visible = text.replaceAll(INVISIBLE, escaped);
   // An accent can be part of its letter or a separate character, and both look the same. So escape text that is not normalized.
   return text === text.normalize() ? visible : visible.replaceAll(/[^ -~]/gu, escaped);
 }
 
-/** Applies {@link nameOf} to the name of a queue, a schedule or a lock. */
+/** Applies {@link formatName} to the name of a queue, a schedule or a lock. */
 export function shownName({ encodedName }: { readonly encodedName: string }): string {
-  return nameOf(
+  return formatName(
     encodedName.replaceAll(/%(..)/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16))),
   );
 }
@@ -52,7 +52,7 @@ export interface Draft {
   restore(edited: string): string;
 }
 
-export function draftOf(text: string): Draft {
+export function createDraft(text: string): Draft {
   const [ending = '\n', ...others] = new Set(text.match(/\r\n|\r|\n/g));
   if (others.length === 0) {
     return {
@@ -72,17 +72,17 @@ export function draftOf(text: string): Draft {
   };
 }
 
-export function latin1Of(text: string): string {
+export function toLatin1(text: string): string {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
 /** Percent-encodes the bytes for a path or a query parameter. */
-export function percentOf(latin1: string): string {
+export function percentEncode(latin1: string): string {
   return latin1.replaceAll(/[^A-Za-z0-9_~-]/g, (each) => `%${hex(each)}`);
 }
 
 /** Formats the bytes like `hexdump -C`. */
-export function dumpOf(latin1: string): string {
+export function hexDump(latin1: string): string {
   const lines = latin1.match(/[\s\S]{1,16}/g) ?? [];
   return lines
     .map((line, at) => {
@@ -100,7 +100,7 @@ const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g
  * Returns a JSON object or array with indentation, or null for any other text. Only white space changes: parsing and printing would round
  * numbers, reorder keys and drop duplicates.
  */
-export function jsonOf(text: string): string | null {
+export function formatJson(text: string): string | null {
   if (!/^\s*[[{]/.test(text)) return null;
   try {
     JSON.parse(text);

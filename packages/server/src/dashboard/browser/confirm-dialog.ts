@@ -1,7 +1,7 @@
 import { byId, make, setText } from './dom.ts';
 
 /** A confirmation dialog for an action. */
-export interface Question {
+export interface DialogSpec {
   readonly title: string;
   readonly text: string;
   /** The label of the confirm button. */
@@ -21,40 +21,40 @@ export interface Field {
 
 const dialog = byId<HTMLDialogElement>('question');
 const problem = byId('question-problem');
-const main = byId<HTMLButtonElement>('question-do');
-let open: Question | null = null;
+const confirmButton = byId<HTMLButtonElement>('question-do');
+let open: DialogSpec | null = null;
 
 byId('question-cancel').addEventListener('click', () => dialog.close());
 dialog.addEventListener('submit', (event) => {
   event.preventDefault();
-  void answer();
+  void submitDialog();
 });
 
-export function openDialog(asked: Question): void {
+export function openDialog(asked: DialogSpec): void {
   open = asked;
   setText(byId('question-title'), asked.title);
   setText(byId('question-text'), asked.text);
   setText(problem, '');
-  setText(main, asked.confirmLabel);
-  byId('question-fields').replaceChildren(...(asked.fields ?? []).map(fieldOf));
+  setText(confirmButton, asked.confirmLabel);
+  byId('question-fields').replaceChildren(...(asked.fields ?? []).map(renderField));
   dialog.showModal();
 }
 
-async function answer(): Promise<void> {
+async function submitDialog(): Promise<void> {
   const inputs = [...dialog.querySelectorAll<HTMLInputElement | HTMLTextAreaElement>('input, textarea')];
   setText(problem, '');
-  main.disabled = true;
+  confirmButton.disabled = true;
   try {
     await open?.act(inputs.map(({ value }) => value));
     dialog.close();
   } catch (error) {
     setText(problem, (error as Error).message);
   } finally {
-    main.disabled = false;
+    confirmButton.disabled = false;
   }
 }
 
-function fieldOf({ label, kind, value = '', hint = '', isOptional = false }: Field): HTMLElement {
+function renderField({ label, kind, value = '', hint = '', isOptional = false }: Field): HTMLElement {
   const input = kind === 'text' ? make('textarea', { rows: '10' }) : make('input', { autocomplete: 'off' });
   if (input instanceof HTMLInputElement && kind === 'secret') input.type = 'password';
   input.value = value;

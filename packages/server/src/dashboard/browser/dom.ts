@@ -32,7 +32,7 @@ export function setText(element: Element, text: string): void {
 }
 
 /** Sets the children. A child that is already in place is not moved, because it may have the focus. */
-export function arrange(parent: Element, children: readonly Element[]): void {
+export function setChildren(parent: Element, children: readonly Element[]): void {
   for (const child of [...parent.children]) if (!children.includes(child)) child.remove();
   for (const [at, child] of children.entries()) {
     if (parent.children[at] !== child) parent.insertBefore(child, parent.children[at] ?? null);

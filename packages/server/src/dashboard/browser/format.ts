@@ -37,7 +37,7 @@ export function list(names: readonly string[]): string {
 }
 
 /** Formats a count with its noun: `1 job`, `2 jobs`. */
-export function counted(number: number, noun: string): string {
+export function pluralize(number: number, noun: string): string {
   return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 }
 
@@ -65,7 +65,7 @@ export function dateTime(time: number): string {
 
 /** Formats a setting in the largest unit that divides it, because a rounded limit would be a wrong one. */
 export function exactDuration(ms: number): string {
-  if (ms % 86_400_000 === 0) return counted(ms / 86_400_000, 'day');
+  if (ms % 86_400_000 === 0) return pluralize(ms / 86_400_000, 'day');
   const units = [
     ['h', 3_600_000],
     ['min', 60_000],

@@ -22,7 +22,7 @@ export interface Summary {
   readonly more: string;
 }
 
-const STRUCK: Readonly<Record<DemoNode['state'], Condition | null>> = {
+const FAULT_CONDITIONS: Readonly<Record<DemoNode['state'], Condition | null>> = {
   runs: null,
   ended: 'killed',
   paused: 'paused',
@@ -31,7 +31,7 @@ const STRUCK: Readonly<Record<DemoNode['state'], Condition | null>> = {
 
 export function conditionOf(view: ClusterView, { id, role, preference, report }: MemberView): Condition {
   const struck = view.rehearsal?.nodes.find((node) => node.id === id);
-  const why = struck === undefined ? null : STRUCK[struck.state];
+  const why = struck === undefined ? null : FAULT_CONDITIONS[struck.state];
   if (why !== null) return why;
   // Observers come and go, and the group never waits for one.
   if (report === null) return role === 'learner' && preference === 'observer' ? 'away' : 'unreachable';
@@ -42,12 +42,12 @@ export function conditionOf(view: ClusterView, { id, role, preference, report }:
   return report.role === 'leader' ? 'leader' : 'follower';
 }
 
-export function summaryOf(view: ClusterView): Summary {
+export function summarizeHealth(view: ClusterView): Summary {
   const conditions = view.members.map((member) => [member, conditionOf(view, member)] as const);
   const are = (...wanted: readonly Condition[]): string[] =>
     conditions.filter(([, condition]) => wanted.includes(condition)).map(([{ id }]) => id);
   const [own] = conditions.filter(([{ id }]) => id === view.by);
-  if (own?.[1] === 'blank') return blank(view);
+  if (own?.[1] === 'blank') return uninitializedSummary(view);
   if (own?.[1] === 'cut off') {
     const more =
       "This node serves the dashboard but cannot reach its peers. Open another node's dashboard to see them.";
@@ -56,7 +56,7 @@ export function summaryOf(view: ClusterView): Summary {
   const [leader] = conditions.filter(([, condition]) => condition === 'leader');
   const missing = are('offline', 'unreachable', 'killed', 'paused', 'cut off');
   const stalled = are('stalled');
-  if (stalled.length > 0) return stalls(view, stalled, missing);
+  if (stalled.length > 0) return stallSummary(view, stalled, missing);
   if (leader === undefined) return leaderless(view, missing);
   const [{ id, report }] = leader;
   const since = report?.ledMs == null ? '' : ` for ${duration(report.ledMs)}`;
@@ -90,7 +90,7 @@ export function summaryOf(view: ClusterView): Summary {
       more,
     };
   }
-  const backupTitle = backups === null ? null : backupProblemOf(backups);
+  const backupTitle = backups === null ? null : findBackupProblem(backups);
   if (backupTitle !== null) return { isWell: false, title: backupTitle, more };
   if (learning.length > 0) {
     return {
@@ -104,14 +104,18 @@ export function summaryOf(view: ClusterView): Summary {
   return { isWell: true, title: all, more };
 }
 
-function backupProblemOf({ state, warnings }: BackupReport): string | null {
+function findBackupProblem({ state, warnings }: BackupReport): string | null {
   if (state === 'failing') return 'Backups fail';
   if (warnings.length > 0) return 'Backups need attention';
   if (state === 'pending') return 'No backup is known yet';
   return state === 'unknown' ? 'The state of the backups is unknown' : null;
 }
 
-function stalls({ members }: ClusterView, stalled: readonly string[], missing: readonly string[]): Summary {
+function stallSummary(
+  { members }: ClusterView,
+  stalled: readonly string[],
+  missing: readonly string[],
+): Summary {
   const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
   const rest = missing.length === 0 ? '' : `, and ${are(missing)} down`;
   const causes = members.flatMap(({ id, report }) =>
@@ -131,7 +135,7 @@ function leaderless({ members }: ClusterView, missing: readonly string[]): Summa
   return { isWell: false, title: 'No leader', more };
 }
 
-function blank({ by }: ClusterView): Summary {
+function uninitializedSummary({ by }: ClusterView): Summary {
   const more = 'It is waiting for its peers to bootstrap a cluster, or for a member to add it.';
   return { isWell: false, title: `${by} does not belong to a cluster yet`, more };
 }

@@ -2,19 +2,19 @@ import type { ClusterView, EventReport, NodeReport } from '@smalti/node/view';
 import { milliseconds } from './format.ts';
 
 /** Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly. */
-const TOGETHER_MS = 5_000;
+const DEDUP_WINDOW_MS = 5_000;
 const MAX_EVENTS = 30;
 /** Nodes keep their latency samples for about as long as the page takes to measure this many rates. */
 const RECENT_RATES = 10;
 
 /** Merges the events of all nodes, newest first, without duplicates. */
-export function eventsOf({ members }: ClusterView): EventReport[] {
+export function mergeEvents({ members }: ClusterView): EventReport[] {
   const all = members.flatMap(({ report }) => report?.events ?? []).sort((a, b) => a.time - b.time);
   const last = new Map<string, number>();
   const distinct = all.filter(({ key, time }) => {
     const before = last.get(key);
     last.set(key, time);
-    return before === undefined || time - before > TOGETHER_MS;
+    return before === undefined || time - before > DEDUP_WINDOW_MS;
   });
   return distinct.reverse().slice(0, MAX_EVENTS);
 }
@@ -48,7 +48,7 @@ export class Rates {
     return this.#rates.at(-1) ?? null;
   }
 
-  see({ time, members }: ClusterView): void {
+  addSample({ time, members }: ClusterView): void {
     const last = this.#last;
     if (last !== null && time <= last.time) return;
     const reports = members.flatMap(({ report }) => report ?? []);
@@ -80,7 +80,7 @@ function writesPerEntry(earlier: readonly NodeReport[], later: readonly NodeRepo
  * Describes the write latency of the node with the most samples. Nodes sample only while a dashboard is open, so only the rates can show
  * that there are no writes.
  */
-export function latencyOf({ members }: ClusterView, rates: readonly number[]): string {
+export function describeLatency({ members }: ClusterView, rates: readonly number[]): string {
   const [busiest] = members
     .flatMap(({ report }) => report?.commands ?? [])
     .sort((a, b) => b.looked - a.looked);

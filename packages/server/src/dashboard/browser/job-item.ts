@@ -1,8 +1,8 @@
 import type { Excerpt, JobSummary, NamedBatch } from '@smalti/node/view';
 import type { Action } from './actions.ts';
-import { jsonOf, shownName } from './bytes.ts';
+import { formatJson, shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
-import { bytes, counted, dateTime, relative } from './format.ts';
+import { bytes, dateTime, pluralize, relative } from './format.ts';
 import { showActions } from './node-row.ts';
 
 /** One job in a list: a summary line that expands to show the job's data, its error and its actions. */
@@ -31,10 +31,10 @@ export class JobItem {
 
   show(job: JobSummary, now: number, actions: readonly Action[]): void {
     setText(this.#id, job.id);
-    setText(this.#time, timeOf(job, now));
+    setText(this.#time, formatTime(job, now));
     setText(this.#gist, job.reason ?? (job.data ?? job.result)?.text ?? '');
     this.#gist.classList.toggle('problem', job.reason !== null);
-    setText(this.#facts, factsOf(job).join(' · '));
+    setText(this.#facts, describeJob(job).join(' · '));
     showActions(this.#actions, actions, `job ${job.id}`);
     const { state, batch, after, reason, stack, errors, data, progress, result } = job;
     const wait = after && state === 'dead' ? 'After a retry, it waits for the batch' : 'Waits for the batch';
@@ -44,8 +44,8 @@ export class JobItem {
     this.#texts.replaceChildren(
       ...batchLine('Member of the batch', batch),
       ...batchLine(wait, after),
-      ...block('Error', errorOf(job)),
-      ...block('Earlier errors', earlierErrorsOf(job)),
+      ...block('Error', formatError(job)),
+      ...block('Earlier errors', formatEarlierErrors(job)),
       ...excerptBlock('Data', data, this.#link),
       ...excerptBlock('Progress', progress, this.#link),
       ...excerptBlock('Result', result, this.#link),
@@ -58,7 +58,7 @@ export function excerptBlock(title: string, excerpt: Excerpt | null, link: strin
   if (excerpt === null) return [];
   const { text, encoding, truncated, bytes: size } = excerpt;
   const heading = encoding === 'base64' ? `${title}, in Base64` : title;
-  if (!truncated) return block(heading, (encoding === 'utf8' ? jsonOf(text) : null) ?? text);
+  if (!truncated) return block(heading, (encoding === 'utf8' ? formatJson(text) : null) ?? text);
   const more = link === null ? '' : make('a', { href: link }, 'Show more');
   return [
     ...block(heading, `${text}…`),
@@ -80,19 +80,22 @@ function block(title: string, text: string | null): Element[] {
  * Returns the error text of a job. A stack normally starts with the error message, so the message is added only if the stack lacks it or
  * has only a truncated copy.
  */
-function errorOf({ reason, stack }: JobSummary): string | null {
+function formatError({ reason, stack }: JobSummary): string | null {
   if (reason === null || stack === null) return stack ?? reason;
   return stack.includes(reason) ? stack : `${reason}\n\n${stack}`;
 }
 
-function earlierErrorsOf({ errors = [] }: JobSummary): string | null {
+function formatEarlierErrors({ errors = [] }: JobSummary): string | null {
   return (
     errors.map(({ attempt, at, reason }) => `Attempt ${attempt}, ${dateTime(at)}: ${reason}`).join('\n') ||
     null
   );
 }
 
-function timeOf({ state, createdAt, dueAt, endedAt, cancelling, after }: JobSummary, now: number): string {
+function formatTime(
+  { state, createdAt, dueAt, endedAt, cancelling, after }: JobSummary,
+  now: number,
+): string {
   if (cancelling) return 'being cancelled';
   if (after && state === 'delayed') return 'waits for a batch';
   if (dueAt !== null) return `due ${relative(dueAt, now)}`;
@@ -100,12 +103,20 @@ function timeOf({ state, createdAt, dueAt, endedAt, cancelling, after }: JobSumm
   return `added ${relative(Math.min(createdAt, now), now)}`;
 }
 
-function factsOf({ state, createdAt, attempts, lostLeases, priority, key, startBy }: JobSummary): string[] {
+function describeJob({
+  state,
+  createdAt,
+  attempts,
+  lostLeases,
+  priority,
+  key,
+  startBy,
+}: JobSummary): string[] {
   return [
     state,
     `added ${dateTime(createdAt)}`,
-    counted(attempts, 'attempt'),
-    ...(lostLeases === 0 ? [] : [counted(lostLeases, 'lost lease')]),
+    pluralize(attempts, 'attempt'),
+    ...(lostLeases === 0 ? [] : [pluralize(lostLeases, 'lost lease')]),
     ...(priority === 0 ? [] : [`priority ${priority}`]),
     ...(key === null ? [] : [`key ${key}`]),
     ...(startBy == null ? [] : [`must start by ${dateTime(startBy)}`]),

@@ -11,14 +11,14 @@ import type {
 } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
 import { byId, setText } from './dom.ts';
-import { bytes, count, counted, dateTime, duration, perSecond, relative } from './format.ts';
+import { bytes, count, dateTime, duration, perSecond, pluralize, relative } from './format.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
 import { Pager } from './pager.ts';
-import { pauseOf, queueLink, workersOf } from './queue-facts.ts';
+import { formatPause, formatWorkers, queueLink } from './queue-facts.ts';
 import { outcomeCell } from './schedule-item.ts';
 import { currentRate, sampleThroughput } from './throughput.ts';
 
-const NOTHING: Cell = { text: '–', tone: 'quiet' };
+const EMPTY_CELL: Cell = { text: '–', tone: 'quiet' };
 
 /** The calendar time of the listing that is being shown. */
 let now = 0;
@@ -38,7 +38,7 @@ function jobCountCell(queue: QueueSummary, state: 'waiting' | 'running' | 'delay
 
 function workersCell(queue: QueueSummary): Cell {
   const isStalled = queue.workers === 0 && queue.waiting > 0;
-  return { text: workersOf(queue), tone: isStalled ? 'bad' : queue.workers ? undefined : 'quiet' };
+  return { text: formatWorkers(queue), tone: isStalled ? 'bad' : queue.workers ? undefined : 'quiet' };
 }
 
 function throughput(title: string, outcome: 'completed' | 'failed'): Column<QueueSummary> {
@@ -50,11 +50,11 @@ function throughput(title: string, outcome: 'completed' | 'failed'): Column<Queu
 }
 
 function waitSince(since: number | null): Cell {
-  return since === null ? NOTHING : { text: duration(Math.max(0, now - since)) };
+  return since === null ? EMPTY_CELL : { text: duration(Math.max(0, now - since)) };
 }
 
 function occurrence(at: number | null): Cell {
-  return at === null ? NOTHING : { text: relative(at, now), detail: dateTime(at) };
+  return at === null ? EMPTY_CELL : { text: relative(at, now), detail: dateTime(at) };
 }
 
 const queues = new LiveTable<QueueSummary>(byId('queues-view'), [
@@ -63,7 +63,7 @@ const queues = new LiveTable<QueueSummary>(byId('queues-view'), [
     cell: (queue) => ({
       text: shownName(queue),
       href: queueLink(queue),
-      detail: pauseOf(queue, now),
+      detail: formatPause(queue, now),
     }),
   },
   jobCount('Waiting', 'waiting'),
@@ -83,7 +83,7 @@ const attention = new LiveTable<QueueSummary>(byId('attention'), [
     cell: (queue) => ({
       text: shownName(queue),
       href: queueLink(queue, queue.dead > 0 ? 'dead' : 'waiting'),
-      detail: pauseOf(queue, now),
+      detail: formatPause(queue, now),
     }),
   },
   jobCount('Dead', 'dead'),
@@ -117,7 +117,7 @@ const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
     cell: (each) => ({
       text: shownName(each),
       href: queueLink(each.queue),
-      detail: pauseOf(each.queue, now),
+      detail: formatPause(each.queue, now),
     }),
   },
   { title: 'Expression', cell: ({ expression, timeZone }) => ({ text: expression, detail: timeZone }) },
@@ -129,7 +129,7 @@ const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
         : occurrence(nextAt),
   },
   { title: 'Last', cell: ({ lastAt }) => occurrence(lastAt) },
-  { title: 'Last run', cell: ({ runs }) => (runs?.[0] === undefined ? NOTHING : outcomeCell(runs[0])) },
+  { title: 'Last run', cell: ({ runs }) => (runs?.[0] === undefined ? EMPTY_CELL : outcomeCell(runs[0])) },
   { title: 'Running', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'running') },
   { title: 'Dead', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'dead') },
 ]);
@@ -146,14 +146,14 @@ const locks = new LiveTable<LockSummary>(byId('locks-view'), [
 ]);
 
 function holdersCell({ holders, holderCount }: LockSummary): Cell {
-  if (holderCount === 0) return NOTHING;
+  if (holderCount === 0) return EMPTY_CELL;
   const lines = holders.map(({ note, token, expiresAt }) => {
     const lease = `token ${token}, expires ${relative(expiresAt, now)}`;
     return holderCount === 1 || note === '' ? lease : `${note}: ${lease}`;
   });
   if (holderCount > holders.length) lines.push(`and ${count(holderCount - holders.length)} more`);
   const note = holderCount === 1 ? holders[0]?.note : '';
-  return { text: note || counted(holderCount, 'holder'), detail: lines.join('\n') };
+  return { text: note || pluralize(holderCount, 'holder'), detail: lines.join('\n') };
 }
 
 export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) => {
@@ -166,7 +166,7 @@ export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) =
     byId('queues-state'),
     page.queues.length === 0
       ? 'There are no queues. A queue appears here when a program puts a job into it.'
-      : `${counted(page.queues.length, 'queue')}${queuePager.isPaged ? ' on this page' : ''}. Jobs: ${sum('waiting')}, ${sum('running')}, ${sum('dead')}.`,
+      : `${pluralize(page.queues.length, 'queue')}${queuePager.isPaged ? ' on this page' : ''}. Jobs: ${sum('waiting')}, ${sum('running')}, ${sum('dead')}.`,
   );
 });
 

@@ -1,4 +1,4 @@
-import { arrange, make, setText } from './dom.ts';
+import { make, setChildren, setText } from './dom.ts';
 
 /** The content of a table cell. */
 export interface Cell {
@@ -47,7 +47,7 @@ export class LiveTable<Row extends { readonly encodedName: string; readonly run?
         return [key, element];
       }),
     );
-    arrange(this.#body, [...this.#rows.values()]);
+    setChildren(this.#body, [...this.#rows.values()]);
     this.#table.hidden = rows.length === 0;
   }
 

@@ -1,13 +1,13 @@
 import type { ClusterView } from '@smalti/node/view';
 import { clusterActions } from './actions.ts';
 import { openDialog } from './confirm-dialog.ts';
-import { arrange, byId, make, setText } from './dom.ts';
-import { summaryOf } from './health.ts';
+import { byId, make, setChildren, setText } from './dom.ts';
+import { summarizeHealth } from './health.ts';
 import { attentionPager, showAttentionFailure } from './list-views.ts';
 import { NodeRow, showActions } from './node-row.ts';
-import { otherDashboards, type Place } from './other-dashboards.ts';
-import { showBackups, showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
-import { ask, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
+import { type DashboardLink, otherDashboards } from './other-dashboards.ts';
+import { showBackups, showCheckpoints, showEvents, showPlugins, showRoundTrips } from './panels.ts';
+import { fetchJson, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
 import { type Route, route } from './router.ts';
 import { showTraffic } from './traffic.ts';
 
@@ -16,7 +16,7 @@ const POLL_INTERVAL_MS = 1_000;
 const MAX_FAILED_POLLS = 2;
 
 /** How long an error notice stays visible. */
-const READ_MS = 8_000;
+const NOTICE_MS = 8_000;
 
 const rows = new Map<string, NodeRow>();
 let view: ClusterView | null = null;
@@ -28,7 +28,7 @@ let page: Route = { name: 'cluster' };
 function show(seen: ClusterView): void {
   const isFirst = view === null;
   view = seen;
-  const { title, more, isWell } = summaryOf(seen);
+  const { title, more, isWell } = summarizeHealth(seen);
   setText(byId('state'), title);
   setText(byId('state-more'), more);
   byId('state').dataset.tone = isWell ? 'good' : 'bad';
@@ -37,7 +37,7 @@ function show(seen: ClusterView): void {
   rate = showTraffic(seen);
   showNodes(seen);
   showEvents(seen);
-  showDistances(seen);
+  showRoundTrips(seen);
   showCheckpoints(seen);
   showPlugins(seen);
   showOrigin(seen);
@@ -51,11 +51,11 @@ function showNodes(seen: ClusterView): void {
     const key = `${member.id}@${member.incarnation}`;
     const row = rows.get(key) ?? new NodeRow();
     rows.set(key, row);
-    row.show(seen, member, rate, () => leave(seen));
+    row.show(seen, member, rate, () => switchDashboard(seen));
     return row;
   });
   for (const [key, row] of rows) if (!shown.includes(row)) rows.delete(key);
-  arrange(
+  setChildren(
     byId('nodes'),
     shown.map(({ element }) => element),
   );
@@ -79,21 +79,21 @@ function showOrigin(seen: ClusterView): void {
   by.replaceChildren(`${words}. ${machine}`, ...linksTo(seen, places));
 }
 
-function linksTo(seen: ClusterView, places: readonly Place[]): (Node | string)[] {
-  const links = places.map((place) => make('a', { href: addressOf(seen, place) }, place.id));
+function linksTo(seen: ClusterView, places: readonly DashboardLink[]): (Node | string)[] {
+  const links = places.map((place) => make('a', { href: dashboardUrl(seen, place) }, place.id));
   return links.flatMap((link, at) => [at === 0 ? 'View from ' : ' or ', link]);
 }
 
 /** Adds the admin token to the URL in demo mode, where all nodes share one token. */
-function addressOf({ rehearsal }: ClusterView, { url }: Place): string {
+function dashboardUrl({ rehearsal }: ClusterView, { url }: DashboardLink): string {
   const token = rehearsal === null ? null : knownToken();
   return token === null ? url : `${url}#token=${encodeURIComponent(token)}`;
 }
 
 /** Navigates to another node's dashboard, because this node was killed or paused. */
-function leave(seen: ClusterView): void {
+function switchDashboard(seen: ClusterView): void {
   const [place] = otherDashboards(seen, location);
-  if (place !== undefined) location.assign(addressOf(seen, place));
+  if (place !== undefined) location.assign(dashboardUrl(seen, place));
 }
 
 /** Waits until the tab is visible and shows a page that polls, so that a hidden tab does not poll. */
@@ -109,7 +109,7 @@ async function untilVisible(): Promise<void> {
 }
 
 async function pollCluster(): Promise<void> {
-  const seen = await ask<ClusterView>('page/cluster', { token: false });
+  const seen = await fetchJson<ClusterView>('page/cluster', { token: false });
   show(seen);
   // The queues must not hold up the next poll.
   if (seen.machine === undefined && seen.cluster !== null && page.name === 'cluster') void pollAttention();
@@ -173,7 +173,7 @@ function unlock(): void {
     act: async ([given = '']) => {
       keepToken(given.trim());
       try {
-        await ask('page/token');
+        await fetchJson('page/token');
       } catch (error) {
         keepToken(null);
         throw error;
@@ -192,7 +192,7 @@ addEventListener('hashchange', navigate);
 // Shows the errors of buttons that have no dialog.
 addEventListener('unhandledrejection', ({ reason }) => {
   notice((reason as Error).message);
-  setTimeout(() => notice(), READ_MS);
+  setTimeout(() => notice(), NOTICE_MS);
 });
 takeTokenFromAddress();
 void watch();

@@ -1,6 +1,6 @@
 import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
-import { type Action, actionsOf } from './actions.ts';
-import { arrange, button, make, setText } from './dom.ts';
+import { type Action, nodeActions } from './actions.ts';
+import { button, make, setChildren, setText } from './dom.ts';
 import { bytes, count, duration, list, milliseconds, syncItems } from './format.ts';
 import { type Condition, conditionOf } from './health.ts';
 import { knownToken } from './requests.ts';
@@ -87,12 +87,12 @@ export class NodeRow {
     this.element.dataset.condition = condition;
     setText(this.#name, id);
     setText(this.#does, role === 'learner' ? `${condition}, does not vote` : condition);
-    const end = endOf(view, member);
+    const end = logEndOf(view, member);
     const newest = Math.max(...view.members.map(({ report }) => report?.committed ?? 0));
     const lacks = end === null || newest - end <= Math.max(MAX_HIDDEN_LAG_ENTRIES, rate) ? 0 : newest - end;
     this.#showLog(end, lacks);
     const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
-    setText(this.#facts, [...behind, ...factsOf(view, member, condition)].join(' · '));
+    setText(this.#facts, [...behind, ...describeNode(view, member, condition)].join(' · '));
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
     const { memory, disk } = report ?? {};
     this.#memory.show(
@@ -101,7 +101,7 @@ export class NodeRow {
     this.#disk.show(disk && [1 - disk.free / disk.total, `${bytes(disk.used)}, ${bytes(disk.free)} free`]);
     this.#trouble.hidden = report?.trouble == null;
     setText(this.#trouble, report?.trouble ?? '');
-    showActions(this.#actions, knownToken() === null ? [] : actionsOf(view, member, condition, left), id);
+    showActions(this.#actions, knownToken() === null ? [] : nodeActions(view, member, condition, left), id);
   }
 
   #showLog(end: number | null, lacks: number): void {
@@ -123,7 +123,7 @@ export class NodeRow {
     if (outcome === 'done') this.#bar.value = 1;
     else if (bytesTotal === null || bytesTotal === 0) this.#bar.removeAttribute('value');
     else this.#bar.value = Math.min(1, bytesDone / bytesTotal);
-    setText(this.#progress, progressOf(session));
+    setText(this.#progress, formatProgress(session));
   }
 }
 
@@ -131,27 +131,31 @@ export class NodeRow {
 export function showActions(place: HTMLElement, actions: readonly Action[], about: string): void {
   const words = [about, ...actions.map(({ label }) => label)].join('|');
   const acts = new Map(actions.map(({ label, act }) => [label, act]));
-  latest.set(place, acts);
+  currentHandlers.set(place, acts);
   if (place.dataset.words === words) return;
   place.dataset.words = words;
-  const act = (label: string) => (): void => latest.get(place)?.get(label)?.();
-  arrange(
+  const act = (label: string) => (): void => currentHandlers.get(place)?.get(label)?.();
+  setChildren(
     place,
     actions.map(({ label }) => button(label, act(label), { 'aria-label': `${label} ${about}`.trim() })),
   );
 }
 
 /** The current handlers of each container's buttons, from the newest view. */
-const latest = new WeakMap<HTMLElement, ReadonlyMap<string, () => void>>();
+const currentHandlers = new WeakMap<HTMLElement, ReadonlyMap<string, () => void>>();
 
 /** Returns the end of a node's log. For a node that does not respond, returns the match index that the leader has for the node. */
-function endOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
+function logEndOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
   if (report !== null) return Math.max(report.log.last, report.applied);
   const known = members.flatMap(({ report }) => report?.followers ?? []);
   return known.find((each) => each.id === id && each.incarnation === incarnation)?.match ?? null;
 }
 
-function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, condition: Condition): string[] {
+function describeNode(
+  view: ClusterView,
+  { id, incarnation, report }: MemberView,
+  condition: Condition,
+): string[] {
   if (report === null) {
     const known = view.members.flatMap((member) => member.report?.followers ?? []);
     const heardMs = known.find((each) => each.id === id && each.incarnation === incarnation)?.heardMs ?? null;
@@ -169,7 +173,7 @@ function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, con
   return [...first, ...(view.machine === undefined ? [`${count(keys)} keys`] : [])];
 }
 
-function progressOf(session: CatchUpReport): string {
+function formatProgress(session: CatchUpReport): string {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, leftMs, tookMs, outcome } = session;
   const from = Object.entries(sources).map(
     ([peer, items]) => `${syncItems(items, session.strategy)} from ${peer}`,

@@ -1,7 +1,7 @@
 import type { ClusterView } from '@smalti/node/view';
 
 /** The dashboard URL of another node. */
-export interface Place {
+export interface DashboardLink {
   readonly id: string;
   readonly url: string;
 }
@@ -15,7 +15,7 @@ export interface Place {
 export function otherDashboards(
   view: ClusterView,
   here: Pick<URL, 'protocol' | 'port' | 'pathname'>,
-): Place[] {
+): DashboardLink[] {
   if (view.rehearsal !== null) {
     const running = view.rehearsal.nodes.filter(({ id, state }) => id !== view.by && state === 'runs');
     return running.map(({ id, http }) => ({ id, url: `${here.protocol}//${http}/` }));

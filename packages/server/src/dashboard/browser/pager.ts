@@ -1,13 +1,13 @@
 import type { Listing } from '@smalti/node/view';
 import { button, byId, make, setText } from './dom.ts';
-import { ask } from './requests.ts';
+import { fetchJson } from './requests.ts';
 
 /** Loads the current page of a listing, and provides the buttons for the previous and the next page. */
 export class Pager<Page extends Listing> {
   readonly #view: HTMLElement;
   readonly #show: (page: Page) => void;
-  readonly #previous = button('Previous', () => this.#turn(this.#cursors.slice(0, -1)));
-  readonly #next = button('Next', () => this.#turn([...this.#cursors, this.#nextCursor ?? '']));
+  readonly #previous = button('Previous', () => this.#goToPage(this.#cursors.slice(0, -1)));
+  readonly #next = button('Next', () => this.#goToPage([...this.#cursors, this.#nextCursor ?? '']));
   readonly #number = make('span', { class: 'quiet' });
   readonly #element = make(
     'p',
@@ -43,7 +43,7 @@ export class Pager<Page extends Listing> {
     this.#path = path;
     const after = this.#cursors.at(-1);
     const request = ++this.#requests;
-    const page = await ask<Page>(after === undefined ? path : `${path}after=${after}`);
+    const page = await fetchJson<Page>(after === undefined ? path : `${path}after=${after}`);
     // A later request supersedes this one.
     if (request !== this.#requests) return;
     this.#nextCursor = page.next;
@@ -55,7 +55,7 @@ export class Pager<Page extends Listing> {
     this.#show(page);
   }
 
-  #turn(cursors: readonly string[]): void {
+  #goToPage(cursors: readonly string[]): void {
     this.#cursors = cursors;
     // A second click before the page has arrived must not add the same cursor again.
     this.#next.disabled = true;

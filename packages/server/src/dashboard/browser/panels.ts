@@ -1,13 +1,13 @@
 import type { BackupReport, CheckpointReport, ClusterView } from '@smalti/node/view';
-import { arrange, byId, make, setText } from './dom.ts';
+import { byId, make, setChildren, setText } from './dom.ts';
 import { bytes, count, duration, milliseconds } from './format.ts';
-import { eventsOf } from './history.ts';
+import { mergeEvents } from './history.ts';
 
 /** With more nodes than this, the table shows only the leader's row. */
 const MAX_TABLE_NODES = 9;
 
 /** Shows the round-trip times between the nodes. */
-export function showDistances({ members, leader }: ClusterView): void {
+export function showRoundTrips({ members, leader }: ClusterView): void {
   const from = members.length <= MAX_TABLE_NODES ? members : members.filter(({ id }) => id === leader);
   // The empty corner is a `td`, because a header cell must have text.
   const head = [make('td'), ...members.map(({ id }) => make('th', { scope: 'col' }, id))];
@@ -23,10 +23,13 @@ export function showDistances({ members, leader }: ClusterView): void {
 
 export function showCheckpoints({ members, by }: ClusterView): void {
   const known = members.find(({ id }) => id === by)?.report?.checkpoints ?? null;
-  setText(byId('checkpoints'), known === null ? `${by} does not keep checkpoints.` : checkpointsIn(known));
+  setText(
+    byId('checkpoints'),
+    known === null ? `${by} does not keep checkpoints.` : describeCheckpoints(known),
+  );
 }
 
-function checkpointsIn({ newest, kept, cutting }: CheckpointReport): string {
+function describeCheckpoints({ newest, kept, cutting }: CheckpointReport): string {
   const now = cutting === null ? '' : ` One is being written, ${bytes(cutting)} so far.`;
   const last =
     newest === null
@@ -71,7 +74,7 @@ export function showPlugins({ members }: ClusterView): void {
 const lines = new Map<string, HTMLElement>();
 
 export function showEvents(view: ClusterView): void {
-  const events = eventsOf(view);
+  const events = mergeEvents(view);
   const shown = events.map(({ time, key, tone, text }) => {
     const name = `${time} ${key}`;
     const at = new Date(time);
@@ -88,5 +91,5 @@ export function showEvents(view: ClusterView): void {
     return line;
   });
   for (const [name, line] of lines) if (!shown.includes(line)) lines.delete(name);
-  arrange(byId('events'), shown);
+  setChildren(byId('events'), shown);
 }

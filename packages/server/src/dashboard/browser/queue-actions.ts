@@ -8,12 +8,12 @@ import type {
 } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { shownName } from './bytes.ts';
-import { openDialog, type Question } from './confirm-dialog.ts';
-import { counted } from './format.ts';
-import { ask, knownToken } from './requests.ts';
+import { type DialogSpec, openDialog } from './confirm-dialog.ts';
+import { pluralize } from './format.ts';
+import { fetchJson, knownToken } from './requests.ts';
 
 /** A bulk action on jobs stops after this long, and the dialog offers to continue. */
-const CHANGE_MS = 30_000;
+const CHANGE_TIMEOUT_MS = 30_000;
 const SLACK_MS = 5_000;
 
 /** Builds the actions on a queue, its jobs and its schedules. No actions are offered until the user has unlocked changes. */
@@ -37,7 +37,7 @@ export class QueueActions {
       ...(waiting + delayed === 0
         ? []
         : [this.#confirmed('Drain', `Drain ${name}?`, drained, 'queues/drain')]),
-      asking({
+      dialogAction({
         confirmLabel: 'Delete',
         title: `Delete the queue ${name}?`,
         text: 'All its jobs, results, limits and schedules are deleted permanently. Running jobs lose their leases. Programs that still use the queue create it again.',
@@ -50,7 +50,7 @@ export class QueueActions {
   }
 
   ofAll(state: JobState, size: number): Action[] {
-    return size === 0 ? [] : this.#ofJobs(state, counted(size, `${state} job`), `&state=${state}`, true);
+    return size === 0 ? [] : this.#ofJobs(state, pluralize(size, `${state} job`), `&state=${state}`, true);
   }
 
   ofJob({ id, state, cancelling, after }: JobSummary): Action[] {
@@ -89,7 +89,7 @@ export class QueueActions {
   }
 
   #pause(): Action {
-    return asking({
+    return dialogAction({
       confirmLabel: 'Pause',
       title: `Pause ${shownName(this.#queue)}?`,
       text: 'Workers take no more jobs for the duration, or until you resume the queue. Running jobs finish, and new jobs are still accepted.',
@@ -110,7 +110,7 @@ export class QueueActions {
       // The dialog's own button is named Cancel.
       const confirmLabel = isAll ? 'Cancel the jobs' : 'Cancel the job';
       const act = async (): Promise<void> => void (await this.#change('jobs/cancel', selection));
-      return [asking({ title: `Cancel ${subject}?`, text, confirmLabel, act }, `Cancel${all}`)];
+      return [dialogAction({ title: `Cancel ${subject}?`, text, confirmLabel, act }, `Cancel${all}`)];
     }
     const deleted = `${they} deleted permanently, including the data.`;
     const remove = this.#confirmed(`Delete${all}`, `Delete ${subject}?`, deleted, 'jobs/delete', selection);
@@ -125,20 +125,25 @@ export class QueueActions {
   }
 
   #confirmed(confirmLabel: string, title: string, text: string, path: string, selection = ''): Action {
-    return asking({ title, text, confirmLabel, act: async () => void (await this.#change(path, selection)) });
+    return dialogAction({
+      title,
+      text,
+      confirmLabel,
+      act: async () => void (await this.#change(path, selection)),
+    });
   }
 
   /** Returns the number of jobs or settings that have changed. */
   async #change(path: string, selection = ''): Promise<number> {
-    const url = `admin/${path}?queue=${this.#queue.encodedName}${selection}&timeout=${CHANGE_MS}`;
-    const { changed, done } = await ask<JobsChanged>(url, {
+    const url = `admin/${path}?queue=${this.#queue.encodedName}${selection}&timeout=${CHANGE_TIMEOUT_MS}`;
+    const { changed, done } = await fetchJson<JobsChanged>(url, {
       method: 'POST',
-      timeoutMs: CHANGE_MS + SLACK_MS,
+      timeoutMs: CHANGE_TIMEOUT_MS + SLACK_MS,
     });
     // A failed reload must not invite the user to repeat a change that was made. The next poll reports it.
     await this.#reload().catch(() => {});
     if (!done)
-      throw new Error(`The request timed out after ${counted(changed, 'job')}. Confirm again to continue.`);
+      throw new Error(`The request timed out after ${pluralize(changed, 'job')}. Confirm again to continue.`);
     if (changed === 0 && selection.startsWith('&id='))
       throw new Error(
         `The job has already ${path === 'jobs/cancel' ? 'ended or been cancelled' : 'started or ended'}.`,
@@ -147,6 +152,6 @@ export class QueueActions {
   }
 }
 
-function asking(asked: Question, label = asked.confirmLabel): Action {
+function dialogAction(asked: DialogSpec, label = asked.confirmLabel): Action {
   return { label, act: () => openDialog(asked) };
 }

@@ -1,6 +1,6 @@
 /** The address of a queue's page, and the texts that describe a queue on several pages. */
 import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/view';
-import { bytes, count, counted, dateTime, duration, exactDuration, relative } from './format.ts';
+import { bytes, count, dateTime, duration, exactDuration, pluralize, relative } from './format.ts';
 
 /** Returns the address of a queue's page. @param selection a state, or the id of a job. */
 export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, selection = 'waiting'): string {
@@ -8,12 +8,12 @@ export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, se
 }
 
 /** Returns an empty string for a queue that is not paused. */
-export function pauseOf({ paused, pausedUntil }: QueueSummary, now: number): string {
+export function formatPause({ paused, pausedUntil }: QueueSummary, now: number): string {
   if (!paused) return '';
   return pausedUntil == null ? 'paused' : `paused, resumes ${relative(Math.max(pausedUntil, now + 1), now)}`;
 }
 
-export function workersOf({ workers, mayHaveMoreWorkers }: QueueSummary): string {
+export function formatWorkers({ workers, mayHaveMoreWorkers }: QueueSummary): string {
   return workers == null ? 'unknown' : `${mayHaveMoreWorkers ? 'at least ' : ''}${count(workers)}`;
 }
 
@@ -22,27 +22,27 @@ function limitFacts(limits: QueueLimitsView): Record<keyof QueueLimitsView, unkn
   const { queueConcurrency, rateLimit, keyConcurrency, keyRateLimit } = limits;
   const { maxJobs = null, maxAgeMs = null } = limits.keepDead ?? {};
   const rate = ({ limit, windowMs }: Rate): string =>
-    `at most ${counted(limit, 'job')} in ${exactDuration(windowMs)}`;
+    `at most ${pluralize(limit, 'job')} in ${exactDuration(windowMs)}`;
   return {
-    queueConcurrency: queueConcurrency && `at most ${counted(queueConcurrency, 'job')} at a time`,
+    queueConcurrency: queueConcurrency && `at most ${pluralize(queueConcurrency, 'job')} at a time`,
     rateLimit: rateLimit && rate(rateLimit),
     keyConcurrency: keyConcurrency !== 1 && `${count(keyConcurrency)} jobs at a time for each key`,
     keyRateLimit: keyRateLimit && `${rate(keyRateLimit)} for each key`,
     keepDead: [
-      maxJobs !== null && `keeps at most ${counted(maxJobs, 'dead job')}`,
+      maxJobs !== null && `keeps at most ${pluralize(maxJobs, 'dead job')}`,
       maxAgeMs !== null && `keeps dead jobs for ${exactDuration(maxAgeMs)}`,
     ],
   };
 }
 
-export function factsOf(queue: QueueSummary, now: number): string[] {
+export function describeQueue(queue: QueueSummary, now: number): string[] {
   const { oldestWaitingAt, pausedUntil } = queue;
   return [
     oldestWaitingAt === null
       ? 'No job is waiting'
       : `The oldest job has waited ${duration(Math.max(0, now - oldestWaitingAt))}`,
     pausedUntil && `paused until ${dateTime(pausedUntil)}`,
-    `workers: ${workersOf(queue)}`,
+    `workers: ${formatWorkers(queue)}`,
     `${bytes(queue.bytes)} of memory`,
     ...Object.values(limitFacts(queue)).flat(),
   ].filter((fact) => typeof fact === 'string');

@@ -1,13 +1,13 @@
 /** The page of one queue, at `#queues/NAME/STATE`, and of one job, at `#queues/NAME/ID`. */
 import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
-import { arrange, byId, make, setText } from './dom.ts';
-import { count, counted, perSecond } from './format.ts';
+import { byId, make, setChildren, setText } from './dom.ts';
+import { count, perSecond, pluralize } from './format.ts';
 import { JobItem } from './job-item.ts';
 import { showActions } from './node-row.ts';
 import { Pager } from './pager.ts';
 import { QueueActions } from './queue-actions.ts';
-import { factsOf, queueLink } from './queue-facts.ts';
+import { describeQueue, queueLink } from './queue-facts.ts';
 import { ScheduleItem } from './schedule-item.ts';
 import { currentRate, MAX_SAMPLES, ratesOf, sampleThroughput } from './throughput.ts';
 import { drawBars } from './traffic.ts';
@@ -26,7 +26,7 @@ const tabs = new Map(STATES.map((state) => [state, make('a')]));
 byId('job-states').append(...tabs.values());
 const pager = new Pager<JobListing>('queue-view', show);
 /** The encoded name of the queue, and the selection: either the job state that is listed, or the id of the single job that is shown. */
-let place = { name: '', selection: '' };
+let target = { name: '', selection: '' };
 let items = new Map<string, JobItem>();
 const declared = new ScheduleItem(null);
 byId('declared-schedule').append(declared.element);
@@ -34,7 +34,7 @@ byId('declared-schedule').append(declared.element);
 byId('find-job').addEventListener('submit', (event) => {
   event.preventDefault();
   const input = byId<HTMLInputElement>('job-id');
-  location.hash = queueLink({ encodedName: place.name }, input.value.trim());
+  location.hash = queueLink({ encodedName: target.name }, input.value.trim());
   input.value = '';
 });
 
@@ -42,28 +42,28 @@ byId('find-job').addEventListener('submit', (event) => {
 export async function loadQueue(name: string, given: string): Promise<void> {
   const isJob = JOB_ID.test(given);
   const selection = isJob ? given : (STATES.find((state) => state === given) ?? 'waiting');
-  if (name !== place.name || selection !== place.selection) {
+  if (name !== target.name || selection !== target.selection) {
     // The buttons of the previous page must not act while the new page loads.
     items.clear();
     byId('jobs').replaceChildren();
     byId('queue-schedule').hidden = true;
     for (const id of ['queue-actions', 'jobs-actions']) showActions(byId(id), [], '');
   }
-  place = { name, selection };
+  target = { name, selection };
   await pager.load(`jobs?queue=${name}&${isJob ? 'id' : 'state'}=${selection}&`);
 }
 
 function show({ queue, jobs, schedule, time, next }: JobListing): void {
-  const state = STATES.find((each) => each === place.selection);
+  const state = STATES.find((each) => each === target.selection);
   const actions = new QueueActions(queue, () => pager.load());
   setText(byId('queue-title'), shownName(queue));
   byId('queue-paused').hidden = !queue.paused;
-  setText(byId('queue-facts'), factsOf(queue, time).join(' · '));
+  setText(byId('queue-facts'), describeQueue(queue, time).join(' · '));
   showActions(byId('queue-actions'), actions.ofQueue(), 'queue');
   const stored = byId<HTMLAnchorElement>('queue-schedules');
   stored.hidden = !queue.schedules;
   stored.href = `#schedules/${queue.encodedName}`;
-  setText(stored, counted(queue.schedules ?? 0, 'stored schedule'));
+  setText(stored, pluralize(queue.schedules ?? 0, 'stored schedule'));
   byId('queue-schedule').hidden = schedule == null;
   if (schedule != null) declared.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
   showThroughput(queue, time);
@@ -86,7 +86,7 @@ function show({ queue, jobs, schedule, time, next }: JobListing): void {
       return [job.id, item];
     }),
   );
-  arrange(
+  setChildren(
     byId('jobs'),
     [...items.values()].map(({ element }) => element),
   );
@@ -111,7 +111,7 @@ function showThroughput(queue: QueueSummary, time: number): void {
 }
 
 function whyEmpty(state: JobState | undefined, next: string | null): string {
-  if (state === undefined) return `Job ${place.selection} was not found. It may have completed.`;
+  if (state === undefined) return `Job ${target.selection} was not found. It may have completed.`;
   if (next !== null) return `This page has no ${state} jobs. The next one may have some.`;
   const kept =
     state === 'completed' || state === 'cancelled' ? ' Only jobs with the option keepResultMs are kept.' : '';

@@ -1,9 +1,9 @@
 /** The dashboard's requests to its node. Paths are relative, so that it also works behind a path prefix. */
 
-const KEPT_AS = 'smalti-token';
+const TOKEN_STORAGE_KEY = 'smalti-token';
 const TIMEOUT_MS = 3_000;
 
-export interface Asked {
+export interface RequestOptions {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly body?: string | Uint8Array<ArrayBuffer>;
   readonly headers?: Readonly<Record<string, string>>;
@@ -15,7 +15,7 @@ export interface Asked {
   readonly token?: boolean;
 }
 
-let token = sessionStorage.getItem(KEPT_AS);
+let token = sessionStorage.getItem(TOKEN_STORAGE_KEY);
 
 /** Returns the admin token, or null if none was entered. It is kept until the tab is closed. */
 export function knownToken(): string | null {
@@ -24,8 +24,8 @@ export function knownToken(): string | null {
 
 export function keepToken(given: string | null): void {
   token = given;
-  if (given === null) sessionStorage.removeItem(KEPT_AS);
-  else sessionStorage.setItem(KEPT_AS, given);
+  if (given === null) sessionStorage.removeItem(TOKEN_STORAGE_KEY);
+  else sessionStorage.setItem(TOKEN_STORAGE_KEY, given);
 }
 
 /**
@@ -40,7 +40,7 @@ export function takeTokenFromAddress(): void {
 }
 
 /** Sends a request and parses the JSON response. @throws Error with the node's message, or if the node does not respond. */
-export async function ask<Answer>(path: string, asked: Asked = {}): Promise<Answer> {
+export async function fetchJson<Answer>(path: string, asked: RequestOptions = {}): Promise<Answer> {
   const { method = 'GET', body, headers = {}, timeoutMs = TIMEOUT_MS, token: withToken = true } = asked;
   const response = await fetch(path, {
     method,

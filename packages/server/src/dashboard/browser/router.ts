@@ -15,7 +15,7 @@ export interface Route {
 /** Shows the page that the URL selects, and returns it. A node with a custom state machine has only the cluster page. */
 export function route(hasKeyspace: boolean): Route {
   const [section = '', ...rest] = hasKeyspace ? location.hash.slice(1).split('/') : [];
-  const found = routeOf(section, rest);
+  const found = resolveRoute(section, rest);
   for (const main of document.querySelectorAll('main')) main.hidden = main !== byId(`${found.name}-view`);
   const current = found.name === 'cluster' ? '#cluster' : `#${section}`;
   for (const link of byId('views').querySelectorAll('a'))
@@ -24,7 +24,7 @@ export function route(hasKeyspace: boolean): Route {
   return found;
 }
 
-function routeOf(name: string, [subject, selection = '']: readonly string[]): Route {
+function resolveRoute(name: string, [subject, selection = '']: readonly string[]): Route {
   switch (name) {
     case 'queues':
       if (subject === undefined) return { name, poll: () => queuePager.load('queues?') };

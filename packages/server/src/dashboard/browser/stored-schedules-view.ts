@@ -1,8 +1,8 @@
 /** The stored schedules of a queue, at `#schedules/QUEUE`, and one of them, at `#schedules/QUEUE/ID`. */
 import type { StoredScheduleListing } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
-import { arrange, byId, setText } from './dom.ts';
-import { counted } from './format.ts';
+import { byId, setChildren, setText } from './dom.ts';
+import { pluralize } from './format.ts';
 import { Pager } from './pager.ts';
 import { QueueActions } from './queue-actions.ts';
 import { queueLink } from './queue-facts.ts';
@@ -10,24 +10,24 @@ import { ScheduleItem } from './schedule-item.ts';
 
 const pager = new Pager<StoredScheduleListing>('stored-view', show);
 /** The encoded name of the queue, and the encoded id of the single schedule that is shown, which is empty for the list. */
-let place = { name: '', id: '' };
+let target = { name: '', id: '' };
 let items = new Map<string, ScheduleItem>();
 
 byId('find-schedule').addEventListener('submit', (event) => {
   event.preventDefault();
   const input = byId<HTMLInputElement>('schedule-id');
-  location.hash = `#schedules/${place.name}/${encodeURIComponent(input.value.trim())}`;
+  location.hash = `#schedules/${target.name}/${encodeURIComponent(input.value.trim())}`;
   input.value = '';
 });
 
 /** Loads the page for the queue name and the id in the URL. */
 export async function loadStoredSchedules(name: string, id: string): Promise<void> {
-  if (name !== place.name || id !== place.id) {
+  if (name !== target.name || id !== target.id) {
     // The buttons of the previous page must not act while the new page loads.
     items.clear();
     byId('stored-schedules').replaceChildren();
   }
-  place = { name, id };
+  target = { name, id };
   await pager.load(`stored-schedules?queue=${name}&${id === '' ? '' : `schedule=${id}&`}`);
 }
 
@@ -38,21 +38,21 @@ function show({ queue, schedules, time }: StoredScheduleListing): void {
   title.href = queueLink(queue);
   setText(
     byId('stored-state'),
-    `The queue has ${counted(queue.schedules ?? 0, 'stored schedule')}. Times are in this browser's time zone.`,
+    `The queue has ${pluralize(queue.schedules ?? 0, 'stored schedule')}. Times are in this browser's time zone.`,
   );
   items = new Map(
     schedules.map((schedule) => {
-      const link = place.id === '' ? `#schedules/${queue.encodedName}/${schedule.encodedName}` : null;
+      const link = target.id === '' ? `#schedules/${queue.encodedName}/${schedule.encodedName}` : null;
       const item = items.get(schedule.encodedName) ?? new ScheduleItem(link);
       item.show(schedule, queue, time, actions.ofStoredSchedule(schedule));
       return [schedule.encodedName, item];
     }),
   );
-  arrange(
+  setChildren(
     byId('stored-schedules'),
     [...items.values()].map(({ element }) => element),
   );
   const none =
-    place.id === '' ? 'There are no stored schedules on this page.' : 'No stored schedule has this id.';
+    target.id === '' ? 'There are no stored schedules on this page.' : 'No stored schedule has this id.';
   setText(byId('no-schedules'), schedules.length > 0 ? '' : none);
 }

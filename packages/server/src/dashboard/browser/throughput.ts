@@ -31,12 +31,12 @@ export function sampleThroughput(queues: readonly QueueSummary[], time: number):
   histories = new Map(
     queues.map(({ encodedName, totals }) => [
       encodedName,
-      extended(histories.get(encodedName), totals, time),
+      appendSample(histories.get(encodedName), totals, time),
     ]),
   );
 }
 
-function extended(history: History | undefined, totals: Throughput, time: number): History {
+function appendSample(history: History | undefined, totals: Throughput, time: number): History {
   if (history === undefined || time - history.time > MAX_INTERVAL_MS) return { time, totals, rates: [] };
   if (time - history.time < MIN_INTERVAL_MS) return history;
   // The totals of an idle queue restart at 0.

@@ -1,7 +1,7 @@
 import type { ClusterView } from '@smalti/node/view';
 import { byId, make, setText } from './dom.ts';
 import { count } from './format.ts';
-import { latencyOf, Rates } from './history.ts';
+import { describeLatency, Rates } from './history.ts';
 
 /** The number of seconds shown, and the height of the busiest second in tiles. */
 const SECONDS = 60;
@@ -12,11 +12,11 @@ const rates = new Rates(SECONDS);
 
 /** Draws the cluster's write rate, and returns the current number of log entries per second. */
 export function showTraffic(view: ClusterView): number {
-  rates.see(view);
+  rates.addSample(view);
   const { all, newest } = rates;
   drawBars(byId('bars'), all, SECONDS, 'Writes');
   setText(byId('rate'), newest === null ? '…' : `${count(newest)} per second`);
-  setText(byId('latency'), latencyOf(view, all));
+  setText(byId('latency'), describeLatency(view, all));
   return rates.entriesPerSecond;
 }
 

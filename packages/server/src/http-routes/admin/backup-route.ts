@@ -4,12 +4,12 @@ import { decodeRoot } from '@smalti/core/checkpoint';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError, notReady, refuseHead } from '../../http-requests/http-error.ts';
-import { flagOf, timeoutOf } from '../../http-requests/parameters.ts';
+import { parseFlag, parseTimeout } from '../../http-requests/parameters.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
 
 /** The largest timeout that a request may specify. */
-const MAX_TAKE_MS = 3_600_000;
+const MAX_CHECKPOINT_MS = 3_600_000;
 /** How long a backup waits for a majority before it uses an older checkpoint. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;
 /** How long a backup may make no progress, while its checkpoint is taken or while the checkpoint is read. */
@@ -18,7 +18,7 @@ const STALL_MS = 60_000;
 const MAX_BACKUPS = 2;
 
 /** The number of backups in progress on each node, keyed by the node's checkpoints object. */
-const reading = new WeakMap<KvCheckpoints, number>();
+const activeBackups = new WeakMap<KvCheckpoints, number>();
 
 export const BACKUP_ROUTE: AdminRoute = {
   method: 'GET',
@@ -39,10 +39,10 @@ async function sendBackup(
 ): Promise<Response> {
   refuseHead(context);
   const { checkpoints } = service;
-  const fresh = context.req.query('fresh') === undefined ? null : flagOf(context, 'fresh');
-  const timeoutMs = timeoutOf(context, MAX_TAKE_MS, STALL_MS);
+  const fresh = context.req.query('fresh') === undefined ? null : parseFlag(context, 'fresh');
+  const timeoutMs = parseTimeout(context, MAX_CHECKPOINT_MS, STALL_MS);
   const quorumWaitMs = fresh === true ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
-  const quorumTimeoutMs = timeoutOf(context, MAX_TAKE_MS, quorumWaitMs, 'quorumTimeout');
+  const quorumTimeoutMs = parseTimeout(context, MAX_CHECKPOINT_MS, quorumWaitMs, 'quorumTimeout');
   if (checkpoints === null) throw noCheckpoints(service);
   const { signal } = context.req.raw;
   const newest = (): Manifest | undefined => checkpoints.store.manifests().findLast(({ agreed }) => agreed);
@@ -61,7 +61,7 @@ async function sendBackup(
     throw new HttpError(404, 'NO_CHECKPOINT', text);
   }
   const ageMs = stale ? await ageOf(manifest, checkpoints, service) : null;
-  const before = reading.get(checkpoints) ?? 0;
+  const before = activeBackups.get(checkpoints) ?? 0;
   if (before >= MAX_BACKUPS) {
     throw new HttpError(
       503,
@@ -110,7 +110,7 @@ export async function takeCheckpoint(
 ): Promise<{ readonly marker: number; readonly bytes: number } | null> {
   const { checkpoints } = service;
   if (checkpoints === null) throw noCheckpoints(service);
-  await checkpoints.take({ timeoutMs: timeoutOf(context, MAX_TAKE_MS) });
+  await checkpoints.take({ timeoutMs: parseTimeout(context, MAX_CHECKPOINT_MS) });
   const newest = checkpoints.store.manifests().findLast(({ agreed }) => agreed);
   return newest === undefined ? null : { marker: newest.anchor.index, bytes: newest.bytes };
 }
@@ -138,7 +138,7 @@ function streamBackupFile(
   const until = (): number => clock.now() + STALL_MS;
   const lease = store.lease(manifest.root, until());
   const pieces = writeBackup({ manifest, parts: chunkSourceOf(store), hasher });
-  reading.set(checkpoints, (reading.get(checkpoints) ?? 0) + 1);
+  activeBackups.set(checkpoints, (activeBackups.get(checkpoints) ?? 0) + 1);
   let stalled = clock.setTimer(STALL_MS, () => {});
   let ended = false;
   const end = (): void => {
@@ -146,7 +146,7 @@ function streamBackupFile(
     ended = true;
     stalled.cancel();
     lease.release();
-    reading.set(checkpoints, (reading.get(checkpoints) ?? 1) - 1);
+    activeBackups.set(checkpoints, (activeBackups.get(checkpoints) ?? 1) - 1);
   };
   return new ReadableStream(
     {

@@ -2,9 +2,9 @@ import { memberKey, type PeerId, type SmaltiError } from '@smalti/core';
 import { type AnyGroup, byName, membersWithProgress, type NodeService } from '@smalti/node/internal';
 import type { GroupStatus, MemberChange } from '@smalti/raft';
 import type { Context } from 'hono';
-import { callerOf } from '../../http-requests/admin-token.ts';
+import { describeCaller } from '../../http-requests/admin-token.ts';
 import { HttpError, notReady } from '../../http-requests/http-error.ts';
-import { flagOf, timeoutOf, wholeNumber } from '../../http-requests/parameters.ts';
+import { parseFlag, parseTimeout, wholeNumber } from '../../http-requests/parameters.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
 import { takeCheckpoint } from './backup-route.ts';
@@ -24,7 +24,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     answer:
       'The members known to this node. Reachability (`heard`, `heardMs`) and replication progress ' +
       '(`match`, `lag`) come from the leader, or from this node if the leader does not respond.',
-    handle: (context, service) => sendMembers(context, groupOf(service)),
+    handle: (context, service) => sendMembers(context, requireGroup(service)),
   },
   {
     method: 'POST',
@@ -33,7 +33,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
       'Adds a node as a learner: `{"id", "incarnation"?, "address"?, "preference"?}`. Omitted fields default ' +
       'to what this node knows about it.',
     async handle(context, service) {
-      const group = groupOf(service);
+      const group = requireGroup(service);
       const member = await readNewMember(context, group.status());
       return change(context, group, [{ type: 'add', member }]);
     },
@@ -44,11 +44,11 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     answer:
       'Removes one member, or several comma-separated members in one change. `strangers` lists the given names that were not members.',
     async handle(context, service) {
-      const group = groupOf(service);
-      const nodes = nodesOf(context);
+      const group = requireGroup(service);
+      const nodes = parseNodes(context);
       const { members } = group.status();
       // Removing a non-member succeeds, but the response mentions it because the name may be a typo.
-      const strangers = nodes.filter((node) => !members.some((member) => isCalled(member, node)));
+      const strangers = nodes.filter((node) => !members.some((member) => matchesName(member, node)));
       try {
         await change(
           context,
@@ -58,7 +58,8 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
       } catch (error) {
         const self = group.status();
         // This node was among those removed, and learned of its removal before the change returned.
-        const gone = (error as SmaltiError).code === 'REMOVED' && nodes.some((node) => isCalled(self, node));
+        const gone =
+          (error as SmaltiError).code === 'REMOVED' && nodes.some((node) => matchesName(self, node));
         if (!gone) throw error;
       }
       return context.json({ ...(await membersView(group)), strangers });
@@ -68,22 +69,22 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     method: 'POST',
     path: '/admin/members/{ids}/promote',
     answer: 'Promotes learners to voters.',
-    handle: (context, service) => changeRoles(context, groupOf(service), 'promote'),
+    handle: (context, service) => changeRoles(context, requireGroup(service), 'promote'),
   },
   {
     method: 'POST',
     path: '/admin/members/{ids}/demote',
     answer: 'Demotes voters to learners.',
-    handle: (context, service) => changeRoles(context, groupOf(service), 'demote'),
+    handle: (context, service) => changeRoles(context, requireGroup(service), 'demote'),
   },
   {
     method: 'POST',
     path: '/admin/voters/{count}',
     answer: 'Sets the odd number of voters that the group aims for.',
     async handle(context, service) {
-      const group = groupOf(service);
+      const group = requireGroup(service);
       const count = wholeNumber('count', context.req.param('count') ?? '', MAX_NODES, 'the number of voters');
-      await group.members.setVoters(count, { timeoutMs: timeoutOf(context), by: callerOf(context) });
+      await group.members.setVoters(count, { timeoutMs: parseTimeout(context), by: describeCaller(context) });
       return context.json({ ...(await membersView(group)), targetVoters: count });
     },
   },
@@ -93,13 +94,13 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     answer:
       'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to one. `warning` is set if the archive has backups of another cluster, or could not be checked.',
     async handle(context, service) {
-      const group = groupOf(service);
+      const group = requireGroup(service);
       const created = group.status().cluster === null;
-      const timeoutMs = timeoutOf(context);
+      const timeoutMs = parseTimeout(context);
       const checked = created
         ? service.earlierBackups?.warningWithin(Math.min(ARCHIVE_CHECK_MS, timeoutMs))
         : null;
-      await group.members.init({ timeoutMs, by: callerOf(context) });
+      await group.members.init({ timeoutMs, by: describeCaller(context) });
       const warning = await checked;
       return context.json({ ...(await membersView(group)), created, ...(warning ? { warning } : {}) });
     },
@@ -109,11 +110,11 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     path: '/admin/transfer',
     answer: 'Transfers leadership to `?to=ID`, or to the most up-to-date voter.',
     async handle(context, service) {
-      const group = groupOf(service);
+      const group = requireGroup(service);
       const to = context.req.query('to');
-      const timeoutMs = timeoutOf(context);
+      const timeoutMs = parseTimeout(context);
       const before = group.status().leader;
-      await group.members.transfer(to, { timeoutMs, by: callerOf(context) });
+      await group.members.transfer(to, { timeoutMs, by: describeCaller(context) });
       await waitForLeader(group, to ?? null, before, timeoutMs);
       return sendMembers(context, group);
     },
@@ -123,9 +124,9 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     path: '/admin/skip/{index}',
     answer: 'Makes all nodes skip the command in that entry. The body is `{"reason"}`.',
     async handle(context, service) {
-      const group = groupOf(service);
+      const group = requireGroup(service);
       const { index, reason } = await readSkip(context);
-      const options = { reason, timeoutMs: timeoutOf(context), by: callerOf(context) };
+      const options = { reason, timeoutMs: parseTimeout(context), by: describeCaller(context) };
       const { entry, at, by } = await group.skip(index, options);
       return context.json({
         ...(await membersView(group)),
@@ -139,7 +140,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     answer: 'Takes a checkpoint now. The response has `checkpoint`, with its `marker` and `bytes`.',
     async handle(context, service) {
       const taken = await takeCheckpoint(context, service);
-      return context.json({ ...(await membersView(groupOf(service))), checkpoint: taken });
+      return context.json({ ...(await membersView(requireGroup(service))), checkpoint: taken });
     },
   },
 ];
@@ -149,7 +150,7 @@ function changeRoles(
   group: AnyGroup,
   type: 'promote' | 'demote',
 ): Promise<Response> {
-  const changes = nodesOf(context).map((node) => ({ type, node }));
+  const changes = parseNodes(context).map((node) => ({ type, node }));
   return change(context, group, changes);
 }
 
@@ -158,7 +159,11 @@ async function change(
   group: AnyGroup,
   changes: readonly MemberChange[],
 ): Promise<Response> {
-  const options = { force: flagOf(context, 'force'), timeoutMs: timeoutOf(context), by: callerOf(context) };
+  const options = {
+    force: parseFlag(context, 'force'),
+    timeoutMs: parseTimeout(context),
+    by: describeCaller(context),
+  };
   await group.members.change(changes, options);
   return sendMembers(context, group);
 }
@@ -189,7 +194,7 @@ async function membersView(of: AnyGroup): Promise<Record<string, unknown>> {
 }
 
 /** Parses the comma-separated node names, which form one change. */
-function nodesOf(context: Context<HttpEnv>): string[] {
+function parseNodes(context: Context<HttpEnv>): string[] {
   const nodes = (context.req.param('ids') ?? '').split(',');
   if (nodes.length > MAX_NODES) {
     const text = `lists ${nodes.length} nodes, but one change allows at most ${MAX_NODES}`;
@@ -198,11 +203,11 @@ function nodesOf(context: Context<HttpEnv>): string[] {
   return nodes;
 }
 
-function isCalled({ id, incarnation }: Pick<GroupStatus, 'id' | 'incarnation'>, node: string): boolean {
+function matchesName({ id, incarnation }: Pick<GroupStatus, 'id' | 'incarnation'>, node: string): boolean {
   return node === id || node === memberKey(id, incarnation);
 }
 
-function groupOf(service: NodeService): AnyGroup {
+function requireGroup(service: NodeService): AnyGroup {
   const { group } = service;
   if (group === null) throw notReady('not-applied');
   return group;

@@ -11,11 +11,17 @@ import {
 } from '@smalti/node/internal';
 import type { JobsChanged } from '@smalti/node/view';
 import type { Context } from 'hono';
-import { callerOf } from '../../http-requests/admin-token.ts';
+import { describeCaller } from '../../http-requests/admin-token.ts';
 import { handleOf, openGroup } from '../../http-requests/group-handles.ts';
 import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
-import { idsOf, nameOf, notFoundText, pauseMsOf, stateOf } from '../../http-requests/job-parameters.ts';
-import { timeoutOf } from '../../http-requests/parameters.ts';
+import {
+  notFoundText,
+  parseJobIds,
+  parseName,
+  parsePauseMs,
+  parseState,
+} from '../../http-requests/job-parameters.ts';
+import { parseTimeout } from '../../http-requests/parameters.ts';
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import { queueView } from '../../listings/listings.ts';
 import type { AdminRoute } from './admin-route.ts';
@@ -46,7 +52,7 @@ const ROWS: readonly JobRoute[] = [
     answer:
       'Pauses `?queue=NAME` for `&for=DURATION`, such as `15m`. `changed` is 0 if it is already paused for longer.',
     prepare(context, service) {
-      const [name, pauseMs] = [nameOf(context, 'queue'), pauseMsOf(context)];
+      const [name, pauseMs] = [parseName(context, 'queue'), parsePauseMs(context)];
       const unchanged = { queueConcurrency: null, keyRate: null, keepDead: null };
       return {
         detail: () => `pause queue ${percentEncoded(name)} for ${pauseMs / 1_000} s`,
@@ -64,8 +70,11 @@ const ROWS: readonly JobRoute[] = [
     answer:
       'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts them, and `done` is false if the timeout came first.',
     prepare(context, service) {
-      const name = nameOf(context, 'queue');
-      const [changes, shouldStop] = [changesOf(context, service, name, 'delete'), stopCondition(context)];
+      const name = parseName(context, 'queue');
+      const [changes, shouldStop] = [
+        createJobChanges(context, service, name, 'delete'),
+        stopCondition(context),
+      ];
       return {
         detail: () => `drain queue ${percentEncoded(name)} (${jobCount(changes.changed)})`,
         run() {
@@ -79,7 +88,7 @@ const ROWS: readonly JobRoute[] = [
     path: '/admin/queues/delete',
     answer: 'Deletes `?queue=NAME` with all its jobs, results, limits and schedules.',
     prepare(context, service) {
-      const name = nameOf(context, 'queue');
+      const name = parseName(context, 'queue');
       return {
         detail: () => `delete queue ${percentEncoded(name)}`,
         run: () => changeQueue(context, service, { op: 'deletequeue', name }),
@@ -143,9 +152,9 @@ export const JOB_ROUTES: readonly AdminRoute<KvService>[] = ROWS.map(({ path, an
 }));
 
 async function runAudited(context: Context<HttpEnv>, service: KvService, change: Change): Promise<Response> {
-  const timeoutMs = timeoutOf(context);
+  const timeoutMs = parseTimeout(context);
   const record = (outcome: string): void =>
-    service.recordOrder?.({ order: 'jobs', detail: change.detail(), by: callerOf(context), outcome });
+    service.recordOrder?.({ order: 'jobs', detail: change.detail(), by: describeCaller(context), outcome });
   try {
     // Do a linearizable read first, because the change selects its jobs from the local state.
     await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
@@ -160,7 +169,7 @@ async function runAudited(context: Context<HttpEnv>, service: KvService, change:
 }
 
 function setPaused(context: Context<HttpEnv>, service: KvService, action: 'pause' | 'resume'): Change {
-  const name = nameOf(context, 'queue');
+  const name = parseName(context, 'queue');
   const unchanged = { events: null, keyConcurrency: null, rate: null };
   return {
     detail: () => `${action} queue ${percentEncoded(name)}`,
@@ -180,11 +189,11 @@ async function changeQueue(
 }
 
 function changeJobs(context: Context<HttpEnv>, service: KvService, action: JobAction): Change {
-  const [name, ids] = [nameOf(context, 'queue'), idsOf(context)];
-  const state = stateOf(context, STATES_OF_ACTION[action]);
+  const [name, ids] = [parseName(context, 'queue'), parseJobIds(context)];
+  const state = parseState(context, STATES_OF_ACTION[action]);
   if ((ids === null) === (state === null))
     throw badRequest('select the jobs with either id=ID,ID or state=STATE');
-  const [changes, shouldStop] = [changesOf(context, service, name, action), stopCondition(context)];
+  const [changes, shouldStop] = [createJobChanges(context, service, name, action), stopCondition(context)];
   const selection = state ?? ids?.map(formatJobId).join(', ');
   return {
     detail: () => `${action} ${jobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
@@ -197,7 +206,7 @@ function changeJobs(context: Context<HttpEnv>, service: KvService, action: JobAc
   };
 }
 
-function changesOf(
+function createJobChanges(
   context: Context<HttpEnv>,
   service: KvService,
   name: string,
@@ -255,7 +264,7 @@ interface NamedSchedule {
 }
 
 function declaredSchedule(context: Context<HttpEnv>): NamedSchedule {
-  const given = nameOf(context, 'schedule');
+  const given = parseName(context, 'schedule');
   const name = SCHEDULE_QUEUE_PREFIX + given;
   return {
     name,
@@ -267,7 +276,7 @@ function declaredSchedule(context: Context<HttpEnv>): NamedSchedule {
 }
 
 function storedSchedule(context: Context<HttpEnv>): NamedSchedule {
-  const [name, id] = [nameOf(context, 'queue'), nameOf(context, 'schedule')];
+  const [name, id] = [parseName(context, 'queue'), parseName(context, 'schedule')];
   if (id === '') throw badRequest('the parameter schedule is empty: give the id of a stored schedule');
   return {
     name,
@@ -281,7 +290,7 @@ function storedSchedule(context: Context<HttpEnv>): NamedSchedule {
 
 /** Returns a function that is true once the request has timed out, or its client has disconnected. */
 function stopCondition(context: Context<HttpEnv>): () => boolean {
-  const deadline = performance.now() + timeoutOf(context);
+  const deadline = performance.now() + parseTimeout(context);
   return () => performance.now() >= deadline || context.req.raw.signal.aborted;
 }
 
@@ -297,7 +306,7 @@ function checkVersion(service: KvService, command: KvCommand): void {
 async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {
   checkVersion(service, command);
   const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
-  const { result } = await handle.execute(command, { timeoutMs: timeoutOf(context) });
+  const { result } = await handle.execute(command, { timeoutMs: parseTimeout(context) });
   if (result.kind === 'error') throw new HttpError(409, 'REJECTED', result.message, 'not-applied');
   return result;
 }

@@ -1,6 +1,6 @@
 import { type Member, toIncarnation, toPeerId } from '@smalti/core';
 import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
-import { decodeText, unreachable } from '@smalti/node/internal';
+import { decodeText, whyUnreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { Context } from 'hono';
 import { badRequest } from '../../http-requests/http-error.ts';
@@ -47,7 +47,7 @@ export async function readNewMember(context: Context<HttpEnv>, status: GroupStat
       throw new RangeError('address is missing: give the address at which the other nodes can reach it');
     if (address.length > 256) throw new RangeError('address must have at most 256 characters');
     const others = status.members.flatMap((each) => (each.id === id ? [] : [each.address]));
-    const why = wanted.address === undefined ? null : unreachable(address, others);
+    const why = wanted.address === undefined ? null : whyUnreachable(address, others);
     if (why !== null) throw new RangeError(`${why}: give an address at which they can reach ${id}`);
     return { id: toPeerId(id), incarnation: toIncarnation(incarnation), address, preference: found };
   } catch (error) {
@@ -78,10 +78,10 @@ function parseMember(text: string): MemberFields {
 /** Reads the index from the path and the reason from the JSON body. @throws HttpError `BAD_REQUEST`. */
 export async function readSkip(context: Context<HttpEnv>): Promise<{ index: number; reason: string }> {
   const index = wholeNumber('index', context.req.param('index') ?? '', Number.MAX_SAFE_INTEGER, 'an index');
-  return { index, reason: reasonOf(decodeText(await readBody(context, MAX_SKIP_BODY_BYTES))) };
+  return { index, reason: parseReason(decodeText(await readBody(context, MAX_SKIP_BODY_BYTES))) };
 }
 
-function reasonOf(text: string): string {
+function parseReason(text: string): string {
   let value: unknown;
   try {
     value = JSON.parse(text);

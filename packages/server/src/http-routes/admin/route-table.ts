@@ -13,14 +13,16 @@ import { JOB_ROUTES } from './job-routes.ts';
 export const ADMIN_ROUTES = [...CLUSTER_ROUTES, ...JOB_ROUTES, BACKUP_ROUTE];
 
 /** The patterns of the admin paths that a node with a custom state machine does not serve. */
-export const ADMIN_KEYSPACE_PATHS = new Set(JOB_ROUTES.map(({ path }) => `${patternOf(parentOf(path))}/*`));
+export const ADMIN_KEYSPACE_PATHS = new Set(
+  JOB_ROUTES.map(({ path }) => `${toHonoPattern(parentOf(path))}/*`),
+);
 
 /** Serves the admin routes, and answers any other request under `/admin` with a list of them. */
 export function adminRoutes(service: NodeService, token: string | null, logger: Logger): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const serve = <Service>(routes: readonly AdminRoute<Service>[], served: Service): void => {
     for (const { method, path, handle } of routes)
-      app.on(method, patternOf(path), (context) => handle(context, served, logger));
+      app.on(method, toHonoPattern(path), (context) => handle(context, served, logger));
   };
   const readable = CLUSTER_ROUTES.filter(({ needs }) => needs === 'password');
   serve(readable, service);
@@ -61,6 +63,6 @@ function parentOf(path: string): string {
 }
 
 /** Converts the parameters of a path to Hono's syntax. */
-function patternOf(path: string): string {
+function toHonoPattern(path: string): string {
   return path.replace(/\{(\w+)\}/g, ':$1');
 }

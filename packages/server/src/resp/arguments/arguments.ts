@@ -45,24 +45,24 @@ export function toCount(value: KvInteger): number {
 /** The arguments of a command that have not been read yet. */
 export class Arguments {
   readonly #words: readonly string[];
-  #at = 1;
+  #position = 1;
 
   constructor(words: readonly string[]) {
     this.#words = words;
   }
 
   get left(): number {
-    return this.#words.length - this.#at;
+    return this.#words.length - this.#position;
   }
 
   /** Returns the next argument without reading it. */
   peek(): string | undefined {
-    return this.#words[this.#at];
+    return this.#words[this.#position];
   }
 
   /** Reads an argument. It is a syntax error if there is none. */
   next(): string {
-    return this.#words[this.#at++] ?? reject();
+    return this.#words[this.#position++] ?? reject();
   }
 
   integer(problem?: string): KvInteger {
@@ -76,7 +76,7 @@ export class Arguments {
   option(name: string, values = 0): boolean {
     const found =
       this.left > values && this.peek()?.length === name.length && this.peek()?.toLowerCase() === name;
-    if (found) this.#at++;
+    if (found) this.#position++;
     return found;
   }
 
@@ -87,8 +87,8 @@ export class Arguments {
 
   /** Reads all remaining arguments. */
   rest(): string[] {
-    const rest = this.#words.slice(this.#at);
-    this.#at = this.#words.length;
+    const rest = this.#words.slice(this.#position);
+    this.#position = this.#words.length;
     return rest;
   }
 }

@@ -4,7 +4,7 @@ import type { RespCommand } from '../context/command.ts';
 type KeyFinder = (words: readonly string[]) => readonly string[] | null;
 
 /** Finds keys that are preceded by their count. The count is the word at index `at`. */
-function counted(at: number, minCount = 1): KeyFinder {
+function countedKeys(at: number, minCount = 1): KeyFinder {
   return (words) => {
     const count = /^\d+$/.test(words[at] ?? '') ? Number(words[at]) : -1;
     return count < minCount || at + count >= words.length ? null : words.slice(at + 1, at + 1 + count);
@@ -12,14 +12,14 @@ function counted(at: number, minCount = 1): KeyFinder {
 }
 
 const destinationAndCounted: KeyFinder = (words) => {
-  const sources = counted(2)(words);
+  const sources = countedKeys(2)(words);
   return sources && [...words.slice(1, 2), ...sources];
 };
 
 const afterSubcommand: KeyFinder = (words) => words.slice(2, 3);
 
 /** Finds the first half of the words after `STREAMS`, which comes at `from` or later. */
-function streams(from: number): KeyFinder {
+function streamKeys(from: number): KeyFinder {
   return (words) => {
     const at = words.findIndex((word, index) => index >= from && word.toLowerCase() === 'streams') + 1;
     return at === 0 || at === words.length ? null : words.slice(at, at + (words.length - at) / 2);
@@ -30,7 +30,7 @@ const SORT_OPTION_VALUES: ReadonlyMap<string, number> = new Map(
   Object.entries({ limit: 2, by: 1, get: 1, store: 1 }),
 );
 
-const sorted: KeyFinder = (words) => {
+const sortKeys: KeyFinder = (words) => {
   let destination: readonly string[] = [];
   for (let at = 2; at < words.length; at++) {
     const option = words[at]?.toLowerCase() ?? '';
@@ -44,14 +44,14 @@ const sorted: KeyFinder = (words) => {
 const FINDERS: ReadonlyMap<string, KeyFinder> = new Map(
   (
     [
-      ['eval evalsha eval_ro evalsha_ro', counted(2, 0)],
-      ['lmpop zmpop sintercard zintercard zunion zinter zdiff', counted(1)],
-      ['blmpop bzmpop', counted(2)],
+      ['eval evalsha eval_ro evalsha_ro', countedKeys(2, 0)],
+      ['lmpop zmpop sintercard zintercard zunion zinter zdiff', countedKeys(1)],
+      ['blmpop bzmpop', countedKeys(2)],
       ['zunionstore zinterstore zdiffstore', destinationAndCounted],
       ['object memory xgroup xinfo', afterSubcommand],
-      ['xread', streams(1)],
-      ['xreadgroup', streams(4)],
-      ['sort', sorted],
+      ['xread', streamKeys(1)],
+      ['xreadgroup', streamKeys(4)],
+      ['sort', sortKeys],
     ] as const
   ).flatMap(([names, finder]) => names.split(' ').map((name) => [name, finder] as const)),
 );
@@ -62,7 +62,7 @@ export function hasKeys({ name, keys }: RespCommand): boolean {
 }
 
 /** Returns the keys in a request of a command that {@link hasKeys}, or null if its arguments are invalid. */
-export function keysOf(
+export function findKeys(
   { name, keys: [first, last, step] }: RespCommand,
   words: readonly string[],
 ): readonly string[] | null {

@@ -4,9 +4,9 @@ import { failure } from '../protocol/reply.ts';
 
 export const NOT_AN_INTEGER = failure('ERR value is not an integer or out of range');
 
-const MAX = 2n ** 63n - 1n;
+const MAX_INT64 = 2n ** 63n - 1n;
 /** The largest number of seconds, positive or negative, whose milliseconds fit into 64 bits. */
-const MAX_SECONDS = MAX / 1_000n;
+const MAX_SECONDS = MAX_INT64 / 1_000n;
 
 export type Unit = 'seconds' | 'milliseconds';
 
@@ -30,7 +30,7 @@ export function parseLifetime(text: string, unit: Unit, command: string): KvInte
  * Renders the result of a command that sets an expiry. It adds the command's name to an error, because the state machine does not know
  * that name.
  */
-export function expiringBy(command: string): Render {
+export function expiryRenderer(command: string): Render {
   return (result, plain) => {
     const tooLate = result.kind === 'error' && result.message === 'ERR invalid expire time';
     return tooLate ? invalidExpiry(command) : plain(result);

@@ -4,8 +4,8 @@ import { SYNTAX } from './arguments.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { parseScore } from './scores.ts';
 
-const NO_SCORE = failure('ERR min or max is not a float');
-const NO_MEMBER = failure('ERR min or max not valid string range item');
+const BAD_SCORE_BOUND = failure('ERR min or max is not a float');
+const BAD_LEX_BOUND = failure('ERR min or max not valid string range item');
 const LIMIT_OF_RANKS = failure(
   'ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX',
 );
@@ -13,7 +13,7 @@ const SCORES_OF_MEMBERS = failure('ERR syntax error, WITHSCORES not supported in
 const MAX_NATURAL = 2 ** 32 - 1;
 
 export type Range = Extract<KvQuery, { op: 'zrange' }>['range'];
-export type By = Range['by'];
+export type RangeKind = Range['by'];
 
 /** The parsed arguments of `ZRANGE` and its variants. */
 export interface RangeOptions {
@@ -27,7 +27,7 @@ export interface RangeOptions {
 
 /** The range type and direction of a command. Each is null if the command's options choose it. */
 export interface RangeCommand {
-  readonly by: By | null;
+  readonly by: RangeKind | null;
   readonly direction: 'up' | 'down' | null;
 }
 
@@ -57,11 +57,13 @@ export function parseRangeOptions(words: readonly string[], command: RangeComman
   const [min, max] = [words[down ? 3 : 2] ?? '', words[down ? 2 : 3] ?? ''];
   const range = parseRange(by, min, max);
   if (typeof range === 'string') return range;
-  return { range, direction: direction ?? 'up', scores, ...pageOf(limit) };
+  return { range, direction: direction ?? 'up', scores, ...normalizeLimit(limit) };
 }
 
 /** A negative offset selects nothing, and a negative count selects everything. */
-function pageOf(limit: readonly [KvInteger, KvInteger] | null): Pick<RangeOptions, 'offset' | 'count'> {
+function normalizeLimit(
+  limit: readonly [KvInteger, KvInteger] | null,
+): Pick<RangeOptions, 'offset' | 'count'> {
   const [offset, count] = limit ?? [0, -1];
   if (offset < 0) return { offset: 0, count: 0 };
   return {
@@ -71,17 +73,17 @@ function pageOf(limit: readonly [KvInteger, KvInteger] | null): Pick<RangeOption
 }
 
 /** Parses the bounds of a range, or returns an error reply. */
-export function parseRange(by: By, min: string, max: string): Range | string {
+export function parseRange(by: RangeKind, min: string, max: string): Range | string {
   if (by === 'rank') {
     const [from, to] = [parseInteger(min), parseInteger(max)];
     return from === null || to === null ? NOT_AN_INTEGER : { by, from, to };
   }
   const open = { min: min.startsWith('('), max: max.startsWith('(') };
   if (by === 'score') {
-    const [least, most] = [parseBound(min.slice(+open.min)), parseBound(max.slice(+open.max))];
-    return least === null || most === null ? NO_SCORE : { by, min: least, max: most, open };
+    const [lower, upper] = [parseBound(min.slice(+open.min)), parseBound(max.slice(+open.max))];
+    return lower === null || upper === null ? BAD_SCORE_BOUND : { by, min: lower, max: upper, open };
   }
-  if (![min, max].every((end) => /^(?:[-+]$|[[(])/.test(end))) return NO_MEMBER;
+  if (![min, max].every((end) => /^(?:[-+]$|[[(])/.test(end))) return BAD_LEX_BOUND;
   // No member is above `+` or below `-`, so the range is empty.
   if (min === '+' || max === '-') return { by, min: '', max: '', open: { min: true, max: true } };
   return { by, min: min === '-' ? null : min.slice(1), max: max === '+' ? null : max.slice(1), open };

@@ -20,7 +20,7 @@ export interface ScanOptions {
 
 /** Parses the arguments of `SCAN`, or returns an error reply. */
 export function parseScanOptions(words: readonly string[]): ScanOptions | string {
-  const from = hashIn(words[1] ?? '');
+  const from = decodeCursor(words[1] ?? '');
   if (from === null) return INVALID_CURSOR;
   let count = DEFAULT_COUNT;
   let pattern = '*';
@@ -50,17 +50,17 @@ export function parseScanOptions(words: readonly string[]): ScanOptions | string
 }
 
 /** Encodes the next hash as a cursor, or 0 at the end. Cursors stay small because some clients store them as doubles. */
-export function cursorOf(next: number | null): string {
+export function encodeCursor(next: number | null): string {
   return String(next === null ? 0 : next + 1);
 }
 
 /** Encodes the beginning of a page: the cursor, and the header of an array of `length` items. */
 export function pageHead(next: number | null, length: number): string {
-  return `*2\r\n${bulk(cursorOf(next))}*${length}\r\n`;
+  return `*2\r\n${bulk(encodeCursor(next))}*${length}\r\n`;
 }
 
 /** Decodes a cursor. Returns null for a cursor that this server cannot have issued, so that no keys are silently skipped. */
-function hashIn(cursor: string): number | null {
+function decodeCursor(cursor: string): number | null {
   const hash = /^\d{1,20}$/.test(cursor) ? Math.max(0, Number(cursor) - 1) : MAX_HASH + 1;
   return hash > MAX_HASH ? null : hash;
 }

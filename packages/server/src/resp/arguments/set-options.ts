@@ -3,7 +3,7 @@ import { SYNTAX } from './arguments.ts';
 import { parseLifetime, type Unit } from './integers.ts';
 
 /** The expiry options, with their unit and whether their time is relative or absolute. */
-const TIMES: Readonly<Record<string, { readonly unit: Unit; readonly from: 'in' | 'at' }>> = {
+const EXPIRY_OPTIONS: Readonly<Record<string, { readonly unit: Unit; readonly from: 'in' | 'at' }>> = {
   ex: { unit: 'seconds', from: 'in' },
   px: { unit: 'milliseconds', from: 'in' },
   exat: { unit: 'seconds', from: 'at' },
@@ -46,7 +46,7 @@ export class ExpiryOptions {
       this.#option = option;
       return 1;
     }
-    if (!Object.hasOwn(TIMES, option) || next === undefined) return 0;
+    if (!Object.hasOwn(EXPIRY_OPTIONS, option) || next === undefined) return 0;
     // If an option is repeated, the last one wins.
     [this.#option, this.#text] = [option, next];
     return 2;
@@ -55,7 +55,7 @@ export class ExpiryOptions {
   /** Returns the parsed expiry, `otherwise` if no option was given, or an error reply. */
   read(otherwise: 'keep' | 'never'): Expiry | string {
     if (this.#option === null) return { expiry: otherwise, at: null };
-    const time = TIMES[this.#option];
+    const time = EXPIRY_OPTIONS[this.#option];
     if (time === undefined) return { expiry: otherwise === 'keep' ? 'never' : 'keep', at: null };
     const amount = parseLifetime(this.#text, time.unit, this.#command);
     if (typeof amount === 'string') return amount;

@@ -1,7 +1,7 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 
 /** Receives the outcome of a command: an error or a result. */
-export type Answered = (error: unknown, result: KvResult | null) => void;
+export type OnResult = (error: unknown, result: KvResult | null) => void;
 
 /** A command that can be part of a batch. */
 export type Step = Exclude<KvCommand, { readonly op: 'transaction' }>;
@@ -9,14 +9,14 @@ export type Step = Exclude<KvCommand, { readonly op: 'transaction' }>;
 // These shared empty arrays are never appended to. They save memory: most clients send one command at a time, and the first `push` to an
 // array allocates 17 slots.
 const NO_STEPS: Step[] = [];
-const NOBODY: Answered[] = [];
+const NO_CALLBACKS: OnResult[] = [];
 
 /** A batch of commands that go to the group as one, with the callback of each. */
 export class Batch {
   /** An upper bound on the batch's size in the log. */
   bytes = 0;
   #steps: Step[] = NO_STEPS;
-  #answered: Answered[] = NOBODY;
+  #callbacks: OnResult[] = NO_CALLBACKS;
 
   get size(): number {
     return this.#steps.length;
@@ -26,7 +26,7 @@ export class Batch {
   get each(): readonly Batch[] {
     return this.#steps.map((step, at) => {
       const alone = new Batch();
-      alone.add(step, 0, this.#answered[at] as Answered);
+      alone.add(step, 0, this.#callbacks[at] as OnResult);
       return alone;
     });
   }
@@ -41,31 +41,31 @@ export class Batch {
     return limits === undefined ? batch : { ...batch, limits };
   }
 
-  add(step: Step, bytes: number, answered: Answered): void {
+  add(step: Step, bytes: number, answered: OnResult): void {
     if (this.size === 0) {
       this.#steps = [step];
-      this.#answered = [answered];
+      this.#callbacks = [answered];
     } else {
       this.#steps.push(step);
-      this.#answered.push(answered);
+      this.#callbacks.push(answered);
     }
     this.bytes += bytes;
   }
 
   addAll(others: Batch): void {
-    if (this.size === 0) [this.#steps, this.#answered] = [[], []];
+    if (this.size === 0) [this.#steps, this.#callbacks] = [[], []];
     for (const step of others.#steps) this.#steps.push(step);
-    for (const answered of others.#answered) this.#answered.push(answered);
+    for (const answered of others.#callbacks) this.#callbacks.push(answered);
     this.bytes += others.bytes;
   }
 
   /** Delivers the outcome of {@link command} to each callback. */
   settle(error: unknown, result: KvResult | null): void {
     if (this.size === 1) {
-      this.#answered[0]?.(error, result);
+      this.#callbacks[0]?.(error, result);
       return;
     }
     const results = result?.kind === 'results' ? result.results : null;
-    for (let at = 0; at < this.size; at++) this.#answered[at]?.(error, results?.[at] ?? null);
+    for (let at = 0; at < this.size; at++) this.#callbacks[at]?.(error, results?.[at] ?? null);
   }
 }

@@ -1,5 +1,5 @@
 import { isBatchable, type KvCommand } from '@smalti/keyspace';
-import { type Answered, Batch } from './batch.ts';
+import { Batch, type OnResult } from './batch.ts';
 import type { LastSent, WriteBatcher } from './write-batcher.ts';
 
 /** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
@@ -31,15 +31,15 @@ interface Server {
 export class ConnectionBatcher {
   readonly #server: Server;
   readonly #maxBytes: number;
-  readonly #send: (command: KvCommand, answered: Answered) => void;
-  #gathers = false;
+  readonly #send: (command: KvCommand, answered: OnResult) => void;
+  #isCollecting = false;
   #batch = new Batch();
   #isShared = false;
   readonly #lastShared: LastSent = { window: null };
   /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
   #toWait = MIN_UNPIPELINED_WAITS;
 
-  constructor(server: Server, send: (command: KvCommand, answered: Answered) => void) {
+  constructor(server: Server, send: (command: KvCommand, answered: OnResult) => void) {
     this.#server = server;
     this.#maxBytes = Math.min(MAX_BATCH_BYTES, server.maxCommandBytes);
     this.#send = send;
@@ -57,16 +57,16 @@ export class ConnectionBatcher {
 
   /** Starts collecting commands, until {@link end}. */
   begin(): void {
-    this.#gathers = true;
+    this.#isCollecting = true;
   }
 
   /** Sends the batch. @param isAll is true if the connection has no other request in flight or partly received. */
   end(isAll: boolean): void {
-    this.#gathers = false;
+    this.#isCollecting = false;
     if (this.size === 0) return;
     if (!isAll) this.#toWait = MIN_UNPIPELINED_WAITS;
     else if (this.#toWait > 0) this.#toWait--;
-    else if (this.#share()) return;
+    else if (this.#addToSharedBatch()) return;
     this.flush();
   }
 
@@ -76,8 +76,8 @@ export class ConnectionBatcher {
   }
 
   /** Adds a command to the batch, or returns false if it must be sent alone. `words` holds the command's name and arguments. */
-  take(command: KvCommand, words: readonly string[], answered: Answered): boolean {
-    if (!this.#gathers || !isBatchable(command)) return false;
+  tryAdd(command: KvCommand, words: readonly string[], answered: OnResult): boolean {
+    if (!this.#isCollecting || !isBatchable(command)) return false;
     let bytes = STEP_BYTES + (command.limits === undefined ? 0 : LIMITS_BYTES);
     for (const word of words) bytes += WORD_BYTES + word.length;
     if (this.#batch.bytes + bytes > this.#maxBytes) this.flush();
@@ -88,10 +88,10 @@ export class ConnectionBatcher {
 
   /** Sends the batch. This must happen before the connection sends anything else to the group. */
   flush(): void {
-    if (this.size > 0) this.#sendAlone(this.#taken());
+    if (this.size > 0) this.#sendAlone(this.#takeBatch());
   }
 
-  #taken(): Batch {
+  #takeBatch(): Batch {
     const batch = this.#batch;
     this.#batch = new Batch();
     return batch;
@@ -105,13 +105,13 @@ export class ConnectionBatcher {
   }
 
   /** Adds this connection's batch to the batch that clients share, or returns false if it must be sent alone. */
-  #share(): boolean {
+  #addToSharedBatch(): boolean {
     const { machineVersion, connections, writeBatcher } = this.#server;
     // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.
     if (machineVersion < TRANSACTIONS_SINCE || connections < 2 || !writeBatcher.canTake(this.#batch.bytes))
       return false;
     this.#isShared = true;
-    writeBatcher.add(this.#taken(), this.#lastShared, (refused) => {
+    writeBatcher.add(this.#takeBatch(), this.#lastShared, (refused) => {
       this.#isShared = false;
       if (refused !== null) this.#sendAlone(refused);
     });

@@ -30,11 +30,11 @@ const MIN_WAITING_CLIENTS = 8;
  */
 const GATHER_MS = 4;
 /**
- * While at least `OTHERS` other clients are likely to send soon, a batch waits for them until `APART_MS` after the last send or
+ * While at least `MIN_OTHER_CLIENTS` other clients are likely to send soon, a batch waits for them until `SEND_INTERVAL_MS` after the last send or
  * result. Fewer, larger entries leave CPU time for other work.
  */
-const OTHERS = 16;
-const APART_MS = 2;
+const MIN_OTHER_CLIENTS = 16;
+const SEND_INTERVAL_MS = 2;
 /** A shorter wait is not worth a timer. */
 const MIN_WAIT_MS = 0.3;
 
@@ -59,13 +59,13 @@ export class WriteBatcher {
   /** The number of connections with commands in the batches in flight. */
   #clientsInFlight = 0;
   /** The timer that ends the wait for more commands, and its deadline. */
-  #gathering: Timer | null = null;
+  #gatherTimer: Timer | null = null;
   #gathersUntil = 0;
   /** True if a check is scheduled for the end of this event loop turn, to decide whether to send the batch. */
   #isCheckScheduled = false;
   /** The time when the end-of-turn check was scheduled, and the time of the last send or result. */
   #now = 0;
-  #lastAt = 0;
+  #lastSentAt = 0;
   readonly #clients = new ActiveClients();
 
   constructor(
@@ -87,7 +87,7 @@ export class WriteBatcher {
     const { maxOutstanding, maxOutstandingBytes } = this.#limits;
     this.#handle ??= this.#service.group?.handle() ?? null;
     if (this.#handle === null) return false;
-    // Leave room for two calls, because the new commands may not fit into the pending batch.
+    // Leave capacity for two calls, because the new commands may not fit into the pending batch.
     return this.#calls + 2 <= maxOutstanding && this.#callBytes + this.#bytes + bytes <= maxOutstandingBytes;
   }
 
@@ -110,37 +110,39 @@ export class WriteBatcher {
     if (this.#isCheckScheduled) return;
     this.#isCheckScheduled = true;
     this.#now = this.#clock.now();
-    this.#clients.timeIs(this.#now);
+    this.#clients.advanceTo(this.#now);
     this.#scheduler.endOfTurn(() => {
       this.#isCheckScheduled = false;
-      this.#goOrGather();
+      this.#flushOrWait();
     });
   }
 
-  #goOrGather(): void {
+  #flushOrWait(): void {
     if (this.#batches.length === 0) return;
     const until = this.#gatherUntil();
     const waitMs = until - this.#now;
     if (waitMs < MIN_WAIT_MS) {
       this.#flush();
-    } else if (this.#gathering === null || until < this.#gathersUntil) {
-      this.#gathering?.cancel();
+    } else if (this.#gatherTimer === null || until < this.#gathersUntil) {
+      this.#gatherTimer?.cancel();
       this.#gathersUntil = until;
-      this.#gathering = this.#clock.setTimer(waitMs, () => this.#flush());
+      this.#gatherTimer = this.#clock.setTimer(waitMs, () => this.#flush());
     }
   }
 
   /** Returns the time until which the batch waits, which is in the past if it should be sent now. */
   #gatherUntil(): number {
     if (this.#clientsInFlight >= MIN_WAITING_CLIENTS)
-      return this.#gathering === null ? this.#now + GATHER_MS : this.#gathersUntil;
+      return this.#gatherTimer === null ? this.#now + GATHER_MS : this.#gathersUntil;
     const others = this.#clients.count - this.#clientsInFlight - this.#batches.length;
-    return others >= (this.#gathering === null ? OTHERS : 1) ? this.#lastAt + APART_MS : 0;
+    return others >= (this.#gatherTimer === null ? MIN_OTHER_CLIENTS : 1)
+      ? this.#lastSentAt + SEND_INTERVAL_MS
+      : 0;
   }
 
   #flush(): void {
-    this.#gathering?.cancel();
-    this.#gathering = null;
+    this.#gatherTimer?.cancel();
+    this.#gatherTimer = null;
     const [batches, bytes] = [this.#batches, this.#bytes];
     if (batches.length === 0) return;
     this.#batches = [];
@@ -148,15 +150,15 @@ export class WriteBatcher {
     this.#calls += 1;
     this.#callBytes += bytes;
     this.#clientsInFlight += batches.length;
-    this.#lastAt = this.#clock.now();
+    this.#lastSentAt = this.#clock.now();
     const all = new Batch();
     for (const { batch } of batches) all.addAll(batch);
     this.#handle?.submit(all.command, (error, executed) => {
       this.#calls -= 1;
       this.#callBytes -= bytes;
       this.#clientsInFlight -= batches.length;
-      this.#lastAt = this.#clock.now();
-      if (this.#gathering !== null) this.#scheduleCheck();
+      this.#lastSentAt = this.#clock.now();
+      if (this.#gatherTimer !== null) this.#scheduleCheck();
       const isRefused = batches.length > 1 && isUnreadable(error);
       for (const { batch, onSettled } of batches) onSettled(isRefused ? batch : null);
       if (!isRefused) all.settle(error, executed === null ? null : executed.result);
@@ -179,24 +181,24 @@ class ActiveClients {
   #window = 0;
   /** The numbers of clients whose last request was in the current window, and in the previous one. */
   #now = 0;
-  #before = 0;
+  #previousCount = 0;
 
   get count(): number {
-    return this.#now + this.#before;
+    return this.#now + this.#previousCount;
   }
 
   /** Advances to `now`, in milliseconds. One call per turn of the event loop is enough. */
-  timeIs(now: number): void {
+  advanceTo(now: number): void {
     const window = Math.floor(now / WINDOW_MS);
     if (window === this.#window) return;
-    this.#before = window === this.#window + 1 ? this.#now : 0;
+    this.#previousCount = window === this.#window + 1 ? this.#now : 0;
     this.#now = 0;
     this.#window = window;
   }
 
   markActive(client: LastSent): void {
     if (client.window === this.#window) return;
-    if (client.window === this.#window - 1) this.#before--;
+    if (client.window === this.#window - 1) this.#previousCount--;
     this.#now++;
     client.window = this.#window;
   }

@@ -2,7 +2,7 @@ import { type BitAction, type BitField, parseInteger } from '@smalti/keyspace';
 import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
 import type { Call, RespCommand } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
-import { inShape, submit } from '../execution/writes.ts';
+import { shapeRenderer, submit } from '../execution/writes.ts';
 import { NESTED, ONLY_ELEMENT } from '../protocol/shapes.ts';
 
 const bitmaps = { group: 'bitmap', since: 4, keys: [1, 1, 1] } as const;
@@ -21,7 +21,7 @@ export const bitCommands: readonly RespCommand[] = [
       const [key, offset, bit] = [args.next(), toOffset(args.next()), args.next()];
       if (bit !== '0' && bit !== '1') reject('ERR bit is not an integer or out of range');
       const actions: BitAction[] = [['set', [false, 1, offset], Number(bit), 'wrap']];
-      return submit(call, { op: 'bitfield', key, actions }, inShape(call, ONLY_ELEMENT));
+      return submit(call, { op: 'bitfield', key, actions }, shapeRenderer(call, ONLY_ELEMENT));
     }),
   },
   {
@@ -140,6 +140,6 @@ function bitfield(call: Call, args: Arguments, mayWrite: boolean): string | null
   // A call with a sequence number goes through the log even if it only reads, because only a log entry uses up a session's sequence
   // number.
   if (writes || call.number !== undefined)
-    return submit(call, { op: 'bitfield', key, actions }, inShape(call, NESTED));
+    return submit(call, { op: 'bitfield', key, actions }, shapeRenderer(call, NESTED));
   return askList(call, { op: 'bitget', key, bitFields: actions.map(([, field]) => field) }, NESTED);
 }

@@ -3,15 +3,15 @@ import { SYNTAX } from '../arguments/arguments.ts';
 import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { parseScore } from '../arguments/scores.ts';
 import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
-import { type BlockingPop, take } from '../execution/blocking-pop.ts';
+import { type BlockingPop, popOrBlock } from '../execution/blocking-pop.ts';
 import type { Refill } from '../execution/undo-pop.ts';
 import { array, bulk, double, failure, nil, nullArray } from '../protocol/reply.ts';
-import { type Side, sideOf, takenWithKey } from './lists.ts';
+import { parseSide, type Side, takenWithKey } from './lists.ts';
 import { membersWithKey } from './sorted-sets.ts';
 
 const lists = { group: 'list', since: 3 } as const;
 const sortedSets = { group: 'sorted-set', since: 3 } as const;
-const waits = ['write', 'blocking'];
+const blockingFlags = ['write', 'blocking'];
 /** Timeouts in milliseconds are signed 64-bit integers. */
 const MAX_MS = 2 ** 63;
 
@@ -21,7 +21,7 @@ export const blockingCommands: readonly RespCommand[] = [
     ...lists,
     name: 'blpop',
     arity: -3,
-    flags: waits,
+    flags: blockingFlags,
     keys: [1, -2, 1],
     summary: 'Pops the first element of a list, blocking until there is one.',
     differs:
@@ -32,7 +32,7 @@ export const blockingCommands: readonly RespCommand[] = [
     ...lists,
     name: 'brpop',
     arity: -3,
-    flags: waits,
+    flags: blockingFlags,
     keys: [1, -2, 1],
     summary: 'Pops the last element of a list, blocking until there is one.',
     run: (call) => popElement(call, 'right'),
@@ -41,7 +41,7 @@ export const blockingCommands: readonly RespCommand[] = [
     ...lists,
     name: 'blmpop',
     arity: -5,
-    flags: waits,
+    flags: blockingFlags,
     keys: [0, 0, 0],
     summary: 'Pops elements from the first non-empty list, blocking until there is one.',
     run(call) {
@@ -50,18 +50,18 @@ export const blockingCommands: readonly RespCommand[] = [
       const asked = parseMultiKeyPop(call.words, 2, ['left', 'right']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
-      return take(call, elements(keys, side, count, takenWithKey(call)), timeout);
+      return popOrBlock(call, listPop(keys, side, count, takenWithKey(call)), timeout);
     },
   },
   {
     ...lists,
     name: 'blmove',
     arity: 6,
-    flags: [...waits, 'denyoom'],
+    flags: [...blockingFlags, 'denyoom'],
     keys: [1, 2, 1],
     summary: 'Moves an element from one list to another, blocking until there is one.',
     run(call) {
-      const [from, side] = [sideOf(word(call, 3)), sideOf(word(call, 4))];
+      const [from, side] = [parseSide(word(call, 3)), parseSide(word(call, 4))];
       return from === null || side === null ? SYNTAX : move(call, from, side, word(call, 5));
     },
   },
@@ -69,7 +69,7 @@ export const blockingCommands: readonly RespCommand[] = [
     ...lists,
     name: 'brpoplpush',
     arity: 4,
-    flags: [...waits, 'denyoom'],
+    flags: [...blockingFlags, 'denyoom'],
     keys: [1, 2, 1],
     summary: 'Moves the last element of a list to the head of another, blocking until there is one.',
     run: (call) => move(call, 'right', 'left', word(call, 3)),
@@ -78,7 +78,7 @@ export const blockingCommands: readonly RespCommand[] = [
     ...sortedSets,
     name: 'bzpopmin',
     arity: -3,
-    flags: [...waits, 'fast'],
+    flags: [...blockingFlags, 'fast'],
     keys: [1, -2, 1],
     summary: 'Pops the member with the lowest score, blocking until there is one.',
     run: (call) => popMember(call, 'min'),
@@ -87,7 +87,7 @@ export const blockingCommands: readonly RespCommand[] = [
     ...sortedSets,
     name: 'bzpopmax',
     arity: -3,
-    flags: [...waits, 'fast'],
+    flags: [...blockingFlags, 'fast'],
     keys: [1, -2, 1],
     summary: 'Pops the member with the highest score, blocking until there is one.',
     run: (call) => popMember(call, 'max'),
@@ -96,7 +96,7 @@ export const blockingCommands: readonly RespCommand[] = [
     ...sortedSets,
     name: 'bzmpop',
     arity: -5,
-    flags: waits,
+    flags: blockingFlags,
     keys: [0, 0, 0],
     summary: 'Pops members from the first non-empty sorted set, blocking until there is one.',
     run(call) {
@@ -105,7 +105,7 @@ export const blockingCommands: readonly RespCommand[] = [
       const asked = parseMultiKeyPop(call.words, 2, ['min', 'max']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
-      return take(call, members(keys, side, count, membersWithKey(call)), timeout);
+      return popOrBlock(call, sortedSetPop(keys, side, count, membersWithKey(call)), timeout);
     },
   },
 ];
@@ -121,14 +121,14 @@ function parseTimeout(text: string): number | string {
 function popElement(call: Call, side: Side): string | null {
   const timeout = parseTimeout(call.words.at(-1) ?? '');
   if (typeof timeout === 'string') return timeout;
-  return take(
+  return popOrBlock(
     call,
-    elements(call.words.slice(1, -1), side, 1, (result, plain) => plain(result)),
+    listPop(call.words.slice(1, -1), side, 1, (result, plain) => plain(result)),
     timeout,
   );
 }
 
-function elements(keys: readonly string[], side: Side, count: number, render: Render): BlockingPop {
+function listPop(keys: readonly string[], side: Side, count: number, render: Render): BlockingPop {
   return {
     command: { op: 'pop', keys, side, count },
     render,
@@ -152,13 +152,13 @@ function move(call: Call, from: Side, side: Side, end: string): string | null {
     // The element is already in the destination list, so nothing is lost.
     putBack: () => null,
   };
-  return take(call, taking, timeout);
+  return popOrBlock(call, taking, timeout);
 }
 
 function popMember(call: Call, side: 'min' | 'max'): string | null {
   const timeout = parseTimeout(call.words.at(-1) ?? '');
   if (typeof timeout === 'string') return timeout;
-  return take(call, members(call.words.slice(1, -1), side, 1, keyAndMember(call)), timeout);
+  return popOrBlock(call, sortedSetPop(call.words.slice(1, -1), side, 1, keyAndMember(call)), timeout);
 }
 
 /** Renders the key, the member and its score. */
@@ -170,7 +170,12 @@ function keyAndMember({ connection }: Call): Render {
   };
 }
 
-function members(keys: readonly string[], side: 'min' | 'max', count: number, render: Render): BlockingPop {
+function sortedSetPop(
+  keys: readonly string[],
+  side: 'min' | 'max',
+  count: number,
+  render: Render,
+): BlockingPop {
   return {
     command: { op: 'zpop', keys, side, count },
     render,

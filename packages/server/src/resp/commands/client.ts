@@ -114,7 +114,7 @@ function describe(client: ConnectionState): string {
     name: client.name,
     age: secondsSince(client.connectedAt),
     idle: secondsSince(client.activeAt),
-    flags: flagsOf(client),
+    flags: formatFlags(client),
     db: client.db,
     sub: subscriptions?.names('channel').size ?? 0,
     psub: subscriptions?.names('pattern').size ?? 0,
@@ -142,7 +142,7 @@ function describe(client: ConnectionState): string {
   return `${pairs.join(' ')}\n`;
 }
 
-function flagsOf(client: ConnectionState): string {
+function formatFlags(client: ConnectionState): string {
   const flags = {
     O: client.server.monitors.has(client),
     P: client.isSubscribed,
@@ -154,7 +154,7 @@ function flagsOf(client: ConnectionState): string {
   return set.join('') || 'N';
 }
 
-function ofType(given: string): Filter {
+function typeFilter(given: string): Filter {
   const type = given.toLowerCase();
   if (!CLIENT_TYPES.includes(type)) reject(`ERR Unknown client type '${given.slice(0, 128)}'`);
   return ({ isSubscribed }) => type === (isSubscribed ? 'pubsub' : 'normal');
@@ -164,7 +164,7 @@ function list({ connection }: Call, args: Arguments): string {
   const { clients } = connection.server;
   args.next();
   let found = [...clients.values()];
-  if (args.left === 2 && args.option('type')) found = found.filter(ofType(args.next()));
+  if (args.left === 2 && args.option('type')) found = found.filter(typeFilter(args.next()));
   else if (args.option('id', 1))
     found = args.rest().flatMap((id) => clients.get(Number(toInteger(id, 'ERR Invalid client ID'))) ?? []);
   else if (args.left > 0) reject();
@@ -205,7 +205,7 @@ function killFilter(name: string, value: string): Filter {
     case 'laddr':
       return ({ link }) => link.localAddress === value;
     case 'type':
-      return ofType(value);
+      return typeFilter(value);
     case 'user':
       return value === USER ? () => true : reject(`ERR No such user '${value.slice(0, 128)}'`);
     default:

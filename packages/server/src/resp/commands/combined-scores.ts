@@ -10,12 +10,12 @@ import { failure } from '../protocol/reply.ts';
 import { ARRAY, COUNT, PAIRED_SCORES } from '../protocol/shapes.ts';
 
 const group = { group: 'sorted-set', since: 3 } as const;
-const none = [0, 0, 0] as const;
+const noKeys = [0, 0, 0] as const;
 
 type Combined = Pick<Extract<KvQuery, { op: 'zcombine' }>, 'how' | 'keys' | 'weights' | 'aggregate'>;
 
 /** The options after the keys, other than `WEIGHTS` and `AGGREGATE`. */
-interface Tail {
+interface TrailingOptions {
   readonly scores: boolean;
   readonly limit: number;
 }
@@ -25,18 +25,18 @@ type Ending = 'scores' | 'limit' | 'nothing';
 
 /** Commands that build a sorted set from several others, or from a range of one. */
 export const combinedScoreCommands: readonly RespCommand[] = [
-  shows('zunion', 'union', 'Returns the union of sorted sets.'),
-  shows('zinter', 'inter', 'Returns the intersection of sorted sets.'),
-  shows('zdiff', 'diff', 'Returns the difference between the first sorted set and the others.'),
-  stores('zunionstore', 'union', 'Stores the union of sorted sets.'),
-  stores('zinterstore', 'inter', 'Stores the intersection of sorted sets.'),
-  stores('zdiffstore', 'diff', 'Stores the difference between the first sorted set and the others.'),
+  readCommand('zunion', 'union', 'Returns the union of sorted sets.'),
+  readCommand('zinter', 'inter', 'Returns the intersection of sorted sets.'),
+  readCommand('zdiff', 'diff', 'Returns the difference between the first sorted set and the others.'),
+  storeCommand('zunionstore', 'union', 'Stores the union of sorted sets.'),
+  storeCommand('zinterstore', 'inter', 'Stores the intersection of sorted sets.'),
+  storeCommand('zdiffstore', 'diff', 'Stores the difference between the first sorted set and the others.'),
   {
     ...group,
     name: 'zintercard',
     arity: -3,
     flags: ['readonly'],
-    keys: none,
+    keys: noKeys,
     summary: 'Counts the members in the intersection of sorted sets.',
     run(call) {
       const asked = parseCombined(call, 1, 'inter', 'limit');
@@ -62,13 +62,13 @@ export const combinedScoreCommands: readonly RespCommand[] = [
   },
 ];
 
-function shows(name: string, how: Combined['how'], summary: string): RespCommand {
+function readCommand(name: string, how: Combined['how'], summary: string): RespCommand {
   return {
     ...group,
     name,
     arity: -3,
     flags: ['readonly'],
-    keys: none,
+    keys: noKeys,
     summary,
     run(call) {
       const asked = parseCombined(call, 1, how, 'scores');
@@ -79,7 +79,7 @@ function shows(name: string, how: Combined['how'], summary: string): RespCommand
   };
 }
 
-function stores(name: string, how: Combined['how'], summary: string): RespCommand {
+function storeCommand(name: string, how: Combined['how'], summary: string): RespCommand {
   return {
     ...group,
     name,
@@ -105,7 +105,7 @@ function parseCombined(
   from: number,
   how: Combined['how'],
   ending: Ending,
-): (Combined & Tail) | string {
+): (Combined & TrailingOptions) | string {
   const number = parseInteger(word(call, from));
   if (number === null) return NOT_AN_INTEGER;
   const name = word(call, 0).toLowerCase();
@@ -133,9 +133,9 @@ function parseCombined(
     } else if (ending === 'scores' && option === 'withscores') {
       scores = true;
     } else if (ending === 'limit' && option === 'limit' && at + 1 < call.words.length) {
-      const most = toNatural(word(call, at + 1), "ERR LIMIT can't be negative");
-      if (typeof most === 'string') return most;
-      limit = most;
+      const parsed = toNatural(word(call, at + 1), "ERR LIMIT can't be negative");
+      if (typeof parsed === 'string') return parsed;
+      limit = parsed;
       at++;
     } else return SYNTAX;
   }

@@ -14,12 +14,12 @@ const HELLO_NEEDS_AUTH = failure(
     'option can be used to authenticate the client and select the RESP protocol version at the same time',
 );
 
-const plain = { keys: [0, 0, 0], group: 'connection' } as const;
+const keyless = { keys: [0, 0, 0], group: 'connection' } as const;
 
 /** Commands about the connection itself. */
 export const connectionCommands: readonly RespCommand[] = [
   {
-    ...plain,
+    ...keyless,
     name: 'ping',
     arity: -1,
     flags: ['fast'],
@@ -31,7 +31,7 @@ export const connectionCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...plain,
+    ...keyless,
     name: 'echo',
     arity: 2,
     flags: ['fast'],
@@ -39,7 +39,7 @@ export const connectionCommands: readonly RespCommand[] = [
     run: (call) => bulk(word(call, 1)),
   },
   {
-    ...plain,
+    ...keyless,
     name: 'hello',
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
@@ -48,7 +48,7 @@ export const connectionCommands: readonly RespCommand[] = [
     run: hello,
   },
   {
-    ...plain,
+    ...keyless,
     name: 'auth',
     arity: -2,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
@@ -63,7 +63,7 @@ export const connectionCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...plain,
+    ...keyless,
     name: 'readonly',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
@@ -72,7 +72,7 @@ export const connectionCommands: readonly RespCommand[] = [
     run: (call) => setReadonly(call, true),
   },
   {
-    ...plain,
+    ...keyless,
     name: 'readwrite',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
@@ -81,7 +81,7 @@ export const connectionCommands: readonly RespCommand[] = [
     run: (call) => setReadonly(call, false),
   },
   {
-    ...plain,
+    ...keyless,
     name: 'quit',
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
@@ -93,7 +93,7 @@ export const connectionCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...plain,
+    ...keyless,
     name: 'reset',
     arity: 1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],

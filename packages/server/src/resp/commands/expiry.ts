@@ -1,7 +1,7 @@
 import { type KvExpireIf, type KvInteger, type KvPlainCommand, parseInteger } from '@smalti/keyspace';
 import { timeOf } from '@smalti/node/internal';
 import {
-  expiringBy,
+  expiryRenderer,
   invalidExpiry,
   NOT_AN_INTEGER,
   toMilliseconds,
@@ -12,19 +12,19 @@ import { ask } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 
-const one = { keys: [1, 1, 1], group: 'generic' } as const;
+const oneKey = { keys: [1, 1, 1], group: 'generic' } as const;
 const write = ['write', 'fast'];
 const read = ['readonly', 'fast'];
 
 const KEY_IS_ABSENT = integer(-2);
 const NEVER_EXPIRES = integer(-1);
-const NX_AND = failure('ERR NX and XX, GT or LT options at the same time are not compatible');
+const NX_CONFLICT = failure('ERR NX and XX, GT or LT options at the same time are not compatible');
 const GT_AND_LT = failure('ERR GT and LT options at the same time are not compatible');
 
 /** Commands for key expiry. */
 export const expiryCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'expire',
     arity: -3,
     flags: write,
@@ -32,7 +32,7 @@ export const expiryCommands: readonly RespCommand[] = [
     run: (call) => expire(call, 'seconds'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'pexpire',
     arity: -3,
     flags: write,
@@ -40,7 +40,7 @@ export const expiryCommands: readonly RespCommand[] = [
     run: (call) => expire(call, 'milliseconds'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'expireat',
     arity: -3,
     flags: write,
@@ -49,7 +49,7 @@ export const expiryCommands: readonly RespCommand[] = [
     run: (call) => expire(call, 'seconds', 'at'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'pexpireat',
     arity: -3,
     flags: write,
@@ -58,7 +58,7 @@ export const expiryCommands: readonly RespCommand[] = [
     run: (call) => expire(call, 'milliseconds', 'at'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'persist',
     arity: 2,
     flags: write,
@@ -66,7 +66,7 @@ export const expiryCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'persist', key: word(call, 1) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'ttl',
     arity: 2,
     flags: read,
@@ -75,7 +75,7 @@ export const expiryCommands: readonly RespCommand[] = [
     run: (call) => timeToLive(call, 'seconds'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'pttl',
     arity: 2,
     flags: read,
@@ -84,20 +84,20 @@ export const expiryCommands: readonly RespCommand[] = [
     run: (call) => timeToLive(call, 'milliseconds'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'expiretime',
     arity: 2,
     flags: read,
     summary: "Returns a key's expiry as a Unix time in seconds.",
-    run: (call) => timeOfEnd(call, 'seconds'),
+    run: (call) => expireTime(call, 'seconds'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'pexpiretime',
     arity: 2,
     flags: read,
     summary: "Returns a key's expiry as a Unix time in milliseconds.",
-    run: (call) => timeOfEnd(call, 'milliseconds'),
+    run: (call) => expireTime(call, 'milliseconds'),
   },
 ];
 
@@ -112,7 +112,7 @@ function expire(call: Call, unit: Unit, from: 'in' | 'at' = 'in'): string | null
   const [key, { when }] = [word(call, 1), conditions];
   const command: KvPlainCommand =
     from === 'in' ? { op: 'expire', key, in: time, when } : { op: 'expireat', key, at: time, when };
-  return submit(call, command, expiringBy(name));
+  return submit(call, command, expiryRenderer(name));
 }
 
 /** Combines the options into one condition, or returns an error reply. */
@@ -127,7 +127,7 @@ function parseConditions(
     }
     given.add(option);
   }
-  if (given.has('nx') && given.size > 1) return { problem: NX_AND };
+  if (given.has('nx') && given.size > 1) return { problem: NX_CONFLICT };
   if (given.has('gt') && given.has('lt')) return { problem: GT_AND_LT };
   if (given.has('nx')) return { when: 'nx' };
   if (given.has('gt')) return { when: given.has('xx') ? 'xx-gt' : 'gt' };
@@ -147,7 +147,7 @@ function timeToLive(call: Call, unit: Unit): string | null {
   });
 }
 
-function timeOfEnd(call: Call, unit: Unit): string | null {
+function expireTime(call: Call, unit: Unit): string | null {
   return askExpiry(call, (at) => {
     const { leadMs } = call.connection.service.machine;
     return inUnits(typeof at === 'number' ? at - leadMs : at - BigInt(leadMs), unit);

@@ -1,23 +1,23 @@
 import { timeOf } from '@smalti/node/internal';
 import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
-import { expiringBy, type Unit } from '../arguments/integers.ts';
+import { expiryRenderer, type Unit } from '../arguments/integers.ts';
 import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { array, integer } from '../protocol/reply.ts';
 
-const one = { keys: [1, 1, 1], group: 'hash', since: 6 } as const;
+const oneKey = { keys: [1, 1, 1], group: 'hash', since: 6 } as const;
 const UNITS = [
   { unit: 'seconds', prefix: 'h' },
   { unit: 'milliseconds', prefix: 'hp' },
 ] as const;
-const MS_IN: Readonly<Record<Unit, number>> = { seconds: 1_000, milliseconds: 1 };
+const MS_PER_UNIT: Readonly<Record<Unit, number>> = { seconds: 1_000, milliseconds: 1 };
 
 /** Commands for the expiry of hash fields, as in Redis 7.4. */
 export const fieldExpiryCommands: readonly RespCommand[] = [
   ...UNITS.flatMap(({ unit, prefix }): RespCommand[] => [
     {
-      ...one,
+      ...oneKey,
       name: `${prefix}expire`,
       arity: -6,
       flags: ['write', 'fast'],
@@ -27,7 +27,7 @@ export const fieldExpiryCommands: readonly RespCommand[] = [
       run: parsing((call, args) => expire(call, args, unit, 'in')),
     },
     {
-      ...one,
+      ...oneKey,
       name: `${prefix}expireat`,
       arity: -6,
       flags: ['write', 'fast'],
@@ -35,7 +35,7 @@ export const fieldExpiryCommands: readonly RespCommand[] = [
       run: parsing((call, args) => expire(call, args, unit, 'at')),
     },
     {
-      ...one,
+      ...oneKey,
       name: `${prefix}ttl`,
       arity: -5,
       flags: ['readonly', 'fast'],
@@ -43,7 +43,7 @@ export const fieldExpiryCommands: readonly RespCommand[] = [
       run: parsing((call, args) => askExpiries(call, args, unit, 'in')),
     },
     {
-      ...one,
+      ...oneKey,
       name: `${prefix}expiretime`,
       arity: -5,
       flags: ['readonly', 'fast'],
@@ -52,17 +52,17 @@ export const fieldExpiryCommands: readonly RespCommand[] = [
     },
   ]),
   {
-    ...one,
+    ...oneKey,
     name: 'hpersist',
     arity: -5,
     flags: ['write', 'fast'],
     summary: 'Removes the expiry of fields.',
     run: parsing((call, args) => {
-      const [key, fields] = [args.next(), fieldsIn(args)];
+      const [key, fields] = [args.next(), parseFields(args)];
       return submit(
         call,
         { op: 'hexpirefields', key, when: 'always', from: 'in', time: null, fields },
-        codes(call),
+        codesRenderer(call),
       );
     }),
   },
@@ -72,14 +72,14 @@ function expire(call: Call, args: Arguments, unit: Unit, from: 'in' | 'at'): str
   const [key, amount] = [args.next(), args.integer()];
   if (amount < 0) reject('ERR invalid expire time, must be >= 0');
   // The state machine refuses a time that is too late.
-  const time = Math.min(Number(amount) * MS_IN[unit], Number.MAX_SAFE_INTEGER);
+  const time = Math.min(Number(amount) * MS_PER_UNIT[unit], Number.MAX_SAFE_INTEGER);
   const when = args.oneOf(['nx', 'xx', 'gt', 'lt']) ?? 'always';
-  const fields = fieldsIn(args, 'ERR Parameter `numFields` should be greater than 0');
-  return submit(call, { op: 'hexpirefields', key, when, from, time, fields }, codes(call));
+  const fields = parseFields(args, 'ERR Parameter `numFields` should be greater than 0');
+  return submit(call, { op: 'hexpirefields', key, when, from, time, fields }, codesRenderer(call));
 }
 
 /** Reads `FIELDS`, a count, and that many fields. */
-function fieldsIn(args: Arguments, invalid = 'ERR Number of fields must be a positive integer'): string[] {
+function parseFields(args: Arguments, invalid = 'ERR Number of fields must be a positive integer'): string[] {
   if (!args.option('fields')) reject('ERR Mandatory argument FIELDS is missing or not at the right position');
   const count = args.integer(invalid);
   if (count < 1) reject(invalid);
@@ -87,8 +87,8 @@ function fieldsIn(args: Arguments, invalid = 'ERR Number of fields must be a pos
   return args.rest();
 }
 
-function codes(call: Call): Render {
-  const otherwise = expiringBy(word(call, 0).toLowerCase());
+function codesRenderer(call: Call): Render {
+  const otherwise = expiryRenderer(word(call, 0).toLowerCase());
   return (result, plain) =>
     result.kind === 'values'
       ? array(result.values.map((code) => integer(Number(code))))
@@ -98,11 +98,11 @@ function codes(call: Call): Render {
 /** Counts from the same times as `TTL` and `EXPIRETIME`. Unlike those, Redis rounds the seconds of fields up. */
 function askExpiries(call: Call, args: Arguments, unit: Unit, from: 'in' | 'at'): string | null {
   const { service } = call.connection;
-  return ask(call, { op: 'hexpiry', key: args.next(), fields: fieldsIn(args) }, (result, plain) => {
+  return ask(call, { op: 'hexpiry', key: args.next(), fields: parseFields(args) }, (result, plain) => {
     if (result.kind !== 'values') return plain(result);
     const [time, ...expiries] = result.values;
     const start = from === 'in' ? Math.max(Number(time), timeOf(service)) : service.machine.leadMs;
-    const count = (at: string): number => Math.ceil(Math.max(0, Number(at) - start) / MS_IN[unit]);
+    const count = (at: string): number => Math.ceil(Math.max(0, Number(at) - start) / MS_PER_UNIT[unit]);
     return array(expiries.map((at) => integer(at === null ? -2 : at === '' ? -1 : count(at))));
   });
 }

@@ -7,12 +7,12 @@ import { onlyValue, submit } from '../execution/writes.ts';
 import { failure, integer, OK } from '../protocol/reply.ts';
 import { MAP } from '../protocol/shapes.ts';
 
-const one = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
+const oneKey = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
 
 /** Commands that read and change fields of hashes. */
 export const hashCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'hget',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -20,7 +20,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'hget', key: word(call, 1), fields: [word(call, 2)] }, onlyValue),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hset',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
@@ -28,7 +28,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: setFields,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hmset',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
@@ -36,7 +36,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: setFields,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hsetnx',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
@@ -47,7 +47,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hmget',
     arity: -3,
     flags: ['readonly', 'fast'],
@@ -55,7 +55,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hget', key: word(call, 1), fields: call.words.slice(2) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hexists',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -67,7 +67,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hstrlen',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -79,7 +79,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hlen',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -87,7 +87,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'hash' }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hdel',
     arity: -3,
     flags: ['write', 'fast'],
@@ -95,7 +95,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'hdel', key: word(call, 1), fields: call.words.slice(2) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hincrby',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
@@ -107,7 +107,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hincrbyfloat',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
@@ -119,7 +119,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hgetall',
     arity: 2,
     flags: ['readonly'],
@@ -128,7 +128,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'both' }, MAP),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hkeys',
     arity: 2,
     flags: ['readonly'],
@@ -136,7 +136,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'fields' }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'hvals',
     arity: 2,
     flags: ['readonly'],
@@ -144,7 +144,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'values' }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'smalti.fieldttls',
     arity: 2,
     flags: ['readonly', 'fast'],

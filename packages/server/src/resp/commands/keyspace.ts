@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { isKeyType, type KvMachine, MAX_DIRECT_STEPS, redisEncodingOf } from '@smalti/keyspace';
 import { type Arguments, parsing, reject, SYNTAX } from '../arguments/arguments.ts';
 import { isEveryKey, matchesKey } from '../arguments/glob.ts';
-import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';
+import { encodeCursor, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { ask, readMachine, streamedList } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
@@ -12,7 +12,7 @@ import { array, bulk, failure, nil, type Reply, simple } from '../protocol/reply
 import { ARRAY, COUNT } from '../protocol/shapes.ts';
 import { parseDatabase, SAME_KEY } from './databases.ts';
 
-const none = [0, 0, 0] as const;
+const noKeys = [0, 0, 0] as const;
 
 /** The approximate maximum size of a page of keys, and the assumed size of one key. */
 const PAGE_BYTES = 1024 * 1024;
@@ -130,7 +130,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     name: 'keys',
     arity: 2,
     flags: ['readonly', 'sort_for_script'],
-    keys: none,
+    keys: noKeys,
     group: 'generic',
     summary: 'Returns all keys that match a pattern, from one consistent snapshot.',
     differs:
@@ -142,7 +142,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     name: 'scan',
     arity: -2,
     flags: ['readonly'],
-    keys: none,
+    keys: noKeys,
     group: 'generic',
     summary: 'Iterates over the keys with a cursor.',
     differs:
@@ -155,7 +155,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     name: 'randomkey',
     arity: 1,
     flags: ['readonly'],
-    keys: none,
+    keys: noKeys,
     group: 'generic',
     summary: 'Returns a random key.',
     inTransaction: 'script',
@@ -165,7 +165,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     name: 'dbsize',
     arity: 1,
     flags: ['readonly', 'fast'],
-    keys: none,
+    keys: noKeys,
     group: 'server',
     summary: 'Counts the keys of the selected database.',
     run: (call) => ask(call, { op: 'dbsize' }),
@@ -278,11 +278,11 @@ function page({ connection }: Call, { from, count, pattern, type }: ScanOptions,
     return streamedList(stream, shape, connection.protocol);
   }
   const every = isEveryKey(pattern);
-  const found = all.filter((key) => (every || matchesKey(pattern, key)) && isOf(machine, key, type, db));
-  return array([bulk(cursorOf(next)), array(found.map(bulk))]);
+  const found = all.filter((key) => (every || matchesKey(pattern, key)) && hasType(machine, key, type, db));
+  return array([bulk(encodeCursor(next)), array(found.map(bulk))]);
 }
 
-function isOf(machine: KvMachine, key: string, type: string | null, db: number): boolean {
+function hasType(machine: KvMachine, key: string, type: string | null, db: number): boolean {
   const found = type === null ? null : machine.query({ op: 'type', key, db });
   return found === null || (found.kind === 'value' && found.value === type);
 }

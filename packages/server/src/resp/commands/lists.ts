@@ -8,48 +8,48 @@ import { onlyValue, submit } from '../execution/writes.ts';
 import { array, bulk, failure, integer, nil, nullArray } from '../protocol/reply.ts';
 import { arrayOf, firstOf, type Item } from '../protocol/shapes.ts';
 
-const one = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
-const two = { keys: [1, 2, 1], group: 'list', since: 3 } as const;
-const grows = ['write', 'denyoom'];
+const oneKey = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
+const twoKeys = { keys: [1, 2, 1], group: 'list', since: 3 } as const;
+const growFlags = ['write', 'denyoom'];
 
 export type Side = 'left' | 'right';
 
 /** Commands that read and change lists. */
 export const listCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'lpush',
     arity: -3,
-    flags: [...grows, 'fast'],
+    flags: [...growFlags, 'fast'],
     summary: 'Prepends elements to a list, one after the other.',
     run: (call) => push(call, 'left', 'always'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'rpush',
     arity: -3,
-    flags: [...grows, 'fast'],
+    flags: [...growFlags, 'fast'],
     summary: 'Appends elements to a list.',
     run: (call) => push(call, 'right', 'always'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'lpushx',
     arity: -3,
-    flags: [...grows, 'fast'],
+    flags: [...growFlags, 'fast'],
     summary: 'Prepends elements to a list if it exists.',
     run: (call) => push(call, 'left', 'xx'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'rpushx',
     arity: -3,
-    flags: [...grows, 'fast'],
+    flags: [...growFlags, 'fast'],
     summary: 'Appends elements to a list if it exists.',
     run: (call) => push(call, 'right', 'xx'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'lpop',
     arity: -2,
     flags: ['write', 'fast'],
@@ -57,7 +57,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => pop(call, 'left'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'rpop',
     arity: -2,
     flags: ['write', 'fast'],
@@ -80,26 +80,26 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...two,
+    ...twoKeys,
     name: 'lmove',
     arity: 5,
-    flags: grows,
+    flags: growFlags,
     summary: 'Pops an element from one list, and pushes it to another.',
     run(call) {
-      const [from, side] = [sideOf(word(call, 3)), sideOf(word(call, 4))];
+      const [from, side] = [parseSide(word(call, 3)), parseSide(word(call, 4))];
       return from === null || side === null ? SYNTAX : move(call, from, side);
     },
   },
   {
-    ...two,
+    ...twoKeys,
     name: 'rpoplpush',
     arity: 3,
-    flags: grows,
+    flags: growFlags,
     summary: 'Pops the last element of a list, and prepends it to another.',
     run: (call) => move(call, 'right', 'left'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'lrange',
     arity: 4,
     flags: ['readonly'],
@@ -111,7 +111,7 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'lindex',
     arity: 3,
     flags: ['readonly'],
@@ -129,7 +129,7 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'llen',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -137,18 +137,18 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'list' }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'lpos',
     arity: -3,
     flags: ['readonly'],
     summary: 'Returns the indices of matching elements.',
-    run: find,
+    run: lpos,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'lset',
     arity: 4,
-    flags: grows,
+    flags: growFlags,
     summary: 'Replaces the element at an index.',
     run(call) {
       const index = parseInteger(word(call, 2));
@@ -157,10 +157,10 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'linsert',
     arity: 5,
-    flags: grows,
+    flags: growFlags,
     summary: 'Inserts an element before or after another.',
     run(call) {
       const where = word(call, 2).toLowerCase();
@@ -170,7 +170,7 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'lrem',
     arity: 4,
     flags: ['write'],
@@ -182,7 +182,7 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'ltrim',
     arity: 4,
     flags: ['write'],
@@ -227,7 +227,7 @@ function move(call: Call, from: Side, side: Side): string | null {
   return submit(call, { op: 'lmove', key: word(call, 1), to: word(call, 2), from, side });
 }
 
-export function sideOf(text: string): Side | null {
+export function parseSide(text: string): Side | null {
   const side = text.toLowerCase();
   return side === 'left' || side === 'right' ? side : null;
 }
@@ -237,7 +237,7 @@ const RANK_IS_ZERO = failure(
 );
 
 /** `LPOS key element [RANK rank] [COUNT count] [MAXLEN length]` */
-function find(call: Call): string | null {
+function lpos(call: Call): string | null {
   const options = { rank: 1 as KvInteger, count: null as number | null, most: 0 };
   for (let at = 3; at < call.words.length; at += 2) {
     const [name, text] = [word(call, at).toLowerCase(), call.words[at + 1]];

@@ -18,12 +18,16 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\b': '\\b',
 };
 
-const plain = { keys: [0, 0, 0], group: 'server', flags: ['admin', 'noscript', 'loading', 'stale'] } as const;
+const keyless = {
+  keys: [0, 0, 0],
+  group: 'server',
+  flags: ['admin', 'noscript', 'loading', 'stale'],
+} as const;
 
 /** The commands that show what this node's clients send. */
 export const monitorCommands: readonly RespCommand[] = [
   {
-    ...plain,
+    ...keyless,
     name: 'monitor',
     arity: 1,
     summary: "Streams the commands of this node's clients.",
@@ -35,7 +39,7 @@ export const monitorCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...plain,
+    ...keyless,
     name: 'slowlog',
     arity: -2,
     summary: 'Returns or clears the commands whose replies took long on this node.',
@@ -76,15 +80,15 @@ export function feedMonitors({ words, connection }: Call, { name, flags }: RespC
 function quote(words: readonly string[]): string {
   let text = '';
   for (const [at, word] of words.entries()) {
-    const room = MAX_SHOWN_BYTES - text.length;
-    if (room <= 0) return `${text} "... (${words.length - at} more arguments)"`;
+    const bytesLeft = MAX_SHOWN_BYTES - text.length;
+    if (bytesLeft <= 0) return `${text} "... (${words.length - at} more arguments)"`;
     const shown = word
-      .slice(0, room)
+      .slice(0, bytesLeft)
       .replace(
         /[^ -~]|["\\]/g,
         (char) => ESCAPES[char] ?? `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`,
       );
-    text += ` "${shown}${word.length > room ? `... (${word.length - room} more bytes)` : ''}"`;
+    text += ` "${shown}${word.length > bytesLeft ? `... (${word.length - bytesLeft} more bytes)` : ''}"`;
   }
   return text;
 }

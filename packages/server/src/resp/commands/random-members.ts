@@ -6,7 +6,7 @@ import { type Call, type RespCommand, word } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { ARRAY, FIELDS, firstOf, nameOrNil, PAIRED_FIELDS, PAIRED_SCORES } from '../protocol/shapes.ts';
 
-const one = { keys: [1, 1, 1], since: 3, flags: ['readonly'], arity: -2 } as const;
+const oneKey = { keys: [1, 1, 1], since: 3, flags: ['readonly'], arity: -2 } as const;
 
 const FIRST = firstOf(nameOrNil);
 
@@ -18,7 +18,7 @@ export function seed(): number {
 /** Commands that return random fields and members. */
 export const randomMemberCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'hrandfield',
     group: 'hash',
     summary: 'Returns random fields of a hash.',
@@ -31,7 +31,7 @@ export const randomMemberCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zrandmember',
     group: 'sorted-set',
     summary: 'Returns random members of a sorted set.',

@@ -5,7 +5,7 @@ import { INVALID_CURSOR, pageHead, parseScanOptions } from '../arguments/scan-op
 import type { Call, RespCommand } from '../context/command.ts';
 import { readMachine } from '../execution/reads.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
-import { rendererOf } from '../execution/writes.ts';
+import { defaultRenderer } from '../execution/writes.ts';
 import { bulk, double, failure, type Reply, sharing } from '../protocol/reply.ts';
 import { itemsOf } from '../protocol/shapes.ts';
 
@@ -17,12 +17,18 @@ const MAX_SINGLE_PAGE_MEMBERS = 128;
 const PAGE_BYTES = 1024 * 1024;
 const MEMBER_BYTES = 1024;
 
-const one = { arity: -3, flags: ['readonly'], keys: [1, 1, 1], since: 3, inTransaction: 'script' } as const;
+const oneKey = {
+  arity: -3,
+  flags: ['readonly'],
+  keys: [1, 1, 1],
+  since: 3,
+  inTransaction: 'script',
+} as const;
 
 /** Commands that iterate over the members of a collection. */
 export const scanCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'hscan',
     group: 'hash',
     summary: 'Iterates over the fields and values of a hash.',
@@ -30,7 +36,7 @@ export const scanCommands: readonly RespCommand[] = [
     run: (call) => scan(call, 'hash'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'sscan',
     group: 'set',
     summary: 'Iterates over the members of a set.',
@@ -38,7 +44,7 @@ export const scanCommands: readonly RespCommand[] = [
     run: (call) => scan(call, 'set'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zscan',
     group: 'sorted-set',
     summary: 'Iterates over the members and scores of a sorted set.',
@@ -55,7 +61,7 @@ function scan(call: Call, type: Type): string | null {
   call.weigh(Math.min(count * MEMBER_BYTES, PAGE_BYTES));
   return readMachine(call, (machine, db) => {
     const size = machine.query({ op: 'size', key, type, db });
-    if (size.kind !== 'integer') return rendererOf(call)(size);
+    if (size.kind !== 'integer') return defaultRenderer(call)(size);
     // Redis validates the options only if the key exists.
     if (size.value === 0) return page(null, []);
     if (typeof options === 'string') return options;

@@ -2,7 +2,7 @@ import { parseInteger } from '@smalti/keyspace';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
-import { SCRIPTS_SINCE, sendScript, shaOf } from '../execution/script-calls.ts';
+import { SCRIPTS_SINCE, sendScript, sha1Hex } from '../execution/script-calls.ts';
 import { subcommands } from '../execution/subcommands.ts';
 import { submit } from '../execution/writes.ts';
 import { array, failure, integer } from '../protocol/reply.ts';
@@ -11,34 +11,34 @@ const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
 
 const common = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_SINCE } as const;
-const running = { ...common, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
+const evalFields = { ...common, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
 const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
 
 /** The commands of Lua scripts. The leader runs a script, and the log holds its effects: see `src/scripts`. */
 export const scriptCommands: readonly RespCommand[] = [
   {
-    ...running,
+    ...evalFields,
     name: 'eval',
     flags,
     summary: 'Runs a Lua script.',
     run: (call) => evaluate(call, 'write', 'source'),
   },
   {
-    ...running,
+    ...evalFields,
     name: 'evalsha',
     flags,
     summary: 'Runs a cached Lua script.',
     run: (call) => evaluate(call, 'write', 'sha'),
   },
   {
-    ...running,
+    ...evalFields,
     name: 'eval_ro',
     flags: ['readonly', ...flags],
     summary: 'Runs a Lua script that does not write.',
     run: (call) => evaluate(call, 'read', 'source'),
   },
   {
-    ...running,
+    ...evalFields,
     name: 'evalsha_ro',
     flags: ['readonly', ...flags],
     summary: 'Runs a cached Lua script that does not write.',
@@ -82,7 +82,7 @@ function evaluate(call: Call, mode: 'write' | 'read', by: 'source' | 'sha'): str
   if (count === null) return NOT_AN_INTEGER;
   if (count > words.length - 3) return failure("ERR Number of keys can't be greater than number of args");
   if (count < 0) return failure("ERR Number of keys can't be negative");
-  const [sha, source] = by === 'sha' ? [script.toLowerCase(), null] : [shaOf(script), script];
+  const [sha, source] = by === 'sha' ? [script.toLowerCase(), null] : [sha1Hex(script), script];
   const end = 3 + Number(count);
   return sendScript(call, {
     op: 'eval',
@@ -96,7 +96,7 @@ function evaluate(call: Call, mode: 'write' | 'read', by: 'source' | 'sha'): str
 
 function load(call: Call): string | null {
   const source = word(call, 2);
-  return sendScript(call, { op: 'eval', mode: 'load', sha: shaOf(source), source, keys: [], args: [] });
+  return sendScript(call, { op: 'eval', mode: 'load', sha: sha1Hex(source), source, keys: [], args: [] });
 }
 
 function exists(call: Call): string | null {

@@ -29,28 +29,31 @@ export const sentinelCommand: RespCommand = {
   inTransaction: 'after',
   hasSubcommands: true,
   run: subcommands({
-    'get-master-addr-by-name': answering(
+    'get-master-addr-by-name': topologySubcommand(
       '<name>: Return the host and port of the master.',
       ({ master }, [name = ''], connection) => {
         connection.server.sentinel.directed(connection, name, master);
         return array([bulk(master.host), bulk(String(master.port))]);
       },
     ),
-    master: answering('<name>: Describe the master.', (topology, [name = ''], { protocol }) =>
+    master: topologySubcommand('<name>: Describe the master.', (topology, [name = ''], { protocol }) =>
       describeMaster(topology, name, protocol),
     ),
-    masters: answering(
+    masters: topologySubcommand(
       'Describe the master under each of its names.',
       (topology, names, { protocol }) => array(names.map((name) => describeMaster(topology, name, protocol))),
       // After an error, redis-py would not ask the next Sentinel.
       { arity: 2, withoutQuorum: array([]) },
     ),
-    replicas: answering('<name>: Describe the nodes other than the master.', (topology, _, { protocol }) =>
-      describeOthers(topology.replicas, topology.master, 'slave', protocol),
+    replicas: topologySubcommand(
+      '<name>: Describe the nodes other than the master.',
+      (topology, _, { protocol }) => describeOthers(topology.replicas, topology.master, 'slave', protocol),
     ),
     // By default, Predis reads from a node of this list, and fails unless that node's role is `slave`.
-    slaves: answering('<name>: Return an empty list, because no node has the role slave.', () => array([])),
-    sentinels: answering('<name>: Describe the other nodes.', (topology, _, { protocol }) =>
+    slaves: topologySubcommand('<name>: Return an empty list, because no node has the role slave.', () =>
+      array([]),
+    ),
+    sentinels: topologySubcommand('<name>: Describe the other nodes.', (topology, _, { protocol }) =>
       describeOthers(
         topology.sentinels.filter(({ id }) => id !== topology.self.id),
         topology.master,
@@ -58,13 +61,15 @@ export const sentinelCommand: RespCommand = {
         protocol,
       ),
     ),
-    ckquorum: answering(
+    ckquorum: topologySubcommand(
       '<name>: Check that a majority of the voters is reachable.',
       ({ sentinels }) =>
         simple(`OK ${sentinels.length} usable Sentinels. Quorum and failover authorization can be reached`),
       { withoutQuorum: failure(NO_QUORUM) },
     ),
-    myid: answering('Return the ID of this node.', ({ self }) => bulk(self.incarnation), { arity: 2 }),
+    myid: topologySubcommand('Return the ID of this node.', ({ self }) => bulk(self.incarnation), {
+      arity: 2,
+    }),
   }),
 };
 
@@ -78,7 +83,7 @@ export function notePurpose(connection: ConnectionState, name: string): void {
   else if (name === 'sentinel') connection.purpose = 'sentinel';
 }
 
-function answering(
+function topologySubcommand(
   help: string,
   render: Render,
   { arity = 3, withoutQuorum = UNKNOWN_MASTER } = {},

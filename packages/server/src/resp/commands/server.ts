@@ -1,7 +1,7 @@
 import { calendarTimeOf, type KvService, timeOf } from '@smalti/node/internal';
 import type { MemberStatus } from '@smalti/raft';
 import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
-import { hasKeys, keysOf } from '../arguments/command-keys.ts';
+import { findKeys, hasKeys } from '../arguments/command-keys.ts';
 import { type Call, fitsArity, type RespCommand, word } from '../context/command.ts';
 import { infoText } from '../execution/info-text.ts';
 import { subcommands } from '../execution/subcommands.ts';
@@ -97,7 +97,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       arity: 1,
       flags: ['loading', 'stale', 'fast'],
       summary: 'Returns the time, in seconds and microseconds.',
-      run: ({ connection, script }) => time(script?.microseconds?.() ?? microsecondsOf(connection.service)),
+      run: ({ connection, script }) => time(script?.microseconds?.() ?? nextMicroseconds(connection.service)),
     },
   ];
 }
@@ -133,7 +133,7 @@ function waitForDisks({ connection }: Call, args: Arguments): string {
 const lastTimes = new WeakMap<KvService, number>();
 
 /** Returns the calendar time. Group time counts milliseconds, but clients use the microseconds of `TIME` as unique values. */
-function microsecondsOf(service: KvService): number {
+function nextMicroseconds(service: KvService): number {
   const now = timeOf(service) * 1_000;
   const last = lastTimes.get(service) ?? 0;
   const unique = last >= now && last < now + 1_000 ? Math.min(last + 1, now + 999) : now;
@@ -188,7 +188,7 @@ function getKeys(command: RespCommand | undefined, words: readonly string[]): st
   if (!hasKeys(command)) return failure('ERR The command has no key arguments');
   if (!fitsArity(command.arity, words))
     return failure('ERR Invalid number of arguments specified for command');
-  const keys = keysOf(command, words);
+  const keys = findKeys(command, words);
   if (keys === null && !command.flags.includes('no_mandatory_keys'))
     return failure('ERR Invalid arguments specified for command');
   return array(keys?.map(bulk) ?? []);

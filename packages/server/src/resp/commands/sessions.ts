@@ -1,11 +1,11 @@
 import type { ClientSessionId } from '@smalti/core/client-session';
 import { type Call, type RespCommand, word } from '../context/command.ts';
-import { refusalOf } from '../execution/refusals.ts';
+import { findRefusal } from '../execution/refusals.ts';
 import { LOADING } from '../execution/writes.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, failure } from '../protocol/reply.ts';
 
-const plain = { keys: [0, 0, 0], group: 'smalti', inTransaction: 'never' } as const;
+const keyless = { keys: [0, 0, 0], group: 'smalti', inTransaction: 'never' } as const;
 /** The prefix of errors for a command that did not run and whose sequence number is still unused. */
 const NOEXEC = 'NOEXEC';
 const NOT_A_NUMBER = failure(`${NOEXEC} number and read must be integers from 0 to 2^53 - 1`);
@@ -17,7 +17,7 @@ const NO_WRITE = failure(
 export function sessionCommands(table: () => ReadonlyMap<string, RespCommand>): readonly RespCommand[] {
   return [
     {
-      ...plain,
+      ...keyless,
       name: 'smalti.session',
       arity: 1,
       flags: ['write', 'fast'],
@@ -25,7 +25,7 @@ export function sessionCommands(table: () => ReadonlyMap<string, RespCommand>): 
       run: open,
     },
     {
-      ...plain,
+      ...keyless,
       name: 'smalti.exec',
       arity: -5,
       flags: ['write', 'denyoom'],
@@ -48,7 +48,7 @@ function open(call: Call): string | null {
 /** `SMALTI.EXEC session number read command [argument …]`. */
 function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | null {
   const [, session = '', number = '', read = '', ...words] = call.words;
-  const [sequence, through] = [numberOf(number), numberOf(read)];
+  const [sequence, through] = [parseNumber(number), parseNumber(read)];
   if (sequence === null || through === null) return NOT_A_NUMBER;
   const inner: Call = {
     words,
@@ -63,12 +63,12 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
   const command = table.get(name);
   if (command === undefined || !command.flags.includes('write') || name.startsWith('smalti.'))
     return NO_WRITE;
-  const reply = refusalOf(inner, command) ?? command.run(inner);
+  const reply = findRefusal(inner, command) ?? command.run(inner);
   // An immediate error means that the command was invalid, and was not sent to the group.
   return reply?.startsWith('-ERR') ? `-${NOEXEC} ${reply.slice(1)}` : reply;
 }
 
-function numberOf(text: string): number | null {
+function parseNumber(text: string): number | null {
   const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   return Number.isSafeInteger(number) ? number : null;
 }

@@ -3,20 +3,20 @@ import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
-import { inShape, onlyValue, submit } from '../execution/writes.ts';
+import { onlyValue, shapeRenderer, submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 import { arrayOf, COUNT, SET } from '../protocol/shapes.ts';
 import { seed } from './random-members.ts';
 
-const one = { keys: [1, 1, 1], group: 'set', since: 3 } as const;
-const several = { keys: [1, -1, 1], group: 'set', since: 3 } as const;
+const oneKey = { keys: [1, 1, 1], group: 'set', since: 3 } as const;
+const manyKeys = { keys: [1, -1, 1], group: 'set', since: 3 } as const;
 
 type Combination = 'inter' | 'union' | 'diff';
 
 /** Commands that read and change sets. */
 export const setCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'sadd',
     arity: -3,
     flags: ['write', 'denyoom', 'fast'],
@@ -24,7 +24,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'sadd', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'srem',
     arity: -3,
     flags: ['write', 'fast'],
@@ -32,7 +32,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'srem', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'smove',
     arity: 4,
     flags: ['write', 'fast'],
@@ -42,7 +42,7 @@ export const setCommands: readonly RespCommand[] = [
       submit(call, { op: 'smove', key: word(call, 1), to: word(call, 2), member: word(call, 3) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'spop',
     arity: -2,
     flags: ['write', 'fast'],
@@ -50,7 +50,7 @@ export const setCommands: readonly RespCommand[] = [
     run: pop,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'srandmember',
     arity: -2,
     flags: ['readonly'],
@@ -58,7 +58,7 @@ export const setCommands: readonly RespCommand[] = [
     run: random,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'scard',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -66,27 +66,28 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'set' }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'sismember',
     arity: 3,
     flags: ['readonly', 'fast'],
     summary: 'Returns whether a value is a member.',
     run(call) {
       return ask(call, { op: 'shas', key: word(call, 1), members: [word(call, 2)] }, (result, plain) => {
-        return result.kind === 'values' ? isThere(result.values[0]) : plain(result);
+        return result.kind === 'values' ? encodeIsMember(result.values[0]) : plain(result);
       });
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'smismember',
     arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Returns whether each of several values is a member.',
-    run: (call) => askList(call, { op: 'shas', key: word(call, 1), members: call.words.slice(2) }, FLAGS),
+    run: (call) =>
+      askList(call, { op: 'shas', key: word(call, 1), members: call.words.slice(2) }, IS_MEMBER_ARRAY),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'smembers',
     arity: 2,
     flags: ['readonly'],
@@ -95,7 +96,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => combine(call, 'union'),
   },
   {
-    ...several,
+    ...manyKeys,
     name: 'sinter',
     arity: -2,
     flags: ['readonly'],
@@ -103,7 +104,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => combine(call, 'inter'),
   },
   {
-    ...several,
+    ...manyKeys,
     name: 'sunion',
     arity: -2,
     flags: ['readonly'],
@@ -111,7 +112,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => combine(call, 'union'),
   },
   {
-    ...several,
+    ...manyKeys,
     name: 'sdiff',
     arity: -2,
     flags: ['readonly'],
@@ -129,7 +130,7 @@ export const setCommands: readonly RespCommand[] = [
     run: countCommon,
   },
   {
-    ...several,
+    ...manyKeys,
     name: 'sinterstore',
     arity: -3,
     flags: ['write', 'denyoom'],
@@ -137,7 +138,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => store(call, 'inter'),
   },
   {
-    ...several,
+    ...manyKeys,
     name: 'sunionstore',
     arity: -3,
     flags: ['write', 'denyoom'],
@@ -145,7 +146,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => store(call, 'union'),
   },
   {
-    ...several,
+    ...manyKeys,
     name: 'sdiffstore',
     arity: -3,
     flags: ['write', 'denyoom'],
@@ -154,9 +155,9 @@ export const setCommands: readonly RespCommand[] = [
   },
 ];
 
-const FLAGS = arrayOf(isThere);
+const IS_MEMBER_ARRAY = arrayOf(encodeIsMember);
 
-function isThere(member: unknown): string {
+function encodeIsMember(member: unknown): string {
   return integer(member == null ? 0 : 1);
 }
 
@@ -168,7 +169,7 @@ function pop(call: Call): string | null {
   return submit(
     call,
     { op: 'spop', key, seed: seed(), count },
-    count === null ? onlyValue : inShape(call, SET),
+    count === null ? onlyValue : shapeRenderer(call, SET),
   );
 }
 

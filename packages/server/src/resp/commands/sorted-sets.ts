@@ -1,23 +1,23 @@
 import { SYNTAX } from '../arguments/arguments.ts';
 import { toNatural } from '../arguments/integers.ts';
 import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
-import { type By, parseRange, parseRangeOptions, type RangeCommand } from '../arguments/ranges.ts';
+import { parseRange, parseRangeOptions, type RangeCommand, type RangeKind } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
 import { NO_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
 import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
-import { inShape, submit } from '../execution/writes.ts';
+import { shapeRenderer, submit } from '../execution/writes.ts';
 import { array, bulk, double, nullArray } from '../protocol/reply.ts';
 import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from '../protocol/shapes.ts';
 
-const one = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
+const oneKey = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
 const SCORES = arrayOf(scoreOrNil);
-const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
+const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
 
 /** Commands that read and change sorted sets. */
 export const sortedSetCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'zadd',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
@@ -28,7 +28,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zincrby',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
@@ -36,11 +36,17 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run(call) {
       const delta = parseScore(word(call, 2));
       if (delta === null) return NO_FLOAT;
-      return submit(call, { op: 'zincrby', key: word(call, 1), when: ALWAYS, delta, member: word(call, 3) });
+      return submit(call, {
+        op: 'zincrby',
+        key: word(call, 1),
+        when: NO_CONDITIONS,
+        delta,
+        member: word(call, 3),
+      });
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zrem',
     arity: -3,
     flags: ['write', 'fast'],
@@ -48,7 +54,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'zrem', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zcard',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -56,7 +62,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'zset' }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zscore',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -70,7 +76,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zmscore',
     arity: -3,
     flags: ['readonly', 'fast'],
@@ -78,7 +84,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'zget', key: word(call, 1), members: call.words.slice(2) }, SCORES),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zrank',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -86,38 +92,41 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => rank(call, 'up'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zrevrank',
     arity: 3,
     flags: ['readonly', 'fast'],
     summary: 'Returns the rank of a member, by descending score.',
     run: (call) => rank(call, 'down'),
   },
-  ranges('zrange', 'Returns a range of members, by rank, score or lexicographical order.', {
+  rangeCommand('zrange', 'Returns a range of members, by rank, score or lexicographical order.', {
     by: null,
     direction: null,
   }),
-  ranges('zrevrange', 'Returns a range of members by rank, in descending order.', {
+  rangeCommand('zrevrange', 'Returns a range of members by rank, in descending order.', {
     by: 'rank',
     direction: 'down',
   }),
-  ranges('zrangebyscore', 'Returns the members in a score range.', { by: 'score', direction: 'up' }),
-  ranges('zrevrangebyscore', 'Returns the members in a score range, in descending order.', {
+  rangeCommand('zrangebyscore', 'Returns the members in a score range.', { by: 'score', direction: 'up' }),
+  rangeCommand('zrevrangebyscore', 'Returns the members in a score range, in descending order.', {
     by: 'score',
     direction: 'down',
   }),
-  ranges('zrangebylex', 'Returns the members in a lexicographical range.', { by: 'lex', direction: 'up' }),
-  ranges('zrevrangebylex', 'Returns the members in a lexicographical range, in descending order.', {
+  rangeCommand('zrangebylex', 'Returns the members in a lexicographical range.', {
+    by: 'lex',
+    direction: 'up',
+  }),
+  rangeCommand('zrevrangebylex', 'Returns the members in a lexicographical range, in descending order.', {
     by: 'lex',
     direction: 'down',
   }),
-  counts('zcount', 'Counts the members in a score range.', 'score'),
-  counts('zlexcount', 'Counts the members in a lexicographical range.', 'lex'),
-  removes('zremrangebyrank', 'Removes the members in a range of ranks.', 'rank'),
-  removes('zremrangebyscore', 'Removes the members in a score range.', 'score'),
-  removes('zremrangebylex', 'Removes the members in a lexicographical range.', 'lex'),
+  countCommand('zcount', 'Counts the members in a score range.', 'score'),
+  countCommand('zlexcount', 'Counts the members in a lexicographical range.', 'lex'),
+  removeCommand('zremrangebyrank', 'Removes the members in a range of ranks.', 'rank'),
+  removeCommand('zremrangebyscore', 'Removes the members in a score range.', 'score'),
+  removeCommand('zremrangebylex', 'Removes the members in a lexicographical range.', 'lex'),
   {
-    ...one,
+    ...oneKey,
     name: 'zpopmin',
     arity: -2,
     flags: ['write', 'fast'],
@@ -125,7 +134,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => pop(call, 'min'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'zpopmax',
     arity: -2,
     flags: ['write', 'fast'],
@@ -147,9 +156,9 @@ export const sortedSetCommands: readonly RespCommand[] = [
   },
 ];
 
-function ranges(name: string, summary: string, command: RangeCommand): RespCommand {
+function rangeCommand(name: string, summary: string, command: RangeCommand): RespCommand {
   return {
-    ...one,
+    ...oneKey,
     name,
     arity: -4,
     flags: ['readonly'],
@@ -164,9 +173,9 @@ function ranges(name: string, summary: string, command: RangeCommand): RespComma
   };
 }
 
-function counts(name: string, summary: string, by: By): RespCommand {
+function countCommand(name: string, summary: string, by: RangeKind): RespCommand {
   return {
-    ...one,
+    ...oneKey,
     name,
     arity: 4,
     flags: ['readonly', 'fast'],
@@ -178,9 +187,9 @@ function counts(name: string, summary: string, by: By): RespCommand {
   };
 }
 
-function removes(name: string, summary: string, by: By): RespCommand {
+function removeCommand(name: string, summary: string, by: RangeKind): RespCommand {
   return {
-    ...one,
+    ...oneKey,
     name,
     arity: 4,
     flags: ['write'],
@@ -202,7 +211,7 @@ function pop(call: Call, side: 'min' | 'max'): string | null {
   const count = number === undefined ? 1 : toNatural(number);
   if (typeof count === 'string') return count;
   const shape = number === undefined ? FLAT_SCORES : PAIRED_SCORES;
-  return submit(call, { op: 'zpop', keys: [key], side, count }, inShape(call, shape));
+  return submit(call, { op: 'zpop', keys: [key], side, count }, shapeRenderer(call, shape));
 }
 
 /** Renders the key and an array of the popped members with their scores. */

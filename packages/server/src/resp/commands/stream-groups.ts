@@ -4,7 +4,7 @@ import { type Arguments, parsing, reject, toCount, toInteger } from '../argument
 import { parseId, toEnd, toId, toIdOrExtreme, toStart } from '../arguments/stream-ids.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
-import { inShape, submit } from '../execution/writes.ts';
+import { shapeRenderer, submit } from '../execution/writes.ts';
 import { array, simple } from '../protocol/reply.ts';
 import { NESTED } from '../protocol/shapes.ts';
 import { streams } from './streams.ts';
@@ -39,12 +39,12 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   createconsumer: {
     arity: 5,
     usage: '<key> <group> <consumer>',
-    run: (call, args) => submit(call, { op: 'xconsumeradd', ...consumerOf(args) }),
+    run: (call, args) => submit(call, { op: 'xconsumeradd', ...parseConsumer(args) }),
   },
   delconsumer: {
     arity: 5,
     usage: '<key> <group> <consumer>',
-    run: (call, args) => submit(call, { op: 'xconsumerdel', ...consumerOf(args) }),
+    run: (call, args) => submit(call, { op: 'xconsumerdel', ...parseConsumer(args) }),
   },
 };
 
@@ -153,7 +153,7 @@ function rejectOptions(call: Call): never {
   );
 }
 
-function consumerOf(args: Arguments): {
+function parseConsumer(args: Arguments): {
   readonly key: string;
   readonly group: string;
   readonly consumer: string;
@@ -203,7 +203,7 @@ function pending(call: Call, args: Arguments): string | null {
 
 /** `XCLAIM key group consumer min-idle-time id … [IDLE ms] [TIME ms] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]` */
 function claim(call: Call, args: Arguments): string | null {
-  const names = consumerOf(args);
+  const names = parseConsumer(args);
   const minIdleMs = args.integer('ERR Invalid min-idle-time argument for XCLAIM');
   const ids: StreamId[] = [];
   while (parseId(args.peek() ?? '') !== null) ids.push(toId(args.next()));
@@ -230,12 +230,12 @@ function claim(call: Call, args: Arguments): string | null {
     deliveries: retries < 0 ? null : retries,
     lastId,
   };
-  return submit(call, { op: 'xclaim', ...names, ...options }, inShape(call, NESTED));
+  return submit(call, { op: 'xclaim', ...names, ...options }, shapeRenderer(call, NESTED));
 }
 
 /** `XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]` */
 function autoClaim(call: Call, args: Arguments): string | null {
-  const names = consumerOf(args);
+  const names = parseConsumer(args);
   const minIdleMs = args.integer('ERR Invalid min-idle-time argument for XAUTOCLAIM');
   const from = toStart(args.next());
   const invalidCount = 'ERR COUNT must be > 0';
@@ -249,6 +249,6 @@ function autoClaim(call: Call, args: Arguments): string | null {
   return submit(
     call,
     { op: 'xautoclaim', ...names, minIdleMs, idsOnly, from, count: toCount(count) },
-    inShape(call, NESTED),
+    shapeRenderer(call, NESTED),
   );
 }

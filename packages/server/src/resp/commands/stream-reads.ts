@@ -2,9 +2,9 @@ import type { KvMachine, StreamId } from '@smalti/keyspace';
 import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
 import { toId } from '../arguments/stream-ids.ts';
 import type { Call, RespCommand } from '../context/command.ts';
-import { type BlockingPop, MAX_TIMER_MS, take } from '../execution/blocking-pop.ts';
+import { type BlockingPop, MAX_TIMER_MS, popOrBlock } from '../execution/blocking-pop.ts';
 import { askList, listReply, readMachine } from '../execution/reads.ts';
-import { inShape } from '../execution/writes.ts';
+import { shapeRenderer } from '../execution/writes.ts';
 import { failure, nullArray, type Reply } from '../protocol/reply.ts';
 import { NESTED } from '../protocol/shapes.ts';
 import { streams } from './streams.ts';
@@ -41,7 +41,7 @@ export const streamReadCommands: readonly RespCommand[] = [
     differs: 'Delivers at most 20,000 entries a call, and fewer when memory is short.',
     run: parsing((call, args) => {
       const read = parseRead(args, true);
-      return take(call, delivery(call, read), read.timeoutMs);
+      return popOrBlock(call, groupReadPop(call, read), read.timeoutMs);
     }),
   },
 ];
@@ -162,11 +162,11 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
   return refusal;
 }
 
-function delivery(call: Call, { streams, group, consumer, count, noAck }: Read): BlockingPop {
+function groupReadPop(call: Call, { streams, group, consumer, count, noAck }: Read): BlockingPop {
   const { db } = call.connection;
   return {
     command: { op: 'xreadgroup', group, consumer, streams, count, noAck },
-    render: inShape(call, NESTED),
+    render: shapeRenderer(call, NESTED),
     nothing: nullArray,
     // An entry that was delivered to a disconnected client stays pending, as in Redis.
     putBack: () => null,

@@ -1,6 +1,6 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
-import { expiringBy, NOT_AN_INTEGER, parseLifetime, type Unit } from '../arguments/integers.ts';
+import { expiryRenderer, NOT_AN_INTEGER, parseLifetime, type Unit } from '../arguments/integers.ts';
 import { decimalIncrement } from '../arguments/scores.ts';
 import { ExpiryOptions, parseSetOptions } from '../arguments/set-options.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
@@ -9,14 +9,14 @@ import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 
-const one = { keys: [1, 1, 1], group: 'string' } as const;
-const MIN = -(2n ** 63n);
+const oneKey = { keys: [1, 1, 1], group: 'string' } as const;
+const MIN_INT64 = -(2n ** 63n);
 const MAX_OFFSET = 2 ** 32 - 1;
 
 /** Commands that read and change strings. */
 export const stringCommands: readonly RespCommand[] = [
   {
-    ...one,
+    ...oneKey,
     name: 'get',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -24,7 +24,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'get', key: word(call, 1) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'set',
     arity: -3,
     flags: ['write', 'denyoom'],
@@ -32,7 +32,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: set,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'setnx',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -44,23 +44,23 @@ export const stringCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'setex',
     arity: 4,
     flags: ['write', 'denyoom'],
     summary: 'Sets the value of a key, and its time to live in seconds.',
-    run: (call) => setFor(call, 'seconds'),
+    run: (call) => setWithTtl(call, 'seconds'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'psetex',
     arity: 4,
     flags: ['write', 'denyoom'],
     summary: 'Sets the value of a key, and its time to live in milliseconds.',
-    run: (call) => setFor(call, 'milliseconds'),
+    run: (call) => setWithTtl(call, 'milliseconds'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'getdel',
     arity: 2,
     flags: ['write', 'fast'],
@@ -69,7 +69,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'getdel', key: word(call, 1) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'getex',
     arity: -2,
     flags: ['write', 'fast'],
@@ -106,7 +106,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => setAll(call, 'msetnx'),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'incr',
     arity: 2,
     flags: ['write', 'denyoom', 'fast'],
@@ -114,7 +114,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => add(call, 1),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'decr',
     arity: 2,
     flags: ['write', 'denyoom', 'fast'],
@@ -122,7 +122,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => add(call, -1),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'incrby',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -133,7 +133,7 @@ export const stringCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'decrby',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -142,11 +142,11 @@ export const stringCommands: readonly RespCommand[] = [
       const delta = parseInteger(word(call, 2));
       if (delta === null) return NOT_AN_INTEGER;
       // Negating the smallest 64-bit integer overflows.
-      return delta === MIN ? failure('ERR decrement would overflow') : add(call, -delta);
+      return delta === MIN_INT64 ? failure('ERR decrement would overflow') : add(call, -delta);
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'incrbyfloat',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -158,7 +158,7 @@ export const stringCommands: readonly RespCommand[] = [
       submit(call, { op: 'incrbyfloat', key: word(call, 1), delta: decimalIncrement(word(call, 2)) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'getset',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -169,7 +169,7 @@ export const stringCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...one,
+    ...oneKey,
     name: 'getrange',
     arity: 4,
     flags: ['readonly'],
@@ -178,7 +178,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: getRange,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'substr',
     arity: 4,
     flags: ['readonly'],
@@ -187,7 +187,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: getRange,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'setrange',
     arity: 4,
     flags: ['write', 'denyoom'],
@@ -197,7 +197,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: setRange,
   },
   {
-    ...one,
+    ...oneKey,
     name: 'append',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -206,7 +206,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'append', key: word(call, 1), value: word(call, 2) }),
   },
   {
-    ...one,
+    ...oneKey,
     name: 'strlen',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -215,7 +215,7 @@ export const stringCommands: readonly RespCommand[] = [
   },
 ];
 
-const setReply = expiringBy('set');
+const setReply = expiryRenderer('set');
 
 function set(call: Call): string | null {
   const options = parseSetOptions(call.words);
@@ -253,11 +253,11 @@ function getAndExpire(call: Call): string | null {
     });
   }
   if (expiry.at === null && expiry.expiry === 'keep') return ask(call, { op: 'get', key });
-  return submit(call, { op: 'getex', key, ...expiry }, expiringBy('getex'));
+  return submit(call, { op: 'getex', key, ...expiry }, expiryRenderer('getex'));
 }
 
 /** `SETEX` and `PSETEX`: `key time value`. */
-function setFor(call: Call, unit: Unit): string | null {
+function setWithTtl(call: Call, unit: Unit): string | null {
   const name = word(call, 0).toLowerCase();
   const expiry = parseLifetime(word(call, 2), unit, name);
   if (typeof expiry === 'string') return expiry;
@@ -269,7 +269,7 @@ function setFor(call: Call, unit: Unit): string | null {
     expiry,
     get: false,
   } as const;
-  return submit(call, command, expiringBy(name));
+  return submit(call, command, expiryRenderer(name));
 }
 
 function getRange(call: Call): string | null {

@@ -90,19 +90,19 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
 export function queue(call: Call, command: RespCommand): string {
   const { transaction, server } = call.connection;
   const refusal = refuseQueueing(call, command);
-  if (refusal !== null) return spoil(call, command.name, refusal);
+  if (refusal !== null) return abortTransaction(call, command.name, refusal);
   if (!transaction.add(command.name, call.words))
     return failure(
       `ERR the transaction exceeds ${server.maxTransactionBytes} bytes, a limit that follows from maxCommandBytes: split it`,
     );
   if (transaction.held <= server.maxClientBytes * CLIENT_MEMORY_SHARE) return QUEUED;
   const problem = `ERR the transaction needs most of maxClientBytes (${server.maxClientBytes}): split it`;
-  return spoil(call, command.name, failure(problem));
+  return abortTransaction(call, command.name, failure(problem));
 }
 
 /** Aborts the open transaction because of an invalid command, and returns that command's reply. */
-export function spoil({ connection }: Call, name: string, problem: string): string {
-  connection.transaction.spoil();
+export function abortTransaction({ connection }: Call, name: string, problem: string): string {
+  connection.transaction.abort();
   if (name !== 'exec') return problem;
   connection.endTransaction();
   return problem.replace(/^-ERR /, '-EXECABORT Transaction discarded because of: ');
@@ -126,7 +126,7 @@ function watch(call: Call): string | null {
 function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | null {
   const { connection } = call;
   const { transaction } = connection;
-  const { open, spoiled, bytes, commands } = transaction;
+  const { open, isAborted: spoiled, bytes, commands } = transaction;
   if (!open) return failure('ERR EXEC without MULTI');
   const watched = spoiled ? null : transaction.takeWatch();
   connection.endTransaction();

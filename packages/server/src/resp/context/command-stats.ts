@@ -25,7 +25,7 @@ export class CommandStats {
   #previous = 0;
 
   /** Records a call that ran for `ms` and was answered at `now`. */
-  called(name: string, ms: number, failed: boolean, now: number): void {
+  recordCall(name: string, ms: number, failed: boolean, now: number): void {
     const counts = this.#countsOf(name);
     counts.calls++;
     counts.ms += ms;
@@ -39,7 +39,7 @@ export class CommandStats {
   }
 
   /** Records an encoded error reply. */
-  errorReplied(reply: string): void {
+  recordError(reply: string): void {
     this.errorReplies++;
     const code = /^-(\w{1,32})\s/.exec(reply)?.[1] ?? 'ERR';
     const count = this.errors.get(code);

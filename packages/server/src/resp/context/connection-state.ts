@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { KvCommand } from '@smalti/keyspace';
 import type { Access, Gateway, KvHandle, KvService, TopicBroker } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';
-import type { Answered } from '../batching/batch.ts';
+import type { OnResult } from '../batching/batch.ts';
 import { ConnectionBatcher } from '../batching/connection-batcher.ts';
 import type { WriteBatcher } from '../batching/write-batcher.ts';
 import type { Protocol } from '../protocol/reply.ts';
@@ -121,7 +121,7 @@ export class ConnectionState {
   }
 
   /** Sends a command without batching, if this node's Raft group is open. */
-  submit(command: KvCommand, answered: Answered, number?: CommandOptions): void {
+  submit(command: KvCommand, answered: OnResult, number?: CommandOptions): void {
     const { handle } = this;
     const settled = this.weakReads.write();
     handle?.submit(

@@ -1,7 +1,7 @@
 import type { Logger } from '@smalti/core';
 
 /** The minimum interval between warnings, so that an attacker cannot flood the log. */
-const QUIET_MS = 60_000;
+const WARNING_INTERVAL_MS = 60_000;
 
 /** Logs a warning about HTTP requests on the Redis port, at most once a minute. */
 export class HttpWarning {
@@ -16,7 +16,7 @@ export class HttpWarning {
   report(client: string): void {
     const now = performance.now();
     if (now < this.#quietUntil) return;
-    this.#quietUntil = now + QUIET_MS;
+    this.#quietUntil = now + WARNING_INTERVAL_MS;
     this.#logger.warn(
       'closed a connection that sent an HTTP request to the Redis port: a web page may be trying to send commands to this node',
       { client },

@@ -32,7 +32,7 @@ export class Transaction {
   #bytes = 0;
   #words = 0;
   #open = false;
-  #spoiled = false;
+  #isAborted = false;
 
   constructor(limits: TransactionLimits) {
     this.#limits = limits;
@@ -49,8 +49,8 @@ export class Transaction {
   }
 
   /** True if a command was refused since `MULTI`, so that `EXEC` will abort. */
-  get spoiled(): boolean {
-    return this.#spoiled;
+  get isAborted(): boolean {
+    return this.#isAborted;
   }
 
   /** An upper bound on the size of the log entry. */
@@ -109,18 +109,18 @@ export class Transaction {
    */
   add(name: string, words: readonly string[]): boolean {
     // A transaction that is already marked as failed never runs, and queueing its commands would use unbounded memory.
-    if (this.#spoiled) return true;
+    if (this.#isAborted) return true;
     for (const word of words) this.#bytes += WORD_BYTES + word.length;
     this.#words += words.length + COMMAND_WORDS;
-    if (this.#bytes > this.#limits.maxTransactionBytes) this.spoil();
+    if (this.#bytes > this.#limits.maxTransactionBytes) this.abort();
     // The parser's array has spare capacity, which would more than double the memory of a short command.
     else this.#queue.push({ name, words: words.slice() });
-    return !this.#spoiled;
+    return !this.#isAborted;
   }
 
   /** Makes `EXEC` abort, and frees what the transaction holds. */
-  spoil(): void {
-    this.#spoiled = true;
+  abort(): void {
+    this.#isAborted = true;
     this.#queue = [];
     this.takeWatch()?.release();
     [this.#bytes, this.#words] = [0, 0];

@@ -73,7 +73,7 @@ export class WaitQueues {
     this.#deps = deps;
     this.#remote = remote;
     remote.onChange = () => {
-      for (const queue of this.#yielding.keys()) this.#touch(queue);
+      for (const queue of this.#yielding.keys()) this.#markChanged(queue);
     };
   }
 
@@ -100,7 +100,7 @@ export class WaitQueues {
   join(wants: readonly Want[], wake: () => void): Position {
     const counts = new Map<Queue, number>();
     for (const want of wants) {
-      const queue = this.#queueOf(want);
+      const queue = this.#getOrCreateQueue(want);
       counts.set(queue, want.count + (counts.get(queue) ?? 0));
     }
     const number = ++this.#arrivals;
@@ -122,10 +122,12 @@ export class WaitQueues {
     position.isIdle = true;
     position.source = null;
     for (const queue of position.counts.keys()) {
-      queue.unfollow ??= this.#deps.machine.changesAt(queue.db).follow(queue.key, () => this.#touch(queue));
+      queue.unfollow ??= this.#deps.machine
+        .changesAt(queue.db)
+        .follow(queue.key, () => this.#markChanged(queue));
       if (isImpatient) queue.impatient.add(position);
       else queue.impatient.delete(position);
-      this.#touch(queue);
+      this.#markChanged(queue);
     }
     if (isImpatient || position.timer !== undefined) return;
     const since = this.#deps.group?.time ?? 0;
@@ -140,7 +142,7 @@ export class WaitQueues {
     // A stream read takes from all its keys.
     position.source =
       queues.find((queue) => queue.type !== 'stream' && this.#hasTurn(queue, position)) ?? null;
-    if (position.source !== null) for (const queue of queues) this.#touch(queue);
+    if (position.source !== null) for (const queue of queues) this.#markChanged(queue);
   }
 
   leave(position: Position): void {
@@ -150,7 +152,7 @@ export class WaitQueues {
       if (!queue.positions.delete(position)) return;
       queue.impatient.delete(position);
       if (queue.announced.delete(position)) this.#updateAnnouncement(queue, -count);
-      if (queue.positions.size > 0) this.#touch(queue);
+      if (queue.positions.size > 0) this.#markChanged(queue);
       else this.#remove(queue);
     }
   }
@@ -170,7 +172,7 @@ export class WaitQueues {
     return keys;
   }
 
-  #queueOf(want: Want): Queue {
+  #getOrCreateQueue(want: Want): Queue {
     const name = nameOf(want);
     const { db, key, type, group } = want;
     const queue = this.#queues.get(name) ?? {
@@ -205,11 +207,11 @@ export class WaitQueues {
   }
 
   #hasTurn(queue: Queue, position: Position, items = this.#itemsAt(queue) ?? 0): boolean {
-    return items > 0 && this.#suffices(items - this.#localDemand(queue, position), queue, position);
+    return items > 0 && this.#hasEnoughItems(items - this.#localDemand(queue, position), queue, position);
   }
 
   /** Returns true if a client may take from the items that this node's earlier clients leave. */
-  #suffices(items: number, queue: Queue, position: Position): boolean {
+  #hasEnoughItems(items: number, queue: Queue, position: Position): boolean {
     const remote = this.#remote.demandBefore(queue.name, position.since);
     return items >= (remote === 0 ? 1 : remote + (position.counts.get(queue) ?? 0));
   }
@@ -226,7 +228,7 @@ export class WaitQueues {
     return demand;
   }
 
-  #touch(queue: Queue): void {
+  #markChanged(queue: Queue): void {
     // No client has ever been idle in a queue that is not followed.
     if (queue.unfollow === null) return;
     this.#changed.add(queue);
@@ -253,7 +255,7 @@ export class WaitQueues {
     let [items, takers, isYielding] = [this.#itemsAt(queue) ?? 0, 0, false];
     for (const position of queue.positions) {
       if (items <= 0 || ++takers > MAX_PARALLEL_TAKERS) break;
-      if (position.isIdle && this.#suffices(items, queue, position)) due.push(position);
+      if (position.isIdle && this.#hasEnoughItems(items, queue, position)) due.push(position);
       else isYielding ||= position.isIdle;
       items -= demandOf(position, queue);
     }
@@ -269,7 +271,7 @@ export class WaitQueues {
     const end = (): void => {
       this.#yielding.delete(queue);
       this.#remote.ignore(queue.name);
-      this.#touch(queue);
+      this.#markChanged(queue);
     };
     this.#yielding.set(queue, setTimeout(end, MAX_YIELD_MS));
   }

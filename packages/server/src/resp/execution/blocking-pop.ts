@@ -2,10 +2,10 @@ import type { KvCommand, KvResult } from '@smalti/keyspace';
 import type { Call, Render, StopReason } from '../context/command.ts';
 import type { Position, WaitQueues } from '../context/wait-queues.ts';
 import { nullArray, type Protocol } from '../protocol/reply.ts';
-import { afterBarrier, afterMessages, answeredBy } from './ordering.ts';
+import { afterBarrier, afterMessages, withErrorReply } from './ordering.ts';
 import { isEmptyResult, readsPending, restrict, wantsOf } from './pop-demand.ts';
 import { type Popped, poppedBy, putBack, type Refill, withExpiries } from './undo-pop.ts';
-import { DISCARDED, inSelected, LOADING, send, submit } from './writes.ts';
+import { DISCARDED, inSelectedDb, LOADING, send, submit } from './writes.ts';
 
 /** A blocking command that pops from one of several keys. */
 export interface BlockingPop {
@@ -34,7 +34,7 @@ export const MAX_TIMER_MS = 2 ** 31 - 1;
  * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. The command does not block if `timeoutMs` is null,
  * if it is inside a transaction, if it has a sequence number in a client session, or if it reads pending entries.
  */
-export function take(call: Call, taking: BlockingPop, timeoutMs: number | null): string | null {
+export function popOrBlock(call: Call, taking: BlockingPop, timeoutMs: number | null): string | null {
   const { command } = taking;
   if (timeoutMs !== null && call.collect === undefined && call.number === undefined && !readsPending(command))
     return call.connection.isServed ? new Waiter(call, taking).start(timeoutMs) : LOADING;
@@ -46,7 +46,7 @@ export function take(call: Call, taking: BlockingPop, timeoutMs: number | null):
 /** A client in a blocking command. It keeps its position in the wait queues from its arrival until its reply. */
 class Waiter {
   readonly #call: Call;
-  readonly #taking: BlockingPop;
+  readonly #pop: BlockingPop;
   readonly #command: KvCommand;
   readonly #queues: WaitQueues;
   readonly #position: Position;
@@ -62,9 +62,9 @@ class Waiter {
 
   constructor(call: Call, taking: BlockingPop) {
     this.#call = call;
-    this.#taking = taking;
+    this.#pop = taking;
     this.#receivedAt = call.connection.link.receivedAt;
-    this.#command = inSelected(call, taking.command);
+    this.#command = inSelectedDb(call, taking.command);
     this.#queues = call.connection.server.waitQueues;
     const wants = wantsOf(this.#command);
     this.#isContended = this.#queues.isContended(wants);
@@ -80,7 +80,7 @@ class Waiter {
   }
 
   #begin(): void {
-    if (this.#call.connection.hasEnded) this.#finish(this.#nothing);
+    if (this.#call.connection.hasEnded) this.#finish(this.#emptyReply);
     else if (!this.#isContended) this.#send(this.#command);
     else {
       afterBarrier(this.#call.connection, (error) => {
@@ -100,7 +100,7 @@ class Waiter {
 
   #send(command: KvCommand): void {
     this.#queues.take(this.#position);
-    const call = answeredBy(this.#call, (error) => this.#finish(error));
+    const call = withErrorReply(this.#call, (error) => this.#finish(error));
     const refusal = send(call, withExpiries(command), (answer, plain) => {
       const popped = poppedBy(command, answer);
       const { result } = popped;
@@ -114,25 +114,25 @@ class Waiter {
 
   #deliver(popped: Popped, plain: (result: KvResult) => string): void {
     const { connection } = this.#call;
-    const refill = this.#goneAt === Number.POSITIVE_INFINITY ? null : this.#taking.putBack(popped.result);
+    const refill = this.#goneAt === Number.POSITIVE_INFINITY ? null : this.#pop.putBack(popped.result);
     // A client that seems gone may still read, so it must learn of a change that cannot be undone.
     if (refill !== null) {
       // A later request may select another database.
-      const command = inSelected(this.#call, refill);
+      const command = inSelectedDb(this.#call, refill);
       const undo = (): void => putBack(connection, command, popped);
       if (performance.now() >= this.#goneAt) {
         undo();
-        this.#finish(this.#nothing);
+        this.#finish(this.#emptyReply);
         return;
       }
       connection.link.unlessReading(undo);
     }
-    this.#finish(this.#taking.render(popped.result, plain) ?? '');
+    this.#finish(this.#pop.render(popped.result, plain) ?? '');
   }
 
   #block(): void {
     this.#isBlocked = true;
-    if (this.#isOver) this.#finish(this.#nothing);
+    if (this.#isOver) this.#finish(this.#emptyReply);
     else this.#queues.wait(this.#position, false);
   }
 
@@ -140,7 +140,7 @@ class Waiter {
   #fail(text: string): void {
     if (!this.#isBlocked) this.#finish(text);
     else if (this.#queues.examine(this.#position).free.size === 0) this.#block();
-    else this.#finish(this.#taking.explain?.(text) ?? text);
+    else this.#finish(this.#pop.explain?.(text) ?? text);
   }
 
   /** Ends the wait after a timeout or a disconnect. The client still gets its first attempt, and the result of a pop in flight. */
@@ -150,7 +150,7 @@ class Waiter {
     if (reason === 'gone' || (reason === 'inputEnded' && this.#isBlocked)) this.#goneAt = 0;
     else if (reason === 'inputEnded')
       this.#goneAt = Math.min(this.#goneAt, this.#receivedAt + MAX_HALF_CLOSED_MS);
-    if (this.#isBlocked && this.#position.isIdle) this.#finish(this.#nothing);
+    if (this.#isBlocked && this.#position.isIdle) this.#finish(this.#emptyReply);
   }
 
   #finish(text: string): void {
@@ -159,7 +159,7 @@ class Waiter {
     this.#call.reply(text);
   }
 
-  get #nothing(): string {
+  get #emptyReply(): string {
     return nullArray(this.#call.connection.protocol);
   }
 }

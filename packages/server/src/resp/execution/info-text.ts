@@ -34,14 +34,14 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     const { used, limit } = service.memory?.use ?? { used: allocated, limit: 0 };
     const scripts = service.machine.scriptCache;
     return {
-      ...inBytes('used_memory', used),
-      ...inBytes('used_memory_rss', rss),
-      ...inBytes('used_memory_peak', Math.max(used, process.resourceUsage().maxRSS * 1_024)),
+      ...sizeFields('used_memory', used),
+      ...sizeFields('used_memory_rss', rss),
+      ...sizeFields('used_memory_peak', Math.max(used, process.resourceUsage().maxRSS * 1_024)),
       used_memory_dataset: Math.round(service.machine.memory),
-      ...inBytes('total_system_memory', totalmem()),
-      ...inBytes('used_memory_scripts', scripts.bytes),
+      ...sizeFields('total_system_memory', totalmem()),
+      ...sizeFields('used_memory_scripts', scripts.bytes),
       number_of_cached_scripts: scripts.count,
-      ...inBytes('maxmemory', limit),
+      ...sizeFields('maxmemory', limit),
       maxmemory_policy: 'noeviction',
       mem_fragmentation_ratio: (rss / Math.max(1, used)).toFixed(2),
     };
@@ -127,7 +127,7 @@ export function infoText(connection: ConnectionState, names: readonly string[]):
 }
 
 /** Returns an `INFO` field with a size in bytes, and the matching `_human` field. */
-function inBytes(name: string, bytes: number): Record<string, string | number> {
+function sizeFields(name: string, bytes: number): Record<string, string | number> {
   const power = Math.min(5, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   const human = power === 0 ? `${bytes}B` : `${(bytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`;
   return { [name]: bytes, [`${name}_human`]: human };

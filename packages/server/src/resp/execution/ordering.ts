@@ -110,7 +110,7 @@ function takeInTurn(request: Request, resume: () => void): void {
       finish(null);
     } else if (keys.size > 0 || readsPending(command)) {
       waitQueues.take(position);
-      const refusal = send(answeredBy(call, finish), restrict(command, keys), settle);
+      const refusal = send(withErrorReply(call, finish), restrict(command, keys), settle);
       if (refusal !== null) finish(refusal);
     } else finish(render(emptyResultOf(command), plain));
   };
@@ -121,6 +121,6 @@ function takeInTurn(request: Request, resume: () => void): void {
 }
 
 /** Returns a call on the same connection whose error replies go to `reply`. */
-export function answeredBy({ words, connection }: Call, reply: (text: string) => void): Call {
+export function withErrorReply({ words, connection }: Call, reply: (text: string) => void): Call {
   return { words, connection, weigh() {}, hold() {}, hangUp() {}, reply };
 }

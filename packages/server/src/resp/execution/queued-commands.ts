@@ -7,7 +7,7 @@ import { failure, isFailure, sharingArray } from '../protocol/reply.ts';
 import { endsWhenRefused, refuseVersion } from './refusals.ts';
 import { readOnLeader, SCRIPTS_SINCE } from './script-calls.ts';
 import { isUnsupportedSubcommand } from './unsupported.ts';
-import { rendererOf } from './writes.ts';
+import { defaultRenderer } from './writes.ts';
 
 /** The errors of a subcommand that Redis reports when it is queued. */
 const INVALID_SUBCOMMAND = /^-ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/;
@@ -156,7 +156,7 @@ class StepCall implements Call, Answer {
       result !== undefined && this.#render !== null,
       'a transaction must have a result for each step',
     );
-    return this.#render(result, rendererOf(this)) ?? '';
+    return this.#render(result, defaultRenderer(this)) ?? '';
   }
 
   // These methods can be no-ops, because `EXEC` sends all replies together.

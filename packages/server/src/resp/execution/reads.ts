@@ -11,22 +11,22 @@ import { errorReply } from '../protocol/error-reply.ts';
 import type { Protocol, Reply, StreamedReply } from '../protocol/reply.ts';
 import { ARRAY, itemsOf, NO_HEAD, nameOrNil, type Shape } from '../protocol/shapes.ts';
 import { withinTurn } from './time-slices.ts';
-import { inSelected, inShape, LOADING, rendererOf } from './writes.ts';
+import { defaultRenderer, inSelectedDb, LOADING, shapeRenderer } from './writes.ts';
 
 /** The size of the pieces of a streamed reply. A longer value is cut into pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
 
 /** Answers a query whose cost is bounded. `render` is called while the state machine is still at the log position of the result. */
 export function ask(call: Call, given: KvQuery, render?: Render): null | string {
-  const query = inSelected(call, given);
+  const query = inSelectedDb(call, given);
   if (call.collect !== undefined && query.op !== 'scan') {
     call.collect(query, render ?? ((result, plain) => plain(result)));
     return null;
   }
   return runQuery(call, query, (result) => {
-    if (render !== undefined) return render(result, rendererOf(call));
+    if (render !== undefined) return render(result, defaultRenderer(call));
     if (result.kind !== 'value' || (result.value?.length ?? 0) <= PIECE_BYTES)
-      return rendererOf(call)(result);
+      return defaultRenderer(call)(result);
     return { pieces: bulkPieces(result.value ?? ''), memory: 0, release: () => {} };
   });
 }
@@ -37,9 +37,9 @@ export function askList(
   given: Exclude<KvQuery, { op: 'scan' }>,
   shape: Shape = ARRAY,
 ): null | string {
-  const query = inSelected(call, given);
+  const query = inSelectedDb(call, given);
   if (call.collect !== undefined) {
-    call.collect(query, inShape(call, shape));
+    call.collect(query, shapeRenderer(call, shape));
     return null;
   }
   const { protocol } = call.connection;
@@ -57,7 +57,7 @@ export function listReply(
   return withinTurn((overBudget) => {
     const found = machine.read(query, overBudget || call.backlogged);
     if (found.kind === 'stream') return streamedList(found, shape, protocol);
-    return inShape(call, shape, protocol)(found, rendererOf(call)) ?? '';
+    return shapeRenderer(call, shape, protocol)(found, defaultRenderer(call)) ?? '';
   });
 }
 

@@ -12,7 +12,7 @@ const ACTIVATION_MS = 5_000;
  * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine version is too old;
  * otherwise null.
  */
-export function refusalOf(
+export function findRefusal(
   { words, connection }: Call,
   { name, arity, flags, since }: RespCommand,
 ): string | null {
@@ -51,7 +51,7 @@ export function refuseVersion(
  * `HELLO` (there is one user, and replies stay in a format that the client can read), `SUBSCRIBE` and `MONITOR` (no data is
  * pushed then), `ASKING` (no node redirects a client) and `CLIENT TRACKING`.
  */
-const DECIDING: ReadonlySet<string> = new Set([
+const CLOSE_IF_REFUSED: ReadonlySet<string> = new Set([
   // Writes meant for another database would go to the currently selected database.
   'select',
   // Commands meant to be atomic would run one by one.
@@ -66,5 +66,5 @@ export function endsWhenRefused(words: readonly string[], inTransaction: boolean
   const name = words[0]?.toLowerCase() ?? '';
   // The transaction stays open, so later commands are still queued.
   if (inTransaction && (name === 'multi' || name === 'watch')) return false;
-  return DECIDING.has(name === 'client' ? `client ${words[1]?.toLowerCase()}` : name);
+  return CLOSE_IF_REFUSED.has(name === 'client' ? `client ${words[1]?.toLowerCase()}` : name);
 }

@@ -6,7 +6,7 @@ import { submit } from './writes.ts';
 /** The first state machine version that has scripts. */
 export const SCRIPTS_SINCE = 4;
 const CALL_SOURCE = 'return redis.pcall(unpack(ARGV))';
-const CALL_SHA = shaOf(CALL_SOURCE);
+const CALL_SHA = sha1Hex(CALL_SOURCE);
 
 /** Sends a read as a script that calls it. The leader computes the reply, so the replicas need neither the time nor the same result. */
 export function readOnLeader(call: Call): string | null {
@@ -34,7 +34,7 @@ export function sendScript(
   });
 }
 
-export function shaOf(source: string): string {
+export function sha1Hex(source: string): string {
   return createHash('sha1').update(source, 'latin1').digest('hex');
 }
 

@@ -1,6 +1,6 @@
 import { type KvCommand, type KvQuery, type KvResult, OUT_OF_MEMORY, TOO_MUCH_WORK } from '@smalti/keyspace';
 import type { Gateway, Refusal } from '@smalti/node/internal';
-import type { Answered } from '../batching/batch.ts';
+import type { OnResult } from '../batching/batch.ts';
 import { ALL_BYTES, type Call, type Render } from '../context/command.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../protocol/reply.ts';
@@ -12,7 +12,7 @@ export const LOADING = failure('LOADING this node is opening its log; try again 
 export const DISCARDED = 'EXECABORT Transaction discarded because of: ';
 
 /** Returns the operation with the connection's selected database added, unless the operation already names a database. */
-export function inSelected<Operation extends KvCommand | KvQuery>(
+export function inSelectedDb<Operation extends KvCommand | KvQuery>(
   { connection: { db } }: Pick<Call, 'connection'>,
   operation: Operation,
 ): Operation {
@@ -21,14 +21,14 @@ export function inSelected<Operation extends KvCommand | KvQuery>(
 
 /** Sends a command to the group. */
 export function submit(call: Call, given: KvCommand, render: Render = asItIs): null | string {
-  const command = inSelected(call, given);
+  const command = inSelectedDb(call, given);
   if (call.collect !== undefined && command.op !== 'transaction') {
     call.collect(command, render);
     return null;
   }
   if (!call.connection.isServed) return LOADING;
   if (!mustWait(call.connection, command)) return send(call, command, render);
-  return sendInTurn({ call, command, render, plain: rendererOf(call), send });
+  return sendInTurn({ call, command, render, plain: defaultRenderer(call), send });
 }
 
 /** Sends a command that names its database, without regard to blocked clients. The node's group must be open. */
@@ -46,7 +46,7 @@ export function send(call: Call, command: KvCommand, render: Render): null | str
   const publishing = mayPublish(command) ? writing : 0;
   connection.writingCommands += writing;
   connection.publishingCommands += publishing;
-  const answered: Answered = (error, result) => {
+  const answered: OnResult = (error, result) => {
     connection.writingCommands -= writing;
     connection.publishingCommands -= publishing;
     gateway.release(verdict);
@@ -54,9 +54,9 @@ export function send(call: Call, command: KvCommand, render: Render): null | str
     // `-OOM` promises that the command's sequence number is not used up, which is untrue once the command is in the log.
     if (numbered && result?.kind === 'error' && result.message === OUT_OF_MEMORY.message)
       answer(call, failure(`ERR ${result.message}`));
-    else answer(call, result === null ? errorReply(error, numbered) : render(result, rendererOf(call)));
+    else answer(call, result === null ? errorReply(error, numbered) : render(result, defaultRenderer(call)));
   };
-  if (numbered || !connection.batcher.take(verdict.command, call.words, answered))
+  if (numbered || !connection.batcher.tryAdd(verdict.command, call.words, answered))
     connection.submit(verdict.command, answered, call.number);
   return null;
 }
@@ -85,12 +85,12 @@ export const onlyValue: Render = (result, plain) => {
 };
 
 /** Returns the default renderer for the connection's protocol version. */
-export function rendererOf({ connection }: Call): (result: KvResult) => string {
+export function defaultRenderer({ connection }: Call): (result: KvResult) => string {
   return (result) => renderPlain(result, connection.protocol, connection.server.maxReplyBytes);
 }
 
 /** Returns a renderer that encodes a whole list in the given shape. */
-export function inShape({ connection }: Call, shape: Shape, protocol = connection.protocol): Render {
+export function shapeRenderer({ connection }: Call, shape: Shape, protocol = connection.protocol): Render {
   return (result, plain) => {
     if (result.kind !== 'values' && result.kind !== 'scored') return plain(result);
     return renderList(itemsOf(result), shape, protocol, connection.server.maxReplyBytes);

@@ -3,7 +3,7 @@ import { SmaltiError } from '@smalti/core';
 import { failure, toLatin1 } from './reply.ts';
 
 /** The errors for which a retry would fail again. */
-const FOR_GOOD: ReadonlySet<ErrorCode> = new Set([
+const PERMANENT_CODES: ReadonlySet<ErrorCode> = new Set([
   'BAD_OPTION',
   'COMMAND_TOO_LARGE',
   'ENCODING',
@@ -12,7 +12,7 @@ const FOR_GOOD: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** The errors that consume the client's sequence number. */
-const USED_UP: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED']);
+const SEQUENCE_USED_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED']);
 
 /**
  * Returns the reply for a failed command: `-TRYAGAIN CODE …` if it was not applied and can be retried, `-UNKNOWN CODE …` if it may
@@ -23,7 +23,8 @@ export function errorReply(error: unknown, numbered = false): string {
   if (!(error instanceof SmaltiError)) {
     return failure(toLatin1(`ERR ${error instanceof Error ? error.message : String(error)}`));
   }
-  const forGood = numbered && !USED_UP.has(error.code) ? 'NOEXEC' : 'ERR';
-  const word = error.outcome === 'unknown' ? 'UNKNOWN' : FOR_GOOD.has(error.code) ? forGood : 'TRYAGAIN';
+  const forGood = numbered && !SEQUENCE_USED_CODES.has(error.code) ? 'NOEXEC' : 'ERR';
+  const word =
+    error.outcome === 'unknown' ? 'UNKNOWN' : PERMANENT_CODES.has(error.code) ? forGood : 'TRYAGAIN';
   return failure(toLatin1(`${word} ${error.code} ${error.message}`));
 }

@@ -19,7 +19,7 @@ export function splitInline(line: string): string[] | null {
         at++;
         continue;
       }
-      const quoted = quote === '"' ? readDouble(line, at + 1) : readSingle(line, at + 1);
+      const quoted = quote === '"' ? readDoubleQuoted(line, at + 1) : readSingleQuoted(line, at + 1);
       if (quoted === null) return null;
       word += quoted.text;
       at = quoted.end;
@@ -35,7 +35,7 @@ interface Quoted {
   readonly end: number;
 }
 
-function readDouble(line: string, from: number): Quoted | null {
+function readDoubleQuoted(line: string, from: number): Quoted | null {
   let text = '';
   let at = from;
   while (at < line.length) {
@@ -59,7 +59,7 @@ function readDouble(line: string, from: number): Quoted | null {
   return null;
 }
 
-function readSingle(line: string, from: number): Quoted | null {
+function readSingleQuoted(line: string, from: number): Quoted | null {
   let text = '';
   let at = from;
   while (at < line.length) {

@@ -12,7 +12,7 @@ export interface RequestLimits {
 }
 
 /** The limits for an unauthenticated client. They and their error messages match Redis. */
-export const STRANGER_LIMITS: RequestLimits = Object.freeze({
+export const PRE_AUTH_LIMITS: RequestLimits = Object.freeze({
   maxBulkBytes: 16 * 1024,
   maxArguments: 10,
   maxRequestBytes: 64 * 1024,
@@ -34,8 +34,8 @@ const INITIAL_BYTES = 4 * 1024;
 const KEEP_BYTES = 64 * 1024;
 
 /** An oversized request is read and discarded up to this size, so that its connection can stay open. */
-const MAX_PASSED_BYTES = 1024 * 1024 * 1024;
-const MAX_PASSED_ARGUMENTS = 64 * 1024 * 1024;
+const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
+const MAX_DISCARDED_ARGUMENTS = 64 * 1024 * 1024;
 
 const CR = 13;
 const LF = 10;
@@ -58,11 +58,11 @@ export class RespParser {
   #buffer: Buffer = NO_BYTES;
   #at = 0;
   #end = 0;
-  #own = false;
+  #ownsBuffer = false;
   /** The position at which the search for a line end continues. */
-  #searched = 0;
+  #searchFrom = 0;
   /** The state of the array being parsed: the number of arguments still missing, the parsed arguments, and their bytes. */
-  #missing = 0;
+  #argumentsLeft = 0;
   #arguments: string[] = [];
   #argumentBytes = 0;
   /** The memory of the parsed arguments. */
@@ -70,9 +70,9 @@ export class RespParser {
   /** The length of the current bulk string, or -1 between two bulk strings. */
   #bulkBytes = -1;
   /** True while the rest of the array is being discarded. */
-  #passing = false;
+  #isDiscarding = false;
   /** The error message for the limit that the last returned request exceeded; null if it exceeded none. */
-  #beyond: string | null = null;
+  #limitError: string | null = null;
   /** Chunks that follow the buffer. Each is released once it is parsed, so a long backlog needs no large buffer. */
   readonly #backlog = new Fifo<Buffer>();
   #backlogBytes = 0;
@@ -92,8 +92,8 @@ export class RespParser {
   }
 
   /** True if no request is partly received. */
-  get between(): boolean {
-    return this.#missing === 0 && this.buffered === 0 && this.#backlogBytes === 0;
+  get isBetweenRequests(): boolean {
+    return this.#argumentsLeft === 0 && this.buffered === 0 && this.#backlogBytes === 0;
   }
 
   /**
@@ -101,7 +101,7 @@ export class RespParser {
    * oversized one. The rest is discarded as it arrives, and parsing continues with the next request.
    */
   get refusal(): string | null {
-    return this.#beyond;
+    return this.#limitError;
   }
 
   /**
@@ -121,11 +121,11 @@ export class RespParser {
       this.#buffer = chunk;
       this.#at = 0;
       this.#end = chunk.length;
-      this.#searched = 0;
-      this.#own = false;
+      this.#searchFrom = 0;
+      this.#ownsBuffer = false;
       return;
     }
-    this.#room(chunk.length);
+    this.#ensureCapacity(chunk.length);
     chunk.copy(this.#buffer, this.#end);
     this.#end += chunk.length;
   }
@@ -146,27 +146,27 @@ export class RespParser {
   }
 
   #nextInBuffer(): string[] | null {
-    this.#beyond = null;
+    this.#limitError = null;
     for (;;) {
-      if (this.#missing === 0) {
-        if (this.#at === this.#end) return this.#idle();
+      if (this.#argumentsLeft === 0) {
+        if (this.#at === this.#end) return this.#releaseBuffer();
         const inline = this.#buffer[this.#at] !== ASTERISK;
-        const request = inline ? this.#inline() : this.#header();
+        const request = inline ? this.#parseInline() : this.#parseHeader();
         if (request === null) return null;
         if (request.length > 0) return request;
       } else {
-        const request = this.#bulks();
+        const request = this.#parseBulks();
         if (request === null || request.length > 0) return request;
       }
     }
   }
 
   /** Parses an inline command. Returns an empty array for a blank line, or null if the line is incomplete. */
-  #inline(): string[] | null {
+  #parseInline(): string[] | null {
     // Reject TLS handshakes, so that their bytes cannot run as commands. A handshake can contain lines that an attacker chose, in a
     // session ticket from the attacker's server.
     if (this.#buffer[this.#at] === TLS_HANDSHAKE) throw new ProtocolError('this port does not use TLS');
-    const line = this.#line();
+    const line = this.#readLine();
     if (line === null) return null;
     const words = splitInline(line);
     if (words === null) throw new ProtocolError('unbalanced quotes in request');
@@ -174,15 +174,15 @@ export class RespParser {
   }
 
   /** Parses an array header. Returns an empty array to continue parsing, or null if the header is incomplete. */
-  #header(): string[] | null {
-    const count = this.#number('too big mbulk count string');
+  #parseHeader(): string[] | null {
+    const count = this.#parseNumber('too big mbulk count string');
     if (count === null) return null;
-    const most = this.limits === STRANGER_LIMITS ? this.limits.maxArguments : MAX_PASSED_ARGUMENTS;
-    if (Number.isNaN(count) || count > most) {
+    const maxArguments = this.limits === PRE_AUTH_LIMITS ? this.limits.maxArguments : MAX_DISCARDED_ARGUMENTS;
+    if (Number.isNaN(count) || count > maxArguments) {
       throw new ProtocolError(`${this.#refusal(count)} multibulk length`);
     }
     // Redis skips arrays with a zero or negative length.
-    this.#missing = Math.max(0, count);
+    this.#argumentsLeft = Math.max(0, count);
     this.#arguments = [];
     this.#argumentBytes = 0;
     this.#keptBytes = 0;
@@ -191,23 +191,23 @@ export class RespParser {
   }
 
   /** Parses the elements of an array. Returns an empty array if the elements are being discarded, or null if the array is incomplete. */
-  #bulks(): string[] | null {
-    while (this.#missing > 0) {
+  #parseBulks(): string[] | null {
+    while (this.#argumentsLeft > 0) {
       if (this.#bulkBytes < 0) {
-        if (this.#at === this.#end) return this.#idle();
+        if (this.#at === this.#end) return this.#releaseBuffer();
         const first = this.#buffer[this.#at] ?? 0;
         if (first !== DOLLAR) throw new ProtocolError(`expected '$', got '${printable(first)}'`);
-        const length = this.#number('too big bulk count string');
+        const length = this.#parseNumber('too big bulk count string');
         if (length === null) return null;
         this.#bulkBytes = this.#checkedBulk(length);
-        if (this.#beyond !== null) return this.#passOver();
+        if (this.#limitError !== null) return this.#discardRest();
       }
-      if (this.#passing) {
+      if (this.#isDiscarding) {
         const passed = Math.min(this.#bulkBytes, this.buffered);
         this.#bulkBytes -= passed;
         this.#at += passed;
-        this.#searched = this.#at;
-        if (this.#at === this.#end) return this.#idle();
+        this.#searchFrom = this.#at;
+        if (this.#at === this.#end) return this.#releaseBuffer();
       }
       const end = this.#at + this.#bulkBytes;
       if (end + 2 > this.#end) return null;
@@ -215,24 +215,24 @@ export class RespParser {
       if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF) {
         throw new ProtocolError('expected CRLF after a bulk string');
       }
-      if (!this.#passing) {
+      if (!this.#isDiscarding) {
         this.#arguments.push(this.#buffer.toString('latin1', this.#at, end));
         this.#keptBytes += WORD_OVERHEAD + this.#bulkBytes;
       }
       this.#at = end + 2;
-      this.#searched = this.#at;
+      this.#searchFrom = this.#at;
       this.#bulkBytes = -1;
-      this.#missing--;
+      this.#argumentsLeft--;
     }
-    this.#passing = false;
+    this.#isDiscarding = false;
     const request = this.#arguments;
     this.#arguments = [];
     return request;
   }
 
   /** Returns the arguments parsed so far, at least one, and starts discarding the rest. */
-  #passOver(): string[] {
-    this.#passing = true;
+  #discardRest(): string[] {
+    this.#isDiscarding = true;
     const request = this.#arguments.length === 0 ? [''] : this.#arguments;
     this.#arguments = [];
     return request;
@@ -240,7 +240,7 @@ export class RespParser {
 
   #checkedBulk(length: number): number {
     const { maxBulkBytes } = this.limits;
-    const isStranger = this.limits === STRANGER_LIMITS;
+    const isStranger = this.limits === PRE_AUTH_LIMITS;
     // The negated comparison also rejects NaN.
     if (!(length >= 0) || (length > maxBulkBytes && isStranger)) {
       throw new ProtocolError(`${this.#refusal(length)} bulk length`);
@@ -248,15 +248,15 @@ export class RespParser {
     this.#argumentBytes += length;
     const beyond = this.#beyondLimits(length);
     if (beyond === null) return length;
-    if (isStranger || this.#argumentBytes > MAX_PASSED_BYTES) throw new ProtocolError(beyond);
-    if (!this.#passing) this.#beyond = beyond;
+    if (isStranger || this.#argumentBytes > MAX_DISCARDED_BYTES) throw new ProtocolError(beyond);
+    if (!this.#isDiscarding) this.#limitError = beyond;
     return length;
   }
 
   #beyondLimits(length: number): string | null {
     const { maxArguments, maxBulkBytes, maxRequestBytes } = this.limits;
     const kept = this.#arguments.length;
-    if (kept > 0 && kept + this.#missing > maxArguments)
+    if (kept > 0 && kept + this.#argumentsLeft > maxArguments)
       return `a request of more than ${maxArguments} arguments`;
     if (length > maxBulkBytes) {
       return `an argument of ${length} bytes is longer than maxCommandBytes, ${maxBulkBytes}`;
@@ -265,7 +265,7 @@ export class RespParser {
   }
 
   /** Parses the number between the type byte and the line end. Returns NaN if it is invalid, or null if it is incomplete. */
-  #number(tooLong: string): number | null {
+  #parseNumber(tooLong: string): number | null {
     const buffer = this.#buffer;
     const start = this.#at + 1;
     const limit = Math.min(this.#end, start + MAX_NUMBER_BYTES);
@@ -276,54 +276,54 @@ export class RespParser {
       throw new ProtocolError(tooLong);
     }
     this.#at = at + 1;
-    this.#searched = this.#at;
+    this.#searchFrom = this.#at;
     return buffer[at - 1] === CR ? parseDigits(buffer, start, at - 1) : Number.NaN;
   }
 
   /** Returns the next line without its terminator, or null if it is incomplete. */
-  #line(): string | null {
-    const from = Math.max(this.#searched, this.#at);
+  #readLine(): string | null {
+    const from = Math.max(this.#searchFrom, this.#at);
     const found = this.#buffer.subarray(0, this.#end).indexOf(LF, from);
     const length = (found < 0 ? this.#end : found) - this.#at;
     if (length > MAX_LINE_BYTES) throw new ProtocolError('too big inline request');
     if (found < 0) {
-      this.#searched = this.#end;
+      this.#searchFrom = this.#end;
       return null;
     }
     const end = found > this.#at && this.#buffer[found - 1] === CR ? found - 1 : found;
     const line = this.#buffer.toString('latin1', this.#at, end);
     this.#at = found + 1;
-    this.#searched = this.#at;
+    this.#searchFrom = this.#at;
     return line;
   }
 
   /** Returns the word that Redis's error uses for an unacceptable length. */
   #refusal(length: number): string {
-    return this.limits === STRANGER_LIMITS && length > 0 ? 'unauthenticated' : 'invalid';
+    return this.limits === PRE_AUTH_LIMITS && length > 0 ? 'unauthenticated' : 'invalid';
   }
 
-  #idle(): null {
-    if (this.#buffer.length > KEEP_BYTES || !this.#own) {
+  #releaseBuffer(): null {
+    if (this.#buffer.length > KEEP_BYTES || !this.#ownsBuffer) {
       this.#buffer = NO_BYTES;
-      this.#own = false;
+      this.#ownsBuffer = false;
     }
     this.#at = 0;
     this.#end = 0;
-    this.#searched = 0;
+    this.#searchFrom = 0;
     return null;
   }
 
   /** Ensures capacity for `more` bytes, in a buffer that the parser owns and that grows by doubling. */
-  #room(more: number): void {
+  #ensureCapacity(more: number): void {
     const have = this.buffered;
-    if (this.#own && this.#end + more <= this.#buffer.length) return;
-    const fits = this.#own && have + more <= this.#buffer.length / 2;
+    if (this.#ownsBuffer && this.#end + more <= this.#buffer.length) return;
+    const fits = this.#ownsBuffer && have + more <= this.#buffer.length / 2;
     // Avoid Node's buffer pool: a connection keeps this buffer, and would pin the whole pool slab.
     const target = fits ? this.#buffer : Buffer.allocUnsafeSlow(Math.max(INITIAL_BYTES, 2 * (have + more)));
     this.#buffer.copy(target, 0, this.#at, this.#end);
     this.#buffer = target;
-    this.#own = true;
-    this.#searched = Math.max(0, this.#searched - this.#at);
+    this.#ownsBuffer = true;
+    this.#searchFrom = Math.max(0, this.#searchFrom - this.#at);
     this.#at = 0;
     this.#end = have;
   }

@@ -74,9 +74,9 @@ export const LOG_STORAGE: readonly Bug[] = [
       'torn-sectors-believed': {
         what: 'H42: Sectors are trusted without their checksums',
         file: 'packages/storage-wal/src/format/sector.ts',
-        find: '    return this.sum(sector) === this.#hasher.crc32(this.#bytes.subarray(at, at + CRC_AT), this.#salt);',
+        find: '    return this.checksum(sector) === this.#hasher.crc32(this.#bytes.subarray(at, at + CRC_AT), this.#salt);',
         replace:
-          '    return this.sum(sector) !== this.#hasher.crc32(this.#bytes.subarray(at, at), this.#salt);',
+          '    return this.checksum(sector) !== this.#hasher.crc32(this.#bytes.subarray(at, at), this.#salt);',
       },
     },
   ),

@@ -61,11 +61,11 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 const MIXED_TYPES = ['string', 'hash', 'list', 'set', 'zset'];
-/** The types whose calls are drawn on their own, and not mixed with others by default. */
+/** The types whose calls are generated on their own, and not mixed with others by default. */
 export const FURTHER_TYPES = Object.keys(TEMPLATES).filter((type) => !MIXED_TYPES.includes(type));
 
 /** Generates random calls from a seed. */
-export function drawnCalls(seed: number, count: number, types = MIXED_TYPES): readonly string[] {
+export function randomCalls(seed: number, count: number, types = MIXED_TYPES): readonly string[] {
   let state = seed;
   const draw = (choices: readonly string[]): string => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;

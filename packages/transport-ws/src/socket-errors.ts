@@ -45,7 +45,7 @@ function isRedisReply(error: Error & { readonly rawPacket?: unknown }): boolean 
 }
 
 /** Translates a socket error into the `code` and `detail` of a `Refusal`. */
-export function lossOf(error: Error, address: string): [code: Refusal['code'], detail: string] {
+export function describeSocketError(error: Error, address: string): [code: Refusal['code'], detail: string] {
   const { code: name = '' } = error as NodeJS.ErrnoException;
   const known = CODES[name];
   if (known) return [known[0], `${address}: ${known[1]}`];

@@ -1,7 +1,7 @@
 import { checked, oneOf } from '@smalti/node/internal';
 import type { Command } from 'commander';
 import { bashScript } from './bash.ts';
-import { SHELLS, shapeOf } from './command-shape.ts';
+import { describeCommand, SHELLS } from './command-shape.ts';
 import { fishScript } from './fish.ts';
 import { zshScript } from './zsh.ts';
 
@@ -11,6 +11,6 @@ const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
  * Returns the completion script for a shell.
  * @throws UsageError if the shell is not supported.
  */
-export function completionOf(program: Command, shell: string): string {
-  return SCRIPTS[checked('SHELL', shell, oneOf(SHELLS))](shapeOf(program));
+export function completionScript(program: Command, shell: string): string {
+  return SCRIPTS[checked('SHELL', shell, oneOf(SHELLS))](describeCommand(program));
 }

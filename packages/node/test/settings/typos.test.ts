@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { NodeServers } from '../../src/servers/node-servers.ts';
 import type { NodeService } from '../../src/service/node-service.ts';
 import { checkEnvironment, type Environment } from '../../src/settings/environment.ts';
-import { keysIn, readKeyFile } from '../../src/settings/key-file.ts';
+import { parseKeyOption, readKeyFile } from '../../src/settings/key-file.ts';
 import { nodeSettings } from '../../src/settings/node-settings.ts';
 
 const FLAGS = { id: 'n1', listen: '9001', http: '8001', data: 'd', 'key-file': 'k', bootstrap: true };
@@ -29,7 +29,7 @@ function file(content: string): string {
 }
 
 /** Returns the warnings that a node logs for these variables. No port is opened. */
-async function warningsOf(
+async function collectWarnings(
   environment: Environment,
   whileOpen?: (servers: NodeServers) => Promise<void>,
 ): Promise<string[]> {
@@ -55,7 +55,7 @@ describe('a node starts with a warning', () => {
     ['old\n#hunter2hunter2', 'ignored as a comment'],
   ])('for the passwords %j', async (text, cause) => {
     for (const environment of [{ SMALTI_PASSWORD: text }, { SMALTI_PASSWORD_FILE: file(text) }])
-      expect(await warningsOf(environment)).toEqual([expect.stringContaining(cause)]);
+      expect(await collectWarnings(environment)).toEqual([expect.stringContaining(cause)]);
   });
 
   it.each([
@@ -67,23 +67,23 @@ describe('a node starts with a warning', () => {
     ['wrapped', `${SECRET}\n${SECRET.slice(24)}`],
   ])('for ticket keys: %s', async (cause, text) => {
     for (const environment of [{ SMALTI_TICKET_KEY: text }, { SMALTI_TICKET_KEY_FILE: file(text) }])
-      expect(await warningsOf(environment)).toEqual([expect.stringContaining(cause)]);
+      expect(await collectWarnings(environment)).toEqual([expect.stringContaining(cause)]);
   });
 
   it('for an admin token that a file replaces', async () => {
-    expect(await warningsOf({ SMALTI_TOKEN: SECRET, SMALTI_ADMIN_TOKEN_FILE: file(HEX) })).toEqual([
+    expect(await collectWarnings({ SMALTI_TOKEN: SECRET, SMALTI_ADMIN_TOKEN_FILE: file(HEX) })).toEqual([
       expect.stringContaining('SMALTI_TOKEN is ignored'),
     ]);
   });
 
   it('for a misread group key', () => {
     expect(readKeyFile(file(`${SECRET}\n${SECRET.slice(40)}`)).doubt).toContain('wrapped');
-    expect(keysIn(`"${SECRET}"`).doubt).toContain('quotation marks');
-    expect(keysIn(`${SECRET}\nshort`).doubt).toContain('used as one key');
+    expect(parseKeyOption(`"${SECRET}"`).doubt).toContain('quotation marks');
+    expect(parseKeyOption(`${SECRET}\nshort`).doubt).toContain('used as one key');
   });
 
   it('for a password that a file replaces, and warns when it reloads a doubtful file', async () => {
-    const warnings = await warningsOf(
+    const warnings = await collectWarnings(
       { SMALTI_PASSWORD: 'a', SMALTI_PASSWORD_FILE: file('b') },
       (servers) => {
         file(`${SECRET}\nabc=`);
@@ -114,7 +114,7 @@ describe('a node starts with a warning', () => {
     ['SMALTI_FORGET_AFTER', '86400', 'write 86400s'],
     ['SMALTI_SCRIPT_TIME_LIMIT', '3', 'write 3s'],
   ])('for %s=%j', async (name, value, cause) => {
-    const warnings = await warningsOf({ SMALTI_TICKET_KEY: SECRET, [name]: value });
+    const warnings = await collectWarnings({ SMALTI_TICKET_KEY: SECRET, [name]: value });
     expect(warnings).toEqual([expect.stringContaining(cause)]);
     expect(warnings[0]).toContain(name);
   });
@@ -138,7 +138,7 @@ it('a node has no warning for ordinary input', async () => {
     SMALTI_ADMIN_TOKEN_FILE: file(`${SECRET}\n`),
     SMALTI_URLS: 'ws://n1:8001',
   };
-  expect(await warningsOf(environment)).toEqual([]);
+  expect(await collectWarnings(environment)).toEqual([]);
 });
 
 it.each([
@@ -164,7 +164,7 @@ it.each([
   ['TICKET_KEY', 'passphrase', ENCRYPTED],
   ['TICKET_KEY', 'not one JSON value', `${JWK}\n${JWK}`],
 ])('the refusal of SMALTI_%s names the cause: %s', async (name, cause, value) => {
-  await expect(warningsOf({ [`SMALTI_${name}`]: value })).rejects.toThrow(
+  await expect(collectWarnings({ [`SMALTI_${name}`]: value })).rejects.toThrow(
     new RegExp(`^(?!.*hunter).*${cause}`, 's'),
   );
 });
