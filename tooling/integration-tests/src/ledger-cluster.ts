@@ -1,7 +1,7 @@
 import { readFrames, toClusterId } from '@smalti/core';
 import { Framer } from '@smalti/core/internal';
 import { type LogReplayOptions, logReplay } from '@smalti/log-replay';
-import { Liar } from '@smalti/simulation/liar';
+import { FaultyProvider } from '@smalti/simulation/faulty-provider';
 import { simHasher } from '@smalti/simulator';
 import { LedgerMachine } from './number-machines.ts';
 import { SimCluster, type SimClusterOptions } from './sim-cluster.ts';
@@ -19,7 +19,7 @@ const codec = logReplay().messages(1);
 
 /** A ledger cluster on slow links, in which any sync provider can be made to send false responses. */
 export class LedgerCluster extends SimCluster<number, void, number, LedgerMachine> {
-  readonly liars: Map<string, Liar>;
+  readonly liars: Map<string, FaultyProvider>;
   /** The number of entries sent to each node in response to its sync requests. */
   readonly served = new Map<string, number>();
   /** A counter for the cluster's own writes. It counts down, so it never collides with the numbers that clients write. */
@@ -27,14 +27,14 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
 
   constructor(options: Options) {
     const { replay = { batchEntries: 10, requestsPerPeer: 1 }, ...rest } = options;
-    const liars = new Map<string, Liar>();
+    const liars = new Map<string, FaultyProvider>();
     super({
       size: 5,
       machine: () => new LedgerMachine(),
       sync: (id) => {
-        const liar = liars.get(id) ?? new Liar();
+        const liar = liars.get(id) ?? new FaultyProvider();
         liars.set(id, liar);
-        return [liar.of(logReplay(replay))];
+        return [liar.wrap(logReplay(replay))];
       },
       ...rest,
       tap: { windowBytes: rest.join?.limits?.windowBytes ?? WINDOW_BYTES },
@@ -56,7 +56,7 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
     this.served.set(to, (this.served.get(to) ?? 0) + readFrames(message.frames).length);
   }
 
-  liar(id: string): Liar {
+  liar(id: string): FaultyProvider {
     const liar = this.liars.get(id);
     if (liar === undefined) throw new Error(`${id} never began`);
     liar.framer = new Framer(toClusterId(this.member(id).group.status().cluster ?? ''), simHasher);

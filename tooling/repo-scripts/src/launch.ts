@@ -49,7 +49,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   'sim:drawn': {
     build: [SEEDS],
-    args: ['--no-warnings', 'tooling/simulation/src/drawn-main.ts'],
+    args: ['--no-warnings', 'tooling/simulation/src/mutation-main.ts'],
     env: BUILT,
   },
   'sim:model': { build: ['@smalti/voting-model'], args: ['tooling/voting-model/src/main.ts'] },

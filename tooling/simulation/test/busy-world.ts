@@ -30,16 +30,16 @@ export class BusyWorld {
   async until(holds: () => boolean): Promise<void> {
     for (let steps = 0; !holds(); steps++) {
       if (steps > MAX_STEPS) throw new Error(`not within ${this.world.sim.now} ms: ${holds}`);
-      if (this.#clients.open === 0) this.#clients.writeMany(60);
+      if (this.#clients.pendingCalls === 0) this.#clients.writeMany(60);
       this.world.sim.step();
       await this.world.sim.settle();
     }
   }
 
   /** Returns the chunk of the node's checkpoints that holds the genesis entry. */
-  birthOf(id: string): ChunkName {
-    const { checkpoints } = this.world.truth;
-    const { sections = [] } = checkpoints.headers.get(checkpoints.of(id)[0]?.root as ChunkName) ?? {};
+  findGenesisChunk(id: string): ChunkName {
+    const { checkpoints } = this.world.oracle;
+    const { sections = [] } = checkpoints.headers.get(checkpoints.storedBy(id)[0]?.root as ChunkName) ?? {};
     return sections.find(({ name }) => name === StateSection.birth)?.top as ChunkName;
   }
 }

@@ -5,7 +5,7 @@ import { collectionsFollowTheLog } from '../src/invariants/collections-follow-th
 import { collections } from '../src/workloads/collections.ts';
 import { CollectionsModel } from '../src/workloads/collections-model.ts';
 import { type KvCommand, KvMachine } from '../src/world/kv-machine.ts';
-import { Scene } from './scene.ts';
+import { Scenario } from './scenario.ts';
 
 const look: KvQuery = { op: 'scombine', how: 'union', keys: ['k'], limit: 0 };
 const add: KvPlainCommand = { op: 'sadd', key: 'k', members: ['a', 'b'] };
@@ -14,17 +14,17 @@ describe('the model of collections', () => {
   it('reports the expected result', () => {
     const command = { op: 'transaction', conditions: [], steps: [add, look] } as const;
     const right = new Keyspace().apply(command, { time: 1 });
-    expect(new CollectionsModel().judge(command, right, 1)).toBeNull();
+    expect(new CollectionsModel().applyAndCheck(command, right, 1)).toBeNull();
     const values = { kind: 'values', values: ['a'] } as const;
     const wrong = { kind: 'results', results: [{ kind: 'integer', value: 2 }, values] } as const;
-    expect(new CollectionsModel().judge(command, wrong, 1)).toBe('sadd left a at k, not a,b');
+    expect(new CollectionsModel().applyAndCheck(command, wrong, 1)).toBe('sadd left a at k, not a,b');
   });
 
   it('agrees with the machine on all client operations', () => {
     const random = new SimRandom('collections');
-    const scene = new Scene(collectionsFollowTheLog);
+    const scenario = new Scenario(collectionsFollowTheLog);
     const machine = new KvMachine(
-      (at, command, result) => scene.truth.applied('n1', at, command, result),
+      (at, command, result) => scenario.oracle.applied('n1', at, command, result),
       () => {},
     );
     let index = 1;
@@ -33,10 +33,10 @@ describe('the model of collections', () => {
       send: (_: unknown, { first }: { readonly first: object }) => {
         index += 1;
         const command = { id: index, expected: null, more: 0, ...first } as KvCommand;
-        machine.apply(command, { at: scene.at(index), version: 1, time: 50 * index });
+        machine.apply(command, { at: scenario.at(index), version: 1, time: 50 * index });
       },
     };
     for (let i = 0; i < 2_000; i++) collections.act(clients as never);
-    expect(scene.violated).toBeNull();
+    expect(scenario.violated).toBeNull();
   });
 });

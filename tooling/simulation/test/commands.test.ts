@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import { outcomesOf } from '../src/command/outcomes.ts';
+import { runPlans } from '../src/command/outcomes.ts';
 import { parseFlags, sim } from '../src/command/sim.ts';
 import { draw } from '../src/run/plan.ts';
 
@@ -52,7 +52,7 @@ describe('sim', () => {
     const plans = [1, 2].map((seed) => draw(seed, { lengthMs: 1 }));
     const digests = async (jobs: number): Promise<readonly string[]> => {
       const found: string[] = [];
-      for await (const outcome of outcomesOf(plans, jobs)) found.push(outcome.digest);
+      for await (const outcome of runPlans(plans, jobs)) found.push(outcome.digest);
       return found;
     };
     expect(await digests(2)).toEqual(await digests(1));

@@ -9,7 +9,7 @@ const [a, b, c] = ['a', 'b', 'c'].map((id) => ({ id, incarnation: id.repeat(32),
   Member,
 ];
 
-const at = (index: number, voters: Member[], outgoing: Member[] = []) => ({
+const configurationAt = (index: number, voters: Member[], outgoing: Member[] = []) => ({
   index,
   term: 2,
   configuration: { voters, outgoing, learners: [] },
@@ -18,7 +18,12 @@ const at = (index: number, voters: Member[], outgoing: Member[] = []) => ({
 /** The configurations of a node that is demoted through a joint configuration (two entries). Another change follows. */
 const demoted = {
   key: keyOf(c),
-  configurations: [at(1, [a, b, c]), at(10, [a, b], [a, b, c]), at(11, [a, b]), at(12, [a, b])],
+  configurations: [
+    configurationAt(1, [a, b, c]),
+    configurationAt(10, [a, b], [a, b, c]),
+    configurationAt(11, [a, b]),
+    configurationAt(12, [a, b]),
+  ],
 };
 
 it('a former voter may lead while it does not know that its demotion is committed, whatever follows that', () => {

@@ -7,7 +7,7 @@ import { World } from '../src/world/world.ts';
 const SLOW_MS = 400;
 
 /** Returns a world, a function that slows n1's disk, and one that measures the longest of many syncs on it. */
-function worldOf() {
+function createWorld() {
   const world = new World(draw(1).settings, []);
   const { disk } = world.member('n1').sim;
   const usualMs = world.settings.syncMs[1];
@@ -21,7 +21,7 @@ function worldOf() {
 
 describe('a slow disk', () => {
   it('is slow, and then back to normal', () => {
-    const { usualMs, inject, longest } = worldOf();
+    const { usualMs, inject, longest } = createWorld();
     const end = inject();
     expect(longest()).toBeGreaterThan(SLOW_MS / 2);
     end();
@@ -29,14 +29,14 @@ describe('a slow disk', () => {
   });
 
   it('is back to normal once all its faults have ended, in any order', () => {
-    const { usualMs, inject, longest } = worldOf();
+    const { usualMs, inject, longest } = createWorld();
     const ends = [inject(), inject()];
     for (const end of ends) end();
     expect(longest()).toBeLessThanOrEqual(usualMs);
   });
 
   it('is back to normal after healing, and stays so', () => {
-    const { world, usualMs, inject, longest } = worldOf();
+    const { world, usualMs, inject, longest } = createWorld();
     const ends = [inject(), inject()];
     heal(world);
     expect(longest()).toBeLessThanOrEqual(usualMs);

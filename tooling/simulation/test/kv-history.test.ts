@@ -1,47 +1,53 @@
 import { checkLinearizability, type Operation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { type KvAsked, kvHistoryModel, withoutUnseen } from '../src/workloads/kv-history.ts';
+import { dropUnseenWrites, type KvRequest, kvHistoryModel } from '../src/workloads/kv-history.ts';
 import type { KvResult } from '../src/world/kv-machine.ts';
 
-type Op = Operation<KvAsked, KvResult>;
+type Op = Operation<KvRequest, KvResult>;
 const write = (
   op: 'set' | 'append' | 'cas' | 'delete',
   value: string,
   expected: string | null = null,
-): KvAsked => ({
+): KvRequest => ({
   op,
   key: 'k',
   value,
   expected,
 });
-const done = (input: KvAsked, call: number, before: string | null, value: string | null): Op => ({
+const done = (input: KvRequest, call: number, before: string | null, value: string | null): Op => ({
   client: 1,
   input,
   call,
   return: call + 1,
   output: { before, value },
 });
-const open = (input: KvAsked, call: number): Op => ({ client: 1, input, call });
+const pending = (input: KvRequest, call: number): Op => ({ client: 1, input, call });
 const get = (call: number, value: string | null): Op => done({ op: 'get', key: 'k' }, call, value, value);
-const judge = (...history: Op[]) => checkLinearizability(kvHistoryModel, withoutUnseen(history)).outcome;
+const checkHistory = (...history: Op[]) =>
+  checkLinearizability(kvHistoryModel, dropUnseenWrites(history)).outcome;
 
 describe('the history of a key', () => {
   it('omits unobserved operations, and keeps observed ones', () => {
     const history = [
-      open(write('set', '1.'), 0),
-      open(write('append', '2.'), 0),
-      open(write('delete', ''), 0),
+      pending(write('set', '1.'), 0),
+      pending(write('append', '2.'), 0),
+      pending(write('delete', ''), 0),
     ];
-    expect(withoutUnseen([...history, get(5, '2.')])).toEqual([history[1], history[2], get(5, '2.')]);
+    expect(dropUnseenWrites([...history, get(5, '2.')])).toEqual([history[1], history[2], get(5, '2.')]);
   });
 
   it('is valid with writes that took effect late, or never', () => {
     expect(
-      judge(done(write('set', '1.'), 0, null, '1.'), open(write('set', '2.'), 2), get(5, '1.'), get(7, '2.')),
+      checkHistory(
+        done(write('set', '1.'), 0, null, '1.'),
+        pending(write('set', '2.'), 2),
+        get(5, '1.'),
+        get(7, '2.'),
+      ),
     ).toBe('linearizable');
-    expect(judge(done(write('set', '1.'), 0, null, '1.'), open(write('delete', ''), 2), get(5, null))).toBe(
-      'linearizable',
-    );
+    expect(
+      checkHistory(done(write('set', '1.'), 0, null, '1.'), pending(write('delete', ''), 2), get(5, null)),
+    ).toBe('linearizable');
   });
 
   it.each([
@@ -50,13 +56,13 @@ describe('the history of a key', () => {
       [done(write('set', '1.'), 0, null, '1.'), done(write('set', '2.'), 2, '1.', '2.'), get(5, '1.')],
     ],
     ['a lost write', [done(write('set', '1.'), 0, null, '1.'), get(5, null)]],
-    ['a write seen and then gone', [open(write('set', '1.'), 0), get(2, '1.'), get(4, null)]],
+    ['a write seen and then gone', [pending(write('set', '1.'), 0), get(2, '1.'), get(4, null)]],
     ['a value that was never written', [get(2, '9.')]],
     [
       'two writes that both claim to be first',
       [done(write('cas', '1.'), 0, null, '1.'), done(write('cas', '2.'), 0, null, '2.')],
     ],
   ])('is invalid with %s', (_what, history) => {
-    expect(judge(...history)).toBe('violation');
+    expect(checkHistory(...history)).toBe('violation');
   });
 });

@@ -57,7 +57,7 @@ describe('the machine of the simulation', () => {
     // The earlier write is overwritten and the last write is the same, so only the histories differ.
     expect(items(machine(2))).not.toBe(items(machine(1, 2)));
     const flipped = machine(1, 2);
-    flipped.flip(4);
+    flipped.flipHiddenBits(4);
     expect(items(flipped)).not.toBe(items(machine(1, 2)));
     expect(flipped.query('k')).toEqual(machine(1, 2).query('k'));
   });
@@ -78,7 +78,7 @@ describe('the machine of the simulation', () => {
       new KvMachine(
         () => reported.push(0),
         () => {},
-        { able, fails: ({ index }) => reported.push(index) },
+        { maxPoisonId: able, fails: ({ index }) => reported.push(index) },
       );
     const poison = { ...set(7), op: 'poison' as const };
     const failing = weak(6);

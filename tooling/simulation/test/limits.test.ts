@@ -2,21 +2,21 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { MAX_SESSIONS, SESSION_IDLE_MS } from '@smalti/core/client-session';
 import { afterEach, describe, expect, it } from 'vitest';
-import { lostLimits, setLimits } from '../src/limits/adjustable.ts';
+import { findMissingLimits, setLimits } from '../src/limits/adjustable.ts';
 import { LIMITS } from '../src/limits/catalogue.ts';
 import { FIXED } from '../src/limits/fixed.ts';
 import { draw } from '../src/run/plan.ts';
 // Load every module that a run needs.
 import '../src/run/run-plan.ts';
 
-const IDLE = 'core/session-limits:SESSION_IDLE_MS';
+const SESSION_IDLE_LIMIT = 'core/session-limits:SESSION_IDLE_MS';
 
 afterEach(() => setLimits({}));
 
 describe('limits of a run', () => {
   it('apply to modules that have imported them, until they are set again', () => {
     const usual = SESSION_IDLE_MS;
-    setLimits({ [IDLE]: 5 });
+    setLimits({ [SESSION_IDLE_LIMIT]: 5 });
     expect(SESSION_IDLE_MS).toBe(5);
     expect(MAX_SESSIONS).toBe(65_536);
     setLimits({});
@@ -24,7 +24,7 @@ describe('limits of a run', () => {
   });
 
   it('all exist in the source', () => {
-    expect(lostLimits(), 'to be changed in tooling/simulation/src/limits/catalogue.ts').toEqual([]);
+    expect(findMissingLimits(), 'to be changed in tooling/simulation/src/limits/catalogue.ts').toEqual([]);
   });
 
   it('must be in the catalogue', () => {
@@ -51,10 +51,10 @@ const PACKAGES = [
   'storage-chunks',
   'storage-wal',
 ];
-const NUMBER =
+const NUMERIC_CONSTANT =
   /^(?:export )?const ([A-Z][A-Z0-9_]*)(?:: number)? = (?:-?[0-9][^;{[]*|[A-Z][A-Z0-9_]* [*/+-] [^;{[]*);/gm;
 
-function numbersOf(name: string): readonly { readonly file: string; readonly id: string }[] {
+function findNumericConstants(name: string): readonly { readonly file: string; readonly id: string }[] {
   const folder = join(import.meta.dirname, '../../../packages', name, 'src');
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) =>
     path.endsWith('.ts'),
@@ -62,12 +62,12 @@ function numbersOf(name: string): readonly { readonly file: string; readonly id:
   return files.flatMap((path) => {
     const file = `${name}/${basename(path, '.ts')}`;
     const text = readFileSync(join(folder, path), 'utf8');
-    return [...text.matchAll(NUMBER)].map(([, constant]) => ({ file, id: `${file}:${constant}` }));
+    return [...text.matchAll(NUMERIC_CONSTANT)].map(([, constant]) => ({ file, id: `${file}:${constant}` }));
   });
 }
 
 /** Matches the names of constants that limit or delay something, and some others. */
-const BOUND = /:(MAX_|MOST)|_(MS|BYTES)$/;
+const LIMIT_NAME = /:(MAX_|MOST)|_(MS|BYTES)$/;
 
 /** The known constants, each as `package/file:NAME` or as a whole file. */
 const KNOWN = new Set([
@@ -80,7 +80,7 @@ const KNOWN = new Set([
 ]);
 
 it('every bound of the product is either varied by runs or listed with a reason', () => {
-  const numbers = PACKAGES.flatMap(numbersOf).filter(({ id }) => BOUND.test(id));
+  const numbers = PACKAGES.flatMap(findNumericConstants).filter(({ id }) => LIMIT_NAME.test(id));
   expect(numbers.length).toBeGreaterThan(100);
   const forgotten = numbers.filter(({ file, id }) => !KNOWN.has(id) && !KNOWN.has(file)).map(({ id }) => id);
   expect(forgotten, 'to be added to tooling/simulation/src/limits/catalogue.ts, or else to fixed.ts').toEqual(
@@ -89,7 +89,7 @@ it('every bound of the product is either varied by runs or listed with a reason'
 });
 
 it('no listed file is missing', () => {
-  const there = new Set(PACKAGES.flatMap(numbersOf).map(({ file }) => file));
+  const there = new Set(PACKAGES.flatMap(findNumericConstants).map(({ file }) => file));
   const files = [...KNOWN].map((known) => known.replace(/:.*/, ''));
   expect(files.filter((file) => !there.has(file))).toEqual([]);
 });

@@ -1,11 +1,11 @@
 import { seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import type { Truth } from '../src/observe/truth.ts';
-import { timelineOf } from '../src/run/failure.ts';
+import type { Oracle } from '../src/observe/oracle.ts';
+import { formatTimeline } from '../src/run/failure.ts';
 import { drawPaged, pagedSeed } from '../src/run/paged-plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
-import { PAGING_POINTS } from '../src/world/traps.ts';
+import { PAGING_POINTS } from '../src/world/crash-points.ts';
 
 /** These seeds are cheap, and together they reach all the `SITUATIONS`. */
 const DEFAULT_SEEDS = [21, 26, 66, 11, 39];
@@ -31,7 +31,7 @@ describe('paged nodes violate no invariant', () => {
     it(`seed ${seed}`, async () => {
       const outcome = await runPlan(drawPaged(seed));
       const { violation } = outcome;
-      expect(violation === null ? '' : [violation.what, ...timelineOf(outcome)].join('\n')).toBe('');
+      expect(violation === null ? '' : [violation.what, ...formatTimeline(outcome)].join('\n')).toBe('');
       totals.add(outcome);
     });
   }
@@ -43,13 +43,13 @@ describe('paged nodes violate no invariant', () => {
 });
 
 it('a failed read of a view switches off no check of the node', async () => {
-  const truths: Truth[] = [];
+  const truths: Oracle[] = [];
   const outcome = await runPlan(drawPaged(pagedSeed(40)), [
-    (truth) => {
-      truths.push(truth);
+    (oracle) => {
+      truths.push(oracle);
       return { name: 'keeps the truth' };
     },
   ]);
-  expect([outcome.violation, [...(truths[0] as Truth).checkpoints.rotten]]).toEqual([null, []]);
+  expect([outcome.violation, [...(truths[0] as Oracle).checkpoints.corruptNodes]]).toEqual([null, []]);
   expect(outcome.counts.faults['paged state damaged']).toBeGreaterThan(0);
 });

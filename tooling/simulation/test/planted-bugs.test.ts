@@ -4,8 +4,8 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { parseSync } from 'oxc-parser';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ListedBug, loadBugs, loadList } from '../src/bugs/catalogue.ts';
-import { findMarks } from '../src/bugs/marks.ts';
-import { mutated } from '../src/bugs/plant.ts';
+import { findMutationPoints } from '../src/bugs/mutation-points.ts';
+import { mutateSources } from '../src/bugs/plant.ts';
 import { bugsCommand } from '../src/command/bugs.ts';
 import { ROOT } from '../src/files.ts';
 
@@ -21,13 +21,13 @@ async function run(bugs: readonly ListedBug[], ...args: string[]) {
 describe('the planted bugs', () => {
   it('match the source, and leave it valid', () => {
     for (const bug of BUGS)
-      for (const [file, source] of mutated(bug))
+      for (const [file, source] of mutateSources(bug))
         expect(parseSync(file, source, { showSemanticErrors: true }).errors, bug.name).toEqual([]);
   });
 
-  it('use every mark in the source', () => {
+  it('use every mutation point in the source', () => {
     const used = BUGS.flatMap((bug) => ('marks' in bug ? Object.keys(bug.marks) : []));
-    expect(new Set(used)).toEqual(new Set(findMarks().keys()));
+    expect(new Set(used)).toEqual(new Set(findMutationPoints().keys()));
   });
 
   it('name only test files that exist', () => {
@@ -39,11 +39,11 @@ describe('the planted bugs', () => {
 describe('planting', () => {
   it('fails if the target is gone', () => {
     const bug = { id: 'gone', file: 'packages/core/src/index.ts', find: 'no such text', replace: '' };
-    expect(() => mutated(bug)).toThrow('0 times, and must have it once');
+    expect(() => mutateSources(bug)).toThrow('0 times, and must have it once');
   });
 
-  it('replaces the operand at a mark, and leaves the rest of the condition', () => {
-    const sources = mutated({ id: 'marked', marks: { 'leases-are-orphaned': 'PLANTED' } });
+  it('replaces the operand at a mutation point, and leaves the rest of the condition', () => {
+    const sources = mutateSources({ id: 'marked', marks: { 'leases-are-orphaned': 'PLANTED' } });
     expect([...sources.values()].join()).toMatch(/\*\/ PLANTED &&/);
   });
 });

@@ -5,8 +5,8 @@ import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { draw } from '../src/run/plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
-import { courierCodec } from '../src/world/ways/courier-messages.ts';
-import { Unruly } from '../src/world/ways/unruly.ts';
+import { fetchCodec } from '../src/world/strategies/async-fetch-messages.ts';
+import { StrategyFaults } from '../src/world/strategies/strategy-faults.ts';
 
 describe('third-party sync strategies', () => {
   it.runIf(THOROUGH)('bring a follower up to date, although they sometimes misbehave', async () => {
@@ -58,19 +58,19 @@ function lenientHost(): object {
 describe('a misbehaving strategy', () => {
   it('fails the run if it is given something forbidden', () => {
     const violated: string[] = [];
-    const unruly = new Unruly({
+    const faults = new StrategyFaults({
       random: new SimRandom('lenient'),
       framer: () => new Framer(toClusterId('5'.repeat(32)), simHasher),
       violated: (what) => violated.push(what),
     });
-    const strategy = unruly.of({
+    const strategy = faults.wrap({
       createSession: () => ({ poll: () => 'pending', receive: () => {} }),
     } as never);
     const host = lenientHost() as never;
     const session = strategy.createSession(host, cursor(2, 20), 30 as never, []);
     session.poll(host);
-    expect(unruly.counts.attempts).toBe(0);
-    unruly.misbehavior = 'asks for what is refused';
+    expect(faults.counts.attempts).toBe(0);
+    faults.misbehavior = 'asks for what is refused';
     for (let i = 0; i < 200; i++) session.poll(host);
     expect(new Set(violated).size).toBeGreaterThan(10);
     expect(violated).toContain('to commit above the ceiling: got nothing, expected SYNC_REFUSED');
@@ -83,28 +83,28 @@ describe('a misbehaving strategy', () => {
       framer: () => null,
       violated: (what: string) => violated.push(what),
     };
-    const unruly = new Unruly(hooks);
-    const strategy = unruly.of({
+    const faults = new StrategyFaults(hooks);
+    const strategy = faults.wrap({
       createSession: () => ({ poll: () => 'pending', receive: () => {} }),
     } as never);
     const host = lenientHost() as never;
     const session = strategy.createSession(host, cursor(2, 20), 30 as never, []);
-    unruly.misbehavior = 'throws at a message';
+    faults.misbehavior = 'throws at a message';
     expect(() => session.receive('hi' as never, toPeerId('n2'), host)).toThrow('planted');
     session.poll(host);
     expect(violated).toEqual(['a session throws at a message, and is polled once more']);
   });
 });
 
-it('couriers decode the messages of other couriers, and nothing else', () => {
+it('the codec of asyncFetch decodes its own messages, and nothing else', () => {
   const root = 'a'.repeat(64) as never;
   const messages = [
     { kind: 'entries', nonce: 7, first: 1, last: 9, maxBytes: 100 },
     { kind: 'chunks', nonce: 7, root, names: [root] },
     { kind: 'delivery', nonce: 7, pieces: [Uint8Array.of(1, 2)] },
   ] as const;
-  for (const message of messages) expect(courierCodec.decode(courierCodec.encode(message))).toEqual(message);
-  expect(() => courierCodec.decode(Uint8Array.of(9, 1))).toThrow();
+  for (const message of messages) expect(fetchCodec.decode(fetchCodec.encode(message))).toEqual(message);
+  expect(() => fetchCodec.decode(Uint8Array.of(9, 1))).toThrow();
 });
 
 it('a group keeps its guarantees while a rolling restart adds, changes and removes a strategy', async () => {

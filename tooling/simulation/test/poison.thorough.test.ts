@@ -1,40 +1,40 @@
 import { describe, expect, it } from 'vitest';
-import { timelineOf } from '../src/run/failure.ts';
+import { formatTimeline } from '../src/run/failure.ts';
 import { draw } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
-import { idsOf, type PoisonSettings } from '../src/world/settings.ts';
+import { nodeIds, type PoisonSettings } from '../src/world/settings.ts';
 
 /** The first and fourth seeds always run, and their runs include skipped commands. */
 const SEEDS = [2, 1, 4, 3, 5];
 
-const ALL = idsOf({ nodes: 5, others: 3 });
+const ALL_NODES = nodeIds({ nodes: 5, others: 3 });
 
 /** Runs the seed with clients that send poison commands, in addition to the seed's usual faults. */
-function poisoned(seed: number, poison: PoisonSettings): Promise<Outcome> {
+function runWithPoison(seed: number, poison: PoisonSettings): Promise<Outcome> {
   const { settings, ...plan } = draw(seed, { lengthMs: 12_000 });
   const workloads = [...new Set([...plan.workloads, 'poison'])];
   return runPlan({ ...plan, workloads, settings: { ...settings, poison } });
 }
 
-function reported(outcome: Outcome): string {
-  return outcome.violation === null ? '' : [outcome.violation.what, ...timelineOf(outcome)].join('\n');
+function formatViolation(outcome: Outcome): string {
+  return outcome.violation === null ? '' : [outcome.violation.what, ...formatTimeline(outcome)].join('\n');
 }
 
 describe('poison commands', () => {
   const counts = { skipped: 0, refused: 0, failures: 0 };
 
   it.each(SEEDS)('H47: are skipped, and nothing is violated (seed %i)', async (seed) => {
-    const outcome = await poisoned(seed, { nodes: ALL, mends: false });
-    expect(reported(outcome)).toBe('');
+    const outcome = await runWithPoison(seed, { nodes: ALL_NODES, mends: false });
+    expect(formatViolation(outcome)).toBe('');
     counts.skipped += outcome.counts.skipped;
-    counts.refused += outcome.counts.unskipped;
+    counts.refused += outcome.counts.refusedSkips;
   });
 
   it.each(SEEDS)(
     'are skipped or applied while nodes are upgraded to code that can apply them (seed %i)',
     async (seed) => {
-      const outcome = await poisoned(seed, { nodes: ALL, mends: true });
-      expect(reported(outcome)).toBe('');
+      const outcome = await runWithPoison(seed, { nodes: ALL_NODES, mends: true });
+      expect(formatViolation(outcome)).toBe('');
       counts.failures += outcome.counts.failures;
     },
   );
@@ -46,8 +46,8 @@ describe('poison commands', () => {
   });
 
   it.each([1, 2, 3])('are never skipped if only one machine fails (seed %i)', async (seed) => {
-    const outcome = await poisoned(seed, { nodes: ['n2'], mends: seed === 2 });
-    expect(reported(outcome)).toBe('');
+    const outcome = await runWithPoison(seed, { nodes: ['n2'], mends: seed === 2 });
+    expect(formatViolation(outcome)).toBe('');
     expect(outcome.counts.skipped).toBe(0);
   });
 });

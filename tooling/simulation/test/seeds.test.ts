@@ -1,7 +1,7 @@
 import { seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import { FAULTS, LONG_FAULTS, STAGED } from '../src/faults/catalogue.ts';
-import { timelineOf } from '../src/run/failure.ts';
+import { FAULTS, LONG_FAULTS, STAGED_FAULTS } from '../src/faults/catalogue.ts';
+import { formatTimeline } from '../src/run/failure.ts';
 import { draw, type Plan } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
@@ -16,7 +16,7 @@ const DEFAULT_LENGTH_MS = 16_000;
 /** The first `CANDIDATE_SEEDS` plans draw everything that a plan can have. */
 const CANDIDATE_SEEDS = 1_000;
 
-const planOf = (seed: number) =>
+const drawPlan = (seed: number) =>
   draw(seed, DEFAULT_SEEDS.includes(seed) ? { lengthMs: DEFAULT_LENGTH_MS } : {});
 
 function featuresOf(seed: number): string[] {
@@ -46,7 +46,7 @@ it('the default seeds draw every fault, workload and kind of cluster', () => {
   const candidates = Array.from({ length: CANDIDATE_SEEDS }, (_, i) => candidateOf(i + 1));
   const all = new Set([
     ...candidates.flatMap(({ features }) => features),
-    ...[...FAULTS, ...LONG_FAULTS, ...STAGED].map(({ name }) => `the fault ${name}`),
+    ...[...FAULTS, ...LONG_FAULTS, ...STAGED_FAULTS].map(({ name }) => `the fault ${name}`),
     ...WORKLOADS.map(({ name }) => `the workload ${name}`),
   ]);
   const drawn = new Set(DEFAULT_SEEDS.flatMap(featuresOf));
@@ -58,16 +58,16 @@ it('the default seeds draw every fault, workload and kind of cluster', () => {
   expect(missing, `set DEFAULT_SEEDS to [${chosen.join(', ')}]`).toEqual([]);
 });
 
-function reported(outcome: Outcome): string {
-  return outcome.violation === null ? '' : [outcome.violation.what, ...timelineOf(outcome)].join('\n');
+function formatViolation(outcome: Outcome): string {
+  return outcome.violation === null ? '' : [outcome.violation.what, ...formatTimeline(outcome)].join('\n');
 }
 
 describe('random faults violate no invariant', () => {
   const totals = new Totals();
   for (const seed of SEEDS) {
     it(`seed ${seed}`, async () => {
-      const outcome = await runPlan(planOf(seed));
-      expect(reported(outcome)).toBe('');
+      const outcome = await runPlan(drawPlan(seed));
+      expect(formatViolation(outcome)).toBe('');
       totals.add(outcome);
     });
   }
@@ -84,14 +84,14 @@ describe('random faults violate no invariant', () => {
 });
 
 describe.runIf(THOROUGH)('each fault on its own', () => {
-  it.each([...FAULTS, ...STAGED].map(({ name }) => name))(
+  it.each([...FAULTS, ...STAGED_FAULTS].map(({ name }) => name))(
     '%s happens, and nothing is violated',
     async (name) => {
       const plan = draw(`only ${name}`, { lengthMs: 12_000 });
       const some = plansWith(name);
-      // The quiet group does not replace members that lose their disks, so it cannot survive every fault.
+      // The idle group does not replace members that lose their disks, so it cannot survive every fault.
       const outcome = await runPlan({ ...plan, settings: { ...plan.settings, quiet: false }, faults: some });
-      expect(reported(outcome)).toBe('');
+      expect(formatViolation(outcome)).toBe('');
       expect(outcome.counts.faults[name]).toBeGreaterThan(0);
     },
   );

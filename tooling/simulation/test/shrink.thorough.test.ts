@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
-import type { WatchMaker } from '../src/observe/watch.ts';
+import type { CheckerFactory } from '../src/observe/checker.ts';
 import { failureLines } from '../src/run/failure.ts';
 import { draw, type Plan } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { shrinkPlan } from '../src/run/shrink-plan.ts';
 
 /** An invariant that fails as soon as a process exits for the second time. */
-const nobodyEndsTwice: WatchMaker = (truth) => {
+const nobodyEndsTwice: CheckerFactory = (oracle) => {
   const ended = new Map<string, number>();
   return {
     name: 'nobody ends twice',
     ended: (node) => {
       ended.set(node, (ended.get(node) ?? 0) + 1);
-      if (ended.get(node) === 2) truth.violate('nobody ends twice', `${node} ended a second time`);
+      if (ended.get(node) === 2) oracle.violate('nobody ends twice', `${node} ended a second time`);
     },
   };
 };

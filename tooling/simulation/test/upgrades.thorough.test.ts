@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { timelineOf } from '../src/run/failure.ts';
+import { formatTimeline } from '../src/run/failure.ts';
 import { draw, type PlannedFault } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
 /** Runs a simulation in which each initial member is restarted with the new code, in addition to the seed's usual faults. */
-function upgraded(seed: number, atOnce = false): Promise<Outcome> {
+function runWithUpgrade(seed: number, atOnce = false): Promise<Outcome> {
   const { settings, faults, ...plan } = draw(seed, { lengthMs: 12_000 });
   const kills = IDS.map(
     (target, i): PlannedFault => ({
@@ -26,9 +26,9 @@ describe('nodes that are upgraded one by one', () => {
   const seeds = [8, 1, 2, 3, 4, 5, 6, 7, 9];
   for (const seed of seeds) {
     it(`violate nothing (seed ${seed})`, async () => {
-      const outcome = await upgraded(seed);
+      const outcome = await runWithUpgrade(seed);
       const { violation, timeline } = outcome;
-      expect(violation === null ? '' : [violation.what, ...timelineOf(outcome)].join('\n')).toBe('');
+      expect(violation === null ? '' : [violation.what, ...formatTimeline(outcome)].join('\n')).toBe('');
       if (timeline.some(({ what }) => what.startsWith('version 2 is in force'))) raised += 1;
     });
   }
@@ -42,7 +42,7 @@ describe('nodes that are upgraded one by one', () => {
     const expected = 'checkpoints at one index are equal';
     const found: string[] = [];
     for (let seed = 1; seed <= 16 && !found.includes(expected); seed++) {
-      const { violation } = await upgraded(seed, true);
+      const { violation } = await runWithUpgrade(seed, true);
       if (violation !== null) found.push(violation.invariant);
     }
     expect(found).toContain(expected);

@@ -1,5 +1,5 @@
 import { oneIn, THOROUGH } from '@smalti/config/thorough';
-import { LIES, type Lie } from '@smalti/simulation/liar';
+import { LIES, type Lie } from '@smalti/simulation/faulty-provider';
 import { describe, expect, it } from 'vitest';
 import { Clients } from '../../src/clients.ts';
 import { LedgerCluster } from '../../src/ledger-cluster.ts';
@@ -105,7 +105,7 @@ describe.each(THOROUGH ? [0.1, 0.5, 0.9] : [0.5])('at %d of a catch-up', (share)
       liar.lie = lie;
       await at.cluster.sim.runFor(100);
     });
-    expect(liar.told).toBeGreaterThan(0);
+    expect(liar.lieCount).toBeGreaterThan(0);
   });
 
   it.each(storesAt(share))(
@@ -145,7 +145,7 @@ it('a provider claims more entries than exist', async () => {
   await settle({ cluster, joiner: joiner.id, provider: boaster.id }, async () => {
     await cluster.boot(joiner.id);
   });
-  expect(liar.told).toBeGreaterThan(0);
+  expect(liar.lieCount).toBeGreaterThan(0);
 });
 
 it.each(oneIn(2, ['wal', 'memory'] as const))(

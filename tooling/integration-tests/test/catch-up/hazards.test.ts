@@ -1,6 +1,6 @@
 import { type Cursor, toPeerId } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
-import type { Lie } from '@smalti/simulation/liar';
+import type { Lie } from '@smalti/simulation/faulty-provider';
 import { describe, expect, it } from 'vitest';
 import { CallLog } from '../../src/copy-strategy.ts';
 import { catchUpCluster, expectEqual, grow, outcomeOf } from '../../src/counter-cluster.ts';
@@ -171,7 +171,7 @@ describe('requests and responses', () => {
     liar.lie = lie;
     await cluster.boot(joiner);
     await cluster.converge();
-    expect(liar.told).toBeGreaterThan(0);
+    expect(liar.lieCount).toBeGreaterThan(0);
     expect(cluster.problems()).toEqual([]);
     const totals = cluster.sync(joiner).totals;
     expect(totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });

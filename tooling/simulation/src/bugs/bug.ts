@@ -8,16 +8,16 @@ export interface Change {
 }
 
 /** A change that can be planted in the product's source before it is loaded. */
-export interface Planted extends Change {
+export interface TextMutation extends Change {
   /** The name used on the command line. */
   readonly id: string;
   /** Additional changes that disable other checks of the same condition, which would otherwise mask the bug. */
   readonly also?: readonly Change[];
 }
 
-/** A change of the operands that the product's source marks. See `marks.ts`. */
-export interface Marked extends Pick<Planted, 'id' | 'also'> {
-  /** The replacement of the operand at each mark. */
+/** A change of the operands that the product's source marks. See `mutation-points.ts`. */
+export interface PointMutation extends Pick<TextMutation, 'id' | 'also'> {
+  /** The replacement of the operand at each mutation point. */
   readonly marks: Readonly<Record<string, string>>;
 }
 
@@ -25,7 +25,7 @@ export interface Marked extends Pick<Planted, 'id' | 'also'> {
 export type SeededRun = (seed: number) => Promise<readonly string[]> | Promise<void>;
 
 /** A known bug, and the finder that must find it. A file `planted-bugs.ts` exports a list of them as `BUGS`. */
-export type Bug = (Planted | Marked) & {
+export type Bug = (TextMutation | PointMutation) & {
   readonly what: string;
   /** The finder is a seeded run, or the path of a test file relative to the repository root. */
   readonly run: SeededRun | string;
@@ -38,9 +38,11 @@ export type Bug = (Planted | Marked) & {
 };
 
 /** A bug without the fields that its group supplies. It may have a symptom of its own. */
-type Row<B = Bug> = B extends Bug ? Omit<B, 'id' | 'run' | 'symptom'> & Partial<Pick<B, 'symptom'>> : never;
+type BugRow<B = Bug> = B extends Bug
+  ? Omit<B, 'id' | 'run' | 'symptom'> & Partial<Pick<B, 'symptom'>>
+  : never;
 
 /** Returns the bugs that one finder must find, from a table by id. Bugs with the same `run` and seed share their control run. */
-export function foundBy(run: Bug['run'], symptom: RegExp, rows: Readonly<Record<string, Row>>): Bug[] {
+export function foundBy(run: Bug['run'], symptom: RegExp, rows: Readonly<Record<string, BugRow>>): Bug[] {
   return Object.entries(rows).map(([id, row]) => ({ id, run, symptom, ...row }));
 }

@@ -2,23 +2,23 @@ import { registerHooks, stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { loadFromSource, ROOT, readSource } from '../files.ts';
-import { adjustable } from '../limits/adjustable.ts';
-import type { Marked, Planted } from './bug.ts';
-import { findMarks, replaceAtMark } from './marks.ts';
+import { makeAdjustable } from '../limits/adjustable.ts';
+import type { PointMutation, TextMutation } from './bug.ts';
+import { findMutationPoints, replaceAtPoint } from './mutation-points.ts';
 
 /**
  * Returns the mutated sources by file.
  *
- * @throws Error if a mark or a target text is missing, or if the text occurs more than once.
+ * @throws Error if a mutation point or a target text is missing, or if the text occurs more than once.
  */
-export function mutated(bug: Planted | Marked): ReadonlyMap<string, string> {
+export function mutateSources(bug: TextMutation | PointMutation): ReadonlyMap<string, string> {
   const sources = new Map<string, string>();
   const { id, also = [] } = bug;
   const read = (file: string) => sources.get(file) ?? readSource(file);
   for (const [name, replacement] of Object.entries('marks' in bug ? bug.marks : {})) {
-    const file = findMarks().get(name);
+    const file = findMutationPoints().get(name);
     if (file === undefined) throw new Error(`bug ${id}: the mark ${name} is not in the product's source`);
-    sources.set(file, replaceAtMark(read(file), name, replacement));
+    sources.set(file, replaceAtPoint(read(file), name, replacement));
   }
   for (const { file, find, replace } of 'marks' in bug ? also : [bug, ...also]) {
     const pieces = read(file).split(find);
@@ -32,15 +32,19 @@ export function mutated(bug: Planted | Marked): ReadonlyMap<string, string> {
 }
 
 /** Loads the bug's packages from source from now on, with the bug planted. None of their modules may be imported yet. */
-export function plant(bug: Planted | Marked): void {
-  const sources = mutated(bug);
+export function plant(bug: TextMutation | PointMutation): void {
+  const sources = mutateSources(bug);
   const byUrl = new Map([...sources].map(([file, source]) => [pathToFileURL(join(ROOT, file)).href, source]));
   loadFromSource([...byUrl.keys()]);
   registerHooks({
     load: (url, context, next) => {
       const source = byUrl.get(url);
       if (source === undefined) return next(url, context);
-      return { format: 'module', source: adjustable(url, stripTypeScriptTypes(source)), shortCircuit: true };
+      return {
+        format: 'module',
+        source: makeAdjustable(url, stripTypeScriptTypes(source)),
+        shortCircuit: true,
+      };
     },
   });
 }

@@ -24,7 +24,7 @@ registerHooks({
 });
 
 for (let seed = first; seed < first + count; seed++) {
-  const problems = await problemsOf(bug.run, seed);
+  const problems = await findProblems(bug.run, seed);
   const matching = problems.find((problem) => bug.symptom.test(problem));
   const text = matching ?? problems[0];
   if (text === undefined) continue;
@@ -37,7 +37,7 @@ for (let seed = first; seed < first + count; seed++) {
 // A failed run may leave timers behind.
 process.exit(0);
 
-async function problemsOf(run: SeededRun, seed: number): Promise<readonly string[]> {
+async function findProblems(run: SeededRun, seed: number): Promise<readonly string[]> {
   try {
     return (await run(seed)) ?? [];
   } catch (error) {

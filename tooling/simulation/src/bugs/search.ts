@@ -2,11 +2,11 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { packageOf } from '../drawn/by-tests.ts';
-import { type TestFailure, TestRunner } from '../drawn/test-runner.ts';
+import { packageOf } from '../mutation/by-tests.ts';
+import { type TestFailure, TestRunner } from '../mutation/test-runner.ts';
 import type { Bug } from './bug.ts';
 import type { ListedBug } from './catalogue.ts';
-import { mutated } from './plant.ts';
+import { mutateSources } from './plant.ts';
 
 const DEFAULT_MAX_SEEDS = 40;
 /** A search that takes this long is in an endless loop, even on a busy machine. */
@@ -39,16 +39,18 @@ export interface Verdict {
 }
 
 /** Runs the finders of bugs. A bug is found if its finder shows the symptom with the bug, and passes a control run without it. */
-export class Search {
+export class BugSearch {
   /** The problem of each control run, or null if it passed, by finder and by seed or test name. */
-  readonly #controls = new Map<Bug['run'], Map<number | string, Promise<string | null>>>();
+  readonly #controlRuns = new Map<Bug['run'], Map<number | string, Promise<string | null>>>();
   /** These test processes are idle, by package. Reusing one saves most of the time of a bug. */
   readonly #idleRunners = new Map<string, TestRunner>();
 
   /** @param first replaces the recorded seed as the start of the search. */
   async find(bug: ListedBug, first?: number): Promise<Verdict> {
     try {
-      return await (typeof bug.run === 'string' ? this.#byTest(bug, bug.run) : this.#bySeeds(bug, first));
+      return await (typeof bug.run === 'string'
+        ? this.#findByTest(bug, bug.run)
+        : this.#findBySeeds(bug, first));
     } catch (error) {
       return notFound((error as Error).message);
     }
@@ -59,7 +61,7 @@ export class Search {
     for (const runner of this.#idleRunners.values()) runner.end();
   }
 
-  async #bySeeds(bug: ListedBug, first = bug.seed ?? 1): Promise<Verdict> {
+  async #findBySeeds(bug: ListedBug, first = bug.seed ?? 1): Promise<Verdict> {
     const { listFile, id, maxSeeds = DEFAULT_MAX_SEEDS } = bug;
     const problems = await runSeeds({ listFile, id, isPlanted: true, first, count: maxSeeds });
     const found = problems.find(({ isSymptom }) => isSymptom);
@@ -69,7 +71,7 @@ export class Search {
     }
     const { seed } = found;
     checkNames(found.text);
-    const problem = await this.#control(bug, seed, async () => {
+    const problem = await this.#runControl(bug, seed, async () => {
       const [unplanted] = await runSeeds({ listFile, id, isPlanted: false, first: seed, count: 1 });
       return unplanted?.text ?? null;
     });
@@ -78,7 +80,7 @@ export class Search {
     return { isFound: true, lines: [`found by seed ${seed}: ${firstLine(found.text)}`, ...advice] };
   }
 
-  async #byTest(bug: ListedBug, test: string): Promise<Verdict> {
+  async #findByTest(bug: ListedBug, test: string): Promise<Verdict> {
     const folder = packageOf(test);
     const runner = this.#idleRunners.get(folder) ?? new TestRunner(folder, null, TEST_ENVIRONMENT);
     this.#idleRunners.delete(folder);
@@ -90,12 +92,12 @@ export class Search {
       return failure;
     };
     try {
-      const failure = await run(Object.fromEntries(mutated(bug)));
+      const failure = await run(Object.fromEntries(mutateSources(bug)));
       if (failure === null) return notFound(`the tests of ${test} that match ${bug.symptom} pass`);
       if (!failure.isInTest) return notFound(`${test} fails outside its tests: ${failure.how}`);
       if (VITEST_TIMEOUT.test(failure.how)) return notFound(`${test} only times out: ${failure.how}`);
       checkNames(failure.how);
-      const problem = await this.#control(bug, names, async () => (await run({}))?.how ?? null);
+      const problem = await this.#runControl(bug, names, async () => (await run({}))?.how ?? null);
       if (problem !== null) return notFound(`${test} fails without the bug: ${problem}`);
       return { isFound: true, lines: [`found by ${test}: ${failure.how}`] };
     } finally {
@@ -105,10 +107,14 @@ export class Search {
   }
 
   /** Starts a control run, unless an identical one was started for another bug. */
-  #control({ run }: Bug, key: number | string, start: () => Promise<string | null>): Promise<string | null> {
-    const controls = this.#controls.get(run) ?? new Map<number | string, Promise<string | null>>();
+  #runControl(
+    { run }: Bug,
+    key: number | string,
+    start: () => Promise<string | null>,
+  ): Promise<string | null> {
+    const controls = this.#controlRuns.get(run) ?? new Map<number | string, Promise<string | null>>();
     const control = controls.get(key) ?? start();
-    this.#controls.set(run, controls.set(key, control));
+    this.#controlRuns.set(run, controls.set(key, control));
     return control;
   }
 }

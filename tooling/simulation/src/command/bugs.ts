@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { ListedBug } from '../bugs/catalogue.ts';
-import { mutated } from '../bugs/plant.ts';
-import { Search } from '../bugs/search.ts';
+import { mutateSources } from '../bugs/plant.ts';
+import { BugSearch } from '../bugs/search.ts';
 import { ROOT } from '../files.ts';
-import { type Command, commandOf, type Print, SWITCH, TEXT, whole } from './flags.ts';
+import { BOOLEAN_FLAG, type Command, defineCommand, type Print, parseInteger, STRING_FLAG } from './flags.ts';
 
 const CONCURRENT_BUGS = 2;
 
@@ -20,20 +20,20 @@ Exits with 0 if every bug was found or applied, with 1 if not, and with 2 if an 
 
 /** Returns the command `sim:bugs` for these bugs. */
 export function bugsCommand(bugs: readonly ListedBug[]): Command {
-  return commandOf(
+  return defineCommand(
     USAGE,
-    (args) => flagsOf(args, bugs),
+    (args) => parseFlags(args, bugs),
     async ({ selected, list, apply, first }, print) => {
       if (apply) return selected.every((bug) => writeToSources(bug, print)) ? 0 : 1;
       if (!list) return await findAll(selected, first, print);
-      for (const bug of selected) print(`${bug.name}  ${bug.what} (${finderOf(bug)})`);
+      for (const bug of selected) print(`${bug.name}  ${bug.what} (${formatFinder(bug)})`);
       return 0;
     },
   );
 }
 
 async function findAll(bugs: readonly ListedBug[], first: number | undefined, print: Print): Promise<number> {
-  const search = new Search();
+  const search = new BugSearch();
   const waiting = [...bugs];
   const missed: ListedBug[] = [];
   const work = async (): Promise<void> => {
@@ -54,7 +54,7 @@ async function findAll(bugs: readonly ListedBug[], first: number | undefined, pr
 /** @returns false if the bug was not written, because `git checkout` would undo more than the bug. */
 function writeToSources(bug: ListedBug, print: Print): boolean {
   try {
-    const sources = mutated(bug);
+    const sources = mutateSources(bug);
     const files = [...sources.keys()];
     const status = ['--no-optional-locks', 'status', '--porcelain', '--', ...files];
     const changes = execFileSync('git', status, { cwd: ROOT, encoding: 'utf8', stdio: 'pipe' }).trimEnd();
@@ -68,15 +68,15 @@ function writeToSources(bug: ListedBug, print: Print): boolean {
   }
 }
 
-function finderOf({ run, seed = 1 }: ListedBug): string {
+function formatFinder({ run, seed = 1 }: ListedBug): string {
   return typeof run === 'string' ? run : `seed ${seed}`;
 }
 
 /** @throws Error that names the invalid argument. */
-function flagsOf(args: readonly string[], bugs: readonly ListedBug[]) {
+function parseFlags(args: readonly string[], bugs: readonly ListedBug[]) {
   const { values, positionals: words } = parseArgs({
     args: args.filter((arg) => arg !== '--'),
-    options: { list: SWITCH, apply: SWITCH, first: TEXT },
+    options: { list: BOOLEAN_FLAG, apply: BOOLEAN_FLAG, first: STRING_FLAG },
     allowPositionals: true,
   });
   const selects = (word: string, { name }: ListedBug) => word === name || name.split('/').includes(word);
@@ -90,6 +90,6 @@ function flagsOf(args: readonly string[], bugs: readonly ListedBug[]) {
   return {
     ...values,
     selected,
-    first: values.first === undefined ? undefined : whole('--first', values.first),
+    first: values.first === undefined ? undefined : parseInteger('--first', values.first),
   };
 }

@@ -5,14 +5,14 @@ export type Print = (line: string) => void;
 /** A command takes its arguments, and resolves to its exit code. */
 export type Command = (args: readonly string[], print: Print) => Promise<number>;
 
-export const TEXT = { type: 'string' } as const;
-export const SWITCH = { type: 'boolean' } as const;
+export const STRING_FLAG = { type: 'string' } as const;
+export const BOOLEAN_FLAG = { type: 'boolean' } as const;
 
 /** The flags that select seeds, in the simulations of both the core and the whole product. */
-export const SEED_FLAGS = { seeds: TEXT, first: TEXT, hours: TEXT, seed: TEXT };
+export const SEED_FLAGS = { seeds: STRING_FLAG, first: STRING_FLAG, hours: STRING_FLAG, seed: STRING_FLAG };
 
 /** Builds a command that prints its usage for `--help`, and exits with 2 if `parse` throws. */
-export function commandOf<Flags>(
+export function defineCommand<Flags>(
   usage: string,
   parse: (args: readonly string[]) => Flags,
   run: (flags: Flags, print: Print) => Promise<number>,
@@ -34,12 +34,15 @@ export function commandOf<Flags>(
 }
 
 /** Parses flags, ignoring the `--` that a package manager may pass on. @throws TypeError for an unknown flag. */
-export function valuesOf<Options extends ParseArgsOptionsConfig>(args: readonly string[], options: Options) {
+export function parseValues<Options extends ParseArgsOptionsConfig>(
+  args: readonly string[],
+  options: Options,
+) {
   return parseArgs({ args: args.filter((arg) => arg !== '--'), options }).values;
 }
 
 /** @throws RangeError unless the flag's text is a whole number of at least `min`. */
-export function whole(flag: string, text: string | number, min = 1): number {
+export function parseInteger(flag: string, text: string | number, min = 1): number {
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < min)
     throw new RangeError(`${flag} must be a whole number of at least ${min}, not "${text}"`);
@@ -51,7 +54,7 @@ export function whole(flag: string, text: string | number, min = 1): number {
  *
  * @throws RangeError that names the invalid flag and the expected value.
  */
-export function seedsOf(
+export function selectSeeds(
   { seeds, first = '1', hours, seed }: { readonly [Flag in keyof typeof SEED_FLAGS]?: string },
   defaultSeeds: number,
 ): Iterable<number> {
@@ -59,8 +62,9 @@ export function seedsOf(
     throw new RangeError('--seed, --hours and --seeds exclude each other');
   if (hours !== undefined && !(Number(hours) > 0))
     throw new RangeError(`--hours must be a number above 0, not "${hours}"`);
-  const start = whole('--first', first);
-  const count = hours === undefined ? whole('--seeds', seeds ?? defaultSeeds) : Number.POSITIVE_INFINITY;
+  const start = parseInteger('--first', first);
+  const count =
+    hours === undefined ? parseInteger('--seeds', seeds ?? defaultSeeds) : Number.POSITIVE_INFINITY;
   const endAt = performance.now() + Number(hours ?? Number.POSITIVE_INFINITY) * 3_600_000;
   return (function* () {
     for (let next = start; next < start + count && performance.now() < endAt; next++) yield next;

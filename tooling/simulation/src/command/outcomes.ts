@@ -10,12 +10,12 @@ import { type Outcome, runPlan } from '../run/run-plan.ts';
 const MAX_SEEDS_AHEAD = 8;
 
 /** Yields the outcomes in plan order, however many plans run concurrently. */
-export async function* outcomesOf(plans: Iterable<Plan>, jobs: number): AsyncGenerator<Outcome> {
+export async function* runPlans(plans: Iterable<Plan>, jobs: number): AsyncGenerator<Outcome> {
   if (jobs === 1) {
     for (const plan of plans) yield await runPlan(plan);
     return;
   }
-  const threads = new Threads(jobs);
+  const threads = new WorkerPool(jobs);
   const ahead: Promise<Outcome>[] = [];
   try {
     for (const plan of plans) {
@@ -29,13 +29,13 @@ export async function* outcomesOf(plans: Iterable<Plan>, jobs: number): AsyncGen
   }
 }
 
-class Threads {
+class WorkerPool {
   readonly #all: readonly Worker[];
   readonly #idle: Worker[];
   readonly #waiting: ((thread: Worker) => void)[] = [];
 
   constructor(count: number) {
-    const job = new URL('./job.ts', import.meta.url);
+    const job = new URL('./plan-worker.ts', import.meta.url);
     this.#all = Array.from({ length: count }, () => new Worker(job));
     this.#idle = [...this.#all];
   }

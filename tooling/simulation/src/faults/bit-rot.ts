@@ -1,11 +1,11 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
-import { fileAt, writtenAt } from './written.ts';
+import { pickFile, pickWrittenOffset } from './disk-targets.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** The probability that the flipped bit is in a file other than the log. */
-const OTHERS = 1 / 3;
+const NON_LOG_SHARE = 1 / 3;
 
 /** The probability that the node is running when the bit flips. */
-const AWAKE = 1 / 4;
+const WHILE_RUNNING_SHARE = 1 / 4;
 
 /** Flips a bit of synced data, usually while the node is down. The node must detect it, and stay down if it needs that data. */
 export const bitRot: Fault = {
@@ -17,21 +17,21 @@ export const bitRot: Fault = {
     bit: random.below(8),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
-    if (member.lost || member.heldDown || !world.budget.spend(member.id)) return null;
+    const member = resolveTarget(world, params);
+    if (member.lost || member.heldDown || !world.budget.tryLoseDisk(member.id)) return null;
     const where = Number(params.where);
-    const isAwake = (where * 1_299_709) % 1 < AWAKE;
+    const isAwake = (where * 1_299_709) % 1 < WHILE_RUNNING_SHARE;
     if (member.sim.running && !isAwake) world.powerLoss(member);
-    world.truth.mirror(member.id).damaged = true;
+    world.oracle.mirror(member.id).damaged = true;
     const { disk } = member.sim;
-    const isOfLog = (where * 104_729) % 1 >= OTHERS;
-    const path = fileAt(disk, where, isOfLog);
-    const offset = path === undefined ? null : writtenAt(disk, path, (where * 7919) % 1);
+    const isOfLog = (where * 104_729) % 1 >= NON_LOG_SHARE;
+    const path = pickFile(disk, where, isOfLog);
+    const offset = path === undefined ? null : pickWrittenOffset(disk, path, (where * 7919) % 1);
     if (path !== undefined && offset !== null) {
       disk.corrupt(path, offset, 1 << Number(params.bit));
-      world.tell(`a bit of ${path} turns over, at ${offset}`);
+      world.note(`a bit of ${path} turns over, at ${offset}`);
     }
     world.boot(member);
-    return nothing;
+    return noUndo;
   },
 };

@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** A wall clock jumps by up to an hour in either direction. */
 export const clockJump: Fault = {
@@ -8,7 +8,7 @@ export const clockJump: Fault = {
     byMs: Math.round(random.between(-3_600_000, 3_600_000)),
   }),
   inject: (world, params) => {
-    targetOf(world, params).sim.wall.offset += Number(params.byMs);
-    return nothing;
+    resolveTarget(world, params).sim.wall.offset += Number(params.byMs);
+    return noUndo;
   },
 };

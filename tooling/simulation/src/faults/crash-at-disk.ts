@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** A process crashes just before or after a disk operation. */
 export const crashAtDisk: Fault = {
@@ -12,11 +12,11 @@ export const crashAtDisk: Fault = {
     downMs: Math.round(random.between(20, 2_000)),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     const { after, stage, ending, downMs } = params;
-    world.traps.atDisk(member.id, Number(after), stage as 'applied', ending as 'kill', () =>
+    world.crashPoints.atDisk(member.id, Number(after), stage as 'applied', ending as 'kill', () =>
       world.bootAfter(member, Number(downMs)),
     );
-    return nothing;
+    return noUndo;
   },
 };

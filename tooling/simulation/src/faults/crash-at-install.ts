@@ -1,5 +1,5 @@
-import { INSTALL_STEPS, type InstallStep } from '../world/traps.ts';
-import { type Fault, nothing } from './fault.ts';
+import { INSTALL_STEPS, type InstallStep } from '../world/crash-points.ts';
+import { type Fault, noUndo } from './fault.ts';
 
 /** The next node to install a checkpoint crashes just before or after one step of the install. */
 export const crashAtInstall: Fault = {
@@ -11,9 +11,9 @@ export const crashAtInstall: Fault = {
     downMs: Math.round(random.between(20, 2_000)),
   }),
   inject: (world, { step, ending, downMs }) => {
-    world.traps.atInstall(step as InstallStep, ending as 'kill', (member) => {
+    world.crashPoints.atInstall(step as InstallStep, ending as 'kill', (member) => {
       world.bootAfter(member, Number(downMs));
     });
-    return nothing;
+    return noUndo;
   },
 };

@@ -1,11 +1,11 @@
 import type { DiskStage } from '@smalti/simulator';
-import { drawTarget, type Fault, targetOf } from './fault.ts';
-import { SEGMENT } from './written.ts';
+import { SEGMENT_PATH } from './disk-targets.ts';
+import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** The power fails while the log rolls over to a new segment. */
 export const crashAtSegment: Fault = {
   name: 'crash at a new segment',
-  lasts: [2_000, 8_000],
+  durationMs: [2_000, 8_000],
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
     after: 1 + random.below(5),
@@ -13,15 +13,15 @@ export const crashAtSegment: Fault = {
     downMs: Math.round(random.between(20, 1_000)),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     if (!member.sim.running) return null;
     const end = member.sim.disk.onOperation(({ kind, offset, path }, stage) => {
-      const isHead = kind === 'write' && offset === 0 && SEGMENT.test(path);
+      const isHead = kind === 'write' && offset === 0 && SEGMENT_PATH.test(path);
       if (stage !== 'submitted' || !isHead || member.live === null) return;
       end();
-      world.tell(`${member.id} begins ${path}`);
+      world.note(`${member.id} begins ${path}`);
       const { after, stage: at, downMs } = params;
-      world.traps.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () =>
+      world.crashPoints.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () =>
         world.bootAfter(member, Number(downMs)),
       );
     });

@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** A process crashes just before it sends a message. */
 export const crashAtSend: Fault = {
@@ -11,11 +11,11 @@ export const crashAtSend: Fault = {
     downMs: Math.round(random.between(20, 2_000)),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     const { after, ending, downMs } = params;
-    world.traps.atSend(member.id, Number(after), ending as 'kill', () =>
+    world.crashPoints.atSend(member.id, Number(after), ending as 'kill', () =>
       world.bootAfter(member, Number(downMs)),
     );
-    return nothing;
+    return noUndo;
   },
 };

@@ -1,8 +1,8 @@
 import { StateSection } from '@smalti/core/checkpoint';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
-import { drawTarget, type Fault, repeat, targetOf } from './fault.ts';
-import { bitsOfChunk, rot } from './rotten-chunk.ts';
+import { flipBits, pickChunkBits } from './corrupt-chunk.ts';
+import { drawTarget, type Fault, repeat, resolveTarget } from './fault.ts';
 
 const POLL_INTERVAL_MS = 100;
 
@@ -12,10 +12,10 @@ const POLL_INTERVAL_MS = 100;
  */
 export const damagedState: Fault = {
   name: 'damaged state',
-  lasts: [2_000, 10_000],
+  durationMs: [2_000, 10_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), bit: random.below(8) }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     if (world.settings.checkpoints === undefined || member.lost) return null;
     return repeat(world, POLL_INTERVAL_MS, 'look for a state', () =>
       damage(world, member, Number(params.bit)),
@@ -25,10 +25,12 @@ export const damagedState: Fault = {
 
 /** @returns false if the node is not running or needs no checkpoint to restart. */
 function damage(world: World, member: Member, bit: number): boolean {
-  const { checkpoints } = world.truth;
+  const { checkpoints } = world.oracle;
   const { id, live, sim } = member;
-  const { base } = world.truth.mirror(id);
-  const needed = checkpoints.of(id).filter(({ agreed, anchor }) => agreed && anchor.index >= base.index);
+  const { base } = world.oracle.mirror(id);
+  const needed = checkpoints
+    .storedBy(id)
+    .filter(({ agreed, anchor }) => agreed && anchor.index >= base.index);
   // If there are several checkpoints, sometimes corrupt the root chunk of one of them.
   const isRoot = bit % 2 === 1 && needed.length > 1;
   const tops = new Set(
@@ -38,11 +40,11 @@ function damage(world: World, member: Member, bit: number): boolean {
         : checkpoints.headers.get(root)?.sections.find(({ name }) => name === StateSection.machine)?.top,
     ),
   );
-  if (live === null || base.index === 0 || tops.size === 0 || !world.budget.rot(id)) return false;
-  const bits = [...tops].flatMap((top) => (top ? bitsOfChunk(sim.disk, top, bit) : []));
-  if (!rot(member, bits)) return false;
+  if (live === null || base.index === 0 || tops.size === 0 || !world.budget.tryCorrupt(id)) return false;
+  const bits = [...tops].flatMap((top) => (top ? pickChunkBits(sim.disk, top, bit) : []));
+  if (!flipBits(member, bits)) return false;
   world.kill(member);
-  world.tell(`the state of ${id} is damaged`);
+  world.note(`the state of ${id} is damaged`);
   world.boot(member);
   return true;
 }

@@ -7,12 +7,12 @@ export type FaultParams = Readonly<Record<string, string | number | boolean | re
 
 /** A kind of fault that the simulator can inject. */
 export interface Fault {
-  /** The name used in plans, counts and timelines. */
+  /** The name used in plans, counts and timelines. It enters the digest, and seeds the random stream of a staged fault. */
   readonly name: string;
   /** The sampling weight relative to other faults. Default 1. */
   readonly weight?: number;
   /** The range of the fault's duration in milliseconds. If omitted, the fault is instantaneous and there is nothing to undo. */
-  readonly lasts?: readonly [min: number, max: number];
+  readonly durationMs?: readonly [min: number, max: number];
   /** @param nodes the cluster's nodes. The name `leader` is valid too, and means the leader at injection time. */
   draw(random: SimRandom, nodes: readonly string[]): FaultParams;
   /**
@@ -30,11 +30,11 @@ export function drawTarget(random: SimRandom, nodes: readonly string[]): string 
 }
 
 /** Resolves the target to a member, or to a substitute if that member has not been started yet. */
-export function targetOf(world: World, { target }: FaultParams): Member {
+export function resolveTarget(world: World, { target }: FaultParams): Member {
   if (target === 'leader') return world.leader ?? world.member('n1');
   const member = world.member(String(target));
   const { nodes } = world.settings;
-  return member.asleep ? (world.members[world.members.indexOf(member) % nodes] ?? member) : member;
+  return member.notStarted ? (world.members[world.members.indexOf(member) % nodes] ?? member) : member;
 }
 
 /** Calls `step` now and then every `everyMs`, until it returns true or the returned function is called. */
@@ -50,4 +50,4 @@ export function repeat(world: World, everyMs: number, label: string, step: () =>
 }
 
 /** The undo function of faults that need none. */
-export const nothing = (): void => {};
+export const noUndo = (): void => {};

@@ -1,15 +1,15 @@
-import { drawTarget, type Fault, repeat, targetOf } from './fault.ts';
+import { drawTarget, type Fault, repeat, resolveTarget } from './fault.ts';
 
 /** A node is repeatedly disconnected and reconnected. */
 export const flapping: Fault = {
   name: 'flapping',
-  lasts: [1_000, 5_000],
+  durationMs: [1_000, 5_000],
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
     everyMs: Math.round(random.between(30, 700)),
   }),
   inject: (world, params) => {
-    const { id } = targetOf(world, params);
+    const { id } = resolveTarget(world, params);
     const { network } = world.sim;
     let cut = false;
     const set = (to: boolean): void => {

@@ -1,18 +1,18 @@
-import { drawTarget, type Fault, targetOf } from './fault.ts';
+import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** No fsync completes for a while. */
 export const hangingDisk: Fault = {
   name: 'hanging sync',
-  lasts: [200, 4_000],
+  durationMs: [200, 4_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     const { disk } = member.sim;
     disk.hangSyncs();
-    member.hangs = true;
+    member.diskHangs = true;
     return () => {
       disk.releaseSyncs();
-      member.hangs = false;
+      member.diskHangs = false;
     };
   },
 };

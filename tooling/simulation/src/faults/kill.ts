@@ -1,12 +1,12 @@
-import { drawTarget, type Fault, targetOf } from './fault.ts';
+import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 const outage = (name: string, how: 'kill' | 'powerLoss'): Fault => ({
   name,
   weight: 2,
-  lasts: [50, 4_000],
+  durationMs: [50, 4_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     if (!member.sim.running) return null;
     member.heldDown = true;
     world[how](member);

@@ -10,7 +10,7 @@ const STEP_MS = 400;
  */
 export const laggingLeader: Fault = {
   name: 'lagging leader',
-  lasts: [3_500, 6_000],
+  durationMs: [3_500, 6_000],
   draw: () => ({}),
   inject: (world) => {
     const { leader, sim } = world;

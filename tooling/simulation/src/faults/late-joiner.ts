@@ -6,7 +6,7 @@ import type { Fault } from './fault.ts';
 const POLL_INTERVAL_MS = 20;
 /** The timeout of an operator's request, and how much longer the request may still take effect, in milliseconds. */
 const TIMEOUT_MS = 2_000;
-const AFTERWARDS_MS = 4_000;
+const LATE_EFFECT_MS = 4_000;
 
 /**
  * A node joins over a slow link. An operator removes the node as soon as it is a member, while its join requests are still arriving. The
@@ -14,7 +14,7 @@ const AFTERWARDS_MS = 4_000;
  */
 export const lateJoiner: Fault = {
   name: 'late joiner',
-  lasts: [2_000, 8_000],
+  durationMs: [2_000, 8_000],
   draw: (random, nodes) => ({
     target: random.pick(nodes),
     lateMs: Math.round(random.between(50, 1_500)),
@@ -23,7 +23,7 @@ export const lateJoiner: Fault = {
     returns: random.chance(0.3),
   }),
   inject: (world, { target, lateMs, pauseMs, restarts, returns }) => {
-    const member = newcomer(world, String(target));
+    const member = pickJoiner(world, String(target));
     if (member === null) return null;
     const late = (conditions: { readonly delay?: readonly [number, number] }): void => {
       for (const other of world.ids)
@@ -37,13 +37,13 @@ export const lateJoiner: Fault = {
       });
     };
     const once = (isMember: boolean, act: () => void): void => {
-      if (isNamed(world, member) === isMember) act();
+      if (isInConfiguration(world, member) === isMember) act();
       else later(POLL_INTERVAL_MS, 'look who is a member', () => once(isMember, act));
     };
     const isAway = (): void => {
       if (restarts === true) world.restart(member);
       if (returns !== true) return;
-      later(Number(lateMs), `${member.id} is wanted back`, () => takeBack(world, member));
+      later(Number(lateMs), `${member.id} is wanted back`, () => addAgain(world, member));
     };
     once(true, () => {
       later(Number(pauseMs), `remove ${member.id}`, () => {
@@ -59,24 +59,24 @@ export const lateJoiner: Fault = {
 };
 
 /** Returns a node that is not yet a member and is about to join. */
-function newcomer(world: World, target: string): Member | null {
+function pickJoiner(world: World, target: string): Member | null {
   const member = [world.member(target), ...world.members].find(
-    (each) => !each.lost && !each.heldDown && (each.asleep || each.removed),
+    (each) => !each.lost && !each.heldDown && (each.notStarted || each.removed),
   );
   if (member === undefined) return null;
-  if (member.asleep) {
-    member.asleep = false;
+  if (member.notStarted) {
+    member.notStarted = false;
     world.boot(member);
     return member;
   }
-  if (!world.budget.spend(member.id)) return null;
+  if (!world.budget.tryLoseDisk(member.id)) return null;
   world.wipe(member);
   return member;
 }
 
-function isNamed(world: World, { id }: Member): boolean {
-  const { key } = world.truth.mirror(id);
-  return world.truth.inForce.some(({ configuration }) =>
+function isInConfiguration(world: World, { id }: Member): boolean {
+  const { key } = world.oracle.mirror(id);
+  return world.oracle.activeConfigurations.some(({ configuration }) =>
     membersOf(configuration)
       .map(keyOf)
       .some((each) => each === key),
@@ -87,23 +87,23 @@ function remove(world: World, { id }: Member): void {
   const group = world.leader?.live;
   if (!group || !world.budget.mayLeave([id])) return;
   const over = world.budget.leave([id]);
-  world.sim.schedule(TIMEOUT_MS + AFTERWARDS_MS, 'a wish is over', over);
-  world.tell(`${id} is to be removed`);
+  world.sim.schedule(TIMEOUT_MS + LATE_EFFECT_MS, 'a wish is over', over);
+  world.note(`${id} is to be removed`);
   group.members.remove(id, { timeoutMs: TIMEOUT_MS }).catch(() => {});
 }
 
 /** An operator adds the node again with its existing directory, and then starts it. */
-function takeBack(world: World, member: Member): void {
-  const { key } = world.truth.mirror(member.id);
+function addAgain(world: World, member: Member): void {
+  const { key } = world.oracle.mirror(member.id);
   const group = world.leader?.live;
-  if (!group || key === null || isNamed(world, member) || member.lost) return;
+  if (!group || key === null || isInConfiguration(world, member) || member.lost) return;
   const [id = '', incarnation = ''] = key.split('@');
   const preference = member.observer ? 'observer' : 'normal';
-  world.tell(`${id} is wanted back`);
-  world.truth.wants(key);
+  world.note(`${id} is wanted back`);
+  world.oracle.addRequested(key);
   group.members.add({ id, incarnation, address: member.address, preference }, { timeoutMs: TIMEOUT_MS }).then(
     () => {
-      if (!member.heldDown && world.truth.mirror(id).key === key) world.restart(member);
+      if (!member.heldDown && world.oracle.mirror(id).key === key) world.restart(member);
     },
     () => {},
   );

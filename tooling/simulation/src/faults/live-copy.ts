@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** A running node's directory is copied, and the copy is started elsewhere under the same id. */
 export const liveCopy: Fault = {
@@ -6,9 +6,9 @@ export const liveCopy: Fault = {
   weight: 0.5,
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     if (member.live?.status().voter !== true) return null;
     world.copy(member);
-    return nothing;
+    return noUndo;
   },
 };

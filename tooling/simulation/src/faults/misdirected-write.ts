@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** A disk writes to the wrong offset and reports success. */
 export const misdirectedWrite: Fault = {
@@ -10,13 +10,13 @@ export const misdirectedWrite: Fault = {
     back: random.chance(0.5),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
-    if (member.lost || !world.budget.spend(member.id)) return null;
+    const member = resolveTarget(world, params);
+    if (member.lost || !world.budget.tryLoseDisk(member.id)) return null;
     // From now on, any data on that disk may be missing or overwritten.
-    world.truth.mirror(member.id).damaged = true;
-    member.excused = true;
+    world.oracle.mirror(member.id).damaged = true;
+    member.mayExit = true;
     const by = Number(params.sectors) * 512;
     member.sim.disk.misdirect(params.back === true ? -by : by);
-    return nothing;
+    return noUndo;
   },
 };

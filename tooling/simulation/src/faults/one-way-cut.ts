@@ -1,17 +1,17 @@
-import { drawTarget, type Fault, targetOf } from './fault.ts';
+import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** Messages between two nodes are lost in one direction only. */
 export const oneWayCut: Fault = {
   name: 'one-way cut',
   weight: 1.5,
-  lasts: [100, 4_000],
+  durationMs: [100, 4_000],
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
     other: random.pick(nodes),
     hears: random.chance(0.5),
   }),
   inject: (world, params) => {
-    const { id } = targetOf(world, params);
+    const { id } = resolveTarget(world, params);
     const other = String(params.other);
     if (id === other) return null;
     const [from, to] = params.hears === true ? [other, id] : [id, other];

@@ -1,9 +1,9 @@
-import { PAGING_POINTS, type PagingPoint } from '../world/traps.ts';
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
-import { bitsOfChunk, rot } from './rotten-chunk.ts';
+import { PAGING_POINTS, type PagingPoint } from '../world/crash-points.ts';
+import { flipBits, pickChunkBits } from './corrupt-chunk.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
-/** A chunk of a running node's view rots, either just before it is read, or at a place where it may stay unnoticed for a while. */
-export const rottenView: Fault = {
+/** A chunk of a running node's view is corrupted, either just before it is read, or at a place where it may stay unnoticed for a while. */
+export const corruptView: Fault = {
   name: 'rotten chunk of a view',
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
@@ -11,21 +11,21 @@ export const rottenView: Fault = {
     where: random.next(),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     const { paged, live, sim, id } = member;
-    if (live === null || paged?.root == null || !world.budget.rot(id)) return null;
+    if (live === null || paged?.root == null || !world.budget.tryCorrupt(id)) return null;
     if (params.isRead === true) {
-      paged.beforeRead = (chunk) => void rot(member, bitsOfChunk(sim.disk, chunk, 0));
+      paged.beforeRead = (chunk) => void flipBits(member, pickChunkBits(sim.disk, chunk, 0));
       return () => {
         paged.beforeRead = null;
       };
     }
     // If the older checkpoint needs the chunk too, only the peers can repair it.
-    const { checkpoints } = world.truth;
-    const older = new Set(checkpoints.chunksOf(checkpoints.of(id)[0]?.root ?? paged.root));
+    const { checkpoints } = world.oracle;
+    const older = new Set(checkpoints.chunksOf(checkpoints.storedBy(id)[0]?.root ?? paged.root));
     const chunks = checkpoints.chunksOf(paged.root).filter((chunk) => older.has(chunk));
     const chunk = chunks[Math.floor(Number(params.where) * chunks.length)] ?? paged.root;
-    return rot(member, bitsOfChunk(sim.disk, chunk, 0)) ? nothing : null;
+    return flipBits(member, pickChunkBits(sim.disk, chunk, 0)) ? noUndo : null;
   },
 };
 
@@ -34,7 +34,7 @@ const failedViewRead: Fault = {
   name: 'failed read of a view',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), times: random.pick([1, 2, 2, 2, 4]) }),
   inject: (world, params) => {
-    const { paged, live } = targetOf(world, params);
+    const { paged, live } = resolveTarget(world, params);
     if (live === null || paged === null) return null;
     paged.failReads(Number(params.times));
     return () => {
@@ -52,12 +52,12 @@ const crashWhilePaging: Fault = {
     downMs: Math.round(random.between(20, 2_000)),
   }),
   inject: (world, { point, ending, downMs }) => {
-    world.traps.atPaging(point as PagingPoint, ending as 'kill', (member) =>
+    world.crashPoints.atPaging(point as PagingPoint, ending as 'kill', (member) =>
       world.bootAfter(member, Number(downMs)),
     );
-    return nothing;
+    return noUndo;
   },
 };
 
 /** The faults that only runs with paging have. */
-export const PAGING_FAULTS: readonly Fault[] = [rottenView, failedViewRead, crashWhilePaging];
+export const PAGING_FAULTS: readonly Fault[] = [corruptView, failedViewRead, crashWhilePaging];

@@ -4,7 +4,7 @@ import type { Fault } from './fault.ts';
 export const partition: Fault = {
   name: 'partition',
   weight: 1.5,
-  lasts: [200, 5_000],
+  durationMs: [200, 5_000],
   draw: (random, nodes) => ({ part: random.shuffle(nodes).slice(0, 1 + random.below(nodes.length - 1)) }),
   inject: (world, { part }) => {
     const { network } = world.sim;

@@ -1,9 +1,9 @@
 import type { DiskStage } from '@smalti/simulator';
-import { drawTarget, type Fault, targetOf } from './fault.ts';
-import { SEGMENT } from './written.ts';
+import { SEGMENT_PATH } from './disk-targets.ts';
+import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** The file that records which log segment is active. */
-const SECOND_FILE = 'hard-state';
+const ACTIVE_SEGMENT_RECORD = 'hard-state';
 
 /**
  * A write to a preallocated segment runs out of space halfway, as on a thinly provisioned volume or when a quota is exceeded. The power
@@ -11,7 +11,7 @@ const SECOND_FILE = 'hard-state';
  */
 export const refusedWrite: Fault = {
   name: 'refused write',
-  lasts: [1_000, 4_000],
+  durationMs: [1_000, 4_000],
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
     what: random.pick(['entries', 'entries', 'head', 'name']),
@@ -21,7 +21,7 @@ export const refusedWrite: Fault = {
     downMs: Math.round(random.between(20, 1_000)),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     if (!member.sim.running) return null;
     const { disk } = member.sim;
     const kind = params.kind as 'write' | 'sync';
@@ -29,14 +29,15 @@ export const refusedWrite: Fault = {
     const end = disk.onOperation((operation, stage) => {
       // A segment's header is written first; then the hard state file records the segment as active.
       const isHead = operation.offset === 0;
-      const isTarget = isHead === (what !== 'entries') && SEGMENT.test(operation.path);
+      const isTarget = isHead === (what !== 'entries') && SEGMENT_PATH.test(operation.path);
       if (stage !== 'submitted' || operation.kind !== 'write' || !isTarget || member.live === null) return;
       end();
-      world.tell(`${member.id} is refused room that it has, by a ${kind}: ${what}`);
-      const path = what === 'name' ? operation.path.replace(SEGMENT, SECOND_FILE) : operation.path;
+      world.note(`${member.id} is refused room that it has, by a ${kind}: ${what}`);
+      const path =
+        what === 'name' ? operation.path.replace(SEGMENT_PATH, ACTIVE_SEGMENT_RECORD) : operation.path;
       disk.fail({ kind, path, code: 'full' });
-      world.traps.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () => {
-        world.losses['room refused, and no power'] += 1;
+      world.crashPoints.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () => {
+        world.faultEffects['room refused, and no power'] += 1;
         world.bootAfter(member, Number(downMs));
       });
     });

@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** A connection is reset after only part of a frame has arrived. */
 export const resetInFrame: Fault = {
@@ -9,10 +9,10 @@ export const resetInFrame: Fault = {
     at: random.between(0.05, 0.95),
   }),
   inject: (world, params) => {
-    const { id } = targetOf(world, params);
+    const { id } = resolveTarget(world, params);
     const other = String(params.other);
     if (id === other) return null;
     world.sim.network.resetInFrame(id, other, Number(params.at));
-    return nothing;
+    return noUndo;
   },
 };

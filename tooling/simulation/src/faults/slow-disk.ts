@@ -1,15 +1,15 @@
-import { drawTarget, type Fault, targetOf } from './fault.ts';
+import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** A disk has high latency. */
 export const slowDisk: Fault = {
   name: 'slow disk',
-  lasts: [500, 6_000],
+  durationMs: [500, 6_000],
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
     mostMs: Math.round(random.between(5, 400)),
   }),
   inject: (world, params) => {
-    const { disk } = targetOf(world, params).sim;
+    const { disk } = resolveTarget(world, params).sim;
     const { random, latency } = world;
     disk.latency = ({ kind }) =>
       kind === 'sync' || kind === 'syncDirectory'

@@ -1,12 +1,12 @@
-import { type Fault, targetOf } from './fault.ts';
+import { type Fault, resolveTarget } from './fault.ts';
 
 /** Every sync of the current leader's disk is slow, for long enough that it has to transfer leadership. */
 export const slowLeader: Fault = {
   name: 'slow leader',
-  lasts: [16_000, 22_000],
+  durationMs: [16_000, 22_000],
   draw: (random) => ({ target: 'leader', syncMs: Math.round(random.between(250, 450)) }),
   inject: (world, params) => {
-    const { disk } = targetOf(world, params).sim;
+    const { disk } = resolveTarget(world, params).sim;
     const { latency } = world;
     disk.latency = (operation) => (operation.kind === 'sync' ? Number(params.syncMs) : latency(operation));
     return () => {

@@ -6,15 +6,15 @@ import type { Fault } from './fault.ts';
  */
 export const slowMajority: Fault = {
   name: 'slow majority',
-  lasts: [4_000, 12_000],
+  durationMs: [4_000, 12_000],
   draw: (random) => ({ syncMs: Math.round(random.between(20, 120)) }),
   inject: (world, { syncMs }) => {
     const { random, latency } = world;
-    const mostMs = Number(syncMs);
+    const maxMs = Number(syncMs);
     const slow = world.members.filter(({ id }) => id !== world.leader?.id);
     for (const { sim } of slow) {
       sim.disk.latency = (operation) =>
-        operation.kind === 'sync' ? random.between(mostMs / 2, mostMs) : latency(operation);
+        operation.kind === 'sync' ? random.between(maxMs / 2, maxMs) : latency(operation);
     }
     return () => {
       for (const { sim } of slow) sim.disk.latency = latency;

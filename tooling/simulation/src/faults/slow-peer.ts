@@ -1,16 +1,16 @@
-import { drawTarget, type Fault, targetOf } from './fault.ts';
+import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** All of one node's traffic has low bandwidth. */
 export const slowPeer: Fault = {
   name: 'slow peer',
-  lasts: [500, 6_000],
+  durationMs: [500, 6_000],
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
     mostMs: Math.round(random.between(20, 400)),
     bytesPerMs: Math.round(random.between(20, 500)),
   }),
   inject: (world, params) => {
-    const { id } = targetOf(world, params);
+    const { id } = resolveTarget(world, params);
     const { network } = world.sim;
     const conditions = {
       delay: [5, Number(params.mostMs)],

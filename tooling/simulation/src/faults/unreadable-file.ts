@@ -1,7 +1,7 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** The probability of picking a checkpoint file. Only a few of a node's files hold its essential state. */
-const OF_CHECKPOINTS = 0.6;
+const CHECKPOINT_FILE_SHARE = 0.6;
 
 /** Part of a log or of another file is unreadable for a while. */
 export const unreadableFile: Fault = {
@@ -14,27 +14,27 @@ export const unreadableFile: Fault = {
     restarts: random.chance(0.7),
   }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
+    const member = resolveTarget(world, params);
     const { where, after, times, restarts } = params;
     if (member.lost || member.heldDown) return null;
     const { disk } = member.sim;
-    const isOfCheckpoint = (Number(where) * 7919) % 1 < OF_CHECKPOINTS;
+    const isOfCheckpoint = (Number(where) * 7919) % 1 < CHECKPOINT_FILE_SHARE;
     const paths = disk.paths().filter((each) => each.includes('checkpoints/') === isOfCheckpoint);
     const path = paths[Math.floor(Number(where) * paths.length)];
     const { budget } = world;
     // Losing any file other than a checkpoint file means that none of the node's data can be trusted.
     const isWithinBudget =
-      path !== undefined && (isOfCheckpoint ? budget.rot(member.id) : budget.spend(member.id));
+      path !== undefined && (isOfCheckpoint ? budget.tryCorrupt(member.id) : budget.tryLoseDisk(member.id));
     if (!isWithinBudget) return null;
     disk.fail({ kind: 'read', path, after: Number(after), times: Number(times) });
     const [, index] = /\/manifest-(\d+)$/.exec(path) ?? [];
     if (index !== undefined) {
       const exists = () => disk.paths().includes(path);
-      world.truth.checkpoints.unreadableManifests.push({ node: member.id, index: Number(index), exists });
+      world.oracle.checkpoints.unreadableManifests.push({ node: member.id, index: Number(index), exists });
     }
-    world.tell(`${path} of ${member.id} cannot be read`);
-    member.excused = true;
+    world.note(`${path} of ${member.id} cannot be read`);
+    member.mayExit = true;
     if (restarts === true && member.sim.running) world.restart(member);
-    return nothing;
+    return noUndo;
   },
 };

@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, noUndo, resolveTarget } from './fault.ts';
 
 /** A node loses its disk and returns with an empty one. It has its old id but is a new incarnation, which counts for no quorum. */
 export const wipe: Fault = {
@@ -6,9 +6,9 @@ export const wipe: Fault = {
   weight: 0.5,
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
-    if (member.lost || !world.budget.spend(member.id)) return null;
+    const member = resolveTarget(world, params);
+    if (member.lost || !world.budget.tryLoseDisk(member.id)) return null;
     world.wipe(member);
-    return nothing;
+    return noUndo;
   },
 };

@@ -1,97 +1,97 @@
-import type { WatchMaker } from '../observe/watch.ts';
-import { agesAreHonest } from './ages-are-honest.ts';
-import { agreedByAMajority } from './agreed-by-a-majority.ts';
-import { agreedCheckpointsAreWhole } from './agreed-checkpoints-are-whole.ts';
-import { answersAreHonest } from './answers-are-honest.ts';
-import { appliedAlike } from './applied-alike.ts';
-import { byteBudgets } from './byte-budgets.ts';
-import { checkpointsSayWhatTheLogSays } from './checkpoints-say-what-the-log-says.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
+import { activeVersionIsSupported } from './active-version-is-supported.ts';
+import { boundedStaleness } from './bounded-staleness.ts';
+import { checkpointLeasesHold } from './checkpoint-leases-hold.ts';
+import { checkpointQuorum } from './checkpoint-quorum.ts';
+import { checkpointsAreComplete } from './checkpoints-are-complete.ts';
+import { checkpointsMatchTheLog } from './checkpoints-match-the-log.ts';
 import { collectionsFollowTheLog } from './collections-follow-the-log.ts';
 import { commitNeverGoesBack } from './commit-never-goes-back.ts';
 import { commitsOwnTerm } from './commits-own-term.ts';
 import { committedIsDurable } from './committed-is-durable.ts';
-import { committedOnce } from './committed-once.ts';
-import { cutOnProof } from './cut-on-proof.ts';
-import { droppedOnceReplaced } from './dropped-once-replaced.ts';
-import { effectOnce } from './effect-once.ts';
 import { electedByAMajority } from './elected-by-a-majority.ts';
+import { exactlyOnce } from './exactly-once.ts';
 import { followersMakeProgress } from './followers-make-progress.ts';
 import { groupTimeNeverGoesBack } from './group-time-never-goes-back.ts';
-import { jointIsLeft } from './joint-is-left.ts';
+import { jointConsensusEnds } from './joint-consensus-ends.ts';
 import { leaderAppendsOnly } from './leader-appends-only.ts';
 import { leaderCompleteness } from './leader-completeness.ts';
 import { leaderIsNotFarAhead } from './leader-is-not-far-ahead.ts';
-import { leasesHold } from './leases-hold.ts';
 import { logMatching } from './log-matching.ts';
-import { nothingIsLeftOver } from './nothing-is-left-over.ts';
+import { newestCheckpointIsKept } from './newest-checkpoint-is-kept.ts';
+import { noResourceLeaks } from './no-resource-leaks.ts';
 import { oneChangeAtATime } from './one-change-at-a-time.ts';
-import { oneClockMovesNothing } from './one-clock-moves-nothing.ts';
 import { oneCluster } from './one-cluster.ts';
 import { oneLeaderATerm } from './one-leader-a-term.ts';
 import { oneMarkerOpen } from './one-marker-open.ts';
 import { oneVoteATerm } from './one-vote-a-term.ts';
-import { onlineIsComplete } from './online-is-complete.ts';
+import { onlineMeansCaughtUp } from './online-means-caught-up.ts';
 import { pagedRootsMatchTheModel } from './paged-roots-match-the-model.ts';
-import { promisesAreDurable } from './promises-are-durable.ts';
+import { persistedBeforeSent } from './persisted-before-sent.ts';
 import { prunedBehindCheckpoints } from './pruned-behind-checkpoints.ts';
-import { readyIsTrue } from './ready-is-true.ts';
-import { removedStayAway } from './removed-stay-away.ts';
-import { resetsKeepWhatFollows } from './resets-keep-what-follows.ts';
+import { readinessIsAccurate } from './readiness-is-accurate.ts';
+import { removedStayRemoved } from './removed-stay-removed.ts';
+import { replicasApplyEqually } from './replicas-apply-equally.ts';
+import { repliesMatchTheLog } from './replies-match-the-log.ts';
+import { resetsKeepLogSuffix } from './resets-keep-log-suffix.ts';
 import { rootsAreEqual } from './roots-are-equal.ts';
-import { skippedByAll } from './skipped-by-all.ts';
-import { slowLeaderStepsAside } from './slow-leader-steps-aside.ts';
-import { stateIsReplayed } from './state-is-replayed.ts';
-import { statusIsTrue } from './status-is-true.ts';
-import { storageKeeps } from './storage-keeps.ts';
-import { versionsThatAllKnow } from './versions-that-all-know.ts';
+import { sendQueuesAreBounded } from './send-queues-are-bounded.ts';
+import { skipsAreUnanimous } from './skips-are-unanimous.ts';
+import { slowLeaderStepsDown } from './slow-leader-steps-down.ts';
+import { stateMachineSafety } from './state-machine-safety.ts';
+import { stateMatchesReplay } from './state-matches-replay.ts';
+import { statusIsAccurate } from './status-is-accurate.ts';
+import { storageIsDurable } from './storage-is-durable.ts';
+import { timeJumpsNeedQuorum } from './time-jumps-need-quorum.ts';
+import { truncatedOnlyOnConflict } from './truncated-only-on-conflict.ts';
 import { weakReads } from './weak-reads.ts';
 
 /** The invariants that must hold at every step. */
-export const INVARIANTS: readonly WatchMaker[] = [
+export const INVARIANTS: readonly CheckerFactory[] = [
   oneCluster,
   oneLeaderATerm,
   oneVoteATerm,
   electedByAMajority,
   leaderAppendsOnly,
-  cutOnProof,
+  truncatedOnlyOnConflict,
   logMatching,
   leaderCompleteness,
-  committedOnce,
+  stateMachineSafety,
   committedIsDurable,
   commitNeverGoesBack,
   commitsOwnTerm,
   oneChangeAtATime,
-  jointIsLeft,
+  jointConsensusEnds,
   followersMakeProgress,
-  removedStayAway,
-  appliedAlike,
-  answersAreHonest,
-  effectOnce,
-  promisesAreDurable,
+  removedStayRemoved,
+  replicasApplyEqually,
+  repliesMatchTheLog,
+  exactlyOnce,
+  persistedBeforeSent,
   groupTimeNeverGoesBack,
-  oneClockMovesNothing,
-  storageKeeps,
-  stateIsReplayed,
+  timeJumpsNeedQuorum,
+  storageIsDurable,
+  stateMatchesReplay,
   collectionsFollowTheLog,
   rootsAreEqual,
   pagedRootsMatchTheModel,
-  checkpointsSayWhatTheLogSays,
-  versionsThatAllKnow,
-  skippedByAll,
+  checkpointsMatchTheLog,
+  activeVersionIsSupported,
+  skipsAreUnanimous,
   oneMarkerOpen,
-  agreedByAMajority,
-  agreedCheckpointsAreWhole,
+  checkpointQuorum,
+  checkpointsAreComplete,
   prunedBehindCheckpoints,
-  droppedOnceReplaced,
-  leasesHold,
-  resetsKeepWhatFollows,
+  newestCheckpointIsKept,
+  checkpointLeasesHold,
+  resetsKeepLogSuffix,
   weakReads,
-  agesAreHonest,
-  byteBudgets,
-  nothingIsLeftOver,
-  statusIsTrue,
-  readyIsTrue,
-  onlineIsComplete,
+  boundedStaleness,
+  sendQueuesAreBounded,
+  noResourceLeaks,
+  statusIsAccurate,
+  readinessIsAccurate,
+  onlineMeansCaughtUp,
   leaderIsNotFarAhead,
-  slowLeaderStepsAside,
+  slowLeaderStepsDown,
 ];

@@ -1,9 +1,9 @@
 import { kvCommands, kvResults } from '@smalti/collections';
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 import { CollectionsModel } from '../workloads/collections-model.ts';
 
 /** However a node obtained its state, each command has the same effect on its collections as on a plain map, set or array. */
-export const collectionsFollowTheLog: WatchMaker = (truth) => {
+export const collectionsFollowTheLog: CheckerFactory = (oracle) => {
   const name = 'collections match the log';
   const model = new CollectionsModel();
   /** The last entry applied to the model. Nodes that apply it later must get the same result. */
@@ -16,12 +16,12 @@ export const collectionsFollowTheLog: WatchMaker = (truth) => {
       if (op !== 'keyspace' || before === null) return;
       const end = before.indexOf(' ');
       const result = kvResults.decode(Buffer.from(before.slice(end + 1), 'latin1'));
-      const wrong = model.judge(
+      const wrong = model.applyAndCheck(
         kvCommands.decode(Buffer.from(value, 'latin1')),
         result,
         Number(before.slice(0, end)),
       );
-      if (wrong !== null) truth.violate(name, `${node}, at ${index}: ${wrong}`);
+      if (wrong !== null) oracle.violate(name, `${node}, at ${index}: ${wrong}`);
     },
   };
 };

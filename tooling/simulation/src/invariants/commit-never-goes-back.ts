@@ -1,7 +1,7 @@
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 
 /** The commit index never decreases during the life of a process. */
-export const commitNeverGoesBack: WatchMaker = (truth) => {
+export const commitNeverGoesBack: CheckerFactory = (oracle) => {
   const name = 'the commit index never goes back';
   const reported = new Map<string, { term: number; commit: number }>();
   return {
@@ -11,7 +11,7 @@ export const commitNeverGoesBack: WatchMaker = (truth) => {
       const before = reported.get(from);
       reported.set(from, { term: body.term, commit: body.leaderCommit });
       if (before !== undefined && body.leaderCommit < before.commit) {
-        truth.violate(
+        oracle.violate(
           name,
           `${from} had committed up to ${before.commit}, but announces ${body.leaderCommit}`,
         );

@@ -1,4 +1,4 @@
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
  * When an entry is first considered committed, a majority of voters has it and all earlier entries on disk (Raft §5.3). The voters are
@@ -6,15 +6,15 @@ import type { WatchMaker } from '../observe/watch.ts';
  * configuration to be written. The configuration at the committed entry then applies instead. That exception is also safe during a joint
  * configuration, because an election needs a majority of the previous configuration.
  */
-export const committedIsDurable: WatchMaker = (truth) => ({
+export const committedIsDurable: CheckerFactory = (oracle) => ({
   name: 'the commit index stays within what a majority has on disk',
-  claimed: (node, index) => {
-    if (index <= truth.end) return;
-    const mirror = truth.mirror(node);
+  commitSeen: (node, index) => {
+    if (index <= oracle.commitIndex) return;
+    const mirror = oracle.mirror(node);
     const term = mirror.terms[index] ?? -1;
-    if (truth.isOnMajority(mirror.configuration, index, term)) return;
-    if (truth.isOnMajority(mirror.configurationAt(index), index, term)) return;
+    if (oracle.isOnMajority(mirror.configuration, index, term)) return;
+    if (oracle.isOnMajority(mirror.configurationAt(index), index, term)) return;
     const what = `${node} considers entry ${index} of term ${term} committed, but no majority has it on disk`;
-    truth.violate('the commit index stays within what a majority has on disk', what);
+    oracle.violate('the commit index stays within what a majority has on disk', what);
   },
 });

@@ -1,14 +1,14 @@
 import type { MemberKey } from '@smalti/core';
-import { isEverybody, isMajority, votes } from '../observe/configurations.ts';
-import type { Mirror } from '../observe/mirror.ts';
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
+import { isMajority, isUnanimous, isVoter } from '../observe/configurations.ts';
+import type { LogMirror } from '../observe/log-mirror.ts';
 
 /**
  * Returns true if a node is a voter in the configuration it knows to be committed, or in a later configuration before index `end`. Such
  * a node may be needed as leader, but its own vote counts only if the newest configuration includes it (Thesis §4.2.2).
  */
 export function mayLead(
-  { key, configurations }: Pick<Mirror, 'key' | 'configurations'>,
+  { key, configurations }: Pick<LogMirror, 'key' | 'configurations'>,
   end: number,
   known: number,
 ): boolean {
@@ -16,7 +16,7 @@ export function mayLead(
   const committed = all.findLastIndex(({ index }) => index <= known);
   return all
     .slice(Math.max(0, committed))
-    .some(({ configuration }) => key !== null && votes(configuration, key));
+    .some(({ configuration }) => key !== null && isVoter(configuration, key));
 }
 
 /**
@@ -24,7 +24,7 @@ export function mayLead(
  * majority of the newest configuration in its log (of both sets in a joint one). The vote of a node in doubt (possible log loss) counts
  * only if all voters have voted.
  */
-export const electedByAMajority: WatchMaker = (truth) => {
+export const electedByAMajority: CheckerFactory = (oracle) => {
   const name = 'a leader is elected by a majority of the voters';
   const given = new Map<string, Map<MemberKey, { readonly sure: boolean }>>();
   const seen = new Set<number>();
@@ -38,7 +38,7 @@ export const electedByAMajority: WatchMaker = (truth) => {
   const leads = (node: string, term: number): void => {
     if (seen.has(term)) return;
     seen.add(term);
-    const mirror = truth.mirror(node);
+    const mirror = oracle.mirror(node);
     const { key, terms, hard } = mirror;
     // Ignore the configurations that the leader wrote in this term.
     const first = terms.indexOf(term);
@@ -49,11 +49,11 @@ export const electedByAMajority: WatchMaker = (truth) => {
     const voteOf = (voter: MemberKey) => (voter === key ? own : got.get(voter));
     const sure = (voter: MemberKey): boolean => voteOf(voter)?.sure === true;
     const any = (voter: MemberKey): boolean => voteOf(voter) !== undefined;
-    const votes = mayLead(mirror, first < 0 ? terms.length : first, truth.claims.get(node) ?? 0);
-    if (!votes && !refusers.has(node)) truth.violate(name, `${node} leads term ${term}, but is not a voter`);
-    else if (!isMajority(configuration, sure) && !isEverybody(configuration, any)) {
+    const votes = mayLead(mirror, first < 0 ? terms.length : first, oracle.commitIndexes.get(node) ?? 0);
+    if (!votes && !refusers.has(node)) oracle.violate(name, `${node} leads term ${term}, but is not a voter`);
+    else if (!isMajority(configuration, sure) && !isUnanimous(configuration, any)) {
       const voters = [...got].map(([voter, { sure: certain }]) => `${voter}${certain ? '' : ' in doubt'}`);
-      truth.violate(name, `${node} leads term ${term} with its own vote and those of ${voters.join(', ')}`);
+      oracle.violate(name, `${node} leads term ${term} with its own vote and those of ${voters.join(', ')}`);
     }
   };
   return {
@@ -63,12 +63,12 @@ export const electedByAMajority: WatchMaker = (truth) => {
         leads(from, body.term);
       if (body.type === 'pre-vote-reply' && !body.granted) refusers.add(from);
       if (body.type !== 'vote-reply' || !body.granted) return;
-      const { key } = truth.mirror(from);
+      const { key } = oracle.mirror(from);
       if (key !== null) votesFor(to, body.term).set(key, { sure: !body.doubtful });
     },
     wrote: (node) => {
-      const { hard } = truth.mirror(node);
-      if (truth.isLeader(node) && hard.term > 1) leads(node, hard.term);
+      const { hard } = oracle.mirror(node);
+      if (oracle.isLeader(node) && hard.term > 1) leads(node, hard.term);
     },
   };
 };

@@ -1,11 +1,11 @@
-import { checksumOf } from '../observe/truth.ts';
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
+import { checksumOf } from '../observe/oracle.ts';
 
 /**
  * Raft figure 3, log matching: an index and a term identify one entry and its predecessor. Checking each entry as it is
  * written proves the property for whole logs.
  */
-export const logMatching: WatchMaker = (truth) => {
+export const logMatching: CheckerFactory = (oracle) => {
   const known = new Map<
     number,
     Map<number, { readonly checksum: number; readonly before: number; readonly node: string }>
@@ -13,7 +13,7 @@ export const logMatching: WatchMaker = (truth) => {
   return {
     name: 'log matching',
     wrote: (node, { entries = [] }) => {
-      const { terms } = truth.mirror(node);
+      const { terms } = oracle.mirror(node);
       for (const entry of entries) {
         const { index, term } = entry;
         const checksum = checksumOf(entry);
@@ -24,7 +24,7 @@ export const logMatching: WatchMaker = (truth) => {
         if (first === undefined) ofIndex.set(term, { checksum, before, node });
         else if (first.checksum !== checksum || first.before !== before) {
           const both = `after term ${first.before} at ${first.node} and after term ${before} at ${node}`;
-          truth.violate('log matching', `entry ${index} of term ${term} differs between logs: ${both}`);
+          oracle.violate('log matching', `entry ${index} of term ${term} differs between logs: ${both}`);
         }
       }
     },

@@ -1,9 +1,9 @@
 import { EntryKind, payloadOf } from '@smalti/core';
 import { decodeGenesis } from '@smalti/core/internal';
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 
 /** A group is bootstrapped only once. A second cluster would accept writes that the first never sees. */
-export const oneCluster: WatchMaker = (truth) => {
+export const oneCluster: CheckerFactory = (oracle) => {
   const name = 'one group has one cluster';
   let first: string | null = null;
   return {
@@ -14,7 +14,7 @@ export const oneCluster: WatchMaker = (truth) => {
         const { cluster } = decodeGenesis(payloadOf(entry));
         first ??= cluster;
         if (cluster !== first)
-          truth.violate(name, `${node} belongs to cluster ${cluster}, but cluster ${first} already exists`);
+          oracle.violate(name, `${node} belongs to cluster ${cluster}, but cluster ${first} already exists`);
       }
     },
   };

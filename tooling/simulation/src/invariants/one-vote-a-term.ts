@@ -1,14 +1,14 @@
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 
 /** Raft §5.2: a node votes at most once per term, even across restarts. */
-export const oneVoteATerm: WatchMaker = (truth) => {
+export const oneVoteATerm: CheckerFactory = (oracle) => {
   const votes = new Map<string, string>();
   const voted = (node: string, term: number, candidate: string): void => {
-    const vote = `${truth.mirror(node).key} ${term}`;
+    const vote = `${oracle.mirror(node).key} ${term}`;
     const before = votes.get(vote);
     votes.set(vote, before ?? candidate);
     if (before === undefined || before === candidate) return;
-    truth.violate('one vote per term', `${node} voted for ${before} and for ${candidate} in term ${term}`);
+    oracle.violate('one vote per term', `${node} voted for ${before} and for ${candidate} in term ${term}`);
   };
   return {
     name: 'one vote per term',

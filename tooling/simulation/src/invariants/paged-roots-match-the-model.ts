@@ -1,7 +1,7 @@
 import type { ApplyContext } from '@smalti/core';
 import { type CheckpointFormat, StateSection, TreeBuilder } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 import type { AppliedAt, KvCommand } from '../world/kv-machine.ts';
 import { PAGED_KV } from '../world/paged-machine.ts';
 
@@ -9,7 +9,7 @@ import { PAGED_KV } from '../world/paged-machine.ts';
  * In a run with paging, the machine's section of an agreed checkpoint is what a full cut of an unpaged machine gives after the same
  * commands. Comparing the nodes is not enough, because all of them may be paged.
  */
-export const pagedRootsMatchTheModel: WatchMaker = (truth) => {
+export const pagedRootsMatchTheModel: CheckerFactory = (oracle) => {
   const name = 'a paged checkpoint equals a full cut of the model';
   const commands: (readonly [AppliedAt, KvCommand])[] = [];
   const model = PAGED_KV();
@@ -29,15 +29,15 @@ export const pagedRootsMatchTheModel: WatchMaker = (truth) => {
   return {
     name,
     applied: (_node, at, command) => {
-      if (truth.hasPaging && at.index > (commands.at(-1)?.[0].index ?? 0)) commands.push([at, command]);
+      if (oracle.hasPaging && at.index > (commands.at(-1)?.[0].index ?? 0)) commands.push([at, command]);
     },
-    kept: (node, { anchor: { index }, root, agreed }) => {
-      const header = truth.checkpoints.headers.get(root);
-      if (!truth.hasPaging || !agreed || index <= checkedIndex || header === undefined) return;
+    checkpointStored: (node, { anchor: { index }, root, agreed }) => {
+      const header = oracle.checkpoints.headers.get(root);
+      if (!oracle.hasPaging || !agreed || index <= checkedIndex || header === undefined) return;
       checkedIndex = index;
       const top = header.sections.find((section) => section.name === StateSection.machine)?.top;
       if (top !== topAt(index, header.format))
-        truth.violate(name, `${node} has an agreed checkpoint at ${index} with other items or chunks`);
+        oracle.violate(name, `${node} has an agreed checkpoint at ${index} with other items or chunks`);
     },
   };
 };

@@ -1,26 +1,29 @@
 import type { ChunkName } from '@smalti/core';
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
  * All replicas produce byte-identical checkpoints for an index. The exceptions are states corrupted by a fault and states that include a
  * skipped command, and their checkpoints are never agreed.
  */
-export const rootsAreEqual: WatchMaker = (truth) => {
+export const rootsAreEqual: CheckerFactory = (oracle) => {
   const name = 'checkpoints at one index are equal';
   const roots = new Map<number, { readonly root: ChunkName; readonly node: string }>();
   return {
     name,
-    kept: (node, { anchor, root, agreed }) => {
-      if (truth.checkpoints.odd.has(root)) {
+    checkpointStored: (node, { anchor, root, agreed }) => {
+      if (oracle.checkpoints.divergedRoots.has(root)) {
         if (agreed)
-          truth.violate(name, `${node} has the root of a changed state as the agreed one at ${anchor.index}`);
+          oracle.violate(
+            name,
+            `${node} has the root of a changed state as the agreed one at ${anchor.index}`,
+          );
         return;
       }
-      const doubtful = truth.checkpoints.doubtful.get(root);
+      const doubtful = oracle.checkpoints.skippableRoots.get(root);
       if (doubtful !== undefined) {
         if (!agreed) return;
-        if (truth.skips.isSkipped(doubtful))
-          truth.violate(
+        if (oracle.skips.isSkipped(doubtful))
+          oracle.violate(
             name,
             `${node} has an agreed checkpoint at ${anchor.index} that includes a skipped command`,
           );
@@ -28,7 +31,7 @@ export const rootsAreEqual: WatchMaker = (truth) => {
       const known = roots.get(anchor.index);
       if (known === undefined) roots.set(anchor.index, { root, node });
       else if (known.root !== root)
-        truth.violate(name, `${node} has ${root} at ${anchor.index}, and ${known.node} ${known.root}`);
+        oracle.violate(name, `${node} has ${root} at ${anchor.index}, and ${known.node} ${known.root}`);
     },
   };
 };

@@ -1,7 +1,7 @@
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
 
 /** A stale read returns the state at the position that it reports. */
-export const weakReads: WatchMaker = (truth) => {
+export const weakReads: CheckerFactory = (oracle) => {
   const name = 'a weak read matches the state at its position';
   const histories = new Map<string, { readonly index: number; readonly value: string | null }[]>();
   return {
@@ -14,10 +14,10 @@ export const weakReads: WatchMaker = (truth) => {
       if (index + more === newest) history.pop();
       if (index + more >= newest) history.push({ index: index + more, value });
     },
-    weakly: (node, key, value, index) => {
+    staleRead: (node, key, value, index) => {
       const right = histories.get(key)?.findLast((each) => each.index <= index)?.value ?? null;
       if (value !== right)
-        truth.violate(name, `${node} reports that ${key} is ${value} at ${index}, but it is ${right} there`);
+        oracle.violate(name, `${node} reports that ${key} is ${value} at ${index}, but it is ${right} there`);
     },
   };
 };

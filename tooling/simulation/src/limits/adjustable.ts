@@ -2,7 +2,7 @@ import { LIMITS } from './catalogue.ts';
 import type { DrawnLimits, Limit, LimitValue } from './limit.ts';
 
 /** A loaded constant and its setter. */
-interface Place {
+interface LoadedConstant {
   readonly original: LimitValue;
   readonly set: (value: LimitValue) => void;
 }
@@ -17,7 +17,7 @@ function constantsOf(limits: readonly Limit[]): readonly string[] {
 }
 
 /** Rewrites a product source, or its built output, so that its limits can be set. Lines and columns are preserved. */
-export function adjustable(url: string, code: string): string {
+export function makeAdjustable(url: string, code: string): string {
   const [, of = '', name = ''] = FILE.exec(url) ?? [];
   const file = `${of}/${name}`;
   const limits = LIMITS[file];
@@ -37,8 +37,8 @@ export function adjustable(url: string, code: string): string {
 }
 
 /** Returns the catalogued limits that were not found in any source, because they were renamed or moved. */
-export function lostLimits(): readonly string[] {
-  const places = placesNow();
+export function findMissingLimits(): readonly string[] {
+  const places = loadedConstants();
   return Object.entries(LIMITS).flatMap(([file, limits]) =>
     constantsOf(limits).flatMap((name) => (places.has(`${file}:${name}`) ? [] : [`${file}:${name}`])),
   );
@@ -51,7 +51,7 @@ export function lostLimits(): readonly string[] {
  * @throws Error if a limit is unknown, or if limits are not adjustable in this process.
  */
 export function setLimits(drawn: DrawnLimits): void {
-  const places = placesNow();
+  const places = loadedConstants();
   const wanted = new Map(Object.entries(drawn));
   if (wanted.size > 0 && places.size === 0)
     throw new Error('limits can be set only where limits/load.ts was loaded before the packages');
@@ -69,6 +69,6 @@ export function setLimits(drawn: DrawnLimits): void {
   if (unknown !== undefined) throw new Error(`${unknown} is not a limit: see limits/catalogue.ts`);
 }
 
-function placesNow(): ReadonlyMap<string, Place> {
-  return (globalThis as { readonly [REGISTRY]?: ReadonlyMap<string, Place> })[REGISTRY] ?? new Map();
+function loadedConstants(): ReadonlyMap<string, LoadedConstant> {
+  return (globalThis as { readonly [REGISTRY]?: ReadonlyMap<string, LoadedConstant> })[REGISTRY] ?? new Map();
 }

@@ -10,15 +10,15 @@ const KIB = 1024;
 const SESSIONS = 'core/session-limits';
 
 /** The fraction of runs that expire client sessions with commands in flight, and the fraction of runs that override other limits. */
-const FORGETFUL = 1 / 3;
-const OTHERS = 1 / 2;
+const SESSION_EXPIRY_SHARE = 1 / 3;
+const OTHER_LIMITS_SHARE = 1 / 2;
 
 /** Samples the product constants that a run overrides, and their values. */
 export function drawLimits(random: SimRandom): DrawnLimits {
   const drawn: Record<string, LimitValue> = {};
   // Override either many limits or only a few. With only a few, the effect of one limit does not mask that of another.
-  const share = random.chance(OTHERS) ? random.pick([0.05, 0.2, 0.5]) : 0;
-  const forgets = random.chance(FORGETFUL);
+  const share = random.chance(OTHER_LIMITS_SHARE) ? random.pick([0.05, 0.2, 0.5]) : 0;
+  const forgets = random.chance(SESSION_EXPIRY_SHARE);
   for (const [file, limits] of Object.entries(LIMITS)) {
     for (const { name, values } of limits) {
       const isDrawn = random.chance(file === SESSIONS ? (forgets ? 0.6 : 0) : share);
@@ -30,7 +30,7 @@ export function drawLimits(random: SimRandom): DrawnLimits {
 }
 
 /** Returns true if these limits expire client sessions that are still in use. */
-export function forgetsClients(limits: DrawnLimits): boolean {
+export function expiresLiveSessions(limits: DrawnLimits): boolean {
   return ['SESSION_IDLE_MS', 'MAX_SESSIONS'].some((name) => `${SESSIONS}:${name}` in limits);
 }
 

@@ -5,21 +5,22 @@ import { decodeEnvelope } from '@smalti/core/internal';
 /** Replays the log's client sessions under this run's limits. It is used only for statistics. */
 export class ClientSessions {
   /** The number of duplicate commands that arrived after their session had expired. */
-  late = 0;
+  lateDuplicates = 0;
   readonly #table = new SessionTable();
   /** Commands that took effect. */
-  readonly #taken = new Set<string>();
+  readonly #appliedCommands = new Set<string>();
   /** The most recently written uncommitted command at each index. */
   readonly #entries = new Map<number, Entry>();
-  #end = 0;
+  #commitIndex = 0;
 
   wrote(entries: readonly Entry[]): void {
     for (const entry of entries)
-      if (entry.kind === EntryKind.command && entry.index > this.#end) this.#entries.set(entry.index, entry);
+      if (entry.kind === EntryKind.command && entry.index > this.#commitIndex)
+        this.#entries.set(entry.index, entry);
   }
 
   committed(index: number, term: number): void {
-    this.#end = index;
+    this.#commitIndex = index;
     const entry = this.#entries.get(index);
     this.#entries.delete(index);
     if (entry?.term !== term) return;
@@ -31,9 +32,10 @@ export class ClientSessions {
     const { session, sequence } = envelope;
     const { type } = this.#table.take(envelope, index, entry.stamp);
     const id = `${session} ${sequence}`;
-    if (type === 'unknown' && envelope.type === 'command' && this.#taken.has(id)) this.late += 1;
+    if (type === 'unknown' && envelope.type === 'command' && this.#appliedCommands.has(id))
+      this.lateDuplicates += 1;
     if (type !== 'next') return;
-    this.#taken.add(id);
+    this.#appliedCommands.add(id);
     this.#table.answer(session, { last: entry.index, term: entry.term, bytes: NO_RESULTS });
   }
 }

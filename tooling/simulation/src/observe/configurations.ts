@@ -32,32 +32,35 @@ export function configurationsIn(entries: readonly Entry[]): ConfigurationAt[] {
  * Returns true if the log's newest configuration is in `entries`, the most recently written entries. Otherwise `entries` contains no
  * configuration.
  */
-export function bringsNewest(entries: readonly Entry[], configurations: readonly ConfigurationAt[]): boolean {
+export function includesNewest(
+  entries: readonly Entry[],
+  configurations: readonly ConfigurationAt[],
+): boolean {
   const [first] = entries;
   const newest = configurations.at(-1);
   return first !== undefined && newest !== undefined && newest.index >= first.index;
 }
 
 /** Returns the voter sets: one, or two in a joint configuration (Raft §6). This function deliberately does not reuse the product's code. */
-export function electorates({ voters, outgoing }: Configuration): readonly (readonly Member[])[] {
+export function voterSets({ voters, outgoing }: Configuration): readonly (readonly Member[])[] {
   return [voters, outgoing].filter((list) => list.length > 0);
 }
 
 /** Returns true if the predicate holds for a majority of the voters, of both sets in a joint configuration. */
 export function isMajority(of: Configuration, meant: (key: MemberKey) => boolean): boolean {
-  return electorates(of).every(
+  return voterSets(of).every(
     (list) => list.filter((member) => meant(keyOf(member))).length * 2 > list.length,
   );
 }
 
 /** Returns true if the predicate holds for all voters. */
-export function isEverybody(of: Configuration, meant: (key: MemberKey) => boolean): boolean {
-  return electorates(of).every((list) => list.every((member) => meant(keyOf(member))));
+export function isUnanimous(of: Configuration, meant: (key: MemberKey) => boolean): boolean {
+  return voterSets(of).every((list) => list.every((member) => meant(keyOf(member))));
 }
 
 /** Returns true if the member is a voter in either set. */
-export function votes(of: Configuration, key: MemberKey): boolean {
-  return electorates(of).some((list) => list.some((member) => keyOf(member) === key));
+export function isVoter(of: Configuration, key: MemberKey): boolean {
+  return voterSets(of).some((list) => list.some((member) => keyOf(member) === key));
 }
 
 /** Formats a configuration for display: `n1 n2 n3`, `n1 n2 n4 after n1 n2 n3, learning n5`. */

@@ -1,15 +1,15 @@
-import type { Watch } from './watch.ts';
+import type { Checker } from './checker.ts';
 
-type Hook = Exclude<keyof Watch, 'name'>;
+type Hook = Exclude<keyof Checker, 'name'>;
 
-/** The callbacks of each hook, in the order of the watches (invariant checkers). */
-export type Hooks = { readonly [Name in Hook]: readonly NonNullable<Watch[Name]>[] };
+/** The callbacks of each hook, in the order of the checkers. */
+export type Hooks = { readonly [Name in Hook]: readonly NonNullable<Checker[Name]>[] };
 
-/** Collects the callbacks once per run, because most watches (invariant checkers) implement few hooks and some hooks fire on every event. */
-export function hooksOf(watches: readonly Watch[]): Hooks {
-  const of = <Name extends Hook>(name: Name): readonly NonNullable<Watch[Name]>[] =>
-    watches.flatMap((watch) => {
-      const hook = watch[name];
+/** Collects the callbacks once per run, because most checkers implement few hooks and some hooks fire on every event. */
+export function collectHooks(checkers: readonly Checker[]): Hooks {
+  const of = <Name extends Hook>(name: Name): readonly NonNullable<Checker[Name]>[] =>
+    checkers.flatMap((checker) => {
+      const hook = checker[name];
       return hook === undefined ? [] : [hook];
     });
   return {
@@ -18,25 +18,25 @@ export function hooksOf(watches: readonly Watch[]): Hooks {
     persisted: of('persisted'),
     pruning: of('pruning'),
     reset: of('reset'),
-    kept: of('kept'),
+    checkpointStored: of('checkpointStored'),
     dropping: of('dropping'),
     restored: of('restored'),
     pinned: of('pinned'),
-    looked: of('looked'),
-    stands: of('stands'),
+    chunksPolled: of('chunksPolled'),
+    statusPolled: of('statusPolled'),
     online: of('online'),
-    rests: of('rests'),
-    refusedRoom: of('refusedRoom'),
-    foundRoom: of('foundRoom'),
-    wanted: of('wanted'),
+    runEnded: of('runEnded'),
+    outOfSpace: of('outOfSpace'),
+    spaceFreed: of('spaceFreed'),
+    addRequested: of('addRequested'),
     sent: of('sent'),
-    claimed: of('claimed'),
+    commitSeen: of('commitSeen'),
     applied: of('applied'),
-    meets: of('meets'),
+    poisonReached: of('poisonReached'),
     applying: of('applying'),
     acknowledged: of('acknowledged'),
     refused: of('refused'),
-    weakly: of('weakly'),
+    staleRead: of('staleRead'),
     ended: of('ended'),
   };
 }

@@ -129,7 +129,7 @@ export class App {
    *
    * @param isExcused accepts an error even then. `isLate` is true if the call has timed out during a burst of this process.
    */
-  succeed<T>(
+  attemptStrictly<T>(
     call: Promise<T>,
     isExcused: (error: SmaltiError, isLate: boolean) => boolean = () => false,
   ): Promise<T | undefined> {
@@ -152,7 +152,7 @@ export class App {
   }
 
   /** Runs work that must ride out every outage. It may fail only when the process has to close. */
-  async persist(promise: PromiseName, work: Promise<unknown>): Promise<void> {
+  async runThroughOutages(promise: PromiseName, work: Promise<unknown>): Promise<void> {
     await work.catch(async (error) => {
       // A member that was removed, and a client that has given up, are closed a moment later.
       await this.sleep(1);
@@ -194,7 +194,7 @@ export class App {
   }
 }
 
-export async function allOf<T>(items: AsyncIterable<T>): Promise<T[]> {
+export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = [];
   for await (const item of items) all.push(item);
   return all;

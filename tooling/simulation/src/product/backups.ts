@@ -27,7 +27,7 @@ export const { signal: NEVER_ABORTED } = new AbortController();
 /** A node retries a failed backup after a minute at most, and a request can hang for another. */
 const MAX_BACKUP_MS = 2 * MAX_RECOVERY_MS;
 
-export function clientOf(world: World): ArchiveClient {
+export function createArchiveClient(world: World): ArchiveClient {
   const { ports } = world.sim.node('operator');
   return new ArchiveClient(world.archive, {
     ...ports,
@@ -37,9 +37,9 @@ export function clientOf(world: World): ArchiveClient {
 }
 
 /** Waits until the archive has the cluster's entry at `index`. */
-export function demandBackup(world: World, cluster: string, index: number): Promise<void> {
-  return world.demand('backups-restore', MAX_BACKUP_MS, async () => {
-    const listed = await listCheckpoints(clientOf(world), NEVER_ABORTED);
+export function waitForBackup(world: World, cluster: string, index: number): Promise<void> {
+  return world.eventually('backups-restore', MAX_BACKUP_MS, async () => {
+    const listed = await listCheckpoints(createArchiveClient(world), NEVER_ABORTED);
     const hasEntry = listed.some((each) => each.cluster === cluster && each.index >= index);
     return hasEntry ? null : `no backup has entry ${index}`;
   });
@@ -47,7 +47,7 @@ export function demandBackup(world: World, cluster: string, index: number): Prom
 
 /** Verifies all checkpoints. No node may be running, because retention could delete one meanwhile. */
 export async function verifyBackups(world: World): Promise<void> {
-  const client = clientOf(world);
+  const client = createArchiveClient(world);
   for (const backup of await listCheckpoints(client, NEVER_ABORTED)) {
     await CheckpointDownload.open(client, backup, NEVER_ABORTED)
       .then((download) => download.verify())
@@ -57,7 +57,7 @@ export async function verifyBackups(world: World): Promise<void> {
 
 /** Returns the history of the original cluster, which outlives any copy of it. */
 export async function ownHistory(world: World): Promise<ArchivedHistory> {
-  const client = clientOf(world);
+  const client = createArchiveClient(world);
   const [{ cluster }] = (await listCheckpoints(client, NEVER_ABORTED)) as [ArchivedCheckpoint];
   const histories = await ArchivedHistory.list(client, cluster, NEVER_ABORTED);
   if (histories.length > 1 && !world.plan.copies)
@@ -90,7 +90,7 @@ export async function pickPoint(
 
 /** Fills the stores of a node that has never run, as `smalti restore` fills a data directory. */
 export async function restore(world: World, point: RestorePoint, node: TestNode): Promise<void> {
-  const download = await CheckpointDownload.open(clientOf(world), point.checkpoint, NEVER_ABORTED);
+  const download = await CheckpointDownload.open(createArchiveClient(world), point.checkpoint, NEVER_ABORTED);
   const { log, checkpoints } = node.openStores({ ...node.host.ports, hasher, logger: silentLogger } as never);
   const { root } = download;
   const { incarnation } = log.identity;
@@ -102,8 +102,8 @@ export async function restore(world: World, point: RestorePoint, node: TestNode)
   } as const;
   const checkpoint = (hasEntries ? continueFromCheckpoint : bootstrapFromCheckpoint)(root, founder, hasher);
   await download.restore({ store: checkpoints, checkpoint });
-  const opened = await called<GroupLog>((done) => log.openGroup(root.group, done));
-  await called((done) =>
+  const opened = await toPromise<GroupLog>((done) => log.openGroup(root.group, done));
+  await toPromise((done) =>
     opened.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
   );
   if (hasEntries) {
@@ -128,7 +128,7 @@ function byIndex(a: ArchivedCheckpoint, b: ArchivedCheckpoint): number {
   return a.index - b.index;
 }
 
-function called<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+function toPromise<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     submit((error, value) => (error === null ? resolve(value) : reject(error))),
   );

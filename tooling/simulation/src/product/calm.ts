@@ -73,7 +73,7 @@ export class Calm {
 
   /** Waits until the cluster has recovered, including the processes that have just started. */
   recover(): Promise<void> {
-    return this.#cluster.world.demand('members-recover', MAX_RECOVERY_MS, () => this.#poll());
+    return this.#cluster.world.eventually('members-recover', MAX_RECOVERY_MS, () => this.#poll());
   }
 
   /** Notices each recovery, until the workloads' own checks begin. */

@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts';
 const MAX_STALE_CHECKS = 120;
 
 /** Gives one process of a client its route and its credential. Checks when the client is served, and when it gives up. */
-export function probeOf(cluster: Cluster, client: TestClient) {
+export function createProbe(cluster: Cluster, client: TestClient) {
   const [{ world, shape, credentials }, { id, host }] = [cluster, client];
   const [{ random, sim }, password] = [world, `${credentials.password}`];
   const untried: TestNode[] = [];
@@ -36,7 +36,8 @@ export function probeOf(cluster: Cluster, client: TestClient) {
       world.fail('clients-keep-trying', `${id} has given up after ${ms} ms: ${reason}`);
   };
   const canServe = (node: TestNode): boolean => {
-    if (!node.process?.member.online || node.host.process.paused || !world.isWhole(node.id, id)) return false;
+    if (!node.process?.member.online || node.host.process.paused || !world.isLinkHealthy(node.id, id))
+      return false;
     if (shape.credential !== 'ticket') return credentials.passwordsOf(node.id).includes(password);
     return credentials.issuer === 'healthy' && node.host.wall.offset <= 0;
   };

@@ -8,13 +8,13 @@ import type { Collections, Smalti, SmaltiClient } from 'smalti';
 import { TestClient, TestNode, type TestNodeConfig } from 'smalti/internal';
 import { App, describe } from './app.ts';
 import { Calm } from './calm.ts';
-import { probeOf } from './client-probe.ts';
+import { createProbe } from './client-probe.ts';
 import { Credentials, ticketValidator } from './credentials.ts';
 import { FaultyArchive } from './faulty-archive.ts';
+import { trackReservations } from './leak-check.ts';
 import { type Entry, ObservedMachine } from './observed-machine.ts';
 import type { RunningWorkload, Shape, Workload } from './plan.ts';
 import { redisProtocols } from './redis.ts';
-import { trackReservations } from './rest.ts';
 import type { DatedEntry } from './restore-times.ts';
 import { FOREVER_MS, type World } from './world.ts';
 
@@ -63,20 +63,20 @@ export class Cluster {
   /** A generous bound on the time that a call takes while the cluster is calm, in milliseconds. */
   readonly callMs: number;
   /** The hosts that a fault is stopping, starting or pausing. */
-  readonly busy = new Set<string>();
+  readonly busyHosts = new Set<string>();
   /** Each host's newest application process. */
   readonly apps = new Map<string, App>();
   /** The newest state machine of each node, even if the node is down. */
   readonly machines = new Map<string, ObservedMachine>();
   /** The node that each client has dialled last. */
-  readonly dialled = new Map<string, string>();
+  readonly lastDialled = new Map<string, string>();
   /** The sessions that nodes have opened for clients, with the time of their opening. */
   readonly sessions = new Map<ClientSessionId, number>();
   readonly credentials = new Credentials();
   /** The time and the results of each applied entry with commands, by index. Only a run with a restore records them. */
   readonly results = new Map<number, unknown[]>();
   /** The date of each applied entry, in log order. Only a cluster with an archive records them. */
-  readonly dates: DatedEntry[] = [];
+  readonly datedEntries: DatedEntry[] = [];
   /** The time in the last write of a client's probe that was acknowledged. */
   lastProbeAt = 0;
   /** The state machine version of the nodes that start from now on; null for the newest. */
@@ -146,7 +146,7 @@ export class Cluster {
 
   /** Returns a process for a fault. Those of the leader and of a workload's `target` are the most likely ones. */
   pickApp(among = this.liveApps): App {
-    const favourite = this.#pickFavourite();
+    const favourite = this.#pickPreferredHost();
     return among.find(({ host }) => host.name === favourite) ?? this.world.random.pick(among);
   }
 
@@ -155,7 +155,7 @@ export class Cluster {
   }
 
   /** Lengthens the pause of a workload, so that many processes together make about as many calls as three would. */
-  paced(pauseMs: number): number {
+  scalePause(pauseMs: number): number {
     return pauseMs * Math.max(1, this.liveApps.length / 3);
   }
 
@@ -164,7 +164,7 @@ export class Cluster {
     const { world, shape } = this;
     const tuning = TUNINGS[shape.tuning];
     const limits = { ...tuning.limits, maxCommandBytes: SMALL_COMMAND_BYTES };
-    const options = { logger: world.loggerOf(id), ...tuning, ...(shape.hasSlowCommands && { limits }) };
+    const options = { logger: world.createLogger(id), ...tuning, ...(shape.hasSlowCommands && { limits }) };
     const join = peers.length === 0 ? this.nodes.map((node) => node.id) : [];
     const settings: Partial<MemberSettings> = {
       join,
@@ -206,7 +206,7 @@ export class Cluster {
     const settings = {
       ...host.config.settings,
       machine: () =>
-        Object.assign(new ObservedMachine(this.#observerOf()), version === null ? {} : { version }),
+        Object.assign(new ObservedMachine(this.#createObserver()), version === null ? {} : { version }),
       plugins: { ...(hasArchive && { archive: connection }), ...(credential && { ticketValidator }) },
       ...(credential && { passwords: this.credentials.passwordsOf(host.id) }),
     };
@@ -242,7 +242,7 @@ export class Cluster {
   crash(host: TestNode | TestClient): void {
     this.world.note(host.id, 'is killed');
     host.crash();
-    this.#forget(host);
+    this.#dropIfEphemeral(host);
   }
 
   /** Stops a process as SIGTERM does. */
@@ -298,18 +298,18 @@ export class Cluster {
     work: (hosts: Host[]) => Promise<unknown>,
   ): Promise<boolean> {
     const { random } = this.world;
-    const free = random.shuffle(hosts.filter(({ id, host }) => !this.busy.has(id) && host.running));
-    const favourite = this.#pickFavourite();
+    const free = random.shuffle(hosts.filter(({ id, host }) => !this.busyHosts.has(id) && host.running));
+    const favourite = this.#pickPreferredHost();
     const chosen = free
       .sort((a, b) => Number(b.id === favourite) - Number(a.id === favourite))
       .slice(0, count);
-    for (const { id } of chosen) this.busy.add(id);
+    for (const { id } of chosen) this.busyHosts.add(id);
     await work(chosen);
-    for (const { id } of chosen) this.busy.delete(id);
+    for (const { id } of chosen) this.busyHosts.delete(id);
     return chosen.length > 0;
   }
 
-  #pickFavourite(): string | undefined {
+  #pickPreferredHost(): string | undefined {
     const { random } = this.world;
     const targets = this.workloads.flatMap(({ target }) => (target?.isAlive ? [target.host.name] : []));
     if (targets.length > 0 && random.chance(0.5)) return random.pick(targets);
@@ -317,7 +317,7 @@ export class Cluster {
   }
 
   /** Returns the observer of one state machine. It passes on the entries that no other machine has applied before. */
-  #observerOf(): (entry: Entry) => void {
+  #createObserver(): (entry: Entry) => void {
     let [lastIndex, isFirst] = [0, false];
     return (entry) => {
       const { index, time, leadMs = 0, command, result } = entry;
@@ -325,7 +325,7 @@ export class Cluster {
       if (index !== lastIndex) [lastIndex, isFirst] = [index, index > this.#lastObserved];
       if (!isFirst) return;
       if (this.shape.hasArchive && index > this.#lastObserved)
-        this.dates.push({ index, time: time - leadMs, leadMs, appliedAt: this.world.wallNow });
+        this.datedEntries.push({ index, time: time - leadMs, leadMs, appliedAt: this.world.wallNow });
       this.#lastObserved = index;
       if (command !== undefined && this.world.plan.restores)
         this.results.set(index, [...(this.results.get(index) ?? [time]), structuredClone(result)]);
@@ -368,13 +368,15 @@ export class Cluster {
       },
       (error) => world.fail('no-unexpected-error', `close() of ${host.id} has thrown ${describe(error)}`),
     );
-    await world.demand('close-ends', MAX_CLOSE_MS, () => (isClosed ? null : `${host.id} is still closing`));
+    await world.eventually('close-ends', MAX_CLOSE_MS, () =>
+      isClosed ? null : `${host.id} is still closing`,
+    );
     world.note(host.id, 'has closed');
     host.crash();
-    this.#forget(host);
+    this.#dropIfEphemeral(host);
   }
 
-  #forget(host: TestNode | TestClient): void {
+  #dropIfEphemeral(host: TestNode | TestClient): void {
     const index = this.nodes.indexOf(host as TestNode);
     if (index >= 0 && isEphemeral(host)) this.nodes.splice(index, 1);
   }
@@ -402,7 +404,7 @@ export class Cluster {
   }
 
   /** Returns the real clock of a client, on a host whose monotonic clock stands still while it is paused. */
-  #clockOf({ id }: TestClient, clock: Clock): Clock {
+  #createClock({ id }: TestClient, clock: Clock): Clock {
     return new SleepAwareClock({
       Date: { now: clock.now },
       performance: { now: () => clock.now() - this.#sleptMs(id) },
@@ -415,7 +417,7 @@ export class Cluster {
   /** A client that no node accepts exits, and is started again. */
   async #startClient(client: TestClient): Promise<void> {
     const nodes = this.world.random.shuffle(this.durable.map(({ id }) => id));
-    const probe = probeOf(this, client);
+    const probe = createProbe(this, client);
     const isProbed = this.shape.hasBalancer || this.shape.credential !== undefined;
     // A client without calls notices trouble more slowly.
     const onlyWatches = isProbed && client === this.clients[0];
@@ -423,11 +425,11 @@ export class Cluster {
       ...probe.options,
       route: (address) => {
         const node = this.shape.hasBalancer ? probe.route() : address;
-        this.dialled.set(client.id, node);
+        this.lastDialled.set(client.id, node);
         return node;
       },
-      logger: this.world.loggerOf(client.id),
-      clock: (clock) => this.#clockOf(client, clock),
+      logger: this.world.createLogger(client.id),
+      clock: (clock) => this.#createClock(client, clock),
     });
     const { process } = client.host;
     try {

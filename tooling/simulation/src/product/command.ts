@@ -1,4 +1,11 @@
-import { commandOf, SEED_FLAGS, SWITCH, seedsOf, valuesOf, whole } from '../command/flags.ts';
+import {
+  BOOLEAN_FLAG,
+  defineCommand,
+  parseInteger,
+  parseValues,
+  SEED_FLAGS,
+  selectSeeds,
+} from '../command/flags.ts';
 import { promiseText } from './promises.ts';
 import type { World } from './world.ts';
 
@@ -16,7 +23,7 @@ const USAGE = `sim --product: simulates the whole product, with real nodes, serv
 Every fourth seed runs in liveness mode. Exits with 0 if every promise held, with 1 if not, and with 2 if a flag is invalid.`;
 
 /** The command `sim --product`. */
-export const simulateProduct = commandOf(USAGE, flagsOf, async ({ selected, isSingle }, print) => {
+export const simulateProduct = defineCommand(USAGE, parseFlags, async ({ selected, isSingle }, print) => {
   const { drawPlan } = await import('./plan.ts');
   const { runPlan } = await import('./run.ts');
   const counts = new Map<string, number>();
@@ -28,7 +35,7 @@ export const simulateProduct = commandOf(USAGE, flagsOf, async ({ selected, isSi
     for (const [name, count] of world.counts) counts.set(name, (counts.get(name) ?? 0) + count);
     const { violation } = world;
     if (isSingle || violation !== null)
-      print(reportOf(world, isSingle ? Number.POSITIVE_INFINITY : TIMELINE_LINES));
+      print(formatReport(world, isSingle ? Number.POSITIVE_INFINITY : TIMELINE_LINES));
     if (violation !== null) return 1;
     if (seeds % 25 === 0) print(`${seeds} seeds of the whole product, every promise held`);
   }
@@ -37,7 +44,7 @@ export const simulateProduct = commandOf(USAGE, flagsOf, async ({ selected, isSi
   return 0;
 });
 
-function reportOf({ plan, timeline, violation, sim }: World, maxLines: number): string {
+function formatReport({ plan, timeline, violation, sim }: World, maxLines: number): string {
   const { seed, ...rest } = plan;
   const lines = [
     ...timeline.slice(-maxLines),
@@ -55,10 +62,10 @@ function reportOf({ plan, timeline, violation, sim }: World, maxLines: number): 
 }
 
 /** @throws Error that names the invalid flag. */
-function flagsOf(args: readonly string[]) {
-  const values = valuesOf(args, { ...SEED_FLAGS, product: SWITCH });
-  const seeds = seedsOf(values, DEFAULT_SEEDS);
-  const listed = values.seed?.split(',').map((seed) => whole('--seed', seed));
+function parseFlags(args: readonly string[]) {
+  const values = parseValues(args, { ...SEED_FLAGS, product: BOOLEAN_FLAG });
+  const seeds = selectSeeds(values, DEFAULT_SEEDS);
+  const listed = values.seed?.split(',').map((seed) => parseInteger('--seed', seed));
   return {
     selected: listed ?? seeds,
     isSingle: listed?.length === 1,

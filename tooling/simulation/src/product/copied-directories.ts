@@ -6,7 +6,7 @@ import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import { memoryHub } from '@smalti/transport-memory';
 import type { Smalti } from 'smalti';
 import { type TestHosts, TestNode } from 'smalti/internal';
-import { clientOf, NEVER_ABORTED } from './backups.ts';
+import { createArchiveClient, NEVER_ABORTED } from './backups.ts';
 import { ARCHIVE_EVERY_MS, type Cluster, memberOf, statusOf } from './cluster.ts';
 import { FaultyArchive } from './faulty-archive.ts';
 import { FOREVER_MS, MAX_RECOVERY_MS, type World } from './world.ts';
@@ -32,7 +32,7 @@ class CopiedNode extends TestNode {
     const connection = new FaultyArchive(world.sim, world.archive, (key) => written.add(key));
     const settings = { id, listen: id, archiveEveryMs: ARCHIVE_EVERY_MS, plugins: { archive: connection } };
     super(`copy-${id}`, hosts, {
-      options: { ...config.options, logger: world.loggerOf(`copy-${id}`) },
+      options: { ...config.options, logger: world.createLogger(`copy-${id}`) },
       peers: config.peers,
       settings,
     });
@@ -74,13 +74,13 @@ export async function runCopy(cluster: Cluster): Promise<void> {
 
   await world.sleep(random.pick([0, 0, 3_000, 30_000]));
   for (const copy of copies) await copy.start();
-  const writeChance = random.pick([0, 0.1, 1]);
+  const writeProbability = random.pick([0, 0.1, 1]);
   const segments = () => forkedSegments(world, fork, written);
   const hasWritten = () => segments().some(({ isOfCopy }) => isOfCopy);
   const [end, limit] = [sim.now + random.between(0, 3 * ARCHIVE_EVERY_MS), sim.now + MAX_RECOVERY_MS];
   while (sim.now < end || (!hasWritten() && sim.now < limit)) {
     const smalti = random.pick(copies).process?.api as Smalti;
-    if (random.chance(writeChance))
+    if (random.chance(writeProbability))
       smalti
         .cell('copy')
         .set(sim.now)
@@ -90,7 +90,7 @@ export async function runCopy(cluster: Cluster): Promise<void> {
   }
   for (const copy of copies) copy.crash();
   world.note('operator', 'ends the copy');
-  await world.demand('backups-restore', MAX_RECOVERY_MS, () => {
+  await world.eventually('backups-restore', MAX_RECOVERY_MS, () => {
     const warnings = memberOf(cluster.leader)?.archive?.status.warnings ?? [];
     return warnings.some((each) => each.includes('second history')) ? null : 'no leader warns of the copy';
   });
@@ -120,7 +120,7 @@ async function auditFork(
   if (writers.size < 2) return;
   world.count('archive with a fork');
   const areRestorable = haveCheckpoints(world, fork, written);
-  if ((await ArchivedHistory.list(clientOf(world), id, NEVER_ABORTED)).length > 1) return;
+  if ((await ArchivedHistory.list(createArchiveClient(world), id, NEVER_ABORTED)).length > 1) return;
   if (areRestorable)
     world.fail('backups-restore', `the logs differ after index ${fork}, but the archive shows one history`);
   else await auditHistories(world, id, segments);
@@ -164,7 +164,7 @@ async function auditHistories(
   id: ClusterId,
   segments: readonly ForkedSegment[],
 ): Promise<void> {
-  for (const history of await ArchivedHistory.list(clientOf(world), id, NEVER_ABORTED)) {
+  for (const history of await ArchivedHistory.list(createArchiveClient(world), id, NEVER_ABORTED)) {
     const stamps = new Map<number, number>();
     for await (const { entries } of history.log(NEVER_ABORTED, () => {}))
       for (const { index, stamp } of entries) stamps.set(index, stamp);

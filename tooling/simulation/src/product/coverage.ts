@@ -13,7 +13,7 @@ const inDefaultRun = (all: ReadonlyMap<string, unknown>) =>
   [...all.keys()].filter((name) => !THOROUGH_ONLY.includes(name));
 
 /** Each workload must meet the fault that most of its checks need, in a cluster in which the liveness checks apply. */
-const PAIRS = [
+const WORKLOAD_FAULT_PAIRS = [
   ['locks', 'close'],
   ['jobs', 'hasty-close'],
   ['registers', 'lost-replies'],
@@ -58,7 +58,7 @@ const FEATURES: readonly Feature[] = [
   ...inDefaultRun(FAULTS).map(
     (name): Feature => [`the fault ${name}`, ({ faults }) => faults.includes(name)],
   ),
-  ...PAIRS.map(
+  ...WORKLOAD_FAULT_PAIRS.map(
     ([workload, fault]): Feature => [
       `${workload} with ${fault}`,
       ({ workloads, faults, shape }) =>
@@ -112,7 +112,7 @@ export function missingFeatures(seeds: readonly number[]): string[] {
 }
 
 /** Estimates the processor time of a run, in arbitrary units. */
-function costOf({ shape, workloads, faults, restores }: Plan): number {
+function estimateCost({ shape, workloads, faults, restores }: Plan): number {
   const nodes = shape.durable + shape.ephemeral + (faults.includes('scale') ? 3 : 0);
   const load =
     1 + workloads.length + (workloads.includes('locks') ? 2 : 0) + (workloads.includes('imports') ? 2 : 0);
@@ -120,17 +120,17 @@ function costOf({ shape, workloads, faults, restores }: Plan): number {
   return (run + (shape.hasGreedyHolder ? 100 * nodes : 0)) * (restores ? 2 : 1);
 }
 
-function candidateOf(seed: number): Candidate {
+function drawCandidate(seed: number): Candidate {
   const plan = drawPlan(seed);
   return {
     seed,
-    cost: costOf(plan),
+    cost: estimateCost(plan),
     features: FEATURES.flatMap(([name, isIn]) => (isIn(plan) ? [name] : [])),
   };
 }
 
 /** Returns seeds that draw every feature that the `pinned` ones lack. It keeps those of `current` that still add a feature. */
 export function chooseSeeds(pinned: readonly number[], current: readonly number[]): number[] {
-  const candidates = Array.from({ length: SEARCHED_SEEDS }, (_, i) => candidateOf(i + 1));
-  return coverFeatures(missingFeatures(pinned), candidates, current.map(candidateOf));
+  const candidates = Array.from({ length: SEARCHED_SEEDS }, (_, i) => drawCandidate(i + 1));
+  return coverFeatures(missingFeatures(pinned), candidates, current.map(drawCandidate));
 }

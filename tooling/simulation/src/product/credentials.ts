@@ -19,6 +19,9 @@ export class Credentials {
   /** The password with which clients start. Each change adds 1. */
   password = 1;
   /** The nodes that still have the previous password. */
-  readonly behind = new Set<string>();
-  readonly passwordsOf = (id: string) => [SERVICE_PASSWORD, `${this.password - Number(this.behind.has(id))}`];
+  readonly outdatedNodes = new Set<string>();
+  readonly passwordsOf = (id: string) => [
+    SERVICE_PASSWORD,
+    `${this.password - Number(this.outdatedNodes.has(id))}`,
+  ];
 }

@@ -5,7 +5,7 @@ import { describe } from './app.ts';
 import { type Cluster, statusOf } from './cluster.ts';
 import { SERVICE_PASSWORD } from './credentials.ts';
 
-const LARGE = 'v'.repeat(100_000);
+const LARGE_VALUE = 'v'.repeat(100_000);
 const WIDE = Array.from({ length: 500 }, (_, i): [string, number] => [`${i}`, i]);
 /** Each kind of call, with the number of such calls that a connection keeps in flight. */
 const CALLS: Record<string, readonly [number, (client: SmaltiClient, n: number) => Promise<unknown>]> = {
@@ -14,11 +14,11 @@ const CALLS: Record<string, readonly [number, (client: SmaltiClient, n: number) 
   transaction: [2, (client) => client.map<number>('shared').update('total', (total = 0) => total + 1)],
   lock: [5, (client, n) => client.lock(`greed ${n}`, { ttlMs: 1_000 }).tryAcquire()],
   job: [5, (client, n) => client.queue('greed').put(n)],
-  message: [1, (client) => client.topic('greed').publish(LARGE)],
+  message: [1, (client) => client.topic('greed').publish(LARGE_VALUE)],
   'abandoned loop': [1, (client) => client.map('wide').entries()[Symbol.asyncIterator]().next()],
   'unread watch': [1, (client) => client.map('files').watch({ from: 0 })[Symbol.asyncIterator]().next()],
   'large read': [5, (client) => client.map('files').get('0')],
-  'large write': [40, (client, n) => client.map('files').set(`${n % 30}`, LARGE)],
+  'large write': [40, (client, n) => client.map('files').set(`${n % 30}`, LARGE_VALUE)],
 };
 
 /** Lets one subject take all that it can from a healthy cluster for a few seconds. A backend with a password must still be served. */
@@ -58,7 +58,7 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
     for (; rounds < 4; rounds++) {
       await world.sleep(500);
       const backend = await connect('backend', ids, { password: SERVICE_PASSWORD });
-      await Promise.all([backend.map('files').set('0', LARGE), backend.map('wide').extend(WIDE)]);
+      await Promise.all([backend.map('files').set('0', LARGE_VALUE), backend.map('wide').extend(WIDE)]);
       await backend.map('files').get('0');
       await backend.close();
       for (const client of admitted.splice(0)) hog(client);

@@ -43,13 +43,13 @@ export interface Workload {
   /** What the workload counts with `world.count`. The default seeds must reach the first situation, and a thorough run all of them. */
   readonly situations: readonly string[];
   /** The state machine version without which the workload cannot start. Default: 3. */
-  readonly since?: number;
-  /** The state machine version that some calls of the workload need, if that is more than `since`. */
-  readonly uses?: number;
+  readonly minVersion?: number;
+  /** The state machine version that some calls of the workload need, if that is more than `minVersion`. */
+  readonly usesVersion?: number;
   /** The workloads and faults that cannot share a cluster with this workload. */
   readonly excludes?: readonly string[];
   /** The solo faults that need the workload's state. Each is in every plan that has the workload and suits it. */
-  readonly faults?: Readonly<Record<string, Pick<Fault, 'suits' | 'since'>>>;
+  readonly faults?: Readonly<Record<string, Pick<Fault, 'suits' | 'minVersion'>>>;
   /** If set, the workload is never drawn, and runs in each shape for which this returns true, unless a drawn one excludes it. */
   isDemandedBy?(shape: Shape): boolean;
   create(cluster: Cluster): RunningWorkload;
@@ -83,11 +83,11 @@ export interface Fault {
    */
   readonly solo?: 'gentle' | 'rough';
   /** The state machine version that a solo fault needs. Default: 3. */
-  readonly since?: number;
+  readonly minVersion?: number;
   /** Returns false for a shape in which the fault is impossible, or loses data by design. Default: all shapes. */
   suits?(shape: Shape): boolean;
   /** Returns true for a shape that is so exposed to the fault that every plan has it, whatever `suits` returns. */
-  threatens?(shape: Shape): boolean;
+  isMandatoryFor?(shape: Shape): boolean;
   /** Injects the fault, waits with `cluster.hold`, and ends it. It resolves to false if other faults have left it nothing to do. */
   inject(cluster: Cluster): Promise<unknown>;
 }
@@ -134,30 +134,30 @@ export function drawPlan(seed: number): Plan {
   const random = new SimRandom(`plan ${seed}`);
   const isLiveness = seed % 4 === 0;
   let shape = drawShape(random, isLiveness);
-  const threats = () => namesOf(GENERAL_FAULTS, ({ threatens }) => threatens?.(shape) === true);
+  const threats = () => namesWhere(GENERAL_FAULTS, ({ isMandatoryFor }) => isMandatoryFor?.(shape) === true);
   const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;
   const draw = (names: string[], count: number) => random.shuffle(names).slice(0, count);
 
   const workloads: string[] = [];
-  const drawable = namesOf(
+  const drawable = namesWhere(
     WORKLOADS,
-    ({ isDemandedBy, since = 3 }) => !isDemandedBy && since <= (shape.machineVersion ?? since),
+    ({ isDemandedBy, minVersion = 3 }) => !isDemandedBy && minVersion <= (shape.machineVersion ?? minVersion),
   );
   for (const name of draw(drawable, 1 + random.below(4)))
     if (![...workloads, ...threats()].some((other) => excludes(name, other) || excludes(other, name)))
       workloads.push(name);
   shape = { ...shape, ...drawExtras(new SimRandom(`features ${seed}`), shape, workloads) };
   shape = { ...shape, ...drawUpgrade(new SimRandom(`upgrade ${seed}`), shape) };
-  for (const name of namesOf(WORKLOADS, ({ isDemandedBy }) => isDemandedBy?.(shape) === true))
+  for (const name of namesWhere(WORKLOADS, ({ isDemandedBy }) => isDemandedBy?.(shape) === true))
     if (!workloads.some((other) => excludes(other, name))) workloads.push(name);
-  const used = Math.max(...workloads.map((name) => WORKLOADS.get(name)?.uses ?? 0));
+  const used = Math.max(...workloads.map((name) => WORKLOADS.get(name)?.usesVersion ?? 0));
   if (used > (shape.machineVersion ?? used)) shape = { ...shape, stallsBelowVersion: used };
 
   const fits = (name: string) =>
     FAULTS.get(name)?.suits?.(shape) !== false && !workloads.some((each) => excludes(each, name));
   const faults = [
-    ...draw(namesOf(GENERAL_FAULTS, ({ solo }) => solo === undefined).filter(fits), 1 + random.below(4)),
-    ...draw(namesOf(GENERAL_FAULTS, ({ solo }) => solo !== undefined).filter(fits), random.below(7)),
+    ...draw(namesWhere(GENERAL_FAULTS, ({ solo }) => solo === undefined).filter(fits), 1 + random.below(4)),
+    ...draw(namesWhere(GENERAL_FAULTS, ({ solo }) => solo !== undefined).filter(fits), random.below(7)),
     ...workloads.flatMap((name) => Object.keys(WORKLOADS.get(name)?.faults ?? {})).filter(fits),
   ];
   return {
@@ -232,6 +232,6 @@ function drawUpgrade(random: SimRandom, { hasBatches, ephemeral, hasDatedJobs }:
   return { machineVersion: random.pick([oldest, 6, 6, oldest, null] as const) };
 }
 
-function namesOf<T>(all: ReadonlyMap<string, T>, matches: (each: T) => boolean): string[] {
+function namesWhere<T>(all: ReadonlyMap<string, T>, matches: (each: T) => boolean): string[] {
   return [...all].flatMap(([name, each]) => (matches(each) ? [name] : []));
 }

@@ -8,10 +8,10 @@ import { MAX_RECOVERY_MS } from './world.ts';
 const MAX_PROGRESS_MS = 60_000;
 
 /** Heals the links and processes of a majority, and leaves every other fault as it is. */
-export async function demandProgressOfMajority(cluster: Cluster): Promise<void> {
+export async function expectMajorityProgress(cluster: Cluster): Promise<void> {
   const { world } = cluster;
   const { network } = world.sim;
-  const majority = majorityOf(cluster);
+  const majority = pickMajority(cluster);
   world.note('liveness', `heals only ${majority.map(({ id }) => id).join(', ')}`);
   for (const a of majority) {
     for (const b of majority) {
@@ -29,8 +29,8 @@ export async function demandProgressOfMajority(cluster: Cluster): Promise<void> 
     waiting.delete(node);
   });
   // A member uses only its own link to the leader, which need not belong to the healed majority.
-  const reachesLeader = ({ id }: TestNode) => world.isWhole(id, cluster.leader?.id ?? id);
-  await world.demand('majority-makes-progress', MAX_PROGRESS_MS, () => {
+  const reachesLeader = ({ id }: TestNode) => world.isLinkHealthy(id, cluster.leader?.id ?? id);
+  await world.eventually('majority-makes-progress', MAX_PROGRESS_MS, () => {
     const stuck = [...waiting].filter((node) => waiting.size === majority.length || reachesLeader(node));
     return stuck.length === 0 ? null : `no write has succeeded on ${stuck.map(({ id }) => id).join(', ')}`;
   });
@@ -40,7 +40,7 @@ export async function demandProgressOfMajority(cluster: Cluster): Promise<void> 
 }
 
 /** Returns a random small set of durable members that has a majority in every configuration that a running node knows. */
-function majorityOf(cluster: Cluster): TestNode[] {
+function pickMajority(cluster: Cluster): TestNode[] {
   const candidates = cluster.world.random.shuffle(cluster.durable);
   const voterSets = cluster.nodes.flatMap((node) => {
     const members = statusOf(node)?.members ?? [];
@@ -72,9 +72,9 @@ export async function healAll(cluster: Cluster): Promise<void> {
 }
 
 /** Waits until the group has all its members and voters, and every member is online. Replaces the ephemeral members that are gone. */
-export async function demandWholeGroup(cluster: Cluster): Promise<void> {
+export async function waitForAllMembers(cluster: Cluster): Promise<void> {
   const { world, shape } = cluster;
-  await world.demand('members-recover', MAX_RECOVERY_MS, async () => {
+  await world.eventually('members-recover', MAX_RECOVERY_MS, async () => {
     while (cluster.ephemeral.length < shape.ephemeral) await cluster.addEphemeral();
     const { leader, nodes } = cluster;
     if (leader === undefined) return 'there is no leader';
@@ -87,7 +87,7 @@ export async function demandWholeGroup(cluster: Cluster): Promise<void> {
       voters.every(({ id }) => nodes.some((node) => node.id === id));
     return isWhole ? null : `the voters are ${voters.map(({ id }) => id).join(', ')}`;
   });
-  await world.demand('durable-members-vote', MAX_RECOVERY_MS, () => {
+  await world.eventually('durable-members-vote', MAX_RECOVERY_MS, () => {
     const learners = cluster.durable.filter((node) => statusOf(node)?.voter !== true);
     return learners.length === 0 ? null : `${learners.map(({ id }) => id).join(', ')} still have no vote`;
   });

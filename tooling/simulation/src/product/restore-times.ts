@@ -22,9 +22,12 @@ export interface DatedEntry extends LogPoint {
  * Asks for the times of rightly dated entries. Each must select its entry, and none that was written later. It may be refused only if a
  * wrong clock has shown it too, or if the archive cannot rule that out. Returns the times that were accepted.
  */
-export async function checkTimes({ world, dates }: Cluster, history: ArchivedHistory): Promise<number[]> {
+export async function checkTimes(
+  { world, datedEntries }: Cluster,
+  history: ArchivedHistory,
+): Promise<number[]> {
   const ranges = history.ranges();
-  const offered = dates.filter(
+  const offered = datedEntries.filter(
     ({ index, time, appliedAt }) =>
       time <= appliedAt + 1 &&
       appliedAt - time < MAX_DELAY_MS &&
@@ -32,7 +35,7 @@ export async function checkTimes({ world, dates }: Cluster, history: ArchivedHis
   );
   const accepted: number[] = [];
   for (const { index, time } of world.sim.random.fork('times').shuffle(offered).slice(0, SAMPLES)) {
-    const later = dates.filter((each) => each.index > index);
+    const later = datedEntries.filter((each) => each.index > index);
     const next = later.find((each) => each.time !== time)?.index ?? Number.POSITIVE_INFINITY;
     const isRight = (point: { index: number } | null) =>
       point !== null && index <= point.index && point.index < next;
@@ -46,14 +49,14 @@ export async function checkTimes({ world, dates }: Cluster, history: ArchivedHis
       const points = (error as SmaltiError).details?.points as readonly LogPoint[] | undefined;
       if (points === undefined) throw error;
       const isShownTwice =
-        dates.some(
+        datedEntries.some(
           (each) =>
             each.index < index && each.time > time - MAX_WRONG_RUN_MS && each.time > each.appliedAt + 1,
         ) ||
         later.some((each) => each.index >= next && each.time <= time && each.time > time - MAX_WRONG_RUN_MS);
       if (
         !isShownTwice &&
-        !mayRepeatInGap(dates, ranges, time) &&
+        !mayRepeatInGap(datedEntries, ranges, time) &&
         !(await looksLikeOutage(history, later, time))
       )
         fail('is refused as ambiguous, although no wrong clock has shown it');

@@ -1,14 +1,14 @@
 import type { Smalti } from 'smalti';
 import type { TestNode } from 'smalti/internal';
 import { App, describe } from './app.ts';
-import { checkReplay, demandBackup, ownHistory, pickPoint, restore, verifyBackups } from './backups.ts';
+import { checkReplay, ownHistory, pickPoint, restore, verifyBackups, waitForBackup } from './backups.ts';
 import { canBeCalm } from './calm.ts';
 import { Cluster, statusOf } from './cluster.ts';
 import { runCopy } from './copied-directories.ts';
 import { withstandGreedyHolder } from './greedy-holder.ts';
+import { checkForLeaks, possibleOrphans } from './leak-check.ts';
 import { FAULTS, type Fault, type Plan, WORKLOADS, type Workload } from './plan.ts';
-import { demandProgressOfMajority, demandWholeGroup, healAll } from './recovery.ts';
-import { checkRest, possibleOrphans } from './rest.ts';
+import { expectMajorityProgress, healAll, waitForAllMembers } from './recovery.ts';
 import { checkTimes } from './restore-times.ts';
 import { preload, withVirtualGlobals } from './virtual-globals.ts';
 import { MAX_RECOVERY_MS, World } from './world.ts';
@@ -29,7 +29,7 @@ export async function runPlan(plan: Plan): Promise<World> {
   const world = new World(plan);
   const { sim, hosts } = world;
   sim.network.set({ delay: [0.1, plan.shape.maxDelayMs] });
-  void world.demand('members-recover', MAX_RUN_MS, () => 'the run has not ended');
+  void world.eventually('members-recover', MAX_RUN_MS, () => 'the run has not ended');
   const thrown = (error: unknown) => world.fail('no-unexpected-error', `uncaught: ${describe(error)}`);
   process.on('unhandledRejection', thrown);
   await withVirtualGlobals(world, async () => {
@@ -74,22 +74,22 @@ async function runCluster(cluster: Cluster): Promise<void> {
   const { world, shape, calm } = cluster;
   const { plan } = world;
   for (const node of cluster.nodes) await cluster.start(node);
-  await demandWholeGroup(cluster);
+  await waitForAllMembers(cluster);
   if (shape.hasGreedyHolder) await withstandGreedyHolder(cluster);
   for (let i = 1; i <= shape.clients; i++) await cluster.start(cluster.addClient(`${cluster.prefix}c${i}`));
 
   void calm.watch();
   for (const workload of cluster.workloads) await workload.prepare?.();
   // A restored cluster is spared the solo faults, to keep the run short.
-  const solos = cluster.prefix === '' ? soloFaultsOf(world) : [];
+  const solos = cluster.prefix === '' ? orderSoloFaults(world) : [];
   // Liveness mode freezes the overlapping faults, so they come last.
   const early = solos.splice(0, plan.isLiveness ? solos.length : world.random.below(solos.length + 1));
   for (const name of early) await injectSolo(cluster, name);
   if (early.length > 0) await calm.recover();
   await injectOverlapping(cluster);
-  if (plan.isLiveness) await demandProgressOfMajority(cluster);
+  if (plan.isLiveness) await expectMajorityProgress(cluster);
   await healAll(cluster);
-  await demandWholeGroup(cluster);
+  await waitForAllMembers(cluster);
   for (const name of solos) await injectSolo(cluster, name);
   await calm.recover();
   if (plan.copies && cluster.prefix === '') await runCopy(cluster);
@@ -97,17 +97,17 @@ async function runCluster(cluster: Cluster): Promise<void> {
   const orphans = possibleOrphans(cluster);
   await world.sleep(CALM_MS);
   for (const workload of cluster.workloads) await workload.checkProgress?.();
-  await checkRest(cluster, await checkWorkloads(cluster), orphans);
+  await checkForLeaks(cluster, await checkWorkloads(cluster), orphans);
   for (const host of [...cluster.clients, ...cluster.nodes]) host.crash();
 }
 
 /** Returns the plan's solo faults in random order. An upgrade comes halfway, or before the first fault that needs it. */
-function soloFaultsOf({ plan, random }: World): string[] {
+function orderSoloFaults({ plan, random }: World): string[] {
   const names = random.shuffle(
-    plan.faults.filter((name) => name !== 'upgrade' && faultOf(name).solo !== undefined),
+    plan.faults.filter((name) => name !== 'upgrade' && findFault(name).solo !== undefined),
   );
   const isDue = (name: string, place: number) =>
-    2 * place >= names.length || faultOf(name).since !== undefined;
+    2 * place >= names.length || findFault(name).minVersion !== undefined;
   const place = names.findIndex(isDue);
   return plan.faults.includes('upgrade') ? names.toSpliced(Math.max(0, place), 0, 'upgrade') : names;
 }
@@ -127,7 +127,7 @@ async function injectSolo(cluster: Cluster, name: string): Promise<void> {
 async function injectOverlapping(cluster: Cluster): Promise<void> {
   const { world, shape } = cluster;
   const { plan, random, sim } = world;
-  const names = plan.faults.filter((name) => faultOf(name).solo === undefined);
+  const names = plan.faults.filter((name) => findFault(name).solo === undefined);
   if (names.length === 0) return;
   const [end, due] = [sim.now + MIN_FAULTS_MS + random.between(0, 20_000), random.shuffle(names)];
   let injected = 0;
@@ -140,7 +140,7 @@ async function injectOverlapping(cluster: Cluster): Promise<void> {
       injected += 1;
       if (!(await inject(cluster, name)) && isDue) due.push(name);
       // A second fault could take the majority of the ephemeral voters for good.
-      if (shape.durable === 0) await demandWholeGroup(cluster);
+      if (shape.durable === 0) await waitForAllMembers(cluster);
     }
   });
   if (plan.isLiveness) while (!isEnough()) await world.sleep(random.between(0, 1_000));
@@ -150,7 +150,7 @@ async function injectOverlapping(cluster: Cluster): Promise<void> {
 
 /** Returns false if the fault has found nothing to do. It is counted first, because a frozen fault never returns. */
 async function inject(cluster: Cluster, name: string): Promise<boolean> {
-  const [{ world, calm }, fault] = [cluster, faultOf(name)];
+  const [{ world, calm }, fault] = [cluster, findFault(name)];
   world.note('fault', name);
   world.count(`fault ${name}`);
   const run = () => fault.inject(cluster);
@@ -159,7 +159,7 @@ async function inject(cluster: Cluster, name: string): Promise<boolean> {
   return wasInjected;
 }
 
-function faultOf(name: string): Fault {
+function findFault(name: string): Fault {
   return FAULTS.get(name) as Fault;
 }
 
@@ -169,7 +169,7 @@ async function checkWorkloads(cluster: Cluster): Promise<App> {
   cluster.isChecking = true;
   // Among many processes, a workload's pause between two calls can outlast the time for a recovery.
   const pausesMs = cluster.liveApps.map(({ pausesUntil }) => pausesUntil - world.sim.now + 1_000);
-  await world.demand('members-recover', Math.max(MAX_RECOVERY_MS, ...pausesMs), () => {
+  await world.eventually('members-recover', Math.max(MAX_RECOVERY_MS, ...pausesMs), () => {
     const isServed = (app?: App) => app?.isAlive && app.state === 'connected';
     const unserved = cluster.clients.find(({ id }) => !isServed(cluster.apps.get(id)));
     if (unserved !== undefined) return `${unserved.id} is not connected`;
@@ -184,6 +184,6 @@ async function checkWorkloads(cluster: Cluster): Promise<App> {
   const { at } = await smalti.cell('last').set(world.wallNow);
   await smalti.group.checkpoints.take();
   await world.sleep(1_000);
-  if (cluster.shape.hasArchive) await demandBackup(world, statusOf(node)?.cluster ?? '', at);
+  if (cluster.shape.hasArchive) await waitForBackup(world, statusOf(node)?.cluster ?? '', at);
   return app;
 }

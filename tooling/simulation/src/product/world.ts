@@ -23,7 +23,7 @@ export class World {
   readonly clocks: WallClocks;
   readonly archive = new MemoryArchive();
   /** The data that applications keep outside of Smalti, by workload. */
-  readonly saved = new Map<string, unknown>();
+  readonly externalData = new Map<string, unknown>();
   readonly timeline: string[] = [];
   /** How often each fault, kind of call and error has occurred. */
   readonly counts = new Map<string, number>();
@@ -55,7 +55,7 @@ export class World {
   }
 
   /** Returns true if the link between two hosts loses nothing, in either direction. */
-  isWhole(a: string, b: string): boolean {
+  isLinkHealthy(a: string, b: string): boolean {
     const { network } = this.sim;
     return (
       !network.isCut(a, b) &&
@@ -86,7 +86,7 @@ export class World {
   }
 
   /** Waits until `missing` returns null. After `limitMs`, the run fails with the text that it has returned last. */
-  async demand(
+  async eventually(
     promise: PromiseName,
     limitMs: number,
     missing: () => string | null | Promise<string | null>,
@@ -103,7 +103,7 @@ export class World {
 
   /** Waits until `haveArrived` returns true, for as long as a recovery may take. `what` names the awaited things, in the plural. */
   waitFor(promise: PromiseName, what: string, haveArrived: () => boolean): Promise<void> {
-    return this.demand(promise, MAX_RECOVERY_MS, () => (haveArrived() ? null : `${what} are missing`));
+    return this.eventually(promise, MAX_RECOVERY_MS, () => (haveArrived() ? null : `${what} are missing`));
   }
 
   /** Returns the result of `work`. The run fails if that takes longer than `limitMs`. */
@@ -115,8 +115,8 @@ export class World {
   }
 
   /** Returns a logger that writes to the timeline. No fault of this simulation may cause a message at level `error`. */
-  loggerOf(source: string): LoggerLike {
-    const textOf = (
+  createLogger(source: string): LoggerLike {
+    const format = (
       message: string,
       { node: _, client: __, group: ___, ...fields }: Record<string, unknown> = {},
     ) => {
@@ -124,11 +124,11 @@ export class World {
       return json === '{}' ? message : `${message} ${json.slice(0, MAX_FIELDS_LENGTH)}`;
     };
     const note = (message: string, fields?: Record<string, unknown>) =>
-      this.note(source, textOf(message, fields));
+      this.note(source, format(message, fields));
     const error = (message: string, fields?: Record<string, unknown>) =>
       this.fail(
         fields?.code === 'DIVERGED' ? 'replicas-agree' : 'no-unexpected-error',
-        `${source} has logged: ${textOf(message, fields)}`,
+        `${source} has logged: ${format(message, fields)}`,
       );
     const warn = (message: string, fields: Record<string, unknown> = {}): void => {
       this.warnings.push(fields);

@@ -1,12 +1,12 @@
 import type { Outcome } from './run-plan.ts';
 
 /** How many lines of a timeline are printed before the violation. */
-const LINES = 60;
+const TIMELINE_LINES = 60;
 
 /** Formats the timeline for display. */
-export function timelineOf({ timeline }: Outcome, most = LINES): readonly string[] {
-  const lines = timeline.slice(-most).map(({ at, what }) => `${at.toFixed(1).padStart(10)} ms  ${what}`);
-  return timeline.length > most ? [`           ... ${timeline.length - most} lines before`, ...lines] : lines;
+export function formatTimeline({ timeline }: Outcome, max = TIMELINE_LINES): readonly string[] {
+  const lines = timeline.slice(-max).map(({ at, what }) => `${at.toFixed(1).padStart(10)} ms  ${what}`);
+  return timeline.length > max ? [`           ... ${timeline.length - max} lines before`, ...lines] : lines;
 }
 
 /** Formats a failure with instructions for reproducing it. */
@@ -19,6 +19,6 @@ export function failureLines(outcome: Outcome, commit: string): readonly string[
     `at ${violation.at.toFixed(1)} ms: ${violation.what}`,
     `again: npx pnpm@10 sim --seed ${plan.settings.seed} --trace`,
     '',
-    ...timelineOf(outcome),
+    ...formatTimeline(outcome),
   ];
 }

@@ -2,25 +2,25 @@ import type { SmaltiError } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
 import type { GroupStatus } from '@smalti/raft';
 import { SimRandom } from '@smalti/simulator';
-import type { Place } from '../observe/skips.ts';
+import type { Position } from '../observe/skips.ts';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
 /** The polling intervals in milliseconds. The operator polls slowly unless a state machine has failed. */
 const POLL_INTERVAL_MS = 50;
-const REST_MS = 250;
+const IDLE_POLL_MS = 250;
 const TIMEOUT_MS = 2_000;
 /** Each run picks one of these values as its maximum pause between two node restarts, in milliseconds. */
-const PAUSES = [100, 500, 2_000] as const;
+const MAX_PAUSES_MS = [100, 500, 2_000] as const;
 /** The probability of each optional action per poll. At the end of a run the optional actions are always taken. */
 const OPTIONAL_ACTION_PROBABILITY = 0.002;
-const SKIPS = 0.2;
+const SKIP_PROBABILITY = 0.2;
 /** The probability of requesting a checkpoint after a command has failed and before it is skipped. */
-const TAKES = 0.3;
+const CHECKPOINT_PROBABILITY = 0.3;
 /** The fraction of skip requests that are deliberately invalid. */
-const WRONG = 0.1;
+const INVALID_SKIP_SHARE = 0.1;
 /** The probability of restarting other nodes with a corrected program just before the operator asks to skip the failed command. */
-const RASH = 0.5;
+const EARLY_FIX_PROBABILITY = 0.5;
 
 /**
  * Simulates an operator who handles state machine failures by skipping commands that no replica can apply, restarting nodes, and
@@ -30,83 +30,84 @@ const RASH = 0.5;
 export class Operator {
   readonly counts = { refused: 0 };
   /** If true, every useful action is taken immediately. */
-  thorough = false;
+  actsAtOnce = false;
   readonly #world: World;
   readonly #random: SimRandom;
   readonly #pauseMs: number;
   /** No node is restarted before this time. */
-  #resting = 0;
+  #nextRestartAt = 0;
 
   constructor(world: World) {
     this.#world = world;
     this.#random = new SimRandom(`operator ${world.settings.seed}`);
-    this.#pauseMs = this.#random.pick(PAUSES);
+    this.#pauseMs = this.#random.pick(MAX_PAUSES_MS);
   }
 
   /** True if no node needs the operator. */
   get isDone(): boolean {
     return this.#world.members.every(({ live }) => {
       const status = live?.status();
-      return status === undefined || !needsCare(status);
+      return status === undefined || !hasStoppedApplying(status);
     });
   }
 
   begin(): void {
     const { sim } = this.#world;
     const look = (): void => {
-      sim.schedule(this.#act() ? POLL_INTERVAL_MS : REST_MS, 'operator', look);
+      sim.schedule(this.#act() ? POLL_INTERVAL_MS : IDLE_POLL_MS, 'operator', look);
     };
     look();
   }
 
   /** @returns whether there is work left. */
   #act(): boolean {
-    let failed: Place | null = null;
+    let failed: Position | null = null;
     const waiting: { readonly member: Member; readonly leads: boolean }[] = [];
-    const busy = this.#world.members.filter(({ live }) => live !== null && needsCare(live.status()));
+    const busy = this.#world.members.filter(({ live }) => live !== null && hasStoppedApplying(live.status()));
     for (const member of busy) {
       const status = member.live?.status();
       if (status === undefined) continue;
       const { machineFailure, role } = status;
-      if (needsStart(status)) waiting.push({ member, leads: role === 'leader' });
+      if (needsRestart(status)) waiting.push({ member, leads: role === 'leader' });
       else if (machineFailure === null) continue;
-      else if (this.#isToBeMended(machineFailure.at)) this.#mend(member);
+      else if (this.#needsFix(machineFailure.at)) this.#deployFix(member);
       // Prefer the leader's failure: other nodes may have failed at an earlier entry, and be waiting for the leader's restart.
       else if (failed === null || role === 'leader') failed = machineFailure.at;
     }
-    this.#startOne(waiting);
-    if (failed !== null && this.#random.chance(TAKES)) this.#leader?.live?.checkpoints.take().catch(() => {});
-    if (failed !== null && this.#happens(SKIPS)) this.#skip(failed);
+    this.#restartNext(waiting);
+    if (failed !== null && this.#random.chance(CHECKPOINT_PROBABILITY))
+      this.#leader?.live?.checkpoints.take().catch(() => {});
+    if (failed !== null && this.#decidesToAct(SKIP_PROBABILITY)) this.#skip(failed);
     return busy.length > 0;
   }
 
   /** Restarts nodes one at a time, the leader first. At the end of a run it restarts all at once. */
-  #startOne(waiting: readonly { readonly member: Member; readonly leads: boolean }[]): void {
+  #restartNext(waiting: readonly { readonly member: Member; readonly leads: boolean }[]): void {
     const { now } = this.#world.sim;
     const [first, ...others] = waiting.toSorted((a, b) => Number(b.leads) - Number(a.leads));
-    if (first === undefined || (now < this.#resting && !this.thorough)) return;
-    this.#resting = now + this.#random.between(0, this.#pauseMs);
-    this.#startAgain(first.member);
-    if (this.thorough) for (const { member } of others) this.#startAgain(member);
+    if (first === undefined || (now < this.#nextRestartAt && !this.actsAtOnce)) return;
+    this.#nextRestartAt = now + this.#random.between(0, this.#pauseMs);
+    this.#restart(first.member);
+    if (this.actsAtOnce) for (const { member } of others) this.#restart(member);
   }
 
-  #happens(share: number): boolean {
-    return this.thorough || this.#random.chance(share);
+  #decidesToAct(share: number): boolean {
+    return this.actsAtOnce || this.#random.chance(share);
   }
 
-  #isToBeMended(at: Place): boolean {
-    const { truth, settings } = this.#world;
+  #needsFix(at: Position): boolean {
+    const { oracle, settings } = this.#world;
     if (settings.poison?.mends === true && this.#random.chance(OPTIONAL_ACTION_PROBABILITY)) return true;
     // A node has applied the command, so deploying a corrected program is ultimately the only remedy.
-    return truth.skips.appliersOf(at).size > 0 && this.#happens(OPTIONAL_ACTION_PROBABILITY);
+    return oracle.skips.appliersOf(at).size > 0 && this.#decidesToAct(OPTIONAL_ACTION_PROBABILITY);
   }
 
-  #mend(member: Member): void {
-    this.#world.programs.mend(member.id);
-    this.#startAgain(member);
+  #deployFix(member: Member): void {
+    this.#world.programs.fixPoison(member.id);
+    this.#restart(member);
   }
 
-  #startAgain(member: Member): void {
+  #restart(member: Member): void {
     this.#world.kill(member);
     this.#world.bootAfter(member, this.#random.between(0, 300), `start ${member.id} again`);
   }
@@ -119,34 +120,35 @@ export class Operator {
    * Returns true if a former member or an earlier incarnation applied the command. A skip request does not consult such nodes, although
    * they may have given a client the command's result.
    */
-  #wasAppliedElsewhere(at: Place): boolean {
-    const { truth } = this.#world;
+  #wasAppliedElsewhere(at: Position): boolean {
+    const { oracle } = this.#world;
     const members = new Set(
-      truth.inForce.flatMap(({ configuration }) => membersOf(configuration).map(keyOf)),
+      oracle.activeConfigurations.flatMap(({ configuration }) => membersOf(configuration).map(keyOf)),
     );
-    return [...truth.skips.appliersOf(at)].some((key) => !members.has(key));
+    return [...oracle.skips.appliersOf(at)].some((key) => !members.has(key));
   }
 
-  #skip(at: Place): void {
-    const { members, truth, settings } = this.#world;
+  #skip(at: Position): void {
+    const { members, oracle, settings } = this.#world;
     const leader = this.#leader;
     if (leader === undefined || this.#wasAppliedElsewhere(at)) return;
-    const isRash = settings.poison?.mends === true && !this.thorough && this.#random.chance(RASH);
+    const isRash =
+      settings.poison?.mends === true && !this.actsAtOnce && this.#random.chance(EARLY_FIX_PROBABILITY);
     const others = isRash ? members.filter((each) => each !== leader && each.live !== null) : [];
-    for (const other of others) if (this.#random.chance(0.7)) this.#mend(other);
-    const wrong = this.#random.chance(WRONG);
+    for (const other of others) if (this.#random.chance(0.7)) this.#deployFix(other);
+    const wrong = this.#random.chance(INVALID_SKIP_SHARE);
     const whom = wrong ? this.#random.pick(members.filter(({ live }) => live !== null)) : leader;
     const index = wrong ? at.index + this.#random.pick([-1, 0, 1]) : at.index;
     const { group } = whom;
     group?.skip(index, { reason: 'the operator wants it', timeoutMs: TIMEOUT_MS }).then(
       (skipped) => {
-        if (!truth.mayBeCommitted(skipped.at.index, skipped.at.term))
-          truth.violate('answers are honest', `${whom.id} says that entry ${index} is skipped`);
+        if (!oracle.mayBeCommitted(skipped.at.index, skipped.at.term))
+          oracle.violate('answers are honest', `${whom.id} says that entry ${index} is skipped`);
       },
       ({ code, details }: SmaltiError) => {
         this.counts.refused += 1;
         const { reason, members: named } = details as { reason?: string; members?: readonly string[] };
-        if (this.thorough && code === 'SKIP_REFUSED' && reason === 'not-all-failed')
+        if (this.actsAtOnce && code === 'SKIP_REFUSED' && reason === 'not-all-failed')
           this.#removeLost(leader, named ?? []);
       },
     );
@@ -157,21 +159,21 @@ export class Operator {
    * disk is gone.
    */
   #removeLost(leader: Member, named: readonly string[]): void {
-    const { truth } = this.#world;
-    const members = truth.inForce.flatMap(({ configuration }) => membersOf(configuration));
+    const { oracle } = this.#world;
+    const members = oracle.activeConfigurations.flatMap(({ configuration }) => membersOf(configuration));
     const lost = members.find((member) => {
       const { id } = member;
-      return named.includes(id) && (this.#world.member(id).lost || truth.mirror(id).key !== keyOf(member));
+      return named.includes(id) && (this.#world.member(id).lost || oracle.mirror(id).key !== keyOf(member));
     });
     if (lost === undefined) return;
     const node = keyOf(lost);
-    this.#world.tell(`${node.slice(0, 7)} is gone for good, and is removed`);
+    this.#world.note(`${node.slice(0, 7)} is gone for good, and is removed`);
     leader.live?.members.change([{ type: 'remove', node }], { timeoutMs: TIMEOUT_MS }).catch(() => {});
   }
 }
 
 /** Returns true if a member's state machine has stopped applying. Removed nodes are ignored. */
-function needsCare({ machineFailure, trouble }: GroupStatus): boolean {
+function hasStoppedApplying({ machineFailure, trouble }: GroupStatus): boolean {
   return machineFailure !== null && trouble?.includes('was removed') !== true;
 }
 
@@ -179,6 +181,6 @@ function needsCare({ machineFailure, trouble }: GroupStatus): boolean {
  * Returns true if the node needs a restart: either the command that it failed on has been skipped, or it applied a command that was
  * later skipped.
  */
-function needsStart({ trouble }: GroupStatus): boolean {
+function needsRestart({ trouble }: GroupStatus): boolean {
   return trouble?.includes('start this node again') === true;
 }

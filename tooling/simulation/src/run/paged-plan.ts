@@ -1,14 +1,14 @@
 import { SimRandom } from '@smalti/simulator';
+import { corruptChunk } from '../faults/corrupt-chunk.ts';
 import { crashAtInstall } from '../faults/crash-at-install.ts';
-import { flippedState } from '../faults/flipped-state.ts';
 import { fullDisk } from '../faults/full-disk.ts';
 import { isolation } from '../faults/isolation.ts';
 import { kill } from '../faults/kill.ts';
-import { PAGING_FAULTS, rottenView } from '../faults/paging.ts';
+import { corruptView, PAGING_FAULTS } from '../faults/paging.ts';
 import { damageEverywhere, droppedVersion } from '../faults/repairs.ts';
-import { rottenChunk } from '../faults/rotten-chunk.ts';
-import { idsOf, type Settings } from '../world/settings.ts';
-import { draw, drawCheckpoints, drawOften, type Plan } from './plan.ts';
+import { stateBitFlip } from '../faults/state-bit-flip.ts';
+import { nodeIds, type Settings } from '../world/settings.ts';
+import { draw, drawCheckpoints, drawRepeated, type Plan } from './plan.ts';
 
 const KIB = 1024;
 const PREFIX = 'paged-';
@@ -38,7 +38,7 @@ const SOLE_VOTER_FAULTS: ReadonlySet<string> = new Set([
 
 /** These faults would use up the budget for damage before a fault of repairs gets its turn. */
 const DAMAGING_FAULTS: ReadonlySet<string> = new Set(
-  [rottenView, rottenChunk, flippedState].map(({ name }) => name),
+  [corruptView, corruptChunk, stateBitFlip].map(({ name }) => name),
 );
 
 /** In this format, many inner nodes end because their ninth child does not fit, and it would if its entry were a byte shorter. */
@@ -70,7 +70,7 @@ export function drawPaged(seed: string, lengthMs = 15_000): Plan {
     checkpoints: {
       ...checkpoints,
       ...(random.chance(1 / 5) ? { format: OVERFLOWING_FORMAT } : {}),
-      smallPacks: idsOf(plan.settings).filter(() => random.chance(0.8)),
+      smallPacks: nodeIds(plan.settings).filter(() => random.chance(0.8)),
     },
     paging: {
       share: isSole ? 0.9 : random.pick([0.5, 0.8, 1]),
@@ -78,16 +78,16 @@ export function drawPaged(seed: string, lengthMs = 15_000): Plan {
       overlayBytes: random.pick([[4 * KIB, 16 * KIB], [4 * KIB, 16 * KIB, 64 * KIB, 256 * KIB], [128 * KIB]]),
     },
   };
-  const run = { nodes: idsOf({ nodes, others: 0 }), lengthMs };
-  const added = [...PAGING_FAULTS, fullDisk, kill, isolation, crashAtInstall, flippedState].flatMap((fault) =>
-    drawOften(random, fault, random.pick(PAGING_FAULTS.includes(fault) ? [0, 3, 8] : [0, 1, 2]), run),
+  const run = { nodes: nodeIds({ nodes, others: 0 }), lengthMs };
+  const added = [...PAGING_FAULTS, fullDisk, kill, isolation, crashAtInstall, stateBitFlip].flatMap((fault) =>
+    drawRepeated(random, fault, random.pick(PAGING_FAULTS.includes(fault) ? [0, 3, 8] : [0, 1, 2]), run),
   );
   // With all the ordinary faults, the nodes would seldom live long enough to page.
   const share = random.pick([0, 0.3, 1]);
   const ordinary = plan.faults.filter(() => random.chance(share));
   const repairFault = isSole ? null : random.pick([null, null, damageEverywhere, droppedVersion]);
   if (repairFault !== null)
-    added.push(...drawOften(random, repairFault, 1, { ...run, lengthMs: lengthMs / 3 }));
+    added.push(...drawRepeated(random, repairFault, 1, { ...run, lengthMs: lengthMs / 3 }));
   const upgrades = repairFault === droppedVersion ? { upgrades: { atOnce: false } } : {};
   const faults = [...ordinary, ...added]
     .filter(({ fault }) => !isSole || SOLE_VOTER_FAULTS.has(fault))

@@ -1,22 +1,22 @@
 import { SimRandom } from '@smalti/simulator';
-import { EXCLUSIVE_FAULTS, FAULTS, LONG_FAULTS, STAGED } from '../faults/catalogue.ts';
-import { confusedNode } from '../faults/confused-node.ts';
-import { crowdedLines } from '../faults/crowded-lines.ts';
+import { EXCLUSIVE_FAULTS, FAULTS, LONG_FAULTS, STAGED_FAULTS } from '../faults/catalogue.ts';
+import { catchUpFromFaultyPeers } from '../faults/catch-up-from-faulty-peers.ts';
+import { changedStrategies } from '../faults/changed-strategies.ts';
+import { congestedLinks } from '../faults/congested-links.ts';
+import { downgrade } from '../faults/downgrade.ts';
 import type { Fault, FaultParams } from '../faults/fault.ts';
-import { oldProgram } from '../faults/old-program.ts';
-import { otherStrategies } from '../faults/other-strategies.ts';
+import { faultyStrategy } from '../faults/faulty-strategy.ts';
+import { invalidMessages } from '../faults/invalid-messages.ts';
+import { invalidStrategies } from '../faults/invalid-strategies.ts';
+import { lostReplies } from '../faults/lost-replies.ts';
 import { slowLeader } from '../faults/slow-leader.ts';
-import { surrounded } from '../faults/surrounded.ts';
-import { unheardAnswers } from '../faults/unheard-answers.ts';
-import { unrulyWay } from '../faults/unruly-way.ts';
-import { wrongWays } from '../faults/wrong-ways.ts';
-import { drawBounds, drawLimits, forgetsClients } from '../limits/draw.ts';
+import { drawBounds, drawLimits, expiresLiveSessions } from '../limits/draw.ts';
 import { WORKLOADS } from '../workloads/catalogue.ts';
 import type { MachineQuirks } from '../world/kv-machine.ts';
 import {
   BOUNDS,
   type CheckpointSettings,
-  idsOf,
+  nodeIds,
   type PoisonSettings,
   type Settings,
 } from '../world/settings.ts';
@@ -47,7 +47,7 @@ export interface PlanOptions {
 }
 
 /** The number of nodes that may join later. */
-const OTHERS = 3;
+const JOINER_COUNT = 3;
 
 export function drawCheckpoints(random: SimRandom, nodes: number): CheckpointSettings {
   const targetBytes = random.pick([512, 1024, 2048]);
@@ -58,24 +58,24 @@ export function drawCheckpoints(random: SimRandom, nodes: number): CheckpointSet
     abandonMs: random.pick([5_000, 15_000]),
     format: { version: 1, minBytes: targetBytes / 2, targetBytes, maxBytes: 2 * targetBytes },
     cutBytesPerSecond: Array.from({ length: nodes }, () => 256 * 1024 * random.pick([1, 1, 4, 16])),
-    smallPacks: idsOf({ nodes, others: 0 }).filter(() => random.chance(0.5)),
+    smallPacks: nodeIds({ nodes, others: 0 }).filter(() => random.chance(0.5)),
     auto: random.chance(0.5),
   };
 }
 
 /** The fraction of runs whose nodes make no checkpoints and keep their whole logs. */
-const WITHOUT_CHECKPOINTS = 1 / 12;
+const NO_CHECKPOINTS_SHARE = 1 / 12;
 
 /** The fraction of runs with a node that prefers not to lead. */
 const RELUCTANT_LEADER_FRACTION = 1 / 4;
 
 /** The fraction of runs with a rolling upgrade. */
-const UPGRADES = 1 / 4;
+const UPGRADE_SHARE = 1 / 4;
 
 /** Plans one restart of each initial member with the new program, in addition to the run's other faults. */
 function drawUpgrade(random: SimRandom, nodes: number, lengthMs: number): readonly PlannedFault[] {
-  if (!random.chance(UPGRADES)) return [];
-  const targets = random.shuffle(idsOf({ nodes, others: 0 }));
+  if (!random.chance(UPGRADE_SHARE)) return [];
+  const targets = random.shuffle(nodeIds({ nodes, others: 0 }));
   const everyMs = (random.between(0.2, 0.9) * lengthMs) / nodes;
   return targets.map((target, i) => ({
     at: Math.round((i + random.next()) * everyMs),
@@ -86,29 +86,29 @@ function drawUpgrade(random: SimRandom, nodes: number, lengthMs: number): readon
 }
 
 /** The fraction of runs with a persistently slow majority or link. */
-const SLOW = 1 / 4;
+const LONG_FAULT_SHARE = 1 / 4;
 
 function drawLongFaults(
   random: SimRandom,
   nodes: readonly string[],
   lengthMs: number,
 ): readonly PlannedFault[] {
-  if (!random.chance(SLOW)) return [];
+  if (!random.chance(LONG_FAULT_SHARE)) return [];
   const fault = random.pick(LONG_FAULTS);
   const params = fault.draw(random, nodes);
-  const forMs = Math.round(random.between(...(fault.lasts ?? [0, 0])));
+  const forMs = Math.round(random.between(...(fault.durationMs ?? [0, 0])));
   return [{ at: Math.round(random.between(0, lengthMs / 2)), fault: fault.name, params, forMs }];
 }
 
 /** The share of runs that begin with a slow leader, and the time for which no other fault interferes. */
-const SLOW_LEADER = 1 / 16;
+const SLOW_LEADER_SHARE = 1 / 16;
 const SLOW_LEADER_AT_MS = 1_000;
 const UNDISTURBED_MS = 15_000;
 
 function withSlowLeader(plan: Plan): Plan {
   const random = new SimRandom(`slow leader ${plan.settings.seed}`);
-  if (!random.chance(SLOW_LEADER) || plan.lengthMs <= UNDISTURBED_MS) return plan;
-  const forMs = Math.round(random.between(...(slowLeader.lasts ?? [0, 0])));
+  if (!random.chance(SLOW_LEADER_SHARE) || plan.lengthMs <= UNDISTURBED_MS) return plan;
+  const forMs = Math.round(random.between(...(slowLeader.durationMs ?? [0, 0])));
   const slow = {
     at: SLOW_LEADER_AT_MS,
     fault: slowLeader.name,
@@ -127,16 +127,16 @@ function withSlowLeader(plan: Plan): Plan {
  * The fraction of runs that include each staged fault (a scripted multi-step scenario), and how many times the fault occurs in such a
  * run.
  */
-const IS_STAGED = 1 / 2;
+const STAGED_SHARE = 1 / 2;
 const STAGED_TIMES = 3;
 
 /** Each staged fault has its own random source, so that runs without it are unaffected. */
 function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: number): PlannedFault[] {
-  return STAGED.flatMap((fault) => {
+  return STAGED_FAULTS.flatMap((fault) => {
     const random = new SimRandom(`${fault.name} ${seed}`);
-    if (!random.chance(IS_STAGED)) return [];
+    if (!random.chance(STAGED_SHARE)) return [];
     return Array.from({ length: 1 + random.below(STAGED_TIMES) }, () => {
-      const forMs = Math.round(random.between(...(fault.lasts ?? [0, 0])));
+      const forMs = Math.round(random.between(...(fault.durationMs ?? [0, 0])));
       const at = Math.round(random.between(0, Math.max(0, lengthMs - forMs)));
       return { at, fault: fault.name, params: fault.draw(random, nodes), forMs };
     });
@@ -148,33 +148,33 @@ const EXCLUSIVE_FRACTION = 1 / 4;
 const EXCLUSIVE_TIMES = 3;
 
 /** The fraction of runs whose links are repeatedly saturated while a node catches up. */
-const CROWDED = 1 / 4;
+const CONGESTED_SHARE = 1 / 4;
 
 /** Divides the run into equal periods and plans the fault once in each, at a random time. */
-export function drawOften(
+export function drawRepeated(
   random: SimRandom,
-  { name: fault, draw: paramsOf, lasts = [0, 0] }: Fault,
+  { name: fault, draw: drawParams, durationMs = [0, 0] }: Fault,
   times: number,
   { nodes, lengthMs }: { readonly nodes: readonly string[]; readonly lengthMs: number },
 ): readonly PlannedFault[] {
   return Array.from({ length: times }, (_, i) => ({
     at: Math.round(((i + random.next()) * lengthMs) / times),
     fault,
-    params: paramsOf(random, nodes),
-    forMs: Math.round(random.between(...lasts)),
+    params: drawParams(random, nodes),
+    forMs: Math.round(random.between(...durationMs)),
   }));
 }
 
 /** The fraction of runs with poison commands, and the fraction of those in which only one node fails on them. */
-const POISONED = 1 / 4;
-const ALONE = 1 / 5;
+const POISON_SHARE = 1 / 4;
+const ONE_NODE_POISON_SHARE = 1 / 5;
 
 function drawPoison(random: SimRandom, nodes: number): PoisonSettings | null {
-  if (!random.chance(POISONED)) return null;
-  const alone = random.chance(ALONE);
+  if (!random.chance(POISON_SHARE)) return null;
+  const alone = random.chance(ONE_NODE_POISON_SHARE);
   const mends = random.chance(0.5);
-  const founders = idsOf({ nodes, others: 0 });
-  return { nodes: alone ? [random.pick(founders)] : idsOf({ nodes, others: OTHERS }), mends };
+  const initialIds = nodeIds({ nodes, others: 0 });
+  return { nodes: alone ? [random.pick(initialIds)] : nodeIds({ nodes, others: JOINER_COUNT }), mends };
 }
 
 function drawQuirks(random: SimRandom): MachineQuirks {
@@ -182,13 +182,13 @@ function drawQuirks(random: SimRandom): MachineQuirks {
 }
 
 /** The bootstrap modes, with more likely modes listed several times. */
-const FOUNDING = ['first', 'first', 'first', 'all', 'all', 'nobody', 'nobody', 'alone'] as const;
+const BOOTSTRAP_MODES = ['first', 'first', 'first', 'all', 'all', 'nobody', 'nobody', 'alone'] as const;
 
 /**
  * The faults allowed when n1 is configured to bootstrap alone. If n1 lost its disk while no member could reach it, it would bootstrap a
  * second cluster, and nothing could prevent that.
  */
-const WITHIN_REACH: ReadonlySet<string> = new Set([
+const SOLO_BOOTSTRAP_FAULTS: ReadonlySet<string> = new Set([
   'slow disk',
   'kill',
   'power loss',
@@ -200,30 +200,33 @@ const WITHIN_REACH: ReadonlySet<string> = new Set([
 ]);
 
 /** The fraction of runs that end by recovering a new cluster from one surviving node. */
-const SUCCEEDED = 1 / 4;
+const DISASTER_RECOVERY_SHARE = 1 / 4;
 
 /** The fraction of runs with a second group on the same nodes. */
-const QUIET = 1 / 6;
+const IDLE_GROUP_SHARE = 1 / 6;
 /** The fraction of runs in which nodes send impossible messages, and how many times that occurs. */
-const CONFUSED = 1 / 6;
-const CONFUSED_TIMES = 4;
+const INVALID_MESSAGES_SHARE = 1 / 6;
+const INVALID_MESSAGES_TIMES = 4;
 
 /** The share of runs in which nodes are restarted with different sync strategies, and the number of such restarts. */
-const OTHER_STRATEGIES = 1 / 8;
-const OTHER_STRATEGIES_TIMES = 12;
+const STRATEGY_CHANGE_SHARE = 1 / 8;
+const STRATEGY_CHANGE_TIMES = 12;
 
 /** The fraction of runs with third-party sync strategies, and how many times they misbehave. */
-const PLUGINS = 1 / 8;
-const UNRULY_TIMES = 10;
-const WRONG_TIMES = 2;
+const PLUGINS_SHARE = 1 / 8;
+const FAULTY_STRATEGY_TIMES = 10;
+const INVALID_STRATEGIES_TIMES = 2;
 /** All sync strategies may fail at once. Retry them soon, because runs are short. */
 const SHORT_PAUSES = { 'raft/bounds:MAX_PAUSE_MS': 500 };
 /**
  * Among runs with third-party sync strategies, the fraction in which nodes quickly abandon a sync session that only claims to make
  * progress.
  */
-const LOW_CREDIT_FRACTION = 1 / 4;
-const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:UNSTORED_PROGRESS_FACTOR': 1 };
+const SHORT_STALL_SHARE = 1 / 4;
+const SHORT_STALL_LIMITS = {
+  'raft/sync-host:DEFAULT_STALL_MS': 4_000,
+  'raft/bounds:UNSTORED_PROGRESS_FACTOR': 1,
+};
 
 /** The faults allowed when all disks are needed: none of them destroys or corrupts a disk. */
 const DISK_PRESERVING_FAULTS: ReadonlySet<string> = new Set([
@@ -255,50 +258,54 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const random = new SimRandom(`plan ${seed}`);
   const upgrade = drawUpgrade(new SimRandom(`upgrade ${seed}`), nodes, lengthMs);
   const poison = drawPoison(new SimRandom(`poison ${seed}`), nodes);
-  const founding = new SimRandom(`founding ${seed}`).pick(FOUNDING);
+  const founding = new SimRandom(`founding ${seed}`).pick(BOOTSTRAP_MODES);
   const isAlone = founding === 'alone';
-  const founders = idsOf({ nodes, others: 0 });
-  const lasting = isAlone ? [] : drawLongFaults(new SimRandom(`lasting ${seed}`), founders, lengthMs);
-  const run = { nodes: founders, lengthMs };
+  const initialIds = nodeIds({ nodes, others: 0 });
+  const lasting = isAlone ? [] : drawLongFaults(new SimRandom(`lasting ${seed}`), initialIds, lengthMs);
+  const run = { nodes: initialIds, lengthMs };
   const crowd = new SimRandom(`crowded ${seed}`);
-  const crowded = crowd.chance(CROWDED) && !isAlone ? drawOften(crowd, crowdedLines, 4, run) : [];
+  const crowded =
+    crowd.chance(CONGESTED_SHARE) && !isAlone ? drawRepeated(crowd, congestedLinks, 4, run) : [];
   const limits = drawLimits(new SimRandom(`limits ${seed}`));
   // For a duplicate command to arrive after its client session has expired, a node must have missed the first response and still be
   // waiting.
-  const forgets = forgetsClients(limits) && !isAlone;
-  const unheard = forgets ? drawOften(new SimRandom(`unheard ${seed}`), unheardAnswers, 8, run) : [];
-  const isQuiet = !isAlone && new SimRandom(`quiet ${seed}`).chance(QUIET);
+  const forgets = expiresLiveSessions(limits) && !isAlone;
+  const unheard = forgets ? drawRepeated(new SimRandom(`unheard ${seed}`), lostReplies, 8, run) : [];
+  const isQuiet = !isAlone && new SimRandom(`quiet ${seed}`).chance(IDLE_GROUP_SHARE);
   const isUpgraded = upgrade.length > 0 && !isAlone;
-  const old = isUpgraded ? drawOften(new SimRandom(`old program ${seed}`), oldProgram, 4, run) : [];
+  const old = isUpgraded ? drawRepeated(new SimRandom(`old program ${seed}`), downgrade, 4, run) : [];
   const bugs = new SimRandom(`confused ${seed}`);
-  const confused = bugs.chance(CONFUSED) ? drawOften(bugs, confusedNode, CONFUSED_TIMES, run) : [];
+  const confused = bugs.chance(INVALID_MESSAGES_SHARE)
+    ? drawRepeated(bugs, invalidMessages, INVALID_MESSAGES_TIMES, run)
+    : [];
   const others = new SimRandom(`plugins ${seed}`);
-  const hasPlugins = !isAlone && others.chance(PLUGINS);
+  const hasPlugins = !isAlone && others.chance(PLUGINS_SHARE);
   const plugins = { first: others.chance(0.5), choose: others.pick(['first', 'cheapest'] as const) };
-  const unruly = hasPlugins ? drawOften(others, unrulyWay, UNRULY_TIMES, run) : [];
-  const wrong = hasPlugins ? drawOften(others, wrongWays, WRONG_TIMES, run) : [];
-  const sessionLimits = { ...SHORT_PAUSES, ...(others.chance(LOW_CREDIT_FRACTION) ? LITTLE_CREDIT : {}) };
+  const misbehaving = hasPlugins ? drawRepeated(others, faultyStrategy, FAULTY_STRATEGY_TIMES, run) : [];
+  const wrong = hasPlugins ? drawRepeated(others, invalidStrategies, INVALID_STRATEGIES_TIMES, run) : [];
+  const sessionLimits = { ...SHORT_PAUSES, ...(others.chance(SHORT_STALL_SHARE) ? SHORT_STALL_LIMITS : {}) };
   const lone = new SimRandom(`solitary ${seed}`);
   const isExclusive = !isAlone && !isQuiet && lone.chance(EXCLUSIVE_FRACTION);
-  const exclusive = isExclusive ? drawOften(lone, lone.pick(EXCLUSIVE_FAULTS), EXCLUSIVE_TIMES, run) : [];
+  const exclusive = isExclusive ? drawRepeated(lone, lone.pick(EXCLUSIVE_FAULTS), EXCLUSIVE_TIMES, run) : [];
   const isSpared = isQuiet || isExclusive;
   const rolling = new SimRandom(`other strategies ${seed}`);
-  const isRolled = !isAlone && !isSpared && rolling.chance(OTHER_STRATEGIES);
-  const rolled = isRolled ? drawOften(rolling, otherStrategies, OTHER_STRATEGIES_TIMES, run) : [];
+  const isRolled = !isAlone && !isSpared && rolling.chance(STRATEGY_CHANGE_SHARE);
+  const rolled = isRolled ? drawRepeated(rolling, changedStrategies, STRATEGY_CHANGE_TIMES, run) : [];
   const reluctance = new SimRandom(`reluctant ${seed}`);
   const reluctant = reluctance.chance(RELUCTANT_LEADER_FRACTION)
-    ? { reluctant: reluctance.pick(founders) }
+    ? { reluctant: reluctance.pick(initialIds) }
     : {};
-  const staged = isAlone || isSpared ? [] : drawStaged(seed, idsOf({ nodes, others: OTHERS }), lengthMs);
+  const staged =
+    isAlone || isSpared ? [] : drawStaged(seed, nodeIds({ nodes, others: JOINER_COUNT }), lengthMs);
   // If the leader keeps few entries in memory, a lagging node has to sync from the lying peers.
-  const isSurrounded = staged.some(({ fault }) => fault === surrounded.name);
+  const isSurrounded = staged.some(({ fault }) => fault === catchUpFromFaultyPeers.name);
   const hasToCatchUp = crowded.length > 0 || isSurrounded;
   const isSlow = lasting.some(({ fault }) => fault === 'slow majority');
   const settings: Settings = {
     seed,
     nodes,
     founding,
-    others: OTHERS,
+    others: JOINER_COUNT,
     ...reluctant,
     // Only automatic membership changes promote joining nodes to voters.
     autopilot: random.chance(0.8) || isAlone,
@@ -324,17 +331,19 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     limits: hasPlugins ? { ...limits, ...sessionLimits } : limits,
     ...(hasPlugins ? { plugins } : {}),
     quiet: isQuiet,
-    succeeds: new SimRandom(`successor ${seed}`).chance(SUCCEEDED),
+    succeeds: new SimRandom(`successor ${seed}`).chance(DISASTER_RECOVERY_SHARE),
     habits: drawQuirks(new SimRandom(`habits ${seed}`)),
-    ...(new SimRandom(`all logs ${seed}`).chance(WITHOUT_CHECKPOINTS)
+    ...(new SimRandom(`all logs ${seed}`).chance(NO_CHECKPOINTS_SHARE)
       ? {}
-      : { checkpoints: drawCheckpoints(new SimRandom(`checkpoints ${seed}`), nodes + OTHERS) }),
+      : { checkpoints: drawCheckpoints(new SimRandom(`checkpoints ${seed}`), nodes + JOINER_COUNT) }),
     ...(upgrade.length > 0 ? { upgrades: { atOnce: false } } : {}),
     ...(poison === null ? {} : { poison }),
   };
-  const ids = idsOf(settings);
+  const ids = nodeIds(settings);
   const on = FAULTS.filter(({ name }) =>
-    isAlone ? WITHIN_REACH.has(name) : random.chance(0.5) && (!isSpared || DISK_PRESERVING_FAULTS.has(name)),
+    isAlone
+      ? SOLO_BOOTSTRAP_FAULTS.has(name)
+      : random.chance(0.5) && (!isSpared || DISK_PRESERVING_FAULTS.has(name)),
   );
   const total = on.reduce((sum, { weight = 1 }) => sum + weight, 0);
   const everyMs = random.between(300, 2_500);
@@ -347,7 +356,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     unheard,
     old,
     confused,
-    unruly,
+    misbehaving,
     wrong,
     rolled,
   ].flat();
@@ -356,10 +365,10 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     at < lengthMs && on.length > 0;
     at += random.between(0, 2 * everyMs)
   ) {
-    const fault = pick(on, random.between(0, total));
+    const fault = pickWeighted(on, random.between(0, total));
     if (fault === undefined) break;
     const params = fault.draw(random, ids);
-    const forMs = fault.lasts === undefined ? 0 : Math.round(random.between(...fault.lasts));
+    const forMs = fault.durationMs === undefined ? 0 : Math.round(random.between(...fault.durationMs));
     faults.push({ at: Math.round(at), fault: fault.name, params, forMs });
   }
   const workloads = WORKLOADS.filter(({ name, always = false, share, onlyIf }) => {
@@ -374,7 +383,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
 }
 
 /** Picks the fault whose interval of the cumulative weights contains `at`. */
-function pick(faults: readonly Fault[], at: number): Fault | undefined {
+function pickWeighted(faults: readonly Fault[], at: number): Fault | undefined {
   let left = at;
   return faults.find(({ weight = 1 }) => {
     left -= weight;

@@ -1,26 +1,26 @@
-import { bigTexts } from './big-texts.ts';
 import { boundedReads } from './bounded-reads.ts';
 import { bulk } from './bulk.ts';
 import { bursts } from './bursts.ts';
-import { checkpointsByThemselves } from './checkpoints-by-themselves.ts';
-import { checkpointsMixedUp } from './checkpoints-mixed-up.ts';
-import { clientSessionsByThemselves } from './client-sessions-by-themselves.ts';
-import { closing } from './closing.ts';
+import { cancelledCalls } from './cancelled-calls.ts';
 import { collections } from './collections.ts';
 import { contention } from './contention.ts';
+import { duplicateCommands } from './duplicate-commands.ts';
+import { eventListeners } from './event-listeners.ts';
 import { feeds } from './feeds.ts';
 import { flood } from './flood.ts';
+import { gracefulRestarts } from './graceful-restarts.ts';
 import { handles } from './handles.ts';
-import { impatience } from './impatience.ts';
-import { impossibleMembers } from './impossible-members.ts';
-import { lonePrograms } from './lone-programs.ts';
+import { idleGroupWrites } from './idle-group-writes.ts';
+import { invalidMemberChanges } from './invalid-member-changes.ts';
+import { largeValues } from './large-values.ts';
 import { members } from './members.ts';
 import { memory } from './memory.ts';
-import { onlookers } from './onlookers.ts';
+import { misplacedCheckpoints } from './misplaced-checkpoints.ts';
 import { poison } from './poison.ts';
-import { quiet } from './quiet.ts';
 import { refusals } from './refusals.ts';
-import { repeats } from './repeats.ts';
+import { standaloneCheckpoints } from './standalone-checkpoints.ts';
+import { standaloneSessions } from './standalone-sessions.ts';
+import { standaloneStores } from './standalone-stores.ts';
 import { trickle } from './trickle.ts';
 import { weakReads } from './weak-reads.ts';
 import type { Workload } from './workload.ts';
@@ -36,25 +36,25 @@ export const WORKLOADS: readonly Workload[] = [
   boundedReads,
   members,
   poison,
-  repeats,
+  duplicateCommands,
   feeds,
-  impatience,
+  cancelledCalls,
   handles,
-  bigTexts,
+  largeValues,
   refusals,
-  closing,
-  onlookers,
+  gracefulRestarts,
+  eventListeners,
   memory,
-  quiet,
+  idleGroupWrites,
   collections,
-  lonePrograms,
-  checkpointsByThemselves,
-  clientSessionsByThemselves,
-  checkpointsMixedUp,
-  impossibleMembers,
+  standaloneStores,
+  standaloneCheckpoints,
+  standaloneSessions,
+  misplacedCheckpoints,
+  invalidMemberChanges,
 ];
 
-export function workloadOf(name: string): Workload {
+export function findWorkload(name: string): Workload {
   const workload = WORKLOADS.find((each) => each.name === name);
   if (workload === undefined) throw new Error(`workload not found: ${name}`);
   return workload;

@@ -2,18 +2,18 @@ import { cursor, type SmaltiError } from '@smalti/core';
 import type { CommandId } from '@smalti/core/client-session';
 import type { CallOptions, Consistency, ExecutedMany, Group } from '@smalti/raft';
 import { HistoryRecorder, type OperationHandle, SimRandom } from '@smalti/simulator';
-import type { ClientResponse } from '../observe/watch.ts';
+import type { ClientResponse } from '../observe/checker.ts';
 import type { KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { Keys } from './keys.ts';
-import type { KvAsked } from './kv-history.ts';
+import type { KvRequest } from './kv-history.ts';
 
 /** The extra time that a client waits after its timeout, in case the node does not even report the timeout. */
 const GRACE_MS = 500;
 const SWEEP_MS = 250;
 /** The fraction of clients that look up the outcome of a call whose result was unknown. */
-const ASKING = 0.7;
+const OUTCOME_LOOKUP_SHARE = 0.7;
 
 /** A pending call. */
 interface Call {
@@ -40,7 +40,7 @@ export type Send = (
 ) => Promise<Results>;
 
 /** Describes the commands to send. */
-export interface Sending {
+export interface SendOptions {
   readonly member?: Member | null;
   /** The number of commands. Default 1. */
   readonly count?: number;
@@ -54,27 +54,27 @@ export interface Sending {
 
 /** The clients of a cluster. They make any number of concurrent calls, all recorded in one history. */
 export class Clients {
-  readonly history: HistoryRecorder<KvAsked, KvResult>;
+  readonly history: HistoryRecorder<KvRequest, KvResult>;
   readonly random: SimRandom;
   readonly world: World;
   /** The counts of calls by outcome. */
   readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0 };
   /** The counts of membership changes requested and made. */
-  readonly changes = { asked: 0, made: 0 };
+  readonly memberChanges = { asked: 0, made: 0 };
   /** When a write was last acknowledged. */
   acknowledgedAt = Number.NEGATIVE_INFINITY;
   /** When each node last acknowledged a write. */
   readonly acknowledgedOn = new Map<string, number>();
   stopped = false;
   /** If false, no client sends poison commands. */
-  poisons = true;
+  sendsPoison = true;
   /** How long a call waits for its answer, in milliseconds. */
   readonly timeoutMs: number;
   readonly #calls = new Set<Call>();
   /** The value that any client last saw for each key. */
-  readonly #seen = new Map<string, string | null>();
+  readonly #lastSeenValues = new Map<string, string | null>();
   readonly keys: Keys;
-  #ids = 0;
+  #lastCommandId = 0;
 
   constructor(world: World) {
     this.world = world;
@@ -82,31 +82,31 @@ export class Clients {
     this.random = new SimRandom(`clients ${world.settings.seed}`);
     this.keys = new Keys(this.random, () => world.sim.now);
     this.history = new HistoryRecorder({ now: () => world.sim.now });
-    world.onEnd((member) => this.#forget((call) => call.node === member.id));
-    this.#sweep();
+    world.onEnd((member) => this.#abandonCalls((call) => call.node === member.id));
+    this.#expireCalls();
   }
 
-  get open(): number {
+  get pendingCalls(): number {
     return this.#calls.size;
   }
 
   /** Picks a node that accepts calls, or returns null. */
-  node(): Member | null {
+  pickNode(): Member | null {
     const live = this.world.members.filter((member) => member.live !== null && !member.removed);
     return live.length === 0 ? null : this.random.pick(live);
   }
 
   /** Sends one write. */
-  write(key = this.keys.draw(), op: Write['op'] = this.#writeOp(), member = this.node()): void {
+  write(key = this.keys.draw(), op: Write['op'] = this.#drawWriteOp(), member = this.pickNode()): void {
     const group = member?.live;
     if (!group || member === null) return;
-    const command = this.#command(key, op);
+    const command = this.#createCommand(key, op);
     const handle = this.#begin(command);
-    const call = this.#call(member, [command], [handle]);
+    const call = this.#trackCommands(member, [command], [handle]);
     group.submit(
       command,
       (error, executed) => {
-        if (!this.#end(call, member)) return;
+        if (!this.#settle(call, member)) return;
         if (error === null && executed !== null) this.#acknowledged(member, command, executed, handle);
         else this.#failed(member, [command], error as SmaltiError, [handle]);
       },
@@ -115,48 +115,52 @@ export class Clients {
   }
 
   /** Sends an atomic batch of writes. */
-  writeMany(count: number, member = this.node(), op: Write['op'] = 'set'): void {
+  writeMany(count: number, member = this.pickNode(), op: Write['op'] = 'set'): void {
     this.send((commands, options, group) => group.executeMany(commands, options), { member, count, op });
   }
 
   /** Sends writes through a custom call. */
-  send(how: Send, sending: Sending = {}): void {
-    const { member = this.node(), count = 1, op = 'set', size = 0, first } = sending;
+  send(how: Send, sending: SendOptions = {}): void {
+    const { member = this.pickNode(), count = 1, op = 'set', size = 0, first } = sending;
     const group = member?.live;
     if (!group || member === null) return;
     const commands = Array.from({ length: count }, (_, i) =>
-      this.#command(this.keys.draw(), i === 0 ? op : 'set', count - 1 - i, size),
+      this.#createCommand(this.keys.draw(), i === 0 ? op : 'set', count - 1 - i, size),
     );
     if (first !== undefined && commands[0] !== undefined) commands[0] = { ...commands[0], ...first };
     const handles = commands.map((command) => this.#begin(command));
-    const call = this.#call(member, commands, handles);
+    const call = this.#trackCommands(member, commands, handles);
     how(commands, { timeoutMs: this.timeoutMs }, group).then(
       ({ results, first, term, by = member }) => {
-        if (this.#end(call, member))
+        if (this.#settle(call, member))
           this.#acknowledgedAll(by, commands, results, { index: first, term }, handles);
       },
       (error: SmaltiError) => {
-        if (this.#end(call, member)) this.#failed(member, commands, error, handles);
+        if (this.#settle(call, member)) this.#failed(member, commands, error, handles);
       },
     );
   }
 
   /** Looks up, on any node, the outcome of a call whose result was unknown. */
-  #ask(id: CommandId, commands: readonly KvCommand[], handles: readonly OperationHandle<KvResult>[]): void {
-    const member = this.node();
+  #lookUpOutcome(
+    id: CommandId,
+    commands: readonly KvCommand[],
+    handles: readonly OperationHandle<KvResult>[],
+  ): void {
+    const member = this.pickNode();
     const group = member?.live;
-    const forget = this.#forgetting(commands, handles);
+    const forget = this.#unknownOutcomeHandler(commands, handles);
     if (!group || member === null) {
       forget();
       return;
     }
-    const call = this.#wait(member, forget);
+    const call = this.#trackCall(member, forget);
     group.outcome(id, { timeoutMs: this.timeoutMs }).then(
       (outcome) => {
-        if (!this.#end(call, member)) return;
+        if (!this.#settle(call, member)) return;
         // As the operations guide documents, a node that has applied a poison command may report that command and its consequences as
         // applied, even though other nodes skip it.
-        if (this.world.truth.skips.heldBy(member.id) !== null) forget();
+        if (this.world.oracle.skips.pendingPoisonOf(member.id) !== null) forget();
         else if (outcome.applied) {
           const first = outcome.at.index - commands.length + 1;
           const at = { index: first, term: outcome.at.term };
@@ -166,7 +170,7 @@ export class Clients {
         }
       },
       (error: SmaltiError) => {
-        if (!this.#end(call, member)) return;
+        if (!this.#settle(call, member)) return;
         if (error.code === 'COMMAND_SKIPPED') this.#refused(member, commands, handles);
         else forget();
       },
@@ -174,24 +178,24 @@ export class Clients {
   }
 
   /** Makes a linearizable read. */
-  read(key = this.keys.drawToRead(), member = this.node(), signal?: AbortSignal): void {
+  read(key = this.keys.drawToRead(), member = this.pickNode(), signal?: AbortSignal): void {
     const group = member?.live;
     if (!group || member === null) return;
     this.counts.calls += 1;
     const handle = this.history.begin(member.id, { op: 'get', key });
-    const call = this.#call(member, [], [handle]);
+    const call = this.#trackCommands(member, [], [handle]);
     group.ask(
       key,
       (error, answer) => {
-        if (!this.#end(call, member)) return;
+        if (!this.#settle(call, member)) return;
         if (error !== null || answer === null) {
           handle.failed();
           return;
         }
         this.counts.ok += 1;
-        this.world.truth.reliesOn(member.id);
+        this.world.oracle.recordReliance(member.id);
         handle.ok(answer.result);
-        this.#seen.set(key, answer.result.value);
+        this.#lastSeenValues.set(key, answer.result.value);
       },
       signal === undefined ? { timeoutMs: this.timeoutMs } : { timeoutMs: this.timeoutMs, signal },
     );
@@ -199,22 +203,22 @@ export class Clients {
 
   /** Makes a stale read of the node's local state. */
   readWeakly(): void {
-    this.#look('weak', Number.POSITIVE_INFINITY);
+    this.#readLocal('weak', Number.POSITIVE_INFINITY);
   }
 
   /** Makes a read with a maximum age. */
   readBounded(maxAgeMs: number): void {
-    this.#look({ maxAgeMs }, maxAgeMs);
+    this.#readLocal({ maxAgeMs }, maxAgeMs);
   }
 
-  #look(consistency: Consistency, maxAgeMs: number): void {
+  #readLocal(consistency: Consistency, maxAgeMs: number): void {
     const key = this.keys.drawToRead();
-    const member = this.node();
+    const member = this.pickNode();
     const group = member?.live;
     if (!group || member === null) return;
     this.counts.calls += 1;
     const { process } = member.sim;
-    const { sim, truth } = this.world;
+    const { sim, oracle } = this.world;
     const asked = sim.now;
     group.ask(
       key,
@@ -223,22 +227,22 @@ export class Clients {
         const { result, at } = answer;
         // Whatever age the answer reports, it must not have been older than `maxAgeMs` at the time of the request.
         const age = Math.min(answer.ageMs ?? Number.POSITIVE_INFINITY, maxAgeMs + (sim.now - asked));
-        truth.weakly(member.id, key, result.value, at.index, age);
+        oracle.staleRead(member.id, key, result.value, at.index, age);
       },
       { timeoutMs: this.timeoutMs, consistency },
     );
   }
 
-  #writeOp(): Write['op'] {
+  #drawWriteOp(): Write['op'] {
     const draw = this.random.next();
     return draw < 0.6 ? 'set' : draw < 0.75 ? 'cas' : draw < 0.9 ? 'append' : 'delete';
   }
 
-  #command(key: string, op: Write['op'], more = 0, size = 0): KvCommand {
-    this.#ids += 1;
-    const id = this.#ids;
-    if (op === 'poison') this.world.programs.poison = id;
-    const expected = op === 'cas' ? (this.#seen.get(key) ?? null) : null;
+  #createCommand(key: string, op: Write['op'], more = 0, size = 0): KvCommand {
+    this.#lastCommandId += 1;
+    const id = this.#lastCommandId;
+    if (op === 'poison') this.world.programs.lastPoisonId = id;
+    const expected = op === 'cas' ? (this.#lastSeenValues.get(key) ?? null) : null;
     return { id, op, key, value: op === 'delete' ? '' : `${id}${'x'.repeat(size)}.`, expected, more };
   }
 
@@ -247,11 +251,18 @@ export class Clients {
     return this.history.begin(command.id, command);
   }
 
-  #call(member: Member, commands: readonly KvCommand[], handles: readonly OperationHandle<KvResult>[]): Call {
-    return this.#wait(member, this.#forgetting(commands, handles));
+  #trackCommands(
+    member: Member,
+    commands: readonly KvCommand[],
+    handles: readonly OperationHandle<KvResult>[],
+  ): Call {
+    return this.#trackCall(member, this.#unknownOutcomeHandler(commands, handles));
   }
 
-  #forgetting(commands: readonly KvCommand[], handles: readonly OperationHandle<KvResult>[]): () => void {
+  #unknownOutcomeHandler(
+    commands: readonly KvCommand[],
+    handles: readonly OperationHandle<KvResult>[],
+  ): () => void {
     return () => {
       for (const handle of handles) handle.unknown();
       for (const { key } of commands) this.keys.retire(key);
@@ -259,7 +270,7 @@ export class Clients {
     };
   }
 
-  #wait(member: Member, forget: () => void): Call {
+  #trackCall(member: Member, forget: () => void): Call {
     const until = this.world.sim.now + this.timeoutMs + GRACE_MS;
     const call: Call = { node: member.id, process: member.sim.process, until, settled: false, forget };
     this.#calls.add(call);
@@ -267,7 +278,7 @@ export class Clients {
   }
 
   /** Settles a call on its response. Returns false if no client is waiting for it any more. */
-  #end(call: Call, member: Member): boolean {
+  #settle(call: Call, member: Member): boolean {
     if (call.settled || member.sim.process !== call.process || !member.sim.running) return false;
     call.settled = true;
     this.#calls.delete(call);
@@ -283,9 +294,9 @@ export class Clients {
     this.counts.ok += 1;
     this.acknowledgedAt = this.world.sim.now;
     this.acknowledgedOn.set(member.id, this.acknowledgedAt);
-    this.#seen.set(command.key, result.value);
+    this.#lastSeenValues.set(command.key, result.value);
     handle.ok(result);
-    this.world.truth.acknowledged(member.id, { command, result, at });
+    this.world.oracle.acknowledged(member.id, { command, result, at });
   }
 
   #acknowledgedAll(
@@ -310,7 +321,7 @@ export class Clients {
     for (const [i, command] of commands.entries()) {
       this.counts.refused += 1;
       handles[i]?.failed();
-      this.world.truth.refused(member.id, command);
+      this.world.oracle.refused(member.id, command);
     }
   }
 
@@ -322,17 +333,18 @@ export class Clients {
   ): void {
     const id = error.details.id as CommandId | undefined;
     if (error.outcome === 'not-applied') this.#refused(member, commands, handles);
-    else if (id !== undefined && this.random.chance(ASKING)) this.#ask(id, commands, handles);
-    else this.#forgetting(commands, handles)();
+    else if (id !== undefined && this.random.chance(OUTCOME_LOOKUP_SHARE))
+      this.#lookUpOutcome(id, commands, handles);
+    else this.#unknownOutcomeHandler(commands, handles)();
   }
 
-  #sweep(): void {
+  #expireCalls(): void {
     const { now } = this.world.sim;
-    this.#forget((call) => call.until <= now);
-    this.world.sim.schedule(SWEEP_MS, 'impatience', () => this.#sweep());
+    this.#abandonCalls((call) => call.until <= now);
+    this.world.sim.schedule(SWEEP_MS, 'impatience', () => this.#expireCalls());
   }
 
-  #forget(which: (call: Call) => boolean): void {
+  #abandonCalls(which: (call: Call) => boolean): void {
     for (const call of this.#calls) {
       if (!which(call)) continue;
       call.settled = true;

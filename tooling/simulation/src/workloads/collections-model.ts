@@ -8,7 +8,7 @@ interface Entry {
 }
 
 /** The contents of a key: elements for a list, and members for all other types. */
-interface Held {
+interface Contents {
   until: number;
   readonly members: Map<string, Entry>;
   readonly elements: string[];
@@ -18,32 +18,35 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /** A plain JavaScript model of the collections, to which the clients' commands are applied in log order. */
 export class CollectionsModel {
-  readonly #keys = new Map<string, Held>();
+  readonly #keys = new Map<string, Contents>();
   readonly #streams = new StreamsModel();
   readonly #strings = new Map<string, string>();
 
   /** Applies a command and compares the resulting contents. @returns a description of the mismatch, or null. */
-  judge(command: KvCommand, result: KvResult, time: number): string | null {
+  applyAndCheck(command: KvCommand, result: KvResult, time: number): string | null {
     if (command.op !== 'transaction' || result.kind !== 'results') return `${command.op} gave ${result.kind}`;
     const [change, look] = command.steps;
     const [changed, seen] = result.results;
     if (change === undefined || look === undefined || !('key' in look || 'keys' in look)) return 'no change';
-    if (look.op === 'mget') return this.#judgeStrings(change, look.keys, seen);
-    if (look.op === 'xinfo') return this.#streams.judge(look.key, change, changed, seen, time);
+    if (look.op === 'mget') return this.#checkStrings(change, look.keys, seen);
+    if (look.op === 'xinfo') return this.#streams.applyAndCheck(look.key, change, changed, seen, time);
     const key = 'key' in look ? look.key : (look.keys[0] ?? '');
     this.#expire(key, time);
     const held = this.#keys.get(key) ?? { until: NEVER, members: new Map(), elements: [] };
     this.#keys.set(key, held);
-    follow(held, change as KvCommand, changed, time);
+    applyChange(held, change as KvCommand, changed, time);
     this.#expire(key, time);
-    const [expected, found] = [shown(this.#keys.get(key)), seen === undefined ? '' : textOf(seen)];
+    const [expected, found] = [
+      formatModel(this.#keys.get(key)),
+      seen === undefined ? '' : formatResult(seen),
+    ];
     return found === expected ? null : `${change.op} left ${found} at ${key}, not ${expected}`;
   }
 
-  #judgeStrings(change: KvStep, keys: readonly string[], seen: KvResult | undefined): string | null {
+  #checkStrings(change: KvStep, keys: readonly string[], seen: KvResult | undefined): string | null {
     if (change.op === 'mset') for (const [key, text] of change.items) this.#strings.set(key, text);
     if (change.op === 'del') for (const key of change.keys) this.#strings.delete(key);
-    const [expected, found] = [keys.map((key) => this.#strings.get(key)).join(), seen && textOf(seen)];
+    const [expected, found] = [keys.map((key) => this.#strings.get(key)).join(), seen && formatResult(seen)];
     return found === expected ? null : `${change.op} left ${found} from ${keys[0]} on, not ${expected}`;
   }
 
@@ -56,7 +59,7 @@ export class CollectionsModel {
   }
 }
 
-function follow(held: Held, change: KvCommand, result: KvResult | undefined, time: number): void {
+function applyChange(held: Contents, change: KvCommand, result: KvResult | undefined, time: number): void {
   const { members, elements } = held;
   switch (change.op) {
     case 'hset': {
@@ -113,7 +116,7 @@ function follow(held: Held, change: KvCommand, result: KvResult | undefined, tim
   }
 }
 
-function byScore(members: Held['members']): readonly (readonly [string, Entry])[] {
+function byScore(members: Contents['members']): readonly (readonly [string, Entry])[] {
   return [...members].sort(([a, { kept: first }], [b, { kept: second }]) => {
     if (typeof first === 'number' && typeof second === 'number' && first !== second)
       return first < second ? -1 : 1;
@@ -121,8 +124,8 @@ function byScore(members: Held['members']): readonly (readonly [string, Entry])[
   });
 }
 
-/** Formats the model's contents in the same way as {@link textOf}. */
-function shown(held: Held | undefined): string {
+/** Formats the model's contents in the same way as {@link formatResult}. */
+function formatModel(held: Contents | undefined): string {
   if (held === undefined) return '';
   const members = byScore(held.members).map(([member, { kept }]) =>
     kept === '' ? member : `${member},${kept}`,
@@ -131,7 +134,7 @@ function shown(held: Held | undefined): string {
 }
 
 /** Formats a collection's whole contents. Equal scores give equal strings. */
-function textOf(result: KvResult): string {
+function formatResult(result: KvResult): string {
   if (result.kind === 'values') return result.values.join();
   if (result.kind !== 'scored') return result.kind;
   return result.members.map((each) => `${each?.member},${each?.score}`).join();

@@ -5,66 +5,77 @@ import type { Workload } from './workload.ts';
 /** The number of keys per data type, and the number of members per key. Large collections are stored differently from small ones. */
 const KEYS = 2;
 const MEMBERS = 200;
-const MANY = 90;
+const MANY_MEMBERS = 90;
 const EXPIRY_MS = [100, 1_000, 10_000] as const;
 /** The scores for sorted sets. -0 and 0 are equal but have different encodings. */
 const SCORES = [-0, 0, 0.5, 1, 2, Number.NEGATIVE_INFINITY] as const;
 
 /** A data type (a collection type or strings), with the commands that read its whole contents and that modify it. */
 interface Kind {
-  readonly look: (key: string) => KvStep;
+  readonly readAll: (key: string) => KvStep;
   readonly changes: readonly ((key: string, random: SimRandom) => KvPlainCommand)[];
 }
 
-const ALL = { by: 'rank', from: 0, to: -1 } as const;
-const WHEN = { nx: false, xx: false, gt: false, lt: false };
+const FULL_RANGE = { by: 'rank', from: 0, to: -1 } as const;
+const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
 
 const KINDS: Readonly<Record<string, Kind>> = {
   // For strings, each "member" is a separate key. There are enough keys to fill several storage blocks.
   strings: {
-    look: (key) => ({ op: 'mget', keys: Array.from({ length: MEMBERS }, (_, i) => `${key} member ${i}`) }),
+    readAll: (key) => ({ op: 'mget', keys: Array.from({ length: MEMBERS }, (_, i) => `${key} member ${i}`) }),
     changes: [
-      (key, random) => ({ op: 'mset', items: some(random).map((name) => [`${key} ${name}`, text(random)]) }),
-      (key, random) => ({ op: 'mset', items: [[`${key} member ${random.below(MEMBERS)}`, text(random)]] }),
-      (key, random) => ({ op: 'del', keys: some(random).map((name) => `${key} ${name}`) }),
+      (key, random) => ({
+        op: 'mset',
+        items: pickMembers(random).map((name) => [`${key} ${name}`, drawText(random)]),
+      }),
+      (key, random) => ({
+        op: 'mset',
+        items: [[`${key} member ${random.below(MEMBERS)}`, drawText(random)]],
+      }),
+      (key, random) => ({ op: 'del', keys: pickMembers(random).map((name) => `${key} ${name}`) }),
     ],
   },
   hash: {
-    look: (key) => ({ op: 'hall', key, what: 'both' }),
+    readAll: (key) => ({ op: 'hall', key, what: 'both' }),
     changes: [
       (key, random) => {
         const expiry = random.chance(0.5) ? 'never' : random.pick(EXPIRY_MS);
-        const items = some(random).map((name) => [name, text(random)] as const);
+        const items = pickMembers(random).map((name) => [name, drawText(random)] as const);
         return { op: 'hset', key, when: 'always', expiry, items };
       },
-      (key, random) => ({ op: 'hdel', key, fields: some(random) }),
+      (key, random) => ({ op: 'hdel', key, fields: pickMembers(random) }),
     ],
   },
   list: {
-    look: (key) => ({ op: 'lrange', key, from: 0, to: -1 }),
+    readAll: (key) => ({ op: 'lrange', key, from: 0, to: -1 }),
     changes: [
       (key, random) => {
-        const values = some(random).map(() => text(random));
+        const values = pickMembers(random).map(() => drawText(random));
         return { op: 'push', key, side: random.pick(['left', 'right']), when: 'always', values };
       },
       // Inserts repeatedly at one position, so that the neighbouring elements have to move.
-      (key, random) => ({ op: 'linsert', key, where: 'before', pivot: 'pivot', value: text(random) }),
-      (key, random) => ({ op: 'linsert', key, where: 'after', pivot: text(random), value: 'pivot' }),
+      (key, random) => ({ op: 'linsert', key, where: 'before', pivot: 'pivot', value: drawText(random) }),
+      (key, random) => ({ op: 'linsert', key, where: 'after', pivot: drawText(random), value: 'pivot' }),
       (key, random) => {
-        return { op: 'pop', keys: [key], side: random.pick(['left', 'right']), count: some(random).length };
+        return {
+          op: 'pop',
+          keys: [key],
+          side: random.pick(['left', 'right']),
+          count: pickMembers(random).length,
+        };
       },
     ],
   },
   set: {
-    look: (key) => ({ op: 'scombine', how: 'union', keys: [key], limit: 0 }),
+    readAll: (key) => ({ op: 'scombine', how: 'union', keys: [key], limit: 0 }),
     changes: [
-      (key, random) => ({ op: 'sadd', key, members: some(random) }),
-      (key, random) => ({ op: 'srem', key, members: some(random) }),
+      (key, random) => ({ op: 'sadd', key, members: pickMembers(random) }),
+      (key, random) => ({ op: 'srem', key, members: pickMembers(random) }),
       (key, random) => ({ op: 'spop', key, seed: random.below(2 ** 32), count: 1 + random.below(5) }),
     ],
   },
   stream: {
-    look: (key) => ({ op: 'xinfo', key, full: 0 }),
+    readAll: (key) => ({ op: 'xinfo', key, full: 0 }),
     changes: [
       (key, random) => append(key, random, null),
       (key, random) => append(key, random, null),
@@ -78,13 +89,13 @@ const KINDS: Readonly<Record<string, Kind>> = {
     ],
   },
   zset: {
-    look: (key) => ({ op: 'zrange', key, range: ALL, direction: 'up', offset: 0, count: null }),
+    readAll: (key) => ({ op: 'zrange', key, range: FULL_RANGE, direction: 'up', offset: 0, count: null }),
     changes: [
       (key, random) => {
-        const items = some(random).map((name) => [random.pick(SCORES), name, null] as const);
-        return { op: 'zadd', key, when: WHEN, options: { changed: false, keep: false }, items };
+        const items = pickMembers(random).map((name) => [random.pick(SCORES), name, null] as const);
+        return { op: 'zadd', key, when: NO_CONDITIONS, options: { changed: false, keep: false }, items };
       },
-      (key, random) => ({ op: 'zrem', key, members: some(random) }),
+      (key, random) => ({ op: 'zrem', key, members: pickMembers(random) }),
       (key, random) => {
         return { op: 'zpop', keys: [key], side: random.pick(['min', 'max']), count: 1 + random.below(5) };
       },
@@ -93,7 +104,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
 };
 
 /** Occasional operations that apply to every type. */
-const RARE: Kind['changes'] = [
+const RARE_CHANGES: Kind['changes'] = [
   (key) => ({ op: 'del', keys: [key] }),
   (key, random) => ({ op: 'expire', key, in: random.pick(EXPIRY_MS), when: 'always' }),
 ];
@@ -106,11 +117,11 @@ export const collections: Workload = {
   act: (clients) => {
     const { random } = clients;
     const type = random.pick(Object.keys(KINDS));
-    const { look, changes } = KINDS[type] as Kind;
+    const { readAll, changes } = KINDS[type] as Kind;
     const key = `${type} ${random.below(KEYS)}`;
-    const change = random.pick(random.chance(0.05) ? RARE : changes)(key, random);
+    const change = random.pick(random.chance(0.05) ? RARE_CHANGES : changes)(key, random);
     // The second key of each type is in another database.
-    const steps = [change, look(key)].map((step) => (key.endsWith('1') ? { ...step, db: 1 } : step));
+    const steps = [change, readAll(key)].map((step) => (key.endsWith('1') ? { ...step, db: 1 } : step));
     const command = { op: 'transaction', conditions: [], steps } as const;
     const value = Buffer.from(kvCommands.encode(command)).toString('latin1');
     const first = { op: 'keyspace', key: 'keyspace', value } as const;
@@ -124,16 +135,16 @@ function append(
   random: SimRandom,
   trim: Extract<KvStep, { op: 'xadd' }>['trim'],
 ): KvPlainCommand {
-  const fields = ['field', text(random).repeat(random.pick([1, 60]))];
+  const fields = ['field', drawText(random).repeat(random.pick([1, 60]))];
   return { op: 'xadd', key, generate: 'auto', id: 0n, create: true, trim, fields };
 }
 
 /** Picks one or many distinct members. */
-function some(random: SimRandom): string[] {
-  const [first, count] = [random.below(MEMBERS), random.pick([1, 1, 2, MANY])];
+function pickMembers(random: SimRandom): string[] {
+  const [first, count] = [random.below(MEMBERS), random.pick([1, 1, 2, MANY_MEMBERS])];
   return Array.from({ length: count }, (_, i) => `member ${(first + i) % MEMBERS}`);
 }
 
-function text(random: SimRandom): string {
+function drawText(random: SimRandom): string {
   return `text ${random.below(20)}`;
 }

@@ -7,7 +7,7 @@ export const handles: Workload = {
   everyMs: [100, 900],
   act: (clients) => {
     const { random, world } = clients;
-    const member = clients.node();
+    const member = clients.pickNode();
     const handle = member?.live?.handle();
     if (handle === undefined) return;
     let last = 0;
@@ -17,7 +17,7 @@ export const handles: Workload = {
         async (commands, options): Promise<Results> => {
           const done = await handle.executeMany(commands, options);
           if (done.first <= last)
-            world.truth.violate('a handle keeps its order', `${done.first} was answered after ${last}`);
+            world.oracle.violate('a handle keeps its order', `${done.first} was answered after ${last}`);
           last = done.last;
           return done;
         },

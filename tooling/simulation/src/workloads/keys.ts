@@ -2,8 +2,8 @@ import type { SimRandom } from '@smalti/simulator';
 
 /** The numbers of permanent keys and of temporary keys. */
 const PERMANENT_KEYS = 8;
-const PASSING = 12;
-const PASSING_MS = 4_000;
+const TEMPORARY_KEYS = 12;
+const TEMPORARY_KEY_MS = 4_000;
 
 /**
  * Chooses the keys that clients use. Half of the calls go to permanent keys. After a write with an unknown outcome, its key is retired
@@ -30,7 +30,7 @@ export class Keys {
 
   /** Picks a key to write or read. */
   draw(): string {
-    const name = this.#random.chance(0.5) ? this.#lasting() : this.#passing();
+    const name = this.#random.chance(0.5) ? this.#drawPermanent() : this.#drawTemporary();
     const key = `${name}.${this.#generationOf(name)}`;
     this.#used.add(key);
     return key;
@@ -56,11 +56,11 @@ export class Keys {
     return this.#generations.get(name) ?? 0;
   }
 
-  #lasting(): string {
+  #drawPermanent(): string {
     return `lasting-${this.#random.below(PERMANENT_KEYS)}`;
   }
 
-  #passing(): string {
-    return `passing-${Math.floor(this.#now() / PASSING_MS)}-${this.#random.below(PASSING)}`;
+  #drawTemporary(): string {
+    return `passing-${Math.floor(this.#now() / TEMPORARY_KEY_MS)}-${this.#random.below(TEMPORARY_KEYS)}`;
   }
 }

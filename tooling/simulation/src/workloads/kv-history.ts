@@ -2,7 +2,7 @@ import type { Operation, SequentialModel } from '@smalti/simulator';
 import { type KvCommand, type KvResult, valueAfter } from '../world/kv-machine.ts';
 
 /** A client's request: a write or a read. */
-export type KvAsked =
+export type KvRequest =
   | Pick<KvCommand, 'op' | 'key' | 'value' | 'expected'>
   | { readonly op: 'get'; readonly key: string };
 
@@ -15,7 +15,7 @@ interface Register {
  * The sequential model of the key-value store. Every write returns the previous value, so a history leaves little
  * ambiguity about the order of writes.
  */
-export const kvHistoryModel: SequentialModel<Register, KvAsked, KvResult> = {
+export const kvHistoryModel: SequentialModel<Register, KvRequest, KvResult> = {
   initial: { value: null },
   step: ({ value }, asked, result) => {
     if (result !== undefined && result.before !== value) return null;
@@ -37,9 +37,9 @@ export const kvHistoryModel: SequentialModel<Register, KvAsked, KvResult> = {
  * visible until the next write, which returns that value. So any order that explains the other operations also explains them without
  * these writes. Deletions write no unique value, so they are always kept.
  */
-export function withoutUnseen(
-  history: readonly Operation<KvAsked, KvResult>[],
-): readonly Operation<KvAsked, KvResult>[] {
+export function dropUnseenWrites(
+  history: readonly Operation<KvRequest, KvResult>[],
+): readonly Operation<KvRequest, KvResult>[] {
   const seen = new Set<string>();
   for (const { input, output } of history) {
     for (const text of [output?.before, output?.value]) {

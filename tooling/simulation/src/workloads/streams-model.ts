@@ -19,7 +19,7 @@ export class StreamsModel {
    *
    * @param seen is the result of an `xinfo` with all entries and all pending entries.
    */
-  judge(
+  applyAndCheck(
     key: string,
     change: KvStep,
     changed: KvResult | undefined,
@@ -36,7 +36,7 @@ export class StreamsModel {
         pending: new Set(),
       });
     const stream = this.#streams.get(key);
-    const delivered = stream === undefined ? [] : follow(stream, change, time);
+    const delivered = stream === undefined ? [] : applyChange(stream, change, time);
     const found = JSON.stringify([entryIds(changed), entryIds(seen), pendingCount(seen)].map(String));
     const expected = JSON.stringify([delivered, stream?.ids ?? [], stream?.pending.size ?? 0].map(String));
     return found === expected
@@ -46,7 +46,7 @@ export class StreamsModel {
 }
 
 /** Returns the IDs that the change delivers. */
-function follow(stream: Stream, change: KvStep, time: number): readonly bigint[] {
+function applyChange(stream: Stream, change: KvStep, time: number): readonly bigint[] {
   const { deliveredId, pending } = stream;
   if (change.op === 'xadd') {
     const now = BigInt(time) << 64n;

@@ -20,7 +20,7 @@ export interface Workload {
 }
 
 /** Repeats a workload until the clients stop. */
-export function keepUp(clients: Clients, { name, act, everyMs }: Workload): void {
+export function repeatWorkload(clients: Clients, { name, act, everyMs }: Workload): void {
   const { sim } = clients.world;
   const again = (): void => {
     sim.schedule(clients.random.between(...everyMs), name, () => {

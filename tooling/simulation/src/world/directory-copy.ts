@@ -5,7 +5,7 @@ import { memoryHub } from '@smalti/transport-memory';
 import type { KvCommand, KvResult } from './kv-machine.ts';
 import type { Member } from './member.ts';
 import type { Stores } from './open-stores.ts';
-import { SideProcess, settled } from './side-process.ts';
+import { SideProcess, toPromise } from './side-process.ts';
 import type { World } from './world.ts';
 
 /** The content of a forged state that the group never agreed on. */
@@ -24,28 +24,28 @@ export interface CopiedStores {
 /** A copy of a node's directory on a separate machine that can reach no peer. */
 export class DirectoryCopy {
   readonly #world: World;
-  readonly #of: Member;
-  readonly #side: SideProcess;
+  readonly #original: Member;
+  readonly #sideProcess: SideProcess;
   readonly #ports: SimPorts;
   #stores: Stores | null = null;
   #log: GroupLog | null = null;
   #group: Group<KvCommand, string, KvResult> | null = null;
   /** True if the copy has loaded a forged state. */
-  believesForgery = false;
+  hasForgedState = false;
 
   constructor(world: World, of: Member) {
     const name = `${of.id}-apart-${Math.round(world.sim.now)}`;
     this.#world = world;
-    this.#of = of;
-    this.#side = new SideProcess(world, of, name);
+    this.#original = of;
+    this.#sideProcess = new SideProcess(world, of, name);
     // The copy's disk is healthy, whatever faults the node's own disk has.
     const sound = { capacity: Number.POSITIVE_INFINITY, latency: () => 0.1 };
-    this.#ports = this.#side.portsOn(of.sim.disk.clone(world.sim, { name: `${name}:`, ...sound }));
+    this.#ports = this.#sideProcess.portsOn(of.sim.disk.clone(world.sim, { name: `${name}:`, ...sound }));
   }
 
   /** Opens the copied stores for modification. */
   async open(): Promise<CopiedStores> {
-    const { stores, log } = await this.#side.open(this.#ports);
+    const { stores, log } = await this.#sideProcess.open(this.#ports);
     this.#stores = stores;
     this.#log = log;
     return { log, checkpoints: stores.checkpoints as SnapshotStore };
@@ -53,14 +53,14 @@ export class DirectoryCopy {
 
   /** Starts the node. @returns the startup error, or null. */
   async start(): Promise<SmaltiError | null> {
-    await settled((done) => (this.#log as GroupLog).close(done));
-    const transport = memoryHub(this.#ports).transport(this.#of.address);
+    await toPromise((done) => (this.#log as GroupLog).close(done));
+    const transport = memoryHub(this.#ports).transport(this.#original.address);
     const restored = (values: Iterable<[string, string]>): void => {
-      for (const [key] of values) if (key === FORGED) this.believesForgery = true;
+      for (const [key] of values) if (key === FORGED) this.hasForgedState = true;
     };
     try {
       const node = { transport, restored, join: ['nobody'] };
-      this.#group = await this.#side.join(this.#ports, this.#stores as Stores, node).joining;
+      this.#group = await this.#sideProcess.join(this.#ports, this.#stores as Stores, node).joining;
     } catch (error) {
       return error as SmaltiError;
     }
@@ -69,7 +69,7 @@ export class DirectoryCopy {
   }
 
   /** Waits until the node has applied `index`. @returns false if it does not. */
-  async applies(index: number): Promise<boolean> {
+  async waitForApplied(index: number): Promise<boolean> {
     for (let i = 0; i < MAX_POLLS; i++) {
       if ((this.#group?.status().applied.index ?? 0) >= index) return true;
       await this.#wait();
@@ -78,12 +78,12 @@ export class DirectoryCopy {
   }
 
   #wait(): Promise<void> {
-    return new Promise((looked) => {
-      this.#world.sim.schedule(POLL_INTERVAL_MS, 'look at a copy', looked);
+    return new Promise((chunksPolled) => {
+      this.#world.sim.schedule(POLL_INTERVAL_MS, 'look at a copy', chunksPolled);
     });
   }
 
   end(): void {
-    this.#side.process.kill();
+    this.#sideProcess.process.kill();
   }
 }

@@ -6,7 +6,9 @@ export function folderDisk(disk: Disk, folder: string): Disk {
   return {
     location: `${disk.location}${folder}`,
     open: (path, mode, done) =>
-      disk.open(within(path), mode, (error, file) => done(error, error === null ? named(file, path) : file)),
+      disk.open(within(path), mode, (error, file) =>
+        done(error, error === null ? withRelativePath(file, path) : file),
+      ),
     makeDirectory: (path, done) => disk.makeDirectory(within(path), done),
     list: (path, done) => disk.list(within(path), done),
     rename: (from, to, done) => disk.rename(within(from), within(to), done),
@@ -17,7 +19,7 @@ export function folderDisk(disk: Disk, folder: string): Disk {
 }
 
 /** Wraps a file so that its path is relative to the folder. */
-function named(file: DiskFile, path: string): DiskFile {
+function withRelativePath(file: DiskFile, path: string): DiskFile {
   return {
     path,
     writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, done),

@@ -2,26 +2,26 @@ import type { World } from './world.ts';
 
 /** Undoes all faults and restarts every node that can run. */
 export function heal(world: World): void {
-  const { sim, settings, traps, disorder, members, ids, liars, latency } = world;
+  const { sim, settings, crashPoints, reorderer, members, ids, faultyProviders, latency } = world;
   const { network } = sim;
   network.heal();
   network.set({ delay: settings.delay, bytesPerMs: settings.bytesPerMs, loss: 0 });
-  traps.clear();
-  disorder.duplicates = 0;
-  disorder.late = 0;
+  crashPoints.clear();
+  reorderer.duplicateShare = 0;
+  reorderer.delayShare = 0;
   for (const member of members) {
     const { disk, wall } = member.sim;
     disk.clearFaults();
     disk.releaseSyncs();
-    member.hangs = false;
+    member.diskHangs = false;
     disk.capacity = Number.POSITIVE_INFINITY;
     disk.latency = latency;
     wall.drift = 0;
     member.heldDown = false;
-    const liar = liars.get(member.id);
-    if (liar !== undefined) liar.lie = null;
-    world.confusionOf(member.id).share = 0;
-    if (world.plugins !== null) world.plugins.of(member.id).misbehavior = null;
+    const faulty = faultyProviders.get(member.id);
+    if (faulty !== undefined) faulty.lie = null;
+    world.corrupterOf(member.id).share = 0;
+    if (world.plugins !== null) world.plugins.faultsOf(member.id).misbehavior = null;
     if (member.sim.process.paused) member.sim.resume();
     for (const other of ids) if (other !== member.id) network.setDirection(member.id, other, {});
     // A store does not recover from a disk failure. The disk is repaired, and the operator restarts the node as its

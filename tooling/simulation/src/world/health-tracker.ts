@@ -8,7 +8,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  * How long a node still counts as unhealthy after its sync strategies misbehaved. After all strategies have failed, the backoff lasts at
  * most as long as the period for which they were failing.
  */
-const PAUSE_MS = 6_000;
+const COOLDOWN_MS = 6_000;
 
 /**
  * Tracks how long hosts, disks and links have been healthy. The invariants use this to decide what to expect of a node. Health is
@@ -17,29 +17,29 @@ const PAUSE_MS = 6_000;
 export class HealthTracker {
   readonly #world: World;
   readonly #nodes = new Map<string, { readonly process: object; readonly since: number }>();
-  readonly #lines = new Map<string, number>();
+  readonly #links = new Map<string, number>();
   /** When each node's sync strategies last misbehaved. */
-  readonly #unruly = new Map<string, number>();
+  readonly #misbehavedAt = new Map<string, number>();
 
   constructor(world: World) {
     this.#world = world;
     world.sim.network.onCut((a, b) => {
-      this.#lines.delete(lineOf(a, b));
+      this.#links.delete(linkKey(a, b));
     });
   }
 
-  look(): void {
+  poll(): void {
     const { members, sim } = this.#world;
     const { now } = sim;
     for (const [i, member] of members.entries()) {
       const { id } = member;
       const { process } = member.sim;
-      if (!this.#isSound(member)) this.#nodes.delete(id);
+      if (!this.#isNodeHealthy(member)) this.#nodes.delete(id);
       else if (this.#nodes.get(id)?.process !== process) this.#nodes.set(id, { process, since: now });
       for (const { id: other } of members.slice(i + 1)) {
-        const line = lineOf(id, other);
-        if (!this.#isOpen(id, other) || !this.#isOpen(other, id)) this.#lines.delete(line);
-        else if (!this.#lines.has(line)) this.#lines.set(line, now);
+        const line = linkKey(id, other);
+        if (!this.#isLinkHealthy(id, other) || !this.#isLinkHealthy(other, id)) this.#links.delete(line);
+        else if (!this.#links.has(line)) this.#links.set(line, now);
       }
     }
   }
@@ -50,32 +50,33 @@ export class HealthTracker {
   }
 
   /** Returns the time since which the link between two nodes has been healthy, or infinity if it is not. */
-  ofLine(a: string, b: string): number {
-    return this.#lines.get(lineOf(a, b)) ?? NEVER;
+  ofLink(a: string, b: string): number {
+    return this.#links.get(linkKey(a, b)) ?? NEVER;
   }
 
   /** Returns the time since which both nodes and their link have been healthy, or infinity if any of them is unhealthy. */
   between(a: string, b: string): number {
-    return Math.max(this.ofLine(a, b), this.ofNode(a), this.ofNode(b));
+    return Math.max(this.ofLink(a, b), this.ofNode(a), this.ofNode(b));
   }
 
   /** True if no sync provider is lying. */
   get isHonest(): boolean {
     return (
-      [...this.#world.liars.values()].every(({ lie }) => lie === null) && !this.#world.plugins?.serveBadly
+      [...this.#world.faultyProviders.values()].every(({ lie }) => lie === null) &&
+      !this.#world.plugins?.hasFaultyProvider
     );
   }
 
-  #isSound({ id, live, sim, hangs }: Member): boolean {
+  #isNodeHealthy({ id, live, sim, diskHangs }: Member): boolean {
     const { disk } = sim;
     const { now } = this.#world.sim;
-    if (this.#world.plugins?.of(id).misbehavior != null) this.#unruly.set(id, now);
-    if (now - (this.#unruly.get(id) ?? -PAUSE_MS) < PAUSE_MS) return false;
+    if (this.#world.plugins?.faultsOf(id).misbehavior != null) this.#misbehavedAt.set(id, now);
+    if (now - (this.#misbehavedAt.get(id) ?? -COOLDOWN_MS) < COOLDOWN_MS) return false;
     const isWhole = disk.capacity === NEVER && disk.plannedFaults === 0;
-    return live !== null && !hangs && isWhole && disk.latency === this.#world.latency;
+    return live !== null && !diskHangs && isWhole && disk.latency === this.#world.latency;
   }
 
-  #isOpen(from: string, to: string): boolean {
+  #isLinkHealthy(from: string, to: string): boolean {
     const { settings, sim } = this.#world;
     if (sim.network.isCut(from, to)) return false;
     const { delay, bytesPerMs, loss } = sim.network.conditionsOf(from, to);
@@ -83,6 +84,6 @@ export class HealthTracker {
   }
 }
 
-function lineOf(a: string, b: string): string {
+function linkKey(a: string, b: string): string {
   return a < b ? `${a} ${b}` : `${b} ${a}`;
 }

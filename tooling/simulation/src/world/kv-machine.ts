@@ -9,7 +9,7 @@ import {
   type SnapshotSpan,
   type SnapshotStateMachine,
 } from '@smalti/core';
-import { KvSnapshot, NO_TRAIL, noValues, type Trail, trailAfter } from './kv-snapshot.ts';
+import { EMPTY_HISTORY, emptyValues, extendHistory, type HistoryDigest, KvSnapshot } from './kv-snapshot.ts';
 
 /** A client's write. Each command has a unique id, so that it can be traced to its log position. */
 export interface KvCommand {
@@ -125,9 +125,9 @@ export type ApplyListener = (at: AppliedAt, command: KvCommand, result: KvResult
 export type FailListener = (at: AppliedAt, command: KvCommand) => void;
 
 /** How a program handles poison commands. */
-export interface Weakness {
+export interface PoisonHandling {
   /** The highest id of a poison command that the program can apply. */
-  readonly able: number;
+  readonly maxPoisonId: number;
   readonly fails: FailListener;
 }
 
@@ -141,12 +141,12 @@ export interface MachineQuirks {
   readonly incremental?: boolean;
 }
 
-/** One command in `ALARMING` sets an alarm, at most `ALARM_MS` ahead. */
-const ALARMING = 16;
-const ALARM_MS = 500;
+/** One command in `ALARM_EVERY` sets an alarm, at most `MAX_ALARM_MS` ahead. */
+const ALARM_EVERY = 16;
+const MAX_ALARM_MS = 500;
 
 /** Called whenever a restored state replaces the current one. */
-export type RestoreListener = (values: Iterable<[string, string]>, trail: Trail) => void;
+export type RestoreListener = (values: Iterable<[string, string]>, trail: HistoryDigest) => void;
 
 /** The simulation's state machine: a string key-value store plus a digest of its history. */
 export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResult> {
@@ -160,44 +160,46 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   readonly commands = commands;
   readonly results = results;
   readonly queries = queries;
-  #values = noValues();
-  #trail = NO_TRAIL;
+  #values = emptyValues();
+  #history = EMPTY_HISTORY;
   readonly #valueSpans = new Map<string, SnapshotSpan>();
   /** The product's own strings, maps, lists, sets and sorted sets. */
   readonly #keyspace = new Keyspace();
-  readonly #applied: ApplyListener;
-  readonly #restored: RestoreListener;
-  readonly #weakness: Weakness | null;
-  readonly #habits: MachineQuirks;
+  readonly #onApplied: ApplyListener;
+  readonly #onRestored: RestoreListener;
+  readonly #poisonHandling: PoisonHandling | null;
+  readonly #quirks: MachineQuirks;
   readonly applyBatch?: NonNullable<SnapshotStateMachine<KvCommand, string, KvResult>['applyBatch']>;
   readonly nextDeadline?: () => number | null;
   readonly tick?: (context: Pick<ApplyContext, 'time'>) => void;
   /** Group time of the next alarm. */
-  #due: number | null = null;
+  #alarmAt: number | null = null;
 
-  /** @param weakness null if the program can apply every command. */
+  /** @param poisonHandling null if the program can apply every command. */
   constructor(
     applied: ApplyListener,
     restored: RestoreListener,
-    weakness: Weakness | null = null,
-    habits: MachineQuirks = {},
+    poisonHandling: PoisonHandling | null = null,
+    quirks: MachineQuirks = {},
   ) {
-    this.#applied = applied;
-    this.#restored = restored;
-    this.#weakness = weakness;
-    this.#habits = habits;
+    this.#onApplied = applied;
+    this.#onRestored = restored;
+    this.#poisonHandling = poisonHandling;
+    this.#quirks = quirks;
     this.#keyspace.allowHeap(SPARE_HEAP_BYTES);
-    if (habits.alarms) {
+    if (quirks.alarms) {
       this.nextDeadline = () => {
         const next = this.#keyspace.nextDeadline();
-        return this.#due === null || next === null ? (this.#due ?? next) : Math.min(this.#due, next);
+        return this.#alarmAt === null || next === null
+          ? (this.#alarmAt ?? next)
+          : Math.min(this.#alarmAt, next);
       };
       this.tick = ({ time }) => {
-        if (this.#due !== null && this.#due <= time) this.#due = null;
+        if (this.#alarmAt !== null && this.#alarmAt <= time) this.#alarmAt = null;
         this.#keyspace.tick({ time });
       };
     }
-    if (habits.batches) this.applyBatch = (commands, contexts) => this.#applyAll(commands, contexts);
+    if (quirks.batches) this.applyBatch = (commands, contexts) => this.#applyAll(commands, contexts);
   }
 
   get values(): Iterable<[string, string]> {
@@ -220,27 +222,28 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
     { at, version, time = 0 }: Pick<ApplyContext, 'at' | 'version'> & Partial<ApplyContext>,
   ): KvResult {
     if (command.op === 'refuse') throw new RejectCommand('unwanted', `command ${command.id} is not wanted`);
-    if (this.#habits.alarms && command.id % ALARMING === 0) this.#due ??= time + (command.id % ALARM_MS);
+    if (this.#quirks.alarms && command.id % ALARM_EVERY === 0)
+      this.#alarmAt ??= time + (command.id % MAX_ALARM_MS);
     const before =
       command.op === 'keyspace'
-        ? this.#inKeyspace(command.value, { at, time })
+        ? this.#applyToKeyspace(command.value, { at, time })
         : (this.#values.get(command.key) ?? null);
     const value = valueAfter(before, command);
     if (value === null) this.#values.delete(command.key);
     else this.#values.set(command.key, value);
-    const weakness = this.#weakness;
+    const poisonHandling = this.#poisonHandling;
     const { index, term } = at;
-    if (command.op === 'poison' && weakness !== null && command.id > weakness.able) {
-      weakness.fails({ index, term, version }, command);
+    if (command.op === 'poison' && poisonHandling !== null && command.id > poisonHandling.maxPoisonId) {
+      poisonHandling.fails({ index, term, version }, command);
       throw new Error(`cannot go on with command ${command.id}`);
     }
-    this.#trail = trailAfter(this.#trail, index, command.id);
+    this.#history = extendHistory(this.#history, index, command.id);
     const result = { before, value };
-    this.#applied({ index, term, version }, command, result);
+    this.#onApplied({ index, term, version }, command, result);
     return result;
   }
 
-  #inKeyspace(command: string, context: Pick<ApplyContext, 'at' | 'time'>): string {
+  #applyToKeyspace(command: string, context: Pick<ApplyContext, 'at' | 'time'>): string {
     const result = this.#keyspace.apply(kvCommands.decode(Buffer.from(command, 'latin1')), context);
     return `${context.time} ${Buffer.from(kvResults.encode(result)).toString('latin1')}`;
   }
@@ -251,8 +254,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   }
 
   createSnapshot(_version?: number): Snapshot {
-    const snapshot = new KvSnapshot(this.#values.clone(), this.#trail, this.#keyspace.createSnapshot());
-    snapshot.valueSpans = this.#habits.incremental === true ? this.#valueSpans : null;
+    const snapshot = new KvSnapshot(this.#values.clone(), this.#history, this.#keyspace.createSnapshot());
+    snapshot.valueSpans = this.#quirks.incremental === true ? this.#valueSpans : null;
     return snapshot;
   }
 
@@ -263,18 +266,18 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   installSnapshot(snapshot: Snapshot): void {
     if (!(snapshot instanceof KvSnapshot)) throw new TypeError('a snapshot of another machine');
     this.#values = snapshot.values.clone();
-    this.#trail = snapshot.trail ?? NO_TRAIL;
+    this.#history = snapshot.history ?? EMPTY_HISTORY;
     this.#keyspace.installSnapshot(snapshot.keyspace);
-    this.#restored(this.values, this.#trail);
+    this.#onRestored(this.values, this.#history);
   }
 
   /** Index of the last command that is in the state. */
   get last(): number {
-    return this.#trail.last;
+    return this.#history.last;
   }
 
   /** Flips bits of the state that no client sees, so that this replica diverges from the others. */
-  flip(bits: number): void {
-    this.#trail = { ...this.#trail, sum: (this.#trail.sum ^ bits) >>> 0 };
+  flipHiddenBits(bits: number): void {
+    this.#history = { ...this.#history, sum: (this.#history.sum ^ bits) >>> 0 };
   }
 }

@@ -24,20 +24,20 @@ import type { World } from './world.ts';
  */
 export class LiveCopy {
   readonly #world: World;
-  readonly #of: Member;
+  readonly #original: Member;
   readonly #boot: BootNonce;
   readonly #address: string;
   readonly #process: SimProcess;
   readonly #end: () => void;
   /** True once the copy has logged that it is stopping, with the reason. */
-  #stops = false;
+  #isStopping = false;
   #over = false;
 
   constructor(world: World, of: Member, number: number) {
     const { hub } = world;
     const { id, sim } = of;
     this.#world = world;
-    this.#of = of;
+    this.#original = of;
     this.#address = `${id}-copy-${number}`;
     const side = new SideProcess(world, of, this.#address);
     this.#process = side.process;
@@ -49,13 +49,13 @@ export class LiveCopy {
     };
     const ports = side.portsOn(sim.disk.clone(world.sim, { name: `${this.#address}:` }));
     this.#boot = toBootNonce(toHex(side.random.bytes(8)));
-    openStores(id, ports, world.settings, side.place, (error, stores) => {
+    openStores(id, ports, world.settings, side.identity, (error, stores) => {
       if (stores === null) {
-        world.tell(`the copy of ${id} does not open: ${error?.message}`);
+        world.note(`the copy of ${id} does not open: ${error?.message}`);
         this.end();
         return;
       }
-      const transport = this.#observed(hub.transport(this.#address, ports));
+      const transport = this.#wrapTransport(hub.transport(this.#address, ports));
       const join = world.members.map(({ address }) => address);
       const node = { transport, join, logger: this.#logger, boot: this.#boot };
       side.join(ports, stores, node).joining.catch(() => this.end());
@@ -79,38 +79,38 @@ export class LiveCopy {
       ...silentLogger,
       error: (message, fields) => {
         if (fields?.code !== ('ALREADY_BONDED' satisfies SmaltiError['code'])) return;
-        this.#world.tell(`the copy of ${this.#of.id} stops: ${message}`);
-        this.#stops = true;
+        this.#world.note(`the copy of ${this.#original.id} stops: ${message}`);
+        this.#isStopping = true;
         this.#process.post(0, 'exit', () => this.end());
       },
       with: () => this.#logger,
     };
   }
 
-  #observed(transport: Transport): Transport {
+  #wrapTransport(transport: Transport): Transport {
     return {
       descriptor: transport.descriptor,
       address: transport.address,
       maxMessageBytes: transport.maxMessageBytes,
-      attach: (credentials, events) => transport.attach(credentials, this.#watched(events)),
+      attach: (credentials, events) => transport.attach(credentials, this.#wrapEvents(events)),
       close: () => transport.close(),
     };
   }
 
-  #watched(events: BondEvents): BondEvents {
+  #wrapEvents(events: BondEvents): BondEvents {
     return {
       bonded: (bond) => {
-        if (this.#knowsBetter(bond.peer.id)) events.bonded(bond);
+        if (this.#isBondedToOriginal(bond.peer.id)) events.bonded(bond);
         else this.end();
       },
       message: (bond, lane, bytes) => events.message(bond, lane, bytes),
       writable: (bond, lane) => events.writable(bond, lane),
       unbonded: (bond, reason) => {
         events.unbonded(bond, reason);
-        if (reason.code === 'ALREADY_BONDED' && !this.#stops)
-          this.#world.truth.violate(
+        if (reason.code === 'ALREADY_BONDED' && !this.#isStopping)
+          this.#world.oracle.violate(
             'a duplicate process stops',
-            `${bond.peer.id} notified the copy of ${this.#of.id} that the node is alive, but the copy keeps running`,
+            `${bond.peer.id} notified the copy of ${this.#original.id} that the node is alive, but the copy keeps running`,
           );
       },
       refused: (refusal) => events.refused(refusal),
@@ -118,11 +118,12 @@ export class LiveCopy {
   }
 
   /** Returns true if the peer has a bond (peer connection) with the original node. */
-  #knowsBetter(peer: string): boolean {
+  #isBondedToOriginal(peer: string): boolean {
     const { bonds = [] } = this.#world.member(peer).group?.status() ?? {};
     return bonds.some(
       ({ id, incarnation, boot }) =>
-        memberKey(id, incarnation) === this.#world.truth.mirror(this.#of.id).key && boot !== this.#boot,
+        memberKey(id, incarnation) === this.#world.oracle.mirror(this.#original.id).key &&
+        boot !== this.#boot,
     );
   }
 }

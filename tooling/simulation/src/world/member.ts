@@ -8,16 +8,16 @@ import type { ObservedSnapshots } from './observed-snapshots.ts';
 import type { PagedKv } from './paged-machine.ts';
 import type { PagedProcess } from './paged-process.ts';
 import type { Readiness } from './readiness.ts';
-import type { Mistake } from './ways/mistakes.ts';
+import type { Mistake } from './strategies/invalid-lists.ts';
 
 /** The state of a node's process: not running, opening its store, participating, or shutting down gracefully. */
-export type Condition = 'down' | 'starting' | 'up' | 'closing';
+export type ProcessState = 'down' | 'starting' | 'up' | 'closing';
 
 /** One node of the cluster. */
 export class Member {
   readonly id: string;
   readonly sim: SimNode;
-  condition: Condition = 'down';
+  condition: ProcessState = 'down';
   group: Group<KvCommand, string, KvResult> | null = null;
   machine: KvMachine | PagedKv | null = null;
   node: SmaltiNode | null = null;
@@ -29,34 +29,34 @@ export class Member {
   /** Null while the node is down, and on nodes whose readiness is not tracked, because tracking is slow. */
   readiness: Readiness | null = null;
   /** Returns the bytes queued on the node's bonds (peer connections). */
-  queued: () => number = () => 0;
+  queuedBytes: () => number = () => 0;
   /** The error with which the node stopped or failed to start. */
-  fault: SmaltiError | null = null;
+  exitError: SmaltiError | null = null;
   /** A fault hit the disk since this process started, so the node is allowed to stop. */
-  excused = false;
+  mayExit = false;
   /** The disk was full during this process's life, so the process is allowed to exit for lack of space, but for no other reason. */
   wasFull = false;
   /** The node will not return, because its disk is lost or too damaged to trust. */
   lost = false;
   /** No fsync on the node's disk completes. */
-  hangs = false;
+  diskHangs = false;
   /** The node is not restarted automatically. */
   heldDown = false;
   /** The node has not been started yet, and joins later. */
-  asleep = false;
+  notStarted = false;
   /** The node is an initial member. Other nodes, and any node that lost its disk, join the existing cluster. */
-  founder = true;
+  isInitial = true;
   readonly observer: boolean;
   /** The node has learned that it was removed. */
   removed = false;
   /** A configuration mistake for the next start only. */
-  mistake: Mistake | null = null;
+  configMistake: Mistake | null = null;
   /** The node's optional sync strategies, which do not affect the group id. */
   addedStrategies: readonly AddedStrategy[] = [];
   /** How many times the node has moved to a new address. */
   moves = 0;
   /** The peer addresses that the node was given at startup, if any. */
-  told: readonly string[] = [];
+  givenPeers: readonly string[] = [];
 
   constructor(id: string, sim: SimNode, observer: boolean) {
     this.id = id;

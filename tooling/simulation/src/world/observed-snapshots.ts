@@ -1,6 +1,6 @@
 import type { Clock, SnapshotLease, SnapshotStore } from '@smalti/core';
-import type { Truth } from '../observe/truth.ts';
-import type { Traps } from './traps.ts';
+import type { Oracle } from '../observe/oracle.ts';
+import type { CrashPoints } from './crash-points.ts';
 
 /** A checkpoint store that tracks its leases. */
 export interface ObservedSnapshots extends SnapshotStore {
@@ -10,16 +10,16 @@ export interface ObservedSnapshots extends SnapshotStore {
   readonly endlessLeases: number;
 }
 
-/** Wraps a node's checkpoint store and reports its changes to `truth` while the process lives. */
+/** Wraps a node's checkpoint store and reports its changes to `oracle` while the process lives. */
 export function observedSnapshots(
   store: SnapshotStore,
   node: string,
-  truth: Truth,
-  traps: Traps,
+  oracle: Oracle,
+  traps: CrashPoints,
   alive: () => boolean,
   clock: Pick<Clock, 'now'>,
 ): ObservedSnapshots {
-  truth.checkpoints.opened(node, store.manifests());
+  oracle.checkpoints.opened(node, store.manifests());
   /** The expiry time of each lease. */
   const leases = new Map<SnapshotLease, number>();
   return {
@@ -36,7 +36,7 @@ export function observedSnapshots(
     get: (name, done) => store.get(name, done),
     ...(store.getNow === undefined ? {} : { getNow: store.getNow.bind(store) }),
     put: (chunks, done) => {
-      for (const [name, bytes] of chunks) truth.checkpoints.putting(name, bytes);
+      for (const [name, bytes] of chunks) oracle.checkpoints.recordChunk(name, bytes);
       store.put(chunks, done);
     },
     commit: (manifest, done) => {
@@ -46,21 +46,21 @@ export function observedSnapshots(
       const installs = agreed && !store.manifests().some((known) => known.anchor.index === anchor.index);
       if (installs && alive()) traps.fetched(node, root);
       if (installs && alive()) traps.installing(node, 'before its manifest');
-      truth.checkpoints.keeping(node, manifest);
+      oracle.checkpoints.beforeCommit(node, manifest);
       store.commit(manifest, (error) => {
-        if (error === null) truth.keeps(node, manifest);
+        if (error === null) oracle.checkpointStored(node, manifest);
         if (installs && error === null) traps.installing(node, 'after its manifest');
         if (alive()) done(error);
       });
     },
     drop: (anchor, done) => {
-      if (alive()) truth.drops(node, anchor);
+      if (alive()) oracle.dropping(node, anchor);
       store.drop(anchor, done);
     },
     lease: (root, untilMs) => {
       const lease = store.lease(root, untilMs);
       leases.set(lease, untilMs);
-      if (root !== null && store.has(root)) truth.pins(node, root);
+      if (root !== null && store.has(root)) oracle.pinned(node, root);
       return {
         root: lease.root,
         renew: (until) => {

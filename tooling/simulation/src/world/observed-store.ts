@@ -1,14 +1,14 @@
 import type { GroupId, GroupLog, LogStore, LogWrite, SmaltiError, StoreCallback } from '@smalti/core';
-import type { LogNow } from '../observe/mirror.ts';
-import type { Truth } from '../observe/truth.ts';
-import type { Traps } from './traps.ts';
+import type { StoredLog } from '../observe/log-mirror.ts';
+import type { Oracle } from '../observe/oracle.ts';
+import type { CrashPoints } from './crash-points.ts';
 
-/** Wraps a node's log store and reports one group's writes to `truth` while the process lives. */
+/** Wraps a node's log store and reports one group's writes to `oracle` while the process lives. */
 export function observedStore(
   store: LogStore,
   node: string,
-  truth: Truth,
-  traps: Traps,
+  oracle: Oracle,
+  traps: CrashPoints,
   alive: () => boolean,
   of: GroupId,
 ): LogStore {
@@ -22,28 +22,28 @@ export function observedStore(
     ...(store.record === undefined ? {} : { record: store.record }),
     openGroup: (group: GroupId, done: StoreCallback<GroupLog>) =>
       store.openGroup(group, (error, log) =>
-        done(error, error === null && group === of ? observedLog(log, node, truth, traps, alive) : log),
+        done(error, error === null && group === of ? observedLog(log, node, oracle, traps, alive) : log),
       ),
     onFault: (listener) => store.onFault(listener),
     close: (done) => store.close(done),
   };
 }
 
-function nowOf({ base, last, terms, hardState, configurations }: GroupLog): LogNow {
+function toStoredLog({ base, last, terms, hardState, configurations }: GroupLog): StoredLog {
   return { base, last: last.index, terms, hard: hardState, configurations };
 }
 
 function observedLog(
   log: GroupLog,
   node: string,
-  truth: Truth,
-  traps: Traps,
+  oracle: Oracle,
+  traps: CrashPoints,
   alive: () => boolean,
 ): GroupLog {
-  truth.opened(node, nowOf(log));
+  oracle.opened(node, toStoredLog(log));
   const settled = (write: LogWrite, error: SmaltiError | null): void => {
-    if (error === null) truth.persisted(node, write);
-    else truth.refusedWrite(node, nowOf(log));
+    if (error === null) oracle.persisted(node, write);
+    else oracle.refusedWrite(node, toStoredLog(log));
   };
   return {
     group: log.group,
@@ -71,30 +71,30 @@ function observedLog(
         settled(write, error);
         done(error);
       });
-      if (alive()) truth.wrote(node, write);
+      if (alive()) oracle.wrote(node, write);
     },
     read: (first, last, maxBytes, done) => log.read(first, last, maxBytes, done),
     prunePrefix: (through, done) => {
-      if (alive()) truth.prunes(node, through);
+      if (alive()) oracle.pruning(node, through);
       log.prunePrefix(through, (error) => {
         // When the disk is full, the log rejects pruning too, and keeps its previous base.
-        if (error !== null) truth.mirror(node).base = log.base;
+        if (error !== null) oracle.mirror(node).base = log.base;
         done(error);
       });
     },
     resetTo: (cursor, hardState, configuration, done) => {
       if (alive()) traps.installing(node, 'before the reset');
       log.resetTo(cursor, hardState, configuration, (error) => {
-        if (error === null) truth.resetCompleted(node, cursor, hardState);
-        else truth.refusedWrite(node, nowOf(log));
+        if (error === null) oracle.resetCompleted(node, cursor, hardState);
+        else oracle.refusedWrite(node, toStoredLog(log));
         if (error === null) traps.installing(node, 'after the reset');
         if (alive()) done(error);
       });
-      if (alive()) truth.resets(node, cursor, nowOf(log));
+      if (alive()) oracle.resetting(node, cursor, toStoredLog(log));
     },
     probe: (bytes, done) =>
       log.probe(bytes, (error) => {
-        if (error === null) truth.foundRoom(node);
+        if (error === null) oracle.spaceFreed(node);
         done(error);
       }),
     close: (done) => log.close(done),

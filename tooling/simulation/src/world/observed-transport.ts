@@ -1,21 +1,21 @@
 import type { Bond, GroupId, Transport, TransportGroup } from '@smalti/core';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
-import type { Truth } from '../observe/truth.ts';
-import type { Confusion } from './confusion.ts';
-import type { Disorder } from './disorder.ts';
+import type { Oracle } from '../observe/oracle.ts';
+import type { MessageCorrupter } from './message-corrupter.ts';
+import type { MessageReorderer } from './message-reorderer.ts';
 import { type Tap, tappedGroup } from './tapped-group.ts';
 
-/** The hooks and settings of an observed transport, other than `truth`. */
-export interface TransportWatch {
+/** The hooks and settings of an observed transport, other than `oracle`. */
+export interface TransportHooks {
   /** The group that is observed. */
-  readonly of: GroupId;
-  readonly truth: Truth;
+  readonly groupId: GroupId;
+  readonly oracle: Oracle;
   alive(): boolean;
   /** Called before a message is sent. Returns true if the process crashes here. */
-  leaving(): boolean;
-  readonly disorder: Disorder;
+  crashesAtSend(): boolean;
+  readonly reorderer: MessageReorderer;
   /** The node's source of impossible messages. */
-  readonly confusion: Confusion;
+  readonly corrupter: MessageCorrupter;
 }
 
 /** The Raft messages, which are designed to tolerate reordering and duplication. */
@@ -35,11 +35,11 @@ export interface ObservedTransport extends Transport {
   readonly queued: number;
 }
 
-/** Wraps a node's transport and reports every outgoing message to `truth`. */
+/** Wraps a node's transport and reports every outgoing message to `oracle`. */
 export function observedTransport(
   transport: Transport,
   node: string,
-  watch: TransportWatch,
+  watch: TransportHooks,
 ): ObservedTransport {
   const groups = new Set<TransportGroup>();
   return {
@@ -53,11 +53,11 @@ export function observedTransport(
     hasMovedFrom: (listed) => transport.hasMovedFrom?.(listed) ?? false,
     ...(transport.reachedWithinMs === undefined ? {} : { reachedWithinMs: transport.reachedWithinMs }),
     attach: (credentials, events): TransportGroup => {
-      if (!credentials.groups().includes(watch.of)) return transport.attach(credentials, events);
+      if (!credentials.groups().includes(watch.groupId)) return transport.attach(credentials, events);
       const group = tappedGroup(
         (tapped) => transport.attach(credentials, tapped),
         events,
-        tapOf(node, watch),
+        createTap(node, watch),
       );
       groups.add(group);
       return group;
@@ -66,17 +66,17 @@ export function observedTransport(
   };
 }
 
-function tapOf(node: string, watch: TransportWatch): Tap {
-  const { truth, disorder, confusion } = watch;
+function createTap(node: string, watch: TransportHooks): Tap {
+  const { oracle, reorderer, corrupter } = watch;
   const ended = new WeakSet<Bond>();
   return {
     send(bond, lane, bytes, topic) {
-      if (!watch.alive() || watch.leaving()) return false;
-      for (const wrong of confusion.before(bytes)) bond.send(lane, wrong);
+      if (!watch.alive() || watch.crashesAtSend()) return false;
+      for (const wrong of corrupter.messagesBefore(bytes)) bond.send(lane, wrong);
       const sent = bond.send(lane, bytes, topic);
       const queued = bond.queued(lane);
       if (sent)
-        truth.sent({
+        oracle.sent({
           from: node,
           to: bond.peer.id,
           lane,
@@ -84,12 +84,12 @@ function tapOf(node: string, watch: TransportWatch): Tap {
           bytes: bytes.length,
           queued,
         });
-      else if (queued > 0) truth.withoutRoom += 1;
+      else if (queued > 0) oracle.laneOverflows += 1;
       return sent;
     },
     arrive(bond, lane, bytes, deliver) {
-      if (lane !== 'control' || !disorder.active) return deliver(bytes);
-      disorder.arrived(node, bytes, (copy) => {
+      if (lane !== 'control' || !reorderer.active) return deliver(bytes);
+      reorderer.arrived(node, bytes, (copy) => {
         if (!ended.has(bond)) deliver(copy);
       });
     },

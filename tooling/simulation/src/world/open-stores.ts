@@ -27,7 +27,7 @@ export interface Stores {
 }
 
 /** Identifies the group. */
-export interface Place {
+export interface GroupIdentity {
   readonly network: NetworkId;
   readonly key: Uint8Array;
   readonly strategies: readonly string[];
@@ -39,7 +39,13 @@ type Ports = Omit<Platform, 'logger' | 'meter'> & { readonly disk: Parameters<ty
 type Done = (error: SmaltiError | null, stores: Stores | null) => void;
 
 /** Opens the log and the checkpoints of a node. Never calls back if the process ends meanwhile. */
-export function openStores(node: string, ports: Ports, settings: Settings, place: Place, done: Done): void {
+export function openStores(
+  node: string,
+  ports: Ports,
+  settings: Settings,
+  place: GroupIdentity,
+  done: Done,
+): void {
   const { segmentBytes, chunks } = boundsOf(settings);
   const options = { segmentBytes, maxBatchBytes: settings.maxBatchBytes };
   openWal({ ...ports, node: toPeerId(node), options }, (error, log) => {

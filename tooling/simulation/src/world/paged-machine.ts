@@ -6,10 +6,10 @@ import {
   KV_SIGNATURE,
   type KvCommand,
   type KvResult,
+  type PoisonHandling,
   valueAfter,
-  type Weakness,
 } from './kv-machine.ts';
-import { NO_TRAIL, type Trail, trailAfter } from './kv-snapshot.ts';
+import { EMPTY_HISTORY, extendHistory, type HistoryDigest } from './kv-snapshot.ts';
 import type { MachineListeners } from './programs.ts';
 
 /** Notes change all the time. Records seldom do, so consecutive checkpoints share most of their chunks. */
@@ -23,11 +23,11 @@ const CATCH_EVERY = 3;
 const SCANNED_NOTES = 6;
 
 /** The result of a handler that has caught an error. No client may ever receive it. */
-const CAUGHT: KvResult = { before: 'a read error', value: 'a read error' };
+const CAUGHT_RESULT: KvResult = { before: 'a read error', value: 'a read error' };
 
 const STATE = {
   drafts: mapOf<string>(),
-  history: mapOf<Trail>(),
+  history: mapOf<HistoryDigest>(),
   notes: mapOf<string>(),
   records: mapOf<string>(),
   summaries: mapOf<string>(),
@@ -37,7 +37,7 @@ const STATE = {
 type State = WritableState<typeof STATE>;
 
 /** Changes the maps that no client sees. Only the roots of checkpoints reveal a mistake here. */
-function scribble({ drafts, notes, records, summaries }: State, id: number): void {
+function changeHiddenMaps({ drafts, notes, records, summaries }: State, id: number): void {
   const key = String((id * 7) % NOTE_COUNT);
   if (id % 5 === 0) notes.delete(key);
   else notes.set(key, `${id} `.repeat(id % 24));
@@ -58,14 +58,18 @@ function scribble({ drafts, notes, records, summaries }: State, id: number): voi
   );
 }
 
-function change(state: State, command: KvCommand, { index, version }: Omit<AppliedAt, 'term'>): KvResult {
+function applyCommand(
+  state: State,
+  command: KvCommand,
+  { index, version }: Omit<AppliedAt, 'term'>,
+): KvResult {
   const { values, history, summaries } = state;
   const before = values.get(command.key) ?? null;
   const value = valueAfter(before, command);
   if (value === null) values.delete(command.key);
   else values.set(command.key, value);
-  scribble(state, command.id);
-  history.update('trail', (trail = NO_TRAIL) => trailAfter(trail, index, command.id));
+  changeHiddenMaps(state, command.id);
+  history.update('trail', (trail = EMPTY_HISTORY) => extendHistory(trail, index, command.id));
   if (version > 1) summaries.set('version', `${version}`);
   return { before, value };
 }
@@ -75,7 +79,7 @@ function attempt(isCareless: boolean, work: () => KvResult): KvResult {
   try {
     return work();
   } catch (error) {
-    if (isCareless) return CAUGHT;
+    if (isCareless) return CAUGHT_RESULT;
     throw error;
   }
 }
@@ -87,7 +91,7 @@ export const PAGED_KV = defineMachine({
   commands: {
     change: (state, command: KvCommand, { at, version, reject }) => {
       const result = attempt(command.id % CATCH_EVERY === 0, () =>
-        change(state, command, { index: at.index, version }),
+        applyCommand(state, command, { index: at.index, version }),
       );
       if (command.op !== 'refuse') return result;
       // The rejection rolls all these writes back.
@@ -95,7 +99,7 @@ export const PAGED_KV = defineMachine({
       return reject('unwanted', `command ${command.id} is not wanted`);
     },
     flip: ({ history }, bits: number) =>
-      history.update('trail', ({ last, sum } = NO_TRAIL) => ({ last, sum: (sum ^ bits) >>> 0 })),
+      history.update('trail', ({ last, sum } = EMPTY_HISTORY) => ({ last, sum: (sum ^ bits) >>> 0 })),
   },
   queries: {
     get: ({ values }, key: string) =>
@@ -103,7 +107,7 @@ export const PAGED_KV = defineMachine({
         const value = values.get(key) ?? null;
         return { before: value, value };
       }),
-    all: ({ values, history }) => ({ values: [...values], trail: history.get('trail') ?? NO_TRAIL }),
+    all: ({ values, history }) => ({ values: [...values], trail: history.get('trail') ?? EMPTY_HISTORY }),
   },
 });
 
@@ -112,7 +116,7 @@ export interface PagedHooks {
   /** If true, snapshots hide that they are paged, so the runtime reads all their items once in each period. */
   readonly hasFullPasses: boolean;
   /** Returns true if the machine must decline the next view, and load its items with `append`. */
-  declines(): boolean;
+  declinesView(): boolean;
   /** The number of chunks that this process has failed to read. */
   readonly failedReads: number;
   /** Runs `work` without touching the disk, so that observing the state neither meets nor hides a fault. */
@@ -128,7 +132,7 @@ export interface PagedHooks {
 /** The hooks of a machine that is never paged. */
 export const UNPAGED: PagedHooks = {
   hasFullPasses: false,
-  declines: () => false,
+  declinesView: () => false,
   failedReads: 0,
   inspect: (work) => work(),
   applying: () => {},
@@ -153,7 +157,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   readonly oldestVersion: number;
   readonly #inner = PAGED_KV();
   readonly #listeners: Omit<MachineListeners, 'fails'>;
-  readonly #weakness: Weakness | null;
+  readonly #poisonHandling: PoisonHandling | null;
   readonly #hooks: PagedHooks;
   /** The commands of the current batch. They are reported together, because a failed read voids the whole batch. */
   #batch: Parameters<MachineListeners['applied']>[] = [];
@@ -169,13 +173,13 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
 
   constructor(
     listeners: Omit<MachineListeners, 'fails'>,
-    weakness: Weakness | null,
+    poisonHandling: PoisonHandling | null,
     version: number,
     hooks: PagedHooks,
     oldestVersion = 1,
   ) {
     this.#listeners = listeners;
-    this.#weakness = weakness;
+    this.#poisonHandling = poisonHandling;
     this.version = version;
     this.oldestVersion = oldestVersion;
     this.#hooks = hooks;
@@ -186,7 +190,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   }
 
   get values(): Iterable<[string, string]> {
-    return this.#all().values;
+    return this.#readAll().values;
   }
 
   apply(command: KvCommand, context: ApplyContext): KvResult {
@@ -195,8 +199,12 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     if (this.#opened !== null) this.#hooks.misused('apply is called between openSnapshot and its install');
     if (!this.#isInBatch) this.#hooks.applying(this.overlayBytes);
     this.#isInBatch = command.more > 0;
-    if (command.op === 'poison' && this.#weakness !== null && command.id > this.#weakness.able) {
-      this.#weakness.fails(at, command);
+    if (
+      command.op === 'poison' &&
+      this.#poisonHandling !== null &&
+      command.id > this.#poisonHandling.maxPoisonId
+    ) {
+      this.#poisonHandling.fails(at, command);
       throw new Error(`cannot go on with command ${command.id}`);
     }
     const result = this.#read(() => this.#inner.apply(PAGED_KV.command('change', command), context));
@@ -234,7 +242,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   openSnapshot(view: CheckpointView): Snapshot | null {
     this.#isPaged = true;
     this.#hooks.opened(view);
-    if (this.#hooks.declines()) return null;
+    if (this.#hooks.declinesView()) return null;
     const snapshot = PagedStore.snapshotOf(view);
     const release = snapshot.release.bind(snapshot);
     snapshot.release = () => {
@@ -251,20 +259,20 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     this.#isInBatch = false;
     if (this.#hasFailedRead) this.#minReadIndex = Math.max(this.#minReadIndex, this.#lastIndex);
     this.#hasFailedRead = false;
-    const { values, trail } = this.#all();
+    const { values, trail } = this.#readAll();
     this.#lastIndex = trail.last;
     this.#listeners.restored(values, trail);
   }
 
   /** Flips bits of the state that no client sees, so that this replica diverges from the others. */
-  flip(bits: number): void {
+  flipHiddenBits(bits: number): void {
     const context = { at: { index: 0, term: 0 }, version: 1 } as ApplyContext;
     this.#hooks.inspect(() => this.#inner.apply(PAGED_KV.command('flip', bits), context));
   }
 
-  #all() {
+  #readAll() {
     const all = this.#hooks.inspect(() => this.#inner.query(PAGED_KV.query('all', undefined)));
-    return all as { readonly values: [string, string][]; readonly trail: Trail };
+    return all as { readonly values: [string, string][]; readonly trail: HistoryDigest };
   }
 
   #read(work: () => unknown): KvResult {

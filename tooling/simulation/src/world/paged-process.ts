@@ -1,10 +1,10 @@
 import type { CheckpointView, ChunkName, SnapshotStore } from '@smalti/core';
 import type { GroupStatus, PagingOptions } from '@smalti/raft';
 import { SimRandom } from '@smalti/simulator';
+import type { PagingPoint } from './crash-points.ts';
 import type { Member } from './member.ts';
 import type { PagedHooks } from './paged-machine.ts';
 import type { PagingSettings } from './settings.ts';
-import type { PagingPoint } from './traps.ts';
 import type { World } from './world.ts';
 
 /** A node applies nothing above this multiple of its overlay's limit, or above the second if it cannot write a checkpoint. */
@@ -33,7 +33,7 @@ export class PagedProcess implements PagedHooks {
    */
   beforeRepair: GroupStatus | null = null;
   /** The intact chunks whose read has failed because of {@link failReads}, until the next repair. */
-  readonly #unread = new Set<ChunkName>();
+  readonly #failedChunks = new Set<ChunkName>();
   readonly #world: World;
   readonly #member: Member;
   readonly #alive: () => boolean;
@@ -75,14 +75,14 @@ export class PagedProcess implements PagedHooks {
       overlayBytes: random.pick(settings.overlayBytes),
     };
     this.hasFullPasses = random.chance(FULL_PASS_SHARE);
-    this.store = this.#observed(store);
+    this.store = this.#wrapStore(store);
     world.count('paged start');
-    world.tell(`${member.id} pages with ${JSON.stringify(this.options)}`);
+    world.note(`${member.id} pages with ${JSON.stringify(this.options)}`);
     const unlisten = member.sim.disk.onOperation(({ kind, path }) => {
       if (!alive()) unlisten();
       // Only the collector writes to a pack while no chunk is being put.
       else if (kind === 'write' && /\/pack-\d+$/.test(path) && this.#pendingPuts === 0)
-        this.#reach('while the collector moves a chunk');
+        this.#reachCrashPoint('while the collector moves a chunk');
     });
   }
 
@@ -90,12 +90,12 @@ export class PagedProcess implements PagedHooks {
   failReads(times: number): void {
     this.beforeRead = (chunk) => {
       this.#member.sim.disk.fail({ kind: 'read', times: Math.min(times, READ_ATTEMPTS) });
-      if (times >= READ_ATTEMPTS) this.#unread.add(chunk);
+      if (times >= READ_ATTEMPTS) this.#failedChunks.add(chunk);
       if (times > READ_ATTEMPTS) this.failReads(times - READ_ATTEMPTS);
     };
   }
 
-  declines(): boolean {
+  declinesView(): boolean {
     const declines = this.#random.chance(DECLINED_SHARE);
     if (declines) this.#world.count('view declined');
     return declines;
@@ -123,15 +123,15 @@ export class PagedProcess implements PagedHooks {
 
   opened({ root }: CheckpointView): void {
     this.root = root;
-    if (this.#member.condition === 'up') this.#reach('after a view is opened for an install');
+    if (this.#member.condition === 'up') this.#reachCrashPoint('after a view is opened for an install');
   }
 
   stored({ root }: CheckpointView, isPrivate: boolean): void {
     this.root = root;
     this.#world.count(isPrivate ? 'private checkpoint' : 'snapshot stored');
-    if (isPrivate) this.#reach('after a private checkpoint is stored');
+    if (isPrivate) this.#reachCrashPoint('after a private checkpoint is stored');
     else if (!this.store.manifests().some((each) => each.root === root && each.agreed))
-      this.#reach('after stored, before the agreement');
+      this.#reachCrashPoint('after stored, before the agreement');
   }
 
   misused(what: string): void {
@@ -140,7 +140,7 @@ export class PagedProcess implements PagedHooks {
 
   /** Called when the node reports that its paged state is damaged. */
   damaged(message: string): void {
-    const { truth } = this.#world;
+    const { oracle } = this.#world;
     const { id } = this.#member;
     this.#isDamaged = true;
     this.#world.count('paged state damaged');
@@ -150,10 +150,10 @@ export class PagedProcess implements PagedHooks {
       this.#world.starting -= 1;
       this.beforeRepair = null;
     });
-    const isInjected = [...this.#unread, ...truth.checkpoints.rottenChunksOf(id)].some((chunk) =>
+    const isInjected = [...this.#failedChunks, ...oracle.checkpoints.corruptChunksOf(id)].some((chunk) =>
       message.includes(chunk),
     );
-    if (!isInjected && !truth.checkpoints.rotten.has(id) && !truth.mirror(id).damaged)
+    if (!isInjected && !oracle.checkpoints.corruptNodes.has(id) && !oracle.mirror(id).damaged)
       this.#violate('a view keeps its chunks', `has a sound disk, but reports: ${message}`);
   }
 
@@ -161,7 +161,7 @@ export class PagedProcess implements PagedHooks {
   restored(): void {
     if (!this.#isDamaged) return;
     this.#isDamaged = false;
-    this.#unread.clear();
+    this.#failedChunks.clear();
     const isFetched = this.#member.group?.status().sync?.session?.progress?.phase === 'installing';
     this.#world.count(isFetched ? 'repair from peers' : 'local repair');
     // The replay is too short for the clients' reads to hit it often. The machine checks at which index it is queried.
@@ -170,7 +170,7 @@ export class PagedProcess implements PagedHooks {
     );
   }
 
-  #observed(store: SnapshotStore): SnapshotStore {
+  #wrapStore(store: SnapshotStore): SnapshotStore {
     return {
       descriptor: store.descriptor,
       durable: store.durable ?? false,
@@ -183,7 +183,7 @@ export class PagedProcess implements PagedHooks {
         this.#pendingPuts += 1;
         store.put(chunks, (error) => {
           this.#pendingPuts -= 1;
-          if (point !== null) this.#reach(point);
+          if (point !== null) this.#reachCrashPoint(point);
           if (this.#alive()) done(error);
         });
       },
@@ -204,7 +204,7 @@ export class PagedProcess implements PagedHooks {
   }
 
   #getNow(store: SnapshotStore, name: ChunkName): Uint8Array | null {
-    if (this.#isInspecting) return this.#world.truth.checkpoints.bytesOf(name);
+    if (this.#isInspecting) return this.#world.oracle.checkpoints.bytesOf(name);
     const { beforeRead } = this;
     if (beforeRead !== null && store.has(name)) {
       this.beforeRead = null;
@@ -217,11 +217,11 @@ export class PagedProcess implements PagedHooks {
     return null;
   }
 
-  #reach(point: PagingPoint): void {
-    if (this.#alive()) this.#world.traps.paging(this.#member.id, point);
+  #reachCrashPoint(point: PagingPoint): void {
+    if (this.#alive()) this.#world.crashPoints.pagingReached(this.#member.id, point);
   }
 
   #violate(invariant: string, what: string): void {
-    if (this.#alive()) this.#world.truth.violate(invariant, `${this.#member.id} ${what}`);
+    if (this.#alive()) this.#world.oracle.violate(invariant, `${this.#member.id} ${what}`);
   }
 }

@@ -7,15 +7,15 @@ import {
   KvMachine,
   type KvResult,
   type MachineQuirks,
+  type PoisonHandling,
   type RestoreListener,
-  type Weakness,
 } from './kv-machine.ts';
 import { KvSnapshot } from './kv-snapshot.ts';
 import { type PagedHooks, PagedKv, UNPAGED } from './paged-machine.ts';
 import type { Settings } from './settings.ts';
 
 /** The first key byte of the item that version 2 adds. It sorts after all others. */
-const TOUCHES = 3;
+const COUNT_TAG = 3;
 
 /** The callbacks that observe a state machine. */
 export interface MachineListeners {
@@ -27,9 +27,9 @@ export interface MachineListeners {
 /** The upgraded state machine. From version 2 on it counts commands and stores the count as an extra item. */
 export class CountingKv extends KvMachine {
   readonly version = 2;
-  readonly #atOnce: boolean;
-  readonly #inForce: () => void;
-  #touches = 0;
+  readonly #ignoresVersion: boolean;
+  readonly #onVersionActive: () => void;
+  #commandCount = 0;
 
   /**
    * @param atOnce a deliberate bug: counts before version 2 is active.
@@ -37,25 +37,30 @@ export class CountingKv extends KvMachine {
    */
   constructor(
     { applied, restored }: Pick<MachineListeners, 'applied' | 'restored'>,
-    weakness: Weakness | null,
+    onPoison: PoisonHandling | null,
     { atOnce, inForce }: { readonly atOnce: boolean; readonly inForce: () => void },
-    habits?: MachineQuirks,
+    quirks?: MachineQuirks,
   ) {
-    super(applied, restored, weakness, habits);
-    this.#atOnce = atOnce;
-    this.#inForce = inForce;
+    super(applied, restored, onPoison, quirks);
+    this.#ignoresVersion = atOnce;
+    this.#onVersionActive = inForce;
   }
 
   override apply(command: KvCommand, context: Pick<ApplyContext, 'at' | 'version'>): KvResult {
-    if (context.version > 1 && this.#touches === 0) this.#inForce();
-    if (command.op !== 'refuse' && (this.#atOnce || context.version > 1)) this.#touches += 1;
+    if (context.version > 1 && this.#commandCount === 0) this.#onVersionActive();
+    if (command.op !== 'refuse' && (this.#ignoresVersion || context.version > 1)) this.#commandCount += 1;
     return super.apply(command, context);
   }
 
   override createSnapshot(version = 1): Snapshot {
     const snapshot = super.createSnapshot() as KvSnapshot;
     if (version === 1) return snapshot;
-    const counted = new CountedSnapshot(snapshot.values, snapshot.trail, snapshot.keyspace, this.#touches);
+    const counted = new CountedSnapshot(
+      snapshot.values,
+      snapshot.history,
+      snapshot.keyspace,
+      this.#commandCount,
+    );
     counted.valueSpans = snapshot.valueSpans;
     return counted;
   }
@@ -66,21 +71,21 @@ export class CountingKv extends KvMachine {
 
   override installSnapshot(snapshot: Snapshot): void {
     super.installSnapshot(snapshot);
-    this.#touches = snapshot instanceof CountedSnapshot ? snapshot.touches : 0;
+    this.#commandCount = snapshot instanceof CountedSnapshot ? snapshot.commandCount : 0;
   }
 }
 
 class CountedSnapshot extends KvSnapshot {
-  touches: number;
+  commandCount: number;
 
   constructor(
     values?: KvSnapshot['values'],
-    trail?: KvSnapshot['trail'],
+    history?: KvSnapshot['history'],
     keyspace?: KvSnapshot['keyspace'],
     touches = 0,
   ) {
-    super(values, trail, keyspace);
-    this.touches = touches;
+    super(values, history, keyspace);
+    this.commandCount = touches;
   }
 
   override get length(): number {
@@ -91,15 +96,15 @@ class CountedSnapshot extends KvSnapshot {
     const others = super.length;
     const found = super.items(from, Math.min(to, others));
     if (from > others || to <= others) return found;
-    const value = new ByteWriter(8).varint(this.touches).finish();
-    return [...found, { key: Uint8Array.of(TOUCHES), value }];
+    const value = new ByteWriter(8).varint(this.commandCount).finish();
+    return [...found, { key: Uint8Array.of(COUNT_TAG), value }];
   }
 
   override append(items: readonly SnapshotItem[]): void {
     const last = items.at(-1);
-    const isCount = last?.key[0] === TOUCHES;
+    const isCount = last?.key[0] === COUNT_TAG;
     super.append(isCount ? items.slice(0, -1) : items);
-    if (isCount) this.touches = new ByteReader(last.value).varint();
+    if (isCount) this.commandCount = new ByteReader(last.value).varint();
   }
 }
 
@@ -110,87 +115,87 @@ class CountedSnapshot extends KvSnapshot {
 export class Programs {
   readonly #upgrades: Settings['upgrades'];
   /** The highest poison command id that each node's program can apply. Nodes that can apply all commands are not listed. */
-  readonly #able: Map<string, number>;
-  readonly #habits: MachineQuirks | undefined;
+  readonly #maxPoisonIds: Map<string, number>;
+  readonly #quirks: MachineQuirks | undefined;
   readonly #hasPaging: boolean;
-  readonly #tell: (what: string) => void;
+  readonly #note: (what: string) => void;
   readonly #started = new Set<string>();
-  readonly #old = new Set<string>();
+  readonly #downgraded = new Set<string>();
   readonly #dropsOldVersion = new Set<string>();
   /** True once the new state machine version has been active on any node. */
-  raised = false;
+  isVersionRaised = false;
   /** The id of the newest poison command. */
-  poison = 0;
+  lastPoisonId = 0;
 
   constructor(
     { upgrades, poison, habits, paging }: Pick<Settings, 'upgrades' | 'poison' | 'habits' | 'paging'>,
     report: (what: string) => void,
   ) {
     this.#upgrades = upgrades;
-    this.#habits = habits;
+    this.#quirks = habits;
     this.#hasPaging = paging !== undefined;
-    this.#able = new Map(poison?.nodes.map((id) => [id, 0]));
-    this.#tell = report;
+    this.#maxPoisonIds = new Map(poison?.nodes.map((id) => [id, 0]));
+    this.#note = report;
   }
 
   /** From its next start, the node can apply all poison commands issued so far. */
-  mend(id: string): void {
-    if (!this.#able.has(id)) return;
-    this.#able.set(id, this.poison);
-    this.#tell(`${id} is given a program that can apply poison`);
+  fixPoison(id: string): void {
+    if (!this.#maxPoisonIds.has(id)) return;
+    this.#maxPoisonIds.set(id, this.lastPoisonId);
+    this.#note(`${id} is given a program that can apply poison`);
   }
 
   /** Sets whether the node is downgraded to the old program from its next start. */
-  giveOld(id: string, isOld: boolean): void {
-    if (isOld) this.#old.add(id);
-    else this.#old.delete(id);
-    this.#tell(`${id} is given the ${isOld ? 'old' : 'new'} program`);
+  setDowngraded(id: string, isOld: boolean): void {
+    if (isOld) this.#downgraded.add(id);
+    else this.#downgraded.delete(id);
+    this.#note(`${id} is given the ${isOld ? 'old' : 'new'} program`);
   }
 
   /** From its next start, the node's program supports no version below that of its newest checkpoint. */
   dropOldVersion(id: string): void {
     this.#dropsOldVersion.add(id);
-    this.#tell(`${id} is given a program without version 1`);
+    this.#note(`${id} is given a program without version 1`);
   }
 
   /** Returns true if the node is downgraded. A downgraded node must report the version mismatch, and is allowed to stop. */
-  isOld(id: string): boolean {
-    return this.#old.has(id);
+  isDowngraded(id: string): boolean {
+    return this.#downgraded.has(id);
   }
 
   /** Creates the newest state machine, for an unpaged process that the invariants do not observe. */
-  unobserved(restored: RestoreListener): KvMachine | PagedKv {
+  createUnobserved(restored: RestoreListener): KvMachine | PagedKv {
     const listeners = { applied: () => {}, restored };
     if (this.#hasPaging) return new PagedKv(listeners, null, 2, UNPAGED);
     return new CountingKv(listeners, null, { atOnce: false, inForce: () => {} });
   }
 
   /** Creates the state machine for a starting process. */
-  begin(
+  createMachine(
     id: string,
-    founder: boolean,
+    isInitial: boolean,
     { applied, restored, fails }: MachineListeners,
     paged: PagedHooks | null = null,
     storedVersion = 1,
   ): KvMachine | PagedKv {
-    const able = this.#able.get(id);
-    const weakness = able === undefined ? null : { able, fails };
-    const isNew = (this.#started.has(id) || !founder) && !this.#old.has(id);
+    const maxPoisonId = this.#maxPoisonIds.get(id);
+    const onPoison = maxPoisonId === undefined ? null : { maxPoisonId, fails };
+    const isNew = (this.#started.has(id) || !isInitial) && !this.#downgraded.has(id);
     this.#started.add(id);
     if (this.#hasPaging) {
       const version = this.#upgrades !== undefined && isNew ? 2 : 1;
       const oldestVersion = this.#dropsOldVersion.has(id) ? storedVersion : 1;
-      return new PagedKv({ applied, restored }, weakness, version, paged ?? UNPAGED, oldestVersion);
+      return new PagedKv({ applied, restored }, onPoison, version, paged ?? UNPAGED, oldestVersion);
     }
     // Every third node reads its whole state for each checkpoint. This compares the other nodes' incrementally computed root hashes with
     // hashes that are computed from scratch.
-    const habits = { ...this.#habits, incremental: [...this.#started].indexOf(id) % 3 !== 1 };
-    if (this.#upgrades === undefined || !isNew) return new KvMachine(applied, restored, weakness, habits);
+    const quirks = { ...this.#quirks, incremental: [...this.#started].indexOf(id) % 3 !== 1 };
+    if (this.#upgrades === undefined || !isNew) return new KvMachine(applied, restored, onPoison, quirks);
     const inForce = (): void => {
-      this.raised = true;
-      this.#tell(`version 2 is in force at ${id}`);
+      this.isVersionRaised = true;
+      this.#note(`version 2 is in force at ${id}`);
     };
     const news = { atOnce: this.#upgrades.atOnce, inForce };
-    return new CountingKv({ applied, restored }, weakness, news, habits);
+    return new CountingKv({ applied, restored }, onPoison, news, quirks);
   }
 }

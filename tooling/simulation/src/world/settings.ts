@@ -40,7 +40,7 @@ export const BOUNDS: Bounds = {
  * The maximum number of entries by which a leader is ahead of the commit index. It allows for one forwarded batch that exceeds the
  * leader's limit. Such a batch can hold everything that a follower's clients have queued during ten seconds without a leader.
  */
-export const MAX_AHEAD = 1_200;
+export const MAX_UNCOMMITTED = 1_200;
 
 /** The delays before automatic membership changes, in milliseconds. They are short because runs are short. */
 export const AUTOPILOT = { promoteAfterMs: 400, replaceAfterMs: 5_000, forgetAfterMs: 8_000 } as const;
@@ -73,7 +73,7 @@ export interface PoisonSettings {
  * Which nodes get the bootstrap flag at every start. `first`: only n1. `all`: every node. `nobody`: none, so nodes with
  * identical peers bootstrap automatically. `alone`: n1 with no peers, and the others join it.
  */
-export type FoundingFlags = 'first' | 'all' | 'nobody' | 'alone';
+export type BootstrapMode = 'first' | 'all' | 'nobody' | 'alone';
 
 /** The settings for third-party sync strategies, which run alongside the built-in ones. */
 export interface PluginSettings {
@@ -97,7 +97,7 @@ export interface Settings {
   /** The number of initial members. */
   readonly nodes: number;
   /** Which nodes get the bootstrap flag. Default `first`. */
-  readonly founding?: FoundingFlags;
+  readonly founding?: BootstrapMode;
   /** The number of nodes that may join later. The last of them is an observer. */
   readonly others: number;
   /** An initial member that prefers not to lead. Default: none. */
@@ -148,6 +148,6 @@ export function boundsOf({ bounds }: Pick<Settings, 'bounds'>): Bounds {
 }
 
 /** Returns the ids of all current and potential nodes: n1, n2, ... */
-export function idsOf({ nodes, others }: Pick<Settings, 'nodes' | 'others'>): readonly string[] {
+export function nodeIds({ nodes, others }: Pick<Settings, 'nodes' | 'others'>): readonly string[] {
   return Array.from({ length: nodes + others }, (_, i) => `n${i + 1}`);
 }

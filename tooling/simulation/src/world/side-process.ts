@@ -12,12 +12,12 @@ import { createNode, type JoinOptions } from '@smalti/raft';
 import { type SimDisk, type SimPorts, SimProcess, SimRandom } from '@smalti/simulator';
 import type { KvCommand, KvResult, RestoreListener } from './kv-machine.ts';
 import type { Member } from './member.ts';
-import { openStores, type Place, type Stores } from './open-stores.ts';
+import { type GroupIdentity, openStores, type Stores } from './open-stores.ts';
 import { TIMING } from './settings.ts';
 import type { SyncStrategy, World } from './world.ts';
 
 /** Converts a callback-style call into a promise. */
-export function settled<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+export function toPromise<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });
@@ -35,7 +35,7 @@ interface SideNode extends Pick<JoinOptions<KvCommand, string, KvResult>, 'join'
 export class SideProcess {
   readonly process: SimProcess;
   readonly random: SimRandom;
-  readonly place: Place;
+  readonly identity: GroupIdentity;
   readonly #sync: readonly SyncStrategy[];
   readonly #world: World;
   readonly #id: string;
@@ -43,7 +43,7 @@ export class SideProcess {
   constructor(world: World, { id, sim }: Member, name: string) {
     this.#world = world;
     this.#id = id;
-    this.place = world.place;
+    this.identity = world.identity;
     this.#sync = world.strategies();
     this.process = new SimProcess(world.sim, name, 1, sim.wall);
     this.random = new SimRandom(`${name} of ${world.settings.seed}`);
@@ -57,28 +57,28 @@ export class SideProcess {
 
   /** Opens the stores and the group's log, which must be closed again before {@link join}. */
   async open(ports: SimPorts): Promise<{ readonly stores: Stores; readonly log: GroupLog }> {
-    const stores = await settled<Stores>((done) =>
-      openStores(this.#id, ports, this.#world.settings, this.place, (error, opened) =>
+    const stores = await toPromise<Stores>((done) =>
+      openStores(this.#id, ports, this.#world.settings, this.identity, (error, opened) =>
         done(error, opened as Stores),
       ),
     );
-    return { stores, log: await settled<GroupLog>((done) => stores.log.openGroup(stores.group, done)) };
+    return { stores, log: await toPromise<GroupLog>((done) => stores.log.openGroup(stores.group, done)) };
   }
 
   /** Starts a node on these stores, with the newest state machine. */
   join(ports: SimPorts, { log: store, checkpoints }: Stores, node: SideNode) {
-    const { place } = this;
+    const { identity } = this;
     const { transport, logger = silentLogger, boot, restored = () => {}, ...flags } = node;
     const platform = { ...ports, logger, meter: silentMeter };
-    const machine = this.#world.programs.unobserved(restored);
+    const machine = this.#world.programs.createUnobserved(restored);
     const joining = createNode({
-      network: place.network,
+      network: identity.network,
       platform,
       store,
       transport,
       ...(boot && { boot }),
     }).join({
-      keys: [place.key],
+      keys: [identity.key],
       machine,
       sync: this.#sync,
       timing: TIMING,

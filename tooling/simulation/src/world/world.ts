@@ -17,31 +17,31 @@ import { autopilot, type CheckpointOptions, createNode, type JoinOptions, type P
 import { type CrashItem, type DiskOperation, SimRandom, Simulation } from '@smalti/simulator';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { type Hub, memoryHub } from '@smalti/transport-memory';
-import { Truth } from '../observe/truth.ts';
-import type { WatchMaker } from '../observe/watch.ts';
+import type { CheckerFactory } from '../observe/checker.ts';
+import { Oracle } from '../observe/oracle.ts';
 import { addedStrategy } from './added-strategies.ts';
 import { byAddress } from './addresses.ts';
-import { Budget } from './budget.ts';
 import { busyPacer } from './busy-pacer.ts';
-import { Confusion } from './confusion.ts';
-import { Disorder } from './disorder.ts';
+import { CrashPoints } from './crash-points.ts';
+import { recoverCluster } from './disaster-recovery.ts';
+import { FaultBudget } from './fault-budget.ts';
+import { FaultyProvider } from './faulty-provider.ts';
 import { HealthTracker } from './health-tracker.ts';
-import { Liar } from './liar.ts';
+import { IdleGroup } from './idle-group.ts';
 import { LiveCopy } from './live-copy.ts';
 import { Member } from './member.ts';
+import { MessageCorrupter } from './message-corrupter.ts';
+import { MessageReorderer } from './message-reorderer.ts';
 import { observedSnapshots } from './observed-snapshots.ts';
 import { observedStore } from './observed-store.ts';
 import { observedTransport } from './observed-transport.ts';
-import { openStores, type Place, type Stores } from './open-stores.ts';
+import { type GroupIdentity, openStores, type Stores } from './open-stores.ts';
 import { PagedProcess } from './paged-process.ts';
 import { type MachineListeners, Programs } from './programs.ts';
-import { QuietGroup } from './quiet-group.ts';
 import { Readiness } from './readiness.ts';
-import { AUTOPILOT, boundsOf, idsOf, type Settings, TIMING } from './settings.ts';
-import { succeed } from './successor.ts';
-import { Traps } from './traps.ts';
-import { isOfMistake, mistaken } from './ways/mistakes.ts';
-import { Plugins } from './ways/plugins.ts';
+import { AUTOPILOT, boundsOf, nodeIds, type Settings, TIMING } from './settings.ts';
+import { applyMistake, isConfigError } from './strategies/invalid-lists.ts';
+import { Plugins } from './strategies/plugins.ts';
 
 const KEY = new TextEncoder().encode('the key of every seed');
 const NETWORK = toNetworkId('seeds');
@@ -50,7 +50,7 @@ const NETWORK = toNetworkId('seeds');
 export type SyncStrategy = StateSync<AnyStateMachine, never>;
 
 /** The time within which a misconfigured node must detect its mistake, in milliseconds. */
-const NOTICED_MS = 1_000;
+const MAX_DETECTION_MS = 1_000;
 
 /** The restart delay of a process that exited by itself, in milliseconds. */
 const RESTART_MS = [100, 1_500] as const;
@@ -62,12 +62,12 @@ const CLOSE_MS = 5_000;
 export class World {
   readonly sim: Simulation;
   readonly settings: Settings;
-  readonly truth: Truth;
+  readonly oracle: Oracle;
   readonly members: readonly Member[];
-  readonly disorder: Disorder;
-  readonly budget: Budget;
-  readonly traps: Traps;
-  readonly soundness: HealthTracker;
+  readonly reorderer: MessageReorderer;
+  readonly budget: FaultBudget;
+  readonly crashPoints: CrashPoints;
+  readonly health: HealthTracker;
   /** True once all nodes are closed for good. Pending restarts are cancelled. */
   over = false;
   /** The random source for everything that acts on the world. */
@@ -77,16 +77,16 @@ export class World {
   /** The number of processes starting or closing. While it is above zero, the run must let promises settle after each event. */
   starting = 0;
   crashes = 0;
-  readonly liars = new Map<string, Liar>();
-  readonly #confusions = new Map<string, Confusion>();
+  readonly faultyProviders = new Map<string, FaultyProvider>();
+  readonly #corrupters = new Map<string, MessageCorrupter>();
   /** The third-party sync strategies, if any. */
   readonly plugins: Plugins | null;
   /** The processes started from copies of running nodes' directories. */
   readonly copies: LiveCopy[] = [];
   /** The second group on the same nodes, if any. */
-  readonly quiet: QuietGroup | null;
+  readonly idleGroup: IdleGroup | null;
   /** Counts of power-loss effects, interrupted installs, bad states detected, and completed multi-fault scenarios. */
-  readonly losses = {
+  readonly faultEffects = {
     'sector lost': 0,
     'torn sector': 0,
     'name lost': 0,
@@ -106,28 +106,28 @@ export class World {
       ? this.random.between(...this.settings.syncMs)
       : this.random.between(0.01, 0.1);
   /** Readiness is tracked on only one node per run, because a listener adds a little cost to every event loop turn. */
-  readonly #askedWhetherReady: string;
+  readonly #readinessNode: string;
   readonly #onEnd: ((member: Member) => void)[] = [];
 
-  constructor(settings: Settings, invariants: readonly WatchMaker[]) {
+  constructor(settings: Settings, invariants: readonly CheckerFactory[]) {
     this.settings = settings;
     const { seed, delay, bytesPerMs } = settings;
     this.sim = new Simulation({ seed, microtaskTurns: 12, network: { delay, bytesPerMs } });
     this.random = new SimRandom(`world ${seed}`);
-    const ids = idsOf(settings);
-    this.truth = new Truth(
+    const ids = nodeIds(settings);
+    this.oracle = new Oracle(
       ids,
       () => this.sim.now,
       invariants,
-      (what) => this.tell(what),
+      (what) => this.note(what),
     );
     const random = new SimRandom(`disorder ${seed}`);
-    this.disorder = new Disorder(random, (node, delayMs, run) => {
+    this.reorderer = new MessageReorderer(random, (node, delayMs, run) => {
       this.sim.node(node).process.post(delayMs, 'late message', run);
     });
-    this.truth.bounds = boundsOf(settings);
-    this.truth.hasPaging = settings.paging !== undefined;
-    const { control, bulk } = this.truth.bounds.queueBytes;
+    this.oracle.bounds = boundsOf(settings);
+    this.oracle.hasPaging = settings.paging !== undefined;
+    const { control, bulk } = this.oracle.bounds.queueBytes;
     const limits = { controlQueueBytes: control, bulkQueueBytes: bulk };
     const medium = byAddress(
       this.sim.network,
@@ -138,16 +138,16 @@ export class World {
       const { latency } = this;
       const observer = settings.others > 0 && i === ids.length - 1;
       const member = new Member(id, this.sim.node(id, { disk: { latency } }), observer);
-      member.founder = i < settings.nodes;
-      member.asleep = !member.founder;
+      member.isInitial = i < settings.nodes;
+      member.notStarted = !member.isInitial;
       return member;
     });
-    this.programs = new Programs(settings, (what) => this.tell(what));
-    this.budget = new Budget(this.truth, settings.autopilot);
-    this.traps = new Traps(this);
-    this.soundness = new HealthTracker(this);
-    this.#askedWhetherReady = new SimRandom(`ready ${seed}`).pick(ids);
-    this.quiet = settings.quiet === true ? new QuietGroup(this) : null;
+    this.programs = new Programs(settings, (what) => this.note(what));
+    this.budget = new FaultBudget(this.oracle, settings.autopilot);
+    this.crashPoints = new CrashPoints(this);
+    this.health = new HealthTracker(this);
+    this.#readinessNode = new SimRandom(`ready ${seed}`).pick(ids);
+    this.idleGroup = settings.quiet === true ? new IdleGroup(this) : null;
     this.plugins = settings.plugins === undefined ? null : new Plugins(this, settings.plugins);
   }
 
@@ -163,26 +163,27 @@ export class World {
 
   /** The leader of the highest term that has a leader. */
   get leader(): Member | null {
-    const term = Math.max(0, ...this.truth.leaders.keys());
-    const id = this.truth.leaders.get(term);
+    const term = Math.max(0, ...this.oracle.leaders.keys());
+    const id = this.oracle.leaders.get(term);
     return id === undefined ? null : this.member(id);
   }
 
   /** The voters of the newest configuration that may be in effect. */
   get voters(): readonly string[] {
-    return this.#newest?.voters.map(({ id }) => id) ?? [];
+    return this.#newestConfiguration?.voters.map(({ id }) => id) ?? [];
   }
 
   get learners(): readonly string[] {
-    return this.#newest?.learners.map(({ id }) => id) ?? [];
+    return this.#newestConfiguration?.learners.map(({ id }) => id) ?? [];
   }
 
-  get #newest(): Configuration | undefined {
-    return this.truth.inForce.toSorted((a, b) => a.term - b.term || a.index - b.index).at(-1)?.configuration;
+  get #newestConfiguration(): Configuration | undefined {
+    return this.oracle.activeConfigurations.toSorted((a, b) => a.term - b.term || a.index - b.index).at(-1)
+      ?.configuration;
   }
 
   /** Adds an event to the timeline. */
-  tell(what: string): void {
+  note(what: string): void {
     this.timeline.push({ at: this.sim.now, what });
     this.sim.note(what);
   }
@@ -198,7 +199,7 @@ export class World {
 
   /** Gives a node an empty disk. It becomes a new incarnation and joins like a new node. */
   wipe(member: Member): void {
-    member.founder = false;
+    member.isInitial = false;
     this.unmount(member);
   }
 
@@ -208,21 +209,21 @@ export class World {
     member.sim.disk.format();
     // Pending faults belonged to the old disk.
     member.sim.disk.clearFaults();
-    this.truth.mirror(member.id).wiped();
-    this.truth.checkpoints.wiped(member.id);
+    this.oracle.mirror(member.id).wiped();
+    this.oracle.checkpoints.wiped(member.id);
     if (!member.heldDown) this.boot(member);
   }
 
   /** Starts a process on a stopped node. A failure to start is reported through `stopped`. */
   boot(member: Member): void {
-    if (this.over || member.condition !== 'down' || member.lost || member.asleep) return;
+    if (this.over || member.condition !== 'down' || member.lost || member.notStarted) return;
     const { id, sim } = member;
     // Use the product's real hasher, which is deterministic and faster.
     const ports = { ...(sim.running ? sim.ports : sim.restart()), hasher: nodeHasher };
     member.condition = 'starting';
-    member.fault = null;
+    member.exitError = null;
     member.removed = false;
-    member.excused = sim.disk.plannedFaults > 0;
+    member.mayExit = sim.disk.plannedFaults > 0;
     member.wasFull = sim.disk.capacity < Number.POSITIVE_INFINITY;
     this.starting += 1;
     const { process } = sim;
@@ -232,9 +233,9 @@ export class World {
       unlisten();
       if (member.condition === 'starting' && sim.process === process) this.starting -= 1;
     });
-    openStores(id, ports, this.settings, this.place, (error, stores) => {
+    openStores(id, ports, this.settings, this.identity, (error, stores) => {
       if (!current()) this.starting -= 1;
-      else if (stores === null) this.#gaveUp(member, error as SmaltiError);
+      else if (stores === null) this.#onErrorExit(member, error as SmaltiError);
       else this.#join(member, stores, ports, current);
     });
   }
@@ -245,10 +246,10 @@ export class World {
   }
 
   /** Recovers a new cluster from this node's data. @returns the contents of the new cluster's state machine. */
-  async succeed(member: Member): Promise<readonly [string, string][]> {
+  async recoverFrom(member: Member): Promise<readonly [string, string][]> {
     this.starting += 1;
     try {
-      return await succeed(this, member);
+      return await recoverCluster(this, member);
     } finally {
       this.starting -= 1;
     }
@@ -256,13 +257,13 @@ export class World {
 
   /** Returns new sync strategies for a process that is not one of the members. */
   strategies(): readonly SyncStrategy[] {
-    return this.#waysOf(new Liar(), null);
+    return this.#createStrategies(new FaultyProvider(), null);
   }
 
-  get place(): Place {
+  get identity(): GroupIdentity {
     const strategies = this.strategies().map(({ signature }) => signature);
     const count = (name: string): void => {
-      if (name === 'chunks.collected_bytes') this.truth.checkpoints.counts.collected += 1;
+      if (name === 'chunks.collected_bytes') this.oracle.checkpoints.counts.collected += 1;
     };
     return { network: NETWORK, key: KEY, strategies, meter: { ...silentMeter, count } };
   }
@@ -274,29 +275,29 @@ export class World {
     current: () => boolean,
   ): void {
     const { id } = member;
-    const mirror = this.truth.mirror(id);
+    const mirror = this.oracle.mirror(id);
     mirror.key = memberKey(log.identity.node, log.identity.incarnation);
     const watch = {
-      of,
-      truth: this.truth,
-      disorder: this.disorder,
-      confusion: this.confusionOf(id),
+      groupId: of,
+      oracle: this.oracle,
+      reorderer: this.reorderer,
+      corrupter: this.corrupterOf(id),
       alive: current,
-      leaving: () => this.traps.leaving(id),
+      crashesAtSend: () => this.crashPoints.crashesAtSend(id),
     };
     const transport = observedTransport(this.hub.transport(member.address, ports), id, watch);
-    member.queued = () => transport.queued;
+    member.queuedBytes = () => transport.queued;
     const scheduler = { ...ports.scheduler, pacer: busyPacer(ports.clock) };
     const platform: Platform = {
       ...ports,
       scheduler,
-      logger: this.#loggerOf(member, current),
+      logger: this.#createLogger(member, current),
       meter: silentMeter,
     };
     const node = createNode({
       network: NETWORK,
       platform,
-      store: observedStore(log, id, this.truth, this.traps, current, of),
+      store: observedStore(log, id, this.oracle, this.crashPoints, current, of),
       transport,
     });
     const { paging } = this.settings;
@@ -305,47 +306,47 @@ export class World {
     member.paged = paged;
     const listeners: MachineListeners = {
       applied: (at, command, result) => {
-        if (current()) this.truth.applied(id, at, command, result);
+        if (current()) this.oracle.applied(id, at, command, result);
       },
       fails: (at, command) => {
-        if (current()) this.truth.machineFails(id, at, command);
+        if (current()) this.oracle.machineFails(id, at, command);
       },
       restored: (values, trail) => {
         if (!current()) return;
         paged?.restored();
-        this.truth.restored(id, values, trail, paged?.root === null);
-        this.traps.installing(id, 'after the state');
+        this.oracle.restored(id, values, trail, paged?.root === null);
+        this.crashPoints.installing(id, 'after the state');
       },
     };
     const kept =
       checkpoints &&
-      observedSnapshots(paged?.store ?? checkpoints, id, this.truth, this.traps, current, ports.clock);
-    const storedVersion = this.truth.checkpoints.versionOf(id);
-    const machine = this.programs.begin(id, member.founder, listeners, paged, storedVersion);
-    this.truth.programs.set(id, 'version' in machine ? machine.version : 1);
-    const liar = this.liars.get(id) ?? new Liar();
-    this.liars.set(id, liar);
-    liar.heard = (message, sender) => {
-      if (current()) this.truth.heard(id, sender, message);
+      observedSnapshots(paged?.store ?? checkpoints, id, this.oracle, this.crashPoints, current, ports.clock);
+    const storedVersion = this.oracle.checkpoints.versionOf(id);
+    const machine = this.programs.createMachine(id, member.isInitial, listeners, paged, storedVersion);
+    this.oracle.supportedVersions.set(id, 'version' in machine ? machine.version : 1);
+    const faulty = this.faultyProviders.get(id) ?? new FaultyProvider();
+    this.faultyProviders.set(id, faulty);
+    faulty.onRequest = (message, sender) => {
+      if (current()) this.oracle.providerReceived(id, sender, message);
     };
-    let sync = this.#waysOf(liar, member);
+    let sync = this.#createStrategies(faulty, member);
     try {
-      if (member.mistake !== null) sync = mistaken(sync, member.mistake);
+      if (member.configMistake !== null) sync = applyMistake(sync, member.configMistake);
     } catch (error) {
-      this.#gaveUp(member, error as SmaltiError);
+      this.#onErrorExit(member, error as SmaltiError);
       return;
     }
     const { windowBytes, maxAppendBytes, leases = false } = this.settings;
     const added = member.addedStrategies.map((signature) =>
       addedStrategy(signature, this.#sessionOptions, (other) =>
-        this.truth.violate(
+        this.oracle.violate(
           'a strategy receives only its own messages',
           `${id}: ${signature} received one of ${other}`,
         ),
       ),
     );
-    const flags = this.#flagsOf(member);
-    member.told = flags.join ?? [];
+    const flags = this.#startFlagsFor(member);
+    member.givenPeers = flags.join ?? [];
     const joining = node.join({
       keys: [KEY],
       machine,
@@ -356,45 +357,47 @@ export class World {
       policy: this.settings.autopilot ? autopilot(AUTOPILOT) : null,
       timing: TIMING,
       ...(leases ? { reads: { lease: {} } } : {}),
-      ...(kept === null ? {} : { checkpoints: { store: kept, ...this.#checkpointsOf(member) } }),
-      limits: { windowBytes, maxAppendBytes, ...this.truth.bounds.group },
+      ...(kept === null ? {} : { checkpoints: { store: kept, ...this.#checkpointOptionsFor(member) } }),
+      limits: { windowBytes, maxAppendBytes, ...this.oracle.bounds.group },
     });
-    if (member.founder)
-      this.quiet?.join(member, node, this.ids.slice(0, this.settings.nodes)).catch((error: SmaltiError) => {
-        if (current()) this.#gaveUp(member, error);
-      });
+    if (member.isInitial)
+      this.idleGroup
+        ?.join(member, node, this.ids.slice(0, this.settings.nodes))
+        .catch((error: SmaltiError) => {
+          if (current()) this.#onErrorExit(member, error);
+        });
     joining.then(
       (group) => {
         if (!current()) return;
         this.starting -= 1;
-        if (member.mistake !== null) this.#expectEnd(member, current);
+        if (member.configMistake !== null) this.#expectExit(member, current);
         Object.assign(member, { condition: 'up', group, machine, node, checkpoints: kept });
         const cameOnline = (term: Term): void =>
-          this.truth.online(id, { ...(paged?.beforeRepair ?? group.status()), term });
-        member.readiness = id === this.#askedWhetherReady ? new Readiness(group, cameOnline) : null;
-        this.tell(`${id} is up`);
+          this.oracle.online(id, { ...(paged?.beforeRepair ?? group.status()), term });
+        member.readiness = id === this.#readinessNode ? new Readiness(group, cameOnline) : null;
+        this.note(`${id} is up`);
       },
       (error: SmaltiError) => {
-        if (current()) this.#gaveUp(member, error);
+        if (current()) this.#onErrorExit(member, error);
       },
     );
   }
 
   /** Some mistakes are detected only once the node is a member. */
-  #expectEnd(member: Member, current: () => boolean): void {
-    this.sim.schedule(NOTICED_MS, `end of ${member.id}`, () => {
+  #expectExit(member: Member, current: () => boolean): void {
+    this.sim.schedule(MAX_DETECTION_MS, `end of ${member.id}`, () => {
       const takesPart = current() && member.live !== null && member.live.status().cluster !== null;
       if (takesPart)
-        this.truth.violate('invalid options are refused', `${member.id} runs with ${member.mistake}`);
+        this.oracle.violate('invalid options are refused', `${member.id} runs with ${member.configMistake}`);
     });
   }
 
   /** Returns the node's source of impossible messages. */
-  confusionOf(id: string): Confusion {
-    const known = this.#confusions.get(id);
+  corrupterOf(id: string): MessageCorrupter {
+    const known = this.#corrupters.get(id);
     if (known !== undefined) return known;
-    const made = new Confusion(new SimRandom(`confusion ${id} ${this.settings.seed}`));
-    this.#confusions.set(id, made);
+    const made = new MessageCorrupter(new SimRandom(`confusion ${id} ${this.settings.seed}`));
+    this.#corrupters.set(id, made);
     return made;
   }
 
@@ -408,26 +411,26 @@ export class World {
    *
    * @param member null for a process that is not one of the members.
    */
-  #waysOf(liar: Liar, member: Member | null): readonly SyncStrategy[] {
+  #createStrategies(faulty: FaultyProvider, member: Member | null): readonly SyncStrategy[] {
     const { checkpoints, plugins } = this.settings;
     const options = this.#sessionOptions;
-    const { snapshots, entries } = this.truth.bounds;
-    const replay = liar.of(logReplay({ ...options, ...entries })) as unknown as SyncStrategy;
+    const { snapshots, entries } = this.oracle.bounds;
+    const replay = faulty.wrap(logReplay({ ...options, ...entries })) as unknown as SyncStrategy;
     const own =
       checkpoints === undefined
         ? [replay]
-        : [liar.of(snapshotSync({ ...options, ...snapshots })) as unknown as SyncStrategy, replay];
-    const ways = this.plugins?.with(own, member) ?? own;
-    return checkpoints?.auto === true ? [autoSync(ways, plugins) as unknown as SyncStrategy] : ways;
+        : [faulty.wrap(snapshotSync({ ...options, ...snapshots })) as unknown as SyncStrategy, replay];
+    const wrapped = this.plugins?.addTo(own, member) ?? own;
+    return checkpoints?.auto === true ? [autoSync(wrapped, plugins) as unknown as SyncStrategy] : wrapped;
   }
 
-  /** The run's memory limit for sync sessions, as an option of a strategy. `SessionWatch` checks it for all strategies. */
+  /** The run's memory limit for sync sessions, as an option of a strategy. `SyncSessionChecker` checks it for all strategies. */
   get #sessionOptions(): { readonly windowBytes?: number } {
     const { sessionBytes } = this.settings;
     return sessionBytes === undefined ? {} : { windowBytes: sessionBytes };
   }
 
-  #checkpointsOf(member: Member): Omit<CheckpointOptions, 'store'> {
+  #checkpointOptionsFor(member: Member): Omit<CheckpointOptions, 'store'> {
     const { checkpoints } = this.settings;
     if (checkpoints === undefined) return {};
     const { cutBytesPerSecond, smallPacks: _, auto: __, ...options } = checkpoints;
@@ -445,16 +448,16 @@ export class World {
    * Returns the node's bootstrap or join flags, which are normally the same at every start. The exception is a node that no peer dials,
    * which is given the current peer addresses.
    */
-  #flagsOf(member: Member): Pick<JoinOptions<never, never, never>, 'peers' | 'join' | 'bootstrap'> {
-    const { id, founder } = member;
+  #startFlagsFor(member: Member): Pick<JoinOptions<never, never, never>, 'peers' | 'join' | 'bootstrap'> {
+    const { id, isInitial } = member;
     const { nodes, founding = 'first' } = this.settings;
     const isFirst = id === 'n1';
     const join = this.members.map(({ address }) => address);
     const isLost = this.#haveMoved && !this.isListed(member);
-    if (!founder || isLost || (founding === 'alone' && !isFirst)) return { join };
-    const founders = founding === 'alone' ? [id] : this.ids.slice(0, nodes);
+    if (!isInitial || isLost || (founding === 'alone' && !isFirst)) return { join };
+    const initialIds = founding === 'alone' ? [id] : this.ids.slice(0, nodes);
     const bootstrap = founding === 'all' || (founding !== 'nobody' && isFirst);
-    return { peers: Object.fromEntries(founders.map((each) => [each, each])), bootstrap };
+    return { peers: Object.fromEntries(initialIds.map((each) => [each, each])), bootstrap };
   }
 
   get #haveMoved(): boolean {
@@ -465,24 +468,24 @@ export class World {
   move(member: Member): void {
     this.kill(member);
     member.moves += 1;
-    this.tell(`${member.id} moves to ${member.address}`);
+    this.note(`${member.id} moves to ${member.address}`);
     this.boot(member);
   }
 
   /** Returns true if the node is a member and the configuration has its current address. */
   isListed({ id, address }: Member): boolean {
-    return this.#isNamed(id, (at) => at === address);
+    return this.#isInAllConfigurations(id, (at) => at === address);
   }
 
   /** Returns true if the node is a member and peers may have an outdated address for it. */
-  isLookedForElsewhere(member: Member): boolean {
-    return this.#isNamed(member.id, () => true) && !this.isListed(member);
+  hasStaleAddress(member: Member): boolean {
+    return this.#isInAllConfigurations(member.id, () => true) && !this.isListed(member);
   }
 
   /** Returns true if the node is a member with a matching address in every configuration that may be in effect. */
-  #isNamed(id: string, isThere: (address: string) => boolean): boolean {
-    const { key } = this.truth.mirror(id);
-    return this.truth.inForce.every(({ configuration }) =>
+  #isInAllConfigurations(id: string, isThere: (address: string) => boolean): boolean {
+    const { key } = this.oracle.mirror(id);
+    return this.oracle.activeConfigurations.every(({ configuration }) =>
       membersOf(configuration).some((each) => keyOf(each) === key && isThere(each.address)),
     );
   }
@@ -490,71 +493,72 @@ export class World {
   /** Gives the current peer addresses to a node whose own list is outdated and whose own address no peer knows. */
   announcePeerAddresses(member: Member): void {
     const now = this.members.map(({ address }) => address);
-    const isLost = this.#haveMoved && !this.isListed(member) && member.told.join() !== now.join();
+    const isLost = this.#haveMoved && !this.isListed(member) && member.givenPeers.join() !== now.join();
     if (!isLost || member.live === null) return;
-    this.tell(`${member.id} is told where the others are`);
+    this.note(`${member.id} is told where the others are`);
     this.kill(member);
   }
 
   /** If the group removed a node while its disk was missing, the operator restarts it as a joining node. */
   rejoinIfRemoved(member: Member): void {
-    const isNamed = this.truth.inForce.some(({ configuration }) =>
+    const isNamed = this.oracle.activeConfigurations.some(({ configuration }) =>
       membersOf(configuration).some(({ id }) => id === member.id),
     );
-    if (isNamed || !member.founder) return;
-    this.tell(`${member.id} was removed while its disk was gone, and is to join`);
-    member.founder = false;
+    if (isNamed || !member.isInitial) return;
+    this.note(`${member.id} was removed while its disk was gone, and is to join`);
+    member.isInitial = false;
     this.restart(member);
   }
 
   /** The error that a node logs when it stops is recorded as its exit reason. */
-  #loggerOf(member: Member, current: () => boolean): Platform['logger'] {
+  #createLogger(member: Member, current: () => boolean): Platform['logger'] {
     return {
       ...silentLogger,
       error: (message, fields) => {
         if (!current() || typeof fields?.code !== 'string') return;
         if (fields.index !== undefined && (fields.code === 'DIVERGED' || fields.code === 'OFFLINE')) {
           // The node stops serving requests but keeps running.
-          this.losses[fields.code === 'DIVERGED' ? 'state found changed' : 'state found damaged'] += 1;
-          if (fields.code === 'DIVERGED') this.truth.checkpoints.hides(member.id);
-          this.tell(`${member.id}: ${message}`);
+          this.faultEffects[fields.code === 'DIVERGED' ? 'state found changed' : 'state found damaged'] += 1;
+          if (fields.code === 'DIVERGED') this.oracle.checkpoints.recordDivergence(member.id);
+          this.note(`${member.id}: ${message}`);
           if (message.includes('the paged state is damaged')) member.paged?.damaged(message);
           return;
         }
         const fault = new SmaltiError(fields.code as SmaltiError['code'], message);
         // The process exits at the end of the event loop turn in which the node stopped.
-        member.sim.process.post(0, 'exit', () => this.#gaveUp(member, fault));
+        member.sim.process.post(0, 'exit', () => this.#onErrorExit(member, fault));
       },
       warn: (message, fields) => {
         if (!current() || message !== 'a peer gave a wrong answer') return;
         const { peer, reason } = fields as { readonly peer: string; readonly reason: string };
         // Blaming a peer with a damaged disk is justified too, because that disk can serve bad data before its node detects the damage.
-        const isWrong = this.liars.get(peer)?.isToBlame === true || this.confusionOf(peer).told > 0;
-        if (!isWrong && !this.truth.mirror(peer).damaged)
-          this.truth.violate('no peer is blamed without cause', `${member.id} blames ${peer}: ${reason}`);
+        const isWrong =
+          this.faultyProviders.get(peer)?.mayBeReported === true || this.corrupterOf(peer).sentCount > 0;
+        if (!isWrong && !this.oracle.mirror(peer).damaged)
+          this.oracle.violate('no peer is blamed without cause', `${member.id} blames ${peer}: ${reason}`);
       },
-      with: () => this.#loggerOf(member, current),
+      with: () => this.#createLogger(member, current),
     };
   }
 
   /** Handles a process that exited by itself with an error. */
-  #gaveUp(member: Member, error: SmaltiError): void {
+  #onErrorExit(member: Member, error: SmaltiError): void {
     const { id } = member;
-    member.fault = error;
-    this.tell(`${id} stops: ${error.code}: ${error.message}`);
+    member.exitError = error;
+    this.note(`${id} stops: ${error.code}: ${error.message}`);
     this.end(member, () => member.sim.kill());
-    const { damaged } = this.truth.mirror(id);
+    const { damaged } = this.oracle.mirror(id);
     if (error.code === 'STORAGE_CORRUPT' && damaged) {
-      this.tell(`${id} refuses its damaged disk, and stays away`);
+      this.note(`${id} refuses its damaged disk, and stays away`);
       member.lost = true;
       return;
     }
-    const lacksRoom = member.wasFull && error.code === 'STORAGE_FULL';
-    const isTooOld = this.programs.isOld(id) && error.code === 'STORAGE_VERSION';
-    const isMistaken = member.mistake !== null && isOfMistake(error);
-    member.mistake = null;
-    if (!member.excused && !lacksRoom && !isTooOld && !isMistaken)
-      this.truth.violate('a node stops for a reason', `${id} stops: ${error.code}: ${error.message}`);
+    const lacksSpace = member.wasFull && error.code === 'STORAGE_FULL';
+    const isTooOld = this.programs.isDowngraded(id) && error.code === 'STORAGE_VERSION';
+    const isMistaken = member.configMistake !== null && isConfigError(error);
+    member.configMistake = null;
+    if (!member.mayExit && !lacksSpace && !isTooOld && !isMistaken)
+      this.oracle.violate('a node stops for a reason', `${id} stops: ${error.code}: ${error.message}`);
     this.bootAfter(member, this.random.between(...RESTART_MS), `restart ${id}`);
   }
 
@@ -576,13 +580,13 @@ export class World {
     const { id } = member;
     if (member.sim.running) {
       this.crashes += 1;
-      this.tell(`${id} is down`);
+      this.note(`${id} is down`);
     }
     how();
     this.hub.kill(member.address);
     Object.assign(member, { condition: 'down', group: null, machine: null, node: null, checkpoints: null });
     member.readiness = null;
-    this.truth.ended(id);
+    this.oracle.processEnded(id);
     for (const listener of this.#onEnd) listener(member);
   }
 
@@ -593,17 +597,17 @@ export class World {
 
   /** Simulates a power loss. Each unsynced sector, file length and directory entry is randomly kept or lost. */
   powerLoss(member: Member): void {
-    const { budget, losses, random } = this;
-    const tornSectors = random.chance(0.5) && budget.mayTear(member.id);
+    const { budget, faultEffects, random } = this;
+    const tornSectors = random.chance(0.5) && budget.mayTearLog(member.id);
     const choose = ({ kind }: CrashItem, options: number): number => {
       // Tear a sector only occasionally. When a sector is torn, any offset is possible.
       if (kind === 'tear' && random.chance(0.7)) return 0;
       const choice = random.below(options);
-      if (kind === 'sector' && choice < options - 1) losses['sector lost'] += 1;
-      if (kind === 'name' && choice === 0) losses['name lost'] += 1;
+      if (kind === 'sector' && choice < options - 1) faultEffects['sector lost'] += 1;
+      if (kind === 'name' && choice === 0) faultEffects['name lost'] += 1;
       if (kind === 'tear' && choice > 0) {
-        losses['torn sector'] += 1;
-        budget.tear(member.id);
+        faultEffects['torn sector'] += 1;
+        budget.recordLogLoss(member.id);
       }
       return choice;
     };
@@ -621,11 +625,11 @@ export class World {
     const { process } = sim;
     const end = (how: string, inOrder = false): void => {
       if (sim.process !== process || !process.alive) return;
-      this.tell(`${id} ${how}`);
+      this.note(`${id} ${how}`);
       this.kill(member);
       ended(inOrder);
     };
-    this.tell(`${id} closes`);
+    this.note(`${id} closes`);
     member.condition = 'closing';
     this.starting += 1;
     const unlisten = sim.onCrash(() => {

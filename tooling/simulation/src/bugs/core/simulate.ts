@@ -4,17 +4,17 @@ import type { Plan } from '../../run/plan.ts';
 export async function simulate(seed: number): Promise<readonly string[]> {
   await import('../../limits/load.ts');
   const { draw } = await import('../../run/plan.ts');
-  return await problemsOf(draw(seed));
+  return await findProblems(draw(seed));
 }
 
 /** Runs a seed as `pnpm sim --paged` does. */
 export async function simulatePaged(seed: number): Promise<readonly string[]> {
   await import('../../limits/load.ts');
   const { drawPaged, pagedSeed } = await import('../../run/paged-plan.ts');
-  return await problemsOf(drawPaged(pagedSeed(seed)));
+  return await findProblems(drawPaged(pagedSeed(seed)));
 }
 
-async function problemsOf(plan: Plan): Promise<readonly string[]> {
+async function findProblems(plan: Plan): Promise<readonly string[]> {
   const { runPlan } = await import('../../run/run-plan.ts');
   const { violation } = await runPlan(plan);
   return violation === null ? [] : [`${violation.invariant}: ${violation.what}`];

@@ -11,7 +11,7 @@ export interface Reporter {
   count(situation: string): void;
 }
 
-export interface Run extends RunReference {
+export interface BatchRun extends RunReference {
   readonly members: LedgerJob[];
   /** True if a job has stopped waiting for the run since the last put by its name. */
   isDecided: boolean;
@@ -30,8 +30,8 @@ export interface LedgerJob {
   readonly dedupKey: string;
   /** The job holds its key at least until this group time. Infinity ends with its first attempt or its death. */
   holdsKeyUntil: number;
-  readonly batch: Run | undefined;
-  readonly after: Run | undefined;
+  readonly batch: BatchRun | undefined;
+  readonly after: BatchRun | undefined;
   readonly runsAnyway: boolean;
   readonly steps: Map<string, string>;
   /** A `free` job is live, and waits for no batch. */
@@ -50,14 +50,14 @@ export interface LedgerJob {
   isCancelled: boolean;
 }
 
-export const countOf = (run: Run, outcome: LedgerJob['outcome']): number =>
+export const countOutcomes = (run: BatchRun, outcome: LedgerJob['outcome']): number =>
   run.members.filter((job) => job.outcome === outcome).length;
-export const hasEnded = (run: Run): boolean =>
-  run.isCancelled || (run.isDecided && countOf(run, 'unfinished') === 0);
+export const hasEnded = (run: BatchRun): boolean =>
+  run.isCancelled || (run.isDecided && countOutcomes(run, 'unfinished') === 0);
 /** Returns true if `run` has members, and the job was put to wait for another run. */
-const missesMembers = (job: LedgerJob, run: Run | undefined): boolean =>
+const missesMembers = (job: LedgerJob, run: BatchRun | undefined): boolean =>
   job.after !== run && run?.members.length !== 0;
-export const labelOf = ({ id, queue }: LedgerJob): string => `job ${formatJobId(id)} of ${queue}`;
+export const formatJob = ({ id, queue }: LedgerJob): string => `job ${formatJobId(id)} of ${queue}`;
 
 /**
  * Derives jobs and runs from commands and their results, by the manual's rules. It has no counters, references or alarms, and so cannot share
@@ -66,13 +66,13 @@ export const labelOf = ({ id, queue }: LedgerJob): string => `job ${formatJobId(
 export class BatchLedger {
   /** The live and dead jobs, and those of a destroyed queue until the next tick. */
   readonly jobs = new Map<string, LedgerJob>();
-  readonly runs = new Set<Run>();
+  readonly runs = new Set<BatchRun>();
   /** The queues that have `keepDead`. */
   readonly trimmedQueues = new Set<string>();
   time = 0;
   leadMs = 0;
   version = 0;
-  readonly #newest = new Map<string, Run>();
+  readonly #newest = new Map<string, BatchRun>();
   readonly #reporter: Reporter;
 
   constructor(reporter: Reporter) {
@@ -84,7 +84,7 @@ export class BatchLedger {
   }
 
   /** Returns the members that have a result, unless a job refers to their run. */
-  unneededResultsOf(run: Run): LedgerJob[] {
+  unneededResultsOf(run: BatchRun): LedgerJob[] {
     if (this.where(({ batch, after }) => batch === run || after === run).length > 0) return [];
     return run.members.filter(({ result }) => result);
   }
@@ -100,7 +100,7 @@ export class BatchLedger {
         this.#checkTurnedAway(step, result);
         return;
       }
-      if (result.kind === 'error') this.#refused(step);
+      if (result.kind === 'error') this.#checkRefusal(step);
     }
     if (result.kind === 'error') return;
     switch (step.op) {
@@ -111,7 +111,7 @@ export class BatchLedger {
         break;
       case 'finishjobs':
       case 'takejobs':
-        this.#taken(step, result);
+        this.#onJobsTaken(step, result);
         break;
       case 'drainjobs':
         for (const job of this.where(({ queue }) => queue === step.name)) this.#cancel(job, 'drained');
@@ -128,7 +128,11 @@ export class BatchLedger {
         break;
       case 'openbatch':
         this.#reporter.count('opened run');
-        this.#start({ name: step.name, run: Number('value' in result && result.value), keepMs: step.keepMs });
+        this.#startRun({
+          name: step.name,
+          run: Number('value' in result && result.value),
+          keepMs: step.keepMs,
+        });
         break;
       case 'dropresults':
         for (const run of this.runs)
@@ -136,10 +140,10 @@ export class BatchLedger {
             this.#reporter.count('dropped results');
         break;
       case 'cancelbatch':
-        this.#cancelRun(this.#find(step.batch));
+        this.#cancelRun(this.#findRun(step.batch));
         break;
       default:
-        if (result.kind === 'integer' && result.value === 1) this.#changed(step);
+        if (result.kind === 'integer' && result.value === 1) this.#onJobChanged(step);
     }
   }
 
@@ -164,14 +168,14 @@ export class BatchLedger {
     this.jobs.delete(job.id);
   }
 
-  #find(reference: RunReference | null): Run | undefined {
+  #findRun(reference: RunReference | null): BatchRun | undefined {
     const number = reference?.run || this.#newest.get(reference?.name ?? '')?.run;
     return [...this.runs].find(({ name, run }) => name === reference?.name && run === number);
   }
 
   #meetsCancelledRun({ batch, after }: LinkedPut): boolean {
     if (this.version < 7 || !batch?.run || batch.name === after?.name) return false;
-    return this.#find(batch)?.isCancelled === true;
+    return this.#findRun(batch)?.isCancelled === true;
   }
 
   #checkTurnedAway({ op, name }: LinkedPut, { kind }: KvResult): void {
@@ -184,14 +188,14 @@ export class BatchLedger {
   }
 
   #isInvalid({ batch, after }: LinkedPut): boolean {
-    const awaited = this.#find(after);
+    const awaited = this.#findRun(after);
     if (after !== null && (after.name === batch?.name || !awaited)) return true;
     if (awaited?.isCancelled && awaited.keepMs !== undefined) return true;
-    return batch !== null && batch.run !== 0 && !this.#find(batch);
+    return batch !== null && batch.run !== 0 && !this.#findRun(batch);
   }
 
-  #refused(put: LinkedPut): void {
-    const run = this.#find(put.batch);
+  #checkRefusal(put: LinkedPut): void {
+    const run = this.#findRun(put.batch);
     const keyed = this.where(
       ({ queue, dedupKey, state }) =>
         queue === put.name && state !== 'gone' && dedupKey !== '' && put.dedupKeys.includes(dedupKey),
@@ -204,22 +208,24 @@ export class BatchLedger {
       batch?.name !== put.batch?.name || batch !== run || startsRun;
     const hasConflict = keyed.some(
       (job) =>
-        isOtherRun(job) || job.after?.name !== put.after?.name || missesMembers(job, this.#find(put.after)),
+        isOtherRun(job) ||
+        job.after?.name !== put.after?.name ||
+        missesMembers(job, this.#findRun(put.after)),
     );
     if (!hasConflict && !this.#isInvalid(put))
       this.#reporter.fail('batches-are-counted', `a valid put to ${put.name} was refused`);
   }
 
-  #join(reference: RunReference, isRepeated: boolean, newestRunOf: (name: string) => number): Run {
-    const [{ name }, found] = [reference, this.#find(reference)];
+  #joinRun(reference: RunReference, isRepeated: boolean, newestRunOf: (name: string) => number): BatchRun {
+    const [{ name }, found] = [reference, this.#findRun(reference)];
     if (found && (reference.run !== 0 || isRepeated)) return found;
     if (found && !hasEnded(found)) return Object.assign(found, { isDecided: false });
-    return this.#start({ name, run: newestRunOf(name) });
+    return this.#startRun({ name, run: newestRunOf(name) });
   }
 
-  #start(started: Pick<Run, 'name' | 'run' | 'keepMs'>): Run {
+  #startRun(started: Pick<BatchRun, 'name' | 'run' | 'keepMs'>): BatchRun {
     const { name } = started;
-    const found = this.#find({ name, run: 0 });
+    const found = this.#findRun({ name, run: 0 });
     const run = { ...started, members: [], isDecided: false, usedAt: this.time, version: this.version };
     if (found) this.#reporter.count('reused batch name');
     if (run.run === found?.run)
@@ -237,8 +243,8 @@ export class BatchLedger {
       this.#reporter.fail('held-jobs-wait', `an invalid put to ${put.name} was accepted`);
     const added = result.kind === 'scored' ? result.members.filter((each) => each !== null) : [];
     const isRepeated = added.length > 0 && added.every(({ score }) => score === 0);
-    const batch = linked?.batch ? this.#join(linked.batch, isRepeated, newestRunOf) : undefined;
-    const after = this.#find(linked?.after ?? null);
+    const batch = linked?.batch ? this.#joinRun(linked.batch, isRepeated, newestRunOf) : undefined;
+    const after = this.#findRun(linked?.after ?? null);
     for (const run of [batch, after]) if (run) run.usedAt = this.time;
     const date = linked?.startBy ?? Infinity;
     const deadline = {
@@ -255,7 +261,7 @@ export class BatchLedger {
       )
         this.#reporter.fail(
           'batches-are-counted',
-          `${labelOf(holder)} has absorbed a put with other batches`,
+          `${formatJob(holder)} has absorbed a put with other batches`,
         );
       if (score === 0) continue;
       if (holder) {
@@ -282,7 +288,7 @@ export class BatchLedger {
     }
   }
 
-  #taken(step: Step<'takejobs' | 'finishjobs'>, result: KvResult): void {
+  #onJobsTaken(step: Step<'takejobs' | 'finishjobs'>, result: KvResult): void {
     const reporter = this.#reporter;
     const lost = result.kind === 'results' ? result.results[2] : undefined;
     for (const [id, token] of step.op === 'finishjobs' ? step.leases : []) {
@@ -304,14 +310,15 @@ export class BatchLedger {
       if (this.time < job.notBefore)
         reporter.fail(
           job.token ? 'jobs-are-released-once' : 'held-jobs-wait',
-          `${labelOf(job)} starts early`,
+          `${formatJob(job)} starts early`,
         );
-      if (this.isLate(job)) reporter.fail('deadlines-hold', `${labelOf(job)} has started after its deadline`);
+      if (this.isLate(job))
+        reporter.fail('deadlines-hold', `${formatJob(job)} has started after its deadline`);
       const [found, recorded] = [[...decodeSteps(decodeJobNotes(notes))].join(), [...job.steps].join()];
       if (found !== recorded)
         reporter.fail(
           'steps-are-kept',
-          `${labelOf(job)} starts with the steps [${found}], not [${recorded}]`,
+          `${formatJob(job)} starts with the steps [${found}], not [${recorded}]`,
         );
       if (recorded !== '') reporter.count('attempt with recorded steps');
       if (job.holdsKeyUntil === Infinity) job.holdsKeyUntil = 0;
@@ -320,13 +327,13 @@ export class BatchLedger {
   }
 
   /** Records a command that has changed one job. */
-  #changed(step: KvStep): void {
+  #onJobChanged(step: KvStep): void {
     const job = this.jobs.get(String(step.op === 'deadjobs' ? step.ids[0] : 'id' in step && step.id));
     if (job === undefined) return;
     const how = 'how' in step ? step.how : step.op;
     if (step.op === 'savestep') {
       if (step.token !== job.token)
-        this.#reporter.fail('steps-are-kept', `${labelOf(job)} has recorded a step without its lease`);
+        this.#reporter.fail('steps-are-kept', `${formatJob(job)} has recorded a step without its lease`);
       if (!job.steps.has(step.step)) job.steps.set(step.step, step.result);
     } else if (step.op === 'finish') this.#complete(job, step.result);
     else if (how === 'done') this.#complete(job, undefined);
@@ -361,13 +368,13 @@ export class BatchLedger {
   }
 
   /** Returns true if the run has lost a result. */
-  #dropUnneededResults(run: Run): boolean {
+  #dropUnneededResults(run: BatchRun): boolean {
     const members = this.unneededResultsOf(run);
     for (const member of members) member.result = undefined;
     return members.length > 0;
   }
 
-  #cancelRun(run: Run | undefined): void {
+  #cancelRun(run: BatchRun | undefined): void {
     if (run === undefined) return;
     this.#dropUnneededResults(run);
     Object.assign(run, { isCancelled: true, usedAt: this.time });

@@ -3,12 +3,12 @@ import type { BatchPage, JobPage, JobView, RunReference } from '@smalti/keyspace
 import type { Entry } from '../observed-machine.ts';
 import {
   BatchLedger,
-  countOf,
+  type BatchRun,
+  countOutcomes,
+  formatJob,
   hasEnded,
   type LedgerJob,
-  labelOf,
   type Reporter,
-  type Run,
 } from './ledger.ts';
 
 export const KEEP_RUN_MS = 3_600_000;
@@ -17,17 +17,17 @@ const MAX_TICK_DELAY_MS = 1_000;
 /** The runs to which nothing refers are many, so they are compared only this often. */
 const SWEEP_MS = 20_000;
 
-function ask<T>(machine: KvMachine, query: KvQuery): T {
+function queryMachine<T>(machine: KvMachine, query: KvQuery): T {
   const result = machine.query(query);
   const json = result.kind === 'results' ? result.results[0] : result;
   return JSON.parse((json?.kind === 'value' && json.value) || 'null');
 }
 
-const pageOf = (machine: KvMachine, { name, run }: RunReference) =>
-  ask<BatchPage | null>(machine, { op: 'getbatch', batch: { name, run }, after: '', count: 1_000 });
+const queryBatch = (machine: KvMachine, { name, run }: RunReference) =>
+  queryMachine<BatchPage | null>(machine, { op: 'getbatch', batch: { name, run }, after: '', count: 1_000 });
 
 /** An opened run has its own retention for as long as it awaits a held job. */
-const retentionOf = ({ keepMs, isDecided, isCancelled }: Run): number =>
+const retentionOf = ({ keepMs, isDecided, isCancelled }: BatchRun): number =>
   keepMs === undefined || isDecided || isCancelled ? KEEP_RUN_MS : keepMs;
 
 function stateOf(view: JobView | undefined): LedgerJob['state'] {
@@ -37,9 +37,9 @@ function stateOf(view: JobView | undefined): LedgerJob['state'] {
 }
 
 /** Returns the state to which its batch sends a held job now; null if the job must wait. */
-function verdictOn({ state, after, runsAnyway }: LedgerJob): 'free' | 'dead' | null {
-  if (state !== 'held' || after === undefined || countOf(after, 'unfinished') > 0) return null;
-  return runsAnyway || countOf(after, 'failed') === 0 ? 'free' : 'dead';
+function nextHeldState({ state, after, runsAnyway }: LedgerJob): 'free' | 'dead' | null {
+  if (state !== 'held' || after === undefined || countOutcomes(after, 'unfinished') > 0) return null;
+  return runsAnyway || countOutcomes(after, 'failed') === 0 ? 'free' : 'dead';
 }
 
 /**
@@ -68,7 +68,8 @@ export class BatchOracle {
     for (const { batch, after } of ledger.jobs.values())
       for (const run of [batch, after]) if (run) run.usedAt = time;
     for (const { step, result } of steps)
-      if (result) ledger.record(step, result, (name) => pageOf(machine, { name, run: 0 })?.batch.run ?? 0);
+      if (result)
+        ledger.record(step, result, (name) => queryBatch(machine, { name, run: 0 })?.batch.run ?? 0);
     if (isTick)
       for (const job of ledger.where(({ state }) => state === 'gone')) ledger.remove(job, 'destroyed');
     this.#compareJobs(machine);
@@ -76,7 +77,7 @@ export class BatchOracle {
     if (time >= this.#sweptAt + SWEEP_MS || entry.command?.op === 'dropresults') this.#sweptAt = time;
     for (const run of ledger.runs)
       if (run.usedAt === time || this.#sweptAt === time || time >= run.usedAt + retentionOf(run))
-        this.#compareRun(run, pageOf(machine, run), isTick);
+        this.#compareRun(run, queryBatch(machine, run), isTick);
   }
 
   /** The steps of a transaction that was rolled back have no result. */
@@ -101,7 +102,7 @@ export class BatchOracle {
     const views = new Map<string, JobView>();
     for (const name of new Set(jobs.map(({ queue }) => queue))) {
       const ids = jobs.flatMap(({ id, queue }) => (queue === name ? id : []));
-      for (const view of ask<JobPage>(machine, { op: 'getjobs', name, ids, values: false }).jobs)
+      for (const view of queryMachine<JobPage>(machine, { op: 'getjobs', name, ids, values: false }).jobs)
         views.set(view.id, view);
     }
     // One move can allow the next, as when a failure cascades up a tree.
@@ -111,7 +112,7 @@ export class BatchOracle {
       const view = views.get(job.id);
       job.isCancelled &&= view?.isCancelling === true;
       if (stateOf(view) === job.state) continue;
-      const text = `${labelOf(job)} is ${stateOf(view)}, and should be ${job.state}`;
+      const text = `${formatJob(job)} is ${stateOf(view)}, and should be ${job.state}`;
       if (view?.reason?.includes('deadline')) this.#reporter.fail('deadlines-hold', text);
       else if (job.state === 'held') this.#reporter.fail('held-jobs-wait', text);
       else this.#reporter.fail(stateOf(view) === 'held' ? 'jobs-are-released-once' : 'jobs-run', text);
@@ -121,7 +122,7 @@ export class BatchOracle {
   /** Makes one move that needs no command. Returns false if the job has arrived, or if no rule allows a move. */
   #moveTowards(job: LedgerJob, found: LedgerJob['state']): boolean {
     if (job.state === found || job.state === 'gone' || found === 'held') return false;
-    const [{ ledger }, verdict] = [this, verdictOn(job)];
+    const [{ ledger }, verdict] = [this, nextHeldState(job)];
     if (found === 'free') {
       if (verdict !== 'free') return false;
       this.#reporter.count('released job');
@@ -141,14 +142,14 @@ export class BatchOracle {
     const isMissed = (due: number) => (isTick && due <= time) || nextTick > Math.max(due, time);
     for (const job of jobs.values()) {
       const isOrphan = job.state === 'gone' && job.batch !== undefined;
-      if ((isOrphan || verdictOn(job) !== null) && isMissed(time))
-        this.#reporter.fail('held-jobs-move-on', `no tick moves ${labelOf(job)}, which is ${job.state}`);
+      if ((isOrphan || nextHeldState(job) !== null) && isMissed(time))
+        this.#reporter.fail('held-jobs-move-on', `no tick moves ${formatJob(job)}, which is ${job.state}`);
       if (job.state !== 'gone' && job.deadline && isMissed(job.deadline.at + MAX_TICK_DELAY_MS))
-        this.#reporter.fail('deadlines-hold', `no tick ends ${labelOf(job)} at its deadline`);
+        this.#reporter.fail('deadlines-hold', `no tick ends ${formatJob(job)} at its deadline`);
     }
   }
 
-  #compareRun(run: Run, page: BatchPage | null, isTick: boolean): void {
+  #compareRun(run: BatchRun, page: BatchPage | null, isTick: boolean): void {
     const [{ ledger }, reporter] = [this, this.#reporter];
     const [label, idleMs] = [`run ${run.run} of ${run.name}`, ledger.time - run.usedAt];
     if (page === null) {
@@ -161,7 +162,7 @@ export class BatchOracle {
     if (isTick && idleMs >= retentionOf(run) + MAX_TICK_DELAY_MS)
       reporter.fail('nothing-is-left', `${label} is left ${idleMs} ms after its use`);
     const { batch, members } = page;
-    if (batch.unfinished > countOf(run, 'unfinished'))
+    if (batch.unfinished > countOutcomes(run, 'unfinished'))
       reporter.fail('held-jobs-move-on', `${label} waits for a member that has ended`);
     const waiting = (state: LedgerJob['state']) =>
       ledger.where((job) => job.after === run && job.state === state).length;
@@ -176,7 +177,7 @@ export class BatchOracle {
       members.map(({ result }) => result),
     ]);
     const expected = JSON.stringify([
-      outcomes.map((each) => countOf(run, each)),
+      outcomes.map((each) => countOutcomes(run, each)),
       hasEnded(run),
       run.isCancelled === true,
       run.members.map(({ result }) => result),

@@ -13,7 +13,7 @@ export const fault: Fault = {
     world.note(app.host.name, `makes ${count} calls at once`);
     await app.burst(count, (i) => {
       if (i % 100 === 99) return app.attempt(map.set('key', i, { timeoutMs: 1 }));
-      return app.succeed<unknown>(i % 100 < readPercent ? map.get('key') : map.set('key', i));
+      return app.attemptStrictly<unknown>(i % 100 < readPercent ? map.get('key') : map.set('key', i));
     });
     if (world.sim.now > startedAt + 1_000) world.count('burst longer than a second');
   },

@@ -7,14 +7,14 @@ import type { Fault, Shape } from '../plan.ts';
 const MAX_FAILOVER_MS = { quick: 9_000, default: 13_000, small: 13_000 };
 const MAX_WAKE_MS = 10_000;
 /** A request that opens a client session may be resent for this long. It would reopen a younger session, which no real eviction allows. */
-const OPENING_MS = 3_000;
+const SESSION_OPEN_RETRY_MS = 3_000;
 
 /** The client's probe checks, with a looser bound, how clients with a balancer or a credential move on. */
 const failsOverQuickly = (shape: Shape) =>
   canBeCalm(shape) && shape.durable >= 3 && !shape.hasBalancer && shape.credential === undefined;
 
 /** Returns a fault that is aimed at one client and at the node that it is connected to. */
-function aimed(
+function clientFault(
   inject: (cluster: Cluster, app: App, node: string) => Promise<void>,
   suits = (_: Shape) => true,
 ): Fault {
@@ -23,7 +23,7 @@ function aimed(
     suits: (shape) => shape.clients > 0 && suits(shape),
     inject(cluster) {
       const app = cluster.pickApp(cluster.liveApps.filter(({ isMember }) => !isMember));
-      const node = cluster.dialled.get(app.host.name) as string;
+      const node = cluster.lastDialled.get(app.host.name) as string;
       cluster.world.note('fault', `is aimed at ${app.id} and ${node}`);
       return inject(cluster, app, node);
     },
@@ -32,11 +32,11 @@ function aimed(
 
 /** Blocks the replies from a client's node for a moment, and then resets the connection. */
 async function loseReplies(
-  { world, dialled }: Cluster,
+  { world, lastDialled }: Cluster,
   { host }: App,
   ms = world.random.between(0, 200),
 ): Promise<void> {
-  const [{ network }, node] = [world.sim, dialled.get(host.name) as string];
+  const [{ network }, node] = [world.sim, lastDialled.get(host.name) as string];
   network.cutOneWay(node, host.name);
   await world.sleep(ms);
   network.heal(node, host.name);
@@ -53,7 +53,7 @@ async function checkFailover({ world, shape }: Cluster, app: App, why: string): 
 }
 
 export const faults: Record<string, Fault> = {
-  'lost-replies': aimed(async (cluster, app) => {
+  'lost-replies': clientFault(async (cluster, app) => {
     for (let i = 0; i < 12; i++) {
       await loseReplies(cluster, app);
       await cluster.hold(0, 3 * cluster.callMs);
@@ -61,7 +61,7 @@ export const faults: Record<string, Fault> = {
   }),
 
   /** The node is cut off from its peers, but not from its clients. */
-  'leaderless-node': aimed(async (cluster, app, node) => {
+  'leaderless-node': clientFault(async (cluster, app, node) => {
     const { world } = cluster;
     for (const { id } of cluster.nodes) world.sim.network.cut(node, id);
     await checkFailover(cluster, app, 'has no leader');
@@ -74,7 +74,7 @@ export const faults: Record<string, Fault> = {
   }, failsOverQuickly),
 
   /** The node falls silent for the client, and the operating system does not reset the connection. */
-  'silent-node': aimed(async (cluster, app, node) => {
+  'silent-node': clientFault(async (cluster, app, node) => {
     const { network } = cluster.world.sim;
     const { detectionMs } = network;
     network.detectionMs = MAX_FAILOVER_MS[cluster.shape.tuning] + 1_000;
@@ -86,7 +86,7 @@ export const faults: Record<string, Fault> = {
   }, failsOverQuickly),
 
   /** Commands that the node forwards arrive after the client has resent them elsewhere, and other nodes lag behind what it has seen. */
-  'lagging-nodes': aimed(
+  'lagging-nodes': clientFault(
     async (cluster, app, node) => {
       const { random, sim } = cluster.world;
       const ids = cluster.durable.map(({ id }) => id);
@@ -106,18 +106,18 @@ export const faults: Record<string, Fault> = {
   ),
 
   /** The client's writes are applied, but the replies are lost, and all client sessions are closed before it resends them. */
-  'session-eviction': aimed(async (cluster, app) => {
+  'session-eviction': clientFault(async (cluster, app) => {
     const { world, sessions, callMs } = cluster;
     const lost = loseReplies(cluster, app, 300 + 3 * callMs);
     await world.sleep(300 + 2 * callMs);
     for (const [session, openedAt] of sessions)
-      if (openedAt < world.sim.now - OPENING_MS && sessions.delete(session))
+      if (openedAt < world.sim.now - SESSION_OPEN_RETRY_MS && sessions.delete(session))
         memberOf(cluster.leader)?.group.closeSession?.(session);
     await lost;
   }),
 
   /** One node alone believes that memory is full, and refuses resent writes that another node has already applied. */
-  'full-node': aimed(
+  'full-node': clientFault(
     async (cluster) => {
       const { random } = cluster.world;
       const node = random.pick(cluster.durable);
@@ -138,7 +138,7 @@ export const faults: Record<string, Fault> = {
   ),
 
   /** A job arrives while the only worker of its queue reconnects, and nothing else would wake that worker. */
-  'missed-wake': aimed(
+  'missed-wake': clientFault(
     async (cluster, worker) => {
       const { world, callMs, prefix } = cluster;
       const producer = world.random.pick(cluster.liveApps.filter((app) => app !== worker));

@@ -16,7 +16,7 @@ async function jump(cluster: Cluster, ms: number): Promise<void> {
   const { world } = cluster;
   const target = Math.max(cluster.groupTime ?? 0, world.wallNow) + ms;
   setClocks(cluster, Math.ceil(target - world.wallNow));
-  await world.demand('majority-makes-progress', 60_000, async () => {
+  await world.eventually('majority-makes-progress', 60_000, async () => {
     await (cluster.leader?.process?.api as Smalti | undefined)
       ?.cell('probe')
       .set(target)

@@ -42,7 +42,7 @@ async function restartOne(cluster: Cluster, timeoutMs: number): Promise<void> {
   const host = cluster.hostOf(
     cluster.pickApp(cluster.liveApps.filter((app) => !isEphemeral(cluster.hostOf(app)))),
   );
-  const node = cluster.nodes.find(({ id }) => id === cluster.dialled.get(host.id));
+  const node = cluster.nodes.find(({ id }) => id === cluster.lastDialled.get(host.id));
   for (const each of node === undefined ? [host] : [host, node]) await restart(cluster, each, timeoutMs);
 }
 
@@ -58,7 +58,7 @@ export const faults: Record<string, Fault> = {
   upgrade: {
     solo: 'gentle',
     suits: () => false,
-    threatens: ({ machineVersion }) => machineVersion !== null && machineVersion !== 4,
+    isMandatoryFor: ({ machineVersion }) => machineVersion !== null && machineVersion !== 4,
     async inject(cluster) {
       cluster.machineVersion = null;
       for (const node of cluster.durable) {

@@ -9,10 +9,10 @@ export const fault: Fault = {
   async inject(cluster) {
     const { world } = cluster;
     const { name } = cluster.pickApp().host;
-    const node = cluster.dialled.get(name) ?? name;
+    const node = cluster.lastDialled.get(name) ?? name;
     world.note('network', `separates ${node} from the other nodes`);
     world.sim.network.partition([[name, node]]);
-    await world.demand('majority-makes-progress', MAX_RECOVERY_MS, () =>
+    await world.eventually('majority-makes-progress', MAX_RECOVERY_MS, () =>
       (cluster.leader?.id ?? node) === node ? 'the majority has no leader' : null,
     );
     // The log is kept back to the second-newest checkpoint.

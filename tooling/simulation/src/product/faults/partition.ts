@@ -2,7 +2,7 @@ import type { Fault } from '../plan.ts';
 
 /** The members and clients are split into two groups. Clients behind a balancer may keep their links to both. */
 export const fault: Fault = {
-  threatens: ({ hasBalancer, durable }) => hasBalancer === true && durable > 1,
+  isMandatoryFor: ({ hasBalancer, durable }) => hasBalancer === true && durable > 1,
   async inject(cluster) {
     const { world } = cluster;
     const clients = cluster.shape.hasBalancer && world.random.chance(0.7) ? [] : cluster.clients;

@@ -66,7 +66,7 @@ export const faults: Record<string, Fault> = {
   /** The network fails during the scale-down of a group without durable members, in which a lost vote cannot come back. */
   'cut-scale-down': {
     suits: () => false,
-    threatens: ({ durable }) => durable === 0,
+    isMandatoryFor: ({ durable }) => durable === 0,
     async inject(cluster) {
       await scaleUp(cluster, 2);
       await scaleDown(cluster, cluster.world.random.pick([1, 1, 2]), (nodes) =>

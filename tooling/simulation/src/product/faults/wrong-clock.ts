@@ -20,7 +20,7 @@ async function skewClocks(cluster: Cluster): Promise<void> {
 /** The wall clocks of some or all hosts are wrong for a while. Durable members may also start with them. */
 export const fault: Fault = {
   // No majority outvotes the clock of a sole voter.
-  threatens: ({ durable }) => durable === 1,
+  isMandatoryFor: ({ durable }) => durable === 1,
   async inject(cluster) {
     const { world } = cluster;
     const { random } = world;

@@ -68,7 +68,7 @@ export class LockOrder {
           `${MAX_OVERTAKERS} later arrivals starved ${this.#describe(other)}`,
         );
     }
-    if ([...this.#waits].some((other) => this.#inLineSince(other) < this.#cluster.world.sim.now))
+    if ([...this.#waits].some((other) => this.#queuedSince(other) < this.#cluster.world.sim.now))
       this.#cluster.world.count('grant with a line');
   }
 
@@ -77,7 +77,7 @@ export class LockOrder {
     const { liveApps: apps, world } = this.#cluster;
     const waits = [...this.#waits];
     const dead = new Set(waits.filter(({ app }) => !app.isAlive).map(({ app }) => app)).size;
-    const waitedSince = Math.min(...waits.map((wait) => this.#inLineSince(wait, 0)));
+    const waitedSince = Math.min(...waits.map((wait) => this.#queuedSince(wait, 0)));
     const idleMs = world.sim.now - Math.max(freeSince, waitedSince, ...apps.map((app) => app.backlogUntil));
     // Allow for one more waiter: a process that stopped waiting during a fault may still be registered.
     if (idleMs > (dead + 1) * DEAD_WAITER_MS)
@@ -92,7 +92,7 @@ export class LockOrder {
    * waiter's process, or a burst of calls from that process, can delay them. After a fault, the waiter may not register again until its
    * next refresh. State machine version 3 has no wait queue.
    */
-  #inLineSince({ app, arrivedAt }: Wait, refreshMs = this.#ttlMs): number {
+  #queuedSince({ app, arrivedAt }: Wait, refreshMs = this.#ttlMs): number {
     const { calm, callMs } = this.#cluster;
     const { checkedSince: calmSince, upgradedAt } = calm;
     if (!app.isOpen) return Number.POSITIVE_INFINITY;
@@ -109,7 +109,7 @@ export class LockOrder {
    */
   #isAhead(earlier: Wait, later: Wait): boolean {
     if ([...this.#waits].some(({ app, wasCalm }) => app === earlier.app && !wasCalm)) return false;
-    return earlier.arrivedAt >= this.#jumpKnownAt && this.#inLineSince(earlier) < later.arrivedAt;
+    return earlier.arrivedAt >= this.#jumpKnownAt && this.#queuedSince(earlier) < later.arrivedAt;
   }
 
   #describe({ app, arrivedAt }: Wait): string {

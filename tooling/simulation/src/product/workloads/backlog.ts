@@ -6,16 +6,16 @@ import type { Workload } from '../plan.ts';
  * What a job's handler does. `frees` is the manual's handler, `writes` stores a value outside a transaction, and `grows` completes a tiny job
  * with a large write.
  */
-interface Order {
+interface Task {
   readonly kind: 'frees' | 'writes' | 'grows';
   readonly padding?: string;
 }
 
-const FREES: Order = { kind: 'frees', padding: 'x'.repeat(3_000) };
-const LARGE = 'x'.repeat(100_000);
+const FREEING_TASK: Task = { kind: 'frees', padding: 'x'.repeat(3_000) };
+const LARGE_VALUE = 'x'.repeat(100_000);
 const RESERVE_BYTES = 4 * 1024 * 1024;
 /** A single counted failure kills a job. */
-const FRAGILE = { attempts: 1, maxLostLeases: 1_000, leaseMs: 30_000 };
+const SINGLE_ATTEMPT = { attempts: 1, maxLostLeases: 1_000, leaseMs: 30_000 };
 
 /** Runs jobs through full memory and outages. In the end, a backlog must drain while one voter stays full. */
 export const workload: Workload = {
@@ -25,10 +25,10 @@ export const workload: Workload = {
   isDemandedBy: ({ hasMemoryLimit }) => hasMemoryLimit === true,
   create(cluster) {
     const { world, prefix } = cluster;
-    const ordersOf = ({ smalti }: App) => smalti.queue<Order>(`${prefix}orders`, FRAGILE);
+    const ordersOf = ({ smalti }: App) => smalti.queue<Task>(`${prefix}orders`, SINGLE_ATTEMPT);
     const statusOf = ({ smalti }: App) => smalti.map<string>(`${prefix}status`);
-    let large = LARGE;
-    const handle = async (app: App, job: Job<Order>): Promise<void> => {
+    let large = LARGE_VALUE;
+    const handle = async (app: App, job: Job<Task>): Promise<void> => {
       const { kind } = job.value;
       await app.sleep(app.random.between(0, 200));
       if (kind === 'writes') return void (await statusOf(app).set(job.id, 'paid'));
@@ -39,8 +39,8 @@ export const workload: Workload = {
       });
     };
     /** Waits until only `allowed` jobs are left, and fails at once if a job has died. */
-    const drain = (app: App, allowed: (order: Order | undefined) => boolean) =>
-      world.demand('full-memory-drains', 120_000, async () => {
+    const drain = (app: App, allowed: (order: Task | undefined) => boolean) =>
+      world.eventually('full-memory-drains', 120_000, async () => {
         await world.sleep(1_000);
         for await (const { id, reason } of ordersOf(app).dead)
           world.fail('refusals-cost-no-attempt', `the job ${id} has died of ${reason}`);
@@ -54,7 +54,7 @@ export const workload: Workload = {
         Promise.all([
           ordersOf(app).work((job) => handle(app, job), { concurrency: 2 }),
           app.loop(2_000, () =>
-            ordersOf(app).put(app.random.pick([FREES, { kind: 'writes' }]), {
+            ordersOf(app).put(app.random.pick([FREEING_TASK, { kind: 'writes' }]), {
               delayMs: app.random.pick([0, 5_000]),
             }),
           ),
@@ -64,7 +64,7 @@ export const workload: Workload = {
         await drain(app, () => false);
         await orders.pause();
         await orders.putAll(Array(70).fill({ kind: 'grows' }), { priority: 1 });
-        await orders.putAll([{ kind: 'writes' }, ...Array(50).fill(FREES)]);
+        await orders.putAll([{ kind: 'writes' }, ...Array(50).fill(FREEING_TASK)]);
         const full = world.random.pick(cluster.durable);
         const sizeOf = () => (full.process?.member.machine as { memory?: number } | undefined)?.memory ?? 0;
         const free = cluster.fillMemory([full]);

@@ -1,7 +1,7 @@
 import { formatJobId } from '@smalti/keyspace';
 import { type Batch, type Job, type PutOptions, UnrecoverableError } from 'smalti';
-import { type App, allOf } from '../app.ts';
-import { labelOf } from '../batches/ledger.ts';
+import { type App, collect } from '../app.ts';
+import { formatJob } from '../batches/ledger.ts';
 import { BatchOracle } from '../batches/oracle.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
@@ -12,7 +12,7 @@ const OPTIONS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000, backoff
 const QUEUES = ['kept', 'trimmed'] as const;
 const KINDS = ['plain', 'plain', 'plain', 'failing', 'postponed', 'dying', 'growing'] as const;
 /** Every node learns within this time that memory is full, or free again. */
-const MEMORY_NEWS_MS = 2_000;
+const MEMORY_REPORT_DELAY_MS = 2_000;
 
 interface Task {
   /** A `growing` job adds a member to its batch. The other kinds say how the first attempt ends, after its step. */
@@ -41,7 +41,7 @@ export const workload: Workload = {
     'dropped results',
     'run that spans an upgrade',
   ],
-  uses: 6,
+  usesVersion: 6,
   isDemandedBy: ({ hasBatches }) => hasBatches === true,
   create: (cluster) => new Batches(cluster),
 };
@@ -58,7 +58,7 @@ class Batches implements RunningWorkload {
   /** The first record of each job's step in the log. */
   readonly #records = new Map<string, { readonly token: number; readonly result: string }>();
   readonly #started = new Set<number>();
-  readonly #worked = new Set<number>();
+  readonly #finishedTasks = new Set<number>();
   #taskCount = 0;
 
   constructor(cluster: Cluster) {
@@ -75,9 +75,9 @@ class Batches implements RunningWorkload {
       }),
     );
     return Promise.all([
-      app.persist('jobs-run', Promise.all(workers)),
+      app.runThroughOutages('jobs-run', Promise.all(workers)),
       app.loop(
-        () => this.#cluster.paced(20_000),
+        () => this.#cluster.scalePause(20_000),
         async () => {
           const name = this.#prefix + app.random.below(3);
           await app.random.pick<() => Promise<unknown>>([
@@ -101,7 +101,7 @@ class Batches implements RunningWorkload {
   }
 
   async check(app: App): Promise<void> {
-    await this.#demandEnd();
+    await this.#expectJobsToEnd();
     if (this.#cluster.shape.hasMemoryLimit) await this.#checkFullMemory(app);
   }
 
@@ -109,11 +109,11 @@ class Batches implements RunningWorkload {
     return smalti.queue<Task>(this.#prefix + name, OPTIONS);
   }
 
-  #task(kind: Task['kind'], needs: readonly Task[] = []): Task {
+  #createTask(kind: Task['kind'], needs: readonly Task[] = []): Task {
     return { kind, number: this.#taskCount++, needs: needs.map(({ number }) => number) };
   }
 
-  #timing({ random }: App): PutOptions {
+  #drawTiming({ random }: App): PutOptions {
     const startBy = Math.ceil(this.#cluster.world.wallNow) + random.pick([0, 1_000]);
     const startWithinMs = random.pick([5, 300, 3_000]);
     return random.pick([{}, {}, { key: 'k' }, { delayMs: 1_000 }, { startWithinMs }, { startBy }]);
@@ -121,19 +121,23 @@ class Batches implements RunningWorkload {
 
   /** Puts the held jobs before their members, which only a transaction allows. */
   #putTree(app: App, name: string): Promise<unknown> {
-    const leaves = [0, 1].map(() => this.#task(app.random.pick(KINDS)));
-    const [branch, top] = [this.#task('plain', leaves), `${name} top`];
+    const leaves = [0, 1].map(() => this.#createTask(app.random.pick(KINDS)));
+    const [branch, top] = [this.#createTask('plain', leaves), `${name} top`];
     return app.smalti.transaction((tx) => {
-      tx.on(this.#queue(app)).put(this.#task('failing', [branch]), { after: top });
+      tx.on(this.#queue(app)).put(this.#createTask('failing', [branch]), { after: top });
       tx.on(this.#queue(app)).put(branch, { after: name, batch: top });
-      tx.on(this.#queue(app)).putAll(leaves, { ...this.#timing(app), batch: name });
+      tx.on(this.#queue(app)).putAll(leaves, { ...this.#drawTiming(app), batch: name });
     });
   }
 
   async #putInTurn(app: App, batch: string | Batch): Promise<void> {
     await this.#putMembers(app, batch);
     const onBatchFailure = app.random.pick(['die', 'run'] as const);
-    await this.#queue(app).put(this.#task('plain'), { ...this.#timing(app), after: batch, onBatchFailure });
+    await this.#queue(app).put(this.#createTask('plain'), {
+      ...this.#drawTiming(app),
+      after: batch,
+      onBatchFailure,
+    });
   }
 
   /** A slow producer can outlast its run, and sometimes cancels or abandons it. */
@@ -147,8 +151,10 @@ class Batches implements RunningWorkload {
   }
 
   #putMembers(app: App, batch: string | Batch): Promise<unknown> {
-    const members = Array.from({ length: app.random.below(4) }, () => this.#task(app.random.pick(KINDS)));
-    return this.#queue(app).putAll(members, { ...this.#timing(app), batch });
+    const members = Array.from({ length: app.random.below(4) }, () =>
+      this.#createTask(app.random.pick(KINDS)),
+    );
+    return this.#queue(app).putAll(members, { ...this.#drawTiming(app), batch });
   }
 
   async #disturb(app: App, name: string): Promise<void> {
@@ -158,7 +164,7 @@ class Batches implements RunningWorkload {
       state: 'dead' | 'delayed' | 'running',
       change: (id: string) => Promise<unknown>,
     ) => {
-      const jobs = await allOf(queue.list(state));
+      const jobs = await collect(queue.list(state));
       if (jobs.length > 0) await change(random.pick(jobs).id);
     };
     const requeue = () => withOne('dead', (id) => queue.retry(id));
@@ -176,7 +182,7 @@ class Batches implements RunningWorkload {
 
   async #handle(app: App, job: Job<Task>): Promise<number | undefined> {
     const { kind, number, needs } = job.value;
-    if (!needs.every((each) => this.#worked.has(each)))
+    if (!needs.every((each) => this.#finishedTasks.has(each)))
       this.#cluster.world.fail('held-jobs-wait', `job ${job.id} runs before the members of its transaction`);
     const isFirst = !this.#started.has(number);
     this.#started.add(number);
@@ -184,11 +190,11 @@ class Batches implements RunningWorkload {
     if (isFirst && kind === 'failing') throw new Error('it fails');
     if (isFirst && kind === 'dying') throw new UnrecoverableError('it dies');
     if (isFirst && kind === 'postponed') return void (await job.giveBack(200));
-    this.#worked.add(number);
+    this.#finishedTasks.add(number);
     if (kind === 'growing')
       await app.smalti.transaction((tx) => {
         const batch = app.random.pick([job.batch, job.batch?.name]);
-        tx.on(this.#queue(app)).put(this.#task(app.random.pick(['plain', 'growing'])), { batch });
+        tx.on(this.#queue(app)).put(this.#createTask(app.random.pick(['plain', 'growing'])), { batch });
         tx.done(job);
       });
     return number % 2 === 0 ? number : undefined;
@@ -211,32 +217,32 @@ class Batches implements RunningWorkload {
       );
   }
 
-  #demandEnd(): Promise<void> {
-    return this.#cluster.world.demand('held-jobs-move-on', MAX_RECOVERY_MS, () => {
+  #expectJobsToEnd(): Promise<void> {
+    return this.#cluster.world.eventually('held-jobs-move-on', MAX_RECOVERY_MS, () => {
       const [job] = this.#oracle.ledger.where(({ state }) => state === 'held' || state === 'free');
-      return job === undefined ? null : `${labelOf(job)} is still ${job.state}`;
+      return job === undefined ? null : `${formatJob(job)} is still ${job.state}`;
     });
   }
 
   /** While memory stays full, a member passes its deadline, its failure cascades, and the root runs its step. Unneeded results are dropped. */
   async #checkFullMemory(app: App): Promise<void> {
     const { world, durable } = this.#cluster;
-    const [idle, root] = [this.#queue(app, 'idle'), this.#task('failing')];
+    const [idle, root] = [this.#queue(app, 'idle'), this.#createTask('failing')];
     const [lower, upper] = [`${this.#prefix}lower`, `${this.#prefix}upper`];
-    await world.sleep(MEMORY_NEWS_MS);
-    await idle.put(this.#task('plain'), { batch: lower, startWithinMs: 3 * MEMORY_NEWS_MS });
-    await idle.put(this.#task('plain'), { after: lower, batch: upper });
+    await world.sleep(MEMORY_REPORT_DELAY_MS);
+    await idle.put(this.#createTask('plain'), { batch: lower, startWithinMs: 3 * MEMORY_REPORT_DELAY_MS });
+    await idle.put(this.#createTask('plain'), { after: lower, batch: upper });
     await this.#queue(app).put(root, { after: upper, onBatchFailure: 'run' });
     const free = this.#cluster.fillMemory(durable);
-    await this.#demandEnd();
-    if (!this.#worked.has(root.number))
+    await this.#expectJobsToEnd();
+    if (!this.#finishedTasks.has(root.number))
       world.fail('held-jobs-move-on', 'a job has not run under full memory');
-    await world.demand('nothing-is-left', MAX_RECOVERY_MS, () => {
+    await world.eventually('nothing-is-left', MAX_RECOVERY_MS, () => {
       const { ledger } = this.#oracle;
       const run = [...ledger.runs].find((each) => ledger.unneededResultsOf(each).length > 0);
       return run === undefined ? null : `run ${run.run} of ${run.name} keeps its results under full memory`;
     });
     free();
-    await world.sleep(MEMORY_NEWS_MS);
+    await world.sleep(MEMORY_REPORT_DELAY_MS);
   }
 }

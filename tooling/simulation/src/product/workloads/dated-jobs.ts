@@ -12,7 +12,7 @@ const EARLY_JOBS = 20;
 /** The calendar lags the clocks by up to 250 ms and a round trip, and alarms are rounded up to 250 ms. */
 const MAX_LATE_MS = 750;
 
-interface Dated {
+interface DatedJob {
   readonly runAt: number;
   /** The virtual time at which `put` was called. */
   readonly putAt: number;
@@ -27,9 +27,13 @@ export const workload: Workload = {
     const { world, prefix, calm } = cluster;
     const { sim, clocks } = world;
     const queueOf = ({ smalti }: App) =>
-      smalti.queue<Dated>(`${prefix}appointments`, { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 });
+      smalti.queue<DatedJob>(`${prefix}appointments`, {
+        leaseMs: 5_000,
+        attempts: 1_000,
+        maxLostLeases: 1_000,
+      });
     /** The acknowledged jobs, and the ids of all that have started. */
-    const [jobs, started] = [new Map<string, Dated>(), new Set<string>()];
+    const [jobs, started] = [new Map<string, DatedJob>(), new Set<string>()];
     const unstarted = () => [...jobs].filter(([id]) => !started.has(id));
     let [lastOutageAt, hasLead] = [0, false];
 
@@ -83,13 +87,13 @@ export const workload: Workload = {
               world.fail('jobs-run-at-their-date', `${id} runs ${earlyMs} ms before its date`);
           }),
           app.loop(
-            () => cluster.paced(3_000),
+            () => cluster.scalePause(3_000),
             () =>
               hasLead && app.random.chance(0.2) ? put(app, app.random.between(0, 20_000)) : checkOverdue(app),
           ),
         ]),
       check: (app) =>
-        world.demand('jobs-run', MAX_RECOVERY_MS, async () => {
+        world.eventually('jobs-run', MAX_RECOVERY_MS, async () => {
           await checkOverdue(app);
           const left = unstarted().length + (await queueOf(app).size());
           if (left > 0) await world.sleep(1_000);

@@ -6,7 +6,7 @@ const KEYS = ['a', 'b'];
 
 /** Mixes `WATCH` with commands that affect whole databases. Their results depend on state that is easy to leave out of a checkpoint. */
 export const workload: Workload = {
-  since: 4,
+  minVersion: 4,
   situations: ['call flush'],
   excludes: ['registers', 'redis', 'transactions', 'watches', 'imports', 'jobs', 'slow-commands'],
   create: (cluster) => ({

@@ -22,7 +22,7 @@ const PROGRESS_STEPS = 3;
 type Kind = 'healthy' | 'slow' | 'fatal';
 
 /** The state of a job, as derived from the log. */
-interface Logged {
+interface LoggedJob {
   readonly kind: Kind;
   readonly priority: number;
   readonly key: string;
@@ -33,7 +33,7 @@ interface Logged {
 
 /** Puts jobs with priorities and deduplication keys, cancels some, follows their progress, and reads the queue's events. */
 export const workload: Workload = {
-  uses: 4,
+  usesVersion: 4,
   situations: [
     'completed job',
     'dead job',
@@ -54,13 +54,13 @@ class JobFeatures implements RunningWorkload {
   readonly #cluster: Cluster;
   readonly #name: string;
   /** Keyed by the ids that users see. */
-  readonly #jobs = new Map<string, Logged>();
+  readonly #jobs = new Map<string, LoggedJob>();
   /** How each job has ended since the queue began to record events, in log order. Null until it records events. */
   #endings: string[] | null = null;
   /** The event reader of each host. It resumes from its last position after a restart. */
   readonly #readers = new Map<string, { after: number; readonly endings: string[] }>();
   /** The slow jobs whose latest attempt ended within the time limit, because its signal aborted for another reason. */
-  readonly #cutShort = new Set<string>();
+  readonly #abortedEarly = new Set<string>();
   readonly #awaiting = new Set<{ readonly app: App }>();
 
   constructor(cluster: Cluster) {
@@ -74,12 +74,12 @@ class JobFeatures implements RunningWorkload {
       for (let i = 0; i < 4; i++) void this.#putAndAwait(app);
     };
     return Promise.all([
-      app.persist(
+      app.runThroughOutages(
         'jobs-run',
         queue.work((job) => this.#run(app, job), { keyConcurrency: KEY_CONCURRENCY }),
       ),
-      app.persist('jobs-keep-options', this.#readEvents(app)),
-      app.loop(() => this.#cluster.paced(8_000), put),
+      app.runThroughOutages('jobs-keep-options', this.#readEvents(app)),
+      app.loop(() => this.#cluster.scalePause(8_000), put),
     ]);
   }
 
@@ -93,7 +93,7 @@ class JobFeatures implements RunningWorkload {
     await world.waitFor('jobs-keep-options', 'the awaited results', () =>
       [...this.#awaiting].every(({ app }) => !app.isOpen),
     );
-    await world.waitFor('jobs-keep-options', 'the ends of jobs', () => this.#live.length === 0);
+    await world.waitFor('jobs-keep-options', 'the ends of jobs', () => this.#liveJobs.length === 0);
     const readers = this.#cluster.liveApps.map(({ host }) => this.#readers.get(host.name)?.endings ?? []);
     const expected = this.#endings ?? [];
     await world.waitFor('jobs-keep-options', 'the events', () =>
@@ -107,7 +107,7 @@ class JobFeatures implements RunningWorkload {
     this.#cluster.world.fail('jobs-keep-options', text);
   }
 
-  get #live(): Logged[] {
+  get #liveJobs(): LoggedJob[] {
     return [...this.#jobs.values()].filter(({ state }) => state === 'new' || state === 'started');
   }
 
@@ -120,7 +120,7 @@ class JobFeatures implements RunningWorkload {
       void job.progress(job.id);
       await app.sleep(40);
     }
-    if (isSlow && sim.now - startedAt < OPTIONS.timeLimitMs) this.#cutShort.add(job.id);
+    if (isSlow && sim.now - startedAt < OPTIONS.timeLimitMs) this.#abortedEarly.add(job.id);
     return job.id;
   }
 
@@ -186,7 +186,7 @@ class JobFeatures implements RunningWorkload {
       step.dedupKeys[0] ?? '',
       step.keys[0] ?? '',
     ];
-    const holder = this.#live.find((job) => dedupKey !== '' && job.dedupKey === dedupKey);
+    const holder = this.#liveJobs.find((job) => dedupKey !== '' && job.dedupKey === dedupKey);
     if (holder !== this.#jobs.get(id)) this.#fail(`the deduplication of job ${id} is wrong`);
     const fresh = {
       key,
@@ -200,7 +200,7 @@ class JobFeatures implements RunningWorkload {
   }
 
   #started(id: string): void {
-    const [job, live] = [this.#jobs.get(id) as Logged, this.#live];
+    const [job, live] = [this.#jobs.get(id) as LoggedJob, this.#liveJobs];
     if (!live.includes(job)) this.#fail(`job ${id} started although it is ${job.state}`);
     const waiting = live.filter((other) => other !== job && other.state === 'new');
     if (job.state === 'new' && waiting.some(({ priority }) => priority > job.priority))
@@ -208,24 +208,24 @@ class JobFeatures implements RunningWorkload {
     if (waiting.some(({ priority }) => priority < job.priority))
       this.#cluster.world.count('start by priority');
     job.state = 'started';
-    this.#cutShort.delete(id);
+    this.#abortedEarly.delete(id);
     const ofKey = live.filter(({ key, state }) => key !== '' && state === 'started').length;
     if (ofKey > KEY_CONCURRENCY) this.#fail('a key exceeded its concurrency');
     if (ofKey === KEY_CONCURRENCY) this.#cluster.world.count('saturated key');
   }
 
   #failed(id: string, reason: string): void {
-    const job = this.#jobs.get(id) as Logged;
+    const job = this.#jobs.get(id) as LoggedJob;
     if (!reason.includes('time limit')) this.#fail(`job ${id} is retried after: ${reason}`);
     this.#cluster.world.count('time limit');
     job.hasTimedOut = true;
   }
 
   #ended(id: string, state: 'completed' | 'dead' | 'cancelled'): void {
-    const job = this.#jobs.get(id) as Logged;
+    const job = this.#jobs.get(id) as LoggedJob;
     if (state !== 'cancelled' && (state === 'dead') !== (job.kind === 'fatal'))
       this.#fail(`the ${job.kind} job ${id} is ${state}`);
-    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut && !this.#cutShort.has(id))
+    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut && !this.#abortedEarly.has(id))
       this.#fail(`job ${id} completed after its time limit`);
     this.#cluster.world.count(`${state} job`);
     this.#endings?.push(`${state} ${id}`);

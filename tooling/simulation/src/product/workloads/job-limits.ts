@@ -19,7 +19,7 @@ const OPTIONS = {
 
 /** Puts keyed jobs and awaits their results, works on them under a rate limit, and uses a rate limiter. */
 export const workload: Workload = {
-  uses: 4,
+  usesVersion: 4,
   situations: [
     'job result',
     'job behind its key',
@@ -29,7 +29,7 @@ export const workload: Workload = {
   ],
   // Full memory drops results.
   excludes: ['full-memory', 'full-node'],
-  faults: { 'queue-pause': { suits: canBeCalm, since: 4 } },
+  faults: { 'queue-pause': { suits: canBeCalm, minVersion: 4 } },
   create: (cluster) => new JobLimits(cluster),
 };
 
@@ -38,18 +38,18 @@ class JobLimits implements RunningWorkload {
   readonly #cluster: Cluster;
   readonly #name: string;
   /** The ids of the unfinished jobs of each key, in log order. */
-  readonly #lines = new Map<string, string[]>(KEYS.map((key) => [key, []]));
+  readonly #jobsByKey = new Map<string, string[]>(KEYS.map((key) => [key, []]));
   /** The group times at which jobs have started. */
   readonly #starts: number[] = [];
   /** For each job key, the other keys that overtook it: they started a new job while this key's first job was ready to run. */
-  readonly #passedBy = new Map<string, Set<string>>();
+  readonly #overtakenBy = new Map<string, Set<string>>();
   readonly #startedIds = new Set<string>();
   readonly #awaiting = new Set<{ readonly app: App }>();
   #window = { end: 0, used: 0 };
-  #values = 0;
+  #valueCount = 0;
   #isPaused = false;
   /** While this is true, the producers put nothing. */
-  #isQuiet = false;
+  #producersStopped = false;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -64,13 +64,13 @@ class JobLimits implements RunningWorkload {
       return -value;
     };
     const produce = async (): Promise<void> => {
-      if (this.#isQuiet) return;
+      if (this.#producersStopped) return;
       void this.#putAndAwait(app, app.random.pick(KEYS));
       for (let i = 0; i < 3; i++) void app.attempt(app.smalti.rateLimiter(this.#name, RATE).consume());
     };
     return Promise.all([
-      app.persist('jobs-run', queue.work(handler, { concurrency: 3, rateLimit: RATE })),
-      app.loop(() => this.#cluster.paced(3_000), produce),
+      app.runThroughOutages('jobs-run', queue.work(handler, { concurrency: 3, rateLimit: RATE })),
+      app.loop(() => this.#cluster.scalePause(3_000), produce),
     ]);
   }
 
@@ -85,7 +85,7 @@ class JobLimits implements RunningWorkload {
       [...this.#awaiting].every(({ app }) => !app.isOpen),
     );
     await world.waitFor('jobs-keep-limits', 'the ends of jobs', () =>
-      [...this.#lines.values()].every(({ length }) => length === 0),
+      [...this.#jobsByKey.values()].every(({ length }) => length === 0),
     );
   }
 
@@ -95,35 +95,35 @@ class JobLimits implements RunningWorkload {
 
   async #putAndAwait(app: App, key: string): Promise<void> {
     const queue = app.smalti.queue<number, number>(this.#name, OPTIONS);
-    const [value, awaiting] = [++this.#values, { app }];
+    const [value, awaiting] = [++this.#valueCount, { app }];
     const check = async (id: string): Promise<void> => {
       if ((await queue.result(id)) !== -value) this.#fail(`job ${id} has a wrong result`);
       this.#cluster.world.count('job result');
     };
     this.#awaiting.add(awaiting);
     const put = await app.attempt(queue.put(value, { key }));
-    if (put?.id != null) await app.persist('jobs-keep-options', check(put.id));
+    if (put?.id != null) await app.runThroughOutages('jobs-keep-options', check(put.id));
     this.#awaiting.delete(awaiting);
   }
 
   #observe(step: KvStep, result: KvResult, time: number): void {
     if (!('name' in step) || step.name !== this.#name) return;
-    if (step.op === 'limit') this.#decided(result, time);
+    if (step.op === 'limit') this.#checkRateLimit(result, time);
     if (step.op === 'put') this.#fail('a job was stored without its key');
     if (step.op === 'configure') this.#isPaused = step.paused ?? this.#isPaused;
     if ('dedupKeys' in step && result.kind === 'scored')
-      this.#lines.get(step.keys[0] ?? '')?.push(result.members[0]?.member ?? '');
+      this.#jobsByKey.get(step.keys[0] ?? '')?.push(result.members[0]?.member ?? '');
     if (step.op === 'takejobs')
       for (const { id, key } of decodeTakenJobs(result).jobs) this.#started(id, key, time);
     if (step.op === 'finish' && result.kind === 'integer' && result.value === 1)
-      for (const line of this.#lines.values()) if (line[0] === step.id) line.shift();
+      for (const line of this.#jobsByKey.values()) if (line[0] === step.id) line.shift();
   }
 
   #started(id: string, key: string, time: number): void {
-    const line = this.#lines.get(key) ?? [];
+    const line = this.#jobsByKey.get(key) ?? [];
     if (line[0] !== id) this.#fail(`job ${formatJobId(id)} overtook an unfinished job of its key`);
     if (line.length > 1) this.#cluster.world.count('job behind its key');
-    if (!this.#startedIds.has(id)) this.#tookTurn(id, key);
+    if (!this.#startedIds.has(id)) this.#checkFairness(id, key);
     if (this.#isPaused) this.#fail('a job started while its queue was paused');
     const sinceMs = time - (this.#starts.at(-RATE.limit) ?? Number.NEGATIVE_INFINITY);
     if (sinceMs < RATE.windowMs) this.#fail('the jobs exceeded the rate of their queue');
@@ -132,19 +132,19 @@ class JobLimits implements RunningWorkload {
   }
 
   /** Keys take turns, so no key starts two new jobs while the first job of another key is ready. */
-  #tookTurn(id: string, key: string): void {
+  #checkFairness(id: string, key: string): void {
     this.#startedIds.add(id);
-    this.#passedBy.delete(key);
-    for (const [other, [first]] of this.#lines) {
+    this.#overtakenBy.delete(key);
+    for (const [other, [first]] of this.#jobsByKey) {
       if (first === undefined || this.#startedIds.has(first)) continue;
-      const passed = this.#passedBy.get(other) ?? new Set();
+      const passed = this.#overtakenBy.get(other) ?? new Set();
       if (passed.has(key)) this.#fail(`the key ${key} starves the key ${other}`);
-      this.#passedBy.set(other, passed.add(key));
+      this.#overtakenBy.set(other, passed.add(key));
       this.#cluster.world.count('key that waits for its turn');
     }
   }
 
-  #decided(result: KvResult, time: number): void {
+  #checkRateLimit(result: KvResult, time: number): void {
     if (time >= this.#window.end) this.#window = { end: time + RATE.windowMs, used: 0 };
     const [first] = result.kind === 'results' ? result.results : [];
     const isAllowed = first?.kind === 'integer' && first.value === 1;
@@ -158,12 +158,12 @@ class JobLimits implements RunningWorkload {
     const queue = app.smalti.queue(this.#name);
     await queue.pause();
     for (const key of [...KEYS, ...KEYS]) void this.#putAndAwait(app, key);
-    this.#isQuiet = true;
+    this.#producersStopped = true;
     await world.sleep(2_000);
     const starts = this.#starts.length;
     await queue.resume();
     await world.sleep(2 * callMs);
     if (this.#starts.length === starts) world.fail('jobs-run', 'no job started after the queue was resumed');
-    this.#isQuiet = false;
+    this.#producersStopped = false;
   }
 }

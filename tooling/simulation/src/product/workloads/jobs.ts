@@ -1,7 +1,7 @@
 import type { KvResult, KvStep } from '@smalti/collections';
 import { decodeTakenJobs } from '@smalti/keyspace';
 import type { DeadJob, Job } from 'smalti';
-import { type App, allOf, isNotApplied } from '../app.ts';
+import { type App, collect, isNotApplied } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
@@ -10,7 +10,7 @@ import { MAX_RECOVERY_MS } from '../world.ts';
 
 const LEASE_MS = 2_400;
 /** The options that producers pass. Workers allow any number of attempts, so only these limits can make a job die, and no fault can. */
-const TERMS = { attempts: 3, maxLostLeases: 1_000 };
+const PUT_OPTIONS = { attempts: 3, maxLostLeases: 1_000 };
 /** The limit of a poison job and its neighbours, which meet no other fault. */
 const MAX_LOST_LEASES = 4;
 /** The concurrency of each queue's workers. A job in `mails` is acknowledged by a transaction that records it, and one in `reports` by its worker. */
@@ -26,11 +26,11 @@ const RESTART_MS = 200;
 type Kind = 'healthy' | 'flaky' | 'failing' | 'poison' | 'endless';
 
 /** What the simulation knows about a job. The job's value in the queue is its index in the list of tracked jobs. */
-interface Tracked {
+interface TrackedJob {
   readonly kind: Kind;
   readonly queue: QueueName;
   /** False if the job was put at state machine version 3, which stores no options and counts a lost lease as a failure. */
-  readonly hasTerms: boolean;
+  readonly hasOptions: boolean;
   outcome: 'unknown' | 'acknowledged' | 'refused';
   /** How often the handler has thrown on purpose, as the job's `Kind` requires. */
   throws: number;
@@ -46,7 +46,7 @@ interface Tracked {
 /** Puts jobs into two queues, and runs a worker with several slots for each. Handlers take a while, and some throw. */
 export const workload: Workload = {
   situations: ['job run', 'lost job lease', 'job running at a close', 'crash by poison'],
-  faults: { 'poison-job': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, since: 4 } },
+  faults: { 'poison-job': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, minVersion: 4 } },
   create: (cluster) => new Jobs(cluster),
 };
 
@@ -54,9 +54,9 @@ class Jobs implements RunningWorkload {
   readonly faults = { 'poison-job': () => this.#poison() };
   target: App | undefined;
   readonly #cluster: Cluster;
-  readonly #jobs: Tracked[] = [];
+  readonly #jobs: TrackedJob[] = [];
   /** Keyed by the job's id in the log. */
-  readonly #taken = new Map<string, Tracked>();
+  readonly #jobsById = new Map<string, TrackedJob>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -77,8 +77,8 @@ class Jobs implements RunningWorkload {
       });
     };
     return Promise.all([
-      ...QUEUE_NAMES.map((name) => app.persist('jobs-run', work(name))),
-      app.loop(() => this.#cluster.paced(2_000), put),
+      ...QUEUE_NAMES.map((name) => app.runThroughOutages('jobs-run', work(name))),
+      app.loop(() => this.#cluster.scalePause(2_000), put),
     ]);
   }
 
@@ -107,18 +107,18 @@ class Jobs implements RunningWorkload {
     const { world, prefix } = this.#cluster;
     const dead = new Set<number | undefined>();
     for (const name of QUEUE_NAMES) {
-      await world.demand('jobs-run', MAX_RECOVERY_MS, async () => {
+      await world.eventually('jobs-run', MAX_RECOVERY_MS, async () => {
         const { waiting, delayed, running } = await this.#queueOf(app, name).stats();
         return waiting + delayed + running === 0
           ? null
           : `${name} has ${JSON.stringify({ waiting, delayed, running })}`;
       });
-      for (const job of await allOf(this.#queueOf(app, name).dead)) {
+      for (const job of await collect(this.#queueOf(app, name).dead)) {
         this.#checkDead(job);
         dead.add(job.value);
       }
     }
-    const sent = await allOf(app.smalti.vec<number>(`${prefix}sent`));
+    const sent = await collect(app.smalti.vec<number>(`${prefix}sent`));
     if (new Set(sent).size < sent.length)
       world.fail('jobs-complete-once', 'the transaction of a job was applied twice');
     for (const [value, { queue, outcome, hasCompleted }] of this.#jobs.entries()) {
@@ -150,26 +150,29 @@ class Jobs implements RunningWorkload {
     delayMs: number,
     terms: object,
   ): Promise<void> {
-    const hasTerms = this.#cluster.version >= 4;
-    const jobs = kinds.map((kind): Tracked => {
+    const hasOptions = this.#cluster.version >= 4;
+    const jobs = kinds.map((kind): TrackedJob => {
       const counts = { throws: 0, lostLeases: 0, leasedAt: null, runs: new Set<never>() };
-      return { kind, queue, hasTerms, outcome: 'unknown', hasCompleted: false, isOver: false, ...counts };
+      return { kind, queue, hasOptions, outcome: 'unknown', hasCompleted: false, isOver: false, ...counts };
     });
     const values = jobs.map((job) => this.#jobs.push(job) - 1);
     const put = async (): Promise<void> => {
       try {
-        await this.#queueOf(app, queue).putAll(values, { delayMs, ...(hasTerms && { ...TERMS, ...terms }) });
+        await this.#queueOf(app, queue).putAll(values, {
+          delayMs,
+          ...(hasOptions && { ...PUT_OPTIONS, ...terms }),
+        });
         for (const job of jobs) job.outcome = 'acknowledged';
       } catch (error) {
         if (isNotApplied(error)) for (const job of jobs) job.outcome = 'refused';
         throw error;
       }
     };
-    await app.succeed(put());
+    await app.attemptStrictly(put());
   }
 
   async #run(app: App, job: Job<number>): Promise<void> {
-    const [{ random }, tracked, run] = [app, this.#jobs[job.value] as Tracked, { app, job }];
+    const [{ random }, tracked, run] = [app, this.#jobs[job.value] as TrackedJob, { app, job }];
     this.#checkStart(app, job, tracked);
     tracked.runs.add(run);
     try {
@@ -183,7 +186,10 @@ class Jobs implements RunningWorkload {
       if (isLong) this.target = app;
       await app.sleep(10 + random.between(0, isLong ? 1.5 * LEASE_MS : 100), signal);
       signal?.throwIfAborted();
-      if (tracked.kind === 'failing' || (tracked.kind === 'flaky' && tracked.throws < TERMS.attempts - 1)) {
+      if (
+        tracked.kind === 'failing' ||
+        (tracked.kind === 'flaky' && tracked.throws < PUT_OPTIONS.attempts - 1)
+      ) {
         tracked.throws++;
         throw new RangeError(`job ${job.value} fails`);
       }
@@ -215,12 +221,12 @@ class Jobs implements RunningWorkload {
     }
   }
 
-  #checkStart(app: App, job: Job<number>, { runs, hasTerms, throws, outcome }: Tracked): void {
+  #checkStart(app: App, job: Job<number>, { runs, hasOptions, throws, outcome }: TrackedJob): void {
     const { world, calm, callMs } = this.#cluster;
     const beganAt = world.sim.now;
     world.count('job run');
     if (outcome === 'refused') world.fail('jobs-run', `the refused job ${job.value} runs`);
-    if (hasTerms && job.failures > throws)
+    if (hasOptions && job.failures > throws)
       world.fail(
         'jobs-die-for-cause',
         `job ${job.value} was charged ${job.failures} failures, but has thrown ${throws} times`,
@@ -256,7 +262,7 @@ class Jobs implements RunningWorkload {
   }
 
   #settled(id: string, how: string): void {
-    const job = this.#taken.get(id);
+    const job = this.#jobsById.get(id);
     if (job === undefined || how === 'keep') return;
     job.leasedAt = null;
     job.isOver = how === 'done' || how === 'dead';
@@ -265,8 +271,8 @@ class Jobs implements RunningWorkload {
   }
 
   #leased(id: string, value: number): void {
-    const [{ world, calm, callMs }, job] = [this.#cluster, this.#jobs[value] as Tracked];
-    this.#taken.set(id, job);
+    const [{ world, calm, callMs }, job] = [this.#cluster, this.#jobs[value] as TrackedJob];
+    this.#jobsById.set(id, job);
     if (job.leasedAt !== null) {
       job.lostLeases++;
       world.count('lost job lease');
@@ -283,9 +289,9 @@ class Jobs implements RunningWorkload {
   async #poison(): Promise<void> {
     const cluster = this.#cluster;
     const { world, calm } = cluster;
-    const isSuspect = ({ isOver, lostLeases, leasedAt }: Tracked) =>
+    const isSuspect = ({ isOver, lostLeases, leasedAt }: TrackedJob) =>
       !isOver && (lostLeases > 0 || (leasedAt ?? calm.since) < calm.since);
-    await world.demand('jobs-run', MAX_RECOVERY_MS, () =>
+    await world.eventually('jobs-run', MAX_RECOVERY_MS, () =>
       this.#jobs.some(isSuspect) ? 'a job that has lost its lease has not ended' : null,
     );
     const [queue, first] = [world.random.pick(QUEUE_NAMES), this.#jobs.length];
@@ -294,15 +300,15 @@ class Jobs implements RunningWorkload {
         maxLostLeases: MAX_LOST_LEASES,
       });
       const jobs = this.#jobs.slice(first);
-      await world.demand('jobs-die-for-cause', 10 * MAX_LOST_LEASES * LEASE_MS, async () => {
+      await world.eventually('jobs-die-for-cause', 10 * MAX_LOST_LEASES * LEASE_MS, async () => {
         await world.sleep(400);
         for (const app of world.random.shuffle(cluster.liveApps).slice(0, 1))
           void app
-            .attempt(allOf(this.#queueOf(app, queue).dead.values({ consistency: 'weak' })))
+            .attempt(collect(this.#queueOf(app, queue).dead.values({ consistency: 'weak' })))
             .then((dead = []) => {
               for (const job of dead) this.#checkDead(job);
             });
-        const { lostLeases } = jobs[1] as Tracked;
+        const { lostLeases } = jobs[1] as TrackedJob;
         const text = `the poison job or a neighbour has not ended after ${lostLeases} lost leases`;
         if (lostLeases >= MAX_LOST_LEASES) world.fail('jobs-die-for-cause', text);
         return jobs.every(({ isOver }) => isOver) ? null : text;
@@ -311,7 +317,7 @@ class Jobs implements RunningWorkload {
   }
 
   #checkDead({ id, value, reason, error, attempts, lostLeases }: DeadJob<number>): void {
-    const [{ world, shape }, job] = [this.#cluster, this.#jobs[value ?? -1] as Tracked];
+    const [{ world, shape }, job] = [this.#cluster, this.#jobs[value ?? -1] as TrackedJob];
     const fail = (text: string) => world.fail('jobs-die-for-cause', text);
     const mayLackError =
       error === undefined && (shape.hasMemoryLimit || world.plan.faults.includes('full-node'));
@@ -322,7 +328,7 @@ class Jobs implements RunningWorkload {
         fail('no lost lease of a poison job was logged');
     } else if (job.kind !== 'failing') {
       fail(`the ${job.kind} job ${value} is in the dead-letter queue: ${reason}`);
-    } else if (attempts - lostLeases !== TERMS.attempts || job.throws < TERMS.attempts) {
+    } else if (attempts - lostLeases !== PUT_OPTIONS.attempts || job.throws < PUT_OPTIONS.attempts) {
       fail(`job ${value} died after ${attempts - lostLeases} failures and ${job.throws} throws`);
     } else if (!mayLackError && (error?.name !== 'RangeError' || error.message !== `job ${value} fails`)) {
       world.fail('jobs-keep-errors', `the dead job ${value} has lost its error`);

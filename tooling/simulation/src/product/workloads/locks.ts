@@ -55,7 +55,7 @@ export const workload: Workload = {
     'holder with unawaited writes',
     'write that only the token stops',
   ],
-  faults: { 'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, since: 4 } },
+  faults: { 'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, minVersion: 4 } },
   create: (cluster) => new Locks(cluster),
 };
 
@@ -64,16 +64,16 @@ class Locks implements RunningWorkload {
   readonly #cluster: Cluster;
   readonly #locks: readonly LockState[];
   readonly #ledger: LockLedger;
-  readonly #unawaited: string;
+  readonly #unawaitedWritesMap: string;
   readonly #apps = new Map<string, App>();
   /** These three are keyed by fencing token. */
-  readonly #works = new Map<number, Work>();
+  readonly #workByToken = new Map<number, Work>();
   readonly #grantedAt = new Map<number, number>();
   readonly #released = new Set<number>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#unawaited = `${cluster.prefix}unawaited`;
+    this.#unawaitedWritesMap = `${cluster.prefix}unawaited`;
     this.#locks = LOCKS.map((spec) => {
       const name = cluster.prefix + spec.kind;
       const order = new LockOrder(cluster, name, spec.ttlMs);
@@ -90,11 +90,12 @@ class Locks implements RunningWorkload {
   }
 
   get target(): App | undefined {
-    return [...this.#works.values()].findLast(({ app, lock }) => app.isAlive && lock.permits === 1)?.app;
+    return [...this.#workByToken.values()].findLast(({ app, lock }) => app.isAlive && lock.permits === 1)
+      ?.app;
   }
 
   run(app: App): Promise<unknown> {
-    const pauseMs = () => this.#cluster.paced(app.random.chance(0.3) ? 1_500 : 50);
+    const pauseMs = () => this.#cluster.scalePause(app.random.chance(0.3) ? 1_500 : 50);
     const elect = (lock: LockState) =>
       app.smalti.elect(lock.name, (held) => this.#work({ app, lock, held }), {
         ttlMs: lock.ttlMs,
@@ -104,7 +105,7 @@ class Locks implements RunningWorkload {
     return Promise.all(
       this.#locks.flatMap((lock) =>
         lock.callers === 0
-          ? app.persist('no-unexpected-error', elect(lock))
+          ? app.runThroughOutages('no-unexpected-error', elect(lock))
           : Array.from({ length: lock.callers }, () => app.loop(pauseMs, () => this.#contend(app, lock))),
       ),
     );
@@ -119,7 +120,7 @@ class Locks implements RunningWorkload {
     // A write can also be applied after its lease has expired, but `#ended` reports that case unless a fault explains it.
     if (
       command?.op === 'hset' &&
-      command.key === this.#unawaited &&
+      command.key === this.#unawaitedWritesMap &&
       this.#released.has(Number(command.items[0]?.[1]))
     )
       this.#cluster.world.fail(
@@ -130,7 +131,7 @@ class Locks implements RunningWorkload {
 
   checkClose(app: App, hasResolved: boolean): void {
     const { world } = this.#cluster;
-    for (const { lock, held } of [...this.#works.values()].filter((work) => work.app === app)) {
+    for (const { lock, held } of [...this.#workByToken.values()].filter((work) => work.app === app)) {
       if (!held.signal.aborted)
         world.fail('close-drains', `close() did not abort the signal of ${lock.name}`);
       if (!hasResolved) world.count('lock held at a close');
@@ -144,7 +145,7 @@ class Locks implements RunningWorkload {
   checkProgress(): Promise<void> {
     const { world, liveApps } = this.#cluster;
     const { now } = world.sim;
-    return world.demand('locks-are-fair', MAX_RECOVERY_MS, () => {
+    return world.eventually('locks-are-fair', MAX_RECOVERY_MS, () => {
       for (const { kind, name, workedAt } of this.#locks) {
         const starved = liveApps.find(
           (app) => app.isOpen && kind !== 'standby' && (workedAt.get(app) ?? 0) <= now,
@@ -156,7 +157,7 @@ class Locks implements RunningWorkload {
   }
 
   check({ smalti }: App): Promise<void> {
-    return this.#cluster.world.demand('locks-are-freed', 8_000, async () => {
+    return this.#cluster.world.eventually('locks-are-freed', 8_000, async () => {
       for (const { name, permits, callers } of this.#locks)
         if (callers > 0 && (await smalti.lock(name, { permits }).holders()).length > 0)
           return `${name} is still held`;
@@ -177,7 +178,7 @@ class Locks implements RunningWorkload {
       const held = await (how === 'try' ? lock.tryAcquire() : lock.acquire(options));
       if (held !== undefined) await work(held).finally(() => held.release());
     };
-    await app.succeed(how === 'run' ? lock.run(work) : hold(), () => how === 'hurry');
+    await app.attemptStrictly(how === 'run' ? lock.run(work) : hold(), () => how === 'hurry');
     order.leave(wait);
   }
 
@@ -195,13 +196,13 @@ class Locks implements RunningWorkload {
     }
     if (wasOpen && !app.isOpen) await this.#drain(work);
     if (lock.kind === 'mutex' && app.isOpen && random.chance(0.2)) {
-      const map = app.smalti.map<number>(this.#unawaited);
+      const map = app.smalti.map<number>(this.#unawaitedWritesMap);
       // The longer burst can outlast the lease, but is too costly for the long time of the overlapping faults.
       const isLong = this.#cluster.hasSoloFault && random.chance(0.25);
       void app.burst(isLong ? 600 : 40, () => app.attempt(map.set('token', held.token)));
       world.count('holder with unawaited writes');
     }
-    this.#works.delete(held.token);
+    this.#workByToken.delete(held.token);
   }
 
   #begin(work: Work, askedAt: number): void {
@@ -209,8 +210,10 @@ class Locks implements RunningWorkload {
     const beganAt = world.sim.now;
     world.count('grant');
     lock.workedAt.set(app, beganAt);
-    this.#works.set(held.token, work);
-    const holders = [...this.#works.values()].filter((each) => each.lock === lock && this.#relies(each));
+    this.#workByToken.set(held.token, work);
+    const holders = [...this.#workByToken.values()].filter(
+      (each) => each.lock === lock && this.#stillActsOnLock(each),
+    );
     if (holders.length > lock.permits)
       world.fail(
         'one-lock-holder',
@@ -222,7 +225,7 @@ class Locks implements RunningWorkload {
     held.lostSignal.addEventListener('abort', () => {
       const heldMs = Math.round(world.sim.now - askedAt);
       world.count('lost lock');
-      if (this.#mustKeep(app, lock, beganAt))
+      if (this.#mustKeepLease(app, lock, beganAt))
         world.fail('leases-are-kept', `${app.id} lost ${lock.name} without a fault`);
       // A holder gives its lock up a little before the TTL, to allow for clocks that run at different rates.
       if (heldMs < 0.8 * lock.ttlMs && app.isOpen && calm.jumpedAt < askedAt)
@@ -231,7 +234,7 @@ class Locks implements RunningWorkload {
   }
 
   /** Returns true if the holder would still act on its lock. Under state machine version 3, a jump of group time ends leases early. */
-  #relies({ app, lock, held }: Work): boolean {
+  #stillActsOnLock({ app, lock, held }: Work): boolean {
     const { world, calm } = this.#cluster;
     if (!app.isAlive || world.sim.now < calm.jumpedAt + lock.ttlMs) return false;
     try {
@@ -243,7 +246,7 @@ class Locks implements RunningWorkload {
   }
 
   /** Returns true if a lease must not end now, because neither a fault nor a timeout of `close()` would justify that. */
-  #mustKeep(app: App, { ttlMs }: LockState, since: number): boolean {
+  #mustKeepLease(app: App, { ttlMs }: LockState, since: number): boolean {
     const { world, calm, callMs } = this.#cluster;
     return (
       app.isAlive && !app.hasTimedOut && calm.isSince(Math.max(since - callMs, world.sim.now - 2 * ttlMs))
@@ -255,7 +258,7 @@ class Locks implements RunningWorkload {
     const result = await app.attempt(
       app.smalti.transaction((tx) => tx.on(app.smalti.cell('guarded')).set(held.token), { if: [held.held] }),
     );
-    if (result?.applied === false && this.#relies(work))
+    if (result?.applied === false && this.#stillActsOnLock(work))
       this.#cluster.world.fail(
         'one-lock-holder',
         `${app.id} relies on ${lock.name} with a token that is not valid`,
@@ -289,9 +292,9 @@ class Locks implements RunningWorkload {
     lock.changedAt = world.sim.now;
     if (how === 'released') {
       this.#released.add(token);
-      if (this.#works.has(token))
+      if (this.#workByToken.has(token))
         world.fail('close-drains', `${note} released ${name} while its work was running`);
-    } else if (this.#mustKeep(app, lock, this.#grantedAt.get(token) ?? 0)) {
+    } else if (this.#mustKeepLease(app, lock, this.#grantedAt.get(token) ?? 0)) {
       world.fail('leases-are-kept', `the lease of ${note} on ${name} expired without a fault`);
     }
   }

@@ -1,13 +1,13 @@
 import { formatJobId, type KvResult, type KvStep } from '@smalti/keyspace';
 import { type Job, type PutOptions, UnrecoverableError, type WorkQueue } from 'smalti';
-import { type App, allOf } from '../app.ts';
+import { type App, collect } from '../app.ts';
 import { statusOf } from '../cluster.ts';
 import type { Workload } from '../plan.ts';
 import type { PromiseName } from '../promises.ts';
 
 const KINDS = ['dated', 'postponed', 'failing', 'dying', 'cancelled'] as const;
 
-interface Order {
+interface Task {
   readonly kind: (typeof KINDS)[number];
   readonly number: number;
   readonly runAt: number;
@@ -16,14 +16,14 @@ interface Order {
 }
 
 /** No attempt, of one job or of any, may start between two group times. `after` is infinite until a later group time is known. */
-interface Ban {
+interface StartBan {
   readonly promise: PromiseName;
   readonly id?: string;
   after: number;
   readonly until: number;
 }
 
-const PERSISTENT = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
+const MANY_ATTEMPTS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
 const LIMITS = {
   queueConcurrency: 3,
   keyRateLimit: { limit: 2, windowMs: 2_000 },
@@ -31,11 +31,11 @@ const LIMITS = {
 };
 const DELAY_MS = 2_000;
 /** A node that was cut off may take this long to learn that memory is free again. */
-const MEMORY_NEWS_MS = 30_000;
+const MEMORY_REPORT_DELAY_MS = 30_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** A job's id and the token of a lease are made of the group time, so they order events whatever the wall clocks show. */
-const timeOf = (token: unknown): number => Math.floor(Number.parseInt(`${token}`, 10) / 1_000);
+const parseGroupTime = (token: unknown): number => Math.floor(Number.parseInt(`${token}`, 10) / 1_000);
 
 /** Postpones, dates, cancels, debounces and pauses jobs under limits, and empties a queue. The last checks need a group without faults. */
 export const workload: Workload = {
@@ -43,13 +43,13 @@ export const workload: Workload = {
   isDemandedBy: ({ hasQueueControls }) => hasQueueControls === true,
   create(cluster) {
     const { world, prefix, shape } = cluster;
-    const queueOf = <V>({ smalti }: App, name: string) => smalti.queue<V>(prefix + name, PERSISTENT);
+    const queueOf = <V>({ smalti }: App, name: string) => smalti.queue<V>(prefix + name, MANY_ATTEMPTS);
     const hasVersion5 = () =>
       cluster.nodes.some((node) => (statusOf(node)?.machineVersion.inForce ?? 0) >= 5);
     const verify = (promise: PromiseName, holds: boolean, text: string) => holds || world.fail(promise, text);
     const starts: { id: string; key: string | undefined; time: number; number: number }[] = [];
-    const bans: Ban[] = [];
-    const orders = new Map<string, Order>();
+    const bans: StartBan[] = [];
+    const orders = new Map<string, Task>();
     /** The value of each debounced job's last put in the log, whether or not its caller has learned the outcome. */
     const lastValues = new Map<string, number>();
     /** The ids that the acknowledged debounced puts have returned. */
@@ -63,12 +63,12 @@ export const workload: Workload = {
     let [orderCount, debouncedCount] = [0, 0];
 
     /** Returns a group time after the call, which is also the start of the bans that were acknowledged before. */
-    const mark = async (app: App): Promise<number> => {
+    const putMarker = async (app: App): Promise<number> => {
       const acknowledged = [...bans];
       const { id } = await queueOf(app, 'markers').put(0, { delayMs: app.random.pick([0, 60_000]) });
-      for (const ban of acknowledged) ban.after = Math.min(ban.after, timeOf(id));
+      for (const ban of acknowledged) ban.after = Math.min(ban.after, parseGroupTime(id));
       markers.push(`${id}`);
-      return timeOf(id);
+      return parseGroupTime(id);
     };
     const checkBans = (id: string, time: number): void => {
       for (const ban of bans)
@@ -88,9 +88,12 @@ export const workload: Workload = {
       await work().finally(() => handlers.delete(handler));
     };
 
-    const handle = async (app: App, job: Job<Order>): Promise<void> => {
+    const handle = async (app: App, job: Job<Task>): Promise<void> => {
       const { id, key, value, attempt, failures, errors } = job;
-      const [{ kind, number, runAt, putAt }, time] = [value, timeOf('token' in job.held && job.held.token)];
+      const [{ kind, number, runAt, putAt }, time] = [
+        value,
+        parseGroupTime('token' in job.held && job.held.token),
+      ];
       const isFirst = !starts.some((each) => each.id === id);
       starts.push({ id, key, time, number });
       checkBans(id, time);
@@ -98,7 +101,7 @@ export const workload: Workload = {
       // Group time is never behind the calendar, whatever the clocks show.
       const isEarly = time < runAt || runAt - world.wallNow > world.clocks.maxAheadMs(putAt);
       verify('jobs-run-at-their-date', kind !== 'dated' || !isEarly, `${id} runs before its date`);
-      const mayLackErrors = cluster.memoryFullUntil + MEMORY_NEWS_MS >= putAt;
+      const mayLackErrors = cluster.memoryFullUntil + MEMORY_REPORT_DELAY_MS >= putAt;
       verify(
         'jobs-keep-errors',
         (errors.length === failures || (mayLackErrors && errors.length < failures)) &&
@@ -114,7 +117,7 @@ export const workload: Workload = {
       } else if (kind !== 'dated' && failures < 2) throw new Error(`${id} fails in attempt ${attempt}`);
     };
     const order = async (app: App): Promise<void> => {
-      const queue = queueOf<Order>(app, 'limited');
+      const queue = queueOf<Task>(app, 'limited');
       const [runAt, putAt] = [Math.ceil(world.wallNow) + DELAY_MS, world.sim.now];
       const values = [0, 1].map(() => ({ kind: app.random.pick(KINDS), number: orderCount++, runAt, putAt }));
       const { jobIds = [] } = await app.smalti.transaction((tx) => {
@@ -129,13 +132,13 @@ export const workload: Workload = {
       await app.sleep(app.random.between(0, DELAY_MS));
       if (!(await queue.cancel(id, { running: true })).changed) return;
       bans.push({ promise: 'cancelled-jobs-stop', id, after: NEVER, until: NEVER });
-      await mark(app);
+      await putMarker(app);
     };
     const pause = async (app: App): Promise<void> => {
-      const before = await mark(app);
+      const before = await putMarker(app);
       for (const forMs of [DELAY_MS, 100]) await queueOf(app, 'limited').pause({ forMs });
       bans.push({ promise: 'timed-pauses-hold', after: NEVER, until: before + DELAY_MS });
-      await mark(app);
+      await putMarker(app);
       await checkDead(app);
     };
     const checkDead = async (app: App): Promise<void> => {
@@ -201,7 +204,7 @@ export const workload: Workload = {
     };
     const checkNewestDead = async (app: App): Promise<void> => {
       const newest = [...deaths.values()].slice(-LIMITS.keepDead.maxJobs);
-      const found = (await allOf(queueOf(app, 'limited').list('dead'))).map(({ id }) => deaths.get(id));
+      const found = (await collect(queueOf(app, 'limited').list('dead'))).map(({ id }) => deaths.get(id));
       const text = `the retained jobs have died at ${found}, and the last ones at ${newest}`;
       verify('dead-jobs-are-trimmed', `${found.sort()}` === `${newest}`, text);
     };
@@ -236,7 +239,7 @@ export const workload: Workload = {
       await queue.drain();
       await expect('drains-empty-queues', '0 waiting, 0 delayed, 1 running, 0 dead');
       await queue.cancel(job.id, { running: true });
-      await world.demand('cancelled-jobs-stop', 1_000, () =>
+      await world.eventually('cancelled-jobs-stop', 1_000, () =>
         signal.aborted ? null : `the signal of ${job.id} has not aborted`,
       );
       await queue.destroy();
@@ -255,7 +258,7 @@ export const workload: Workload = {
         if (shape.machineVersion !== null) while (!hasVersion5()) await app.sleep(500);
         if (!app.isOpen) return;
         await Promise.all([
-          queueOf<Order>(app, 'limited').work(
+          queueOf<Task>(app, 'limited').work(
             (job) =>
               limited({ app, job, group: '' }, ['queue-concurrency-holds', LIMITS.queueConcurrency], () =>
                 handle(app, job),
@@ -271,7 +274,7 @@ export const workload: Workload = {
       },
       async check(app) {
         if (!hasVersion5()) return;
-        await world.demand('jobs-run', 300_000, async () => {
+        await world.eventually('jobs-run', 300_000, async () => {
           await world.sleep(1_000);
           const left = (await queueOf(app, 'limited').size()) + (await queueOf(app, 'debounced').size());
           return left === 0 ? null : `${left} limited or debounced jobs are left`;
@@ -281,7 +284,7 @@ export const workload: Workload = {
         await checkIdle(queueOf(app, 'idle'));
         // The calendar follows clocks that were corrected within a minute.
         const settleMs = cluster.maxClockErrorMs > 0 ? 60_000 : 0;
-        await world.demand('jobs-run-at-their-date', settleMs, async () => {
+        await world.eventually('jobs-run-at-their-date', settleMs, async () => {
           const [queue, runAt] = [queueOf(app, 'dated'), Math.ceil(world.wallNow) + DELAY_MS];
           await queue.drain();
           await queue.put(0, { runAt });

@@ -10,7 +10,7 @@ const INCREMENT =
 
 /** Reads and writes strings through the Redis server: plain commands, scripts, and transactions with `WATCH`. */
 export const workload: Workload = {
-  since: 4,
+  minVersion: 4,
   situations: ['call string incr', 'call string cas'],
   create(cluster) {
     const history = new History(cluster, 'string');

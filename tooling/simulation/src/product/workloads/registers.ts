@@ -68,14 +68,14 @@ class Registers implements RunningWorkload {
 
   run(app: App): Promise<unknown> {
     const cluster = this.#cluster;
-    const caller = this.#callerOf(app);
+    const caller = this.#createCaller(app);
     this.#callers.set(app, caller);
     const mirror = async (): Promise<void> => {
       app.signal.addEventListener('abort', (await caller.map.mirror({ timeoutMs: 60_000 })).close);
       caller.isMirrored = true;
     };
     // A solo fault is short, and must meet calls in flight.
-    const pauseMs = () => cluster.paced(cluster.hasSoloFault ? 150 : 800);
+    const pauseMs = () => cluster.scalePause(cluster.hasSoloFault ? 150 : 800);
     const pipeline = () =>
       Promise.all(Array.from({ length: 1 + app.random.below(6) }, () => this.#call(caller)));
     // Weak reads continue while the other calls wait for a leader.
@@ -101,7 +101,7 @@ class Registers implements RunningWorkload {
   }
 
   async check(app: App): Promise<void> {
-    const caller = this.#callerOf(app);
+    const caller = this.#createCaller(app);
     await Promise.all([...this.#fields.keys].map((field) => this.#get(caller, field, {})));
     await Promise.all([...this.#cells.keys].map((key) => this.#getCell(app, key)));
     // The search is much faster without the writes that the log shows to be lost.
@@ -111,7 +111,7 @@ class Registers implements RunningWorkload {
     this.#cells.check();
   }
 
-  #callerOf(app: App): Caller {
+  #createCaller(app: App): Caller {
     return { app, map: app.smalti.map(this.#name), written: new Map(), seen: new Map(), isMirrored: false };
   }
 
@@ -130,7 +130,7 @@ class Registers implements RunningWorkload {
     ]);
     // A node that stops gracefully can make a read fail with `OVERTAKEN`.
     if (app.random.chance(0.9))
-      return await app.succeed(call({}), ({ code }, isLate) => isLate || code === 'OVERTAKEN');
+      return await app.attemptStrictly(call({}), ({ code }, isLate) => isLate || code === 'OVERTAKEN');
     const [timeoutMs, abort] = [
       Math.ceil(app.random.between(0, this.#cluster.callMs)),
       new AbortController(),
@@ -162,7 +162,7 @@ class Registers implements RunningWorkload {
     }
     recorded.ok(undefined);
     world.count('call field set');
-    this.#see(caller, field, value);
+    this.#recordSeen(caller, field, value);
     if (caller.isMirrored && app.isOpen && this.#rankOf(map.peek(field)) < write.rank)
       world.fail('calls-keep-order', `the mirror of ${app.id} is behind its own write`);
   }
@@ -178,7 +178,7 @@ class Registers implements RunningWorkload {
     const [earlier, firstLater] = [caller.written.get(field), this.#writes.length];
     const read = async () => (await map.get(field, options))?.toString() ?? null;
     const value = Number((await this.#fields.record(app, { op: 'get', key: field }, read)) ?? -1);
-    this.#see(caller, field, value);
+    this.#recordSeen(caller, field, value);
     if (value >= firstLater && this.#writes[value]?.app === app)
       world.fail('calls-keep-order', `a read of ${app.id} saw write ${value}, which was called after it`);
     if (earlier?.outcome === 'acknowledged' && this.#rankOf(value) < earlier.rank)
@@ -192,7 +192,7 @@ class Registers implements RunningWorkload {
     const value = await map.get(field, { consistency: 'weak' });
     if (this.#rankOf(value) < rank)
       this.#cluster.world.fail('calls-keep-order', `a weak read of ${app.id} went back in time`);
-    this.#see(caller, field, value);
+    this.#recordSeen(caller, field, value);
   }
 
   #getCell(app: App, key: string, options: CallOptions = {}): Promise<string | null> {
@@ -245,7 +245,7 @@ class Registers implements RunningWorkload {
     return this.#writes[value ?? -1]?.rank ?? 0;
   }
 
-  #see({ seen }: Caller, field: string, value: number | undefined): void {
+  #recordSeen({ seen }: Caller, field: string, value: number | undefined): void {
     seen.set(field, Math.max(seen.get(field) ?? 0, this.#rankOf(value)));
   }
 

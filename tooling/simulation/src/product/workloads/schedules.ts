@@ -6,13 +6,13 @@ import type { Workload } from '../plan.ts';
 const PERIOD_MS = 5_000;
 const EXPRESSION = '*/5 * * * * *';
 /** The expressions between which a schedule changes. They share some occurrences. */
-const CHANGING = ['*/4 * * * * *', '*/6 * * * * *', '10 * * * * *'];
+const ALTERNATING_CRONS = ['*/4 * * * * *', '*/6 * * * * *', '10 * * * * *'];
 const INTERVAL = { everyMs: 7_001 };
 /** Calendar time may differ from the true time by this much while all clocks are right. */
 const MAX_CALENDAR_ERROR_MS = 2_000;
 const OVERLAPS = ['queue', 'skip', 'latest'] as const;
 const GRACE_MS = 600_000;
-const PATIENT = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
+const MANY_ATTEMPTS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
 /** After the clocks were set back by more than this, the manual allows occurrences to repeat. */
 const MAX_CORRECTION_MS = 3 * 3_600_000;
 
@@ -22,7 +22,7 @@ const MAX_CORRECTION_MS = 3 * 3_600_000;
  * without a start keep changing their options, and short-lived schedules are paused and resumed.
  */
 export const workload: Workload = {
-  uses: 5,
+  usesVersion: 5,
   situations: ['call occurrence', 'call resume schedule'],
   // An hour of occurrences would only lengthen the run.
   excludes: ['session-expiry'],
@@ -35,7 +35,7 @@ export const workload: Workload = {
     const pauses = new Map<string, readonly [from: number, until: number]>();
     let pausedCount = 0;
     let isStored = false;
-    const digestsOf = ({ smalti }: App) => smalti.queue<string>(`${prefix}digests`, PATIENT);
+    const digestsOf = ({ smalti }: App) => smalti.queue<string>(`${prefix}digests`, MANY_ATTEMPTS);
 
     const checkTime = (schedule: string, at: number): void => {
       const [first = at] = jobs.get(schedule)?.keys() ?? [];
@@ -72,7 +72,7 @@ export const workload: Workload = {
       await app.sleep(app.random.between(0, 300));
     };
     const declare = (app: App, name: string, expression: string | typeof INTERVAL, options: object) =>
-      app.smalti.schedule(prefix + name, expression, { ...PATIENT, ...options }, ({ id, value }) =>
+      app.smalti.schedule(prefix + name, expression, { ...MANY_ATTEMPTS, ...options }, ({ id, value }) =>
         run(app, name, id, value.scheduledAt),
       );
     const work = (app: App) =>
@@ -97,7 +97,9 @@ export const workload: Workload = {
       try {
         await schedules.setAll([
           entryOf('stored', EXPRESSION, { graceMs: GRACE_MS }),
-          entryOf('stored and changing', app.random.pick(CHANGING), { overlap: app.random.pick(OVERLAPS) }),
+          entryOf('stored and changing', app.random.pick(ALTERNATING_CRONS), {
+            overlap: app.random.pick(OVERLAPS),
+          }),
           entryOf('by hand', EXPRESSION, { overlap: 'latest' }),
         ]);
         isStored = true;
@@ -155,7 +157,7 @@ export const workload: Workload = {
       void app.attempt(
         cleanups.work(({ schedule }) => Number(schedule?.scheduledAt) > since && waiting.delete('stored')),
       );
-      await world.demand('full-memory-drains', 30_000, () =>
+      await world.eventually('full-memory-drains', 30_000, () =>
         waiting.size === 0 ? null : `the ${[...waiting].join(' and the ')} schedule has not run`,
       );
       free();
@@ -166,7 +168,9 @@ export const workload: Workload = {
       run: (app) =>
         Promise.all([
           declare(app, 'tick', EXPRESSION, { graceMs: GRACE_MS }),
-          declare(app, 'changing', app.random.pick(CHANGING), { overlap: app.random.pick(OVERLAPS) }),
+          declare(app, 'changing', app.random.pick(ALTERNATING_CRONS), {
+            overlap: app.random.pick(OVERLAPS),
+          }),
           declare(app, 'interval', INTERVAL, { overlap: app.random.pick(OVERLAPS) }),
           work(app),
           app.loop(30_000, () => storeAndPause(app)),
@@ -176,9 +180,9 @@ export const workload: Workload = {
         const end = world.wallNow;
         if (cluster.maxClockErrorMs < GRACE_MS / 2)
           for (const schedule of isStored ? ['tick', 'stored'] : ['tick'])
-            await world.demand('one-job-per-occurrence', 60_000, () => missingIn(schedule, end));
+            await world.eventually('one-job-per-occurrence', 60_000, () => missingIn(schedule, end));
         // The runs that were requested by hand take a period each, one after another.
-        await world.demand('one-job-per-occurrence', 60_000 + requested.size * PERIOD_MS, () => {
+        await world.eventually('one-job-per-occurrence', 60_000 + requested.size * PERIOD_MS, () => {
           const lost = [...requested].find((id) => !ran.has(id));
           return lost === undefined ? null : `the run ${lost} was requested by hand, but has not run`;
         });
@@ -191,14 +195,14 @@ export const workload: Workload = {
             errorMs = value.scheduledAt.getTime() - world.wallNow;
           }),
         );
-        await world.demand('schedules-follow-clocks', 60_000, () =>
+        await world.eventually('schedules-follow-clocks', 60_000, () =>
           errorMs !== null && Math.abs(errorMs) < MAX_CALENDAR_ERROR_MS
             ? null
             : `a new schedule runs ${errorMs} ms early`,
         );
         if (version >= 6 && cluster.shape.hasMemoryLimit) await runWhileFull(app);
         if (!isStored) return;
-        await world.demand('schedules-follow-clocks', 60_000, async () => {
+        await world.eventually('schedules-follow-clocks', 60_000, async () => {
           const nextAt = (await app.attempt(digestsOf(app).schedules.get('stored')))?.nextAt;
           // After a small correction, a schedule pauses until the clocks have passed its last run.
           const aheadMs = Number(nextAt) - world.wallNow;

@@ -9,21 +9,22 @@ const KINDS = ['slow script', 'large script', 'large transaction'] as const;
 type Kind = (typeof KINDS)[number];
 
 /** Each of these keys fits into a log entry, but a command that writes both does not. */
-const HALVES = ['left half', 'right half'] as const;
+const HALF_KEYS = ['left half', 'right half'] as const;
 const TAG_BYTES = 8;
 const TAGS_PER_HALF = Math.ceil((0.6 * SMALL_COMMAND_BYTES) / TAG_BYTES);
 
 /** A write between the read and the write of this script would be lost. */
-const INCREMENT =
+const INCREMENT_SCRIPT =
   "local n = (tonumber(redis.call('GET', KEYS[1])) or 0) + 1 redis.call('SET', KEYS[1], n) return n";
-const FILL = `for i = 2, 3 do redis.call('SET', KEYS[i], ARGV[1]:rep(${TAGS_PER_HALF})) end`;
+const FILL_SCRIPT = `for i = 2, 3 do redis.call('SET', KEYS[i], ARGV[1]:rep(${TAGS_PER_HALF})) end`;
 
 /** Returns commands that increment `key`. The large ones also fill both halves with the tag. */
-function commandsOf({ random }: App, kind: Kind, key: string, tag: string): (string | number)[][] {
+function buildCommands({ random }: App, kind: Kind, key: string, tag: string): (string | number)[][] {
   if (kind === 'slow script')
-    return [['EVAL', `-- takes ${random.pick([100, 400])} ms\n${INCREMENT}`, 1, key]];
-  if (kind === 'large script') return [['EVAL', `${FILL} ${INCREMENT}`, 3, key, ...HALVES, tag]];
-  const sets = HALVES.map((half) => ['SET', half, tag.repeat(TAGS_PER_HALF)]);
+    return [['EVAL', `-- takes ${random.pick([100, 400])} ms\n${INCREMENT_SCRIPT}`, 1, key]];
+  if (kind === 'large script')
+    return [['EVAL', `${FILL_SCRIPT} ${INCREMENT_SCRIPT}`, 3, key, ...HALF_KEYS, tag]];
+  const sets = HALF_KEYS.map((half) => ['SET', half, tag.repeat(TAGS_PER_HALF)]);
   return [['MULTI'], ...sets, ['INCR', key], ['EXEC']];
 }
 
@@ -59,7 +60,7 @@ export const workload: Workload = {
     const increment = (app: App, redis: RedisClient, kind: Kind | 'plain') => {
       const [key, tag] = [history.key(app), `${++tagCount}`.padStart(TAG_BYTES)];
       return history.record(app, { op: 'incr', key, by: 1 }, async () => {
-        const commands = kind === 'plain' ? [['INCR', key]] : commandsOf(app, kind, key, tag);
+        const commands = kind === 'plain' ? [['INCR', key]] : buildCommands(app, kind, key, tag);
         const reply = unwrap<Reply>((await redis.send(...commands)).at(-1));
         if (kind !== 'plain') world.count(`call ${kind}`);
         return unwrap<number>(Array.isArray(reply) ? reply.at(-1) : reply);
@@ -70,7 +71,7 @@ export const workload: Workload = {
         unwrap<string | null>((await redis.send(['GET', key]))[0]),
       );
     const checkHalves = async (redis: RedisClient): Promise<void> => {
-      const [left, right] = unwrap<(string | null)[]>((await redis.send(['MGET', ...HALVES]))[0]);
+      const [left, right] = unwrap<(string | null)[]>((await redis.send(['MGET', ...HALF_KEYS]))[0]);
       const whole = left?.slice(0, TAG_BYTES).repeat(TAGS_PER_HALF) ?? null;
       if (left === whole && right === whole) return;
       const tags = new Set(`${left}${right}`.trim().split(/ +/));
@@ -86,7 +87,7 @@ export const workload: Workload = {
         while (cluster.version < 5) await app.sleep(100);
         const redis = new RedisClient(cluster, app);
         return app.loop(
-          () => cluster.paced(2_000),
+          () => cluster.scalePause(2_000),
           () => {
             const kind = app.random.pick([...KINDS, 'plain', 'plain', 'plain', 'get', 'halves'] as const);
             if (kind === 'halves') return checkHalves(redis);

@@ -7,7 +7,7 @@ import { MAX_RECOVERY_MS } from '../world.ts';
 
 const OPTIONS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000, backoff: 100 };
 /** Every node learns within this time that memory is full, or free again. */
-const MEMORY_NEWS_MS = 2_000;
+const MEMORY_REPORT_DELAY_MS = 2_000;
 /** Together, the results of these jobs exceed the share of the memory reserve that steps have. */
 const LARGE_JOBS = 22;
 const LARGE_RESULT = 'x'.repeat(100_000);
@@ -32,10 +32,10 @@ class Steps implements RunningWorkload {
   readonly #cluster: Cluster;
   readonly #name: string;
   /** The fencing token of the first attempt in which each step has returned. */
-  readonly #returned = new Map<string, number>();
+  readonly #firstReturnTokens = new Map<string, number>();
   readonly #winners = new Map<string, string>();
-  readonly #put = new Set<string>();
-  readonly #worked = new Set<string>();
+  readonly #putJobs = new Set<string>();
+  readonly #finishedJobs = new Set<string>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -45,14 +45,14 @@ class Steps implements RunningWorkload {
   run(app: App): Promise<unknown> {
     const queue = app.smalti.queue<Kind>(this.#name, OPTIONS);
     return Promise.all([
-      app.persist(
+      app.runThroughOutages(
         'jobs-run',
         queue.work((job) => this.#handle({ app, job, hasFailed: false })),
       ),
       app.loop(
-        () => this.#cluster.paced(20_000),
+        () => this.#cluster.scalePause(20_000),
         async () =>
-          this.#put.add(String((await queue.put(app.random.pick(['branches', 'race'] as const))).id)),
+          this.#putJobs.add(String((await queue.put(app.random.pick(['branches', 'race'] as const))).id)),
       ),
     ]);
   }
@@ -65,22 +65,22 @@ class Steps implements RunningWorkload {
 
   async check(app: App): Promise<void> {
     const { world, shape, durable } = this.#cluster;
-    await this.#demandEnd();
+    await this.#expectJobsToEnd();
     if (!shape.hasMemoryLimit) return;
-    await world.sleep(MEMORY_NEWS_MS);
+    await world.sleep(MEMORY_REPORT_DELAY_MS);
     const { ids } = await app.smalti
       .queue<Kind>(this.#name, OPTIONS)
-      .putAll(Array(LARGE_JOBS).fill('large'), { delayMs: MEMORY_NEWS_MS });
-    for (const id of ids ?? []) this.#put.add(id);
+      .putAll(Array(LARGE_JOBS).fill('large'), { delayMs: MEMORY_REPORT_DELAY_MS });
+    for (const id of ids ?? []) this.#putJobs.add(id);
     const free = this.#cluster.fillMemory(durable);
-    await this.#demandEnd();
+    await this.#expectJobsToEnd();
     free();
-    await world.sleep(MEMORY_NEWS_MS);
+    await world.sleep(MEMORY_REPORT_DELAY_MS);
   }
 
-  #demandEnd(): Promise<void> {
-    return this.#cluster.world.demand('steps-move-on', MAX_RECOVERY_MS, () => {
-      const id = [...this.#put].find((each) => !this.#worked.has(each));
+  #expectJobsToEnd(): Promise<void> {
+    return this.#cluster.world.eventually('steps-move-on', MAX_RECOVERY_MS, () => {
+      const id = [...this.#putJobs].find((each) => !this.#finishedJobs.has(each));
       return id === undefined ? null : `job ${id} has not finished its steps`;
     });
   }
@@ -99,7 +99,7 @@ class Steps implements RunningWorkload {
         ]);
       else await (job.value === 'race' ? this.#race(attempt) : this.#step(attempt, 'large', LARGE_RESULT));
       failOnce();
-      this.#worked.add(job.id);
+      this.#finishedJobs.add(job.id);
     } catch (error) {
       attempt.hasFailed = true;
       if (app.random.chance(0.7)) throw error;
@@ -125,12 +125,13 @@ class Steps implements RunningWorkload {
       const returned = await job.step(name, async () => {
         if (attempt.hasFailed)
           world.fail('steps-are-ordered', `${label} starts after its attempt has failed`);
-        if ((this.#returned.get(label) ?? token) < token) world.fail('steps-are-kept', `${label} runs again`);
+        if ((this.#firstReturnTokens.get(label) ?? token) < token)
+          world.fail('steps-are-kept', `${label} runs again`);
         await app.sleep(app.random.between(0, 400));
         effectMs = world.sim.now - calledAt;
         return result;
       });
-      if (!this.#returned.has(label)) this.#returned.set(label, token);
+      if (!this.#firstReturnTokens.has(label)) this.#firstReturnTokens.set(label, token);
       return returned;
     } catch (error) {
       const isHeld = app.isOpen && !job.lost && !job.signal.aborted;

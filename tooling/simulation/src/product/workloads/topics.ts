@@ -9,7 +9,7 @@ interface Message {
 
 /** Publishes numbered messages, and subscribes to them in every process. */
 export const workload: Workload = {
-  since: 4,
+  minVersion: 4,
   situations: ['call receive'],
   create({ world }) {
     let lastNumber = 0;
@@ -41,7 +41,7 @@ export const workload: Workload = {
       run: (app) => Promise.all([receive(app), app.loop(500, () => publish(app))]),
       async check(app) {
         const first = lastNumber + 1;
-        await world.demand('members-recover', 30_000, async () => {
+        await world.eventually('members-recover', 30_000, async () => {
           await publish(app);
           const [deaf] = [...newest].find(([{ isAlive }, number]) => isAlive && number < first) ?? [];
           return deaf === undefined ? null : `the subscriber on ${deaf.id} receives no messages`;

@@ -72,7 +72,7 @@ export const workload: Workload = {
       };
       uncertain++;
       const call = app.random.chance(0.5) ? bankOf(app).update(counter, next) : transfer(app, next);
-      return app.succeed(call.then(committed, failed), (_, isLate) => isLate || !isFair);
+      return app.attemptStrictly(call.then(committed, failed), (_, isLate) => isLate || !isFair);
     };
     const wave = (app: App, calls: number) =>
       Promise.all(Array.from({ length: calls }, () => increment(app)));
@@ -98,7 +98,7 @@ export const workload: Workload = {
       },
       run: (app) =>
         app.loop(
-          () => cluster.paced(2_000),
+          () => cluster.scalePause(2_000),
           () =>
             contend(app, () => (app.random.chance(0.3) ? audit(app) : wave(app, 1 + app.random.below(6)))),
         ),

@@ -1,5 +1,5 @@
 import type { KvStep, MapChange } from '@smalti/collections';
-import { type App, allOf } from '../app.ts';
+import { type App, collect } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
@@ -13,7 +13,7 @@ const STAYS_MS = [1_000, 1_000, 10_000, 10_000, 10_000];
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** A change of the map, derived from a command in the log. */
-interface Logged {
+interface LoggedChange {
   readonly at: number;
   readonly type: 'set' | 'delete' | 'clear';
   readonly key?: string;
@@ -43,14 +43,14 @@ class Watches implements RunningWorkload {
   target: App | undefined;
   readonly #cluster: Cluster;
   readonly #readers: readonly Reader[];
-  #log: Logged[];
+  #log: LoggedChange[];
   /** The keys of the map, with the group time at which each expires; null before the first entry. */
   #deadlines: Map<string, number> | null = null;
   #lastValue = 0;
 
   constructor(cluster: Cluster) {
-    const earlier = cluster.world.saved.get('watches') as Watches | undefined;
-    cluster.world.saved.set('watches', this);
+    const earlier = cluster.world.externalData.get('watches') as Watches | undefined;
+    cluster.world.externalData.set('watches', this);
     this.#cluster = cluster;
     this.#log = earlier === undefined ? [] : earlier.#log;
     this.#readers = STAYS_MS.map((stayMs, i) => {
@@ -88,12 +88,12 @@ class Watches implements RunningWorkload {
     };
     return Promise.all([
       app.loop(
-        () => cluster.paced(cluster.hasSoloFault ? 400 : 800),
+        () => cluster.scalePause(cluster.hasSoloFault ? 400 : 800),
         () => this.#write(app),
       ),
       ...[...new Set(STAYS_MS)].map((stayMs) =>
         app.loop(
-          () => cluster.paced(600),
+          () => cluster.scalePause(600),
           () => adopt(stayMs),
         ),
       ),
@@ -118,16 +118,16 @@ class Watches implements RunningWorkload {
 
   async check(app: App): Promise<void> {
     const { world } = this.#cluster;
-    const caughtUp = world.demand('watches-miss-nothing', 10_000, () => {
+    const caughtUp = world.eventually('watches-miss-nothing', 10_000, () => {
       if ([...(this.#deadlines?.values() ?? [])].some(Number.isFinite)) return 'a key has not expired';
       const stale = this.#readers.find(({ received }) => received !== this.#log.length);
       return stale === undefined ? null : `a reader has ${stale.received} of ${this.#log.length} changes`;
     });
     await Promise.all(this.#readers.map((reader) => this.#follow(reader, app, caughtUp, 0)));
     const [stored, logged] = [
-      new Map(await allOf(app.smalti.map<number>(MAP))),
+      new Map(await collect(app.smalti.map<number>(MAP))),
       this.#stateAfter(this.#log.length),
-    ].map(textOf);
+    ].map(formatState);
     if (stored !== logged)
       world.fail('watches-miss-nothing', `the map holds ${stored}, but the log implies ${logged}`);
   }
@@ -144,7 +144,7 @@ class Watches implements RunningWorkload {
     }
   }
 
-  #add(change: Logged): void {
+  #add(change: LoggedChange): void {
     this.#log.push(change);
     applyTo(this.#deadlines as Map<string, number>, change, 'deadline');
   }
@@ -174,7 +174,7 @@ class Watches implements RunningWorkload {
       transact,
     ]);
     // A transaction's timeout also runs while it waits behind a burst of its own process.
-    return app.succeed(write(), (_, isLate) => isLate && write === transact);
+    return app.attemptStrictly(write(), (_, isLate) => isLate && write === transact);
   }
 
   /** Reads until `stay` resolves. With the probability `lapses` per event, it stops or pauses, even between two changes of one write. */
@@ -199,7 +199,7 @@ class Watches implements RunningWorkload {
       if (app.isOpen && !hasMoved) world.fail('watches-miss-nothing', `a watch on ${app.id} ended by itself`);
     };
     [reader.owner, this.target] = [app, app];
-    await Promise.race([app.persist('watches-miss-nothing', read()), stay]);
+    await Promise.race([app.runThroughOutages('watches-miss-nothing', read()), stay]);
     [reader.owner, hasMoved] = [null, true];
     // A long chain of promises continues after the next event, so one timer would not be enough.
     const hangs = app
@@ -241,7 +241,7 @@ class Watches implements RunningWorkload {
     // While the changes of a write are delivered again, the copy already has that write's later changes. Compare only between writes.
     const isWhole = this.#log[reader.received]?.at !== event.at;
     if (isWhole && (event.type !== 'set' || reader.received % 16 === 0)) {
-      const [copy, logged] = [reader.copy, this.#stateAfter(reader.received)].map(textOf);
+      const [copy, logged] = [reader.copy, this.#stateAfter(reader.received)].map(formatState);
       if (copy !== logged) fail(`has the copy ${copy} at ${event.at}, but the log implies ${logged}`);
     }
     reader.last = event;
@@ -252,17 +252,21 @@ class Watches implements RunningWorkload {
   }
 }
 
-function applyTo(state: Map<string, number>, change: Logged, field: 'value' | 'deadline' = 'value'): void {
+function applyTo(
+  state: Map<string, number>,
+  change: LoggedChange,
+  field: 'value' | 'deadline' = 'value',
+): void {
   const { type, key = '' } = change;
   if (type === 'set') state.set(key, change[field] ?? 0);
   else if (type === 'delete') state.delete(key);
   else state.clear();
 }
 
-function describe(change: Logged | undefined): string {
+function describe(change: LoggedChange | undefined): string {
   return change === undefined ? 'none' : `[${change.at} ${change.type} ${change.key} ${change.value}]`;
 }
 
-function textOf(state: ReadonlyMap<string, number>): string {
+function formatState(state: ReadonlyMap<string, number>): string {
   return JSON.stringify([...state].sort());
 }

@@ -1,9 +1,0 @@
-import type { Workload } from './workload.ts';
-
-/** Occasionally writes to the second group on the same nodes. */
-export const quiet: Workload = {
-  name: 'quiet group',
-  onlyIf: ({ quiet = false }) => quiet,
-  everyMs: [100, 2_000],
-  act: ({ world }) => world.quiet?.write(),
-};
