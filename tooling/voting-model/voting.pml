@@ -52,7 +52,7 @@ byte changes, damages;
 #define RECOVERED 3
 Disk copy, blank;
 byte phase, copied;
-byte knowers;               /* The peers that remember a mark which the copy lacks. */
+byte knowers;               /* The peers that remember a generation which the copy lacks. */
 byte connected;             /* The peers that have connected since the restored node started. */
 #define IS_RESTORED(n) (phase == RESTORED && copied == n)
 #define LINKED(n, p) (n != p && !HAS(absent, n) && !HAS(absent, p) \
@@ -115,12 +115,12 @@ inline restart(n) {
   connected = (IS_RESTORED(n) -> 0 : connected)
 }
 
-/* A node sends its newest mark before any vote or entry. */
-inline sendMarks(n, p) {
+/* A node sends its newest generation before any vote or entry. */
+inline sendGenerations(n, p) {
   knowers = knowers | (phase == COPIED && copied == n) << p | (phase == COPIED && copied == p) << n
 }
 
-/* endDoubt. The node then starts new marks, so the missing ones no longer prove a rollback. */
+/* endDoubt. The node then starts new generations, so the missing ones no longer prove a rollback. */
 inline endDoubt(n) {
   disk[n].doubt = false; mem[n].doubtEnds = 0;
   if
@@ -141,7 +141,7 @@ inline campaign(n) {
 #define MAY_VOTE(p, n) (mem[n].role == CANDIDATE && HAS(NEEDED(n) & ~mem[n].granted, p) && LINKED(n, p) && UP_TO_DATE(n, p) \
   && (disk[p].term < disk[n].term || disk[p].term == disk[n].term && (disk[p].vote == 0 || disk[p].vote == n + 1)))
 inline grantVote(p, n) {
-  sendMarks(n, p); adoptTerm(p, disk[n].term);
+  sendGenerations(n, p); adoptTerm(p, disk[n].term);
   disk[p].vote = n + 1;
   mem[n].granted = mem[n].granted | 1 << p; mem[n].sure = mem[n].sure | (NO_DOUBTFUL_VOTE || !DOUBTFUL(p)) << p;
   printf("%d votes for %d, doubtful: %d\n", p, n, DOUBTFUL(p))
@@ -168,7 +168,7 @@ inline lead(n) {
 /* A leader's empty entry counts even if the bound on entries leaves no space for it. */
 #define LOG_END(n) (disk[n].last + (TERM(LAST(n)) != disk[n].term))
 inline follow(p, n, count) {
-  sendMarks(n, p); adoptTerm(p, disk[n].term); stepDown(p);
+  sendGenerations(n, p); adoptTerm(p, disk[n].term); stepDown(p);
   do
   :: k < disk[n].last && TERM(disk[p].log[k + 1]) == TERM(disk[n].log[k + 1]) -> k++
   :: else -> break
@@ -221,7 +221,7 @@ inline advanceCommit(n) {
   fi
 }
 
-/* change with `force`, and settleConfiguration. Without NO_OWN_TERM_FIRST, only a commit in this term settles a configuration. */
+/* beginChange with `force`, and handleConfigurationCommit. Without NO_OWN_TERM_FIRST, only a commit in this term settles a configuration. */
 #define MAY_APPEND(n) (LEADS(n) && disk[n].last < ENTRIES && TERM(LAST(n)) == disk[n].term)
 #define SETTLED(n) (mem[n].ready && CONFIGURATION_OF(disk[n].log[mem[n].commit]) == CONFIGURATION_OF(LAST(n)) \
   || NO_OWN_TERM_FIRST && HOLDS_HISTORY(n) && CONFIGURATION_OF(history.log[committed]) == CONFIGURATION_OF(LAST(n)))
@@ -274,7 +274,7 @@ inline restore(n) {
   assumeKept(history, committed)
 }
 
-/* GroupMarks.greeted and distrust */
+/* GenerationExchange.checkHello and handleRollback */
 inline connect(n, p) {
   connected = connected | 1 << p;
   printf("%d connects to %d, reports a rollback: %d\n", p, n, HAS(knowers, p));
@@ -301,7 +301,7 @@ inline wipe(n) {
   :: STEP(MAY_FOLLOW(p, self) && disk[p].log[disk[self].last] != LAST(self), follow(p, self, 1)) \
   :: STEP(MAY_FOLLOW(p, self) && disk[p].doubt, follow(p, self, 0)) \
   :: STEP(phase == COPIED && copied == self && self != p && !HAS(knowers, p), \
-      sendMarks(self, p); printf("%d stores a mark of %d\n", p, self)) \
+      sendGenerations(self, p); printf("%d stores a generation of %d\n", p, self)) \
   :: STEP(IS_RESTORED(self) && self != p && !HAS(connected, p), connect(self, p))
 
 #define self (_pid - 1)

@@ -30,7 +30,7 @@ const MAX_LAG = 1_000;
 
 /**
  * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current configuration's index if
- * nothing changes. `asOf` is set if a node asks for its own addition; see `own-request.ts`.
+ * nothing changes. `asOf` is set if a node asks for its own addition; see `join-request.ts`.
  */
 export function beginChange(
   core: Core,
