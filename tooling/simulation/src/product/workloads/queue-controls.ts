@@ -44,8 +44,8 @@ export const workload: Workload = {
   create(cluster) {
     const { world, prefix, shape } = cluster;
     const queueOf = <V>({ smalti }: App, name: string) => smalti.queue<V>(prefix + name, MANY_ATTEMPTS);
-    const hasVersion5 = () =>
-      cluster.nodes.some((node) => (statusOf(node)?.machineVersion.inForce ?? 0) >= 5);
+    const hasVersion = (version: number) =>
+      cluster.nodes.some((node) => (statusOf(node)?.machineVersion.inForce ?? 0) >= version);
     const verify = (promise: PromiseName, holds: boolean, text: string) => holds || world.fail(promise, text);
     const starts: { id: string; key: string | undefined; time: number; number: number }[] = [];
     const bans: StartBan[] = [];
@@ -119,7 +119,10 @@ export const workload: Workload = {
     const order = async (app: App): Promise<void> => {
       const queue = queueOf<Task>(app, 'limited');
       const [runAt, putAt] = [Math.ceil(world.wallNow) + DELAY_MS, world.sim.now];
-      const values = [0, 1].map(() => ({ kind: app.random.pick(KINDS), number: orderCount++, runAt, putAt }));
+      // Machine version 5 turns a date into a delay at the put, so a clock that is a year behind delays the job by a year.
+      const keepsDates = hasVersion(6) || !world.clocks.mayBeBehind(putAt);
+      const kinds = KINDS.map((kind) => (kind === 'dated' && !keepsDates ? 'postponed' : kind));
+      const values = [0, 1].map(() => ({ kind: app.random.pick(kinds), number: orderCount++, runAt, putAt }));
       const { jobIds = [] } = await app.smalti.transaction((tx) => {
         for (const value of values) {
           const options: PutOptions = value.kind === 'dated' ? { runAt } : {};
@@ -255,7 +258,7 @@ export const workload: Workload = {
       },
       async run(app) {
         // A worker that cannot store its limits would hold up the calls of the other workloads for as long as the upgrade is missing.
-        if (shape.machineVersion !== null) while (!hasVersion5()) await app.sleep(500);
+        if (shape.machineVersion !== null) while (!hasVersion(5)) await app.sleep(500);
         if (!app.isOpen) return;
         await Promise.all([
           queueOf<Task>(app, 'limited').work(
@@ -268,12 +271,12 @@ export const workload: Workload = {
           queueOf<never>(app, 'debounced').work((job) => refresh(app, job), { concurrency: 2 }),
           app.loop(5_000, async () => {
             const step = app.random.pick([order, order, debounce, debounce, debounce, pause, empty]);
-            if (hasVersion5()) await step(app);
+            if (hasVersion(5)) await step(app);
           }),
         ]);
       },
       async check(app) {
-        if (!hasVersion5()) return;
+        if (!hasVersion(5)) return;
         await world.eventually('jobs-run', 300_000, async () => {
           await world.sleep(1_000);
           const left = (await queueOf(app, 'limited').size()) + (await queueOf(app, 'debounced').size());
