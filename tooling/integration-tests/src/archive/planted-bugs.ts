@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 const UPLOADER = 'packages/backup/src/upload/archive-uploader.ts';
 /** An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log confirms them adopts them. */
@@ -10,7 +10,7 @@ const restores = async (seed: number) =>
 
 /** Bugs in uploads, restores and retention that `runArchive` or `runRestores` must find. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(uploads, /a reported backup is lost/, {
+  ...bugsFor(uploads, /a reported backup is lost/, {
     'no-second-listing': {
       what: 'An upload succeeds although a higher generation was started meanwhile',
       seed: 60,
@@ -97,7 +97,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /did not return the data that was written/,
     },
   }),
-  ...foundBy(restores, /another history|a history mixes|restores to a state that no cluster had/, {
+  ...bugsFor(restores, /another history|a history mixes|restores to a state that no cluster had/, {
     'times-not-compared': {
       what: 'Two histories count as one although group time falls from one to the other',
       seed: 4,
@@ -135,7 +135,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /is lost/,
     },
   }),
-  ...foundBy('packages/backup/test/archived-log.test.ts', /leaves a path of the original alone/, {
+  ...bugsFor('packages/backup/test/archived-log.test.ts', /leaves a path of the original alone/, {
     'stray-path-joined': {
       what: 'A short path joins a history, although only another history has its checkpoint',
       marks: { 'other-owners': '[]' },
@@ -161,7 +161,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /whose manifest arrives after the next leader/,
     },
   }),
-  ...foundBy(restores, /cannot be restored|restores to a state that no cluster had/, {
+  ...bugsFor(restores, /cannot be restored|restores to a state that no cluster had/, {
     'gap-offered': {
       what: 'A range spans a gap in the archived log',
       seed: 10,
@@ -213,21 +213,21 @@ export const BUGS: readonly Bug[] = [
       symptom: /the last committed entry is not archived/,
     },
   }),
-  ...foundBy(restores, /a history mixes the states of two clusters/, {
+  ...bugsFor(restores, /a history mixes the states of two clusters/, {
     'common-past-proves-lineage': {
       what: 'A record that shares only the common past with two histories joins the wrong one',
       seed: 34245552,
       marks: { 'common-end': '0' },
     },
   }),
-  ...foundBy(restores, /the last checkpoint of a day is lost/, {
+  ...bugsFor(restores, /the last checkpoint of a day is lost/, {
     'late-manifest-kept': {
       what: 'A manifest without packs is kept as the last checkpoint of its day',
       seed: 34245592,
       marks: { 'has-packs': 'true' },
     },
   }),
-  ...foundBy(restores, /a point of the last day is lost/, {
+  ...bugsFor(restores, /a point of the last day is lost/, {
     'last-day-not-kept': {
       what: 'Retention deletes generations of the last 24 hours',
       seed: 5,

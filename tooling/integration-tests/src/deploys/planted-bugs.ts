@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const BOOTSTRAP = 'packages/raft/src/bootstrap/discovery-bootstrap.ts';
@@ -8,7 +8,7 @@ const scenario = (name: ScenarioName) => async (seed: number) =>
 
 /** Bugs in leaving a group, readiness and discovery, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(
+  ...bugsFor(
     scenario('voters is stored only when no member is older, and then keeps older nodes out'),
     /stored beside an older member/,
     {
@@ -37,7 +37,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario("a leader's own option does not override the stored target"), /the target was lost/, {
+  ...bugsFor(scenario("a leader's own option does not override the stored target"), /the target was lost/, {
     'change-drops-the-extension': {
       what: 'A membership change forgets the target',
       file: 'packages/raft/src/engine/membership/membership.ts',
@@ -45,7 +45,7 @@ export const BUGS: readonly Bug[] = [
       replace: '  let extension = changes.length === 0 ? from.extension : undefined;',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('of two voters that leave at once with one reserve, one stays and says why'),
     /has 2 voters|the calls ended with $/,
     {
@@ -57,7 +57,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('a reserve that is leaving gets no vote'), /a leaving node was promoted/, {
+  ...bugsFor(scenario('a reserve that is leaving gets no vote'), /a leaving node was promoted/, {
     'leaving-node-takes-a-vote': {
       what: 'A closing voter hands its vote to a learner that is leaving too',
       marks: { 'successor-is-staying': 'true' },
@@ -67,7 +67,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'learner-is-staying': 'true' },
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('a voter that leaves while another is down stays until the final configuration is committed'),
     /is blocked|is a member/,
     {
@@ -79,7 +79,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a replica that lost its disk is ready only when the next one can be stopped'),
     /ready before its vote was final|is blocked/,
     {
@@ -91,7 +91,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a reserve is not ready while a voter is unreachable, and stays ready once it has been'),
     /ready beside a dead voter/,
     {
@@ -101,7 +101,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('the autopilot swaps a silent voter before it grows'), /has 5 voters/, {
+  ...bugsFor(scenario('the autopilot swaps a silent voter before it grows'), /has 5 voters/, {
     'grows-beside-a-silent-voter': {
       what: 'The autopilot enlarges the voter set while a voter is unreachable',
       file: 'packages/raft/src/members/policy.ts',
@@ -116,7 +116,7 @@ export const BUGS: readonly Bug[] = [
       ],
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('a group of one moves to a new replica, and shrinks back to one from three'),
     /a running voter was demoted/,
     {
@@ -126,7 +126,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a full group evicts its longest-silent learner for a new member'),
     /a voter was evicted/,
     {
@@ -138,7 +138,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('init needs enough nodes, a working lookup, and an answer from every address'),
     /bootstrapped that must not be/,
     {
@@ -151,7 +151,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('init ends when the discovered nodes change'), /bootstrapped that must not be/, {
+  ...bugsFor(scenario('init ends when the discovered nodes change'), /bootstrapped that must not be/, {
     'init-survives-a-change': {
       what: 'A permission moves to other nodes',
       file: BOOTSTRAP,
@@ -159,7 +159,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'permission.nodes = agree ? nodes : null;',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('discovered nodes wait for init, and create one cluster if each of them receives it'),
     /second cluster|init timed out/,
     {
@@ -171,7 +171,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a node that discovers two clusters joins neither, unless one is pinned'),
     /chose one of two clusters/,
     {
@@ -181,7 +181,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario(
       'a sole voter is suspended while a configured peer is foreign, but not by a stranger that dials in',
     ),

@@ -1,11 +1,11 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 const refusedForwards = async (seed: number) =>
   void (await (await import('./refused-forwards.ts')).runRefusedForwards(seed));
 
 /** Bugs in the calls of a hand-written state machine. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(
+  ...bugsFor(
     'packages/smalti/test/machine-mistakes.test.ts',
     /never serves a state that lacks acknowledged writes/,
     {
@@ -21,20 +21,20 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/smalti/test/machine-life-cycle.test.ts', /hold the commands of many callers/, {
+  ...bugsFor('packages/smalti/test/machine-life-cycle.test.ts', /hold the commands of many callers/, {
     'batch-left-open': {
       what: 'A batch stays open while the node yields to the event loop',
       marks: { 'batch-ends-before-yield': 'undefined' },
     },
   }),
-  ...foundBy(refusedForwards, /was applied/, {
+  ...bugsFor(refusedForwards, /was applied/, {
     'refusal-overtaken': {
       what: 'A leader accepts a batch that was sent behind a refused one',
       marks: { 'follows-refusal': '0' },
       seed: 2,
     },
   }),
-  ...foundBy('packages/raft/test/calls/command-pipeline.test.ts', /is not overtaken|has an unknown outcome/, {
+  ...bugsFor('packages/raft/test/calls/command-pipeline.test.ts', /is not overtaken|has an unknown outcome/, {
     'refusal-ignores-copies': {
       what: 'A refused command counts as not applied, although an earlier leader may have logged it',
       marks: { 'refused-outcome': "'not-applied'" },

@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 const QUEUE = 'packages/keyspace/src/types/jobs/stored-queue.ts';
 
@@ -16,7 +16,7 @@ const batches = (seed: number) =>
 
 /** Bugs in the state machine of queues, which the model tests must find. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(queue, ASSERTION, {
+  ...bugsFor(queue, ASSERTION, {
     'index-at-version-3': { what: 'Every lease is indexed', marks: { 'indexes-lease': 'true' } },
     'counters-at-version-3': { what: 'Every job is counted', seed: 3, marks: { 'skips-counters': 'false' } },
     'dead-keeps-slot': {
@@ -140,7 +140,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'this.#time - (this.#time % this.#windowMs)',
     },
   }),
-  ...foundBy(batches, /held-jobs-wait:/, {
+  ...bugsFor(batches, /held-jobs-wait:/, {
     'release-before-last-member': {
       what: 'A job is released while one member is unfinished',
       marks: { 'awaited-members': '(unfinished <= 1 || isCancelling === 1)' },
@@ -162,7 +162,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'run-references': '0' },
     },
   }),
-  ...foundBy(batches, /jobs-are-released-once:/, {
+  ...bugsFor(batches, /jobs-are-released-once:/, {
     'release-for-each-attempt': {
       what: 'A failed attempt makes a released job wait again',
       seed: 4,
@@ -177,7 +177,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'debounce-keeps-hold': 'true' },
     },
   }),
-  ...foundBy(batches, /held-jobs-move-on:/, {
+  ...bugsFor(batches, /held-jobs-move-on:/, {
     'cancel-strands': {
       what: 'A cancelled member stays unfinished',
       marks: { 'removed-job-links': 'job.header.hasAfter && this.links.removed(job.id)' },
@@ -209,7 +209,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'hold-sets-alarm': 'undefined' },
     },
   }),
-  ...foundBy(batches, /nothing-is-left:/, {
+  ...bugsFor(batches, /nothing-is-left:/, {
     'deleted-job-keeps-run': {
       what: 'A dead job that is deleted keeps its run',
       marks: { 'deleted-job-links': 'undefined' },
@@ -219,7 +219,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'removes-members': 'undefined' },
     },
   }),
-  ...foundBy(batches, /batches-are-counted:/, {
+  ...bugsFor(batches, /batches-are-counted:/, {
     'cancelled-run-goes-on': {
       what: 'A cancelled run takes in the next members of its name',
       marks: { 'cancel-ends-run': '-1' },
@@ -253,7 +253,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'needed-results': '0' },
     },
   }),
-  ...foundBy(batches, /cancelled-runs-stop:/, {
+  ...bugsFor(batches, /cancelled-runs-stop:/, {
     'cancelled-run-grows': { what: 'A cancelled run accepts members', marks: { 'final-cancel-since': '8' } },
     'strict-put-is-silent': {
       what: "A cancelled run drops a producer's jobs without an error",
@@ -261,13 +261,13 @@ export const BUGS: readonly Bug[] = [
       marks: { 'strict-put': '() => NO' },
     },
   }),
-  ...foundBy('packages/node/test/runtime/result-trimmer.test.ts', /oldest results first/, {
+  ...bugsFor('packages/node/test/runtime/result-trimmer.test.ts', /oldest results first/, {
     'drops-newest-results': {
       what: 'The newest results are dropped first',
       marks: { 'drop-order': 'runs.toReversed()' },
     },
   }),
-  ...foundBy(batches, /deadlines-hold:/, {
+  ...bugsFor(batches, /deadlines-hold:/, {
     'late-job-starts': {
       what: 'A take ignores the deadline',
       seed: 2,
@@ -275,7 +275,7 @@ export const BUGS: readonly Bug[] = [
     },
     'late-job-stays': { what: 'A deadline gets no tick', marks: { 'deadline-alarm': 'undefined' } },
   }),
-  ...foundBy(batches, /steps-are-kept:/, {
+  ...bugsFor(batches, /steps-are-kept:/, {
     'requeue-drops-steps': {
       what: 'A requeued job loses its steps',
       seed: 3,

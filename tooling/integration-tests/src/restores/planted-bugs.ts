@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
@@ -6,7 +6,7 @@ const scenario = (name: ScenarioName) => async (seed: number) =>
 
 /** Bugs in forming a cluster after a restore, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(scenario('a peer is invited once, and no other node is invited'), /the inviting has not ended/, {
+  ...bugsFor(scenario('a peer is invited once, and no other node is invited'), /the inviting has not ended/, {
     'inviting-never-ends': {
       what: 'The restore record is kept after the cluster has formed',
       marks: { 'cluster-has-formed': 'false' },
@@ -22,7 +22,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /a stranger was let in/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('a peer with bootstrap waits for its invitation, even if another member reaches it first'),
     /has not formed/,
     {
@@ -32,7 +32,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a restored node with discovery does not lead beside the old cluster'),
     /two clusters lead at once/,
     {

@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 /** The models report a difference with a failed assertion. No other error counts. */
 const ASSERTION = /^AssertionError/;
@@ -14,7 +14,7 @@ const cron = (seed: number) =>
 
 /** Bugs in schedules, which their models must find. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(released, ASSERTION, {
+  ...bugsFor(released, ASSERTION, {
     'fire-without-revision': {
       what: "A late fire installs an old declaration's occurrence",
       marks: { 'fires-same-revision': 'revision' },
@@ -31,7 +31,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'starts-too-early': 'Infinity' },
     },
   }),
-  ...foundBy(cron, ASSERTION, {
+  ...bugsFor(cron, ASSERTION, {
     'change-drops-overdue': {
       what: 'A change forgets an overdue occurrence',
       seed: 4,
@@ -96,7 +96,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'sweeps-corrections': 'false' },
     },
   }),
-  ...foundBy('packages/collections/test/jobs/schedule/change-chains.test.ts', /a change causes only runs/, {
+  ...bugsFor('packages/collections/test/jobs/schedule/change-chains.test.ts', /a change causes only runs/, {
     'interval-runs-before-start': {
       what: 'An inherited start is no lower bound',
       marks: { 'inherited-start': '0' },

@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const RUN = 'packages/keyspace/src/machine/scripts/script-run.ts';
@@ -9,7 +9,7 @@ const scenario = (name: ScenarioName) => async (seed: number) =>
 
 /** Bugs in running and logging scripts, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(
+  ...bugsFor(
     scenario('scripts, transactions, plain writes and resent scripts form one history, and none starves'),
     /the fork differs|two commands counted/,
     {
@@ -94,7 +94,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a script runs behind a tick that is not applied yet'),
     /the fork differs|two commands counted/,
     {
@@ -104,7 +104,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('the script cache is bounded, and a loaded script outlives evictions and its leader'),
     /the cache holds/,
     {
@@ -121,13 +121,13 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('a burst of slow scripts is spread over several rounds'), /a round ran/, {
+  ...bugsFor(scenario('a burst of slow scripts is spread over several rounds'), /a round ran/, {
     'no-round-limit': {
       what: 'A round runs all waiting scripts, however long they take together',
       marks: { 'round-has-time': 'true' },
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('a script that two leaders were lost to is not sent to a third'),
     /brought down 3 leaders/,
     {
@@ -137,7 +137,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a script that was logged gets its reply, although two leaders were lost'),
     /the outcome is unknown/,
     {
@@ -149,7 +149,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('slow scripts, large transactions and plain writes form one history, and none starts over'),
     /the fork differs|another log entry/,
     {
@@ -174,7 +174,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('effects whose leader crashes after some of their entries are applied once, by the next leader'),
     /the outcome is|was applied|the fork differs|MACHINE_FAILED/,
     {
@@ -186,7 +186,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('a slow script starts over if the members change meanwhile'), /another log entry/, {
+  ...bugsFor(scenario('a slow script starts over if the members change meanwhile'), /another log entry/, {
     'effects-after-the-log-moved': {
       what: 'The effects of a slow script are appended although the log has grown meanwhile',
       marks: { 'fork-is-useless': 'false' },
@@ -195,7 +195,7 @@ export const BUGS: readonly Bug[] = [
       ],
     },
   }),
-  ...foundBy(scenario('a slow script runs behind a tick that is not applied yet'), /the fork differs/, {
+  ...bugsFor(scenario('a slow script runs behind a tick that is not applied yet'), /the fork differs/, {
     'slow-script-skips-ticks': {
       what: 'A slow script runs without the ticks that are in the log, but not applied',
       file: 'packages/raft/src/calls/slow-commands.ts',
@@ -203,7 +203,7 @@ export const BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('the commands of one handle keep their order behind a slow script, in any session'),
     /were reordered/,
     {
@@ -213,7 +213,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a lock with the default TTL outlasts a queue of endless scripts, and no election follows'),
     /the leader did not rest/,
     {
@@ -223,7 +223,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('a renewal overtakes scripts that have yet to be found slow'), /a renewal waited/, {
+  ...bugsFor(scenario('a renewal overtakes scripts that have yet to be found slow'), /a renewal waited/, {
     'renewal-behind-scripts': {
       what: 'A renewal waits until each script ahead of it has had a round',
       marks: { 'queue-waits-for-round': 'true' },

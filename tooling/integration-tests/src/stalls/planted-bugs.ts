@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { SCENARIOS } from './scenarios.ts';
 
 const scenario = (name: keyof typeof SCENARIOS) => async (seed: number) =>
@@ -6,13 +6,13 @@ const scenario = (name: keyof typeof SCENARIOS) => async (seed: number) =>
 
 /** Bugs by which a stalled node harms its group, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(scenario('a leader that cannot apply hands over'), /the stalled node still leads/, {
+  ...bugsFor(scenario('a leader that cannot apply hands over'), /the stalled node still leads/, {
     'stalled-leader-stays': {
       what: 'A leader that applies nothing keeps leading',
       marks: { 'stalled-leader-hands-over': 'null' },
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('a group that stalls as a whole keeps its leader, and takes no commands'),
     /is no better/,
     {
@@ -22,13 +22,13 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('a stalled voter counts as down in membership changes'), /depends on a stalled voter/, {
+  ...bugsFor(scenario('a stalled voter counts as down in membership changes'), /depends on a stalled voter/, {
     'stalled-voter-counts': {
       what: 'A membership change counts on a stalled voter for its quorum',
       marks: { 'stalled-voter-is-down': 'false' },
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('a paged follower with a full disk is stalled, not full'),
     /the majority refuses writes/,
     {

@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
@@ -6,7 +6,7 @@ const scenario = (name: ScenarioName) => async (seed: number) =>
 
 /** Bugs in publish and subscribe, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(
+  ...bugsFor(
     scenario('messages reach exactly the nodes with subscribers, in order and after the earlier writes'),
     /missed messages/,
     {
@@ -26,7 +26,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a new bond carries messages at once, and an old one carries none'),
     /a new bond lost/,
     {
@@ -44,7 +44,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('messages arrive at most once and in order while links and nodes fail'),
     /missed a message/,
     {
@@ -54,7 +54,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('a flood delays no write, and is dropped with a lagged event'),
     /delayed a write|caused an election/,
     {
@@ -93,7 +93,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('topics are refused during an upgrade, and an older protocol is sent nothing'),
     /protocol 2/,
     {
@@ -108,13 +108,13 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('a subscription that a member does not acknowledge fails'), /ended with success/, {
+  ...bugsFor(scenario('a subscription that a member does not acknowledge fails'), /ended with success/, {
     'success-at-the-timeout': {
       what: 'A subscription succeeds at its timeout',
       marks: { 'unacknowledged-peers': '0' },
     },
   }),
-  ...foundBy(scenario('keyspace notifications are delivered once, and never on replay'), /replayed entries/, {
+  ...bugsFor(scenario('keyspace notifications are delivered once, and never on replay'), /replayed entries/, {
     'notified-while-catching-up': {
       what: 'A restarted node accepts subscribers before it has caught up',
       marks: { 'broker-is-ready': 'true' },
@@ -140,7 +140,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /replayed entries|differ from the writes/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('under version 4, the caller of a script delivers its messages once'),
     /differ from the scripts/,
     {
@@ -170,7 +170,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     scenario('no message of a script is lost or repeated when version 5 becomes active'),
     /logged under version 4/,
     {
@@ -180,13 +180,13 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(scenario('the messages of scripts reach every subscriber in log order'), /differ from the log/, {
+  ...bugsFor(scenario('the messages of scripts reach every subscriber in log order'), /differ from the log/, {
     'logged-message-forwarded': {
       what: 'Every node sends the logged messages to the others',
       marks: { 'delivers-logged-message': 'this.publish(kind, channel, payload)' },
     },
   }),
-  ...foundBy(scenario('direct and logged messages of one sender stay in order'), /overtook the other/, {
+  ...bugsFor(scenario('direct and logged messages of one sender stay in order'), /overtook the other/, {
     'no-fence': {
       what: 'A direct message overtakes the script before it',
       marks: { 'fence-sent': 'Infinity' },
@@ -201,7 +201,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /waited for the log/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     scenario('a subscription gets no earlier message of a script, and learns of a skipped one'),
     /an earlier message/,
     {

@@ -1,7 +1,7 @@
-import { type Bug, foundBy } from '@smalti/simulation/bug';
+import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 /** Bugs in the handling of a log store that completes its writes out of order. */
-export const BUGS: readonly Bug[] = foundBy(
+export const BUGS: readonly Bug[] = bugsFor(
   async (seed) => (await import('./run.ts')).run(seed),
   /lacks \d+, acknowledged/,
   {

@@ -43,6 +43,6 @@ type BugRow<B = Bug> = B extends Bug
   : never;
 
 /** Returns the bugs that one finder must find, from a table by id. Bugs with the same `run` and seed share their control run. */
-export function foundBy(run: Bug['run'], symptom: RegExp, rows: Readonly<Record<string, BugRow>>): Bug[] {
+export function bugsFor(run: Bug['run'], symptom: RegExp, rows: Readonly<Record<string, BugRow>>): Bug[] {
   return Object.entries(rows).map(([id, row]) => ({ id, run, symptom, ...row }));
 }

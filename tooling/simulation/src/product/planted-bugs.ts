@@ -1,4 +1,4 @@
-import { type Bug, foundBy } from '../bugs/bug.ts';
+import { type Bug, bugsFor } from '../bugs/bug.ts';
 import type { Plan, Shape } from './plan.ts';
 
 const CLAIM = 'packages/collections/src/locks/claim.ts';
@@ -58,7 +58,7 @@ const batches = forced(['batches'], ['crash'], { clients: 2 });
 
 /** Bugs that the whole-product simulation must find. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(
+  ...bugsFor(
     forced(['locks'], ['close', 'hasty-close', 'close', 'hasty-close']),
     /while its work was running/,
     {
@@ -122,7 +122,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['locks'], ['burst', 'clock-jump', 'dead-waiter', 'burst', 'dead-waiter']),
     /at once|without a fault/,
     {
@@ -145,7 +145,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['locks'], ['pause'], { maxDelayMs: 40 }, { lanes: 3 }),
     /at once|token that is not valid/,
     {
@@ -162,7 +162,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(forced(['locks'], ['pause', 'burst', 'burst'], CLIENTS), /at once|token that is not valid/, {
+  ...bugsFor(forced(['locks'], ['pause', 'burst', 'burst'], CLIENTS), /at once|token that is not valid/, {
     'clock-stops-in-sleep': {
       what: 'The time for which a client has slept does not count against its leases',
       marks: { 'slept-time': '0' },
@@ -173,7 +173,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /(lost|expired).* without a fault/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     forced(['locks'], ['wrong-clock'], { ...CLIENTS, durable: 1 }),
     /^(one-lock-holder|leases-last):/,
     {
@@ -183,7 +183,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['jobs'], ['close', 'hasty-close', 'hasty-close', 'hasty-close', 'hasty-close']),
     /was charged/,
     {
@@ -208,7 +208,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['jobs'], ['poison-job', 'clock-jump', 'burst', 'burst'], { maxDelayMs: 40 }),
     /was charged/,
     {
@@ -238,7 +238,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(forced(['jobs'], ['partition']), /^one-job-holder:/, {
+  ...bugsFor(forced(['jobs'], ['partition']), /^one-job-holder:/, {
     'job-lease-is-short': {
       what: 'The group grants a shorter job lease than the worker assumes',
       seed: 6,
@@ -247,7 +247,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'Math.ceil(rules.leaseMs(job) / 10))',
     },
   }),
-  ...foundBy(forced(['transactions'], ['stampede']), /attempts|without a fault/, {
+  ...bugsFor(forced(['transactions'], ['stampede']), /attempts|without a fault/, {
     'conflicts-take-no-lock': {
       what: 'A process that keeps losing a conflict never takes the fair lock',
       marks: { 'conflict-count': '0' },
@@ -259,7 +259,7 @@ export const BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(forced(['watches'], ['compaction', 'compaction', 'partition']), /the next change in the log/, {
+  ...bugsFor(forced(['watches'], ['compaction', 'compaction', 'partition']), /the next change in the log/, {
     'at-skips-the-rest': {
       what: 'Resuming from at skips the rest of a write with several changes',
       marks: { 'resumed-write': 'changes.placeAfter(index)' },
@@ -287,7 +287,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /return\(\) of a watch/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     forced(['watches'], ['lost-replies'], CLIENTS),
     /the next change in the log is|the log implies/,
     {
@@ -307,7 +307,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['watches'], ['pause'], { hasArchive: true }, { restores: true }),
     /^watches-miss-nothing:/,
     {
@@ -318,7 +318,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['registers'], ['wrong-clock'], { hasArchive: true, durable: 1 }),
     /^backups-restore: the time of entry \d+ selects/,
     {
@@ -329,7 +329,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['registers'], [], { hasArchive: true }, { copies: true }),
     /the archive shows one history/,
     {
@@ -339,13 +339,13 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
+  ...bugsFor(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
     'watch-resumes-in-dropped-entry': {
       what: 'A watch resumes in the middle of an entry whose first changes the node has dropped',
       marks: { 'lost-moves-forward': 'true' },
     },
   }),
-  ...foundBy(forced(['job-limits'], ['queue-pause', 'queue-pause']), /after the queue was resumed/, {
+  ...bugsFor(forced(['job-limits'], ['queue-pause', 'queue-pause']), /after the queue was resumed/, {
     'resume-wakes-nobody': {
       what: 'Workers do not observe the settings of their queue',
       marks: { 'wakes-workers': "'jobs'" },
@@ -374,7 +374,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /exceeded the rate/,
     },
   }),
-  ...foundBy(forced(['job-features'], ['crash']), /higher priority/, {
+  ...bugsFor(forced(['job-features'], ['crash']), /higher priority/, {
     'ignores-priority': {
       what: 'Jobs are taken in the order in which they were put',
       marks: { 'job-priority': '0' },
@@ -400,7 +400,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /the events/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     forced(
       ['registers'],
       ['lost-replies', 'session-eviction', 'session-eviction', 'full-node', 'lagging-nodes', 'bulk-write'],
@@ -471,7 +471,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     forced(['registers'], Array(8).fill('silent-node'), CLIENTS),
     /no write of \S+ succeeds|did not leave a node|without a fault/,
     {
@@ -484,7 +484,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(forced([], ['silent-node', 'leaderless-node', 'missed-wake'], CLIENTS), /^clients-move-on:/, {
+  ...bugsFor(forced([], ['silent-node', 'leaderless-node', 'missed-wake'], CLIENTS), /^clients-move-on:/, {
     'stays-with-a-silent-node': {
       what: 'A client waits for the operating system to report a dead connection',
       marks: { 'drops-silent-node': 'null' },
@@ -501,7 +501,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /a worker to wake/,
     },
   }),
-  ...foundBy(forced(['queue-controls'], ['pause']), /^jobs-run:/, {
+  ...bugsFor(forced(['queue-controls'], ['pause']), /^jobs-run:/, {
     'postponed-job-is-due': {
       what: 'A postponed job runs at once',
       marks: { postponement: '0' },
@@ -580,28 +580,28 @@ export const BUGS: readonly Bug[] = [
       symptom: /^counts-are-true:/,
     },
   }),
-  ...foundBy(forced(['queue-controls'], ['clock-jump']), /^jobs-run-at-their-date:/, {
+  ...bugsFor(forced(['queue-controls'], ['clock-jump']), /^jobs-run-at-their-date:/, {
     'date-ignores-calendar': { what: 'A date is taken for a group time', marks: { 'job-date': 'at' } },
   }),
-  ...foundBy(forced(['queue-controls'], ['clock-jump', 'pause']), /runs before its date/, {
+  ...bugsFor(forced(['queue-controls'], ['clock-jump', 'pause']), /runs before its date/, {
     'keyed-date-ignores-calendar': {
       what: 'The date of a job with a key is taken for a group time',
       marks: { 'job-date': '(keys.length > 0 ? at : groupTimeOf(system, at))' },
     },
   }),
-  ...foundBy(forced(['queue-controls'], ['pause'], { hasMemoryLimit: true }), /^jobs-keep-errors:/, {
+  ...bugsFor(forced(['queue-controls'], ['pause'], { hasMemoryLimit: true }), /^jobs-keep-errors:/, {
     'errors-are-dropped-with-free-memory': {
       what: 'A job loses earlier errors, although the memory of its group has never been full',
       marks: { 'earlier-errors': '{ ...queue.notesOf(job.id), errors: [] }' },
     },
   }),
-  ...foundBy(forced(['dated-jobs'], ['outage']), /^jobs-run-at-their-date:.*still delayed/, {
+  ...bugsFor(forced(['dated-jobs'], ['outage']), /^jobs-run-at-their-date:.*still delayed/, {
     'date-is-converted-once': {
       what: 'A job keeps the group time of its date when the lead shrinks',
       marks: { 'drops-date': 'true' },
     },
   }),
-  ...foundBy(forced(['slow-commands'], ['leader-change'], SLOW_COMMANDS), /^linearizable:/, {
+  ...bugsFor(forced(['slow-commands'], ['leader-change'], SLOW_COMMANDS), /^linearizable:/, {
     'slow-script-misses-writes': {
       what: 'Other writes commit while a slow script runs, and its effects overwrite them',
       marks: { 'holds-log': 'null', 'fork-is-useless': 'false' },
@@ -611,7 +611,7 @@ export const BUGS: readonly Bug[] = [
       ],
     },
   }),
-  ...foundBy(forced(['slow-commands'], ['interrupted-split'], SLOW_COMMANDS), /state machine failed/, {
+  ...bugsFor(forced(['slow-commands'], ['interrupted-split'], SLOW_COMMANDS), /state machine failed/, {
     'split-command-outlives-leader': {
       what: "The first entries of a deposed leader's split command are joined with those of the next leader",
       file: 'packages/raft/src/machine/run-assembly.ts',
@@ -619,7 +619,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'return null;',
     },
   }),
-  ...foundBy(forced(['schedules'], ['crash']), /^one-job-per-occurrence:/, {
+  ...bugsFor(forced(['schedules'], ['crash']), /^one-job-per-occurrence:/, {
     'fires-without-comparing': {
       what: 'Each process enqueues the occurrence',
       marks: { 'fires-pending-occurrence': 'at' },
@@ -636,13 +636,13 @@ export const BUGS: readonly Bug[] = [
       marks: { 'run-is-occurrence': 'OCCURRENCE' },
     },
   }),
-  ...foundBy(forced(['schedules'], ['crash']), /^intervals-do-not-drift:/, {
+  ...bugsFor(forced(['schedules'], ['crash']), /^intervals-do-not-drift:/, {
     'interval-drifts': {
       what: 'An interval counts from a late firing or a change',
       marks: { 'interval-rounds-down': 'after' },
     },
   }),
-  ...foundBy(forced(['schedules'], []), /^paused-schedules-put-no-jobs:/, {
+  ...bugsFor(forced(['schedules'], []), /^paused-schedules-put-no-jobs:/, {
     'fires-while-paused': {
       what: 'A paused schedule puts jobs',
       seed: 2,
@@ -656,7 +656,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /has made up for/,
     },
   }),
-  ...foundBy(forced(['schedules'], ['wrong-clock'], { durable: 1 }), /^schedules-follow-clocks:/, {
+  ...bugsFor(forced(['schedules'], ['wrong-clock'], { durable: 1 }), /^schedules-follow-clocks:/, {
     'calendar-stays-ahead': {
       what: 'Schedules stay ahead after wrong clocks were corrected',
       seed: 2,
@@ -668,13 +668,13 @@ export const BUGS: readonly Bug[] = [
       marks: { 'sweeps-corrections': 'false' },
     },
   }),
-  ...foundBy(forced(['schedules'], [], { hasMemoryLimit: true }), /^full-memory-drains:/, {
+  ...bugsFor(forced(['schedules'], [], { hasMemoryLimit: true }), /^full-memory-drains:/, {
     'stored-schedules-need-memory': {
       what: 'Stored schedules put no jobs while memory is full',
       marks: { 'bulk-share': '0' },
     },
   }),
-  ...foundBy(forced(['backlog'], [], { hasMemoryLimit: true }), /^full-memory-drains:/, {
+  ...bugsFor(forced(['backlog'], [], { hasMemoryLimit: true }), /^full-memory-drains:/, {
     'refusal-costs-attempt': {
       what: 'A job dies because its handler was refused',
       marks: { 'refusal-is-free': 'false' },
@@ -690,7 +690,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^reserve-is-bounded:/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     forced([], ['deploy'], { ephemeral: 2 }),
     /^(durable-members-vote|members-recover|majority-makes-progress):/,
     {
@@ -705,13 +705,13 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(forced([], ['scale'], { durable: 0, ephemeral: 3 }), /^members-recover:/, {
+  ...bugsFor(forced([], ['scale'], { durable: 0, ephemeral: 3 }), /^members-recover:/, {
     'voter-takes-its-vote-along': {
       what: 'An ephemeral voter without a replacement closes with its vote',
       marks: { 'shrinks-voters': 'false' },
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     forced([], ['cut-scale-down'], { durable: 0, ephemeral: 3, tuning: 'default' }),
     /^members-recover:/,
     {
@@ -726,14 +726,14 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(forced([], ['partition'], { ...CLIENTS, hasBalancer: true }), /^clients-move-on:/, {
+  ...bugsFor(forced([], ['partition'], { ...CLIENTS, hasBalancer: true }), /^clients-move-on:/, {
     'client-stays-without-leader': {
       what: 'A client behind a balancer stays on a node without a leader',
       seed: 2,
       marks: { 'drops-leaderless-node': 'null' },
     },
   }),
-  ...foundBy(forced([], ['bad-credentials'], { ...CLIENTS, credential: 'ticket' }), /^clients-keep-trying:/, {
+  ...bugsFor(forced([], ['bad-credentials'], { ...CLIENTS, credential: 'ticket' }), /^clients-keep-trying:/, {
     'one-refusal-is-final': {
       what: 'A running client gives up at the first refusal',
       marks: { 'refusal-is-final': "this.cluster !== ''" },
@@ -751,7 +751,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^nothing-is-left:.* a share of/,
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     forced([], [], { ...CLIENTS, tuning: 'default', credential: 'password', hasGreedyHolder: true }),
     /^shares-hold:/,
     {
@@ -761,7 +761,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(forced(['jobs'], []), /^nothing-is-left:.* the lease ".jobs/, {
+  ...bugsFor(forced(['jobs'], []), /^nothing-is-left:.* the lease ".jobs/, {
     'given-back-job-keeps-lease': {
       what: 'A job that is given back keeps its lease',
       file: 'packages/collections/src/jobs/worker/job-lease.ts',
@@ -770,7 +770,7 @@ export const BUGS: readonly Bug[] = [
         'giveBack(delayMs = 0, ready?: Promise<void>): Promise<void> { return this.#settle(async () => {});',
     },
   }),
-  ...foundBy(forced(['job-features'], [], CLIENTS), /^nothing-is-left:/, {
+  ...bugsFor(forced(['job-features'], [], CLIENTS), /^nothing-is-left:/, {
     'closed-events-observe': {
       what: 'A reader of job events that has ended still observes its queue',
       file: 'packages/collections/src/jobs/queue/events.ts',
@@ -779,7 +779,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^nothing-is-left:.* a subscription to ".features"/,
     },
   }),
-  ...foundBy(forced([], ['burst']), /^nothing-is-left:/, {
+  ...bugsFor(forced([], ['burst']), /^nothing-is-left:/, {
     'expired-call-keeps-memory': {
       what: 'A write that times out in the queue of waiting calls keeps its memory reserved',
       file: 'packages/node/src/gateway/call-queue.ts',
@@ -795,7 +795,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^nothing-is-left:.* released twice/,
     },
   }),
-  ...foundBy(forced(['topics', 'job-limits'], []), /^nothing-is-left:/, {
+  ...bugsFor(forced(['topics', 'job-limits'], []), /^nothing-is-left:/, {
     'release-keeps-bytes': {
       what: 'The gateway does not subtract the memory of a command that has settled',
       file: GATEWAY,
@@ -832,7 +832,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^nothing-is-left:.* a subscription to a topic/,
     },
   }),
-  ...foundBy(forced(['locks', 'watches'], []), /^nothing-is-left:/, {
+  ...bugsFor(forced(['locks', 'watches'], []), /^nothing-is-left:/, {
     'closing-holder-keeps-lock': {
       what: 'A lock that is released during close() stays in the state',
       file: HELD,
@@ -862,7 +862,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^nothing-is-left:.* a subscription to "items"/,
     },
   }),
-  ...foundBy(forced(['watches', 'topics'], ['lost-replies'], CLIENTS), /^nothing-is-left:/, {
+  ...bugsFor(forced(['watches', 'topics'], ['lost-replies'], CLIENTS), /^nothing-is-left:/, {
     'cancel-skips-views': {
       what: 'A node ignores that a client cancels a watch',
       file: CONNECTION,
@@ -885,7 +885,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^nothing-is-left:.* a subscription to "items"/,
     },
   }),
-  ...foundBy(batches, /^held-jobs-wait:/, {
+  ...bugsFor(batches, /^held-jobs-wait:/, {
     'release-before-last-member': {
       what: 'A job is released while one member is unfinished',
       marks: { 'awaited-members': '(unfinished <= 1 || isCancelling === 1)' },
@@ -896,7 +896,7 @@ export const BUGS: readonly Bug[] = [
     },
     'requeue-skips-hold': { what: 'A requeued job is not held again', marks: { 'requeue-holds': 'false' } },
   }),
-  ...foundBy(batches, /^jobs-are-released-once:/, {
+  ...bugsFor(batches, /^jobs-are-released-once:/, {
     'release-for-each-attempt': {
       what: 'A failed attempt makes a released job wait again',
       marks: {
@@ -905,7 +905,7 @@ export const BUGS: readonly Bug[] = [
       },
     },
   }),
-  ...foundBy(batches, /^held-jobs-move-on:/, {
+  ...bugsFor(batches, /^held-jobs-move-on:/, {
     'cancel-strands': {
       what: 'A cancelled member stays unfinished',
       marks: { 'removed-job-links': 'job.header.hasAfter && this.links.removed(job.id)' },
@@ -930,13 +930,13 @@ export const BUGS: readonly Bug[] = [
       marks: { 'deleted-job-links': 'this.#queue.links.requeued(id)' },
     },
   }),
-  ...foundBy(batches, /^batches-are-counted:/, {
+  ...bugsFor(batches, /^batches-are-counted:/, {
     'run-expires-early': {
       what: 'A run is kept for a second instead of an hour',
       marks: { 'run-retention': '1_000' },
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     forced(['batches'], ['upgrade', 'crash'], { clients: 2, machineVersion: 6 }),
     /^cancelled-runs-stop:/,
     {
@@ -946,10 +946,10 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(batches, /^deadlines-hold:/, {
+  ...bugsFor(batches, /^deadlines-hold:/, {
     'late-job-starts': { what: 'A take ignores the deadline', marks: { 'take-checks-deadline': 'false' } },
   }),
-  ...foundBy(batches, /^steps-are-kept:/, {
+  ...bugsFor(batches, /^steps-are-kept:/, {
     'requeue-drops-steps': {
       what: 'A requeued job loses its steps',
       marks: { 'requeued-notes': "{ ...notes, errors: [], steps: '' }" },
@@ -959,7 +959,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'recorded-step': 'undefined' },
     },
   }),
-  ...foundBy(forced(['steps'], ['crash'], { clients: 2 }), /^steps-are-ordered:/, {
+  ...bugsFor(forced(['steps'], ['crash'], { clients: 2 }), /^steps-are-ordered:/, {
     'branch-outlives-failure': {
       what: 'A parallel branch starts a step after its attempt has failed',
       marks: { 'attempt-has-failed': 'false' },
@@ -969,13 +969,13 @@ export const BUGS: readonly Bug[] = [
       marks: { 'record-position': '0' },
     },
   }),
-  ...foundBy(forced(['steps'], [], { hasMemoryLimit: true }), /^steps-move-on:/, {
+  ...bugsFor(forced(['steps'], [], { hasMemoryLimit: true }), /^steps-move-on:/, {
     'steps-stop-full-queue': {
       what: 'Steps that wait for memory occupy all workers',
       marks: { 'parks-job': 'false' },
     },
   }),
-  ...foundBy('packages/collections/test/jobs/steps.test.ts', /the end of an attempt/, {
+  ...bugsFor('packages/collections/test/jobs/steps.test.ts', /the end of an attempt/, {
     'step-starts-after-failure': {
       what: 'A step starts while a failed attempt waits for another',
       marks: { 'attempt-has-failed': 'false' },
@@ -1000,7 +1000,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /costs no attempt/,
     },
   }),
-  ...foundBy('packages/collections/test/jobs/parked-steps.test.ts', /a backlog drains/, {
+  ...bugsFor('packages/collections/test/jobs/parked-steps.test.ts', /a backlog drains/, {
     'parked-job-keeps-slot': {
       what: 'A step that waits for memory keeps its slot',
       marks: { 'parks-job': 'false' },

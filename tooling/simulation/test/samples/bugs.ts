@@ -1,4 +1,4 @@
-import { foundBy } from '../../src/bugs/bug.ts';
+import { bugsFor } from '../../src/bugs/bug.ts';
 
 const MAJORITY = { file: 'packages/raft/src/engine/state/quorum.ts', find: 'Math.floor(count / 2) + 1;' };
 const HALF = { ...MAJORITY, replace: 'Math.ceil(count / 2);' };
@@ -22,7 +22,7 @@ async function oneVote(seed: number) {
 
 /** This list has one bug for each verdict of `sim:bugs`. */
 export const BUGS = [
-  ...foundBy(oneVote, /minority/, {
+  ...bugsFor(oneVote, /minority/, {
     'stale-seed': { what: 'Half of the voters are a quorum', ...HALF },
     harmless: { what: 'Nothing changes', ...MAJORITY, replace: MAJORITY.find, maxSeeds: 3 },
     'other-symptom': { what: 'The problem is another one', ...HALF, symptom: /majority/, maxSeeds: 2 },
@@ -31,7 +31,7 @@ export const BUGS = [
     'renamed-variable': { what: 'The change is outdated', ...MAJORITY, replace: 'voters / 2;', symptom: /./ },
     'renamed-method': { what: 'The change is outdated', ...MAJORITY, replace: 'count.half();', symptom: /./ },
   }),
-  ...foundBy('packages/raft/test/engine/state/quorum.test.ts', /./, {
+  ...bugsFor('packages/raft/test/engine/state/quorum.test.ts', /./, {
     'failed-test': { what: 'Half of the voters are a quorum', ...HALF },
     'unloadable-test': { what: 'The module throws as it loads', ...UNLOADABLE },
     'other-test': { what: 'The symptom selects no test', ...HALF, symptom: /no such test/ },

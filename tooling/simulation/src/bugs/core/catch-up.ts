@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in catch-up, and in changing the sync strategies of a running group. */
 export const CATCH_UP: readonly Bug[] = [
-  ...foundBy(simulate, /^a follower makes progress:/, {
+  ...bugsFor(simulate, /^a follower makes progress:/, {
     'never-asks-again': {
       what: 'H12: A session requests missing entries only once',
       seed: 4,
@@ -12,7 +12,7 @@ export const CATCH_UP: readonly Bug[] = [
       replace: '    if (requests.nextId === 1) fetcher.plan();',
     },
   }),
-  ...foundBy(simulate, /^byte budgets hold:/, {
+  ...bugsFor(simulate, /^byte budgets hold:/, {
     'session-holds-anything': {
       what: 'H20: A session buffers all responses without a limit',
       seed: 9,
@@ -28,7 +28,7 @@ export const CATCH_UP: readonly Bug[] = [
       ],
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/sync-kit/test/entry-server.test.ts',
     /free their memory for other peers once it is gone/,
     {
@@ -40,7 +40,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/replication/replication.test.ts',
     /makes every log of Raft’s figure 7 match the leader’s/,
     {
@@ -52,7 +52,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/sync-session/catch-up.test.ts', /holds elections during a session/, {
+  ...bugsFor('packages/raft/test/engine/sync-session/catch-up.test.ts', /holds elections during a session/, {
     'silent-while-syncing': {
       what: 'H11: A node starts no election during a sync session, or after one',
       file: 'packages/raft/src/engine/elections/election.ts',
@@ -60,7 +60,7 @@ export const CATCH_UP: readonly Bug[] = [
       replace: '  if (core.syncSessionCount > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/sync-kit/test/intake.test.ts',
     /responses to an older session are ignored without blame/,
     {
@@ -72,7 +72,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/snapshot-sync/test/hazards.test.ts',
     /that answer an older session late are not blamed by a session that asked another peer/,
     {
@@ -84,7 +84,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/sync-session/catch-up.test.ts',
     /buffers the leader’s entries only up to its limit/,
     {
@@ -103,7 +103,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/sync-session/catch-up.test.ts',
     /refuses genuine entries of a deposed leader/,
     {
@@ -122,7 +122,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'tooling/integration-tests/test/plugins/changed-strategies.test.ts',
     /is refused if it adds one, and continues with namedBy/,
     {
@@ -134,7 +134,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/catch-up/changed-strategies.test.ts',
     /does not delay catching up if the peer's has another signature/,
     {

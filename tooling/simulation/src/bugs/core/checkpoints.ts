@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the contents, agreement and use of checkpoints. */
 export const CHECKPOINTS: readonly Bug[] = [
-  ...foundBy('packages/raft/test/checkpoints/capture.test.ts', /is the state at the marker/, {
+  ...bugsFor('packages/raft/test/checkpoints/capture.test.ts', /is the state at the marker/, {
     'captured-later': {
       what: 'H16: A state is captured a moment after its marker was applied',
       file: 'packages/raft/src/machine/applier.ts',
@@ -12,7 +12,7 @@ export const CHECKPOINTS: readonly Bug[] = [
         '      if (entry.kind === EntryKind.marker) this.#clock.setTimer(20, () => this.#deps.onEntryApplied(entry));\n      else this.#deps.onEntryApplied(entry);',
     },
   }),
-  ...foundBy(simulate, /^one marker is open at a time:/, {
+  ...bugsFor(simulate, /^one marker is open at a time:/, {
     'two-markers-open': {
       what: 'H26: A marker is written while another one is open',
       seed: 4,
@@ -22,7 +22,7 @@ export const CHECKPOINTS: readonly Bug[] = [
         '    return openMarker === null || this.#checkpointsInLog().entries > 40 ? this.#proposeMarkerIfDue(now) : this.#decide(openMarker, term, now);',
     },
   }),
-  ...foundBy(simulate, /^every replica applies the same commands:/, {
+  ...bugsFor(simulate, /^every replica applies the same commands:/, {
     'sessions-left-out': {
       what: 'H7: A checkpoint has no client sessions',
       seed: 4,
@@ -39,7 +39,7 @@ export const CHECKPOINTS: readonly Bug[] = [
         '      if (this.#lastApplied.index > 0) state.machine.release();\n      else installChecked(machine,',
     },
   }),
-  ...foundBy(simulate, /^a majority has reported each agreed root:/, {
+  ...bugsFor(simulate, /^a majority has reported each agreed root:/, {
     'agreed-by-a-few': {
       what: 'H40: A root that two nodes have reported is agreed',
       seed: 4,
@@ -49,7 +49,7 @@ export const CHECKPOINTS: readonly Bug[] = [
         "    if ([...reports.values()].filter((other) => other === root).length > 1) return { type: 'agreed', root };",
     },
   }),
-  ...foundBy(simulate, /^only entries that a checkpoint covers are pruned:/, {
+  ...bugsFor(simulate, /^only entries that a checkpoint covers are pruned:/, {
     'installed-before-it-is-kept': {
       what: 'H39: The log begins at a checkpoint before that is known to be on the disk',
       seed: 4,
@@ -58,7 +58,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       replace: '      store.commit(manifest, () => {});\n',
     },
   }),
-  ...foundBy(simulate, /^a reset keeps what follows:/, {
+  ...bugsFor(simulate, /^a reset keeps what follows:/, {
     'reset-drops-the-tail': {
       what: 'H36: Resetting the log to a checkpoint drops the entries after it',
       seed: 4,
@@ -67,7 +67,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       replace: 'const isHere = cursor.index < 0',
     },
   }),
-  ...foundBy(simulate, /^a state equals the result of replay:/, {
+  ...bugsFor(simulate, /^a state equals the result of replay:/, {
     'sessions-stay': {
       what: 'H7: An install leaves the client sessions unchanged',
       seed: 4,
@@ -76,7 +76,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       replace: '    if (this.#lastApplied.index === 0) this.#sessions = sessions;\n    this.version',
     },
   }),
-  ...foundBy('packages/storage-chunks/test/turns.test.ts', /while garbage is collected/, {
+  ...bugsFor('packages/storage-chunks/test/turns.test.ts', /while garbage is collected/, {
     'collects-what-one-needs': {
       what: 'H19: The collector ignores the chunks that the oldest checkpoint needs',
       file: 'packages/storage-chunks/src/collector.ts',
@@ -84,7 +84,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       replace: '    for (const root of kept.slice(1)) {',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/storage-chunks/test/directory.test.ts',
     /that makes a manifest unreadable stops blocking collection once a newer checkpoint is dropped/,
     {
@@ -96,7 +96,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/core/test/checkpoint/incremental.test.ts',
     /equals a full one after any chain of changes, and returns every chunk that is new/,
     {
@@ -114,7 +114,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/keyspace/test/machine/incremental.test.ts', /has the root of a full one/, {
+  ...bugsFor('packages/keyspace/test/machine/incremental.test.ts', /has the root of a full one/, {
     'span-outlives-a-write': {
       what: 'A block keeps its span when a value is replaced in place',
       file: 'packages/keyspace/src/storage/packed/block.ts',
@@ -128,7 +128,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       replace: 'span === undefined',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/checkpoint-writer.test.ts',
     /waits for space on a full disk, without harm/,
     {
@@ -140,7 +140,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/agreement.test.ts',
     /is a root exactly if a majority of each configuration reported it, regardless of leader and learners/,
     {
@@ -153,7 +153,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/agreement.test.ts',
     /counts reports by the configuration at the marker/,
     {
@@ -166,7 +166,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/unsaved-states.test.ts',
     /is neither deleted nor replaced until it is saved/,
     {
@@ -179,7 +179,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/sync-session/repairs.test.ts',
     /a node that missed the whole log catches up by a checkpoint/,
     {
@@ -191,7 +191,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/restore.test.ts',
     /ignores an unagreed checkpoint, and any checkpoint of an uninitialized log/,
     {
@@ -203,7 +203,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/snapshot-sync/test/hazards.test.ts',
     /that all pause at once are asked again with backoff, until the session continues/,
     {
@@ -216,7 +216,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/quarantine.test.ts',
     /each reason for a refused repair is logged once/,
     {
@@ -228,7 +228,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/snapshot-sync/test/leases.test.ts',
     /keeps the log after a checkpoint that a session fetches, until the lease is released/,
     {
@@ -240,7 +240,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/members/member-reports.test.ts',
     /is sent to each leader once per term, and again over a new bond/,
     {
@@ -264,7 +264,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/capture.test.ts',
     /names cluster, group, machine, time and the configuration in force/,
     {

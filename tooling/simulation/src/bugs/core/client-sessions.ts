@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the outcomes that clients receive, and in the sessions that apply a command exactly once. */
 export const CLIENT_SESSIONS: readonly Bug[] = [
-  ...foundBy(simulate, /^answers are honest:/, {
+  ...bugsFor(simulate, /^answers are honest:/, {
     'unknown-said-not-applied': {
       what: 'H6: A command that may have arrived is reported as not applied',
       seed: 4,
@@ -26,7 +26,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       replace: '(this.next - sequence) - 1;',
     },
   }),
-  ...foundBy(simulate, /^every replica applies the same commands:/, {
+  ...bugsFor(simulate, /^every replica applies the same commands:/, {
     'copies-applied': {
       what: 'H7: A sequence number that was already applied is applied again',
       seed: 9,
@@ -43,7 +43,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
         '      request.mayHaveCopyInFlight = true;\n      request.session?.removeWaiter(request, request.sequence);\n      if (request.commands.length > 0) request.envelopes = [];',
     },
   }),
-  ...foundBy(simulate, /^a state equals the result of replay:/, {
+  ...bugsFor(simulate, /^a state equals the result of replay:/, {
     'forgets-by-the-local-clock': {
       what: 'H18: A replica expires a session by its own clock',
       seed: 9,
@@ -52,7 +52,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       replace: '      if ((globalThis.sweeps = (globalThis.sweeps ?? 0) + 1) % 50 > 0) return;',
     },
   }),
-  ...foundBy('packages/raft/test/calls/request.test.ts', /is unknown for a new request/, {
+  ...bugsFor('packages/raft/test/calls/request.test.ts', /is unknown for a new request/, {
     'waits-again-said-not-applied': {
       what: 'H6: A command that waits to be resent is reported as not applied, although its first copy may be',
       file: 'packages/raft/src/calls/request.ts',
@@ -60,7 +60,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       replace: "  return request.state === 'queued' ? 'not-applied' : 'unknown';",
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/calls/command-pipeline.test.ts',
     /can replace a command, and a rejected one only consumes its number/,
     {
@@ -72,7 +72,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/calls/command-pipeline.test.ts',
     /keeps waiting if it reaches the log before the command that opens its session/,
     {
@@ -84,7 +84,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/core/test/session-table.test.ts',
     /expires an idle session, and never reopens it for a late duplicate/,
     {

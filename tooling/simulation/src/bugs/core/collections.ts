@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the replication and checkpointing of collections. */
 export const COLLECTIONS: readonly Bug[] = [
-  ...foundBy(simulate, /^checkpoints at one index are equal:/, {
+  ...bugsFor(simulate, /^checkpoints at one index are equal:/, {
     'captured-trees-written': {
       what: 'The tree of a collection is modified in place while a checkpoint of it is being written',
       seed: 33,
@@ -34,7 +34,7 @@ export const COLLECTIONS: readonly Bug[] = [
       replace: '    return { type, revision: 0, at,',
     },
   }),
-  ...foundBy(simulate, /^collections match the log:/, {
+  ...bugsFor(simulate, /^collections match the log:/, {
     'expiry-left-out': {
       what: 'A checkpoint omits the expiry of a field',
       seed: 3,
@@ -57,7 +57,7 @@ export const COLLECTIONS: readonly Bug[] = [
       replace: 'stream.entryRanks(cursor.lastId)',
     },
   }),
-  ...foundBy(simulate, /^no machine fails:.* after installSnapshot, \S+ has \d+ items/, {
+  ...bugsFor(simulate, /^no machine fails:.* after installSnapshot, \S+ has \d+ items/, {
     'pending-entries-not-loaded': {
       what: 'The pending entries of a stream are dropped when a checkpoint is loaded',
       seed: 8,
@@ -73,7 +73,7 @@ export const COLLECTIONS: readonly Bug[] = [
       replace: 'emptyState()',
     },
   }),
-  ...foundBy(simulate, /^every replica applies the same commands:/, {
+  ...bugsFor(simulate, /^every replica applies the same commands:/, {
     'zeros-made-one': {
       what: 'A score of -0 becomes 0 when it is loaded from a checkpoint',
       seed: 3,
@@ -90,7 +90,7 @@ export const COLLECTIONS: readonly Bug[] = [
       replace: '    let bits = ((globalThis.draws = (globalThis.draws ?? 0) + 1) * 7919 + ',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/keyspace/test/types/streams/streams.test.ts',
     /takes IDs from group time, and never uses one again, even after it was emptied and restored/,
     {
@@ -103,7 +103,7 @@ export const COLLECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/keyspace/test/types/streams/streams.test.ts',
     /of 500 entries is the same after a checkpoint, with groups whose names share a prefix/,
     {

@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in elections, in bootstrap, and in detecting a data directory that was copied or rolled back. */
 export const ELECTIONS: readonly Bug[] = [
-  ...foundBy(simulate, /^state is on disk before messages that depend on it are sent:/, {
+  ...bugsFor(simulate, /^state is on disk before messages that depend on it are sent:/, {
     'vote-not-persisted': {
       what: 'H5: A vote is sent before it is on disk',
       seed: 69,
@@ -24,7 +24,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(simulate, /^durable data is kept:/, {
+  ...bugsFor(simulate, /^durable data is kept:/, {
     'restart-forgets-vote': {
       what: 'H5: A start forgets the vote of the previous process',
       seed: 2,
@@ -33,7 +33,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: '    vote: null,',
     },
   }),
-  ...foundBy(simulate, /^a leader is elected by a majority of the voters:/, {
+  ...bugsFor(simulate, /^a leader is elected by a majority of the voters:/, {
     'quorum-of-the-reachable': {
       what: 'H2: A candidate wins with a majority of the nodes that it reaches',
       seed: 4,
@@ -50,7 +50,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: '  return Math.floor(count / 2);',
     },
   }),
-  ...foundBy(simulate, /^a directory is open in only one process:/, {
+  ...bugsFor(simulate, /^a directory is open in only one process:/, {
     'directory-not-locked': {
       what: 'H35: A store opens a directory without taking its lock',
       seed: 4,
@@ -59,7 +59,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: "    return { release: (done) => disk.list('', () => done(null)) };",
     },
   }),
-  ...foundBy(simulate, /^a duplicate process stops:/, {
+  ...bugsFor(simulate, /^a duplicate process stops:/, {
     'goes-on-with-a-copy': {
       what: 'H35: A node continues although a peer has reported that its directory is a copy of one in use',
       seed: 4,
@@ -68,7 +68,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: "    if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === null)",
     },
   }),
-  ...foundBy(simulate, /^liveness:/, {
+  ...bugsFor(simulate, /^liveness:/, {
     'copy-is-never-told': {
       what: 'H35: A node with a copy of a directory in use is refused only in handshakes, which it cannot authenticate',
       seed: 4,
@@ -77,7 +77,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== null',
     },
   }),
-  ...foundBy(simulate, /^one group has one cluster:/, {
+  ...bugsFor(simulate, /^one group has one cluster:/, {
     'everybody-founds': {
       what: 'H5: Nodes that may bootstrap do not check which has the lowest id',
       seed: 4,
@@ -86,7 +86,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: '  if (eligible.includes(mine)) return',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/disk.test.ts',
     /a leader whose disk stays slow transfers leadership to a faster follower/,
     {
@@ -98,7 +98,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/elections/election.test.ts',
     /grant one vote per term, first come first served, and repeat that vote/,
     {
@@ -110,7 +110,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/elections/election.test.ts',
     /refuse candidates whose log is behind/,
     {
@@ -128,7 +128,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/elections/doubt.test.ts',
     /one damaged tail with the other holder down/,
     {
@@ -140,7 +140,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/elections/election.test.ts',
     /came back under its old id without its disk/,
     {
@@ -152,7 +152,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/rollback/rollback-detector.test.ts',
     /starts in doubt if the rollback was already known/,
     {
@@ -164,7 +164,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/elections/doubt.test.ts',
     /sends no more undoubted votes, not even one that is waiting for the disk/,
     {
@@ -176,7 +176,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/bootstrap/bootstrap.test.ts',
     /does not bootstrap if a member reaches it first, since its disk may be missing/,
     {
@@ -196,7 +196,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/bootstrap/bootstrap.test.ts',
     /bootstraps only after members of an existing cluster could have reached it/,
     {

@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the write-ahead log. */
 export const LOG_STORAGE: readonly Bug[] = [
-  ...foundBy(simulate, /^a node stops for a reason:/, {
+  ...bugsFor(simulate, /^a node stops for a reason:/, {
     'done-before-sync': {
       what: 'H23: A write completes before it was synced',
       seed: 4,
@@ -19,7 +19,7 @@ export const LOG_STORAGE: readonly Bug[] = [
       replace: "  return error instanceof DiskError && error.code === 'full' && error.path === '';",
     },
   }),
-  ...foundBy(simulate, /^a standalone component keeps its contract:/, {
+  ...bugsFor(simulate, /^a standalone component keeps its contract:/, {
     'name-not-synced': {
       what: 'H23: A new segment is written before its name is on the disk',
       seed: 4,
@@ -28,7 +28,7 @@ export const LOG_STORAGE: readonly Bug[] = [
       replace: '  } catch (error) {',
     },
   }),
-  ...foundBy('tooling/integration-tests/test/sim/faults.test.ts', /is full: it steps down/, {
+  ...bugsFor('tooling/integration-tests/test/sim/faults.test.ts', /is full: it steps down/, {
     'full-and-silent': {
       what: 'H23: A node whose disk is full does not report it',
       file: 'packages/raft/src/group/status.ts',
@@ -36,7 +36,7 @@ export const LOG_STORAGE: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/storage-wal/test/failed-sync.test.ts',
     /data that a failed sync left in the page cache is made durable before a new process relies on it/,
     {
@@ -49,7 +49,7 @@ export const LOG_STORAGE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/storage-wal/test/damage.test.ts',
     /either is refused or loses only its last batch and is in doubt, with any byte flipped/,
     {
@@ -61,7 +61,7 @@ export const LOG_STORAGE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/storage-wal/test/damage.test.ts',
     /is refused if a later batch of the same segment shows that the damaged one was synced/,
     {
@@ -80,7 +80,7 @@ export const LOG_STORAGE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/storage-wal/test/directory.test.ts',
     /can interrupt a write, and the log still opens after a power loss during the switch to a new segment/,
     {

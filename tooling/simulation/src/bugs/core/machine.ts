@@ -1,8 +1,8 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 
 /** Bugs in raising the version of the state machine, and in skipping commands at which it fails. */
 export const MACHINE: readonly Bug[] = [
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/machine/version-raiser.test.ts',
     /raises the version to what every member supports, once all have reported/,
     {
@@ -20,7 +20,7 @@ export const MACHINE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/checkpoints/installer.test.ts',
     /puts the checkpoint's machine version in force/,
     {
@@ -38,7 +38,7 @@ export const MACHINE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/machine/command-skipper.test.ts', /is refused if a voter has not reported/, {
+  ...bugsFor('packages/raft/test/machine/command-skipper.test.ts', /is refused if a voter has not reported/, {
     'skipped-by-a-majority': {
       what: 'H47: A leader skips a command when only a majority has reported that their machines failed at it',
       file: 'packages/raft/src/machine/command-skipper.ts',
@@ -47,7 +47,7 @@ export const MACHINE: readonly Bug[] = [
         '    if (missing.length * 2 < membersOf(this.#context.consensus.configuration).length) return null;',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/machine/command-skipper.test.ts',
     /is refused if a member has failed at an entry of another term/,
     {
@@ -59,7 +59,7 @@ export const MACHINE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/machine/skips-in-log.test.ts',
     /is found in the initial log, even while more is written/,
     {
@@ -71,7 +71,7 @@ export const MACHINE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/machine/skips-in-log.test.ts',
     /blocks applying until it is committed or truncated/,
     {
@@ -83,7 +83,7 @@ export const MACHINE: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/machine/skips-in-log.test.ts',
     /stops a node that has applied the command, but not one that skipped it or started after it/,
     {

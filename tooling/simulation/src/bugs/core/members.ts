@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in quorums and membership changes. */
 export const MEMBERS: readonly Bug[] = [
-  ...foundBy(simulate, /^the commit index stays within what a majority has on disk:/, {
+  ...bugsFor(simulate, /^the commit index stays within what a majority has on disk:/, {
     'learners-commit': {
       what: 'H4: Learners are counted for commits',
       seed: 4,
@@ -13,7 +13,7 @@ export const MEMBERS: readonly Bug[] = [
         'quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters, ...core.log.configuration.learners] }, matchOf)',
     },
   }),
-  ...foundBy(simulate, /^one membership change at a time:/, {
+  ...bugsFor(simulate, /^one membership change at a time:/, {
     'change-before-own-commit': {
       what: 'Raft §6: A leader changes the members before it has committed anything of its own term',
       seed: 4,
@@ -29,7 +29,7 @@ export const MEMBERS: readonly Bug[] = [
       replace: '  return sameVoters(from, target) ? target : { ...target, outgoing: [] };',
     },
   }),
-  ...foundBy(simulate, /^joint configurations are left in time:/, {
+  ...bugsFor(simulate, /^joint configurations are left in time:/, {
     'joint-for-ever': {
       what: 'Raft §6: A joint configuration is never left',
       seed: 4,
@@ -38,7 +38,7 @@ export const MEMBERS: readonly Bug[] = [
       replace: '    return;',
     },
   }),
-  ...foundBy(simulate, /^a standalone component keeps its contract:/, {
+  ...bugsFor(simulate, /^a standalone component keeps its contract:/, {
     'cut-change-stays-in-force': {
       what: 'Raft §6: A change that was truncated from the log stays in force',
       seed: 4,
@@ -47,7 +47,7 @@ export const MEMBERS: readonly Bug[] = [
       replace: 'filter((brought) => brought.index <= this.last.index)',
     },
   }),
-  ...foundBy(simulate, /^liveness:/, {
+  ...bugsFor(simulate, /^liveness:/, {
     'removed-are-not-told': {
       what: 'H33: A node that was removed is not notified',
       seed: 4,
@@ -64,7 +64,7 @@ export const MEMBERS: readonly Bug[] = [
       replace: "    if (transport.hasMovedFrom?.(listed)) return listed === '';",
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/elections/doubt.test.ts',
     /recovers them from a former voter, if it lost that voter’s demotion/,
     {
@@ -76,7 +76,7 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-one\.txt/, {
+  ...bugsFor('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-one\.txt/, {
     'commit-by-the-old-voters': {
       what: 'H4: A change takes effect only when it is committed: until then the old voters commit',
       file: 'packages/raft/src/engine/replication/commit.ts',
@@ -85,7 +85,7 @@ export const MEMBERS: readonly Bug[] = [
         'quorumIndex((core.log.configurationsSince(core.commit)[0] ?? core.log).configuration, matchOf)',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/membership/membership.test.ts',
     /is succeeded by that node, although it is being removed, until the others have the entry/,
     {
@@ -98,7 +98,7 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-joint-crash\.txt/, {
+  ...bugsFor('packages/raft/test/scenarios/scenarios.test.ts', /confchange-joint-crash\.txt/, {
     'elected-by-the-old-voters': {
       what: 'H4: During a change of voters, the old voters alone elect',
       file: 'packages/raft/src/engine/elections/election.ts',
@@ -107,7 +107,7 @@ export const MEMBERS: readonly Bug[] = [
         '  const old = { ...configuration, voters: configuration.outgoing, outgoing: [] };\n  if (hasQuorum(old.voters.length > 0 ? old : configuration, sure) || nodesAskedForVotes(core).every(any)) {',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/membership/membership.test.ts',
     /a removed node is notified even if its log has a later change that was never committed/,
     {
@@ -120,7 +120,7 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/replication/commit.test.ts',
     /does not count a leader that no longer votes/,
     {
@@ -133,7 +133,7 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-two-auto\.txt/, {
+  ...bugsFor('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-two-auto\.txt/, {
     'two-changes-at-once': {
       what: 'Raft §6: A change begins while another is in progress',
       file: 'packages/raft/src/engine/membership/reconfiguration.ts',
@@ -141,7 +141,7 @@ export const MEMBERS: readonly Bug[] = [
       replace: '  if (configurationIndex < 0) {',
     },
   }),
-  ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-leader-returns\.txt/, {
+  ...bugsFor('packages/raft/test/scenarios/scenarios.test.ts', /confchange-leader-returns\.txt/, {
     'settled-for-good': {
       what: 'Raft §6: A leader that returns to a joint configuration mistakes it for the one that it had left',
       file: 'packages/raft/src/engine/elections/election.ts',
@@ -149,7 +149,7 @@ export const MEMBERS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/membership/join-request.test.ts',
     /a leader re-adds a node for an operator, but not for a node that is unaware of its removal/,
     {
@@ -162,7 +162,7 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/membership/join-request.test.ts',
     /is refused if it was removed, even if it asked earlier or was not notified/,
     {

@@ -1,11 +1,11 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulatePaged } from './simulate.ts';
 
 /** Paged seeds cost more than the others, and most of these bugs show in one of a few. */
 const MAX_SEEDS = 40;
 
-const bySeeds = (...args: [RegExp, Parameters<typeof foundBy>[2]]): Bug[] =>
-  foundBy(simulatePaged, ...args).map((bug) => ({ ...bug, maxSeeds: MAX_SEEDS }));
+const bySeeds = (...args: [RegExp, Parameters<typeof bugsFor>[2]]): Bug[] =>
+  bugsFor(simulatePaged, ...args).map((bug) => ({ ...bug, maxSeeds: MAX_SEEDS }));
 
 /** Bugs in the views, the overlay and the repairs of paged nodes. */
 export const PAGING: readonly Bug[] = [
@@ -85,13 +85,13 @@ export const PAGING: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy('tooling/integration-tests/test/paging/paged-nodes.test.ts', /from before the gap in the log/, {
+  ...bugsFor('tooling/integration-tests/test/paging/paged-nodes.test.ts', /from before the gap in the log/, {
     'repair-behind-the-log': {
       what: 'A repair takes a checkpoint that the log does not continue',
       marks: { 'repair-joins-log': 'term' },
     },
   }),
-  ...foundBy('packages/core/test/checkpoint/views.test.ts', /an inner node that overflowed/, {
+  ...bugsFor('packages/core/test/checkpoint/views.test.ts', /an inner node that overflowed/, {
     'overflowed-node-reused': {
       what: 'A stored inner node that overflowed is reused although the next child has changed',
       marks: { 'inner-lookahead': '0' },

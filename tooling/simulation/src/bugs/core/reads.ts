@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in linearizable reads, group time, the reported age of reads, and leader leases. */
 export const READS: readonly Bug[] = [
-  ...foundBy(simulate, /^a ready node reports that it is ready:/, {
+  ...bugsFor(simulate, /^a ready node reports that it is ready:/, {
     'ready-without-a-leader': {
       what: 'H34: A node that has lost its leader still reports ready',
       seed: 3,
@@ -12,7 +12,7 @@ export const READS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(simulate, /^a node that comes online has all committed entries:/, {
+  ...bugsFor(simulate, /^a node that comes online has all committed entries:/, {
     'online-before-own-commit': {
       what: 'Raft §8: A node is online before its leader knows the commit index',
       seed: 3,
@@ -21,7 +21,7 @@ export const READS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(simulate, /^liveness:/, {
+  ...bugsFor(simulate, /^liveness:/, {
     'given-up-reads-wait-on': {
       what: 'H20: A read that was not confirmed in time counts as pending forever',
       seed: 4,
@@ -30,7 +30,7 @@ export const READS: readonly Bug[] = [
       replace: '      if (read.confirmed) this.#pending.delete(read);\n',
     },
   }),
-  ...foundBy(simulate, /^an answer is no older than its reported age:/, {
+  ...bugsFor(simulate, /^an answer is no older than its reported age:/, {
     'read-before-apply': {
       what: 'H9: A read is answered before its read index is applied',
       seed: 4,
@@ -47,7 +47,7 @@ export const READS: readonly Bug[] = [
       replace: '  recordStalenessBound(core, core.now, message.index);\n',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/reads/reads.test.ts',
     /are not answered by a leader that is cut off/,
     {
@@ -59,7 +59,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/reads/reads.test.ts',
     /are not confirmed by an answer to an older round/,
     {
@@ -71,7 +71,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/reads/reads.test.ts',
     /wait until an entry of the leader’s own term is committed/,
     {
@@ -83,7 +83,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/reads/reads.test.ts',
     /are not confirmed by the late reply to an earlier read/,
     {
@@ -96,7 +96,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/reads/reads.test.ts',
     /succeed at a retry if every reply takes longer/,
     {
@@ -108,7 +108,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/time/group-time.test.ts',
     /is correct with one wrong clock, that of the leader/,
     {
@@ -120,7 +120,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/status/staleness.test.ts',
     /is unknown until all that was committed at some moment is applied/,
     {
@@ -132,7 +132,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/reads/freshness.test.ts', /is never overestimated, in any history/, {
+  ...bugsFor('packages/raft/test/engine/reads/freshness.test.ts', /is never overestimated, in any history/, {
     'age-from-the-heartbeat': {
       what: 'H34: A follower counts from the receipt of a round, which began earlier',
       file: 'packages/raft/src/engine/reads/freshness.ts',
@@ -140,7 +140,7 @@ export const READS: readonly Bug[] = [
       replace: '    recordStalenessBound(core, core.now, message.leaderCommit);\n',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/reads/reads.test.ts',
     /are not answered by a leader that was stopped for three election timeouts/,
     {
@@ -152,7 +152,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /lease\.txt/, {
+  ...bugsFor('packages/raft/test/scenarios/scenarios.test.ts', /lease\.txt/, {
     'lease-too-long': {
       what: 'H9: A lease lasts for longer than voters wait',
       file: 'packages/raft/src/engine/reads/lease.ts',

@@ -1,9 +1,9 @@
-import { type Bug, foundBy } from '../bug.ts';
+import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in appending, truncating and committing entries. */
 export const REPLICATION: readonly Bug[] = [
-  ...foundBy(simulate, /^a leader commits by counting its own term only:/, {
+  ...bugsFor(simulate, /^a leader commits by counting its own term only:/, {
     'older-term-by-counting': {
       what: 'H8: Entries of an older term are committed by counting',
       seed: 4,
@@ -12,7 +12,7 @@ export const REPLICATION: readonly Bug[] = [
       replace: '  if (reached <= core.commit) return;',
     },
   }),
-  ...foundBy(simulate, /^the commit index stays within what a majority has on disk:/, {
+  ...bugsFor(simulate, /^the commit index stays within what a majority has on disk:/, {
     'commit-before-disk': {
       what: 'Raft §5.3: A leader counts entries that it has not written yet',
       seed: 4,
@@ -21,7 +21,7 @@ export const REPLICATION: readonly Bug[] = [
       replace: '  const durable = core.log.last.index;',
     },
   }),
-  ...foundBy(simulate, /^state is on disk before messages that depend on it are sent:/, {
+  ...bugsFor(simulate, /^state is on disk before messages that depend on it are sent:/, {
     'ack-before-disk': {
       what: 'H23: A follower acknowledges entries that it has not written yet',
       seed: 4,
@@ -30,7 +30,7 @@ export const REPLICATION: readonly Bug[] = [
       replace: '  const match = core.verified;\n  const answered',
     },
   }),
-  ...foundBy(simulate, /^a node stops for a reason:/, {
+  ...bugsFor(simulate, /^a node stops for a reason:/, {
     'heartbeat-cuts': {
       what: "H22: A heartbeat truncates all entries beyond the leader's commit index",
       seed: 4,
@@ -48,7 +48,7 @@ export const REPLICATION: readonly Bug[] = [
         '    this.#firstSlabOffset += emptied * this.#slabBytes;\n    this.#spareSlabs.push(...this.#slabs.slice(0, 1));\n',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/calls/command-pipeline.test.ts',
     /waits while the backlog is full, and keeps its order/,
     {
@@ -67,7 +67,7 @@ export const REPLICATION: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/sync-session/checkpoints.test.ts',
     /keeps what it acknowledged beyond the checkpoint/,
     {
@@ -80,7 +80,7 @@ export const REPLICATION: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/replication/commit.test.ts',
     /an older term’s entry on a majority can still be replaced/,
     {
@@ -104,7 +104,7 @@ export const REPLICATION: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/disk.test.ts',
     /a completion vouches for nothing that was truncated since the write was submitted/,
     {
@@ -116,7 +116,7 @@ export const REPLICATION: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/disk.test.ts',
     /a truncation lowers the durable index immediately, although the disk still has the entries/,
     {
@@ -128,7 +128,7 @@ export const REPLICATION: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/replication/replication.test.ts',
     /tolerates a duplicate append, and a late one/,
     {

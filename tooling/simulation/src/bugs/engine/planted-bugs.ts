@@ -1,4 +1,4 @@
-import { type Bug, foundBy, type SeededRun } from '../bug.ts';
+import { type Bug, bugsFor, type SeededRun } from '../bug.ts';
 
 const ENGINE = 'packages/raft/src/engine';
 const PERSISTENCE = `${ENGINE}/persistence.ts`;
@@ -31,7 +31,7 @@ const checkpointHistories = historiesWith({ checkpoints: true });
 
 /** Bugs in the Raft engine that the checker of its own tests must find, without any node around the engine. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy(histories, /on its disk/, {
+  ...bugsFor(histories, /on its disk/, {
     'vote-not-written': {
       what: 'H5: No write contains the vote',
       file: PERSISTENCE,
@@ -68,7 +68,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /no majority has on disk/,
     },
   }),
-  ...foundBy(histories, /misses what was committed/, {
+  ...bugsFor(histories, /misses what was committed/, {
     'read-without-a-round': {
       what: 'H9: A strong read is answered without a round of heartbeats',
       seed: 42,
@@ -77,7 +77,7 @@ export const BUGS: readonly Bug[] = [
       replace: "core.effects.push({ type: 'read-ready', id, index: core.commit, stamp: 0 });",
     },
   }),
-  ...foundBy(histories, /holds another entry|was committed of term|received|committed/, {
+  ...bugsFor(histories, /holds another entry|was committed of term|received|committed/, {
     'vote-for-a-shorter-log': {
       what: 'A node votes for a candidate whose log lacks one of its entries',
       seed: 39,
@@ -106,7 +106,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'Math.max(core.verified, core.commit, core.log.base.index, fetched)',
     },
   }),
-  ...foundBy(histories, /holds another entry|was committed of term|what precedes|for committed/, {
+  ...bugsFor(histories, /holds another entry|was committed of term|what precedes|for committed/, {
     'session-accepts-any-term': {
       what: 'H44: A session accepts entries of any term',
       seed: 19,
@@ -149,7 +149,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /the table of/,
     },
   }),
-  ...foundBy(roughHistories, /is open, and it leads/, {
+  ...bugsFor(roughHistories, /is open, and it leads/, {
     'leader-keeps-its-session': {
       what: 'A session stays open in a node that leads',
       seed: 82,
@@ -158,7 +158,7 @@ export const BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(histories, /for all as of/, {
+  ...bugsFor(histories, /for all as of/, {
     'fresh-from-the-receipt': {
       what: 'A follower counts freshness from the receipt of a round, not from an earlier reply',
       seed: 2,
@@ -173,7 +173,7 @@ export const BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(roughHistories, /for all as of/, {
+  ...bugsFor(roughHistories, /for all as of/, {
     'fresh-from-a-later-reply': {
       what: 'A follower counts freshness from its last reply to a round, not from its first',
       seed: 35,
@@ -190,7 +190,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'export function campaign(core: Core): void {\n  core.freshness.answered = [];\n',
     },
   }),
-  ...foundBy(checkpointHistories, /for durable|on its disk/, {
+  ...bugsFor(checkpointHistories, /for durable|on its disk/, {
     'reset-forgets-what-follows': {
       what: 'H36: A reset drops the entries after its checkpoint',
       seed: 2,
@@ -225,7 +225,7 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   // Random histories rarely reach the remaining bugs.
-  ...foundBy(scenario('figure-8.ts', 'figure8'), /leads term \d+ without 2\.2/, {
+  ...bugsFor(scenario('figure-8.ts', 'figure8'), /leads term \d+ without 2\.2/, {
     'older-term-is-counted': {
       what: 'H8: An entry of an older term is committed by counting',
       maxSeeds: 1,
@@ -234,7 +234,7 @@ export const BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(scenario('lease-scenarios.ts', 'slowAnswers'), /misses what was committed/, {
+  ...bugsFor(scenario('lease-scenarios.ts', 'slowAnswers'), /misses what was committed/, {
     'lease-outlasts-the-voters': {
       what: 'H9: A lease lasts for longer than voters wait',
       file: `${ENGINE}/reads/lease.ts`,
@@ -242,7 +242,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'core.lease = { since: since + 150,',
     },
   }),
-  ...foundBy(scenario('lease-scenarios.ts', 'restartedVoter'), /misses what was committed/, {
+  ...bugsFor(scenario('lease-scenarios.ts', 'restartedVoter'), /misses what was committed/, {
     'restart-forgets-the-lease': {
       what: 'H9: A voter forgets a lease when it restarts',
       seed: 2,
@@ -251,7 +251,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'Number.NEGATIVE_INFINITY',
     },
   }),
-  ...foundBy(
+  ...bugsFor(
     'packages/raft/test/engine/elections/doubt.test.ts',
     /recovers them from the most complete learner/,
     {
