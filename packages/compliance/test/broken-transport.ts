@@ -57,7 +57,7 @@ export function brokenTransport(
         async start(name: string, limits?: Partial<BondLimits>) {
           const node = sim.findNode(name) ?? sim.node(name);
           const bare = hub.transport(name, node.running ? node.ports : node.restart(), limits);
-          const transport = new Broken(bare, bugs);
+          const transport = new BrokenTransport(bare, bugs);
           nodes.set(name, transport);
           return transport;
         },
@@ -82,39 +82,39 @@ export function brokenTransport(
 /** The sent buffers by content, so that the `shares` bug can hand the same buffer to the receiver. */
 const sentBytes = new Map<string, Uint8Array>();
 
-class Broken implements Transport {
-  readonly #bare: Transport;
+class BrokenTransport implements Transport {
+  readonly #inner: Transport;
   readonly #bugs: Bugs;
 
   constructor(bare: Transport, bugs: Bugs) {
-    this.#bare = bare;
+    this.#inner = bare;
     this.#bugs = bugs;
   }
 
   get descriptor(): Transport['descriptor'] {
-    const { descriptor } = this.#bare;
+    const { descriptor } = this.#inner;
     return this.#bugs.liesAboutItself ? { ...descriptor, contract: 'log-store' } : descriptor;
   }
 
   get address(): string {
-    return this.#bare.address;
+    return this.#inner.address;
   }
 
   get maxMessageBytes(): number {
-    return this.#bare.maxMessageBytes;
+    return this.#inner.maxMessageBytes;
   }
 
   attach(credentials: BondCredentials, events: BondEvents): TransportGroup {
     const bugs = this.#bugs;
     const bonds = new WeakMap<Bond, Bond>();
     const wrap = (bond: Bond): Bond => {
-      const known = bonds.get(bond) ?? this.#bond(bond);
+      const known = bonds.get(bond) ?? this.#wrapBond(bond);
       bonds.set(bond, known);
       return known;
     };
     let held: (() => void) | null = null;
     let count = 0;
-    const group = this.#bare.attach(credentials, {
+    const group = this.#inner.attach(credentials, {
       bonded: (bond) => events.bonded(wrap(bond)),
       message: (bond, lane, bytes) => {
         count += 1;
@@ -159,10 +159,10 @@ class Broken implements Transport {
   }
 
   close(): Promise<void> {
-    return this.#bare.close();
+    return this.#inner.close();
   }
 
-  #bond(bond: Bond): Bond {
+  #wrapBond(bond: Bond): Bond {
     const { takesAnything, shares } = this.#bugs;
     return {
       peer: bond.peer,

@@ -5,12 +5,12 @@ import { failuresOf, logStoreSuite, reportOf } from '../src/index.ts';
 
 const factory = childProcessLogStore({ program: new URL('./forgetful-process.ts', import.meta.url) });
 const cases = logStoreSuite(factory, { seeds: 1 });
-const only = (...ids: readonly string[]) =>
+const selectCases = (...ids: readonly string[]) =>
   cases.filter(({ id }) => ids.includes(id.replace('log-store/', '')));
 
 describe('a store in a child process', () => {
   it.runIf(THOROUGH)('forwards getters, calls, callbacks in order, and errors unchanged', async () => {
-    const seen = only(
+    const seen = selectCases(
       'visible-at-once',
       'ordered-completions',
       'refuses-holes',
@@ -23,7 +23,7 @@ describe('a store in a child process', () => {
   });
 
   it.runIf(THOROUGH)('is really killed: a store that keeps everything in memory fails', async () => {
-    const { cases: reports } = await reportOf(only('reopen-empty', 'crash-completed', 'crash-vote'));
+    const { cases: reports } = await reportOf(selectCases('reopen-empty', 'crash-completed', 'crash-vote'));
     expect(reports.map(({ outcome }) => outcome)).toEqual(['failed', 'failed', 'failed']);
     const [, crashed] = reports;
     expect(crashed?.error?.message).toContain('after a crash');

@@ -26,14 +26,14 @@ import {
 } from '@smalti/core';
 import { type SimPorts, simHasher } from '@smalti/simulator';
 import {
-  after,
+  applyChange,
   type Change,
   configurationsOf,
   EMPTY,
   type GroupState,
-  lastOf,
+  lastCursor,
   termOf,
-  termsOf,
+  termStarts,
 } from '../src/log-store/model.ts';
 
 /** Bugs that can be planted into the journal store. */
@@ -49,7 +49,7 @@ export interface Bugs {
   readonly refusesDamageOnce?: boolean;
 }
 
-interface Queued {
+interface QueuedWrite {
   readonly log: JournalLog;
   readonly change: Change;
   readonly done: StoreCallback;
@@ -61,22 +61,22 @@ interface Queued {
  */
 export async function openJournal(ports: SimPorts, node: PeerId, bugs: Bugs = {}): Promise<LogStore> {
   const { disk } = ports;
-  const lock = await ask<DiskLock>((done) => disk.lock('lock', done)).catch((error: DiskError) => {
+  const lock = await promisify<DiskLock>((done) => disk.lock('lock', done)).catch((error: DiskError) => {
     throw new SmaltiError('STORAGE_LOCKED', error.message);
   });
   const identity = await openIdentity(disk, ports, node).catch(async (error: Error) => {
-    await ask((done) => lock.release(done));
+    await promisify((done) => lock.release(done));
     throw error;
   });
-  const names = await ask<readonly string[]>((done) => disk.list('', done));
+  const names = await promisify<readonly string[]>((done) => disk.list('', done));
   const mode = names.includes('journal') ? 'existing' : 'create';
-  const file = await ask<DiskFile>((done) => disk.open('journal', mode, done));
-  await ask((done) => disk.syncDirectory('', done));
-  const size = await ask<number>((done) => file.size(done));
-  const bytes = await ask<Uint8Array>((done) => file.readAt(0, size, done));
+  const file = await promisify<DiskFile>((done) => disk.open('journal', mode, done));
+  await promisify((done) => disk.syncDirectory('', done));
+  const size = await promisify<number>((done) => file.size(done));
+  const bytes = await promisify<Uint8Array>((done) => file.readAt(0, size, done));
   const { states, end } = replay(bytes, bugs);
-  await ask((done) => file.truncate(end, done));
-  if (!bugs.skipsSync) await ask((done) => file.sync(done));
+  await promisify((done) => file.truncate(end, done));
+  if (!bugs.skipsSync) await promisify((done) => file.sync(done));
   if (bugs.refusesDamageOnce && end < size)
     throw new SmaltiError('STORAGE_CORRUPT', 'the journal is damaged');
   return new JournalStore(ports, lock, file, identity, states, end, bugs);
@@ -92,9 +92,9 @@ class JournalStore implements LogStore {
   readonly #lock: DiskLock;
   readonly #file: DiskFile;
   readonly #states: Map<GroupId, GroupState>;
-  #queue: Queued[] = [];
+  #queue: QueuedWrite[] = [];
   #whenIdle: (() => void)[] = [];
-  #end: number;
+  #endOffset: number;
   #writing = false;
 
   constructor(
@@ -111,7 +111,7 @@ class JournalStore implements LogStore {
     this.#file = file;
     this.identity = identity;
     this.#states = states;
-    this.#end = end;
+    this.#endOffset = end;
     this.bugs = bugs;
   }
 
@@ -122,12 +122,12 @@ class JournalStore implements LogStore {
   openGroup(group: GroupId, done: StoreCallback<GroupLog>): void {
     const { fault } = this;
     if (fault !== null) {
-      this.later(() => done(fault, undefined as unknown as GroupLog));
+      this.defer(() => done(fault, undefined as unknown as GroupLog));
       return;
     }
     const state = this.#states.get(group) ?? EMPTY;
     this.#states.set(group, state);
-    this.later(() => done(null, new JournalLog(this, group, state)));
+    this.defer(() => done(null, new JournalLog(this, group, state)));
   }
 
   onFault(): void {}
@@ -139,34 +139,34 @@ class JournalStore implements LogStore {
     });
   }
 
-  later(work: () => void): void {
+  defer(work: () => void): void {
     this.#ports.scheduler.nextTurn(work);
   }
 
   whenIdle(work: () => void): void {
     if (this.#writing) this.#whenIdle.push(work);
-    else this.later(work);
+    else this.defer(work);
   }
 
-  submit(queued: Queued): void {
+  submit(queued: QueuedWrite): void {
     this.#queue.push(queued);
-    if (!this.#writing) this.later(() => this.#next());
+    if (!this.#writing) this.defer(() => this.#writeNext());
     this.#writing = true;
   }
 
   probe(bytes: number, done: StoreCallback): void {
     this.whenIdle(() =>
-      this.#file.allocate(this.#end + bytes, (error) => {
+      this.#file.allocate(this.#endOffset + bytes, (error) => {
         if (error !== null) {
           done(toError(error));
           return;
         }
-        this.#file.truncate(this.#end, (error) => done(error && toError(error)));
+        this.#file.truncate(this.#endOffset, (error) => done(error && toError(error)));
       }),
     );
   }
 
-  #next(): void {
+  #writeNext(): void {
     const queued = this.#queue.shift();
     if (queued === undefined) {
       this.#writing = false;
@@ -180,25 +180,25 @@ class JournalStore implements LogStore {
         this.#fail(queued, toError(error));
         return;
       }
-      this.#end += record.length;
-      this.#states.set(log.group, after(this.#states.get(log.group) ?? EMPTY, change));
+      this.#endOffset += record.length;
+      this.#states.set(log.group, applyChange(this.#states.get(log.group) ?? EMPTY, change));
       if (!this.bugs.acknowledgesEarly) done(null);
-      this.#next();
+      this.#writeNext();
     };
-    if (this.bugs.acknowledgesEarly) this.later(() => done(null));
-    if (this.bugs.skipsSync) this.#file.writeAt(this.#end, record, finish);
-    else this.#file.writeAndSync(this.#end, record, finish);
+    if (this.bugs.acknowledgesEarly) this.defer(() => done(null));
+    if (this.bugs.skipsSync) this.#file.writeAt(this.#endOffset, record, finish);
+    else this.#file.writeAndSync(this.#endOffset, record, finish);
   }
 
-  #fail(failed: Queued, error: SmaltiError): void {
+  #fail(failed: QueuedWrite, error: SmaltiError): void {
     const final = error.code !== 'STORAGE_FULL';
     if (final) this.fault = error;
-    const concerned = (queued: Queued): boolean => final || queued.log === failed.log;
+    const concerned = (queued: QueuedWrite): boolean => final || queued.log === failed.log;
     const refused = [failed, ...this.#queue.filter(concerned)];
     this.#queue = this.#queue.filter((queued) => !concerned(queued));
     if (!this.bugs.keepsWhatWasRefused) failed.log.state = this.#states.get(failed.log.group) ?? EMPTY;
     for (const { done } of refused) done(error);
-    this.#next();
+    this.#writeNext();
   }
 }
 
@@ -221,10 +221,10 @@ class JournalLog implements GroupLog {
     return this.state.base;
   }
   get last(): Cursor {
-    return lastOf(this.state);
+    return lastCursor(this.state);
   }
   get terms(): readonly TermStart[] {
-    return termsOf(this.state) as TermStart[];
+    return termStarts(this.state) as TermStart[];
   }
   get configurations(): readonly Entry[] {
     return configurationsOf(this.state);
@@ -249,24 +249,24 @@ class JournalLog implements GroupLog {
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void {
     const fault = this.#store.fault;
     if (fault !== null) {
-      this.#store.later(() => done(fault, []));
+      this.#store.defer(() => done(fault, []));
       return;
     }
     const within = this.state.entries.filter(({ index }) => index >= first && index <= last);
     let count = within.length;
     while (count > 1 && joinFrames(within.slice(0, count)).length > maxBytes) count -= 1;
-    this.#store.later(() => done(null, within.slice(0, count)));
+    this.#store.defer(() => done(null, within.slice(0, count)));
   }
 
   prunePrefix(through: Index, done: StoreCallback): void {
     if (through <= this.last.index) this.#submit({ kind: 'prune', through }, done);
-    else this.#store.later(() => done(new SmaltiError('STORAGE_RANGE', 'beyond the end')));
+    else this.#store.defer(() => done(new SmaltiError('STORAGE_RANGE', 'beyond the end')));
   }
 
   resetTo(cursor: Cursor, hardState: HardState, configuration: Entry | null, done: StoreCallback): void {
     if (this.#store.bugs.resetDropsSuffix) {
       const from = { kind: 'write', write: { truncateFrom: (this.base.index + 1) as Index } } as const;
-      this.state = after(this.state, from);
+      this.state = applyChange(this.state, from);
     }
     this.#submit({ kind: 'reset', cursor, hardState, configuration }, done);
   }
@@ -284,30 +284,30 @@ class JournalLog implements GroupLog {
     const { fault } = this.#store;
     const error = this.#closed ? new SmaltiError('STORAGE_CLOSED', 'closed') : fault;
     if (error !== null) {
-      this.#store.later(() => done(error));
+      this.#store.defer(() => done(error));
       return;
     }
-    this.state = after(this.state, change);
+    this.state = applyChange(this.state, change);
     const swaps =
       this.#store.bugs.reordersCallbacks && change.kind === 'write' && change.write.entries === undefined;
-    if (swaps) this.#store.later(() => done(null));
+    if (swaps) this.#store.defer(() => done(null));
     this.#store.submit({ log: this, change, done: swaps ? () => {} : done });
   }
 }
 
 async function openIdentity(disk: Disk, { random }: SimPorts, node: PeerId): Promise<StoreIdentity> {
-  const names = await ask<readonly string[]>((done) => disk.list('', done));
+  const names = await promisify<readonly string[]>((done) => disk.list('', done));
   if (!names.includes('identity')) {
     const minted: StoreIdentity = { node, incarnation: toIncarnation(toHex(random.bytes(16))) };
-    if (names.includes('identity.new')) await ask((done) => disk.unlink('identity.new', done));
-    const file = await ask<DiskFile>((done) => disk.open('identity.new', 'create', done));
-    await ask((done) => file.writeAndSync(0, new TextEncoder().encode(JSON.stringify(minted)), done));
-    await ask((done) => disk.rename('identity.new', 'identity', done));
-    await ask((done) => disk.syncDirectory('', done));
+    if (names.includes('identity.new')) await promisify((done) => disk.unlink('identity.new', done));
+    const file = await promisify<DiskFile>((done) => disk.open('identity.new', 'create', done));
+    await promisify((done) => file.writeAndSync(0, new TextEncoder().encode(JSON.stringify(minted)), done));
+    await promisify((done) => disk.rename('identity.new', 'identity', done));
+    await promisify((done) => disk.syncDirectory('', done));
     return minted;
   }
-  const file = await ask<DiskFile>((done) => disk.open('identity', 'existing', done));
-  const bytes = await ask<Uint8Array>((done) => file.readAt(0, 1000, done));
+  const file = await promisify<DiskFile>((done) => disk.open('identity', 'existing', done));
+  const bytes = await promisify<Uint8Array>((done) => file.readAt(0, 1000, done));
   const identity = JSON.parse(new TextDecoder().decode(bytes)) as StoreIdentity;
   if (identity.node !== node) {
     throw new SmaltiError('STORAGE_FOREIGN', `this is the journal of ${identity.node}, not of ${node}`);
@@ -356,12 +356,12 @@ function replay(bytes: Uint8Array, bugs: Bugs): { states: Map<GroupId, GroupStat
       change: Change;
     };
     const entries = readFrames(record.subarray(jsonEnd));
-    states.set(group, after(states.get(group) ?? EMPTY, revive(change, entries, bugs)));
+    states.set(group, applyChange(states.get(group) ?? EMPTY, decodeChange(change, entries, bugs)));
   }
   return { states, end };
 }
 
-function revive(change: Change, entries: readonly Entry[], bugs: Bugs): Change {
+function decodeChange(change: Change, entries: readonly Entry[], bugs: Bugs): Change {
   if (change.kind === 'reset') return { ...change, configuration: entries[0] ?? null };
   if (change.kind === 'prune') return change;
   const { truncateFrom, hardState } = change.write;
@@ -378,7 +378,7 @@ function toError(error: DiskError): SmaltiError {
   return new SmaltiError(error.code === 'full' ? 'STORAGE_FULL' : 'STORAGE_FAILED', error.message);
 }
 
-function ask<T = void>(submit: (done: DiskCallback<T>) => void): Promise<T> {
+function promisify<T = void>(submit: (done: DiskCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });

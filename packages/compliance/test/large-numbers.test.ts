@@ -76,36 +76,37 @@ async function failure(
   return failed === undefined ? null : String(failed.error);
 }
 
-const digits = (count: number) => (index: number) => String(index).padStart(count, '0');
-const bits = (count: number) => (index: number) => (index % 2 ** count).toString(16).padStart(16, '0');
-const littleEndian = (index: number) => Buffer.from(bits(64)(index), 'hex').reverse().toString('hex');
+const decimalKey = (count: number) => (index: number) => String(index).padStart(count, '0');
+const truncatedKey = (count: number) => (index: number) =>
+  (index % 2 ** count).toString(16).padStart(16, '0');
+const littleEndian = (index: number) => Buffer.from(truncatedKey(64)(index), 'hex').reverse().toString('hex');
 
 describe('the log store suite', () => {
   it('passes a store whose keys sort like its indices', async () => {
-    expect(await failure('large-indices', digits(16))).toBeNull();
-    expect(await failure('large-indices', bits(64))).toBeNull();
-    expect(await failure('large-terms', digits(16))).toBeNull();
+    expect(await failure('large-indices', decimalKey(16))).toBeNull();
+    expect(await failure('large-indices', truncatedKey(64))).toBeNull();
+    expect(await failure('large-terms', decimalKey(16))).toBeNull();
   });
 
   it.each([
-    ['unpadded decimal text', digits(0), 10],
-    ['4 decimal digits', digits(4), 10_000],
-    ['10 decimal digits', digits(10), 10 ** 10],
-    ['16 bits', bits(16), 2 ** 16],
-    ['32 bits', bits(32), 2 ** 32],
+    ['unpadded decimal text', decimalKey(0), 10],
+    ['4 decimal digits', decimalKey(4), 10_000],
+    ['10 decimal digits', decimalKey(10), 10 ** 10],
+    ['16 bits', truncatedKey(16), 2 ** 16],
+    ['32 bits', truncatedKey(32), 2 ** 32],
     ['little-endian', littleEndian, 256],
   ])('names the index at which keys of %s go wrong', async (_, keyOf, index) => {
     expect(await failure('large-indices', keyOf)).toContain(`around index ${index}:`);
   });
 
   it('crosses all boundaries in a store that holds only two logs', async () => {
-    expect(await failure('large-indices', digits(16), { maxLogs: 2 })).toBeNull();
-    expect(await failure('large-terms', digits(16), { maxLogs: 2 })).toBeNull();
-    expect(await failure('large-indices', digits(15), { maxLogs: 2 })).toContain(`index ${10 ** 15}:`);
+    expect(await failure('large-indices', decimalKey(16), { maxLogs: 2 })).toBeNull();
+    expect(await failure('large-terms', decimalKey(16), { maxLogs: 2 })).toBeNull();
+    expect(await failure('large-indices', decimalKey(15), { maxLogs: 2 })).toContain(`index ${10 ** 15}:`);
   });
 
   it.each([16, 32])('detects a store that keeps %d bits of a term', async (count) => {
-    const why = await failure('large-terms', digits(16), { termOf: (term) => term % 2 ** count });
+    const why = await failure('large-terms', decimalKey(16), { termOf: (term) => term % 2 ** count });
     expect(why).toContain(`around term ${2 ** count}, after reopening`);
   });
 });

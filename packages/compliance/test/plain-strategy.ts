@@ -61,27 +61,27 @@ export type PlainMessage =
   | { readonly kind: 'get'; readonly id: number; readonly first: number; readonly last: number }
   | { readonly kind: 'give'; readonly id: number; readonly first: number; readonly frames: Uint8Array };
 
-type Question = Extract<PlainMessage, { kind: 'get' }>;
+type PendingRequest = Extract<PlainMessage, { kind: 'get' }>;
 type Context = SyncSessionContext<AnyStateMachine, PlainMessage>;
 type ProviderContext = SyncProviderContext<AnyStateMachine, PlainMessage>;
 
-let made = 0;
+let instanceCount = 0;
 
 /** Returns a strategy that copies one range of entries at a time, trying the peers in turn and the leader last. */
 export function plainStrategy(bugs: Bugs = {}): StateSync<AnyStateMachine, PlainMessage> {
-  made += 1;
+  instanceCount += 1;
   return {
     descriptor: { name: 'plain', version: '1.0.0', contract: 'state-sync', contractVersion: 1 },
-    name: bugs.changesItsName ? `plain-${made}` : 'plain',
+    name: bugs.changesItsName ? `plain-${instanceCount}` : 'plain',
     wireVersions: { min: 1, max: 1 },
     signature: 'test/plain/1',
-    messages: () => codecOf(bugs),
+    messages: () => createCodec(bugs),
     createProvider: () => new PlainProvider(bugs),
     createSession: (context) => new PlainSession(bugs, context),
   };
 }
 
-function codecOf({ readsAnything = false }: Bugs): Codec<PlainMessage> {
+function createCodec({ readsAnything = false }: Bugs): Codec<PlainMessage> {
   return {
     encode(message) {
       const writer = new ByteWriter().u8(message.kind === 'get' ? 1 : 2);
@@ -106,14 +106,15 @@ function codecOf({ readsAnything = false }: Bugs): Codec<PlainMessage> {
 
 class PlainProvider implements SyncProvider<AnyStateMachine, PlainMessage> {
   readonly #bugs: Bugs;
-  readonly #kept = new Map<PeerId, PlainMessage>();
+  readonly #unsentReplies = new Map<PeerId, PlainMessage>();
 
   constructor(bugs: Bugs) {
     this.#bugs = bugs;
   }
 
   poll(cx: ProviderContext): 'pending' {
-    for (const [peer, message] of this.#kept) if (cx.sendTo(peer, message)) this.#kept.delete(peer);
+    for (const [peer, message] of this.#unsentReplies)
+      if (cx.sendTo(peer, message)) this.#unsentReplies.delete(peer);
     return 'pending';
   }
 
@@ -122,7 +123,7 @@ class PlainProvider implements SyncProvider<AnyStateMachine, PlainMessage> {
     const { id, first } = message;
     const last = Math.min(message.last, cx.committed.index);
     const answer = (entries: readonly Entry[]): void => {
-      this.#kept.set(sender, { kind: 'give', id, first, frames: joinFrames(entries) });
+      this.#unsentReplies.set(sender, { kind: 'give', id, first, frames: joinFrames(entries) });
       cx.wakeAfter(0);
     };
     if (first <= cx.log.base.index || last < first) {
@@ -139,13 +140,14 @@ class PlainProvider implements SyncProvider<AnyStateMachine, PlainMessage> {
 
 class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
   readonly #bugs: Bugs;
-  readonly #resting = new Map<PeerId, number>();
-  #asked: { readonly peer: PeerId; readonly question: Question; readonly at: number } | null = null;
-  #writing = 0;
+  readonly #backoffUntil = new Map<PeerId, number>();
+  #pendingRequest: { readonly peer: PeerId; readonly question: PendingRequest; readonly at: number } | null =
+    null;
+  #appendsInFlight = 0;
   #hoard: Entry[] = [];
   #believed = 0;
   #bytes = 0;
-  #faithful: PeerId | null = null;
+  #pinnedPeer: PeerId | null = null;
 
   constructor(bugs: Bugs, cx: Context) {
     this.#bugs = bugs;
@@ -161,26 +163,26 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
 
   poll(cx: Context): SessionPoll {
     const { position, verified } = cx;
-    if (this.#writing > 0) return 'pending';
+    if (this.#appendsInFlight > 0) return 'pending';
     const short = this.#bugs.doneEarly ? 200 : 0;
     if (!this.#bugs.neverEnds && verified.index + short >= position.index) return { done: cx.log.last };
     if (this.#bugs.neverEnds && verified.index >= position.index) return 'pending';
     if (this.#bugs.believesAnyRun && this.#believed >= position.index - verified.index && this.#believed > 0)
       return 'pending';
     const now = cx.clock.now();
-    if (this.#asked !== null && now - this.#asked.at >= cx.timing.electionMs) {
+    if (this.#pendingRequest !== null && now - this.#pendingRequest.at >= cx.timing.electionMs) {
       if (this.#bugs.asksOnce) return 'pending';
       if (this.#bugs.throwsPlainError) return { failed: new Error('no answer') as SmaltiError };
-      this.#rest(this.#asked.peer, cx);
+      this.#backOff(this.#pendingRequest.peer, cx);
     }
-    if (this.#asked === null) this.#ask(cx);
-    else if (this.#bugs.floodsPeers) cx.sendTo(this.#asked.peer, this.#asked.question);
+    if (this.#pendingRequest === null) this.#sendRequest(cx);
+    else if (this.#bugs.floodsPeers) cx.sendTo(this.#pendingRequest.peer, this.#pendingRequest.question);
     cx.wakeAfter(this.#bugs.floodsPeers ? 2 : cx.timing.heartbeatMs);
     return 'pending';
   }
 
   receive(message: PlainMessage, sender: PeerId, cx: Context): void {
-    const asked = this.#asked;
+    const asked = this.#pendingRequest;
     if (
       asked === null ||
       message.kind !== 'give' ||
@@ -192,10 +194,10 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     const begins = entries?.[0]?.index;
     const fits = this.#bugs.believesAnyRun || begins === asked.question.first;
     if (entries === null || entries.length === 0 || !fits) {
-      this.#rest(sender, cx);
+      this.#backOff(sender, cx);
       return;
     }
-    this.#asked = null;
+    this.#pendingRequest = null;
     this.#hoard.push(...entries);
     const end = this.#hoard.at(-1) as Entry;
     if (this.#bugs.buffersEverything && end.index < cx.position.index) return;
@@ -207,14 +209,14 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
 
   unreadable(sender: PeerId, cx: Context): void {
     if (this.#bugs.diesOfGarbage) throw new Error('what is that?');
-    if (this.#asked?.peer === sender) this.#rest(sender, cx);
+    if (this.#pendingRequest?.peer === sender) this.#backOff(sender, cx);
   }
 
   #append(run: readonly Entry[], cx: Context): void {
-    this.#writing += 1;
+    this.#appendsInFlight += 1;
     const end = run.at(-1) as Entry;
     cx.append(run, (error) => {
-      this.#writing -= 1;
+      this.#appendsInFlight -= 1;
       if (error !== null) return;
       if (end.index <= cx.verified.index) cx.setCommitted({ index: end.index, term: end.term });
       for (const { frame } of run) this.#bytes += frame.length;
@@ -234,34 +236,34 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     }
   }
 
-  #rest(peer: PeerId, cx: Context): void {
-    this.#asked = null;
+  #backOff(peer: PeerId, cx: Context): void {
+    this.#pendingRequest = null;
     // Skip the peer long enough for all others to be asked, including the leader.
-    this.#resting.set(peer, cx.clock.now() + 8 * cx.timing.electionMs);
+    this.#backoffUntil.set(peer, cx.clock.now() + 8 * cx.timing.electionMs);
   }
 
-  #ask(cx: Context): void {
+  #sendRequest(cx: Context): void {
     const now = cx.clock.now();
-    const peer = this.#choose(cx, now);
+    const peer = this.#choosePeer(cx, now);
     if (peer === undefined) return;
     const first = (this.#hoard.at(-1)?.index ?? cx.verified.index) + 1;
     const last = cx.ceiling + (this.#bugs.aboveCeiling ? 1000 : 0);
     const id = 1 + Math.floor(cx.random.next() * 1_000_000_000);
-    const question: Question = { kind: 'get', id, first, last };
+    const question: PendingRequest = { kind: 'get', id, first, last };
     const second = this.#bugs.asksTwo ? cx.bonds.find(({ id: other }) => other !== peer) : undefined;
     if (second !== undefined) cx.sendTo(second.id, question);
-    if (cx.sendTo(peer, question)) this.#asked = { peer, question, at: now };
-    else this.#rest(peer, cx);
+    if (cx.sendTo(peer, question)) this.#pendingRequest = { peer, question, at: now };
+    else this.#backOff(peer, cx);
   }
 
-  #choose(cx: Context, now: number): PeerId | undefined {
-    if (this.#bugs.neverSwitchesPeer && this.#faithful !== null) return this.#faithful;
-    const awake = cx.bonds.map(({ id }) => id).filter((id) => (this.#resting.get(id) ?? 0) <= now);
+  #choosePeer(cx: Context, now: number): PeerId | undefined {
+    if (this.#bugs.neverSwitchesPeer && this.#pinnedPeer !== null) return this.#pinnedPeer;
+    const awake = cx.bonds.map(({ id }) => id).filter((id) => (this.#backoffUntil.get(id) ?? 0) <= now);
     const followers = awake.filter((id) => id !== cx.leader());
     const from = followers.length > 0 ? followers : awake;
     const chance = this.#bugs.ownRandomness ? Math.random() : cx.random.next();
     const chosen = from[Math.floor(chance * from.length)];
-    this.#faithful = chosen ?? null;
+    this.#pinnedPeer = chosen ?? null;
     return chosen;
   }
 }

@@ -79,7 +79,7 @@ const looseCommands: Codec<ShelfCommand> = {
   },
 };
 
-let everywhere = 0;
+let globalApplyCount = 0;
 
 class ShelfSnapshot implements Snapshot {
   readonly #items: SnapshotItem[];
@@ -127,13 +127,13 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
 
   apply({ op, shelf, bytes }: ShelfCommand, _context: ApplyContext): string {
     const bugs = this.#bugs;
-    everywhere += 1;
+    globalApplyCount += 1;
     if (op === 'take') return this.#take(shelf);
     this.#puts += 1;
     this.#shelves.set(shelf, bugs.keepsBytes ? bytes : Uint8Array.from(bytes));
     if (bugs.ownRandomness) return String(Math.random() < 0.5);
     if (bugs.wallClock) return String(Math.floor(Date.now() / 86_400_000));
-    return bugs.shared ? String(everywhere) : String(this.#puts);
+    return bugs.shared ? String(globalApplyCount) : String(this.#puts);
   }
 
   applyBatch(commands: readonly ShelfCommand[], contexts: readonly ApplyContext[]): (string | Error)[] {

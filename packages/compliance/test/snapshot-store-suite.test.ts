@@ -23,12 +23,12 @@ import {
   snapshotStoreSuite,
 } from '../src/index.ts';
 
-type Make = (ports: SimPorts, data: MemorySnapshots | undefined) => MemorySnapshotStore;
+type CreateStore = (ports: SimPorts, data: MemorySnapshots | undefined) => MemorySnapshotStore;
 
 const ABILITIES: readonly SnapshotStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'damage'];
 
 /** Returns a factory for in-memory stores. Each store uses a medium that outlives the store. */
-function inMemory(make: Make, abilities = ABILITIES): SnapshotStoreFactory {
+function inMemory(make: CreateStore, abilities = ABILITIES): SnapshotStoreFactory {
   return {
     abilities,
     async create(seed) {
@@ -77,19 +77,19 @@ function inMemory(make: Make, abilities = ABILITIES): SnapshotStoreFactory {
   };
 }
 
-const memory: Make = (ports, data) =>
+const memory: CreateStore = (ports, data) =>
   new MemorySnapshotStore({ ...ports, ...(data === undefined ? {} : { data }) });
 registerCases({ describe, it }, 'the snapshot store suite, in memory', snapshotStoreSuite(inMemory(memory)));
 
 /** The base class of in-memory stores with a planted bug. */
-abstract class Broken extends MemorySnapshotStore {
+abstract class BrokenStore extends MemorySnapshotStore {
   /** Runs `work` in a microtask. */
   protected later(work: () => void): void {
     queueMicrotask(work);
   }
 }
 
-class ReturnsDamaged extends Broken {
+class ReturnsDamaged extends BrokenStore {
   override get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const bytes = this.data.parts.get(name);
     if (bytes === undefined) super.get(name, done);
@@ -97,20 +97,20 @@ class ReturnsDamaged extends Broken {
   }
 }
 
-class ReturnsOwnBuffer extends Broken {
+class ReturnsOwnBuffer extends BrokenStore {
   override get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const bytes = this.data.parts.get(name) ?? null;
     super.get(name, (error, copy) => done(error, copy === null ? null : bytes));
   }
 }
 
-class ReturnsDamagedNow extends Broken {
+class ReturnsDamagedNow extends BrokenStore {
   override getNow(name: ChunkName): Uint8Array | null {
     return this.data.parts.get(name) ?? null;
   }
 }
 
-class ReusesReadBuffer extends Broken {
+class ReusesReadBuffer extends BrokenStore {
   readonly #buffer = new Uint8Array(65_536);
 
   override getNow(name: ChunkName): Uint8Array | null {
@@ -120,7 +120,7 @@ class ReusesReadBuffer extends Broken {
   }
 }
 
-class HidesChunksDuringDrop extends Broken {
+class HidesChunksDuringDrop extends BrokenStore {
   #isDropping = false;
 
   override drop(anchor: Cursor, done: StoreCallback): void {
@@ -136,14 +136,14 @@ class HidesChunksDuringDrop extends Broken {
   }
 }
 
-class TrustsNames extends Broken {
+class TrustsNames extends BrokenStore {
   override put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
     for (const [name, bytes] of chunks) this.data.parts.set(name, bytes);
     this.later(() => done(null));
   }
 }
 
-class CommitsAnything extends Broken {
+class CommitsAnything extends BrokenStore {
   override commit(manifest: Manifest, done: StoreCallback): void {
     const others = this.data.manifests.filter(({ anchor }) => anchor.index !== manifest.anchor.index);
     this.data.manifests = [...others, manifest].sort((a, b) => a.anchor.index - b.anchor.index);
@@ -151,7 +151,7 @@ class CommitsAnything extends Broken {
   }
 }
 
-class KeepsOldManifest extends Broken {
+class KeepsOldManifest extends BrokenStore {
   override commit(manifest: Manifest, done: StoreCallback): void {
     if (this.data.manifests.some(({ anchor }) => anchor.index === manifest.anchor.index))
       this.later(() => done(null));
@@ -159,65 +159,65 @@ class KeepsOldManifest extends Broken {
   }
 }
 
-class NeverCollects extends Broken {
+class NeverCollects extends BrokenStore {
   constructor(options: MemorySnapshotStoreOptions) {
     super(options);
     this.data.parts.delete = () => false;
   }
 }
 
-class IgnoresLeases extends Broken {
+class IgnoresLeases extends BrokenStore {
   override lease(root: ChunkName | null): SnapshotLease {
     return super.lease(root, 0);
   }
 }
 
-class IgnoresReleases extends Broken {
+class IgnoresReleases extends BrokenStore {
   override lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     return { ...super.lease(root, untilMs), release: () => {} };
   }
 }
 
-class ForgetsRootless extends Broken {
+class ForgetsRootless extends BrokenStore {
   override lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     return super.lease(root, root === null ? 0 : untilMs);
   }
 }
 
-class CallsBackSynchronously extends Broken {
+class CallsBackSynchronously extends BrokenStore {
   override put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
     super.put(chunks, () => {});
     done(null);
   }
 }
 
-class CallsBackTooEarly extends Broken {
+class CallsBackTooEarly extends BrokenStore {
   override commit(manifest: Manifest, done: StoreCallback): void {
     super.commit(manifest, () => {});
     this.later(() => done(null));
   }
 }
 
-class UndoesDrops extends Broken {
+class UndoesDrops extends BrokenStore {
   override drop(_anchor: Cursor, done: StoreCallback): void {
     this.later(() => done(null));
   }
 }
 
-class WorksAfterClose extends Broken {
+class WorksAfterClose extends BrokenStore {
   override close(done: StoreCallback): void {
     this.later(() => done(null));
   }
 }
 
-class SortsAsText extends Broken {
+class SortsAsText extends BrokenStore {
   override manifests(): readonly Manifest[] {
     const key = ({ anchor }: Manifest) => String(anchor.index).padStart(4, '0');
     return super.manifests().toSorted((a, b) => (key(a) < key(b) ? -1 : 1));
   }
 }
 
-class TruncatesTerms extends Broken {
+class TruncatesTerms extends BrokenStore {
   constructor(options: MemorySnapshotStoreOptions) {
     super(options);
     this.data.manifests = this.data.manifests.map(({ anchor, ...rest }) => ({
@@ -228,7 +228,7 @@ class TruncatesTerms extends Broken {
 }
 
 describe('the snapshot store suite', () => {
-  const failure = async (make: Make, id: string, abilities = ABILITIES): Promise<string | null> => {
+  const failure = async (make: CreateStore, id: string, abilities = ABILITIES): Promise<string | null> => {
     const cases = snapshotStoreSuite(inMemory(make, abilities), { seeds: 10 });
     const [failed] = await failuresOf(cases.filter((each) => each.id === `snapshot-store/${id}`));
     return failed === undefined ? null : String(failed.error);
@@ -257,7 +257,7 @@ describe('the snapshot store suite', () => {
     ['sorts manifests by four decimal digits', SortsAsText, 'large-indices'],
     ['loads terms as 32 bits', TruncatesTerms, 'reopen-large-indices'],
   ])('detects a store that %s', async (_, store, id) => {
-    const make: Make = (ports, data) =>
+    const make: CreateStore = (ports, data) =>
       new store({ ...ports, ...(data === undefined ? {} : { data }) }) as MemorySnapshotStore;
     expect(await failure(make, id)).toMatch(
       new RegExp(`^ComplianceError: snapshot-store/${id}, seed \\d+: `),
@@ -265,9 +265,9 @@ describe('the snapshot store suite', () => {
   });
 
   it('detects a store that loses data, accepts writes when full, or continues after a failure', async () => {
-    const forgetful: Make = (ports) => memory(ports, undefined);
+    const forgetful: CreateStore = (ports) => memory(ports, undefined);
     expect(await failure(forgetful, 'reopen')).toMatch(/snapshot-store\/reopen/);
-    class Roomy extends Broken {
+    class NeverFull extends BrokenStore {
       override put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
         this.capacity = Number.POSITIVE_INFINITY;
         super.put(chunks, done);
@@ -275,14 +275,15 @@ describe('the snapshot store suite', () => {
 
       override fail(): void {}
     }
-    const roomy: Make = (ports, data) => new Roomy({ ...ports, ...(data === undefined ? {} : { data }) });
-    expect(await failure(roomy, 'full')).toMatch(/a full store failed with/);
-    expect(await failure(roomy, 'failure')).toMatch(/STORAGE_FAILED/);
+    const unbounded: CreateStore = (ports, data) =>
+      new NeverFull({ ...ports, ...(data === undefined ? {} : { data }) });
+    expect(await failure(unbounded, 'full')).toMatch(/a full store failed with/);
+    expect(await failure(unbounded, 'failure')).toMatch(/STORAGE_FAILED/);
     expect(await failure(memory, 'abilities', ['rots' as never])).toMatch(/unknown abilities: rots/);
   });
 
   it('accepts a store without getNow', async () => {
-    const plain: Make = (ports, data) => Object.assign(memory(ports, data), { getNow: undefined });
+    const plain: CreateStore = (ports, data) => Object.assign(memory(ports, data), { getNow: undefined });
     for (const id of ['get-now', 'get-now-stable', 'get-now-collection', 'get-now-damage'])
       expect(await failure(plain, id)).toBeNull();
   });

@@ -1,12 +1,12 @@
 import { jsonCodec, noopMachine, RejectCommand, type SnapshotStateMachine } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { failuresOf, registerCases, type StateMachineFactory, stateMachineSuite } from '../src/index.ts';
-import { datedShelves, type VersionBugs } from './dated-shelves.ts';
 import type { Bugs } from './shelf-machine.ts';
 import { ABILITIES, shelves } from './shelves.ts';
+import { type VersionBugs, versionedShelves } from './versioned-shelves.ts';
 
 registerCases({ describe, it }, 'shelves', stateMachineSuite(shelves()));
-registerCases({ describe, it }, 'shelves of two versions', stateMachineSuite(datedShelves()));
+registerCases({ describe, it }, 'shelves of two versions', stateMachineSuite(versionedShelves()));
 
 const nothing: StateMachineFactory<void, void, void> = {
   abilities: [],
@@ -114,16 +114,16 @@ describe('the state machine suite', () => {
     ['is of another family than older code', { signature: 'other' }, 'versions-overlap'],
     ['supports no version of older code', { oldestVersion: 2 }, 'versions-overlap'],
   ])('detects a two-version machine that %s', async (_, bugs, id) => {
-    const cases = stateMachineSuite(datedShelves(bugs), { seeds: 3 });
+    const cases = stateMachineSuite(versionedShelves(bugs), { seeds: 3 });
     const [failed] = await failuresOf(cases.filter((each) => each.id === `state-machine/${id}`));
     expect(String(failed?.error)).toMatch(new RegExp(`state-machine/${id}, seed \\d: `));
   });
 
   it('rejects undeclared versions, and versions without an older release', async () => {
-    const { older: _, ...alone } = datedShelves();
+    const { older: _, ...alone } = versionedShelves();
     const failures = await failuresOf(stateMachineSuite(alone, { seeds: 1 }));
     expect(failures.map(({ id }) => id)).toContain('state-machine/versions-alike');
-    const hidden = stateMachineSuite({ ...datedShelves(), abilities: ABILITIES }, { seeds: 1 });
+    const hidden = stateMachineSuite({ ...versionedShelves(), abilities: ABILITIES }, { seeds: 1 });
     const [failed] = await failuresOf(hidden.filter(({ id }) => id === 'state-machine/declared'));
     expect(String(failed?.error)).toMatch(/it has versions: declare it/);
   });

@@ -11,11 +11,11 @@ import { type Bugs, type PlainMessage, plainStrategy } from './plain-strategy.ts
 
 const ABILITIES: readonly StateSyncAbility[] = ['tolerant', 'asks-again', 'spares-leader', 'reports'];
 
-function plain(bugs: Bugs = {}, abilities = ABILITIES): StateSyncFactory<PlainMessage> {
+function plainFactory(bugs: Bugs = {}, abilities = ABILITIES): StateSyncFactory<PlainMessage> {
   return { abilities, create: () => plainStrategy(bugs), heldBytes: 64 * 1024 };
 }
 
-registerCases({ describe, it }, 'a plain strategy', oneIn(20, stateSyncSuite(plain())));
+registerCases({ describe, it }, 'a plain strategy', oneIn(20, stateSyncSuite(plainFactory())));
 
 describe('the state sync suite', () => {
   /** Runs a case, and returns the reason for its failure, or null. */
@@ -27,7 +27,7 @@ describe('the state sync suite', () => {
   };
 
   it('has more than 40 cases with unique ids', () => {
-    const ids = stateSyncSuite(plain()).map(({ id }) => id);
+    const ids = stateSyncSuite(plainFactory()).map(({ id }) => id);
     expect(ids.length).toBeGreaterThan(40);
     expect(new Set(ids).size).toBe(ids.length);
   });
@@ -52,7 +52,7 @@ describe('the state sync suite', () => {
     ['changes its identity each time', { changesItsName: true }, 'identity', /name, signature and versions/],
   ];
   it.each(oneIn(6, broken))('detects a strategy that %s', async (_, bugs, id, why) => {
-    expect(await failure(plain(bugs), id)).toMatch(why);
+    expect(await failure(plainFactory(bugs), id)).toMatch(why);
   });
 
   type Strategy = ReturnType<typeof plainStrategy>;
@@ -109,24 +109,25 @@ describe('the state sync suite', () => {
   const shown = faulty.filter(([name]) => THOROUGH || name === 'a throw in createSession');
   it.each(shown)('shows %s as the cause of a failure', async (_, changed, cause) => {
     const create = () => ({ ...plainStrategy(), ...changed });
-    const why = await failure({ ...plain(), create }, 'gap');
+    const why = await failure({ ...plainFactory(), create }, 'gap');
     expect(why).toMatch(cause);
   });
 
   it('lets a strategy ask two peers at once, and counts duplicate data once', async () => {
-    expect(await failure(plain({ asksTwo: true }), 'bounded')).toBeNull();
+    expect(await failure(plainFactory({ asksTwo: true }), 'bounded')).toBeNull();
   });
 
   it('rejects unknown abilities and undeclared progress reports', async () => {
     const misspelt = ['tolerant', 'asks_again'] as never;
-    expect(await failure(plain({}, misspelt), 'abilities')).toMatch(
+    expect(await failure(plainFactory({}, misspelt), 'abilities')).toMatch(
       /unknown abilities: asks_again; expected some of/,
     );
-    expect(await failure(plain({}, ['tolerant']), 'undeclared-reports')).toMatch(/declare `reports`/);
+    expect(await failure(plainFactory({}, ['tolerant']), 'undeclared-reports')).toMatch(/declare `reports`/);
   });
 
   it('fails in the same way in every run', async () => {
-    const run = (): Promise<string | null> => failure(plain({ neverSwitchesPeer: true }), 'provider-gone-50');
+    const run = (): Promise<string | null> =>
+      failure(plainFactory({ neverSwitchesPeer: true }), 'provider-gone-50');
     expect(await run()).toBe(await run());
   });
 });

@@ -32,12 +32,12 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
   for (const part of ['common', kind]) cpSync(join(TEMPLATES, part), folder, { recursive: true });
   // The template has no leading dot, because npm omits `.gitignore` files from packages.
   renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifestOf(kind, name), null, 2)}\n`);
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(buildManifest(kind, name), null, 2)}\n`);
   for (const file of ['README.md', 'src/index.ts']) rename(join(folder, file), KINDS[kind].example, name);
   return folder;
 }
 
-function manifestOf(kind: PluginKind, name: string): object {
+function buildManifest(kind: PluginKind, name: string): object {
   const { title, needs, testsNeed, oldestCore = '0.1.0' } = KINDS[kind];
   // Every later release that supports version 1 of the plugin contracts has a `@smalti/core` version in this range.
   const core = `^${oldestCore}`;

@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { parseArgs } from 'node:util';
 import { createPlugin } from './create-plugin.ts';
-import { KINDS, kindOf, kinds } from './kinds.ts';
+import { KINDS, kinds, parseKind } from './kinds.ts';
 
 const usage = `usage: npm create smalti-plugin [NAME] -- [${kinds.map((kind) => `--${kind}`).join(' | ')}]
 
@@ -34,8 +34,9 @@ async function main(): Promise<void> {
   if (chosen.length > 1) throw new Error(`choose only one kind of plugin: --${chosen.join(', --')}`);
   if (positionals.length > 1) throw new Error(`expected one name, but got: ${positionals.join(' ')}`);
   const kind =
-    chosen[0] ?? kindOf(await ask(`Which kind of plugin: ${kinds.join(', ')}?`, `--${kinds.join(', --')}`));
-  const place = positionals[0] ?? (await ask('Package name?', 'its name'));
+    chosen[0] ??
+    parseKind(await prompt(`Which kind of plugin: ${kinds.join(', ')}?`, `--${kinds.join(', --')}`));
+  const place = positionals[0] ?? (await prompt('Package name?', 'its name'));
   const folder = relative(process.cwd(), createPlugin({ kind, place }));
   process.stdout.write(`\n${folder} contains a working ${kind} plugin. Run its tests, then adapt it:
 
@@ -47,7 +48,7 @@ After the install, the guide is in node_modules/@smalti/core/${KINDS[kind].guide
 }
 
 /** @param missing the argument to name in the error if there is no terminal to prompt on. */
-async function ask(question: string, missing: string): Promise<string> {
+async function prompt(question: string, missing: string): Promise<string> {
   if (!process.stdin.isTTY) throw new Error(`cannot prompt without a terminal: give ${missing}`);
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   try {

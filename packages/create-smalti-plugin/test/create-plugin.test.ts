@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createPlugin } from '../src/create-plugin.ts';
-import { KINDS, kindOf, kinds } from '../src/kinds.ts';
+import { KINDS, kinds, parseKind } from '../src/kinds.ts';
 
 const own = join(import.meta.dirname, '..');
 /** A directory from which generated plugins can resolve this repository's packages. */
@@ -80,12 +80,12 @@ describe('the command', () => {
   });
 
   it('parses interactive answers leniently', () => {
-    expect(['Storage', ' state sync', 'state_machine', 't'].map(kindOf)).toEqual([
+    expect(['Storage', ' state sync', 'state_machine', 't'].map(parseKind)).toEqual([
       'storage',
       'state-sync',
       'state-machine',
       'transport',
     ]);
-    expect(() => kindOf('state')).toThrow('state is not one of storage, transport');
+    expect(() => parseKind('state')).toThrow('state is not one of storage, transport');
   });
 });

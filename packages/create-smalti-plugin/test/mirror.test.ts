@@ -18,7 +18,7 @@ import { describe, expect, it } from 'vitest';
 import { type MirrorMessage, mirror, mirrorCodec } from '../templates/state-sync/src/index.ts';
 
 /** Keeps a follower down while more entries are written than the leader holds in memory. */
-async function lagging(sync: (id: string) => readonly AnyStateSync[]) {
+async function runWithLaggingNode(sync: (id: string) => readonly AnyStateSync[]) {
   const cluster = await catchUpCluster({ seed: 7, sync, windowBytes: 2048 }).ready();
   const leader = await cluster.untilLeader();
   const [{ id: laggard }, { id: source }] = await cluster.followers();
@@ -32,10 +32,10 @@ async function lagging(sync: (id: string) => readonly AnyStateSync[]) {
 }
 
 /** Checks that all nodes have the same state, and returns how the lagging node caught up. */
-async function totalsOf(cluster: CounterCluster, id: string) {
+async function checkAndGetTotals(cluster: CounterCluster, id: string) {
   await cluster.converge();
   expectEqual(cluster);
-  return cluster.sync(id).totals;
+  return cluster.syncStatus(id).totals;
 }
 
 type Pull = MirrorMessage & { readonly kind: 'pull' | 'nothing' };
@@ -43,7 +43,7 @@ type Context = SyncProviderContext<AnyStateMachine, MirrorMessage>;
 type Serve = (pull: Pull, send: (answer: MirrorMessage) => void, cx: Context) => void;
 
 /** Returns the strategy with a misbehaving sync provider, on every node or only on followers. */
-function broken(where: 'everywhere' | 'followers', serve: Serve): AnyStateSync {
+function brokenStrategy(where: 'everywhere' | 'followers', serve: Serve): AnyStateSync {
   const strategy = mirror();
   const createProvider: AnyStateSync['createProvider'] = (context) => {
     const provider: SyncProvider<AnyStateMachine, MirrorMessage> = strategy.createProvider(context);
@@ -62,7 +62,7 @@ function broken(where: 'everywhere' | 'followers', serve: Serve): AnyStateSync {
 }
 
 /** Serves real entries from `first` on, after `spoil` has changed their bytes. */
-function real(first: (pull: Pull) => number, spoil: (frames: Uint8Array) => void): Serve {
+function serveEntries(first: (pull: Pull) => number, spoil: (frames: Uint8Array) => void): Serve {
   return (pull, send, cx) => {
     const from = first(pull) as Index;
     cx.log.read(from, pull.last as Index, 100_000, (_, entries) => {
@@ -77,19 +77,19 @@ const noFrames = new Uint8Array();
 
 describe('mirror', () => {
   it('copies entries that the leader has evicted from memory from the other follower', async () => {
-    const { cluster, laggard, source } = await lagging(() => [mirror()]);
-    await cluster.until('a session', () => cluster.sync(laggard).session?.strategy === 'mirror');
-    const totals = await totalsOf(cluster, laggard);
+    const { cluster, laggard, source } = await runWithLaggingNode(() => [mirror()]);
+    await cluster.until('a session', () => cluster.syncStatus(laggard).session?.strategy === 'mirror');
+    const totals = await checkAndGetTotals(cluster, laggard);
     expect(totals).toMatchObject({ sessions: 1, done: 1, failed: 0, dropped: 0 });
     expect(totals.entries).toBeGreaterThan(7_900);
     expect(totals.bySource).toEqual({ [source]: totals.entries });
   });
 
   it('switches to another peer when its source dies', async () => {
-    const { cluster, leader, laggard, source } = await lagging(() => [mirror()]);
-    await cluster.until('entries', () => (cluster.sync(laggard).session?.progress?.bytesDone ?? 0) > 0);
+    const { cluster, leader, laggard, source } = await runWithLaggingNode(() => [mirror()]);
+    await cluster.until('entries', () => (cluster.syncStatus(laggard).session?.progress?.bytesDone ?? 0) > 0);
     cluster.kill(source);
-    const totals = await totalsOf(cluster, laggard);
+    const totals = await checkAndGetTotals(cluster, laggard);
     expect(totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });
     expect(totals.bySource[toPeerId(source)]).toBeGreaterThan(0);
     expect(totals.bySource[toPeerId(leader.id)]).toBeGreaterThan(0);
@@ -98,19 +98,22 @@ describe('mirror', () => {
   });
 
   it('catches up under load', async () => {
-    const { cluster, leader, laggard } = await lagging(() => [mirror()]);
+    const { cluster, leader, laggard } = await runWithLaggingNode(() => [mirror()]);
     for (let i = 0; i < 30; i++) await grow(cluster, leader, 200);
-    expect(await totalsOf(cluster, laggard)).toMatchObject({ failed: 0, bySource: expect.anything() });
+    expect(await checkAndGetTotals(cluster, laggard)).toMatchObject({
+      failed: 0,
+      bySource: expect.anything(),
+    });
   });
 
   it('falls back to the next strategy when no peer serves it, and reports why', async () => {
-    const silent = broken('everywhere', () => {});
-    const { cluster, laggard } = await lagging(() => [silent, logReplay()]);
-    await cluster.until('the next one', () => cluster.sync(laggard).session?.strategy === 'log-replay');
-    expect(await totalsOf(cluster, laggard)).toMatchObject({ sessions: 2, done: 1, failed: 1 });
+    const silent = brokenStrategy('everywhere', () => {});
+    const { cluster, laggard } = await runWithLaggingNode(() => [silent, logReplay()]);
+    await cluster.until('the next one', () => cluster.syncStatus(laggard).session?.strategy === 'log-replay');
+    expect(await checkAndGetTotals(cluster, laggard)).toMatchObject({ sessions: 2, done: 1, failed: 1 });
 
-    const alone = await lagging(() => [silent]);
-    const failureOf = () => alone.cluster.sync(alone.laggard).failure;
+    const alone = await runWithLaggingNode(() => [silent]);
+    const failureOf = () => alone.cluster.syncStatus(alone.laggard).failure;
     await alone.cluster.until('a failure', () => failureOf() !== null);
     const failure = failureOf();
     expect(failure).toMatchObject({ code: 'CANNOT_SYNC', strategy: 'mirror' });
@@ -119,12 +122,12 @@ describe('mirror', () => {
   });
 
   it('is the second choice of one node and the first of another', async () => {
-    const { cluster, laggard } = await lagging((id) =>
+    const { cluster, laggard } = await runWithLaggingNode((id) =>
       id === 'n1' ? [mirror(), logReplay()] : [logReplay(), mirror()],
     );
     const first = laggard === 'n1' ? 'mirror' : 'log-replay';
-    await cluster.until('a session', () => cluster.sync(laggard).session?.strategy === first);
-    expect(await totalsOf(cluster, laggard)).toMatchObject({ sessions: 1, done: 1 });
+    await cluster.until('a session', () => cluster.syncStatus(laggard).session?.strategy === first);
+    expect(await checkAndGetTotals(cluster, laggard)).toMatchObject({ sessions: 1, done: 1 });
   });
 
   it.each<[string, Serve]>([
@@ -140,28 +143,28 @@ describe('mirror', () => {
     ],
     [
       'sends entries that were not requested',
-      real(
+      serveEntries(
         () => 2,
         () => {},
       ),
     ],
     [
       'leaves entries out',
-      real(
+      serveEntries(
         ({ first }) => first + 1,
         () => {},
       ),
     ],
     [
       'sends a damaged entry',
-      real(
+      serveEntries(
         ({ first }) => first,
         (frames) => frames.fill(7, -1),
       ),
     ],
   ])('asks another peer when one %s', async (_, serve) => {
-    const { cluster, leader, laggard } = await lagging(() => [broken('followers', serve)]);
-    const totals = await totalsOf(cluster, laggard);
+    const { cluster, leader, laggard } = await runWithLaggingNode(() => [brokenStrategy('followers', serve)]);
+    const totals = await checkAndGetTotals(cluster, laggard);
     expect(totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });
     expect(totals.bySource).toEqual({ [leader.id]: totals.entries });
   });

@@ -1,5 +1,3 @@
-export { simHasher } from './chance/sim-hasher.ts';
-export { SimRandom } from './chance/sim-random.ts';
 export type { CrashChoice, CrashItem } from './disk/crash-choice.ts';
 export type { PlannedFault } from './disk/disk-faults.ts';
 export type { DiskOperation, DiskOperationKind, DiskStage } from './disk/disk-operation.ts';
@@ -19,6 +17,8 @@ export type { Medium } from './network/medium.ts';
 export { type LinkConditions, SimNetwork, type SimNetworkOptions } from './network/sim-network.ts';
 export { SimNode, type SimNodeOptions, type SimPorts, type WallClock } from './nodes/sim-node.ts';
 export { SimProcess } from './nodes/sim-process.ts';
+export { simHasher } from './random/sim-hasher.ts';
+export { SimRandom } from './random/sim-random.ts';
 export { type ShrinkOptions, type Shrunk, shrink } from './shrink/shrink.ts';
 export { Digest } from './time/digest.ts';
 export { type Scheduled, Simulation, type SimulationOptions } from './time/simulation.ts';

@@ -19,7 +19,7 @@ const set = (value: string): KvInput => ({ op: 'set', key, value });
 const cas = (expected: string | null, value: string): KvInput => ({ op: 'cas', key, expected, value });
 
 /** Creates an operation with its own client. Without a return time it is open. */
-function did(call: number, end: number | undefined, input: KvInput, output?: KvOutput): KvOperation {
+function op(call: number, end: number | undefined, input: KvInput, output?: KvOutput): KvOperation {
   return { client: `at ${call}`, input, output, call, return: end };
 }
 
@@ -35,58 +35,58 @@ const bareModel: typeof kvModel = {
 describe('checkLinearizability', () => {
   const right: [string, KvOperation[]][] = [
     ['nothing', []],
-    ['a read of nothing', [did(1, 2, get, null)]],
-    ['a write, then a read of it', [did(1, 2, set('a')), did(3, 4, get, 'a')]],
-    ['a read of a write that is under way', [did(1, 9, set('a')), did(2, 3, get, 'a')]],
+    ['a read of nothing', [op(1, 2, get, null)]],
+    ['a write, then a read of it', [op(1, 2, set('a')), op(3, 4, get, 'a')]],
+    ['a read of a write that is in flight', [op(1, 9, set('a')), op(2, 3, get, 'a')]],
     [
       'reads before and after a write within its time',
-      [did(1, 9, set('a')), did(2, 3, get, null), did(4, 5, get, 'a')],
+      [op(1, 9, set('a')), op(2, 3, get, null), op(4, 5, get, 'a')],
     ],
     [
       'an open write that takes effect late',
-      [did(1, undefined, set('a')), did(2, 3, get, null), did(9, 10, get, 'a')],
+      [op(1, undefined, set('a')), op(2, 3, get, null), op(9, 10, get, 'a')],
     ],
-    ['an open write that never takes effect', [did(1, undefined, set('a')), did(2, 3, get, null)]],
+    ['an open write that never takes effect', [op(1, undefined, set('a')), op(2, 3, get, null)]],
     [
       'an open write that is overwritten unseen',
-      [did(1, undefined, set('a')), did(2, 3, set('b')), did(4, 5, get, 'b')],
+      [op(1, undefined, set('a')), op(2, 3, set('b')), op(4, 5, get, 'b')],
     ],
     [
       'two open writes, seen in either order',
-      [did(1, undefined, set('a')), did(2, undefined, set('b')), did(3, 4, get, 'b'), did(5, 6, get, 'a')],
+      [op(1, undefined, set('a')), op(2, undefined, set('b')), op(3, 4, get, 'b'), op(5, 6, get, 'a')],
     ],
     [
       'an open write that lets a later one succeed',
-      [did(1, undefined, set('a')), did(2, 3, cas('a', 'b'), true), did(4, 5, get, 'b')],
+      [op(1, undefined, set('a')), op(2, 3, cas('a', 'b'), true), op(4, 5, get, 'b')],
     ],
     [
       'a write of unknown output that returned',
-      [did(1, 2, { op: 'append', key, value: 'ab' }), did(3, 4, get, 'ab')],
+      [op(1, 2, { op: 'append', key, value: 'ab' }), op(3, 4, get, 'ab')],
     ],
-    ['a read in the moment in which the write is called', [did(1, 2, get, 'a'), did(2, 3, set('a'))]],
-    ['a read that returns when the next write returns', [did(1, 5, get, 'a'), did(5, 5, set('a'))]],
+    ['a read in the moment in which the write is called', [op(1, 2, get, 'a'), op(2, 3, set('a'))]],
+    ['a read that returns when the next write returns', [op(1, 5, get, 'a'), op(5, 5, set('a'))]],
     [
       'an open write that only an open compare-and-set looked at',
-      [did(1, undefined, set('a')), did(1, undefined, cas('a', 'b')), did(2, 3, get, 'b')],
+      [op(1, undefined, set('a')), op(1, undefined, cas('a', 'b')), op(2, 3, get, 'b')],
     ],
     [
       'an open number that was counted up and then appended to',
       [
-        did(1, undefined, set('1')),
-        did(1, undefined, { op: 'incr', key, by: 1 }),
-        did(1, undefined, { op: 'append', key, value: 'x' }),
-        did(2, 3, get, '2x'),
+        op(1, undefined, set('1')),
+        op(1, undefined, { op: 'incr', key, by: 1 }),
+        op(1, undefined, { op: 'append', key, value: 'x' }),
+        op(2, 3, get, '2x'),
       ],
     ],
     [
       'an open write of two keys, one of which another open write replaces before anybody looks',
       [
-        did(1, 2, set('x')),
-        did(3, undefined, { op: 'mset', values: { k: '1', l: '1' } }),
-        did(3, undefined, set('y')),
-        did(4, 5, get, 'y'),
-        did(6, 7, { op: 'get', key: 'l' }, '1'),
-        did(8, 9, get, 'y'),
+        op(1, 2, set('x')),
+        op(3, undefined, { op: 'mset', values: { k: '1', l: '1' } }),
+        op(3, undefined, set('y')),
+        op(4, 5, get, 'y'),
+        op(6, 7, { op: 'get', key: 'l' }, '1'),
+        op(8, 9, get, 'y'),
       ],
     ],
   ];
@@ -95,28 +95,28 @@ describe('checkLinearizability', () => {
   });
 
   const wrong: [string, KvOperation[]][] = [
-    ['a stale read', [did(1, 2, set('a')), did(3, 4, set('b')), did(5, 6, get, 'a')]],
-    ['a lost write', [did(1, 2, set('a')), did(3, 4, get, null)]],
-    ['a write that is seen and then gone', [did(1, 9, set('a')), did(2, 3, get, 'a'), did(4, 5, get, null)]],
+    ['a stale read', [op(1, 2, set('a')), op(3, 4, set('b')), op(5, 6, get, 'a')]],
+    ['a lost write', [op(1, 2, set('a')), op(3, 4, get, null)]],
+    ['a write that is seen and then gone', [op(1, 9, set('a')), op(2, 3, get, 'a'), op(4, 5, get, null)]],
     [
       'two compare-and-sets of which one can succeed',
-      [did(1, 5, cas(null, 'a'), true), did(2, 6, cas(null, 'b'), true)],
+      [op(1, 5, cas(null, 'a'), true), op(2, 6, cas(null, 'b'), true)],
     ],
     [
       'an open write that is seen and then gone',
-      [did(1, undefined, set('a')), did(2, 3, get, 'a'), did(4, 5, get, null)],
+      [op(1, undefined, set('a')), op(2, 3, get, 'a'), op(4, 5, get, null)],
     ],
     [
       'an open write that takes effect twice',
-      [did(1, undefined, set('a')), did(2, 3, get, 'a'), did(4, 5, set('b')), did(6, 7, get, 'a')],
+      [op(1, undefined, set('a')), op(2, 3, get, 'a'), op(4, 5, set('b')), op(6, 7, get, 'a')],
     ],
-    ['a value before anybody wrote it', [did(1, 2, get, 'a'), did(3, 4, set('a'))]],
-    ['a value before an open write of it was called', [did(1, 2, get, 'a'), did(3, undefined, set('a'))]],
-    ['a value that nobody wrote', [did(1, 2, set('a')), did(1, 2, get, 'b')]],
-    ['a wrong length', [did(1, 2, { op: 'append', key, value: 'ab' }, 3)]],
+    ['a value before anybody wrote it', [op(1, 2, get, 'a'), op(3, 4, set('a'))]],
+    ['a value before an open write of it was called', [op(1, 2, get, 'a'), op(3, undefined, set('a'))]],
+    ['a value that nobody wrote', [op(1, 2, set('a')), op(1, 2, get, 'b')]],
+    ['a wrong length', [op(1, 2, { op: 'append', key, value: 'ab' }, 3)]],
     [
       'a counter that misses one',
-      [did(1, 2, { op: 'incr', key, by: 1 }, 1), did(3, 4, { op: 'incr', key, by: 1 }, 1)],
+      [op(1, 2, { op: 'incr', key, by: 1 }, 1), op(3, 4, { op: 'incr', key, by: 1 }, 1)],
     ],
   ];
   it.each(wrong)('refuses %s', (_, history) => {
@@ -141,7 +141,7 @@ describe('checkLinearizability', () => {
         fc.integer({ min: 1, max: 4 }),
         fc.integer({ min: 0, max: 8 }),
         (seed, clients, open) => {
-          expect(outcomeOf(observed(seed, { operations: 100, clients, open: open / 100 }))).toBe(
+          expect(outcomeOf(correctHistory(seed, { operations: 100, clients, open: open / 100 }))).toBe(
             'linearizable',
           );
         },
@@ -153,7 +153,7 @@ describe('checkLinearizability', () => {
   it('finds one wrong value among what clients of a real register see', () => {
     let found = 0;
     for (let seed = 0; seed < 400; seed++) {
-      const history = observed(seed, { operations: 7, clients: 3, open: 0.2 });
+      const history = correctHistory(seed, { operations: 7, clients: 3, open: 0.2 });
       const read = history.findIndex(({ input, output }) => input.op === 'get' && output !== undefined);
       if (read < 0) continue;
       const spoiled = history.with(read, { ...(history[read] as KvOperation), output: String(seed % 3) });
@@ -165,7 +165,7 @@ describe('checkLinearizability', () => {
   });
 
   it('finds a value that was never written, in a long history with dozens of open writes', () => {
-    const history = observed(7, { operations: 1500, clients: 4, open: 0.025, kinds: ['get', 'set'] });
+    const history = correctHistory(7, { operations: 1500, clients: 4, open: 0.025, kinds: ['get', 'set'] });
     expect(history.filter((operation) => operation.return === undefined).length).toBeGreaterThan(24);
     expect(outcomeOf(history)).toBe('linearizable');
     const read = history.findLastIndex(({ input, output }) => input.op === 'get' && output !== undefined);
@@ -176,13 +176,13 @@ describe('checkLinearizability', () => {
 
   it('reports the longest valid order, and the operation that does not fit', () => {
     const verdict = checkLinearizability(kvModel, [
-      did(1, 2, set('a')),
-      did(3, 4.00049, set('b')),
-      did(5, 8, get, 'a'),
-      did(6, 9, set('c')),
-      did(7, undefined, set('d')),
-      did(10, 11, set('e')),
-      { ...did(1, 2, { op: 'get', key: 'other' }, null) },
+      op(1, 2, set('a')),
+      op(3, 4.00049, set('b')),
+      op(5, 8, get, 'a'),
+      op(6, 9, set('c')),
+      op(7, undefined, set('d')),
+      op(10, 11, set('e')),
+      { ...op(1, 2, { op: 'get', key: 'other' }, null) },
     ]);
     expect(verdict).toMatchObject({ outcome: 'violation', keys: [key], stuck: { call: 5 } });
     expect(verdict.outcome === 'violation' && verdict.lines).toEqual([
@@ -198,22 +198,22 @@ describe('checkLinearizability', () => {
   });
 
   it('shows the end of a long order', () => {
-    const writes = Array.from({ length: 20 }, (_, i) => did(2 * i, 2 * i + 1, set(`${i}`)));
-    const verdict = checkLinearizability(kvModel, [...writes, did(100, 101, get, '18')]);
+    const writes = Array.from({ length: 20 }, (_, i) => op(2 * i, 2 * i + 1, set(`${i}`)));
+    const verdict = checkLinearizability(kvModel, [...writes, op(100, 101, get, '18')]);
     const lines = verdict.outcome === 'violation' ? verdict.lines : [];
     expect(lines[0]).toMatch(/after 8 that are not shown:$/);
     expect(lines.filter((line) => line.startsWith('  '))).toHaveLength(13);
   });
 
   it('returns unknown with the keys when the budget runs out, but still finds a violation elsewhere', () => {
-    const hard = Array.from({ length: 12 }, (_, i) => did(i, 100, set(`${i}`)));
-    const history = [...hard, did(101, 102, get, 'none')];
+    const hard = Array.from({ length: 12 }, (_, i) => op(i, 100, set(`${i}`)));
+    const history = [...hard, op(101, 102, get, 'none')];
     const options = { budget: 500 };
     const verdict = checkLinearizability(kvModel, history, options);
     expect(verdict).toMatchObject({ outcome: 'unknown', keys: [key] });
     expect(verdict).toEqual(checkLinearizability(kvModel, history, options));
     expect(verdict.steps).toBeLessThan(550);
-    const wrong = did(1, 2, { op: 'get', key: 'other' }, 'what');
+    const wrong = op(1, 2, { op: 'get', key: 'other' }, 'what');
     expect(checkLinearizability(kvModel, [...history, wrong], options)).toMatchObject({
       outcome: 'violation',
       keys: ['other'],
@@ -222,16 +222,16 @@ describe('checkLinearizability', () => {
 
   it('checks keys separately, unless one operation touches several', () => {
     const on = (name: string, call: number, value: string): KvOperation =>
-      did(call, call + 1, { op: 'get', key: name }, value);
+      op(call, call + 1, { op: 'get', key: name }, value);
     const apart = [
-      did(1, 2, { op: 'mset', values: { a: '1', b: '1' } }),
-      did(1, 9, { op: 'mset', values: { b: '2', c: '2' } }),
+      op(1, 2, { op: 'mset', values: { a: '1', b: '1' } }),
+      op(1, 9, { op: 'mset', values: { b: '2', c: '2' } }),
     ];
     expect(outcomeOf([...apart, on('a', 10, '1'), on('b', 10, '2'), on('c', 10, '2')])).toBe('linearizable');
     // No order of the two writes gives this result, although each key alone is linearizable.
     const torn = [
-      did(1, 3, { op: 'mset', values: { a: '1', b: '1' } }),
-      did(2, 4, { op: 'mset', values: { a: '2', b: '2' } }),
+      op(1, 3, { op: 'mset', values: { a: '1', b: '1' } }),
+      op(2, 4, { op: 'mset', values: { a: '2', b: '2' } }),
     ];
     const verdict = checkLinearizability(kvModel, [
       ...torn,
@@ -266,10 +266,10 @@ describe('checkLinearizability', () => {
   });
 
   it('rejects inconsistent operations', () => {
-    expect(() => outcomeOf([did(2, 1, get)])).toThrow('called at 2 returned at 1');
-    expect(() => outcomeOf([did(Number.NaN, 1, get)])).toThrow('called at NaN');
-    expect(() => outcomeOf([did(1, Number.NaN, get)])).toThrow('returned at NaN');
-    expect(() => outcomeOf([did(1, undefined, get, 'a')])).toThrow('has an output and never returned');
+    expect(() => outcomeOf([op(2, 1, get)])).toThrow('called at 2 returned at 1');
+    expect(() => outcomeOf([op(Number.NaN, 1, get)])).toThrow('called at NaN');
+    expect(() => outcomeOf([op(1, Number.NaN, get)])).toThrow('returned at NaN');
+    expect(() => outcomeOf([op(1, undefined, get, 'a')])).toThrow('has an output and never returned');
   });
 });
 
@@ -291,7 +291,7 @@ const smallInput: fc.Arbitrary<KvInput> = fc.oneof(
 );
 
 /** Guesses outputs from a few values, so that a good share of the histories is linearizable. */
-function guess(input: KvInput, chosen: string | null, yes: boolean): KvOutput | undefined {
+function guessOutput(input: KvInput, chosen: string | null, yes: boolean): KvOutput | undefined {
   switch (input.op) {
     case 'get':
       return chosen;
@@ -321,8 +321,8 @@ const smallHistory: fc.Arbitrary<KvOperation[]> = fc.array(
     })
     .map(({ input, chosen, yes, told, call, lasts }) =>
       lasts === null
-        ? did(call, undefined, input)
-        : did(call, call + lasts, input, told === 0 ? undefined : guess(input, chosen, yes)),
+        ? op(call, undefined, input)
+        : op(call, call + lasts, input, told === 0 ? undefined : guessOutput(input, chosen, yes)),
     ),
   { maxLength: 7 },
 );
@@ -339,7 +339,7 @@ interface Observed {
  * Generates the history of a correct register. Each operation takes effect between its call and its return. An open operation takes
  * effect late, or never.
  */
-function observed(seed: number, { operations, clients, open, kinds }: Observed): KvOperation[] {
+function correctHistory(seed: number, { operations, clients, open, kinds }: Observed): KvOperation[] {
   const random = new SimRandom(seed);
   const free = Array.from({ length: clients }, () => random.next());
   const asked = Array.from({ length: operations }, (_, i) => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { shrink } from '../src/index.ts';
 
 /** Wraps a predicate, and records its arguments. */
-function watched<Item>(fails: (items: readonly Item[]) => boolean) {
+function recordCalls<Item>(fails: (items: readonly Item[]) => boolean) {
   const asked: (readonly Item[])[] = [];
   return {
     asked,
@@ -15,7 +15,7 @@ function watched<Item>(fails: (items: readonly Item[]) => boolean) {
 }
 
 const upTo = (length: number): number[] => Array.from({ length }, (_, i) => i);
-const needs =
+const hasAll =
   (...wanted: readonly number[]) =>
   (items: readonly number[]): boolean =>
     wanted.every((item) => items.includes(item));
@@ -32,7 +32,7 @@ function arbitraryFailure(seed: number, whole: readonly number[]): (items: reado
 
 describe('shrink', () => {
   it('finds the few items that are needed, wherever they are', async () => {
-    const { fails, asked } = watched(needs(17, 300, 801));
+    const { fails, asked } = recordCalls(hasAll(17, 300, 801));
     const { items, minimal, runs } = await shrink(upTo(1000), { fails });
     expect([items, minimal]).toEqual([[17, 300, 801], true]);
     expect(runs).toBe(asked.length);
@@ -40,7 +40,7 @@ describe('shrink', () => {
   });
 
   it('first drops what came after the failure, then the tail that is not needed', async () => {
-    const { fails, asked } = watched(needs(3));
+    const { fails, asked } = recordCalls(hasAll(3));
     const failure = { at: 70, timeOf: (item: number) => item * 10 };
     expect((await shrink(upTo(100), { fails, failure })).items).toEqual([3]);
     expect(asked.slice(0, 3).map(({ length }) => length)).toEqual([100, 8, 3]);
@@ -49,7 +49,9 @@ describe('shrink', () => {
 
   it('is not misled by a wrong failure time', async () => {
     const failure = { at: 1, timeOf: (item: number) => item };
-    expect((await shrink(upTo(10), { fails: async (items) => needs(8)(items), failure })).items).toEqual([8]);
+    expect((await shrink(upTo(10), { fails: async (items) => hasAll(8)(items), failure })).items).toEqual([
+      8,
+    ]);
   });
 
   it('returns no items if the empty list fails', async () => {
@@ -91,9 +93,9 @@ describe('shrink', () => {
 
   it('stops at maxRuns with a failing list that is not marked minimal', async () => {
     for (let maxRuns = 1; maxRuns < 40; maxRuns++) {
-      const { fails, asked } = watched(needs(17, 30, 81));
+      const { fails, asked } = recordCalls(hasAll(17, 30, 81));
       const { items, minimal, runs } = await shrink(upTo(100), { fails, maxRuns });
-      expect([needs(17, 30, 81)(items), asked.length <= maxRuns, runs]).toEqual([true, true, asked.length]);
+      expect([hasAll(17, 30, 81)(items), asked.length <= maxRuns, runs]).toEqual([true, true, asked.length]);
       expect(minimal ? items : [17, 30, 81]).toEqual([17, 30, 81]);
       if (maxRuns < 10) expect(minimal).toBe(false);
     }
@@ -117,8 +119,8 @@ describe('shrink', () => {
         async (length, seed, monotone) => {
           const given = upTo(length);
           const wanted = given.filter((item) => ((seed >> (item % 31)) & 3) === 1);
-          const rule = monotone ? needs(...wanted) : arbitraryFailure(seed, given);
-          const { fails, asked } = watched(rule);
+          const rule = monotone ? hasAll(...wanted) : arbitraryFailure(seed, given);
+          const { fails, asked } = recordCalls(rule);
           const { items, minimal, runs } = await shrink(given, { fails, maxRuns: 5000 });
           expect(minimal).toBe(true);
           expect(rule(items)).toBe(true);
@@ -127,7 +129,7 @@ describe('shrink', () => {
           if (monotone) expect(items).toEqual(wanted);
           expect(new Set(asked.map((list) => list.join())).size).toBe(asked.length);
           expect(runs).toBe(asked.length);
-          const again = watched(rule);
+          const again = recordCalls(rule);
           await shrink(given, { fails: again.fails, maxRuns: 5000 });
           expect(again.asked).toEqual(asked);
         },

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { type SimNode, SimRandom, Simulation, simHasher } from '../src/index.ts';
 
 /** Runs a simulation that uses most features, and returns its digest and event count. */
-function busyWorld(seed: number): { digest: string; events: number } {
+function runBusySimulation(seed: number): { digest: string; events: number } {
   const sim = new Simulation({ seed, network: { loss: 0.02 } });
   const nodes = ['a', 'b', 'c'].map((name) => sim.node(name));
   const chatter = (node: SimNode): void => {
@@ -30,9 +30,9 @@ function busyWorld(seed: number): { digest: string; events: number } {
 
 describe('Simulation', () => {
   it('gives the same run for the same seed, and a different run for another', () => {
-    expect(busyWorld(1)).toEqual(busyWorld(1));
-    expect(busyWorld(1).digest).not.toBe(busyWorld(2).digest);
-    expect(busyWorld(1).events).toBeGreaterThan(100);
+    expect(runBusySimulation(1)).toEqual(runBusySimulation(1));
+    expect(runBusySimulation(1).digest).not.toBe(runBusySimulation(2).digest);
+    expect(runBusySimulation(1).events).toBeGreaterThan(100);
   });
 
   it('orders events by time, then by when they were scheduled', () => {

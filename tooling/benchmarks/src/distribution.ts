@@ -5,18 +5,18 @@ export function quantile(values: readonly number[], share: number): number {
 }
 
 /** The ratio between adjacent histogram buckets, and so the maximum overestimate of a reported latency. */
-const STEP = 1.02;
+const BUCKET_RATIO = 1.02;
 /** The bound of the first bucket, in milliseconds. */
-const FIRST_MS = 0.05;
+const FIRST_BUCKET_MS = 0.05;
 
 /** A latency histogram with logarithmic buckets. It can be sent between processes and merged. */
-export class Steps {
+export class Histogram {
   readonly counts: number[] = [];
   /** The number of rejected requests, which count as slower than any latency. */
   refused = 0;
 
-  note(ms: number): void {
-    const step = Math.max(0, Math.ceil(Math.log(ms / FIRST_MS) / Math.log(STEP)));
+  record(ms: number): void {
+    const step = Math.max(0, Math.ceil(Math.log(ms / FIRST_BUCKET_MS) / Math.log(BUCKET_RATIO)));
     this.counts[step] = (this.counts[step] ?? 0) + 1;
   }
 
@@ -34,15 +34,15 @@ export class Steps {
     let left = all * share;
     for (const [step, count] of this.counts.entries()) {
       left -= count ?? 0;
-      if (left < 0) return FIRST_MS * STEP ** step;
+      if (left < 0) return FIRST_BUCKET_MS * BUCKET_RATIO ** step;
     }
     return Number.POSITIVE_INFINITY;
   }
 }
 
 /** Builds a histogram from another process's counts. */
-export function stepsOf(counts: readonly (number | null)[]): Steps {
-  const steps = new Steps();
+export function histogramFromCounts(counts: readonly (number | null)[]): Histogram {
+  const steps = new Histogram();
   steps.add(counts, 0);
   return steps;
 }

@@ -2,20 +2,20 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { costTable, meterCosts } from './costs/meter.ts';
-import { type BenchOptions, NoRun, readOptions } from './options.ts';
+import { type BenchOptions, readOptions, UsageExit } from './options.ts';
 import { chart } from './report/chart.ts';
-import { aboutMachine, hasNoDisk } from './report/machine.ts';
+import { describeMachine, hasNoDisk } from './report/machine.ts';
 import { PUBLISHED_ROWS, type Run, withFigures } from './report/page.ts';
-import { doubtsOf, type Result } from './report/result.ts';
+import { listCaveats, type Result } from './report/result.ts';
 import { textTable } from './report/table.ts';
 import { allRows } from './rows/index.ts';
 import { type Build, FULL, type Row, TINY } from './rows/row.ts';
-import { missing, runRow } from './run-row.ts';
+import { missingPrerequisites, runRow } from './run-row.ts';
 import { SCRATCH } from './scratch.ts';
 import { ROOT } from './systems/smalti.ts';
 
-const THIS: Build = { name: 'smalti', about: '', root: ROOT };
-const NAMES = allRows([THIS]).map(({ name }) => name);
+const THIS_BUILD: Build = { name: 'smalti', about: '', root: ROOT };
+const ROW_NAMES = allRows([THIS_BUILD]).map(({ name }) => name);
 const PAGE = join(ROOT, 'docs/reference/benchmarks.md');
 const CHART = join(ROOT, 'docs/reference/benchmarks.svg');
 
@@ -28,15 +28,18 @@ function progress(text: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
 }
 
-function buildsOf({ compare }: BenchOptions): Build[] {
-  if (compare === null) return [THIS];
-  return [THIS, { name: `smalti of ${basename(compare)}`, about: `the build in ${compare}`, root: compare }];
+function listBuilds({ compare }: BenchOptions): Build[] {
+  if (compare === null) return [THIS_BUILD];
+  return [
+    THIS_BUILD,
+    { name: `smalti of ${basename(compare)}`, about: `the build in ${compare}`, root: compare },
+  ];
 }
 
-function chosen(options: BenchOptions): Row[] {
+function selectRows(options: BenchOptions): Row[] {
   const { only, list } = options;
-  const names = only ?? (list ? NAMES : PUBLISHED_ROWS);
-  return allRows(buildsOf(options)).filter(({ name }) => names.includes(name));
+  const names = only ?? (list ? ROW_NAMES : PUBLISHED_ROWS);
+  return allRows(listBuilds(options)).filter(({ name }) => names.includes(name));
 }
 
 function printRows(rows: readonly Row[]): void {
@@ -52,7 +55,7 @@ function printRows(rows: readonly Row[]): void {
 function describeMissing(rows: readonly Row[]): string[] {
   const lacking = rows.flatMap(({ contenders }) =>
     contenders.flatMap((each) =>
-      missing(each).map(
+      missingPrerequisites(each).map(
         ({ what, install }) => `skipped ${each.name}, because ${what} is missing; to install it: ${install}`,
       ),
     ),
@@ -75,8 +78,8 @@ function publish(rows: readonly Row[], run: Run): void {
 }
 
 async function run(options: BenchOptions): Promise<void> {
-  const rows = chosen(options);
-  const machine = aboutMachine(new Date());
+  const rows = selectRows(options);
+  const machine = describeMachine(new Date());
   print(machine);
   if (hasNoDisk())
     print(
@@ -86,7 +89,7 @@ async function run(options: BenchOptions): Promise<void> {
   const skipped = describeMissing(rows);
   for (const line of skipped) print(line);
   if (options.write && skipped.length > 0)
-    throw new NoRun(2, 'bench: --write needs every system, because it replaces all figures\n');
+    throw new UsageExit(2, 'bench: --write needs every system, because it replaces all figures\n');
   const results: Result[] = [];
   for (const row of rows) {
     const began = performance.now();
@@ -94,7 +97,7 @@ async function run(options: BenchOptions): Promise<void> {
     progress('');
     print(`\n${row.name}: ${row.title}\n${textTable(result)}`);
     print(`  took ${Math.round((performance.now() - began) / 1_000)} s`);
-    for (const doubt of doubtsOf(result)) print(`  ${doubt}`);
+    for (const doubt of listCaveats(result)) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
     results.push(result);
@@ -104,8 +107,8 @@ async function run(options: BenchOptions): Promise<void> {
 
 async function printCosts(options: BenchOptions): Promise<void> {
   const { rounds, tiny, compare } = options;
-  print(aboutMachine(new Date()));
-  const readings = await meterCosts(buildsOf(options), rounds, (tiny ? TINY : FULL).share, progress);
+  print(describeMachine(new Date()));
+  const readings = await meterCosts(listBuilds(options), rounds, (tiny ? TINY : FULL).share, progress);
   progress('');
   print(`\ncosts of one operation${compare === null ? '' : `; the other build is in ${compare}`}`);
   print(costTable(readings));
@@ -119,12 +122,12 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 process.once('SIGINT', () => process.exit(130));
 process.once('SIGTERM', () => process.exit(143));
 try {
-  const options = readOptions(process.argv.slice(2), NAMES, PUBLISHED_ROWS);
-  if (options.list) printRows(chosen(options));
+  const options = readOptions(process.argv.slice(2), ROW_NAMES, PUBLISHED_ROWS);
+  if (options.list) printRows(selectRows(options));
   else if (options.costs) await printCosts(options);
   else await run(options);
 } catch (error) {
-  if (!(error instanceof NoRun)) throw error;
+  if (!(error instanceof UsageExit)) throw error;
   (error.code === 0 ? process.stdout : process.stderr).write(error.message);
   process.exitCode = error.code;
 }

@@ -18,8 +18,8 @@ export interface BenchOptions {
 }
 
 /** Thrown when the arguments are invalid or ask for help, so that nothing should run. The process prints `text` and exits with `code`. */
-export class NoRun extends Error {
-  override readonly name = 'NoRun';
+export class UsageExit extends Error {
+  override readonly name = 'UsageExit';
   readonly code: number;
 
   constructor(code: number, text: string) {
@@ -33,7 +33,7 @@ const MAX_ROUNDS = 99;
 /**
  * @param rows the names of all benchmarks
  * @param defaults the benchmarks that run without `--only`
- * @throws NoRun for `--help`, and for invalid arguments, naming the argument and the expected value.
+ * @throws UsageExit for `--help`, and for invalid arguments, naming the argument and the expected value.
  */
 export function readOptions(
   args: readonly string[],
@@ -44,7 +44,7 @@ export function readOptions(
   const say = (text: string): void => {
     output += text;
   };
-  const command = build(rows, defaults)
+  const command = buildCommand(rows, defaults)
     .exitOverride()
     .configureOutput({
       writeOut: say,
@@ -64,7 +64,7 @@ export function readOptions(
       costs = false,
       tiny = false,
       write = false,
-    } = command.opts<Given>();
+    } = command.opts<ParsedFlags>();
     if (write && (only !== null || compare !== null || tiny)) {
       command.error('error: --write cannot be combined with --only, --compare or --tiny');
     }
@@ -74,26 +74,26 @@ export function readOptions(
     return { only, compare, rounds, list, costs, tiny, write };
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new NoRun(error.exitCode === 0 ? 0 : 2, output);
+    throw new UsageExit(error.exitCode === 0 ? 0 : 2, output);
   }
 }
 
-type Given = Partial<BenchOptions> & Pick<BenchOptions, 'rounds'>;
+type ParsedFlags = Partial<BenchOptions> & Pick<BenchOptions, 'rounds'>;
 
-function build(rows: readonly string[], defaults: readonly string[]): Command {
+function buildCommand(rows: readonly string[], defaults: readonly string[]): Command {
   return new Command('bench')
     .description(
       'Benchmarks Smalti against etcd, Redis and minimal baseline programs, in turns, on this machine. Needs Linux. ' +
         'A system that is not installed is skipped, with a hint on how to install it.',
     )
     .option('--only <rows>', `the rows to measure (see --list), by default ${defaults.join(',')}`, (text) =>
-      rowsOf(text, rows),
+      parseRows(text, rows),
     )
-    .option('--rounds <n>', `the number of runs of each system, 1 to ${MAX_ROUNDS}`, roundsOf, 5)
+    .option('--rounds <n>', `the number of runs of each system, 1 to ${MAX_ROUNDS}`, parseRounds, 5)
     .option(
       '--compare <dir>',
       'another built checkout, whose Smalti is measured as one more system',
-      checkoutOf,
+      parseCheckout,
     )
     .option('--costs', 'instead of the rows, report the calls, bytes and CPU time of single commands')
     .option('--list', 'list all rows and their systems')
@@ -107,7 +107,7 @@ function build(rows: readonly string[], defaults: readonly string[]): Command {
     );
 }
 
-function rowsOf(text: string, rows: readonly string[]): readonly string[] {
+function parseRows(text: string, rows: readonly string[]): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
   const wrong = names.find((name) => !rows.includes(name));
   if (wrong !== undefined) {
@@ -116,13 +116,13 @@ function rowsOf(text: string, rows: readonly string[]): readonly string[] {
   return names;
 }
 
-function roundsOf(text: string): number {
+function parseRounds(text: string): number {
   const value = /^\d+$/.test(text) ? Number(text) : 0;
   if (value >= 1 && value <= MAX_ROUNDS) return value;
   throw new InvalidArgumentError(`it must be a whole number from 1 to ${MAX_ROUNDS}, such as 5`);
 }
 
-function checkoutOf(text: string): string {
+function parseCheckout(text: string): string {
   // The package manager changes the working directory, so resolve against the directory where the command was typed.
   const directory = resolve(process.env.INIT_CWD ?? '.', text);
   if (existsSync(programOf(directory))) return directory;

@@ -5,12 +5,12 @@ const TICK_MS = 10;
 
 /** Returns the CPU time of these processes since they started, in core-milliseconds. An exited process counts as 0. */
 export function processorTime(pids: readonly number[]): number {
-  return pids.reduce((sum, pid) => sum + ticksOf(pid), 0) * TICK_MS;
+  return pids.reduce((sum, pid) => sum + readTicks(pid), 0) * TICK_MS;
 }
 
-function ticksOf(pid: number): number {
+function readTicks(pid: number): number {
   try {
-    const [own = 0, system = 0] = ticksIn(readFileSync(`/proc/${pid}/stat`, 'latin1'));
+    const [own = 0, system = 0] = parseTicks(readFileSync(`/proc/${pid}/stat`, 'latin1'));
     return own + system;
   } catch {
     return 0;
@@ -18,7 +18,7 @@ function ticksOf(pid: number): number {
 }
 
 /** Returns a process's user and system ticks, followed by those of its exited children. */
-function ticksIn(stat: string): number[] {
+function parseTicks(stat: string): number[] {
   // Skip the program name, which may contain any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return fields.slice(11, 15).map(Number);
@@ -47,7 +47,7 @@ export function machineTicks(
   return {
     all: busy + idle + waiting + irq + softIrq,
     busy,
-    own: ticksIn(self).reduce((sum, ticks) => sum + ticks, 0),
+    own: parseTicks(self).reduce((sum, ticks) => sum + ticks, 0),
   };
 }
 

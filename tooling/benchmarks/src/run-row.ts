@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { machineTicks, othersShare } from './processor-time.ts';
-import { type Result, resultOf } from './report/result.ts';
-import type { Contender, Measured, Needed, Row, Size } from './rows/row.ts';
-import { giveUp } from './systems/child.ts';
+import { type Result, summarizeRounds } from './report/result.ts';
+import type { Contender, Measured, Prerequisite, Row, Size } from './rows/row.ts';
+import { killAll } from './systems/child.ts';
 
 /** Returns the system's prerequisites that are not installed on this machine. */
-export function missing({ needs }: Contender, path = process.env.PATH ?? ''): Needed[] {
+export function missingPrerequisites({ needs }: Contender, path = process.env.PATH ?? ''): Prerequisite[] {
   const places = path.split(delimiter);
   return needs.filter(({ what }) =>
     isAbsolute(what) ? !existsSync(what) : !places.some((place) => existsSync(join(place, what))),
@@ -27,7 +27,7 @@ const TURN_TIMEOUT_MS = 240_000;
 const SLOW_TURN_TIMEOUT_MS = 1_800_000;
 
 /** Measures one system once. @throws Error if the measurement fails or times out. */
-async function turn(
+async function measureOnce(
   { measure }: Contender,
   size: Size,
   timeoutMs: number,
@@ -35,7 +35,7 @@ async function turn(
   let late = false;
   const timer = setTimeout(() => {
     late = true;
-    giveUp();
+    killAll();
   }, timeoutMs);
   try {
     return await measure(size);
@@ -54,7 +54,7 @@ export async function runRow(
   report: (progress: string) => void,
   timeoutMs = row.slow ? SLOW_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
 ): Promise<RowRun> {
-  const contenders = row.contenders.filter((contender) => missing(contender).length === 0);
+  const contenders = row.contenders.filter((contender) => missingPrerequisites(contender).length === 0);
   const given = new Map<string, ReadonlyMap<string, Measured>[]>(contenders.map(({ name }) => [name, []]));
   const failures: string[] = [];
   const failed: Record<string, number> = {};
@@ -64,7 +64,7 @@ export async function runRow(
       const { name } = contender;
       report(`${row.name}, round ${round} of ${rounds}: ${name}`);
       try {
-        given.get(name)?.push(await turn(contender, size, timeoutMs));
+        given.get(name)?.push(await measureOnce(contender, size, timeoutMs));
       } catch (error) {
         failed[name] = (failed[name] ?? 0) + 1;
         failures.push(`${row.name}, round ${round}: ${name}: ${(error as Error).message}`);
@@ -72,5 +72,5 @@ export async function runRow(
     }
   }
   for (const contender of contenders) await contender.close?.();
-  return { result: resultOf(row, given, othersShare(before, machineTicks()), failed), failures };
+  return { result: summarizeRounds(row, given, othersShare(before, machineTicks()), failed), failures };
 }

@@ -4,7 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import type { Client } from '../src/load/client.ts';
 import { EtcdClient } from '../src/load/etcd-client.ts';
 import type { LoadTask } from '../src/load/load-task.ts';
-import { dialogue, RespLoadClient } from '../src/load/resp-load-client.ts';
+import { RespLoadClient, requestAndReply } from '../src/load/resp-load-client.ts';
 
 const ends: (() => void)[] = [];
 afterEach(() => {
@@ -37,7 +37,7 @@ async function ask(open: typeof RespLoadClient.open | typeof EtcdClient.open, wh
   await new Promise<void>((resolve, reject) => {
     void open(what, reject).then((client: Client) => {
       ends.push(() => client.close());
-      for (let i = 0; i < what.depth; i++) client.prepared.number(i, 41 + i);
+      for (let i = 0; i < what.depth; i++) client.prepared.setKeyNumber(i, 41 + i);
       client.send(resolve);
     }, reject);
   });
@@ -73,7 +73,7 @@ test.each(['-ERR it is full\r\n', '+OK\r\n-ERR it is full\r\n'])(
 
 test('a missing key does not count as a success', async () => {
   const reading = { operation: 'get', bytes: 64 } as const;
-  const { reply } = dialogue(reading);
+  const { reply } = requestAndReply(reading);
   await ask(RespLoadClient.open, task(await redis([], reply.toString(), reply.toString()), reading));
   const port = await redis([], `${reply}$-1\r\n`);
   await expect(ask(RespLoadClient.open, task(port, reading))).rejects.toThrow('it was answered');

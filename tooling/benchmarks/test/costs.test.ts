@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { costTable, type Reading, type Readings } from '../src/costs/meter.ts';
-import { Follower, Leader, loadBuild, passOf } from '../src/costs/replicas.ts';
+import { Follower, Leader, loadBuild, preparePass } from '../src/costs/replicas.ts';
 import { allWorkloads } from '../src/costs/workloads.ts';
 import { ROOT } from '../src/systems/smalti.ts';
 
 test('every workload of the cost meter succeeds on this build, and a failing command is noticed', async () => {
   const build = await loadBuild(ROOT);
   for (const workload of allWorkloads()) {
-    const { setup, requests, version } = passOf(build, workload, 2);
+    const { setup, requests, version } = preparePass(build, workload, 2);
     const [leader, follower] = [await Leader.start(build, version), new Follower(build, version)];
     follower.apply(leader.serve(setup));
     const log = leader.serve(requests);

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { NoRun, readOptions } from '../src/options.ts';
+import { readOptions, UsageExit } from '../src/options.ts';
 
 const ROWS = ['set', 'get'];
 
-function refusal(...args: readonly string[]): NoRun {
+function refusal(...args: readonly string[]): UsageExit {
   try {
     readOptions(args, ROWS);
   } catch (error) {
-    if (error instanceof NoRun) return error;
+    if (error instanceof UsageExit) return error;
   }
   throw new Error('it was taken');
 }

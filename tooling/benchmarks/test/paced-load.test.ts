@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Client } from '../src/load/client.ts';
 import { PacedLoad } from '../src/load/paced-load.ts';
-import { Prepared } from '../src/load/prepared.ts';
+import { PreparedRequest } from '../src/load/prepared.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
 /** A fake client that replies only when the test tells it to. */
 class SlowClient implements Client {
-  readonly prepared = new Prepared(Buffer.from('########'), 1);
+  readonly prepared = new PreparedRequest(Buffer.from('########'), 1);
   readonly keys: number[] = [];
   answer: () => void = () => {};
   closed = false;
@@ -29,14 +29,14 @@ test('a delayed write is timed from when it was due', () => {
   vi.advanceTimersByTime(20);
   expect(client.keys).toHaveLength(1);
   client.answer();
-  const first = load.take();
+  const first = load.takeLatencies();
   expect(first.count).toBe(1);
   expect(first.p50).toBeCloseTo(20, 0);
   vi.advanceTimersByTime(5);
   client.answer();
   client.answer();
   // The other two writes were scheduled at 5 and 10 ms.
-  const others = load.take();
+  const others = load.takeLatencies();
   expect(others.count).toBe(2);
   expect(others.p50).toBeCloseTo(20, 0);
   expect(others.p99).toBeCloseTo(20, 0);
@@ -48,5 +48,5 @@ test('a delayed write is timed from when it was due', () => {
 test('the measurements of a load are invalid if one of its writes has failed', () => {
   const load = new PacedLoad([new SlowClient()], { perSecond: 200, bytes: 24, keys: 10 });
   load.fail(new Error('it was answered "-ERR"'));
-  expect(() => load.take()).toThrow('it was answered "-ERR"');
+  expect(() => load.takeLatencies()).toThrow('it was answered "-ERR"');
 });

@@ -3,14 +3,14 @@ import { machineTicks, othersShare } from '../src/processor-time.ts';
 import { chart } from '../src/report/chart.ts';
 import { fileSystemOf } from '../src/report/machine.ts';
 import { PUBLISHED_ROWS, withFigures } from '../src/report/page.ts';
-import { doubtsOf, type Result, resultOf } from '../src/report/result.ts';
+import { listCaveats, type Result, summarizeRounds } from '../src/report/result.ts';
 import { markdownTable, textTable } from '../src/report/table.ts';
 import { allRows } from '../src/rows/index.ts';
 import { contender, measured, row } from './results.ts';
 
 function result(unit: Result['unit'], smalti: number, etcd: number): Result {
   const latency = { p50: 0.5, p99: 12.34 };
-  return resultOf(
+  return summarizeRounds(
     row(unit, contender('smalti'), contender('etcd')),
     new Map([
       ['smalti', [new Map([['line', measured(smalti, { latency, cpuUs: 51.23, loadUs: 4 })]])]],
@@ -41,18 +41,18 @@ test('the extra figures of a row get their own columns, with medians', () => {
   const rounds = [1, 5, 3].map(
     (size) => new Map([['line', measured(1, { more: { 'MiB a second': size } })]]),
   );
-  const sized = resultOf(row('a second', contender('smalti')), new Map([['smalti', rounds]]), 0);
+  const sized = summarizeRounds(row('a second', contender('smalti')), new Map([['smalti', rounds]]), 0);
   expect(markdownTable(sized)).toContain('| min to max | MiB a second | CPU µs / key |');
   expect(markdownTable(sized)).toContain('| 1 to 1 | 3.00 | 1.00 |');
   expect(chart([sized])).not.toContain('A row');
 });
 
 test('failed systems are reported beside the figures', () => {
-  expect(doubtsOf({ others: 0, failed: { etcd: 1, smalti: 2 } })).toEqual([
+  expect(listCaveats({ others: 0, failed: { etcd: 1, smalti: 2 } })).toEqual([
     'etcd has failed in one round',
     'smalti has failed in 2 rounds',
   ]);
-  expect(doubtsOf({ others: 0.1 })).toEqual([]);
+  expect(listCaveats({ others: 0.1 })).toEqual([]);
 });
 
 test('the fastest system of a line has the longest bar, for rates and for times', () => {
@@ -111,7 +111,7 @@ describe('the page', () => {
 
   test("compares BullMQ's worker with a worker that is a client too", () => {
     const rates = { openSmalti: 400, connectSmalti: 300, 'BullMQ on redis': 200 };
-    const jobs = resultOf(
+    const jobs = summarizeRounds(
       row('a second', ...Object.keys(rates).map((name) => contender(name))),
       new Map(Object.entries(rates).map(([name, rate]) => [name, [new Map([['line', measured(rate)]])]])),
       0,

@@ -2,7 +2,7 @@ import { needs } from '@smalti/config/requirements';
 import { expect, test } from 'vitest';
 import { median } from '../src/report/result.ts';
 import { TINY } from '../src/rows/row.ts';
-import { missing, runRow } from '../src/run-row.ts';
+import { missingPrerequisites, runRow } from '../src/run-row.ts';
 import { until } from '../src/systems/child.ts';
 import { contender, row } from './results.ts';
 
@@ -61,7 +61,7 @@ test('a hung system is stopped, and the others get their turns', READS_PROC, asy
 test('a system whose program is not installed has no turn', READS_PROC, async () => {
   const programs = [{ what: 'a-program-that-nobody-has', install: 'apt-get install it' }];
   const etcd = { ...contender('etcd', 1), needs: programs };
-  expect(missing(etcd)).toEqual(programs);
+  expect(missingPrerequisites(etcd)).toEqual(programs);
   const { result, failures } = await runRow(row('ms', contender('smalti', 1), etcd), 1, TINY, () => {});
   expect(result.lines[0]?.systems.map(({ name }) => name)).toEqual(['smalti']);
   expect(failures).toEqual([]);

@@ -1,7 +1,7 @@
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { KeyRing } from '../src/load/key-ring.ts';
-import { request } from '../src/load/request.ts';
+import { randomRequest } from '../src/load/request.ts';
 
 function ring() {
   let now = 0;
@@ -43,7 +43,7 @@ describe('a generated request', () => {
     for (let i = 0; i < 3_000; i++) {
       wait(10);
       const key = keys.next();
-      const { input } = request(key, random, `c.${i}`);
+      const { input } = randomRequest(key, random, `c.${i}`);
       ops.set(key.kind, (ops.get(key.kind) ?? new Set()).add(input.op));
       if ('value' in input && input.value !== null) values.push(input.value);
     }

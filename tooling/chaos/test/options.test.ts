@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { NoRun, readOptions } from '../src/cli/options.ts';
+import { readOptions, UsageExit } from '../src/cli/options.ts';
 import { NEMESES } from '../src/plan/nemesis-name.ts';
 
 const read = (...args: string[]) => readOptions(args, () => 'fresh');
 
-function refused(...args: string[]): NoRun {
+function usageExitFor(...args: string[]): UsageExit {
   try {
     read(...args);
   } catch (error) {
-    if (error instanceof NoRun) return error;
+    if (error instanceof UsageExit) return error;
     throw error;
   }
   throw new Error('it was taken');
@@ -64,14 +64,14 @@ describe('the flags of chaos', () => {
     [['--nonsense'], '--nonsense'],
     [['now'], 'argument'],
   ])('%j is refused with a one-line explanation', (args, named) => {
-    const { code, message } = refused(...args);
+    const { code, message } = usageExitFor(...args);
     expect(code).toBe(2);
     expect(message).toMatch(/^chaos: .*see --help\n$/s);
     expect(message).toContain(named);
   });
 
   it('--help names every flag and every nemesis', () => {
-    const { code, message } = refused('--help');
+    const { code, message } = usageExitFor('--help');
     expect(code).toBe(0);
     for (const word of ['--minutes', '--seed', '--nodes', '--nemesis', '--history', ...NEMESES]) {
       expect(message).toContain(word);

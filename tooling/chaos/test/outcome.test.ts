@@ -1,6 +1,6 @@
-import { answerTo, ErrorReply } from '@smalti/integration-tests/processes';
+import { classifyError, ErrorReply } from '@smalti/integration-tests/processes';
 import { describe, expect, it } from 'vitest';
-import { httpOutcome, lostOutcome, replyOutcome } from '../src/load/outcome.ts';
+import { connectionErrorOutcome, httpOutcome, replyOutcome } from '../src/load/outcome.ts';
 
 const answer = (status: number, body: unknown = '') => ({
   status,
@@ -35,7 +35,7 @@ describe('the outcome of an HTTP response', () => {
 });
 
 describe('the outcome of a Redis reply', () => {
-  const outcome = (reply: string | number | ErrorReply) => replyOutcome(reply, String, answerTo);
+  const outcome = (reply: string | number | ErrorReply) => replyOutcome(reply, String, classifyError);
 
   it('is the value of a successful reply', () => expect(outcome(3)).toEqual({ kind: 'ok', output: '3' }));
 
@@ -57,6 +57,6 @@ describe('the outcome without a response', () => {
     ['ETIMEDOUT', 'open'],
     [undefined, 'open'],
   ])('%s', (code, kind) => {
-    expect(lostOutcome(Object.assign(new Error('lost'), { code })).kind).toBe(kind);
+    expect(connectionErrorOutcome(Object.assign(new Error('lost'), { code })).kind).toBe(kind);
   });
 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { NEMESES, type NemesisName } from '../src/plan/nemesis-name.ts';
 import {
-  BRIEF,
-  goTogether,
+  BRIEF_PACE,
+  canCombine,
   type Pace,
   type Round,
-  STEADY,
+  STEADY_PACE,
   schedule,
   VARIANTS,
 } from '../src/plan/schedule.ts';
@@ -15,7 +15,7 @@ function rounds(
   seed: string,
   count: number,
   enabled: readonly NemesisName[] = NEMESES,
-  pace: Pace = STEADY,
+  pace: Pace = STEADY_PACE,
 ): Round[] {
   const endless = schedule(seed, enabled, pace);
   return Array.from({ length: count }, () => endless.next().value);
@@ -33,14 +33,14 @@ describe('the schedule of a seed', () => {
 
   it('uses every nemesis before repeating one, with one per round', () => {
     for (const seed of seeds) {
-      expect(namesOf(rounds(seed, NEMESES.length, NEMESES, BRIEF)).sort()).toEqual([...NEMESES].sort());
+      expect(namesOf(rounds(seed, NEMESES.length, NEMESES, BRIEF_PACE)).sort()).toEqual([...NEMESES].sort());
     }
   });
 
   it('uses every nemesis within five minutes', () => {
     for (const seed of seeds) {
       // Plan for only part of the time, because each round takes a few seconds longer than its schedule says.
-      const planned = plannedRounds(seed, NEMESES, STEADY, 5 * 60_000 * 0.4);
+      const planned = plannedRounds(seed, NEMESES, STEADY_PACE, 5 * 60_000 * 0.4);
       expect(new Set(namesOf(planned)).size).toBe(NEMESES.length);
     }
   });
@@ -56,7 +56,7 @@ describe('the schedule of a seed', () => {
       const names = injections.map(({ nemesis }) => nemesis);
       if (names.length > 1) together++;
       for (const [i, a] of names.entries())
-        for (const b of names.slice(i + 1)) expect(goTogether(a, b)).toBe(true);
+        for (const b of names.slice(i + 1)) expect(canCombine(a, b)).toBe(true);
     }
     expect(together).toBeGreaterThan(100);
   });
@@ -78,9 +78,9 @@ describe('the schedule of a seed', () => {
   it('keeps its pace, and reaches every variant', () => {
     const all = seeds.flatMap((seed) => rounds(seed, 60));
     for (const { calmMs, holdMs } of all) {
-      expect(calmMs).toBeGreaterThanOrEqual(STEADY.calmMs[0]);
-      expect(holdMs).toBeGreaterThanOrEqual(STEADY.holdMs[0]);
-      expect(holdMs).toBeLessThanOrEqual(STEADY.holdMs[1]);
+      expect(calmMs).toBeGreaterThanOrEqual(STEADY_PACE.calmMs[0]);
+      expect(holdMs).toBeGreaterThanOrEqual(STEADY_PACE.holdMs[0]);
+      expect(holdMs).toBeLessThanOrEqual(STEADY_PACE.holdMs[1]);
     }
     const seen = new Set(
       all.flatMap(({ injections }) => injections.map(({ nemesis, variant }) => `${nemesis} ${variant}`)),

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
+  findLastBatch,
   flipBit,
   hasClosedSegment,
-  lastBatch,
-  newest,
+  newestSegments,
   SECTOR_BYTES,
   walFiles,
 } from '../src/machine/wal-files.ts';
@@ -19,7 +19,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 /** Writes a log segment. `batches` gives the number of sectors in each batch. Only the sector stamps and sector counts are filled in. */
-function segment(number: number, batches: readonly number[], torn = 0): void {
+function writeSegment(number: number, batches: readonly number[], torn = 0): void {
   const bytes = Buffer.alloc(SECTORS * SECTOR_BYTES);
   let sector = 0;
   for (const count of batches) {
@@ -32,9 +32,9 @@ function segment(number: number, batches: readonly number[], torn = 0): void {
 
 describe('the segments of a log', () => {
   it('end after the last written byte', () => {
-    segment(1, [2, 296]);
-    segment(2, [1, 2]);
-    segment(4, []);
+    writeSegment(1, [2, 296]);
+    writeSegment(2, [1, 2]);
+    writeSegment(4, []);
     writeFileSync(join(directory, 'hard-state'), 'x');
     const files = walFiles(directory);
     expect(files.map(({ name, end, sectors }) => [name, end, sectors])).toEqual([
@@ -42,27 +42,27 @@ describe('the segments of a log', () => {
       ['wal-0000000002.log', 3, SECTORS],
       ['wal-0000000004.log', 0, SECTORS],
     ]);
-    const { last, next } = newest(files);
+    const { last, next } = newestSegments(files);
     expect([last.name, next?.name]).toEqual(['wal-0000000002.log', 'wal-0000000004.log']);
-    expect(lastBatch(last)).toBe(1);
+    expect(findLastBatch(last)).toBe(1);
   });
 
   it('end with a complete or a torn batch', () => {
-    segment(1, [2, 4], 1);
-    expect(lastBatch(newest(walFiles(directory)).last)).toBeNull();
+    writeSegment(1, [2, 4], 1);
+    expect(findLastBatch(newestSegments(walFiles(directory)).last)).toBeNull();
   });
 
   it('are closed when the next one is written to, not when it is created', () => {
-    segment(1, [2]);
+    writeSegment(1, [2]);
     expect(hasClosedSegment(directory)).toBe(false);
-    segment(2, []);
+    writeSegment(2, []);
     expect(hasClosedSegment(directory)).toBe(false);
-    segment(2, [1]);
+    writeSegment(2, [1]);
     expect(hasClosedSegment(directory)).toBe(true);
   });
 
   it('differ in one bit after a flip, and are restored by a second flip', () => {
-    segment(1, [2]);
+    writeSegment(1, [2]);
     const [file] = walFiles(directory);
     if (file === undefined) throw new Error('there is one');
     const before = readFileSync(file.path);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pbjs from 'protobufjs-cli/pbjs.js';
 import { wantsInlineRuntime, withInlineRuntime, withInlineRuntimeTypes } from './inline-runtime.ts';
-import { withQuickKinds } from './one-of.ts';
+import { withFastOneOfs } from './one-of.ts';
 import { withoutLong, withSafeIntegers } from './safe-integers.ts';
 import { generateTypedMessages } from './typed-messages.ts';
 
@@ -52,7 +52,7 @@ export async function generate(packageDirectory: string): Promise<GeneratedCode>
     const declarations = readFileSync(join(scratch, 'commented.d.ts'), 'utf8');
     const types = generateTypedMessages(files);
     const isInline = wantsInlineRuntime(files);
-    const safe = withQuickKinds(withSafeIntegers(code));
+    const safe = withFastOneOfs(withSafeIntegers(code));
     return {
       code: header + (isInline ? withInlineRuntime(safe) : safe),
       declarations: header + withoutLong(isInline ? withInlineRuntimeTypes(declarations) : declarations),

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 const runtime = readFileSync(new URL('../templates/inline-runtime.js', import.meta.url), 'utf8');
 
 /** A schema asks for the inline runtime with this line. */
-const REQUEST = /^\/\/ smalti-codegen: inline runtime$/m;
+const OPT_IN_LINE = /^\/\/ smalti-codegen: inline runtime$/m;
 const IMPORT = /^import .*\$protobuf from "protobufjs\/minimal\.js";$/m;
 /** Match the statements that keep and write unknown fields. The inline runtime discards those fields. */
 const KEEP_UNKNOWN = /^ +if \(!reader\.discardUnknown\) \{\n.*\n.*\n +\}\n|^ +let start = reader\.pos;\n/gm;
@@ -24,7 +24,7 @@ export class Writer {
 }`;
 
 export function wantsInlineRuntime(files: readonly string[]): boolean {
-  return files.some((file) => REQUEST.test(readFileSync(file, 'utf8')));
+  return files.some((file) => OPT_IN_LINE.test(readFileSync(file, 'utf8')));
 }
 
 /** @throws Error if a field has a type that the inline runtime cannot read. */

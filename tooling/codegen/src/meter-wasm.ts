@@ -38,7 +38,7 @@ export class Reader {
   }
 
   /** Reads a length, and that many bytes. */
-  sized(): Uint8Array {
+  readSized(): Uint8Array {
     const length = this.number();
     this.at += length;
     return this.bytes.subarray(this.at - length, this.at);
@@ -49,13 +49,13 @@ export function leb(value: number): number[] {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...leb(value >>> 7)];
 }
 
-export function sized(bytes: Iterable<number>): number[] {
+export function withLength(bytes: Iterable<number>): number[] {
   const all = [...bytes];
   return leb(all.length).concat(all);
 }
 
 /** Appends items to a section that is a vector. */
-export function extended(section: Uint8Array, items: readonly number[][]): number[] {
+export function appendToSection(section: Uint8Array, items: readonly number[][]): number[] {
   const reader = new Reader(section);
   return [...leb(reader.number() + items.length), ...section.subarray(reader.at), ...items.flat()];
 }
@@ -71,7 +71,7 @@ export function meterWasm(binary: Uint8Array, pages?: number): Uint8Array {
   let [exit, fuel] = [-1, -1];
   while (!reader.isDone) {
     const id = reader.byte();
-    const section = reader.sized();
+    const section = reader.readSized();
     let content: Iterable<number> = section;
     if (id === Section.imports) exit = importedNames(section).indexOf('exit');
     else if (id === Section.memories && pages !== undefined)
@@ -79,14 +79,14 @@ export function meterWasm(binary: Uint8Array, pages?: number): Uint8Array {
     else if (id === Section.globals) {
       fuel = new Reader(section).number();
       const variable = [I32, MUTABLE, I32_CONST, 0, END];
-      content = extended(section, [variable, variable]);
+      content = appendToSection(section, [variable, variable]);
     } else if (id === Section.exports) {
-      content = extended(section, [[...sized(Buffer.from('fuel')), GLOBAL_KIND, ...leb(fuel)]]);
+      content = appendToSection(section, [[...withLength(Buffer.from('fuel')), GLOBAL_KIND, ...leb(fuel)]]);
     } else if (id === Section.code) {
       if (exit < 0 || fuel < 0) throw new Error('the module must import exit and have a global');
-      content = meterCode(section, chargesOf(exit, fuel));
+      content = meterCode(section, buildCharges(exit, fuel));
     }
-    metered = metered.concat(id, sized(content));
+    metered = metered.concat(id, withLength(content));
   }
   return Uint8Array.from(metered);
 }
@@ -94,8 +94,8 @@ export function meterWasm(binary: Uint8Array, pages?: number): Uint8Array {
 export function importedNames(section: Uint8Array): string[] {
   const reader = new Reader(section);
   return Array.from({ length: reader.number() }, () => {
-    reader.sized();
-    const name = Buffer.from(reader.sized()).toString();
+    reader.readSized();
+    const name = Buffer.from(reader.readSized()).toString();
     if (reader.byte() !== 0) throw new Error(`the import ${name} is not a function`);
     reader.number();
     return name;
@@ -109,7 +109,7 @@ interface Charges {
   readonly bulk: readonly number[];
 }
 
-function chargesOf(exit: number, fuel: number): Charges {
+function buildCharges(exit: number, fuel: number): Charges {
   const [getFuel, setFuel] = [GLOBAL_GET, GLOBAL_SET].map((op) => [op, ...leb(fuel)]) as [number[], number[]];
   const [getLength, setLength] = [GLOBAL_GET, GLOBAL_SET].map((op) => [op, ...leb(fuel + 1)]) as [
     number[],
@@ -139,7 +139,7 @@ function meterCode(section: Uint8Array, charges: Charges): number[] {
   const reader = new Reader(section);
   const count = reader.number();
   return leb(count).concat(
-    ...Array.from({ length: count }, () => sized(meterFunction(reader.sized(), charges))),
+    ...Array.from({ length: count }, () => withLength(meterFunction(reader.readSized(), charges))),
   );
 }
 

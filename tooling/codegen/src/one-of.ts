@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 const setter = readFileSync(new URL('../templates/one-of-setter.js', import.meta.url), 'utf8');
 const slowSetter = '$util.oneOfSetter(';
 
-export function withQuickKinds(code: string): string {
+export function withFastOneOfs(code: string): string {
   if (!code.includes(slowSetter)) return code;
   return `${code.replaceAll(slowSetter, '$oneOfSetter(').trimEnd()}\n\n${setter}`;
 }

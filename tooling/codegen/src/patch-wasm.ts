@@ -2,7 +2,7 @@
  * Replaces instructions in the functions of a WebAssembly module. Code is written as in the flat text format, with two differences: a load
  * or a store is followed by its bare offset, and a block has no result.
  */
-import { extended, importedNames, leb, Reader, sized } from './meter-wasm.ts';
+import { appendToSection, importedNames, leb, Reader, withLength } from './meter-wasm.ts';
 
 const Section = { types: 1, imports: 2, functions: 3, code: 10, data: 11, dataCount: 12 } as const;
 const VALUE_TYPES = { i32: 0x7f, i64: 0x7e, f64: 0x7c } as const;
@@ -52,10 +52,11 @@ export interface Patch {
 export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
   const sections = new Map<number, Uint8Array | number[]>();
   for (const reader = new Reader(binary.subarray(8)); !reader.isDone; )
-    sections.set(reader.byte(), reader.sized());
+    sections.set(reader.byte(), reader.readSized());
   const section = (id: number): Uint8Array => Uint8Array.from(sections.get(id) ?? []);
   const count = (id: number): number => new Reader(section(id)).number();
-  const append = (id: number, items: number[][]): unknown => sections.set(id, extended(section(id), items));
+  const append = (id: number, items: number[][]): unknown =>
+    sections.set(id, appendToSection(section(id), items));
 
   const imported = importedNames(section(Section.imports)).length;
   const [firstType, firstAdded] = [count(Section.types), imported + count(Section.functions)];
@@ -67,7 +68,9 @@ export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
   ]);
 
   const code = new Reader(section(Section.code));
-  const bodies = Array.from({ length: code.number() }, () => Buffer.from(code.sized()).toString('latin1'));
+  const bodies = Array.from({ length: code.number() }, () =>
+    Buffer.from(code.readSized()).toString('latin1'),
+  );
   for (const replacement of patch.replacements) {
     const [from, to] = [assemble(replacement.from, symbols), assemble(replacement.to, symbols)];
     for (const name of replacement.in) {
@@ -78,11 +81,11 @@ export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
     }
   }
   const allBodies = [
-    ...bodies.map((body) => sized(Buffer.from(body, 'latin1'))),
-    ...added.map((one) => sized(bodyOf(one, symbols))),
+    ...bodies.map((body) => withLength(Buffer.from(body, 'latin1'))),
+    ...added.map((one) => withLength(encodeBody(one, symbols))),
   ];
   sections.set(Section.code, leb(allBodies.length).concat(...allBodies));
-  append(Section.types, added.map(typeOf));
+  append(Section.types, added.map(encodeType));
   append(
     Section.functions,
     added.map((_, at) => leb(firstType + at)),
@@ -92,20 +95,20 @@ export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
     texts.map(({ address, text }) => [
       0,
       ...assemble(`i32.const ${address} end`, symbols),
-      ...sized(Buffer.from(`${text}\0`)),
+      ...withLength(Buffer.from(`${text}\0`)),
     ]),
   );
   if (sections.has(Section.dataCount)) sections.set(Section.dataCount, leb(count(Section.data)));
-  const encoded = [...sections].map(([id, content]) => [id].concat(sized(content)));
+  const encoded = [...sections].map(([id, content]) => [id].concat(withLength(content)));
   return Uint8Array.from([...binary.subarray(0, 8)].concat(...encoded));
 }
 
-function typeOf({ params, result }: AddedFunction): number[] {
-  const list = (types: readonly ValueType[]): number[] => sized(types.map((type) => VALUE_TYPES[type]));
+function encodeType({ params, result }: AddedFunction): number[] {
+  const list = (types: readonly ValueType[]): number[] => withLength(types.map((type) => VALUE_TYPES[type]));
   return [FUNCTION_TYPE, ...list(params), ...list(result === undefined ? [] : [result])];
 }
 
-function bodyOf({ locals = [], code }: AddedFunction, symbols: ReadonlyMap<string, number>): number[] {
+function encodeBody({ locals = [], code }: AddedFunction, symbols: ReadonlyMap<string, number>): number[] {
   const declared = locals.flatMap((type) => [1, VALUE_TYPES[type]]);
   return [...leb(locals.length), ...declared, ...assemble(`${code} end`, symbols)];
 }

@@ -62,15 +62,17 @@ export function generateTypedMessages(files: readonly string[]): string | null {
   }
   root.resolveAll();
   const messages = messagesIn(root);
-  if (messages.every(({ fieldsArray }) => fieldsArray.every((field) => commentBehind(field) === '')))
+  if (messages.every(({ fieldsArray }) => fieldsArray.every((field) => trailingComment(field) === '')))
     return null;
-  const choices = new Set(messages.flatMap(choicesOf).map(({ resolvedType }) => resolvedType));
+  const choices = new Set(messages.flatMap(oneOfFields).map(({ resolvedType }) => resolvedType));
   const code = messages.map((message) => {
-    if (choicesOf(message).length > 0) return unionOf(message);
-    return choices.has(message) ? interfaceOf(message) : `${interfaceOf(message)}\n${functionsOf(message)}`;
+    if (oneOfFields(message).length > 0) return emitUnion(message);
+    return choices.has(message)
+      ? emitInterface(message)
+      : `${emitInterface(message)}\n${emitConverters(message)}`;
   });
   const text = code.join('\n').includes('bytesOf(') ? [BYTES_OF, ...code].join('\n') : code.join('\n');
-  const types = new Set(messages.flatMap(propertiesOf).flatMap(typesIn).sort());
+  const types = new Set(messages.flatMap(parseProperties).flatMap(typesIn).sort());
   const functions = ['fromHex', 'toHex'].filter((name) => text.includes(`${name}(`));
   const imports = [...functions, ...[...types].map((type) => `type ${type}`)].join(', ');
   const [, namespace] = messages[0]?.fullName.split('.') ?? [];
@@ -87,19 +89,19 @@ function messagesIn(namespace: protobuf.NamespaceBase): protobuf.Type[] {
   });
 }
 
-function commentBehind(field: protobuf.Field): string {
+function trailingComment(field: protobuf.Field): string {
   return field.options?.['(typescript)'] ?? '';
 }
 
 /** Returns the fields of a message's `oneof` groups. */
-function choicesOf(message: protobuf.Type): protobuf.Field[] {
+function oneOfFields(message: protobuf.Type): protobuf.Field[] {
   return message.oneofsArray.flatMap(({ fieldsArray }) => fieldsArray);
 }
 
-function propertiesOf(message: protobuf.Type): Property[] {
+function parseProperties(message: protobuf.Type): Property[] {
   const properties: Property[] = [];
   for (const field of message.fieldsArray) {
-    const comment = commentBehind(field);
+    const comment = trailingComment(field);
     const declared = DECLARATION.exec(comment)?.groups;
     const type = declared?.type ?? TYPES.get(field.type) ?? field.resolvedType?.name;
     if (declared === undefined || type === undefined) {
@@ -110,7 +112,7 @@ function propertiesOf(message: protobuf.Type): Property[] {
     const name = path.pop() ?? '';
     let among = properties;
     for (const step of path) {
-      const whole = compositeIn(among, step);
+      const whole = ensureComposite(among, step);
       if (step.endsWith('?')) whole.needs = field;
       whole.docs.push(...docs);
       among = whole.parts;
@@ -122,7 +124,7 @@ function propertiesOf(message: protobuf.Type): Property[] {
 }
 
 /** Finds or creates an object property. If a bool property has the same name, the object replaces it at the same position. */
-function compositeIn(among: Property[], step: string): Composite {
+function ensureComposite(among: Property[], step: string): Composite {
   const name = step.replace(/\W+/, '');
   const at = among.findIndex((property) => property.name === name);
   const known = among[at];
@@ -145,43 +147,45 @@ function typesIn(property: Property): string[] {
 }
 
 /** @param inList whether the property belongs to a list element instead of the list itself. */
-function memberOf(property: Property, inList = false): string {
-  const mark = 'zero' in property && property.zero === 'undefined' ? '?' : '';
-  return `readonly ${property.name}${mark}: ${typeOf(property, inList)}`;
+function emitMember(property: Property, inList = false): string {
+  const optional = 'zero' in property && property.zero === 'undefined' ? '?' : '';
+  return `readonly ${property.name}${optional}: ${emitType(property, inList)}`;
 }
 
-function typeOf(property: Property, inList: boolean): string {
+function emitType(property: Property, inList: boolean): string {
   if ('parts' in property) {
     const { parts, isList, needs } = property;
-    const whole = `{ ${parts.map((part) => memberOf(part, isList)).join('; ')} }`;
+    const whole = `{ ${parts.map((part) => emitMember(part, isList)).join('; ')} }`;
     return isList ? `readonly ${whole}[]` : needs === null ? whole : `${whole} | null`;
   }
   const { field, type, zero } = property;
   return `${field.repeated && !inList ? `readonly ${type}[]` : type}${zero === null ? '' : ` | ${zero}`}`;
 }
 
-function interfaceOf(message: protobuf.Type): string {
-  const members = propertiesOf(message).map((each) => `${docsOf(each.docs, '  ')}  ${memberOf(each)};\n`);
-  return `${docsOf(message.comment?.split('\n') ?? [])}export interface ${message.name} {\n${members.join('')}}\n`;
+function emitInterface(message: protobuf.Type): string {
+  const members = parseProperties(message).map(
+    (each) => `${emitDocs(each.docs, '  ')}  ${emitMember(each)};\n`,
+  );
+  return `${emitDocs(message.comment?.split('\n') ?? [])}export interface ${message.name} {\n${members.join('')}}\n`;
 }
 
-function docsOf(lines: readonly string[], indent = ''): string {
+function emitDocs(lines: readonly string[], indent = ''): string {
   if (lines.length <= 1) return lines.map((line) => `${indent}/** ${line} */\n`).join('');
   return `${indent}/**\n${lines.map((line) => `${indent} * ${line}\n`).join('')}${indent} */\n`;
 }
 
 /** Generates the expression that reads a property from the decoded message `raw`. @param at `[i]` for a list element. */
-function read(property: Property, at = ''): string {
+function emitRead(property: Property, at = ''): string {
   if ('parts' in property) {
     const { parts, isList, needs } = property;
-    const whole = `{ ${parts.map((part) => `${part.name}: ${read(part, isList ? '[i]' : at)}`).join(', ')} }`;
+    const whole = `{ ${parts.map((part) => `${part.name}: ${emitRead(part, isList ? '[i]' : at)}`).join(', ')} }`;
     if (isList) return `raw.${fieldsIn(property)[0]?.name}.map((_, i) => (${whole}))`;
     return needs === null ? whole : `${isSet(needs)} ? ${whole} : null`;
   }
   const { field, type, zero } = property;
   const value = `raw.${field.name}${at}`;
   if (field.resolvedType !== null)
-    return `${value}.map((each) => read${type}(each as ${classOf(field.resolvedType)}))`;
+    return `${value}.map((each) => read${type}(each as ${className(field.resolvedType)}))`;
   if (type === TYPES.get(field.type) && at === '') return zero === null ? value : `${value} || ${zero}`;
   if (field.type === 'bytes') return `toHex(${value}) as ${type}`;
   const cast = field.repeated && at === '' ? `unknown as readonly ${type}[]` : type;
@@ -198,17 +202,17 @@ function fieldsIn(property: Property): protobuf.Field[] {
 }
 
 /** Generates the protobufjs fields for a property of an object. @param of the object, with `?` if it may be null. */
-function write(property: Property, of: string): string[] {
+function emitWrite(property: Property, of: string): string[] {
   const value = `${of}.${property.name}`;
   if ('parts' in property) {
     const { parts, isList, needs } = property;
     if (isList)
       return parts.map((part) => `${fieldsIn(part)[0]?.name}: ${value}.map((each) => each.${part.name})`);
     const flag = needs?.type === 'bool' ? [`${needs.name}: ${value} !== null`] : [];
-    return [...flag, ...parts.flatMap((part) => write(part, needs === null ? value : `${value}?`))];
+    return [...flag, ...parts.flatMap((part) => emitWrite(part, needs === null ? value : `${value}?`))];
   }
   const { field, type } = property;
-  if (field.resolvedType instanceof protobuf.Type && written(field.resolvedType) !== 'body')
+  if (field.resolvedType instanceof protobuf.Type && emitEncodable(field.resolvedType) !== 'body')
     return [`${field.name}: ${value}.map(write${type})`];
   const isHex = field.type === 'bytes' && type !== 'Uint8Array';
   return [`${field.name}: ${isHex ? `bytesOf(${value})` : value}`];
@@ -218,22 +222,22 @@ function write(property: Property, of: string): string[] {
  * Generates the value that protobufjs encodes for `body`. If the properties already match the schema's fields, the value is `body`
  * itself.
  */
-function written(message: protobuf.Type): string {
-  const fields = propertiesOf(message).flatMap((property) => write(property, 'body'));
+function emitEncodable(message: protobuf.Type): string {
+  const fields = parseProperties(message).flatMap((property) => emitWrite(property, 'body'));
   const isSame = fields.every((field) => /^(\w+): body\.\1$/.test(field));
   return isSame ? 'body' : `{ ${fields.join(', ')} }`;
 }
 
-function classOf(message: protobuf.ReflectionObject): string {
+function className(message: protobuf.ReflectionObject): string {
   return message.fullName.slice(1);
 }
 
 /** Generates the conversions of a message that is nested in others. */
-function functionsOf(message: protobuf.Type): string {
+function emitConverters(message: protobuf.Type): string {
   const { name } = message;
-  const properties = propertiesOf(message).map((each) => `${each.name}: ${read(each)}`);
-  const reading = `function read${name}(raw: ${classOf(message)}): ${name} {\n  return { ${properties.join(', ')} };\n}\n`;
-  const object = written(message);
+  const properties = parseProperties(message).map((each) => `${each.name}: ${emitRead(each)}`);
+  const reading = `function read${name}(raw: ${className(message)}): ${name} {\n  return { ${properties.join(', ')} };\n}\n`;
+  const object = emitEncodable(message);
   if (object === 'body') return reading;
   return `${reading}\nfunction write${name}(body: ${name}): object {\n  return ${object};\n}\n`;
 }
@@ -247,9 +251,9 @@ function tagOf({ id }: protobuf.Field, wireType: number): number {
 }
 
 /** Generates the code for a message that holds one of several other messages (a `oneof`). */
-function unionOf(message: protobuf.Type): string {
+function emitUnion(message: protobuf.Type): string {
   const { name } = message;
-  const choices = choicesOf(message).map((field) => {
+  const choices = oneOfFields(message).map((field) => {
     const type = field.name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
     return { field, type, body: field.resolvedType as protobuf.Type };
   });
@@ -257,9 +261,9 @@ function unionOf(message: protobuf.Type): string {
   const others = message.fieldsArray.filter((field) => field.partOf === null);
   const members = choices.map(({ type, body }) => `\n  | ({ readonly type: '${type}' } & ${body.name})`);
   const reading = choices.map(({ field, type, body }) => {
-    const properties = propertiesOf(body).map((each) => `        ${each.name}: ${read(each)},\n`);
+    const properties = parseProperties(body).map((each) => `        ${each.name}: ${emitRead(each)},\n`);
     return `    case '${field.name}': {
-      const raw = message.${field.name} as ${classOf(body)};
+      const raw = message.${field.name} as ${className(body)};
       return {
         type: '${type}',
 ${properties.join('')}      };
@@ -268,17 +272,17 @@ ${properties.join('')}      };
   });
   const writing = choices.map(({ field, type, body }) => {
     const fork = `writer.uint32(${tagOf(field, LENGTH_DELIMITED)}).fork()`;
-    return `    case '${type}':\n      return ${classOf(body)}.encode(${written(body)} as object, ${fork}).ldelim();\n`;
+    return `    case '${type}':\n      return ${className(body)}.encode(${emitEncodable(body)} as object, ${fork}).ldelim();\n`;
   });
   const parameters = others.map((other) => `${other.name}: ${TYPES.get(other.type)}`);
   const before = others.map((other) => {
     const tag = tagOf(other, protobuf.types.basic[other.type as keyof typeof protobuf.types.basic]);
     return `  if (${other.name} !== 0) writer.uint32(${tag}).${other.type}(${other.name});\n`;
   });
-  return `${docsOf(message.comment?.split('\n') ?? [])}export type ${name} =${members.join('')};
+  return `${emitDocs(message.comment?.split('\n') ?? [])}export type ${name} =${members.join('')};
 
 /** What a decoded message holds. @param ${choice} which of its fields that is. */
-export function read${name}(message: ${classOf(message)}, ${choice}: NonNullable<${classOf(message)}['${choice}']>): ${name} {
+export function read${name}(message: ${className(message)}, ${choice}: NonNullable<${className(message)}['${choice}']>): ${name} {
   switch (${choice}) {
 ${reading.join('')}  }
 }

@@ -54,12 +54,15 @@ export async function call(client: RespClient, ...words: readonly string[]): Pro
 }
 
 /** A process with a Redis port. */
-interface Served {
+interface RedisEndpoint {
   readonly resp: string;
 }
 
 /** Runs a function with a connection to the node. */
-export async function asClient<T>(node: Served, run: (client: RespClient) => Promise<T>): Promise<T> {
+export async function withClient<T>(
+  node: RedisEndpoint,
+  run: (client: RespClient) => Promise<T>,
+): Promise<T> {
   const client = await RespClient.connect(node.resp);
   try {
     return await run(client);
@@ -69,8 +72,8 @@ export async function asClient<T>(node: Served, run: (client: RespClient) => Pro
 }
 
 /** Reads a node's whole contents with linearizable reads. */
-export function readContent(node: Served): Promise<Content> {
-  return asClient(node, async (client) => {
+export function readContent(node: RedisEndpoint): Promise<Content> {
+  return withClient(node, async (client) => {
     const items = await readDatabase(client, '');
     // Before machine version 4 there is only database 0.
     for (let db = 1; (await client.call('SELECT', String(db))) === 'OK'; db++)

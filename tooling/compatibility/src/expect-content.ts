@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Content } from './content.ts';
 
 /** The tolerance for expiry times, which clients compute from the remaining TTL on possibly slow machines. */
-const ABOUT_MS = 60_000;
+const EXPIRY_TOLERANCE_MS = 60_000;
 
 /**
  * Asserts that `found` equals `then`, the content recorded at time `at` (milliseconds since 1970), except for keys that have expired
@@ -16,6 +16,10 @@ export function expectContent(found: Content, then: Content, at: number): void {
     const item = found[key];
     assert.equal(item?.value, value);
     if (expires === null) assert.equal(item?.expires, null);
-    else assert.ok(Math.abs((item?.expires ?? 0) - expires) < ABOUT_MS, `${key} expires at ${item?.expires}`);
+    else
+      assert.ok(
+        Math.abs((item?.expires ?? 0) - expires) < EXPIRY_TOLERANCE_MS,
+        `${key} expires at ${item?.expires}`,
+      );
   }
 }

@@ -6,7 +6,7 @@ import type { Api as Api2 } from '../released/0.2.0/library/member.ts';
 import type { Api as Api3 } from '../released/0.3.0/library/member.ts';
 import type { Api as Api4 } from '../released/0.4.0/library/member.ts';
 import type { Api as Api5 } from '../released/0.5.0/library/member.ts';
-import { findRelease, keptFile, RELEASES, type Release, releasedPackage } from './released.ts';
+import { findRelease, RELEASES, type Release, recordedFile, releasedPackage } from './released.ts';
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
 
@@ -18,14 +18,14 @@ export interface Program<Api extends Functions> {
 }
 
 /** Describes the program that was written against the library of release `version`. */
-function libraryOf<Api extends Functions>(version: string) {
+function libraryProgram<Api extends Functions>(version: string) {
   return {
-    today: { path: keptFile(findRelease(version), 'library/member.ts') } as Program<Api>,
+    today: { path: recordedFile(findRelease(version), 'library/member.ts') } as Program<Api>,
     /** Copies the program, and the earlier ones that it imports, to a folder where `import 'smalti'` resolves to `release`. */
     on(release: Release, scratch: string): Program<Api> {
       const folder = releasedPackage(release, scratch);
       for (const each of RELEASES) {
-        const [from, to] = [keptFile(each, 'library'), join(folder, each.version, 'library')];
+        const [from, to] = [recordedFile(each, 'library'), join(folder, each.version, 'library')];
         if (existsSync(from) && !existsSync(to)) cpSync(from, to, { recursive: true });
       }
       return { path: join(folder, version, 'library', 'member.ts') };
@@ -33,10 +33,10 @@ function libraryOf<Api extends Functions>(version: string) {
   };
 }
 
-export const LIBRARY_0_2 = libraryOf<Api2>('0.2.0');
-export const LIBRARY_0_3 = libraryOf<Api3>('0.3.0');
-export const LIBRARY_0_4 = libraryOf<Api4>('0.4.0');
-export const LIBRARY_0_5 = libraryOf<Api5>('0.5.0');
+export const LIBRARY_0_2 = libraryProgram<Api2>('0.2.0');
+export const LIBRARY_0_3 = libraryProgram<Api3>('0.3.0');
+export const LIBRARY_0_4 = libraryProgram<Api4>('0.4.0');
+export const LIBRARY_0_5 = libraryProgram<Api5>('0.5.0');
 
 interface Reply {
   readonly id: number;

@@ -13,7 +13,7 @@ export interface LogContent {
 }
 
 /** Converts a callback-style call into a promise. */
-export function told<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+export function awaitCallback<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     submit((error, value) => (error === null ? resolve(value) : reject(error))),
   );
@@ -22,12 +22,12 @@ export function told<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
 /** Reads every group's log in a store, and leaves the logs open. */
 export async function readLogs(store: LogStore): Promise<readonly [GroupLog, LogContent][]> {
   const read = async (group: GroupId): Promise<[GroupLog, LogContent]> => {
-    const log = await told<GroupLog>((done) => store.openGroup(group, done));
+    const log = await awaitCallback<GroupLog>((done) => store.openGroup(group, done));
     const { hardState, base, last, terms, configurations } = log;
     const entries =
       last.index === base.index
         ? []
-        : await told<typeof configurations>((done) =>
+        : await awaitCallback<typeof configurations>((done) =>
             log.read((base.index + 1) as Index, last.index, Number.MAX_SAFE_INTEGER, done),
           );
     const hex = (all: typeof configurations): string[] =>

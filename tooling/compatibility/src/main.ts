@@ -8,34 +8,34 @@
  */
 import { mkdirSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { keepCalls } from './keep-calls.ts';
-import { keepData } from './keep-data.ts';
-import { keepExports } from './keep-exports.ts';
-import { keepLog } from './keep-log.ts';
-import { keepMembers } from './keep-members.ts';
-import { keepMessages } from './keep-messages.ts';
-import { keepPackages } from './keep-packages.ts';
-import { keepProgram } from './keep-program.ts';
-import { keepSources } from './keep-sources.ts';
-import { keepSurface } from './keep-surface.ts';
+import { recordCalls } from './record-calls.ts';
+import { recordData } from './record-data.ts';
+import { recordExports } from './record-exports.ts';
+import { recordLog } from './record-log.ts';
+import { recordMembers } from './record-members.ts';
+import { recordMessages } from './record-messages.ts';
+import { recordPackages } from './record-packages.ts';
+import { recordProgram } from './record-program.ts';
+import { recordSources } from './record-sources.ts';
+import { recordSurface } from './record-surface.ts';
 import { withReleaseSource } from './release-source.ts';
-import { findRelease, keptFile, type Release } from './released.ts';
+import { findRelease, type Release, recordedFile } from './released.ts';
 
 /** These steps read a build of the release. */
-const BUILT: Readonly<Record<string, (release: Release, source: string) => Promise<void>>> = {
-  program: keepProgram,
-  packages: keepPackages,
-  messages: keepMessages,
-  calls: keepCalls,
-  exports: keepExports,
-  sources: keepSources,
-  log: keepLog,
+const BUILD_STEPS: Readonly<Record<string, (release: Release, source: string) => Promise<void>>> = {
+  program: recordProgram,
+  packages: recordPackages,
+  messages: recordMessages,
+  calls: recordCalls,
+  exports: recordExports,
+  sources: recordSources,
+  log: recordLog,
 };
 /** These steps run the recorded program. */
-const RUN: Readonly<Record<string, (release: Release) => Promise<void>>> = {
-  data: keepData,
-  members: keepMembers,
-  surface: keepSurface,
+const PROGRAM_STEPS: Readonly<Record<string, (release: Release) => Promise<void>>> = {
+  data: recordData,
+  members: recordMembers,
+  surface: recordSurface,
 };
 
 const { values, positionals } = parseArgs({
@@ -44,19 +44,19 @@ const { values, positionals } = parseArgs({
 });
 const [version = '(none given)', ...given] = positionals;
 const release = findRelease(version);
-const known = [...Object.keys(BUILT), ...Object.keys(RUN)];
+const known = [...Object.keys(BUILD_STEPS), ...Object.keys(PROGRAM_STEPS)];
 const unknown = given.find((name) => !known.includes(name));
 if (unknown !== undefined) {
   console.error(`unknown step ${unknown}: use ${known.join(', ')}`);
   process.exit(2);
 }
-const wanted = (all: Readonly<Record<string, unknown>>): string[] =>
+const selectSteps = (all: Readonly<Record<string, unknown>>): string[] =>
   Object.keys(all).filter((name) => given.length === 0 || given.includes(name));
 
-mkdirSync(keptFile(release, '.'), { recursive: true });
-const keepBuilt = async (source: string): Promise<void> => {
-  for (const name of wanted(BUILT)) await BUILT[name]?.(release, source);
+mkdirSync(recordedFile(release, '.'), { recursive: true });
+const recordFromBuild = async (source: string): Promise<void> => {
+  for (const name of selectSteps(BUILD_STEPS)) await BUILD_STEPS[name]?.(release, source);
 };
-if (values.source !== undefined) await keepBuilt(values.source);
-else if (wanted(BUILT).length > 0) await withReleaseSource(release, keepBuilt);
-for (const name of wanted(RUN)) await RUN[name]?.(release);
+if (values.source !== undefined) await recordFromBuild(values.source);
+else if (selectSteps(BUILD_STEPS).length > 0) await withReleaseSource(release, recordFromBuild);
+for (const name of selectSteps(PROGRAM_STEPS)) await PROGRAM_STEPS[name]?.(release);

@@ -1,7 +1,7 @@
 /** Represents bytes in JSON. */
 const hex = (text: string): { readonly hex: string } => ({ hex: text });
 const id = (text: string, bytes: number): string => text.repeat(bytes);
-const FAR = Number.MAX_SAFE_INTEGER;
+const MAX_INT = Number.MAX_SAFE_INTEGER;
 
 /** One sample of each kind of group message, with every field set. */
 export const GROUP_MESSAGES: readonly object[] = [
@@ -30,7 +30,7 @@ export const GROUP_MESSAGES: readonly object[] = [
   { type: 'heartbeat-reply', term: 3, round: 12, match: 10, received: 11, session: 6, rest: true },
   { type: 'pre-vote', term: 4, lastIndex: 5, lastTerm: 3, transfer: true },
   { type: 'pre-vote-reply', term: 4, granted: true, doubtful: true },
-  { type: 'vote', term: FAR, lastIndex: FAR, lastTerm: FAR, transfer: true },
+  { type: 'vote', term: MAX_INT, lastIndex: MAX_INT, lastTerm: MAX_INT, transfer: true },
   { type: 'vote-reply', term: 4, granted: true, doubtful: true },
   { type: 'read-index', term: 4, id: 77 },
   { type: 'read-index-reply', term: 4, id: 77, index: 9, stamp: 1_700_000_000_000 },
@@ -113,7 +113,7 @@ export const PROTOCOL_2_MESSAGES: readonly object[] = [
   { type: 'greeting', known: { number: 7, nonce: id('e1', 8) }, term: 3, founders: ['n1', 'n2', 'n3'] },
   { type: 'greeting', known: null, term: 0, founders: [] },
   { type: 'mark', number: 8, nonce: id('e2', 8), of: `n2@${id('2d', 16)}` },
-  { type: 'memory', used: 1_000_000, limit: FAR, full: [`n3@${id('3d', 16)}`] },
+  { type: 'memory', used: 1_000_000, limit: MAX_INT, full: [`n3@${id('3d', 16)}`] },
   { type: 'question', id: 9, bytes: hex('0c0d') },
   { type: 'question-reply', id: 9, bytes: hex('0e0f') },
   { type: 'birth', entry: hex('040506'), member: true },

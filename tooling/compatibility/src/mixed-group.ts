@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import {
   Cluster,
   type ClusterNode,
+  FAST_ELECTIONS,
   Operator,
-  QUICK,
   SteadyWrites,
   tokenFlags,
 } from '@smalti/integration-tests/processes';
 import { readContent } from './content.ts';
 import { expectContent } from './expect-content.ts';
-import { factsOf, WAIT_TIMEOUT_MS } from './kept-group.ts';
-import { keptFile, type Release, unpack } from './released.ts';
+import { readFacts, WAIT_TIMEOUT_MS } from './recorded-group.ts';
+import { type Release, recordedFile, unpack } from './released.ts';
 import { run } from './surface/run.ts';
 
 /** A group that runs on a release's archived data directories, with its clients. The first three nodes are members. */
@@ -36,10 +36,10 @@ export class MixedGroup implements AsyncDisposable {
     released: string,
     nodes: number,
     clients: number,
-    timing: Readonly<Record<string, number>> = QUICK,
+    timing: Readonly<Record<string, number>> = FAST_ELECTIONS,
   ): Promise<MixedGroup> {
     const cluster = await Cluster.plan({ nodes, timing, flags: ['--policy', 'none'] });
-    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
     return new MixedGroup(cluster, release, released, clients);
   }
 
@@ -59,9 +59,9 @@ export class MixedGroup implements AsyncDisposable {
    * Starts `program` on the data directory of `node`, which is still running. It uses the addresses of the stopped node `free`. Returns
    * the program's output.
    */
-  async intrude(node: ClusterNode, free: ClusterNode, program: string): Promise<string> {
+  async startOnUsedDirectory(node: ClusterNode, free: ClusterNode, program: string): Promise<string> {
     const places = ['--listen', free.listen, '--resp', free.resp, '--http', free.http];
-    const who = ['--id', node.id, '--data', node.place.data, '--key-file', this.cluster.keyFile];
+    const who = ['--id', node.id, '--data', node.location.data, '--key-file', this.cluster.keyFile];
     return (await run(program, ['node', '--bootstrap', ...who, ...places])).error;
   }
 
@@ -72,8 +72,8 @@ export class MixedGroup implements AsyncDisposable {
   }
 
   /** Transfers leadership, and waits until the group makes progress again. */
-  async lead(node: ClusterNode): Promise<void> {
-    await this.#operator.does('transfer', node.id);
+  async makeLeader(node: ClusterNode): Promise<void> {
+    await this.#operator.mustRun('transfer', node.id);
     await this.write();
   }
 
@@ -83,8 +83,8 @@ export class MixedGroup implements AsyncDisposable {
    */
   async write(): Promise<number> {
     this.#load ??= new SteadyWrites(this.cluster, this.#clients);
-    await this.#load.more(20);
-    return this.#load.takeLongest().waitMs;
+    await this.#load.untilMore(20);
+    return this.#load.takeLongestDelays().waitMs;
   }
 
   /** Checks that all nodes have the original contents and all later writes. Returns the number of later writes. */
@@ -94,14 +94,14 @@ export class MixedGroup implements AsyncDisposable {
     await load.stop();
     assert.deepEqual(load.failed, []);
     const living = this.nodes.filter((node) => node.alive);
-    const facts = factsOf(this.#release);
+    const facts = readFacts(this.#release);
     const written = new Set(load.writes.keys.map(({ name }) => name));
     for (const node of living) {
       assert.deepEqual(await load.audit(node), []);
       const others = Object.entries(await readContent(node)).filter(([key]) => !written.has(key));
       expectContent(Object.fromEntries(others), facts.stored, facts.at);
     }
-    await this.cluster.agree(living);
+    await this.cluster.converge(living);
     return load.writes.acknowledged;
   }
 

@@ -16,10 +16,10 @@ import { parseArgs } from 'node:util';
 import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
 import { readRepository, repositoryRoot } from '@smalti/repo-checks';
 import {
+  FreshMachine,
   LocalRegistry,
-  Machine,
-  nameIn,
   publishTo,
+  readPackageName,
   stagePackages,
   tryPlugins,
   withPath,
@@ -38,7 +38,7 @@ const TIMING = { heartbeatMs: 100, electionMinMs: 1_500, electionMaxMs: 3_000 };
 const CHANGE_OF_LEADER_MS = 3 * TIMING.electionMaxMs;
 /** The number of the release's typed clients, each of which is a process. `--clients` counts Redis connections. */
 const LIBRARY_CLIENTS = 3;
-const DELIBERATE = join(import.meta.dirname, '..', 'deliberate-changes.json');
+const DELIBERATE_CHANGES = join(import.meta.dirname, '..', 'deliberate-changes.json');
 /**
  * The cases to run from the release's own suites. Most state sync cases are left out: they are the slowest, and nearly the same as
  * today's.
@@ -46,7 +46,7 @@ const DELIBERATE = join(import.meta.dirname, '..', 'deliberate-changes.json');
 const OWN_CASES = ['log-store/*', 'snapshot-store/*', 'state-sync/gap', 'transport/*'];
 
 /** The new plugins are generated with today's version of this package. */
-const CREATE = 'create-smalti-plugin';
+const CREATE_PLUGIN = 'create-smalti-plugin';
 
 const { values } = parseArgs({
   options: {
@@ -60,9 +60,9 @@ for (const release of values.release === undefined ? RELEASES : [findRelease(val
   await tryRelease(release);
 
 async function tryRelease(release: Release): Promise<void> {
-  using machine = new Machine('old-beside-new');
+  using machine = new FreshMachine('old-beside-new');
   try {
-    await upgradeAndBack(release, releasedProgram(release, machine.place));
+    await upgradeAndBack(release, releasedProgram(release, machine.directory));
     if (hasClient(release)) {
       const options = {
         clients: LIBRARY_CLIENTS,
@@ -70,15 +70,15 @@ async function tryRelease(release: Release): Promise<void> {
         lastEnd: 'crash',
       } as const;
       console.log(
-        `library members were upgraded with ${await upgradeUnderLoad(release, machine.place, options)}`,
+        `library members were upgraded with ${await upgradeUnderLoad(release, machine.directory, options)}`,
       );
     }
-    const packages = join(machine.place, 'packages');
+    const packages = join(machine.directory, 'packages');
     const old = unpackPackages(release, packages);
-    const staged = stagePackages(repositoryRoot, readRepository(), join(machine.place, 'today'));
-    for (const folder of staged.filter((each) => nameIn(each) === CREATE))
-      cpSync(folder, join(packages, CREATE), { recursive: true });
-    const names = new Set([CREATE, ...old.map(nameIn)]);
+    const staged = stagePackages(repositoryRoot, readRepository(), join(machine.directory, 'today'));
+    for (const folder of staged.filter((each) => readPackageName(each) === CREATE_PLUGIN))
+      cpSync(folder, join(packages, CREATE_PLUGIN), { recursive: true });
+    const names = new Set([CREATE_PLUGIN, ...old.map(readPackageName)]);
     const elsewhere = machine.env.npm_config_registry ?? '';
     await using registry = await LocalRegistry.start(elsewhere, (name) => names.has(name));
     const env = await publishTo(
@@ -93,13 +93,13 @@ async function tryRelease(release: Release): Promise<void> {
     const earlier = { version: release.version, versionOf };
     await Promise.all([
       tryOldPlugins(release, machine, 'new'),
-      tryOldPlugins(release, machine, 'old', '--deliberate', DELIBERATE, ...OWN_CASES),
+      tryOldPlugins(release, machine, 'old', '--deliberate', DELIBERATE_CHANGES, ...OWN_CASES),
       tryPlugins(machine, env, earlier),
     ]);
   } catch (error) {
-    machine.keep = true;
+    machine.keepDirectory = true;
     console.log(
-      `FAILED with ${release.version}: ${(error as Error).message}\nthe files are in ${machine.place}`,
+      `FAILED with ${release.version}: ${(error as Error).message}\nthe files are in ${machine.directory}`,
     );
     process.exitCode = 1;
   }
@@ -107,11 +107,11 @@ async function tryRelease(release: Release): Promise<void> {
 
 async function tryOldPlugins(
   release: Release,
-  machine: Machine,
+  machine: FreshMachine,
   suites: 'old' | 'new',
   ...args: readonly string[]
 ): Promise<void> {
-  const folder = join(machine.place, `plugins-${suites}`);
+  const folder = join(machine.directory, `plugins-${suites}`);
   mkdirSync(folder);
   installOldPlugins(release, folder, suites);
   copyFileSync(join(import.meta.dirname, 'old-plugins.ts'), join(folder, 'old-plugins.ts'));
@@ -126,7 +126,7 @@ async function upgradeAndBack(release: Release, released: string): Promise<void>
   await Promise.all(nodes.map((node) => group.start(node, released)));
   await group.write();
   const restart = async (node: ClusterNode, program: string): Promise<void> => {
-    await group.lead(node);
+    await group.makeLeader(node);
     await group.start(node, program);
     const waited = await group.write();
     const version = program === released ? release.version : 'today';
@@ -143,6 +143,6 @@ async function upgradeAndBack(release: Release, released: string): Promise<void>
     for (const node of [n2, n1]) await restart(node, released);
   }
   for (const node of nodes) await restart(node, PROGRAM);
-  await group.cluster.upgraded();
+  await group.cluster.untilUpgraded();
   console.log(`${await group.verify()} writes were acknowledged, and none is lost`);
 }

@@ -1,6 +1,6 @@
 import { globSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { keptFile, type Release, unpack } from './released.ts';
+import { type Release, recordedFile, unpack } from './released.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
@@ -11,7 +11,7 @@ const LIBRARIES = ['protobufjs', 'ws'];
 /** Unpacks the release's packages into a new folder, and returns their folders. */
 export function unpackPackages(release: Release, to: string): readonly string[] {
   mkdirSync(to);
-  unpack(keptFile(release, 'packages.tar.gz'), to);
+  unpack(recordedFile(release, 'packages.tar.gz'), to);
   return globSync('@smalti/*', { cwd: to })
     .sort()
     .map((name) => join(to, name));

@@ -67,7 +67,7 @@ export function linesUpTo(release: Release, table: Readonly<Record<string, strin
   return addedUpTo(release, table).flatMap((text) => text.trim().split('\n'));
 }
 
-export function keptFile(release: Release, name: string): string {
+export function recordedFile(release: Release, name: string): string {
   return join(import.meta.dirname, '..', 'released', release.version, name);
 }
 
@@ -88,27 +88,27 @@ export function pack(folder: string, file: string): void {
     file,
     '.',
   ]);
-  const sums = readSums(dirname(file)).set(basename(file), sumOf(file));
+  const sums = readSums(dirname(file)).set(basename(file), hashFile(file));
   const lines = [...sums].sort().map(([name, sum]) => `${sum}  ${name}\n`);
-  writeFileSync(join(dirname(file), SUMS), lines.join(''));
+  writeFileSync(join(dirname(file), CHECKSUM_FILE), lines.join(''));
 }
 
 /** Lets `fill` write into a new folder, and packs that as the release's archive `<name>.tar.gz`. */
-export function keepFolder(release: Release, name: string, fill: (folder: string) => void): void {
+export function recordFolder(release: Release, name: string, fill: (folder: string) => void): void {
   using scratch = scratchFolder();
   fill(scratch.path);
-  pack(scratch.path, keptFile(release, `${name}.tar.gz`));
+  pack(scratch.path, recordedFile(release, `${name}.tar.gz`));
 }
 
 /** Records a document as `<name>.json` in the archive `<name>.tar.gz`. */
-export function keepJson(release: Release, name: string, document: unknown): void {
+export function recordJson(release: Release, name: string, document: unknown): void {
   const text = `${JSON.stringify(document, null, 2)}\n`;
-  keepFolder(release, name, (folder) => writeFileSync(join(folder, `${name}.json`), text));
+  recordFolder(release, name, (folder) => writeFileSync(join(folder, `${name}.json`), text));
 }
 
 /** Returns the text of `<name>.json` in the archive `<archive>.tar.gz`. @throws Error like {@link unpack}. */
-export function keptJson(release: Release, name: string, archive = name): string {
-  const file = verified(keptFile(release, `${archive}.tar.gz`));
+export function recordedJson(release: Release, name: string, archive = name): string {
+  const file = verifyChecksum(recordedFile(release, `${archive}.tar.gz`));
   return execFileSync('tar', ['-xzOf', file, `./${name}.json`], { encoding: 'utf8', maxBuffer: 2 ** 26 });
 }
 
@@ -119,26 +119,26 @@ export function scratchFolder(): { readonly path: string } & Disposable {
 }
 
 /** The file that `sha256sum --check` reads. */
-const SUMS = 'SHA256SUMS';
+const CHECKSUM_FILE = 'SHA256SUMS';
 
 function readSums(folder: string): Map<string, string> {
-  const file = join(folder, SUMS);
+  const file = join(folder, CHECKSUM_FILE);
   const lines = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : [];
   return new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
 }
 
-function sumOf(file: string): string {
+function hashFile(file: string): string {
   return createHash('sha256').update(readFileSync(file)).digest('hex');
 }
 
-function verified(file: string): string {
-  if (sumOf(file) === readSums(dirname(file)).get(basename(file))) return file;
-  throw new Error(`${file} does not match its checksum in ${SUMS}: restore it from git`);
+function verifyChecksum(file: string): string {
+  if (hashFile(file) === readSums(dirname(file)).get(basename(file))) return file;
+  throw new Error(`${file} does not match its checksum in ${CHECKSUM_FILE}: restore it from git`);
 }
 
 /** Unpacks an archive of a release. @throws Error if its checksum differs from the recorded one. */
 export function unpack(file: string, folder: string): void {
-  execFileSync('tar', ['-C', folder, '-xzf', verified(file)]);
+  execFileSync('tar', ['-C', folder, '-xzf', verifyChecksum(file)]);
 }
 
 /**
@@ -149,7 +149,7 @@ export function releasedPackage(release: Release, scratch: string): string {
   const folder = join(scratch, `smalti-${release.version}`);
   if (!existsSync(folder)) {
     mkdirSync(folder);
-    unpack(keptFile(release, 'program.tar.gz'), folder);
+    unpack(recordedFile(release, 'program.tar.gz'), folder);
   }
   return folder;
 }

@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ErrorReply, freePort, RespClient, until } from '@smalti/integration-tests/processes';
 import { KvMachine } from '@smalti/keyspace';
 import type { Api } from '../released/0.3.0/library/member.ts';
-import { asClient, call } from './content.ts';
+import { call, withClient } from './content.ts';
 import { Journal, lockViolations } from './journal.ts';
 import { LIBRARY_0_3, LibraryProcess } from './library-process.ts';
 import type { Release } from './released.ts';
@@ -23,7 +23,7 @@ export interface UpgradeOptions {
   readonly lastEnd: 'close' | 'crash';
 }
 
-interface Place {
+interface MemberAddresses {
   readonly listen: string;
   readonly http: string;
   readonly redis: string;
@@ -38,7 +38,7 @@ export async function upgradeUnderLoad(
   options: UpgradeOptions,
 ): Promise<string> {
   const address = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
-  const place = async (): Promise<Place> => ({
+  const place = async (): Promise<MemberAddresses> => ({
     listen: await address(),
     http: await address(),
     redis: await address(),
@@ -51,29 +51,29 @@ export async function upgradeUnderLoad(
   const [today, holder] = (await Promise.all([group.connect('today'), ...old])) as [Process, Process];
   await Promise.all([
     holder.call('hold', 'of a client'),
-    group.at(b).call('hold', 'of a member'),
+    group.memberAt(b).call('hold', 'of a member'),
     group.startScripts(),
   ]);
-  await group.progress();
+  await group.untilProgress();
 
   await group.restart(a, 'today');
-  await group.at(b).call('finish', 'of a member');
+  await group.memberAt(b).call('finish', 'of a member');
   for (let round = 0; round < options.rollbacks; round++) {
     await group.restart(b, 'today');
     for (const each of [a, b]) await group.restart(each, 'released');
     await group.restart(a, 'today');
   }
-  await group.at(a).call('hold', 'of a member');
+  await group.memberAt(a).call('hold', 'of a member');
   await group.restart(b, 'today');
-  assert.equal((await group.at(a).call('status')).machineVersion.inForce, releasedVersion);
+  assert.equal((await group.memberAt(a).call('status')).machineVersion.inForce, releasedVersion);
   await group.restart(c, 'today', options.lastEnd);
   assert.equal(await group.newestVersion(), new KvMachine().version);
-  await Promise.all([today.call('hold', 'of the new version'), group.progress()]);
+  await Promise.all([today.call('hold', 'of the new version'), group.untilProgress()]);
 
   // The load's waiters rarely ask for a lock that is held, because each waits until it sees a free permit. These contenders do ask.
   const contests = [
-    ['of a client', holder, group.at(c)],
-    ['of a member', group.at(a), today],
+    ['of a client', holder, group.memberAt(c)],
+    ['of a member', group.memberAt(a), today],
     ['of the new version', today, holder],
   ] as const;
   await Promise.all(
@@ -89,16 +89,16 @@ export async function upgradeUnderLoad(
 class LoadedGroup implements AsyncDisposable {
   readonly #programs;
   readonly #scratch: string;
-  readonly #places: readonly Place[];
+  readonly #places: readonly MemberAddresses[];
   readonly #journal: Journal;
   readonly #scripts: ScriptLoad;
-  readonly #members = new Map<Place, Process>();
+  readonly #members = new Map<MemberAddresses, Process>();
   /** The running processes, with their names in the journal. */
   readonly #names = new Map<Process, string>();
   #started = 0;
   #startedAt = 0;
 
-  constructor(release: Release, scratch: string, places: readonly Place[]) {
+  constructor(release: Release, scratch: string, places: readonly MemberAddresses[]) {
     this.#programs = { released: LIBRARY_0_3.on(release, scratch), today: LIBRARY_0_3.today };
     this.#scratch = scratch;
     this.#places = places;
@@ -106,11 +106,11 @@ class LoadedGroup implements AsyncDisposable {
     this.#scripts = new ScriptLoad(places.map(({ redis }) => redis));
   }
 
-  at(place: Place): Process {
+  memberAt(place: MemberAddresses): Process {
     return this.#members.get(place) ?? assert.fail(`no member runs at ${place.listen}`);
   }
 
-  async start(place: Place, code: 'released' | 'today'): Promise<void> {
+  async start(place: MemberAddresses, code: 'released' | 'today'): Promise<void> {
     const data = join(this.#scratch, `member-${this.#places.indexOf(place)}`);
     const peers = this.#places.map(({ listen }) => listen);
     const options = { ...place, data, peers, key: 'the key of the upgraded group' };
@@ -128,8 +128,12 @@ class LoadedGroup implements AsyncDisposable {
   }
 
   /** Makes a member the leader, ends its process, and starts it again. */
-  async restart(place: Place, code: 'released' | 'today', how: 'close' | 'crash' = 'close'): Promise<void> {
-    const member = this.at(place);
+  async restart(
+    place: MemberAddresses,
+    code: 'released' | 'today',
+    how: 'close' | 'crash' = 'close',
+  ): Promise<void> {
+    const member = this.memberAt(place);
     await until('leadership is transferred', async () => {
       await member.call('lead');
       const { id, leader } = await member.call('status');
@@ -143,7 +147,7 @@ class LoadedGroup implements AsyncDisposable {
     if (code === 'released') this.#scripts.avoided.add(place.redis);
     await this.start(place, code);
     this.#scripts.avoided.clear();
-    await this.progress();
+    await this.untilProgress();
   }
 
   /** Waits until the newest machine version that the members support is active on each, and returns it. */
@@ -158,9 +162,9 @@ class LoadedGroup implements AsyncDisposable {
   }
 
   /** Waits until every process has completed one more write, job and turn at the lock, and every member one more script. */
-  async progress(): Promise<void> {
+  async untilProgress(): Promise<void> {
     const from = this.#journal.read().length;
-    await this.#scripts.progress();
+    await this.#scripts.untilProgress();
     await until('every process makes progress', () => {
       const lines = this.#journal.read();
       const seen = new Set(lines.slice(from).map(({ process, type }) => `${process}: ${type}`));
@@ -261,11 +265,11 @@ class ScriptLoad {
   }
 
   async start(): Promise<void> {
-    await asClient({ resp: this.#addresses[0] ?? '' }, (client) => call(client, 'SCRIPT', 'LOAD', SCRIPT));
+    await withClient({ resp: this.#addresses[0] ?? '' }, (client) => call(client, 'SCRIPT', 'LOAD', SCRIPT));
     this.#running = Promise.all(this.#addresses.map((address) => this.#repeat(address)));
   }
 
-  async progress(): Promise<void> {
+  async untilProgress(): Promise<void> {
     const from = this.#replies.size;
     await until('a script has run through every member', () => {
       const ids = [...this.#replies.keys()].slice(from);
@@ -287,7 +291,7 @@ class ScriptLoad {
       [],
     );
     for (const resp of this.#addresses) {
-      await asClient({ resp }, async (client) => {
+      await withClient({ resp }, async (client) => {
         const list = (await call(client, 'LRANGE', 'scripted', '0', '-1')) as readonly string[];
         assert.equal(await call(client, 'GET', 'script count'), String(list.length));
         const places = new Map(list.map((id, i) => [id, [i + 1, list[i - 1] ?? null]]));

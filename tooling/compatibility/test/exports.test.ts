@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { breaksBetween } from '../src/exports/compare.ts';
 import { exportedBy } from '../src/exports/packages.ts';
 import { Surface } from '../src/exports/surface.ts';
-import { keptExports } from '../src/keep-exports.ts';
+import { recordedExports } from '../src/record-exports.ts';
 import { findRelease, RELEASES } from '../src/released.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
 const today = Surface.of(exportedBy(join(import.meta.dirname, '..', '..', '..')));
 const breaks = RELEASES.map((release) => ({
   version: release.version,
-  found: breaksBetween(Surface.of(keptExports(release)), today),
+  found: breaksBetween(Surface.of(recordedExports(release)), today),
 }));
 const deliberate = deliberateChanges('exports');
 
@@ -24,7 +24,7 @@ it('every deliberate change of the exports is still a difference from some relea
 });
 
 // The remaining tests check the comparison itself, on edited copies of one release's exports.
-const released = keptExports(findRelease('0.1.0'));
+const released = recordedExports(findRelease('0.1.0'));
 const surface = Surface.of(released);
 
 /** Returns the differences found after editing the release's exports. Each text to replace must occur exactly once. */
@@ -47,7 +47,7 @@ function headOf(module: string, name: string): string {
 }
 
 /** Returns an edit that inserts `member` at the start of each of these interfaces. */
-function having(module: string, names: readonly string[], member: string) {
+function addMember(module: string, names: readonly string[], member: string) {
   return names.map((name) => {
     const head = headOf(module, name);
     return [module, head, `${head}\n    ${member};`] as const;
@@ -307,23 +307,23 @@ const CONTRACTS = [
 
 it('a contract that requires more of its implementations is a break, and one that offers more is not', () => {
   const wanted = CONTRACTS.map((name) => `${core} ${name}.planted: is new, and needed`);
-  expect(after(having(core, CONTRACTS, 'planted(): void'))).toEqual(wanted);
-  expect(after(having(core, CONTRACTS, 'planted?(): void'))).toEqual([]);
+  expect(after(addMember(core, CONTRACTS, 'planted(): void'))).toEqual(wanted);
+  expect(after(addMember(core, CONTRACTS, 'planted?(): void'))).toEqual([]);
 });
 
 it('new fields in results, and new optional inputs, are not a break', () => {
-  const contexts = having(
+  const contexts = addMember(
     core,
     ['ApplyContext', 'SyncProviderContext', 'SyncSessionContext'],
     'planted(): void',
   );
-  const results = having(raft, ['Answer', 'Group', 'GroupStatus', 'MemberStatus'], 'planted: string');
-  const options = having(
+  const results = addMember(raft, ['Answer', 'Group', 'GroupStatus', 'MemberStatus'], 'planted: string');
+  const options = addMember(
     raft,
     ['AutopilotOptions', 'JoinOptions', 'NodeOptions', 'Timing'],
     'planted?: string',
   );
-  const partial = having(raft, ['Limits'], 'planted: number');
+  const partial = addMember(raft, ['Limits'], 'planted: number');
   const others = [
     [core, 'type ErrorCode = ', "type ErrorCode = 'PLANTED' | "],
     [raft, 'type Role = ', "type Role = 'planted' | "],

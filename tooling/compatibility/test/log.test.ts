@@ -5,9 +5,9 @@ import { type GroupLog, type Index, type LogStore, type Term, toClusterId } from
 import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { RECORD, SEGMENT_BYTES, STORES, type StoragePackages } from '../src/keep-log.ts';
-import { type LogContent, readLogs, told } from '../src/log-content.ts';
-import { addedUpTo, isAtLeast, keptFile, RELEASES, unpack } from '../src/released.ts';
+import { awaitCallback, type LogContent, readLogs } from '../src/log-content.ts';
+import { NODE_RECORD, SEGMENT_BYTES, STORES, type StoragePackages } from '../src/record-log.ts';
+import { addedUpTo, isAtLeast, RELEASES, recordedFile, unpack } from '../src/released.ts';
 
 const today: StoragePackages = {
   'platform-node': () => import('@smalti/platform-node'),
@@ -25,20 +25,20 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 async function close(store: LogStore, logs: readonly GroupLog[]): Promise<void> {
-  for (const log of logs) await told<void>((done) => log.close(done));
-  await told<void>((done) => store.close(done));
+  for (const log of logs) await awaitCallback<void>((done) => log.close(done));
+  await awaitCallback<void>((done) => store.close(done));
 }
 
 it.each(samples)(
   '$kind.archive of $release.version is read unchanged, appended to and reopened',
   async ({ release, kind }) => {
-    unpack(keptFile(release, kind.archive), folder);
+    unpack(recordedFile(release, kind.archive), folder);
     const open = (): Promise<LogStore> => kind.open(today, folder);
     const then = JSON.parse(readFileSync(join(folder, 'content.json'), 'utf8')) as LogContent[];
     const store = await open();
     const logs = await readLogs(store);
     expect(logs.map(([, content]) => content)).toMatchObject(then);
-    expect([...(store.record?.bytes ?? [])]).toEqual(isAtLeast(release, '0.2.0') ? [...RECORD] : []);
+    expect([...(store.record?.bytes ?? [])]).toEqual(isAtLeast(release, '0.2.0') ? [...NODE_RECORD] : []);
 
     const framer = new Framer(toClusterId('c1'.repeat(16)), nodeHasher);
     const written = logs.map(([{ last }]) => {
@@ -46,7 +46,7 @@ it.each(samples)(
       return framer.seal([draft], (last.index + 1) as Index, last.term as Term, 1_800_000_000_000);
     });
     for (const [i, [log]] of logs.entries()) {
-      await told<void>((done) => log.write({ entries: written[i] ?? [] }, done));
+      await awaitCallback<void>((done) => log.write({ entries: written[i] ?? [] }, done));
     }
     await close(
       store,

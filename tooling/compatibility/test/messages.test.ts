@@ -11,45 +11,45 @@ import {
   type GroupMessage,
 } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
-import { bytesOf, CLUSTER, hexOf, type KeptMessages, withBytes } from '../src/keep-messages.ts';
 import { PLAIN_SYNC_TEXT } from '../src/message-samples.ts';
-import { hasVersion5, keptJson, RELEASES } from '../src/released.ts';
+import { CLUSTER_CRC, fromHex, type RecordedMessages, toHex, withBytes } from '../src/record-messages.ts';
+import { hasVersion5, RELEASES, recordedJson } from '../src/released.ts';
 
 // A message may gain fields, as long as the bytes sent to a node of an older release stay the same.
 describe.each(RELEASES)('a message of $version is decoded, and encoded to the same bytes', (release) => {
-  const kept = JSON.parse(keptJson(release, 'messages')) as KeptMessages;
+  const kept = JSON.parse(recordedJson(release, 'messages')) as RecordedMessages;
 
   it.each(kept.group)('$message.type', ({ message, bytes }) => {
     const body = withBytes(message) as GroupBody;
-    expect(decodeGroupMessage(bytesOf(bytes))).toMatchObject({ cluster: CLUSTER, body });
-    expect(hexOf(encodeGroupMessage(CLUSTER, body))).toBe(bytes);
+    expect(decodeGroupMessage(fromHex(bytes))).toMatchObject({ cluster: CLUSTER_CRC, body });
+    expect(toHex(encodeGroupMessage(CLUSTER_CRC, body))).toBe(bytes);
   });
 
   it.each([...(kept.protocol2 ?? []), ...(kept.protocol3 ?? []), ...(kept.compression ?? [])])(
     '$message.type of a later protocol',
     ({ message, bytes }) => {
       const body = withBytes(message) as GroupMessage;
-      expect(decodeMessage(bytesOf(bytes))).toMatchObject({ cluster: CLUSTER, body });
-      expect(hexOf(encodeMessage(CLUSTER, body))).toBe(bytes);
+      expect(decodeMessage(fromHex(bytes))).toMatchObject({ cluster: CLUSTER_CRC, body });
+      expect(toHex(encodeMessage(CLUSTER_CRC, body))).toBe(bytes);
     },
   );
 
   it.each(kept.handshake)('$message.kind', ({ message, bytes }) => {
     const handshake = withBytes(message) as HandshakeMessage;
-    expect(decodeHandshake(bytesOf(bytes))).toMatchObject(handshake);
-    expect(hexOf(encodeHandshake(handshake))).toBe(bytes);
+    expect(decodeHandshake(fromHex(bytes))).toMatchObject(handshake);
+    expect(toHex(encodeHandshake(handshake))).toBe(bytes);
   });
 });
 
 it.each(RELEASES.filter(hasVersion5))(
   'the compressed sync messages of $version are decompressed',
   async (release) => {
-    const { compression = [] }: KeptMessages = JSON.parse(keptJson(release, 'messages'));
+    const { compression = [] }: RecordedMessages = JSON.parse(recordedJson(release, 'messages'));
     const compressor = nodePlatform().compressor as Compressor;
     const decompress = promisify(compressor.decompress.bind(compressor));
     const texts: Record<string, string> = {};
     for (const { bytes } of compression) {
-      const { body } = decodeMessage(bytesOf(bytes));
+      const { body } = decodeMessage(fromHex(bytes));
       if (body?.type !== 'sync' || body.codec === undefined) continue;
       const plain = await decompress(body.codec as CompressionCodec, body.bytes, body.plainLength ?? 0);
       texts[body.codec] = Buffer.from(plain).toString();

@@ -3,7 +3,7 @@ import { globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TSC } from '@smalti/repo-checks';
 import { expect, it } from 'vitest';
-import { unpackSources } from '../src/keep-sources.ts';
+import { unpackSources } from '../src/record-sources.ts';
 import { hasClient, hasLibrary, RELEASES, type Release, scratchFolder } from '../src/released.ts';
 
 /**

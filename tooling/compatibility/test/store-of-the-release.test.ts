@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { logStoreSuite, registerCases, simulatedLogStore } from '@smalti/compliance';
 import { describe, it } from 'vitest';
-import { unpackSources } from '../src/keep-sources.ts';
+import { unpackSources } from '../src/record-sources.ts';
 import { isAtLeast, RELEASES, scratchFolder } from '../src/released.ts';
 
 for (const release of RELEASES) {

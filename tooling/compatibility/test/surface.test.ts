@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { findRelease, keptJson } from '../src/released.ts';
-import { documentOf, goneFrom } from '../src/surface/form.ts';
+import { findRelease, recordedJson } from '../src/released.ts';
+import { findRemoved, reduceDocument } from '../src/surface/observation.ts';
 
 // These tests check the comparison itself, on edited copies of one release's recorded external interface.
 const release = findRelease('0.1.0');
 
-const text = keptJson(release, 'surface');
+const text = recordedJson(release, 'surface');
 const then = JSON.parse(text);
 
 describe('a program is broken by', () => {
@@ -44,7 +44,7 @@ describe('a program is broken by', () => {
     ],
   ])('%s', (_, old, fresh, found) => {
     expect(text).toContain(old);
-    expect(goneFrom(then, JSON.parse(text.replaceAll(old, fresh)))).toContain(found);
+    expect(findRemoved(then, JSON.parse(text.replaceAll(old, fresh)))).toContain(found);
   });
 
   it('no addition', () => {
@@ -52,7 +52,7 @@ describe('a program is broken by', () => {
     now.flags.node['--planted'] = null;
     now.http['GET /status'].body.planted = 'string';
     now.redis.COMMAND.planted = null;
-    expect(goneFrom(then, now)).toEqual([]);
+    expect(findRemoved(then, now)).toEqual([]);
   });
 });
 
@@ -61,12 +61,12 @@ it('a document is compared by its fields, and a failure by its code', () => {
     { id: 'n1', match: null },
     { id: 'n2', match: 7 },
   ];
-  expect(documentOf({ members, by: { n1: 1, n2: 2 }, none: [] })).toEqual({
+  expect(reduceDocument({ members, by: { n1: 1, n2: 2 }, none: [] })).toEqual({
     members: { each: { id: 'string', match: 'number' } },
     by: { 'a node': 'number' },
     none: null,
   });
-  expect(documentOf({ code: 'TIMEOUT', cause: { code: 'A' } })).toEqual({
+  expect(reduceDocument({ code: 'TIMEOUT', cause: { code: 'A' } })).toEqual({
     code: 'TIMEOUT',
     cause: { code: 'string' },
   });

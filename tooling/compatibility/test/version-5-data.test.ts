@@ -5,10 +5,10 @@ import { isQueryOpcode, kvCommands, operations } from '@smalti/keyspace';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { expect, it } from 'vitest';
-import { bytesOf } from '../src/keep-messages.ts';
-import { factsOf } from '../src/kept-group.ts';
-import { readLogs, told } from '../src/log-content.ts';
-import { hasVersion5, keptFile, RELEASES, scratchFolder, unpack } from '../src/released.ts';
+import { awaitCallback, readLogs } from '../src/log-content.ts';
+import { fromHex } from '../src/record-messages.ts';
+import { readFacts } from '../src/recorded-group.ts';
+import { hasVersion5, RELEASES, recordedFile, scratchFolder, unpack } from '../src/released.ts';
 
 /** The payload of a tick has a jump, and then the new and the previous lead if it changes calendar time. */
 const TICK_WITH_LEAD_BYTES = 24;
@@ -18,15 +18,15 @@ it.each(RELEASES.filter(hasVersion5))(
   'the log after the checkpoint of $version has a split command, a lead, and every command of machine version 5',
   async (release) => {
     using scratch = scratchFolder();
-    unpack(keptFile(release, 'data.tar.gz'), scratch.path);
+    unpack(recordedFile(release, 'data.tar.gz'), scratch.path);
     const disk = await openDisk(join(scratch.path, 'n1'));
     const store = await openWal({ ...nodePlatform(), disk, node: toPeerId('n1') });
     const logs = await readLogs(store);
-    for (const [log] of logs) await told<void>((done) => log.close(done));
-    await told<void>((done) => store.close(done));
-    const checkpoint = JSON.parse(factsOf(release).summary).index;
+    for (const [log] of logs) await awaitCallback<void>((done) => log.close(done));
+    await awaitCallback<void>((done) => store.close(done));
+    const checkpoint = JSON.parse(readFacts(release).summary).index;
     const entries = logs
-      .flatMap(([, content]) => content.entries.flatMap((frame) => readFrames(bytesOf(frame))))
+      .flatMap(([, content]) => content.entries.flatMap((frame) => readFrames(fromHex(frame))))
       .filter(({ index }) => index > checkpoint);
     const payloadsOf = (kind: EntryKind) => entries.filter((entry) => entry.kind === kind).map(payloadOf);
 

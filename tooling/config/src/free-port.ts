@@ -6,20 +6,20 @@ import { createServer, type Server } from 'node:net';
  * blocks of ports, and hands them out in order.
  */
 
-const LOWEST = 11_000;
+const MIN_PORT = 11_000;
 /**
  * Each node gets a set of ports (a row), laid out as `smalti start` expects. These constants are the number of ports per node and the
  * distance between those ports.
  */
-const IN_ROW = 3;
-const APART = 1_000;
+const PORTS_PER_ROW = 3;
+const PORT_STRIDE = 1_000;
 /**
  * The number of rows in a block of ports. A row holds the ports of one node. The process that listens on the block's first port owns the
  * block.
  */
-const ROWS = 50;
+const ROWS_PER_BLOCK = 50;
 const BLOCKS = 60;
-const BESIDE = APART / ROWS;
+const BLOCKS_PER_STRIDE = PORT_STRIDE / ROWS_PER_BLOCK;
 /** A process that has used up this many blocks, as a long benchmark does, reuses its oldest block. */
 const MAX_BLOCKS_PER_PROCESS = 20;
 
@@ -31,7 +31,7 @@ interface Block {
 
 let block: Block | null = null;
 /** The first ports of this process's blocks, oldest first. */
-const owned: number[] = [];
+const ownedBlocks: number[] = [];
 
 /** Returns a port that is free, and that no other test process is given. */
 export async function freePort(): Promise<number> {
@@ -39,7 +39,7 @@ export async function freePort(): Promise<number> {
 }
 
 export async function freePorts(count: number): Promise<number[]> {
-  const rows = Math.ceil(count / IN_ROW);
+  const rows = Math.ceil(count / PORTS_PER_ROW);
   return portsOf(await nextRows(rows), rows).slice(0, count);
 }
 
@@ -68,10 +68,10 @@ export async function isFree(port: number): Promise<boolean> {
 /** Allocates `count` consecutive rows of ports, one for each node, and returns the first port. */
 async function nextRows(count: number): Promise<number> {
   for (;;) {
-    if (block === null || block.given + count > ROWS) {
-      const oldest = owned.length < MAX_BLOCKS_PER_PROCESS ? undefined : owned.shift();
+    if (block === null || block.given + count > ROWS_PER_BLOCK) {
+      const oldest = ownedBlocks.length < MAX_BLOCKS_PER_PROCESS ? undefined : ownedBlocks.shift();
       block = { first: oldest ?? (await takeBlock()), given: 1 };
-      owned.push(block.first);
+      ownedBlocks.push(block.first);
       continue;
     }
     const first = block.first + block.given;
@@ -83,18 +83,24 @@ async function nextRows(count: number): Promise<number> {
 }
 
 function portsOf(first: number, rows: number): number[] {
-  return Array.from({ length: IN_ROW * rows }, (_, i) => first + APART * Math.floor(i / rows) + (i % rows));
+  return Array.from(
+    { length: PORTS_PER_ROW * rows },
+    (_, i) => first + PORT_STRIDE * Math.floor(i / rows) + (i % rows),
+  );
 }
 
 /** Reserves a block of ports until this process exits, and returns its first port. */
 async function takeBlock(): Promise<number> {
   for (let at = 0; at < BLOCKS; at++) {
-    const first = LOWEST + APART * IN_ROW * Math.floor(at / BESIDE) + ROWS * (at % BESIDE);
+    const first =
+      MIN_PORT +
+      PORT_STRIDE * PORTS_PER_ROW * Math.floor(at / BLOCKS_PER_STRIDE) +
+      ROWS_PER_BLOCK * (at % BLOCKS_PER_STRIDE);
     const guard = createServer().unref();
     if (await listensAt(guard, first)) return first;
   }
   throw new Error(
-    `all ports for tests are taken, from ${LOWEST} on: end the processes that other tests have left`,
+    `all ports for tests are taken, from ${MIN_PORT} on: end the processes that other tests have left`,
   );
 }
 

@@ -11,7 +11,7 @@ export class ErrorReply extends Error {
 /** Bulk strings are latin1, one character per byte. An integer is a bigint if a number cannot represent it exactly. */
 export type Reply = string | number | bigint | null | ErrorReply | readonly Reply[];
 
-interface Waiting {
+interface PendingCall {
   resolve(reply: Reply): void;
   reject(error: Error): void;
 }
@@ -28,14 +28,14 @@ export class RespClient {
   /** The replies that arrived while no call was waiting, such as the messages of a subscription. */
   readonly messages: Reply[] = [];
   readonly #socket: Socket;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: PendingCall[] = [];
   #input: Buffer = Buffer.alloc(0);
-  #lost: Error | null = null;
+  #closeError: Error | null = null;
 
   private constructor(socket: Socket) {
     this.#socket = socket;
     socket.setNoDelay(true);
-    socket.on('data', (chunk: Buffer) => this.#take(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('error', (error) => this.#end(error));
     socket.on('close', () => this.#end(new Error('the connection was closed')));
   }
@@ -56,12 +56,12 @@ export class RespClient {
   }
 
   get open(): boolean {
-    return this.#lost === null;
+    return this.#closeError === null;
   }
 
   /** Sends a command of latin1 strings. Rejects if the connection is lost before the reply, in which case the outcome is unknown. */
   call(...words: readonly string[]): Promise<Reply> {
-    if (this.#lost !== null) return Promise.reject(this.#lost);
+    if (this.#closeError !== null) return Promise.reject(this.#closeError);
     this.#socket.write(encodeCommand(...words), 'latin1');
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
@@ -80,11 +80,11 @@ export class RespClient {
   }
 
   #end(error: Error): void {
-    this.#lost ??= error;
-    for (const { reject } of this.#waiting.splice(0)) reject(this.#lost);
+    this.#closeError ??= error;
+    for (const { reject } of this.#waiting.splice(0)) reject(this.#closeError);
   }
 
-  #take(chunk: Buffer): void {
+  #onData(chunk: Buffer): void {
     this.#input = this.#input.length === 0 ? chunk : Buffer.concat([this.#input, chunk]);
     let at = 0;
     for (;;) {
@@ -99,13 +99,13 @@ export class RespClient {
   }
 }
 
-interface Read {
+interface ParsedReply {
   readonly reply: Reply;
   readonly end: number;
 }
 
 /** Parses the RESP2 reply at offset `at`. Returns null if it is incomplete. */
-export function readReply(input: Buffer, at: number): Read | null {
+export function readReply(input: Buffer, at: number): ParsedReply | null {
   const lineEnd = input.indexOf(CRLF, at);
   if (lineEnd < 0) return null;
   const text = input.toString('latin1', at + 1, lineEnd);
@@ -126,13 +126,13 @@ export function readReply(input: Buffer, at: number): Read | null {
   }
 }
 
-function readBulk(input: Buffer, length: number, at: number): Read | null {
+function readBulk(input: Buffer, length: number, at: number): ParsedReply | null {
   if (length < 0) return { reply: null, end: at };
   const end = at + length + 2;
   return input.length < end ? null : { reply: input.toString('latin1', at, at + length), end };
 }
 
-function readArray(input: Buffer, count: number, at: number): Read | null {
+function readArray(input: Buffer, count: number, at: number): ParsedReply | null {
   if (count < 0) return { reply: null, end: at };
   const replies: Reply[] = [];
   let end = at;

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promi
 
 /** The default timeout for operations on real processes, in milliseconds. */
 export const WAIT_TIMEOUT_MS = 20_000;
-const EVERY_MS = 25;
+const POLL_INTERVAL_MS = 25;
 
 /**
  * Polls until the result is not false, null or undefined, and returns it. An error from the probe counts as "not yet", and is reported on
@@ -13,7 +13,7 @@ export async function until<T>(
   what: string,
   probe: () => Promise<T | false | null | undefined> | T | false | null | undefined,
   timeoutMs = WAIT_TIMEOUT_MS,
-  everyMs = EVERY_MS,
+  everyMs = POLL_INTERVAL_MS,
 ): Promise<T> {
   const deadline = performance.now() + timeoutMs;
   let last: unknown = 'nothing was seen';

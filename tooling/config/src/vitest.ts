@@ -19,7 +19,7 @@ const exclude = [
   ...(process.env.SMALTI_TESTS === 'others' ? ['test/processes/**'] : []),
 ];
 
-const usual: Settings = {
+const defaultSettings: Settings = {
   // This timeout is far longer than any test takes on a busy machine, so a test that reaches it has hung.
   testTimeout: THOROUGH ? 900_000 : 120_000,
   hookTimeout: 60_000,
@@ -29,7 +29,7 @@ const usual: Settings = {
  * Settings that let Node.js load sources and tests natively, which takes half as long as with Vite. Only modules that Vite loads can be
  * mocked.
  */
-const byNode: Settings = {
+const nativeLoading: Settings = {
   isolate: false,
   experimental: { viteModuleRunner: false, nodeLoader: false },
 };
@@ -56,7 +56,7 @@ const reporters: NonNullable<Settings['reporters']> = reports
 const isReplaced = process.env.SMALTI_REPLACED !== undefined;
 
 /** The export condition that resolves the packages of this repository to their sources. */
-const SOURCE = '@smalti/source';
+const SOURCE_CONDITION = '@smalti/source';
 
 /**
  * Turborepo, which sets `TURBO_HASH`, and the commands that set `SMALTI_BUILT` build before they test. Their tests import the build, which
@@ -65,10 +65,14 @@ const SOURCE = '@smalti/source';
 const isBuilt = (process.env.TURBO_HASH ?? process.env.SMALTI_BUILT) !== undefined;
 
 /** Vitest passes these conditions to Vite and to its workers. */
-const resolution: ViteUserConfig = isBuilt ? {} : { ssr: { resolve: { conditions: [SOURCE, 'node'] } } };
+const resolution: ViteUserConfig = isBuilt
+  ? {}
+  : { ssr: { resolve: { conditions: [SOURCE_CONDITION, 'node'] } } };
 
 /** The processes and threads that a test starts inherit the condition through this variable. */
-const env = isBuilt ? {} : { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --conditions=${SOURCE}` };
+const env = isBuilt
+  ? {}
+  : { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --conditions=${SOURCE_CONDITION}` };
 
 const ownFile = (name: string) => join(import.meta.dirname, name);
 
@@ -97,9 +101,9 @@ export function testsWith({
   setup = [],
 }: TestNeeds): ViteUserConfig {
   const setupFiles = [ownFile('strict-patterns.ts'), ...seedingFiles('.'), ...setup];
-  const byVite = { ...usual, env, setupFiles, include, exclude };
+  const byVite = { ...defaultSettings, env, setupFiles, include, exclude };
   if (isReplaced) return { ...resolution, test: { ...byVite, reporters } };
-  const native = { ...byVite, ...byNode };
+  const native = { ...byVite, ...nativeLoading };
   const apart = [
     { ...byVite, name: 'mocking', include: mocking },
     { ...native, name: 'measuring', include: measuring, isolate: true },

@@ -14,6 +14,6 @@ export function fillPage(page: string, generated: Readonly<Record<string, () => 
 }
 
 /** Returns the names of a page's generated sections. */
-export function placesIn(page: string): readonly string[] {
+export function sectionNames(page: string): readonly string[] {
   return [...page.matchAll(/<!-- generated: ([a-z-]+) -->/g)].map(([, name = '']) => name);
 }

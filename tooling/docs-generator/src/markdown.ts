@@ -10,6 +10,6 @@ export function code(text: string): string {
 }
 
 /** Escapes placeholders in angle brackets, so that they are not read as HTML. */
-export function withoutTags(text: string): string {
+export function escapeTags(text: string): string {
   return text.replaceAll(/<([a-z:]+)>/g, '&lt;$1&gt;');
 }

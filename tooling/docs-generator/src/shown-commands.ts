@@ -10,11 +10,11 @@ export function wrongCommands(text: string, known: readonly CommandDescription[]
     block
       .replaceAll(/ *\\\n */g, ' ')
       .split('\n')
-      .flatMap((line) => problemsOf(line.trim().replace(/ +#.*$/, ''), known)),
+      .flatMap((line) => checkCommand(line.trim().replace(/ +#.*$/, ''), known)),
   );
 }
 
-function problemsOf(line: string, known: readonly CommandDescription[]): readonly string[] {
+function checkCommand(line: string, known: readonly CommandDescription[]): readonly string[] {
   const [, name, rest = ''] = COMMAND.exec(line) ?? [];
   if (name === undefined) return [];
   const command = known.find((each) => each.name === name);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { placesIn } from '../src/fill-page.ts';
+import { sectionNames } from '../src/fill-page.ts';
 import { GENERATED } from '../src/generated.ts';
 import { pages } from '../src/pages.ts';
 
@@ -11,6 +11,6 @@ it.each(pages().map((page) => [page.path, page] as const))(
 );
 
 it('every generated section is used by a page', () => {
-  const places = pages().flatMap(({ text }) => placesIn(text));
+  const places = pages().flatMap(({ text }) => sectionNames(text));
   expect(places.toSorted()).toEqual(Object.keys(GENERATED).sort());
 });

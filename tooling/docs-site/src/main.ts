@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
 import { Application } from 'typedoc';
 import { brokenLinks } from './broken-links.ts';
-import { INDEX, sectionsOf } from './sections.ts';
-import { type Places, sitePage } from './site-page.ts';
+import { INDEX, parseSections } from './sections.ts';
+import { type LinkTargets, sitePage } from './site-page.ts';
 
 const site = join(repositoryRoot, '.site');
 /** The pages as rewritten for the site. */
@@ -27,15 +27,15 @@ const entries = new Map(
   ),
 );
 
-const sections = sectionsOf(readFileSync(join(repositoryRoot, INDEX), 'utf8'));
+const sections = parseSections(readFileSync(join(repositoryRoot, INDEX), 'utf8'));
 const documents = ['README.md', INDEX, ...sections.flatMap(({ children }) => children)];
 const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });
-const places: Places = {
+const places: LinkTargets = {
   packageIn(folder) {
     const name = packages.find((each) => each.folder === folder)?.manifest.name;
     return [...entries.values()].find((entry) => `${entry}/`.startsWith(`${name}/`)) ?? null;
   },
-  isThere: (path) => documents.includes(path) || pictures.includes(path),
+  exists: (path) => documents.includes(path) || pictures.includes(path),
 };
 
 rmSync(site, { recursive: true, force: true });

@@ -8,7 +8,7 @@ export interface Section {
   readonly children: readonly string[];
 }
 
-export function sectionsOf(index: string): Section[] {
+export function parseSections(index: string): Section[] {
   return index
     .split(/^## /m)
     .slice(1)

@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
 
 /** The possible link targets on the site. */
-export interface Places {
+export interface LinkTargets {
   /** The first entry point of the published package in `folder`, or null. */
   packageIn(folder: string): string | null;
   /** Returns whether a page or image is on the site. Paths are relative to the repository root. */
-  isThere(path: string): boolean;
+  exists(path: string): boolean;
 }
 
 const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
@@ -19,14 +19,14 @@ const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 export function sitePage(
   path: string,
   text: string,
-  places: Places,
+  places: LinkTargets,
   children: readonly string[] = [],
 ): string {
   const [, title = path] = /^# (.+)$/m.exec(text) ?? [];
   const relink = (all: string, picture: string, label: string, link: string): string => {
     if (picture !== '' || /^([a-z][a-z+.-]*:|#)/i.test(link)) return all;
     const target = posix.join(posix.dirname(path), link.replace(/#.*/, ''));
-    if (places.isThere(target)) return all;
+    if (places.exists(target)) return all;
     const name = places.packageIn(target.replace(/\/README\.md$/, ''));
     return name === null ? label : `{@link "${name}"! | ${label.replaceAll('`', '')}}`;
   };

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { type Places, sitePage } from '../src/site-page.ts';
+import { type LinkTargets, sitePage } from '../src/site-page.ts';
 
-const places: Places = {
+const places: LinkTargets = {
   packageIn: (folder) => (folder === 'packages/core' ? '@smalti/core' : null),
-  isThere: (path) => path === 'docs/words.md',
+  exists: (path) => path === 'docs/words.md',
 };
 
 it('a document becomes a page whose links lead to other pages and to the reference', () => {

@@ -3,7 +3,7 @@ import type { Cluster } from './cluster.ts';
 import type { ClusterNode } from './cluster-node.ts';
 import type { KnownWrites } from './known-writes.ts';
 
-const AT_ONCE = 200;
+const CONCURRENCY = 200;
 
 /** Reads these keys from a node with linearizable reads. */
 export async function readAll(
@@ -13,8 +13,8 @@ export async function readAll(
   const client = await RespClient.connect(node.resp);
   try {
     const values = new Map<string, string | null>();
-    for (let at = 0; at < keys.length; at += AT_ONCE) {
-      const part = keys.slice(at, at + AT_ONCE);
+    for (let at = 0; at < keys.length; at += CONCURRENCY) {
+      const part = keys.slice(at, at + CONCURRENCY);
       const replies = await Promise.all(part.map((key) => client.call('GET', key)));
       for (const [i, key] of part.entries()) {
         const reply = replies[i] ?? null;
@@ -36,6 +36,6 @@ export async function auditCluster(cluster: Cluster, writes: KnownWrites): Promi
     const found = writes.audit(await readAll(node, names));
     faults.push(...found.map((fault) => `${node.id}: ${fault}`));
   }
-  await cluster.agree();
+  await cluster.converge();
   return faults;
 }

@@ -4,7 +4,7 @@ import { chromiumPath } from '@smalti/config/requirements';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { residentBytes } from './resident-bytes.ts';
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const AXE_SCRIPT = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** The resource usage of an open page after garbage collection. */
 export interface PageUsage {
@@ -19,7 +19,7 @@ export interface PageUsage {
 export class TestBrowser implements AsyncDisposable {
   readonly #browser: Browser;
   /** The script errors and Content Security Policy violations that pages have reported. */
-  readonly complaints: string[] = [];
+  readonly pageErrors: string[] = [];
 
   private constructor(browser: Browser) {
     this.#browser = browser;
@@ -38,12 +38,12 @@ export class TestBrowser implements AsyncDisposable {
   async page(url: string, options: BrowserContextOptions = {}, attempts = 5): Promise<Page> {
     const context = await this.#browser.newContext({ viewport: { width: 1_180, height: 860 }, ...options });
     const page = await context.newPage();
-    page.on('pageerror', (error) => this.complaints.push(error.message));
+    page.on('pageerror', (error) => this.pageErrors.push(error.message));
     page.on('console', (message) => {
       // The page also sends requests to nodes that are down.
       const isExpected =
         message.text().includes('net::ERR') || message.text().includes('Failed to load resource');
-      if (message.type() === 'error' && !isExpected) this.complaints.push(message.text());
+      if (message.type() === 'error' && !isExpected) this.pageErrors.push(message.text());
     });
     // Chromium aborts its requests when an address of the machine changes, as it does when a parallel test creates network namespaces.
     let wasAborted = false;
@@ -60,7 +60,7 @@ export class TestBrowser implements AsyncDisposable {
     return await this.page(url, options, attempts - 1);
   }
 
-  async usageOf(page: Page): Promise<PageUsage> {
+  async measureUsage(page: Page): Promise<PageUsage> {
     const asked = await page.context().newCDPSession(page);
     await asked.send('HeapProfiler.collectGarbage');
     const { usedSize } = await asked.send('Runtime.getHeapUsage');
@@ -84,9 +84,9 @@ export class TestBrowser implements AsyncDisposable {
 }
 
 /** Returns the accessibility violations that axe finds, one per line. */
-export async function barriersIn(page: Page): Promise<string[]> {
+export async function axeViolations(page: Page): Promise<string[]> {
   // Evaluate the source of axe instead of adding a script tag, because the page's Content Security Policy allows only its own scripts.
-  await page.evaluate(AXE);
+  await page.evaluate(AXE_SCRIPT);
   const found = await page.evaluate(async () => {
     const { axe } = globalThis as unknown as { axe: { run(): Promise<{ violations: Violation[] }> } };
     return (await axe.run()).violations;

@@ -4,7 +4,7 @@ import { http } from './http.ts';
 import { type Exit, PROGRAM, Program } from './program.ts';
 
 /** A node's addresses and directories. */
-export interface NodePlace {
+export interface NodeLocation {
   readonly id: string;
   readonly host: string;
   readonly ports: { readonly resp: number; readonly http: number; readonly listen: number };
@@ -66,32 +66,32 @@ export interface NodeStatus {
 
 /** One node: its addresses and directories, and its current process. */
 export class ClusterNode {
-  readonly place: NodePlace;
+  readonly location: NodeLocation;
   /** The program to launch. Mixed-version tests set another build or release. */
   program = PROGRAM;
   readonly #flags: readonly string[];
   #program: Program | null = null;
 
-  /** @param flags the flags other than the addresses and directories in `place`. */
-  constructor(place: NodePlace, flags: readonly string[]) {
-    this.place = place;
+  /** @param flags the flags other than the addresses and directories in `location`. */
+  constructor(place: NodeLocation, flags: readonly string[]) {
+    this.location = place;
     this.#flags = flags;
   }
 
   get id(): string {
-    return this.place.id;
+    return this.location.id;
   }
 
   get resp(): string {
-    return `${this.place.host}:${this.place.ports.resp}`;
+    return `${this.location.host}:${this.location.ports.resp}`;
   }
 
   get http(): string {
-    return `${this.place.host}:${this.place.ports.http}`;
+    return `${this.location.host}:${this.location.ports.http}`;
   }
 
   get listen(): string {
-    return `${this.place.host}:${this.place.ports.listen}`;
+    return `${this.location.host}:${this.location.ports.listen}`;
   }
 
   get alive(): boolean {
@@ -99,28 +99,28 @@ export class ClusterNode {
   }
 
   get pid(): number {
-    return this.#running.pid;
+    return this.#launchedProgram.pid;
   }
 
   /** The output of all of the node's processes. */
-  get said(): string {
-    return this.#running.said;
+  get output(): string {
+    return this.#launchedProgram.output;
   }
 
   /** Resolves when the node's process ends. */
   get ended(): Promise<Exit> {
-    return this.#running.ended;
+    return this.#launchedProgram.ended;
   }
 
-  get #running(): Program {
+  get #launchedProgram(): Program {
     if (this.#program === null) throw new Error(`${this.id} was never launched`);
     return this.#program;
   }
 
   launch(more: readonly string[] = []): void {
     if (this.alive) throw new Error(`${this.id} is running`);
-    const { id, data, log, namespace, env } = this.place;
-    const resp = this.place.redis === false ? [] : ['--resp', this.resp];
+    const { id, data, log, namespace, env } = this.location;
+    const resp = this.location.redis === false ? [] : ['--resp', this.resp];
     const places = ['--id', id, ...resp, '--http', this.http, '--listen', this.listen];
     const args = ['node', ...places, '--data', data, ...this.#flags, ...more];
     this.#program = new Program(args, { program: this.program, log, namespace, env });
@@ -128,27 +128,27 @@ export class ClusterNode {
 
   /** Sends SIGKILL and waits for the process to exit. */
   async kill(): Promise<void> {
-    if (this.alive) await this.#running.kill();
+    if (this.alive) await this.#launchedProgram.kill();
   }
 
   pause(): void {
-    this.#running.signal('SIGSTOP');
+    this.#launchedProgram.signal('SIGSTOP');
   }
 
   resume(): void {
-    this.#running.signal('SIGCONT');
+    this.#launchedProgram.signal('SIGCONT');
   }
 
   /** Sends SIGTERM and returns the exit status. */
   async stop(): Promise<Exit> {
-    this.#running.signal('SIGTERM');
-    return this.#running.ended;
+    this.#launchedProgram.signal('SIGTERM');
+    return this.#launchedProgram.ended;
   }
 
   /** Deletes the node's data. */
   wipe(): void {
     if (this.alive) throw new Error(`${this.id} is running`);
-    rmSync(this.place.data, { recursive: true });
+    rmSync(this.location.data, { recursive: true });
   }
 
   async status(query = '', timeoutMs = 2_000): Promise<NodeStatus> {
@@ -162,7 +162,7 @@ export class ClusterNode {
     await until(
       `${this.id} is ready`,
       async () => {
-        if (!this.alive) throw new Error(`${this.id} has exited; its output: ${this.said.slice(-2_000)}`);
+        if (!this.alive) throw new Error(`${this.id} has exited; its output: ${this.output.slice(-2_000)}`);
         const { status, body } = await http(this.http, '/readyz');
         if (status !== 200 || !body.includes('"ready"')) throw new Error(body);
         return true;

@@ -25,7 +25,7 @@ export interface ClusterOptions {
 }
 
 /** An election timeout of a third of a second, for tests that need many elections. */
-export const QUICK = Object.freeze({ heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 });
+export const FAST_ELECTIONS = Object.freeze({ heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 });
 
 /** An election timeout of several seconds, for tests in which a busy machine must not cause an election. */
 export const SLOW_ELECTIONS = Object.freeze({ electionMinMs: 3_000, electionMaxMs: 6_000 });
@@ -38,7 +38,7 @@ export class Cluster implements AsyncDisposable {
   readonly config: string;
   readonly nodes: readonly ClusterNode[];
   /** Whether to keep the directory, including the logs, for debugging. */
-  keep = process.env.SMALTI_KEEP !== undefined;
+  keepDirectory = process.env.SMALTI_KEEP !== undefined;
 
   private constructor(directory: string, keyFile: string, config: string, nodes: readonly ClusterNode[]) {
     this.directory = directory;
@@ -98,7 +98,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Resolves when the newest state machine version is active on every node. */
-  async upgraded(): Promise<void> {
+  async untilUpgraded(): Promise<void> {
     await until('the newest version of the state machine is in force', async () => {
       const output = await Promise.all(this.nodes.map((node) => node.status()));
       return output.every(({ machineVersion: { inForce, newest } }) => inForce === newest);
@@ -133,7 +133,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Waits until all nodes have applied the same index, and returns their statuses. Rejects if their state digests differ. */
-  async agree(among: readonly ClusterNode[] = this.nodes): Promise<readonly NodeStatus[]> {
+  async converge(among: readonly ClusterNode[] = this.nodes): Promise<readonly NodeStatus[]> {
     const statuses = await until('all nodes have applied the same index', async () => {
       const found = await Promise.all(among.map((node) => node.status()));
       const indices = new Set(found.map(({ digest }) => digest?.index));
@@ -145,7 +145,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Asks all nodes for their state digest at a future log index. Rejects if the digests differ. */
-  async agreeUnderLoad(): Promise<void> {
+  async convergeUnderLoad(): Promise<void> {
     // A node that has passed the index before the request arrives refuses it, so a later index is tried.
     const output = await until('all nodes report their digest at one index', async () => {
       const now = await Promise.all(this.nodes.map((node) => node.status('?digest=none')));
@@ -158,6 +158,6 @@ export class Cluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
-    if (!this.keep) rmSync(this.directory, { recursive: true, force: true });
+    if (!this.keepDirectory) rmSync(this.directory, { recursive: true, force: true });
   }
 }

@@ -4,11 +4,11 @@
  */
 import { createInterface } from 'node:readline';
 import { openSmalti } from 'smalti';
-import { FourCollections, hashOf, itemsOf, type WriteMode } from '../src/four-collections.ts';
+import { FourCollections, hashTexts, makeItems, type WriteMode } from '../src/four-collections.ts';
 
 /** The calls that the process accepts. */
 export type MemberCall =
-  | { readonly do: 'add'; readonly count: number; readonly first: number; readonly way: WriteMode }
+  | { readonly do: 'add'; readonly count: number; readonly first: number; readonly mode: WriteMode }
   /** Takes two checkpoints, so that the log can be compacted. */
   | { readonly do: 'freeze' }
   /** Waits until this process has all acknowledged writes, and returns a hash of the collections' contents. */
@@ -20,10 +20,10 @@ async function serve(): Promise<void> {
   const carryOut = async (call: MemberCall): Promise<unknown> => {
     switch (call.do) {
       case 'add':
-        return await four.add(itemsOf(call.count, call.first), call.way);
+        return await four.add(makeItems(call.count, call.first), call.mode);
       case 'hash':
         await four.map.size();
-        return hashOf(await four.texts());
+        return hashTexts(await four.texts());
       case 'freeze':
         await smalti.group.checkpoints.take();
         await smalti.map('nothing').clear();

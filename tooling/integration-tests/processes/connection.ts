@@ -20,7 +20,7 @@ export interface Connection {
 export type Connect = (address: string) => Promise<Connection>;
 
 /** Classifies an error reply. Throws for a reply that these servers should never send. */
-export function answerTo(message: string): Answer {
+export function classifyError(message: string): Answer {
   const word = message.split(' ')[0];
   if (word === 'TRYAGAIN' || word === 'LOADING') return { outcome: 'refused', why: message };
   if (word === 'UNKNOWN') return { outcome: 'unknown', why: message };
@@ -28,7 +28,7 @@ export function answerTo(message: string): Answer {
 }
 
 /** Closes the connection if any call is still pending at the deadline, which settles the calls. */
-async function inTime<T>(calls: readonly Promise<T>[], deadlineMs: number, close: () => void) {
+async function withDeadline<T>(calls: readonly Promise<T>[], deadlineMs: number, close: () => void) {
   const timer = setTimeout(close, deadlineMs);
   try {
     return await Promise.allSettled(calls);
@@ -45,10 +45,10 @@ export const rawConnection: Connect = async (address) => {
     },
     async run(commands, deadlineMs) {
       const calls = commands.map((words) => client.call(...words));
-      const settled = await inTime(calls, deadlineMs, () => client.close());
+      const settled = await withDeadline(calls, deadlineMs, () => client.close());
       return settled.map((each): Answer => {
         if (each.status === 'rejected') return { outcome: 'unknown', why: String(each.reason) };
-        if (each.value instanceof ErrorReply) return answerTo(each.value.message);
+        if (each.value instanceof ErrorReply) return classifyError(each.value.message);
         return { outcome: 'done', reply: each.value };
       });
     },
@@ -79,10 +79,10 @@ export const ioredisConnection: Connect = async (address) => {
     },
     async run(commands, deadlineMs) {
       const calls = commands.map(([name = '', ...words]) => redis.call(name, ...words));
-      const settled = await inTime(calls, deadlineMs, () => redis.disconnect());
+      const settled = await withDeadline(calls, deadlineMs, () => redis.disconnect());
       return settled.map((each): Answer => {
         if (each.status === 'fulfilled') return { outcome: 'done', reply: each.value as Reply };
-        if (each.reason instanceof ReplyError) return answerTo(String((each.reason as Error).message));
+        if (each.reason instanceof ReplyError) return classifyError(String((each.reason as Error).message));
         return { outcome: 'unknown', why: String(each.reason) };
       });
     },

@@ -10,12 +10,12 @@ export class CuttingProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   /** The number of requests that are answered on a connection before a reply is dropped. */
-  readonly #spared: number;
+  readonly #repliesBeforeCut: number;
   #target: string;
 
   private constructor(target: string, spared: number) {
     this.#target = target;
-    this.#spared = spared;
+    this.#repliesBeforeCut = spared;
     this.#server = createServer((client) => this.#accept(client));
   }
 
@@ -33,7 +33,7 @@ export class CuttingProxy implements AsyncDisposable {
   }
 
   /** Sets the target of future connections. */
-  lead(target: string): void {
+  setTarget(target: string): void {
     this.#target = target;
   }
 
@@ -55,7 +55,7 @@ export class CuttingProxy implements AsyncDisposable {
     server.on('data', (chunk) => client.write(chunk));
     client.on('data', (chunk) => {
       requests += 1;
-      if (requests <= this.#spared) {
+      if (requests <= this.#repliesBeforeCut) {
         server.write(chunk);
         return;
       }

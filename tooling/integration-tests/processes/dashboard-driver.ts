@@ -4,7 +4,7 @@ import { until } from '@smalti/config/until';
 import type { Locator, Page } from 'playwright-core';
 
 /** The directory for screenshots of the dashboard. */
-const pictures = process.env.SMALTI_PICTURES;
+const screenshotDirectory = process.env.SMALTI_PICTURES;
 
 /** Drives and reads a node's dashboard as a user does. */
 export class DashboardDriver {
@@ -14,7 +14,7 @@ export class DashboardDriver {
     this.page = page;
   }
 
-  async says(title: string, timeoutMs?: number): Promise<void> {
+  async waitForText(title: string, timeoutMs?: number): Promise<void> {
     let last = '';
     const probe = async (): Promise<boolean> => {
       last = await textOf(this.page.locator('#state'));
@@ -33,14 +33,14 @@ export class DashboardDriver {
   }
 
   /** Fills in a dialog, presses its button, and waits until the action completes. */
-  async answer(action: string, fields: Readonly<Record<string, string>> = {}): Promise<void> {
-    await this.#give(action, fields);
+  async submitDialog(action: string, fields: Readonly<Record<string, string>> = {}): Promise<void> {
+    await this.#fillDialog(action, fields);
     await this.page.getByRole('dialog').waitFor({ state: 'hidden' });
   }
 
-  /** Like `answer`, for an action that is refused. Returns the dialog's message and closes the dialog. */
-  async refused(action: string, fields: Readonly<Record<string, string>> = {}): Promise<string> {
-    await this.#give(action, fields);
+  /** Like `submitDialog`, for an action that is refused. Returns the dialog's message and closes the dialog. */
+  async submitRefused(action: string, fields: Readonly<Record<string, string>> = {}): Promise<string> {
+    await this.#fillDialog(action, fields);
     const problem = this.page.getByRole('dialog').getByRole('alert');
     const output = await until(
       'the reason for the refusal is shown',
@@ -50,7 +50,7 @@ export class DashboardDriver {
     return output;
   }
 
-  async #give(action: string, fields: Readonly<Record<string, string>>): Promise<void> {
+  async #fillDialog(action: string, fields: Readonly<Record<string, string>>): Promise<void> {
     const dialog = this.page.getByRole('dialog');
     for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
     await dialog.getByRole('button', { name: action, exact: true }).click();
@@ -62,13 +62,13 @@ export async function textOf(place: Locator): Promise<string> {
 }
 
 /** Saves a screenshot if `SMALTI_PICTURES` names a directory. */
-export async function picture(page: Page, name: string, { fullPage = false } = {}): Promise<void> {
-  if (pictures === undefined) return;
-  mkdirSync(pictures, { recursive: true });
-  await page.screenshot({ path: join(pictures, `${name}.png`), fullPage });
+export async function saveScreenshot(page: Page, name: string, { fullPage = false } = {}): Promise<void> {
+  if (screenshotDirectory === undefined) return;
+  mkdirSync(screenshotDirectory, { recursive: true });
+  await page.screenshot({ path: join(screenshotDirectory, `${name}.png`), fullPage });
 }
 
 /** If screenshots are enabled, waits so that the dashboard has data to show. */
-export async function forPictures(page: Page, ms: number): Promise<void> {
-  if (pictures !== undefined) await page.waitForTimeout(ms);
+export async function pauseForScreenshots(page: Page, ms: number): Promise<void> {
+  if (screenshotDirectory !== undefined) await page.waitForTimeout(ms);
 }

@@ -1,7 +1,7 @@
 import { RespClient } from '@smalti/config/resp-client';
 import type { ClusterNode } from './cluster-node.ts';
 
-const DEPTH = 500;
+const PIPELINE_DEPTH = 500;
 
 /**
  * Sets `count` keys, in pipelines.
@@ -9,8 +9,8 @@ const DEPTH = 500;
  */
 export async function fill(node: ClusterNode, count: number, value: string): Promise<void> {
   const client = await RespClient.connect(node.resp);
-  for (let from = 0; from < count; from += DEPTH) {
-    const sets = Array.from({ length: Math.min(DEPTH, count - from) }, (_, i) =>
+  for (let from = 0; from < count; from += PIPELINE_DEPTH) {
+    const sets = Array.from({ length: Math.min(PIPELINE_DEPTH, count - from) }, (_, i) =>
       client.call('SET', `fill-${from + i}`, value),
     );
     for (const reply of await Promise.all(sets)) {

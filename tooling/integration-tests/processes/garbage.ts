@@ -7,7 +7,7 @@ export interface Reaction {
   readonly closed: boolean;
 }
 
-const SHOWN = 200;
+const MAX_SHOWN_LENGTH = 200;
 
 /** Returns deterministic pseudorandom bytes. */
 export function noise(length: number, seed = 7): Buffer {
@@ -33,7 +33,7 @@ const HTTP = 'GET /status HTTP/1.1\r\nHost: x\r\n\r\n';
 const RESP = '*2\r\n$3\r\nGET\r\n$1\r\na\r\n';
 
 /** Payloads that are invalid for all of our servers. */
-export const FOREIGN: Readonly<Record<string, Buffer | string>> = {
+export const COMMON_GARBAGE: Readonly<Record<string, Buffer | string>> = {
   'random bytes': noise(100_000),
   zeros: Buffer.alloc(100_000),
   'an endless line': 'x'.repeat(200_000),
@@ -43,7 +43,7 @@ export const FOREIGN: Readonly<Record<string, Buffer | string>> = {
   ),
 };
 
-export const TO_RESP: Readonly<Record<string, Buffer | string>> = {
+export const RESP_GARBAGE: Readonly<Record<string, Buffer | string>> = {
   HTTP: `POST / HTTP/1.1\r\nHost: x\r\n\r\n`,
   'a huge number of arguments': '*2147483647\r\n',
   'an invalid number of arguments': '*x\r\n',
@@ -54,7 +54,7 @@ export const TO_RESP: Readonly<Record<string, Buffer | string>> = {
   'an unterminated quote': 'SET a "b\r\n',
 };
 
-export const TO_HTTP: Readonly<Record<string, Buffer | string>> = {
+export const HTTP_GARBAGE: Readonly<Record<string, Buffer | string>> = {
   RESP,
   'headers without end': `GET / HTTP/1.1\r\n${'x-pad: 1234567890\r\n'.repeat(20_000)}`,
   'an endless path': `GET /kv/${'k'.repeat(200_000)} HTTP/1.1\r\n\r\n`,
@@ -74,30 +74,30 @@ function frame(first: number, length: string, body: Buffer): Buffer {
   return Buffer.concat([Buffer.from([first]), Buffer.from(length, 'hex'), Buffer.alloc(4), body]);
 }
 
-const behindUpgrade = (...frames: Buffer[]): Buffer =>
+const afterUpgrade = (...frames: Buffer[]): Buffer =>
   Buffer.concat([Buffer.from(UPGRADE('/smalti/1/control')), ...frames]);
 
-export const TO_GROUP: Readonly<Record<string, Buffer | string>> = {
+export const PEER_GARBAGE: Readonly<Record<string, Buffer | string>> = {
   RESP,
   HTTP,
   'an upgrade elsewhere': UPGRADE('/elsewhere'),
   'an upgrade to a later version': UPGRADE('/smalti/9/control'),
-  'a frame of noise': behindUpgrade(frame(0x82, 'fe03e8', noise(1_000))),
-  'a frame of a terabyte': behindUpgrade(frame(0x82, 'ff0000010000000000', noise(50_000))),
-  'a frame of 2^63 bytes': behindUpgrade(frame(0x82, 'ff8000000000000000', noise(10))),
-  'a frame that is too long for an unauthenticated client': behindUpgrade(
+  'a frame of noise': afterUpgrade(frame(0x82, 'fe03e8', noise(1_000))),
+  'a frame of a terabyte': afterUpgrade(frame(0x82, 'ff0000010000000000', noise(50_000))),
+  'a frame of 2^63 bytes': afterUpgrade(frame(0x82, 'ff8000000000000000', noise(10))),
+  'a frame that is too long for an unauthenticated client': afterUpgrade(
     frame(0x82, 'ff0000000000019000', noise(102_400)),
   ),
-  'an empty frame': behindUpgrade(frame(0x82, '80', Buffer.alloc(0))),
-  'a text': behindUpgrade(frame(0x81, '85', Buffer.from('hello'))),
-  'a frame with reserved bits': behindUpgrade(frame(0xf2, '85', Buffer.from('hello'))),
-  'a frame without a mask': behindUpgrade(Buffer.from('8205', 'hex'), Buffer.from('hello')),
-  'a ping': behindUpgrade(frame(0x89, '80', Buffer.alloc(0))),
-  'a thousand fragments': behindUpgrade(
+  'an empty frame': afterUpgrade(frame(0x82, '80', Buffer.alloc(0))),
+  'a text': afterUpgrade(frame(0x81, '85', Buffer.from('hello'))),
+  'a frame with reserved bits': afterUpgrade(frame(0xf2, '85', Buffer.from('hello'))),
+  'a frame without a mask': afterUpgrade(Buffer.from('8205', 'hex'), Buffer.from('hello')),
+  'a ping': afterUpgrade(frame(0x89, '80', Buffer.alloc(0))),
+  'a thousand fragments': afterUpgrade(
     frame(0x02, '81', noise(1)),
     ...Array.from({ length: 1_000 }, () => frame(0x00, '81', noise(1))),
   ),
-  'half a frame': behindUpgrade(Buffer.from('82fe', 'hex')),
+  'half a frame': afterUpgrade(Buffer.from('82fe', 'hex')),
 };
 
 /** Sends the payload on a new connection, and waits until the connection closes or the deadline passes. */
@@ -108,11 +108,11 @@ export function send(address: string, payload: Buffer | string, deadlineMs: numb
     const end = (closed: boolean): void => {
       clearTimeout(timer);
       socket.destroy();
-      resolve({ answer: answer.slice(0, SHOWN), closed });
+      resolve({ answer: answer.slice(0, MAX_SHOWN_LENGTH), closed });
     };
     const timer = setTimeout(() => end(false), deadlineMs);
     socket.on('data', (chunk) => {
-      answer += chunk.toString('latin1').slice(0, SHOWN);
+      answer += chunk.toString('latin1').slice(0, MAX_SHOWN_LENGTH);
     });
     socket.on('close', () => end(true));
     socket.write(payload);
@@ -120,7 +120,7 @@ export function send(address: string, payload: Buffer | string, deadlineMs: numb
 }
 
 /** Sends one byte at a time and never finishes. Resolves with the milliseconds until the server closed the connection. */
-export function dribble(address: string, text: string, deadlineMs: number): Promise<number | null> {
+export function sendSlowly(address: string, text: string, deadlineMs: number): Promise<number | null> {
   return new Promise((resolve) => {
     const socket = open(address);
     const began = performance.now();

@@ -7,7 +7,7 @@ import { type SmaltiClient as Client, connectSmalti } from 'smalti/client';
 
 const [ticket = '', ...addresses] = process.argv.slice(2);
 const CLIENTS_PER_NODE = 4;
-const LARGE = 'v'.repeat(2 * 1024 * 1024);
+const LARGE_VALUE = 'v'.repeat(2 * 1024 * 1024);
 const MEMBERS = Array.from({ length: 20_000 }, (_, index): [string, number] => [`${index}`, index]);
 let counter = 0;
 
@@ -20,14 +20,14 @@ const CALLS: Record<
   'large read': [20, (client) => client.cell('banner').get()],
   'small read': [300, (client) => client.map('prices').get('0-1')],
   'small write': [300, (client) => client.cell('own:count').increment()],
-  'large write': [2, (client) => client.map('own:files').set(`${counter++}`, LARGE)],
+  'large write': [2, (client) => client.map('own:files').set(`${counter++}`, LARGE_VALUE)],
   'wide write': [1, (client) => client.map(`own:wide:${counter++ % 4}`).extend(MEMBERS)],
   transaction: [20, (client) => client.map<number>('shared').update('total', (total = 0) => total + 1)],
   'unread watch': [20, (client) => client.map('prices').watch({ from: 0 })[Symbol.asyncIterator]().next()],
   lock: [20, (client) => client.lock(`own:${counter++}`, { ttlMs: 1_000 }).tryAcquire()],
   job: [20, (client) => client.queue('own:jobs').put(counter++)],
-  message: [2, (client) => client.topic('own:news').publish(LARGE.slice(0, 500_000))],
-  'HTTP write': [2, (_, address) => request(address, { method: 'PUT', body: LARGE })],
+  message: [2, (client) => client.topic('own:news').publish(LARGE_VALUE.slice(0, 500_000))],
+  'HTTP write': [2, (_, address) => request(address, { method: 'PUT', body: LARGE_VALUE })],
   'HTTP read': [5, (_, address) => request(address, {})],
   connection: [1, (_, address) => connect(address)],
 };

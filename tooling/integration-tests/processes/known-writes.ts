@@ -1,5 +1,5 @@
 /** A key that a single writer sets to increasing numbers. */
-export class OwnKey {
+export class SingleWriterKey {
   readonly name: string;
   /** The last number that was acknowledged; 0 for none. */
   acked = 0;
@@ -17,7 +17,7 @@ export class OwnKey {
    * Checks `seen`, the number that was read for this key. Returns the violation, or null if the number is allowed. A key's number never
    * decreases.
    */
-  fault(seen: number | null, atLeast = this.acked): string | null {
+  checkRead(seen: number | null, atLeast = this.acked): string | null {
     const number = seen ?? 0;
     if (number < atLeast) return `${this.name} is ${seen}, but ${atLeast} was acknowledged: lost`;
     if (this.refused.has(number)) return `${this.name} is ${seen}, which was refused`;
@@ -32,14 +32,14 @@ interface Increment {
   readonly reply: number;
 }
 
-let made = 0;
+let instanceCount = 0;
 
 /** The clients' record of their writes. Each instance has its own keys, so that several can share a cluster. */
 export class KnownWrites {
-  readonly #tag = `${process.pid}-${++made}`;
+  readonly #tag = `${process.pid}-${++instanceCount}`;
   /** The counter that all writers increment. */
   readonly counter = `counter-${this.#tag}`;
-  readonly keys: OwnKey[] = [];
+  readonly keys: SingleWriterKey[] = [];
   /** Consistency violations observed during the run. */
   readonly faults: string[] = [];
   readonly #increments: Increment[] = [];
@@ -49,8 +49,8 @@ export class KnownWrites {
   refused = 0;
   unknown = 0;
 
-  key(name: string): OwnKey {
-    const key = new OwnKey(`${name}-${this.#tag}`);
+  key(name: string): SingleWriterKey {
+    const key = new SingleWriterKey(`${name}-${this.#tag}`);
     this.keys.push(key);
     return key;
   }
@@ -60,7 +60,7 @@ export class KnownWrites {
     return new Promise((resolve) => this.#watches.push({ began, left: count, resolve }));
   }
 
-  done(began: number): void {
+  recordAck(began: number): void {
     this.acknowledged++;
     const now = performance.now();
     for (const watch of this.#watches) {
@@ -69,9 +69,9 @@ export class KnownWrites {
     this.#watches = this.#watches.filter(({ left }) => left > 0);
   }
 
-  incremented(began: number, reply: number): void {
+  recordIncrement(began: number, reply: number): void {
     this.#increments.push({ began, ended: performance.now(), reply });
-    this.done(began);
+    this.recordAck(began);
   }
 
   unknownIncrement(): void {
@@ -84,7 +84,7 @@ export class KnownWrites {
     const faults = [...this.faults];
     for (const key of this.keys) {
       const value = values.get(key.name) ?? null;
-      const fault = key.fault(value === null ? null : numberIn(value));
+      const fault = key.checkRead(value === null ? null : parseNumber(value));
       if (fault !== null) faults.push(fault);
     }
     return [...faults, ...this.#auditCounter(Number(values.get(this.counter) ?? 0))];
@@ -98,8 +98,8 @@ export class KnownWrites {
     const faults: string[] = [];
     const count = this.#increments.length;
     if (counter < count) faults.push(`the counter is ${counter}, but ${count} were acknowledged: lost`);
-    const most = count + this.#unknownIncrements;
-    if (counter > most) faults.push(`the counter is ${counter}, but at most ${most} were counted: twice`);
+    const max = count + this.#unknownIncrements;
+    if (counter > max) faults.push(`the counter is ${counter}, but at most ${max} were counted: twice`);
     const replies = new Set(this.#increments.map(({ reply }) => reply));
     if (replies.size < count)
       faults.push(`${count - replies.size} numbers of the counter were returned twice`);
@@ -128,7 +128,7 @@ export function valueFor(number: number): string {
 }
 
 /** @throws Error if the value did not come from `valueFor`. */
-export function numberIn(value: string): number {
+export function parseNumber(value: string): number {
   const number = Number(value.split(':')[0]);
   if (valueFor(number) !== value) throw new Error(`not a value that was written: ${value.slice(0, 60)}`);
   return number;

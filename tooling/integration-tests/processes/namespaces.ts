@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 /** The burst must be larger than a packet, or no packet would pass a throttled link. */
 const BURST_BYTES = 3_000;
 const PREFIX = 'smalti';
-const living = new Set<Namespaces>();
+const undisposed = new Set<Namespaces>();
 process.once('exit', () => {
-  for (const each of living) each[Symbol.dispose]();
+  for (const each of undisposed) each[Symbol.dispose]();
 });
 
 /**
@@ -15,14 +15,14 @@ process.once('exit', () => {
 export class Namespaces implements Disposable {
   readonly #count: number;
   readonly #tag: string;
-  readonly #net: string;
+  readonly #subnet: string;
 
   constructor(count: number) {
     removeOrphans();
     this.#count = count;
-    this.#net = freeNet();
-    this.#tag = `${process.pid}-${this.#net.split('.')[2]}`;
-    living.add(this);
+    this.#subnet = findFreeSubnet();
+    this.#tag = `${process.pid}-${this.#subnet.split('.')[2]}`;
+    undisposed.add(this);
     try {
       this.#make();
     } catch (error) {
@@ -37,7 +37,7 @@ export class Namespaces implements Disposable {
   }
 
   address(i: number): string {
-    return `${this.#net}.${i + 1}`;
+    return `${this.#subnet}.${i + 1}`;
   }
 
   /** Drops packets from `from` to `to`. The reverse direction is unaffected. */
@@ -46,12 +46,12 @@ export class Namespaces implements Disposable {
   }
 
   /** Restores the link from `from` to `to`, which must have been cut. */
-  join(from: number, to: number): void {
+  restore(from: number, to: number): void {
     ip('-n', this.name(from), 'route', 'del', 'blackhole', `${this.address(to)}/32`);
   }
 
   /** Limits the bandwidth to a node. Null removes the limit. */
-  slow(to: number, bytesPerSecond: number | null): void {
+  throttle(to: number, bytesPerSecond: number | null): void {
     const device = this.#veth(to);
     if (bytesPerSecond === null) run('tc', 'qdisc', 'del', 'dev', device, 'root');
     else {
@@ -71,7 +71,7 @@ export class Namespaces implements Disposable {
   #make(): void {
     const bridge = this.#bridge;
     ip('link', 'add', bridge, 'type', 'bridge');
-    ip('addr', 'add', `${this.#net}.254/24`, 'dev', bridge);
+    ip('addr', 'add', `${this.#subnet}.254/24`, 'dev', bridge);
     ip('link', 'set', bridge, 'up');
     for (let i = 0; i < this.#count; i++) {
       const name = this.name(i);
@@ -96,9 +96,9 @@ export class Namespaces implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    living.delete(this);
-    for (let i = 0; i < this.#count; i++) failed('netns', 'del', this.name(i));
-    failed('link', 'del', this.#bridge);
+    undisposed.delete(this);
+    for (let i = 0; i < this.#count; i++) tryIp('netns', 'del', this.name(i));
+    tryIp('link', 'del', this.#bridge);
   }
 }
 
@@ -108,15 +108,15 @@ function removeOrphans(): void {
     (spawnSync('ip', args, { encoding: 'utf8' }).stdout ?? '').split('\n');
   for (const line of listed('netns', 'list')) {
     const [, name = '', pid] = /^(smalti-(\d+)-\d+-\d+)/.exec(line) ?? [];
-    if (pid !== undefined && !runs(Number(pid))) failed('netns', 'del', name);
+    if (pid !== undefined && !isRunning(Number(pid))) tryIp('netns', 'del', name);
   }
   for (const line of listed('-o', 'link', 'show', 'type', 'bridge')) {
     const [, name = '', pid] = /^\d+: (sb(\d+)-\d+):/.exec(line) ?? [];
-    if (pid !== undefined && !runs(Number(pid))) failed('link', 'del', name);
+    if (pid !== undefined && !isRunning(Number(pid))) tryIp('link', 'del', name);
   }
 }
 
-function runs(pid: number): boolean {
+function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
@@ -126,7 +126,7 @@ function runs(pid: number): boolean {
 }
 
 /** Returns the first three octets of a subnet in which this machine has no address. */
-function freeNet(): string {
+function findFreeSubnet(): string {
   const taken = spawnSync('ip', ['-o', '-4', 'addr'], { encoding: 'utf8' }).stdout;
   for (;;) {
     const net = `10.213.${Math.floor(Math.random() * 256)}`;
@@ -134,8 +134,8 @@ function freeNet(): string {
   }
 }
 
-function failed(...args: string[]): boolean {
-  return spawnSync('ip', args, { stdio: 'ignore' }).status !== 0;
+function tryIp(...args: string[]): void {
+  spawnSync('ip', args, { stdio: 'ignore' });
 }
 
 function ip(...args: string[]): void {

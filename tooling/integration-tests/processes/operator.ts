@@ -27,7 +27,7 @@ export interface MembersOutput {
 
 const TOKEN = 'token-of-the-operator';
 /** The time limit for a command, in milliseconds. Commands normally exit long before it. */
-const LIMIT_MS = 60_000;
+const COMMAND_TIMEOUT_MS = 60_000;
 
 /** Writes the admin token that the nodes and the operator share, and returns the flags for the nodes. */
 export function tokenFlags(directory: string): string[] {
@@ -47,12 +47,12 @@ export class Operator {
   }
 
   /** Runs a command against `nodes`, by default all running nodes. An empty list passes no node. Never rejects. */
-  run(words: readonly string[], nodes: readonly ClusterNode[] = this.#living): Promise<CommandResult> {
+  run(words: readonly string[], nodes: readonly ClusterNode[] = this.#runningNodes): Promise<CommandResult> {
     const http = nodes.map((node) => node.http).join(',');
     const args = [this.#program, ...words, ...(nodes.length === 0 ? [] : ['--http', http])];
     const env = { ...process.env, SMALTI_TOKEN: TOKEN };
     return new Promise((resolve) => {
-      execFile(process.execPath, args, { env, timeout: LIMIT_MS }, (failure, out, error) => {
+      execFile(process.execPath, args, { env, timeout: COMMAND_TIMEOUT_MS }, (failure, out, error) => {
         const code = failure === null ? 0 : typeof failure.code === 'number' ? failure.code : -1;
         resolve({ code, out, error });
       });
@@ -60,18 +60,18 @@ export class Operator {
   }
 
   /** @throws Error unless the command exits with 0. */
-  async does(...words: string[]): Promise<string> {
+  async mustRun(...words: string[]): Promise<string> {
     const { code, out, error } = await this.run(words);
     if (code !== 0) throw new Error(`smalti ${words.join(' ')} ended with ${code}: ${error}`);
     return out;
   }
 
   async members(): Promise<MembersOutput> {
-    return JSON.parse(await this.does('members', '--json')) as MembersOutput;
+    return JSON.parse(await this.mustRun('members', '--json')) as MembersOutput;
   }
 
   /** Resolves when the first node queried reports exactly these roles, such as `n1 voter, n2 learner`. */
-  async sees(roles: string, timeoutMs?: number): Promise<MembersOutput> {
+  async untilRoles(roles: string, timeoutMs?: number): Promise<MembersOutput> {
     let last = '';
     const probe = async (): Promise<MembersOutput | false> => {
       const output = await this.members();
@@ -82,7 +82,7 @@ export class Operator {
     return until(`members are ${roles}`, probe, timeoutMs);
   }
 
-  get #living(): ClusterNode[] {
+  get #runningNodes(): ClusterNode[] {
     return this.#cluster.nodes.filter((node) => node.alive);
   }
 }

@@ -48,6 +48,6 @@ export class Prober implements AsyncDisposable {
 }
 
 /** Returns the answers that report success, which the caller does not expect. */
-export function doneOf(answers: readonly Answer[]): Answer[] {
+export function successfulAnswers(answers: readonly Answer[]): Answer[] {
   return answers.filter(({ outcome }) => outcome === 'done');
 }

@@ -26,12 +26,12 @@ export interface ProgramOptions {
   readonly ownGroup?: boolean;
 }
 
-const living = new Set<Program>();
+const runningPrograms = new Set<Program>();
 process.once('exit', killAll);
 
 /** Kills the processes that an unfinished test left running. */
 export function killAll(): void {
-  for (const each of living) each.signal('SIGKILL');
+  for (const each of runningPrograms) each.signal('SIGKILL');
 }
 
 /** A process of the built program. It never outlives this process, because it exits when its IPC channel closes. */
@@ -60,7 +60,7 @@ export class Program {
     } finally {
       closeSync(output);
     }
-    living.add(this);
+    runningPrograms.add(this);
     // Ignore the child's messages, and do not let its IPC channel keep this process alive.
     this.#child.on('message', () => {});
     this.ended = new Promise<Exit>((resolve) => {
@@ -68,7 +68,7 @@ export class Program {
       this.#child.once('exit', (code, signal) => resolve({ code, signal }));
     }).then((exit) => {
       this.exit = exit;
-      living.delete(this);
+      runningPrograms.delete(this);
       return exit;
     });
   }
@@ -80,7 +80,7 @@ export class Program {
   }
 
   /** All output, including that of earlier processes with the same log. */
-  get said(): string {
+  get output(): string {
     return readFileSync(this.#options.log, 'utf8');
   }
 
@@ -105,16 +105,16 @@ export class Program {
 }
 
 /** The time limit for a program that is expected to exit by itself, in milliseconds. */
-const END_MS = 15_000;
+const EXIT_TIMEOUT_MS = 15_000;
 
 /** Runs the program until it exits, and kills it on timeout. */
 export async function runToEnd(
   args: readonly string[],
   options: ProgramOptions,
-): Promise<Exit & { said: string }> {
+): Promise<Exit & { output: string }> {
   const program = new Program(args, options);
-  const timer = setTimeout(() => program.signal('SIGKILL'), END_MS);
+  const timer = setTimeout(() => program.signal('SIGKILL'), EXIT_TIMEOUT_MS);
   const exit = await program.ended;
   clearTimeout(timer);
-  return { ...exit, said: program.said };
+  return { ...exit, output: program.output };
 }

@@ -34,25 +34,28 @@ const number = fc.oneof({ weight: 4, arbitrary: integer }, { weight: 1, arbitrar
  * Expiry times are far in the future or in the past, so nothing expires during a comparison. Nearly all differ by more than a test's
  * duration, so that GT and LT give the same result on both servers.
  */
-const far = fc.noBias(fc.integer({ min: 1_000, max: 1_000_000_000 }));
+const farFuture = fc.noBias(fc.integer({ min: 1_000, max: 1_000_000_000 }));
 /** The base for absolute Unix times, which are all in the future. */
 const FUTURE_S = 4_000_000_000;
-const seconds = fc.oneof({ weight: 3, arbitrary: far.map(String) }, { weight: 1, arbitrary: edge() });
+const seconds = fc.oneof(
+  { weight: 3, arbitrary: farFuture.map(String) },
+  { weight: 1, arbitrary: boundaryInteger() },
+);
 const milliseconds = fc.oneof(
-  { weight: 3, arbitrary: far.map((each) => String(each * 1_000)) },
-  { weight: 1, arbitrary: edge() },
+  { weight: 3, arbitrary: farFuture.map((each) => String(each * 1_000)) },
+  { weight: 1, arbitrary: boundaryInteger() },
 );
 
 const secondsAt = fc.oneof(
-  { weight: 3, arbitrary: far.map((each) => String(FUTURE_S + each)) },
-  { weight: 1, arbitrary: edge() },
+  { weight: 3, arbitrary: farFuture.map((each) => String(FUTURE_S + each)) },
+  { weight: 1, arbitrary: boundaryInteger() },
 );
 const millisecondsAt = fc.oneof(
-  { weight: 3, arbitrary: far.map((each) => String((FUTURE_S + each) * 1_000)) },
-  { weight: 1, arbitrary: edge() },
+  { weight: 3, arbitrary: farFuture.map((each) => String((FUTURE_S + each) * 1_000)) },
+  { weight: 1, arbitrary: boundaryInteger() },
 );
 
-function edge(): fc.Arbitrary<string> {
+function boundaryInteger(): fc.Arbitrary<string> {
   const limits = ['9223372036854775807', '-9223372036854775808', '9223372036854775', '9223372036854776'];
   return fc.oneof(fc.constantFrom('0', '-1', '-100000', ...limits), noInteger);
 }
@@ -94,7 +97,7 @@ function call(name: string, ...words: readonly fc.Arbitrary<string | Words>[]): 
 }
 
 /** Commands whose reply is deterministic and does not depend on the time. */
-const timeless = fc.oneof(
+const timeIndependent = fc.oneof(
   call('get', key),
   call('set', key, value, someOptions),
   call('set', key, value, someOptions),
@@ -125,7 +128,7 @@ const timeless = fc.oneof(
   call('dbsize'),
 );
 const ordinary = fc.oneof(
-  { weight: 20, arbitrary: timeless },
+  { weight: 20, arbitrary: timeIndependent },
   { weight: 1, arbitrary: call('ttl', key) },
   { weight: 1, arbitrary: call('pttl', key) },
   { weight: 1, arbitrary: call('keys', pattern) },
@@ -147,7 +150,7 @@ const names = [
 const more = ['pexpire', 'ttl', 'pttl', 'persist', 'exists', 'dbsize', 'keys', 'echo', 'ping', 'flushall'];
 const others = ['setex', 'psetex', 'unlink', 'type', 'flushdb'];
 /** Commands with any number of arguments, which are chosen so that no key expires soon. */
-const anything = fc.tuple(
+const anyArityCommand = fc.tuple(
   fc.constantFrom(...names, ...more, ...others, 'scan', 'command', 'client', 'nonsense', 'Get'),
   fc.array(fc.constantFrom('x', 'a', '-5', 'nx', 'count', 'no-evict', 'getname'), { maxLength: 5 }),
 );
@@ -158,7 +161,7 @@ const flush = fc
 
 const command: fc.Arbitrary<Words> = fc.oneof(
   { weight: 60, arbitrary: ordinary },
-  { weight: 6, arbitrary: anything.map((each) => each.flat()).filter(isComparable) },
+  { weight: 6, arbitrary: anyArityCommand.map((each) => each.flat()).filter(isComparable) },
   { weight: 1, arbitrary: flush },
   { weight: 1, arbitrary: call('client', fc.constantFrom(['no-evict', 'On'], ['no-evict', 'x'], ['foo'])) },
 );
@@ -172,7 +175,7 @@ function isComparable([name, ...words]: Words): boolean {
   return !tells && !(name === 'scan' && words[0] === '-5');
 }
 
-const wrong = fc.constantFrom<Words[]>(
+const invalidCommand = fc.constantFrom<Words[]>(
   ['nonsense'],
   ['get'],
   ['set', 'a'],
@@ -184,7 +187,7 @@ const wrong = fc.constantFrom<Words[]>(
 const transaction: fc.Arbitrary<readonly Words[]> = fc
   .tuple(
     fc.option(fc.tuple(keys, fc.boolean())),
-    fc.array(fc.oneof({ weight: 12, arbitrary: timeless }, { weight: 1, arbitrary: wrong }), {
+    fc.array(fc.oneof({ weight: 12, arbitrary: timeIndependent }, { weight: 1, arbitrary: invalidCommand }), {
       maxLength: 6,
     }),
     fc.constantFrom('exec', 'EXEC', 'Exec', 'discard'),

@@ -15,10 +15,10 @@ const LISTENERS = ['s3', 'filer', 'master', 'volume'].flatMap((name) => [
   `${name}.port`,
   `${name}.port.grpc`,
 ]);
-const START_MS = 60_000;
+const START_TIMEOUT_MS = 60_000;
 
 /** What the proxy does with a request: forward it, answer it with 503 SlowDown, or reset its connection. */
-export type Verdict = 'pass' | 'throttle' | 'reset';
+export type ProxyAction = 'pass' | 'throttle' | 'reset';
 
 /** A real S3 server on loopback, SeaweedFS, behind a proxy that counts bytes and injects faults. */
 export class S3Server implements AsyncDisposable {
@@ -27,7 +27,7 @@ export class S3Server implements AsyncDisposable {
   readonly endpoint: string;
   /** The bytes of request and response bodies that have passed the proxy. */
   readonly traffic = { up: 0, down: 0 };
-  judge = (_: IncomingMessage): Verdict => 'pass';
+  chooseAction = (_: IncomingMessage): ProxyAction => 'pass';
   readonly #directory = mkdtempSync(join(tmpdir(), 'smalti-s3-'));
   readonly #process: ChildProcess;
   readonly #proxy: Server;
@@ -60,12 +60,12 @@ export class S3Server implements AsyncDisposable {
     const isWritable = async (): Promise<boolean> => {
       // Create the bucket, which is a folder in the SeaweedFS filer.
       await http(filer, `/buckets/${server.bucket}/`, { method: 'POST' });
-      await server.open('ready').put('probe', Uint8Array.of(1), AbortSignal.timeout(START_MS));
+      await server.open('ready').put('probe', Uint8Array.of(1), AbortSignal.timeout(START_TIMEOUT_MS));
       return true;
     };
     try {
       await once(server.#process, 'spawn');
-      await until('SeaweedFS accepts writes', isWritable, START_MS);
+      await until('SeaweedFS accepts writes', isWritable, START_TIMEOUT_MS);
       return server;
     } catch (error) {
       await server[Symbol.asyncDispose]();
@@ -102,7 +102,7 @@ export class S3Server implements AsyncDisposable {
   }
 
   #forward(incoming: IncomingMessage, response: ServerResponse, port: number | undefined): void {
-    const verdict = this.judge(incoming);
+    const verdict = this.chooseAction(incoming);
     if (verdict === 'reset') incoming.socket.destroy();
     if (verdict === 'throttle') {
       incoming.resume().on('end', () => response.writeHead(503).end('<Error><Code>SlowDown</Code></Error>'));

@@ -17,12 +17,12 @@ export function programsOfReadme(): readonly string[] {
 /** A process that runs a program. */
 export class SmaltiProgram {
   /** The address at which peers reach the process. */
-  readonly place: string;
+  readonly address: string;
   readonly #child: ChildProcess;
   readonly #lines: AsyncIterator<string>;
 
   constructor(place: string, child: ChildProcess) {
-    this.place = place;
+    this.address = place;
     this.#child = child;
     this.#lines = createInterface({ input: child.stdout as NonNullable<typeof child.stdout> })[
       Symbol.asyncIterator
@@ -30,12 +30,12 @@ export class SmaltiProgram {
   }
 
   /** Returns the next line of output, or `ended` if there is none. */
-  async line(): Promise<string> {
+  async readLine(): Promise<string> {
     const { value, done } = await this.#lines.next();
     return done === true ? 'ended' : value;
   }
 
-  say(line: string): void {
+  writeLine(line: string): void {
     this.#child.stdin?.write(`${line}\n`);
   }
 

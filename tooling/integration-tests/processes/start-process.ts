@@ -8,7 +8,7 @@ import { http } from './http.ts';
 import { type Exit, Program } from './program.ts';
 
 /** True while a process with this pid exists. */
-export function runs(pid: number): boolean {
+export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
@@ -18,33 +18,33 @@ export function runs(pid: number): boolean {
 }
 
 /** A directory in which to run `smalti start`. Each run has its own process group, as in a terminal. */
-export class StartPlace implements AsyncDisposable {
+export class StartFixture implements AsyncDisposable {
   readonly directory = mkdtempSync(join(tmpdir(), 'smalti-start-'));
   readonly data = join(this.directory, 'data');
-  readonly base: number;
+  readonly basePort: number;
   readonly nodes: number;
   readonly #programs: Program[] = [];
 
   private constructor(base: number, nodes: number) {
-    this.base = base;
+    this.basePort = base;
     this.nodes = nodes;
   }
 
-  static async find(nodes = 3): Promise<StartPlace> {
-    return new StartPlace(await freeBase(nodes), nodes);
+  static async create(nodes = 3): Promise<StartFixture> {
+    return new StartFixture(await freeBase(nodes), nodes);
   }
 
   resp(i: number): string {
-    return `127.0.0.1:${this.base + i}`;
+    return `127.0.0.1:${this.basePort + i}`;
   }
 
   http(i: number): string {
-    return `127.0.0.1:${this.base + 1_000 + i}`;
+    return `127.0.0.1:${this.basePort + 1_000 + i}`;
   }
 
   launch(more: readonly string[] = []): Program {
     const log = join(this.directory, `start-${this.#programs.length + 1}.log`);
-    const args = ['start', '--base-port', String(this.base), '--data', this.data, ...more];
+    const args = ['start', '--base-port', String(this.basePort), '--data', this.data, ...more];
     const program = new Program(args, { log, ownGroup: true });
     this.#programs.push(program);
     return program;
@@ -53,8 +53,8 @@ export class StartPlace implements AsyncDisposable {
   /** Resolves with the program's last line of output, `ready …`. */
   async ready(program: Program): Promise<string> {
     return until('start says ready', () => {
-      const line = program.said.split('\n').find((each) => each.startsWith('ready '));
-      if (line === undefined && program.exit !== null) throw new Error(`it has ended: ${program.said}`);
+      const line = program.output.split('\n').find((each) => each.startsWith('ready '));
+      if (line === undefined && program.exit !== null) throw new Error(`it has ended: ${program.output}`);
       return line;
     });
   }

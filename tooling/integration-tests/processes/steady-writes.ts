@@ -2,17 +2,17 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { readAll } from './audit.ts';
 import type { ClusterNode } from './cluster-node.ts';
 import { type Connection, rawConnection } from './connection.ts';
-import { KnownWrites, type OwnKey, valueFor } from './known-writes.ts';
+import { KnownWrites, type SingleWriterKey, valueFor } from './known-writes.ts';
 
 /** A client's timeout for one reply, in milliseconds. */
 const DEADLINE_MS = 5_000;
 /** A write that has not succeeded within this many milliseconds counts as failed. */
-const FAILED_MS = 15_000;
+const GIVE_UP_MS = 15_000;
 const PAUSE_MS = 2;
 const BACK_OFF_MS = 10;
 
 /** The nodes that can currently be written to. */
-interface Written {
+interface WriteTargets {
   readonly nodes: readonly Pick<ClusterNode, 'alive' | 'resp'>[];
 }
 
@@ -25,15 +25,15 @@ export class SteadyWrites implements AsyncDisposable {
   /** Writes that never succeeded. */
   readonly failed: string[] = [];
   /** The errors that clients received for failed writes and for writes with an unknown outcome. */
-  readonly told: string[] = [];
-  readonly #cluster: Written;
+  readonly clientErrors: string[] = [];
+  readonly #cluster: WriteTargets;
   readonly #runs: Promise<void>[];
   #stopped = false;
-  #lastAt = performance.now();
+  #lastAckAt = performance.now();
   #longestGapMs = 0;
   #longestWaitMs = 0;
 
-  constructor(cluster: Written, clients = 4) {
+  constructor(cluster: WriteTargets, clients = 4) {
     this.#cluster = cluster;
     this.#runs = Array.from({ length: clients }, (_, i) => this.#run(i));
   }
@@ -42,7 +42,7 @@ export class SteadyWrites implements AsyncDisposable {
    * Returns two durations in milliseconds, both measured since the last call: the longest gap between acknowledged writes, and the
    * longest wait of a single client.
    */
-  takeLongest(): { readonly gapMs: number; readonly waitMs: number } {
+  takeLongestDelays(): { readonly gapMs: number; readonly waitMs: number } {
     const longest = { gapMs: Math.round(this.#longestGapMs), waitMs: Math.round(this.#longestWaitMs) };
     this.#longestGapMs = 0;
     this.#longestWaitMs = 0;
@@ -50,7 +50,7 @@ export class SteadyWrites implements AsyncDisposable {
   }
 
   /** Resolves when `count` more writes have been acknowledged. */
-  async more(count: number): Promise<void> {
+  async untilMore(count: number): Promise<void> {
     await this.writes.acknowledgedSince(performance.now(), count);
   }
 
@@ -88,8 +88,8 @@ export class SteadyWrites implements AsyncDisposable {
       connection = null;
       // A write with an unknown outcome may still be applied. Switch keys so that this write cannot overwrite a later write.
       if (outcome === 'unknown') key = this.writes.key(`s${client}-${++generation}`);
-      if (performance.now() - began > FAILED_MS) {
-        this.failed.push(`${key.name} could not be written for ${FAILED_MS} ms`);
+      if (performance.now() - began > GIVE_UP_MS) {
+        this.failed.push(`${key.name} could not be written for ${GIVE_UP_MS} ms`);
         began = performance.now();
       }
       await pause(BACK_OFF_MS);
@@ -103,20 +103,20 @@ export class SteadyWrites implements AsyncDisposable {
     return node === undefined ? null : rawConnection(node.resp).catch(() => null);
   }
 
-  async #write(connection: Connection, key: OwnKey): Promise<'done' | 'refused' | 'unknown'> {
+  async #write(connection: Connection, key: SingleWriterKey): Promise<'done' | 'refused' | 'unknown'> {
     const number = ++key.sent;
     const began = performance.now();
     const [answer] = await connection.run([['SET', key.name, valueFor(number)]], DEADLINE_MS);
     if (answer?.outcome === 'done') {
       key.acked = number;
       const now = performance.now();
-      this.#longestGapMs = Math.max(this.#longestGapMs, now - this.#lastAt);
-      this.#lastAt = now;
-      this.writes.done(began);
+      this.#longestGapMs = Math.max(this.#longestGapMs, now - this.#lastAckAt);
+      this.#lastAckAt = now;
+      this.writes.recordAck(began);
       return 'done';
     }
     const { outcome = 'unknown', why = 'no answer' } = answer ?? {};
-    this.told.push(why);
+    this.clientErrors.push(why);
     if (outcome === 'refused') {
       key.refused.add(number);
       this.writes.refused++;

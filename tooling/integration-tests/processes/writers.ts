@@ -7,12 +7,12 @@ import {
   ioredisConnection,
   rawConnection,
 } from './connection.ts';
-import { KnownWrites, numberIn, type OwnKey, valueFor } from './known-writes.ts';
+import { KnownWrites, parseNumber, type SingleWriterKey, valueFor } from './known-writes.ts';
 
 /** A client closes its connection after this many milliseconds without a reply. */
 const DEADLINE_MS = 3_000;
 const BACK_OFF_MS = 20;
-const KEYS_EACH = 3;
+const KEYS_PER_WRITER = 3;
 
 /** A client that writes continuously, to each node in turn, and records the outcomes. */
 class Writer {
@@ -21,7 +21,7 @@ class Writer {
   readonly #connect: Connect;
   readonly #depth: number;
   readonly #writes: KnownWrites;
-  readonly #keys: OwnKey[];
+  readonly #keys: SingleWriterKey[];
   #generation = 0;
   #round: number;
   #stopped = false;
@@ -39,7 +39,7 @@ class Writer {
     this.#connect = connect;
     this.#depth = depth;
     this.#writes = writes;
-    this.#keys = Array.from({ length: KEYS_EACH }, () => this.#newKey());
+    this.#keys = Array.from({ length: KEYS_PER_WRITER }, () => this.#newKey());
   }
 
   stop(): void {
@@ -51,7 +51,7 @@ class Writer {
     while (!this.#stopped) {
       if (connection === null || !connection.open) connection = await this.#reconnect();
       if (connection === null) continue;
-      const key = this.#keys[this.#round++ % KEYS_EACH];
+      const key = this.#keys[this.#round++ % KEYS_PER_WRITER];
       if (key === undefined) throw new Error('there are keys');
       const known = await this.#write(connection, key).catch((error: unknown) => {
         this.#writes.faults.push(`${this.#name}: ${String(error)}`);
@@ -76,12 +76,12 @@ class Writer {
     }
   }
 
-  #newKey(): OwnKey {
+  #newKey(): SingleWriterKey {
     return this.#writes.key(`${this.#name}-${this.#generation++}`);
   }
 
   /** Sends one pipeline. Returns false if the outcome of any command is unknown. */
-  async #write(connection: Connection, key: OwnKey): Promise<boolean> {
+  async #write(connection: Connection, key: SingleWriterKey): Promise<boolean> {
     const sets = Array.from({ length: this.#depth }, () => ++key.sent);
     const acked = key.acked;
     const began = performance.now();
@@ -100,11 +100,11 @@ class Writer {
     return answers.every(({ outcome }) => outcome !== 'unknown');
   }
 
-  #recordSet(key: OwnKey, number: number, answer: Answer | undefined, began: number): void {
+  #recordSet(key: SingleWriterKey, number: number, answer: Answer | undefined, began: number): void {
     if (answer?.outcome === 'done') {
       if (answer.reply !== 'OK') this.#writes.faults.push(`SET was answered with ${String(answer.reply)}`);
       key.acked = number;
-      this.#writes.done(began);
+      this.#writes.recordAck(began);
     } else if (answer?.outcome === 'refused') {
       key.refused.add(number);
       this.#writes.refused++;
@@ -115,16 +115,16 @@ class Writer {
   }
 
   #recordIncrement(answer: Answer | undefined, began: number): void {
-    if (answer?.outcome === 'done') this.#writes.incremented(began, Number(answer.reply));
+    if (answer?.outcome === 'done') this.#writes.recordIncrement(began, Number(answer.reply));
     else if (answer?.outcome === 'unknown') this.#writes.unknownIncrement();
     else this.#writes.refused++;
   }
 
   /** A linearizable read must see every write that was acknowledged to the same client before it. */
-  #recordRead(key: OwnKey, atLeast: number, answer: Answer | undefined): void {
+  #recordRead(key: SingleWriterKey, atLeast: number, answer: Answer | undefined): void {
     if (answer?.outcome !== 'done') return;
-    const seen = typeof answer.reply === 'string' ? numberIn(answer.reply) : null;
-    const fault = key.fault(seen, atLeast);
+    const seen = typeof answer.reply === 'string' ? parseNumber(answer.reply) : null;
+    const fault = key.checkRead(seen, atLeast);
     if (fault !== null) this.#writes.faults.push(`a strong read: ${fault}`);
   }
 }

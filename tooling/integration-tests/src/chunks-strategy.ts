@@ -16,7 +16,7 @@ type Context = SyncSessionContext<AnyStateMachine, Uint8Array>;
  * A sync strategy that installs the announced checkpoint by copying its chunks directly from another node's store, so that only the
  * install can fail. It leaves the entries after the checkpoint to the next strategy.
  */
-export function chunksFrom(other: () => MemorySnapshotStore): StateSync<AnyStateMachine, Uint8Array> {
+export function copyChunksFrom(other: () => MemorySnapshotStore): StateSync<AnyStateMachine, Uint8Array> {
   return {
     descriptor: { name: 'chunks', version: '1.0.0', contract: 'state-sync', contractVersion: 1 },
     name: 'chunks',
@@ -32,12 +32,12 @@ export function chunksFrom(other: () => MemorySnapshotStore): StateSync<AnyState
 }
 
 class ChunksSession implements SyncSession<AnyStateMachine, Uint8Array> {
-  readonly #other: () => MemorySnapshotStore;
+  readonly #sourceStore: () => MemorySnapshotStore;
   #busy = false;
   #error: SmaltiError | null = null;
 
   constructor(other: () => MemorySnapshotStore) {
-    this.#other = other;
+    this.#sourceStore = other;
   }
 
   poll(cx: Context): SessionPoll {
@@ -62,7 +62,7 @@ class ChunksSession implements SyncSession<AnyStateMachine, Uint8Array> {
       this.#error = error === null ? null : new SmaltiError('CANNOT_SYNC', error.message, { cause: error });
     };
     const lease = snapshots.lease(null, Number.POSITIVE_INFINITY);
-    snapshots.put(this.#other().data.parts, (error) => {
+    snapshots.put(this.#sourceStore().data.parts, (error) => {
       if (error !== null) return ended(error);
       cx.install(anchor, (why) => {
         lease.release();

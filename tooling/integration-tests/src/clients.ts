@@ -24,11 +24,11 @@ export class Clients {
   readonly problems: string[] = [];
   reads = 0;
   /** When the last write was acknowledged, in virtual milliseconds. */
-  lastAt = 0;
+  lastAckAt = 0;
   readonly #cluster: Ledger;
   readonly #options: ClientOptions;
   #next = 0;
-  #seen = 0;
+  #maxSeenLength = 0;
   #running = true;
 
   constructor(cluster: Ledger, options: ClientOptions) {
@@ -38,7 +38,7 @@ export class Clients {
 
   /** @returns a promise that resolves when all clients have finished after `stop`. */
   start(): Promise<unknown> {
-    return Promise.all(Array.from({ length: this.#options.clients }, () => this.#live()));
+    return Promise.all(Array.from({ length: this.#options.clients }, () => this.#runClient()));
   }
 
   stop(): void {
@@ -62,7 +62,7 @@ export class Clients {
     return problems;
   }
 
-  async #live(): Promise<void> {
+  async #runClient(): Promise<void> {
     const { sim } = this.#cluster;
     while (this.#running) {
       await new Promise<void>((resolve) => {
@@ -82,14 +82,14 @@ export class Clients {
   }
 
   async #read(node: Ledger['running'][number]): Promise<void> {
-    const floor = this.#seen;
+    const floor = this.#maxSeenLength;
     const { timeoutMs = 3000 } = this.#options;
     try {
       const { result } = await node.group.query(undefined, 'strong', { timeoutMs });
       this.reads += 1;
       if (result < floor)
         this.problems.push(`a read on ${node.id} saw ${result} after ${floor} had been seen`);
-      this.#see(result);
+      this.#recordLength(result);
     } catch {
       // A failed read promises nothing.
     }
@@ -98,21 +98,21 @@ export class Clients {
   async #write(node: Ledger['running'][number]): Promise<void> {
     this.#next += 1;
     const number = this.#next;
-    const floor = this.#seen;
+    const floor = this.#maxSeenLength;
     const { timeoutMs = 3000 } = this.#options;
     try {
       const { result } = await node.group.execute(number, { timeoutMs });
       this.acknowledged.set(number, result);
-      this.lastAt = this.#cluster.sim.now;
+      this.lastAckAt = this.#cluster.sim.now;
       if (result <= floor)
         this.problems.push(`a write on ${node.id} returned ${result} after ${floor} had been seen`);
-      this.#see(result);
+      this.#recordLength(result);
     } catch (error) {
       if ((error as SmaltiError).outcome === 'not-applied') this.refused.push(number);
     }
   }
 
-  #see(size: number): void {
-    if (size > this.#seen) this.#seen = size;
+  #recordLength(size: number): void {
+    if (size > this.#maxSeenLength) this.#maxSeenLength = size;
   }
 }

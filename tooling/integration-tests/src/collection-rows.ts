@@ -4,15 +4,15 @@ import { FourCollections } from './four-collections.ts';
 import { KvCluster, type KvClusterOptions, type KvMember } from './kv-cluster.ts';
 
 /** The timeout for filling a cluster, in milliseconds. */
-const FILLED_MS = 600_000;
+const FILL_TIMEOUT_MS = 600_000;
 
 /** Returns one collection of each kind, on this member. */
-export function fourOf(member: KvMember): FourCollections {
+export function openCollections(member: KvMember): FourCollections {
   return new FourCollections(collectionsOf(member));
 }
 
 /** Creates a cluster with these collections, and compacts its log up to a checkpoint. */
-export async function frozenCollections(
+export async function compactedCollections(
   fill: (four: FourCollections) => Promise<unknown>,
   snapshotSync: SnapshotSyncOptions = {},
   options: KvClusterOptions = {},
@@ -21,7 +21,7 @@ export async function frozenCollections(
   const isKnown = (): boolean =>
     cluster.running.every(({ group }) => group.status().machineVersion.inForce >= 3);
   await cluster.until('all members support collections', isKnown);
-  await cluster.sim.complete(fill(fourOf(cluster.member('n1'))), FILLED_MS);
-  await cluster.freeze();
+  await cluster.sim.complete(fill(openCollections(cluster.member('n1'))), FILL_TIMEOUT_MS);
+  await cluster.compactLogs();
   return cluster;
 }

@@ -46,13 +46,13 @@ export class CallLog {
   readonly providers = new Map<string, CopyProviderContext>();
   readonly sessions: CopySessionContext[] = [];
   /** The number of entries that a sync session requests at a time. */
-  pace = 5;
+  batchEntries = 5;
   /** A sync provider returns `again` from this many of its first polls. */
-  again = 0;
+  repeatPolls = 0;
   /** Returns the index up to which a sync provider allows the log to be pruned. */
   prunable: (context: CopyProviderContext) => Index | null = () => null;
   /** If true, sync sessions copy all committed entries but do not report completion. */
-  hold = false;
+  holdsCompletion = false;
   #owners = 0;
 
   /** Returns the function with which a new sync provider or sync session records the calls that it receives. */
@@ -61,13 +61,13 @@ export class CallLog {
     return (what, details) => void this.calls.push({ node, at: clock.now(), owner, what, details });
   }
 
-  of(node: string, what?: string): Call[] {
+  callsOn(node: string, what?: string): Call[] {
     return this.calls.filter((call) => call.node === node && (what === undefined || call.what === what));
   }
 
   /** Returns the details of the last call of type `what` on `node`. */
   last<T>(node: string, what: string): T {
-    const call = this.of(node, what).at(-1);
+    const call = this.callsOn(node, what).at(-1);
     if (call === undefined) throw new Error(`${node} was not called for ${what}`);
     return call.details as T;
   }
@@ -104,21 +104,21 @@ const codec: Codec<CopyMessage> = {
 };
 
 class CopyProvider implements SyncProvider<AnyStateMachine, CopyMessage> {
-  readonly #diary: CallLog;
+  readonly #callLog: CallLog;
   readonly #record: Recorder;
-  #again: number;
+  #repeatPolls: number;
 
   constructor(callLog: CallLog, node: string, context: SyncContext<AnyStateMachine, CopyMessage>) {
-    this.#diary = callLog;
+    this.#callLog = callLog;
     this.#record = callLog.recorder(node, context.clock);
-    this.#again = callLog.again;
+    this.#repeatPolls = callLog.repeatPolls;
     this.#record('createProvider', { leader: context.leader() });
   }
 
   poll(): ProviderPoll {
     this.#record('provider.poll');
-    if (this.#again === 0) return 'pending';
-    this.#again -= 1;
+    if (this.#repeatPolls === 0) return 'pending';
+    this.#repeatPolls -= 1;
     return 'again';
   }
 
@@ -136,7 +136,7 @@ class CopyProvider implements SyncProvider<AnyStateMachine, CopyMessage> {
   }
 
   safeToPrunePrefix(context: CopyProviderContext): Index | null {
-    return this.#diary.prunable(context);
+    return this.#callLog.prunable(context);
   }
 
   committed(at: Cursor): void {
@@ -148,7 +148,7 @@ class CopyProvider implements SyncProvider<AnyStateMachine, CopyMessage> {
   }
 }
 
-interface Beginning {
+interface SessionStart {
   readonly position: Cursor;
   readonly leaderCommit: Index;
   readonly entries: readonly Entry[];
@@ -156,14 +156,14 @@ interface Beginning {
 
 /** A sync session that copies a few entries at a time, from each peer in turn. */
 class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
-  readonly #diary: CallLog;
+  readonly #callLog: CallLog;
   readonly #record: Recorder;
   #turn = 0;
   #askedAt = Number.NEGATIVE_INFINITY;
-  #writing = 0;
+  #appendsInFlight = 0;
 
-  constructor(callLog: CallLog, node: string, context: CopySessionContext, beginning: Beginning) {
-    this.#diary = callLog;
+  constructor(callLog: CallLog, node: string, context: CopySessionContext, beginning: SessionStart) {
+    this.#callLog = callLog;
     this.#record = callLog.recorder(node, context.clock);
     this.#record('createSession', beginning);
   }
@@ -171,10 +171,10 @@ class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
   poll(context: CopySessionContext): SessionPoll {
     this.#record('session.poll');
     const { verified, position, ceiling, log } = context;
-    if (this.#writing > 0) return 'pending';
-    const { hold } = this.#diary;
-    if (hold && verified.index >= ceiling) return 'pending';
-    if (!hold && verified.index >= position.index) {
+    if (this.#appendsInFlight > 0) return 'pending';
+    const { holdsCompletion } = this.#callLog;
+    if (holdsCompletion && verified.index >= ceiling) return 'pending';
+    if (!holdsCompletion && verified.index >= position.index) {
       this.#record('session.done', log.last);
       return { done: log.last };
     }
@@ -184,7 +184,11 @@ class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
     if (peer !== undefined && now - this.#askedAt >= context.timing.heartbeatMs) {
       this.#turn += 1;
       const first = verified.index + 1;
-      const sent = context.sendTo(peer.id, { type: 'get', first, last: first + this.#diary.pace - 1 });
+      const sent = context.sendTo(peer.id, {
+        type: 'get',
+        first,
+        last: first + this.#callLog.batchEntries - 1,
+      });
       if (sent) this.#askedAt = now;
     }
     context.wakeAfter(context.timing.heartbeatMs);
@@ -198,9 +202,9 @@ class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
     const entries = context.verify(message.frames);
     const last = entries.at(-1);
     if (last === undefined || last.index <= context.verified.index) return;
-    this.#writing += 1;
+    this.#appendsInFlight += 1;
     context.append(entries, (error) => {
-      this.#writing -= 1;
+      this.#appendsInFlight -= 1;
       if (error === null) context.setCommitted({ index: last.index, term: last.term });
       this.#record('session.durable', { index: last.index, error });
     });

@@ -56,7 +56,7 @@ export interface Outcome<T> {
 }
 
 /** Captures a promise's outcome, so that a rejection is not unhandled. */
-export function outcomeOf<T>(promise: Promise<T>): Promise<Outcome<T>> {
+export function capture<T>(promise: Promise<T>): Promise<Outcome<T>> {
   return promise.then(
     (value) => ({ value, error: null }),
     (error: Error) => ({ value: null, error }),

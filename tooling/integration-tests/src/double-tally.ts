@@ -3,13 +3,13 @@ import { type TallyCluster, tallyCluster } from './tally-cluster.ts';
 import { TallyMachine } from './tally-machine.ts';
 
 /** The result of each entry, shared by all replicas of a cluster. */
-export type Account = Map<number, string>;
+export type Results = Map<number, string>;
 
-/** The old code: a tally that records its result for each entry in the `Account` that all replicas share. */
+/** The old code: a tally that records its result for each entry in the `Results` that all replicas share. */
 export class OldTally extends TallyMachine {
-  readonly #account: Account;
+  readonly #account: Results;
 
-  constructor(account: Account) {
+  constructor(account: Results) {
     super();
     this.#account = account;
   }
@@ -31,7 +31,7 @@ export class OldTally extends TallyMachine {
 /** The new code: from version 2 on, each word counts twice, and snapshot items store counts in hexadecimal. */
 export class NewTally extends OldTally {
   readonly version = 2;
-  readonly #written = new WeakMap<Snapshot, number>();
+  readonly #snapshotVersions = new WeakMap<Snapshot, number>();
 
   protected override applied(word: string, context: ApplyContext): number {
     const once = super.applied(word, context);
@@ -40,22 +40,22 @@ export class NewTally extends OldTally {
 
   override createSnapshot(version = 1): Snapshot {
     const snapshot = super.createSnapshot();
-    return version > 1 ? rewritten(snapshot, this, 10, 16) : snapshot;
+    return version > 1 ? rewriteSnapshot(snapshot, this, 10, 16) : snapshot;
   }
 
   override emptySnapshot(version = 1): Snapshot {
     const snapshot = super.emptySnapshot();
-    this.#written.set(snapshot, version);
+    this.#snapshotVersions.set(snapshot, version);
     return snapshot;
   }
 
   override installSnapshot(snapshot: Snapshot): void {
-    const version = this.#written.get(snapshot) ?? 1;
-    super.installSnapshot(version > 1 ? rewritten(snapshot, this, 16, 10) : snapshot);
+    const version = this.#snapshotVersions.get(snapshot) ?? 1;
+    super.installSnapshot(version > 1 ? rewriteSnapshot(snapshot, this, 16, 10) : snapshot);
   }
 }
 
-function rewritten(from: Snapshot, machine: TallyMachine, before: number, after: number): Snapshot {
+function rewriteSnapshot(from: Snapshot, machine: TallyMachine, before: number, after: number): Snapshot {
   const to = machine.emptySnapshot(1);
   const rewrite = ({ key, value }: SnapshotItem): SnapshotItem => {
     const count = Number.parseInt(textCodec.decode(value), before);
@@ -67,7 +67,7 @@ function rewritten(from: Snapshot, machine: TallyMachine, before: number, after:
 
 /** Returns a cluster that starts with old code, and whose nodes can be upgraded. */
 export function upgradeCluster(): TallyCluster {
-  const account: Account = new Map();
+  const account: Results = new Map();
   const machine = (isUpgraded: boolean) => (isUpgraded ? new NewTally(account) : new OldTally(account));
   return tallyCluster({ machine });
 }

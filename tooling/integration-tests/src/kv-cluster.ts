@@ -9,11 +9,11 @@ import { type Member, SimCluster, type SimClusterOptions } from './sim-cluster.t
 export type KvMember = Member<KvCommand, KvQuery, KvResult, KvMachine>;
 
 /** The number of concurrent calls, which stays below a group handle's limit on pending calls. */
-const AT_ONCE = 1_000;
+const CONCURRENCY = 1_000;
 /** A long write timeout, in milliseconds, because many writes queue behind each other. */
 const LONG_TIMEOUT = { timeoutMs: 120_000 };
 /** The nodes through which a read-only node can join. */
-const JOIN_AT: readonly string[] = ['n1', 'n2', 'n3'];
+const JOIN_ADDRESSES: readonly string[] = ['n1', 'n2', 'n3'];
 
 export interface KvClusterOptions extends Partial<SimClusterOptions<KvMachine>> {
   readonly snapshotSync?: SnapshotSyncOptions;
@@ -32,15 +32,15 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 
   /** Starts a node that never votes. */
-  async reader(id: string): Promise<KvMember> {
-    return await this.boot(id, { peers: {}, join: JOIN_AT, preference: 'observer' });
+  async addReader(id: string): Promise<KvMember> {
+    return await this.boot(id, { peers: {}, join: JOIN_ADDRESSES, preference: 'observer' });
   }
 
   /** Writes each command separately, through a leader or a follower. */
-  async each(commands: readonly KvCommand[], by: KvMember = this.member('n1')): Promise<void> {
-    for (let from = 0; from < commands.length; from += AT_ONCE) {
+  async writeEach(commands: readonly KvCommand[], by: KvMember = this.member('n1')): Promise<void> {
+    for (let from = 0; from < commands.length; from += CONCURRENCY) {
       const calls = commands
-        .slice(from, from + AT_ONCE)
+        .slice(from, from + CONCURRENCY)
         .map((command) => by.group.execute(command, LONG_TIMEOUT));
       await this.sim.complete(Promise.all(calls), LONG_TIMEOUT.timeoutMs);
     }
@@ -50,14 +50,14 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
    * Takes two checkpoints and waits until every running node has compacted its log past its current last entry. Two are needed, because
    * the log is kept back to the second-newest checkpoint.
    */
-  async freeze(): Promise<void> {
+  async compactLogs(): Promise<void> {
     const { checkpoints } = this.member('n1').group;
     const { marker } = await this.sim.complete(checkpoints.take(), 60_000);
     // A second checkpoint requires a new committed entry.
-    await this.each([{ op: 'del', keys: ['what is not there'] }]);
+    await this.writeEach([{ op: 'del', keys: ['what is not there'] }]);
     await this.sim.complete(checkpoints.take(), 60_000);
     const cut = (): boolean => this.running.every(({ group }) => group.status().log.first > marker.index);
-    expect(await this.sim.runUntil(cut, 60_000), this.show()).toBe(true);
+    expect(await this.sim.runUntil(cut, 60_000), this.describe()).toBe(true);
   }
 
   /** Runs until the node has applied everything its leader has committed by now. Returns the milliseconds elapsed. */
@@ -65,7 +65,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
     const began = this.sim.now;
     const end = (await this.untilLeader()).group.status().committed.index;
     const found = await this.sim.runUntil(() => group.status().applied.index >= end, limitMs);
-    expect(found, this.show()).toBe(true);
+    expect(found, this.describe()).toBe(true);
     return this.sim.now - began;
   }
 
@@ -73,7 +73,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   async expectEqual(size: number): Promise<void> {
     await this.converge(60_000);
     const digests = await Promise.all(this.running.map(({ machine }) => machine.capture().digest()));
-    expect(new Set(digests).size, this.show()).toBe(1);
+    expect(new Set(digests).size, this.describe()).toBe(1);
     expect(this.running.map(({ machine }) => machine.size)).toEqual(this.running.map(() => size));
   }
 }
@@ -87,11 +87,11 @@ export function items(count: number, first = 0, bytes = 10): [string, string][] 
 }
 
 /** Returns one command per item. */
-export function singles(all: readonly (readonly [string, string])[]): KvCommand[] {
+export function singleWrites(all: readonly (readonly [string, string])[]): KvCommand[] {
   return all.map(([key, value]) => ({ op: 'set', key, value, when: 'always', expiry: 'never', get: false }));
 }
 
 /** Returns one command that sets all items. */
-export function bulk(all: readonly (readonly [string, string])[]): KvCommand[] {
+export function bulkWrite(all: readonly (readonly [string, string])[]): KvCommand[] {
   return [{ op: 'mset', items: all }];
 }

@@ -14,15 +14,15 @@ export function batchBytesFor(count: number): number {
 }
 
 /** Creates a cluster with these commands applied, and compacts its log up to a checkpoint. */
-export async function frozen(
+export async function compactedCluster(
   commands: readonly KvCommand[],
   snapshotSync: SnapshotSyncOptions = {},
   options: KvClusterOptions = {},
 ): Promise<KvCluster> {
   const cluster = new KvCluster({ ...options, snapshotSync });
   await cluster.ready();
-  await cluster.each(commands);
-  await cluster.freeze();
+  await cluster.writeEach(commands);
+  await cluster.compactLogs();
   return cluster;
 }
 
@@ -31,7 +31,7 @@ export function expectInstalled(cluster: KvCluster, { id, group }: KvMember): vo
   const { log, sync } = group.status();
   const anchors = cluster.ids.map((voter) => cluster.member(voter).group.checkpoints.list());
   const base = group.checkpoints.list().find(({ anchor }) => anchor.index === log.first - 1);
-  const shown = `${id} ${JSON.stringify(sync?.totals)}\n${cluster.show()}`;
+  const shown = `${id} ${JSON.stringify(sync?.totals)}\n${cluster.describe()}`;
   expect(base, shown).toMatchObject({ agreed: true });
   expect(
     anchors.flat().map(({ root }) => root),
@@ -45,5 +45,5 @@ export function expectInstalled(cluster: KvCluster, { id, group }: KvMember): vo
 /** Runs until the read-only node has started fetching checkpoint chunks. */
 export async function untilFetching(cluster: KvCluster, { group }: KvMember): Promise<void> {
   const begun = (): boolean => group.status().sync?.session?.progress?.phase === 'fetching';
-  expect(await cluster.sim.runUntil(begun, 20_000), cluster.show()).toBe(true);
+  expect(await cluster.sim.runUntil(begun, 20_000), cluster.describe()).toBe(true);
 }

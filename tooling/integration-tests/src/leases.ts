@@ -1,5 +1,5 @@
 import { type ApplyContext, jsonCodec, type StateMachine } from '@smalti/core';
-import { descriptorOf } from './number-machines.ts';
+import { testDescriptor } from './number-machines.ts';
 
 /** A command that leases a name for `ms` milliseconds. */
 export interface Lease {
@@ -9,43 +9,43 @@ export interface Lease {
 
 /** A state machine that holds leases, which expire by group time. It records all calls for tests to inspect. */
 export class LeaseMachine implements StateMachine<Lease, string, boolean> {
-  readonly descriptor = descriptorOf('leases');
+  readonly descriptor = testDescriptor('leases');
   readonly signature = 'test/leases/1';
   readonly commands = jsonCodec<Lease>();
   readonly results = jsonCodec<boolean>();
   readonly queries = jsonCodec<string>();
   readonly history: { readonly index: number; readonly time: number; readonly held: string }[] = [];
-  readonly #ends = new Map<string, number>();
+  readonly #expiries = new Map<string, number>();
   ticks = 0;
   /** If set, `run` replaces the next call to `method`. */
   sabotage: { readonly method: 'tick' | 'nextDeadline'; readonly run: () => number } | null = null;
 
   /** True if the lease was free. */
   apply({ name, ms }: Lease, context: ApplyContext): boolean {
-    this.#moveTo(context);
-    const free = !this.#ends.has(name);
-    this.#ends.set(name, context.time + ms);
+    this.#advanceTime(context);
+    const free = !this.#expiries.has(name);
+    this.#expiries.set(name, context.time + ms);
     return free;
   }
 
   tick(context: ApplyContext): void {
     if (this.sabotage?.method === 'tick') this.sabotage.run();
     this.ticks++;
-    this.#moveTo(context);
+    this.#advanceTime(context);
   }
 
   nextDeadline(): number | null {
     if (this.sabotage?.method === 'nextDeadline') return this.sabotage.run();
-    return this.#ends.size === 0 ? null : Math.min(...this.#ends.values());
+    return this.#expiries.size === 0 ? null : Math.min(...this.#expiries.values());
   }
 
   /** True if the lease is held. */
   query(name: string): boolean {
-    return this.#ends.has(name);
+    return this.#expiries.has(name);
   }
 
-  #moveTo({ at, time }: ApplyContext): void {
-    for (const [name, end] of this.#ends) if (end <= time) this.#ends.delete(name);
-    this.history.push({ index: at.index, time, held: [...this.#ends.keys()].sort().join() });
+  #advanceTime({ at, time }: ApplyContext): void {
+    for (const [name, end] of this.#expiries) if (end <= time) this.#expiries.delete(name);
+    this.history.push({ index: at.index, time, held: [...this.#expiries.keys()].sort().join() });
   }
 }

@@ -5,7 +5,7 @@ import { FaultyProvider } from '@smalti/simulation/faulty-provider';
 import { simHasher } from '@smalti/simulator';
 import { LedgerMachine } from './number-machines.ts';
 import { SimCluster, type SimClusterOptions } from './sim-cluster.ts';
-import type { Sent } from './wire-tap.ts';
+import type { SentMessage } from './wire-tap.ts';
 
 type Options = Partial<SimClusterOptions<LedgerMachine>> & {
   readonly replay?: LogReplayOptions;
@@ -19,7 +19,7 @@ const codec = logReplay().messages(1);
 
 /** A ledger cluster on slow links, in which any sync provider can be made to send false responses. */
 export class LedgerCluster extends SimCluster<number, void, number, LedgerMachine> {
-  readonly liars: Map<string, FaultyProvider>;
+  readonly faultyPeers: Map<string, FaultyProvider>;
   /** The number of entries sent to each node in response to its sync requests. */
   readonly served = new Map<string, number>();
   /** A counter for the cluster's own writes. It counts down, so it never collides with the numbers that clients write. */
@@ -27,14 +27,14 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
 
   constructor(options: Options) {
     const { replay = { batchEntries: 10, requestsPerPeer: 1 }, ...rest } = options;
-    const liars = new Map<string, FaultyProvider>();
+    const faultyPeers = new Map<string, FaultyProvider>();
     super({
       size: 5,
       machine: () => new LedgerMachine(),
       sync: (id) => {
-        const liar = liars.get(id) ?? new FaultyProvider();
-        liars.set(id, liar);
-        return [liar.wrap(logReplay(replay))];
+        const faultyPeer = faultyPeers.get(id) ?? new FaultyProvider();
+        faultyPeers.set(id, faultyPeer);
+        return [faultyPeer.wrap(logReplay(replay))];
       },
       ...rest,
       tap: { windowBytes: rest.join?.limits?.windowBytes ?? WINDOW_BYTES },
@@ -44,23 +44,23 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
         network: { delay: [0.5, 2], bytesPerMs: 20, detectionMs: 200, ...rest.simulation?.network },
       },
     });
-    this.liars = liars;
-    this.tap.listen((sent) => this.#count(sent));
+    this.faultyPeers = faultyPeers;
+    this.tap.listen((sent) => this.#countServed(sent));
   }
 
-  #count({ from, to, body }: Sent): void {
+  #countServed({ from, to, body }: SentMessage): void {
     if (body.type !== 'sync') return;
     const message = codec.decode(body.bytes);
     // A run that is cut off cannot be read, and an error here would count as one of the transport.
-    if (message.type !== 'run' || this.liars.get(from)?.lie === 'cut off') return;
+    if (message.type !== 'run' || this.faultyPeers.get(from)?.lie === 'cut off') return;
     this.served.set(to, (this.served.get(to) ?? 0) + readFrames(message.frames).length);
   }
 
-  liar(id: string): FaultyProvider {
-    const liar = this.liars.get(id);
-    if (liar === undefined) throw new Error(`${id} never began`);
-    liar.framer = new Framer(toClusterId(this.member(id).group.status().cluster ?? ''), simHasher);
-    return liar;
+  faultyPeer(id: string): FaultyProvider {
+    const faultyPeer = this.faultyPeers.get(id);
+    if (faultyPeer === undefined) throw new Error(`${id} never began`);
+    faultyPeer.framer = new Framer(toClusterId(this.member(id).group.status().cluster ?? ''), simHasher);
+    return faultyPeer;
   }
 
   async grow(count: number): Promise<void> {

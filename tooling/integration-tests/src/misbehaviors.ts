@@ -40,10 +40,10 @@ export class BadStrategy {
   closed = 0;
   /** The cluster id, known only after bootstrap. */
   cluster = '';
-  readonly #misdeed: Misbehavior;
+  readonly #misbehavior: Misbehavior;
 
   constructor(misbehavior: Misbehavior) {
-    this.#misdeed = misbehavior;
+    this.#misbehavior = misbehavior;
   }
 
   get strategy(): StateSync<AnyStateMachine, Uint8Array> {
@@ -79,7 +79,7 @@ export class BadStrategy {
         begun = true;
         let answer: SessionPoll | undefined;
         try {
-          answer = this.#misdeed(context, this.#tools());
+          answer = this.#misbehavior(context, this.#tools());
         } catch (error) {
           this.errors.push(error as SmaltiError);
           return 'again';

@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, RejectCommand } from '@smalti/core';
 
-const signed = {
+const signedCodec = {
   encode: (value: number): Uint8Array =>
     new ByteWriter(9)
       .u8(value < 0 ? 1 : 0)
@@ -17,17 +17,17 @@ const signed = {
 
 /** The codecs of a state machine whose commands and results are numbers. */
 class NumberMachine {
-  readonly commands = signed;
-  readonly results = signed;
+  readonly commands = signedCodec;
+  readonly results = signedCodec;
   readonly queries = { encode: () => new Uint8Array(0), decode: () => {} };
 }
 
-export const descriptorOf = (name: string) =>
+export const testDescriptor = (name: string) =>
   ({ name, version: '1.0.0', contract: 'state-machine', contractVersion: 1 }) as const;
 
 /** Adds each command to a number, and records it for tests to inspect. It rejects a command of 0. */
 export class CounterMachine extends NumberMachine {
-  readonly descriptor = descriptorOf('counter');
+  readonly descriptor = testDescriptor('counter');
   readonly signature = 'test/counter/1';
   readonly applied: { readonly index: number; readonly term: number; readonly command: number }[] = [];
   value = 0;
@@ -49,7 +49,7 @@ export class CounterMachine extends NumberMachine {
 
 /** Stores every number in order. A query returns their count. */
 export class LedgerMachine extends NumberMachine {
-  readonly descriptor = descriptorOf('ledger');
+  readonly descriptor = testDescriptor('ledger');
   readonly signature = 'test/ledger/1';
   readonly entries: number[] = [];
 
@@ -65,7 +65,7 @@ export class LedgerMachine extends NumberMachine {
 
 /** Holds the number that was set last. */
 export class RegisterMachine extends NumberMachine {
-  readonly descriptor = descriptorOf('register');
+  readonly descriptor = testDescriptor('register');
   readonly signature = 'test/register/1';
   /** All values ever set, in order. */
   readonly history: number[] = [];

@@ -5,18 +5,18 @@ import { TallyMachine } from './tally-machine.ts';
 /** A command on which the state machine throws, halfway through changing its state. */
 export const POISON = 'poison';
 
-/** Fails on the poison word unless `cured` is set. */
+/** Fails on the poison word unless `isFixed` is set. */
 export class PoisonTally extends TallyMachine {
-  readonly cured: boolean;
+  readonly isFixed: boolean;
 
   constructor(cured: boolean) {
     super();
-    this.cured = cured;
+    this.isFixed = cured;
   }
 
   override apply(word: string, context: Pick<ApplyContext, 'at' | 'version'>): number {
     const output = super.apply(word, context);
-    if (word.startsWith(POISON) && !this.cured) throw new Error('cannot go on');
+    if (word.startsWith(POISON) && !this.isFixed) throw new Error('cannot go on');
     return output;
   }
 }

@@ -10,7 +10,7 @@ type Ledger = SimCluster<number, void, number, LedgerMachine>;
 const READ_MS = 50;
 
 /** Injects a fault. A minority or a majority may be down, and acknowledged writes must survive in both cases. */
-async function trouble(cluster: Ledger, durable: boolean): Promise<string> {
+async function injectFault(cluster: Ledger, durable: boolean): Promise<string> {
   const { sim } = cluster;
   const { random, network } = sim;
   const ids = cluster.ids;
@@ -103,7 +103,7 @@ export async function randomRun(
   const end = sim.now + 20_000;
   while (sim.now < end) {
     await sim.runFor(sim.random.between(50, 1500));
-    const what = await trouble(cluster, storage === 'wal');
+    const what = await injectFault(cluster, storage === 'wal');
     for (const member of cluster.running) processes.add(member);
     if (what !== '') story.push(`${Math.round(sim.now)} ${what}`);
   }
@@ -115,10 +115,10 @@ export async function randomRun(
     else member.sim.resume();
   }
   const report = (): string =>
-    `seed ${seed}, ${size} nodes, ${storage}\n${story.join('\n')}\n${cluster.show()}`;
+    `seed ${seed}, ${size} nodes, ${storage}\n${story.join('\n')}\n${cluster.describe()}`;
   // Allow ten election timeouts for electing a leader and accepting a write.
-  const before = clients.lastAt;
-  const alive = await sim.runUntil(() => clients.lastAt > Math.max(before, sim.now - 50), 20_000);
+  const before = clients.lastAckAt;
+  const alive = await sim.runUntil(() => clients.lastAckAt > Math.max(before, sim.now - 50), 20_000);
   expect(alive, `writes go on: ${report()}`).toBe(true);
   clients.stop();
   await sim.complete(over, 30_000);

@@ -19,14 +19,14 @@ export interface Replica<C, Q, R, Machine> {
 }
 
 /** The part of a replica that does not depend on its state machine. */
-type Observed = Omit<Replica<never, never, never, unknown>, 'group'> & {
+type AnyReplica = Omit<Replica<never, never, never, unknown>, 'group'> & {
   readonly group: { status(): GroupStatus };
 };
 
-const isUp = ({ sim, process }: Observed): boolean => sim.running && sim.process === process;
+const isUp = ({ sim, process }: AnyReplica): boolean => sim.running && sim.process === process;
 
 /** A cluster on virtual time whose test starts, stops and awaits each node. Its nodes are either whole nodes or bare Raft groups. */
-export abstract class ScriptedCluster<Member extends Observed> {
+export abstract class ScriptedCluster<Member extends AnyReplica> {
   abstract readonly sim: Simulation;
   /** The initial members: n1, n2 and so on. */
   readonly ids: readonly string[];
@@ -133,11 +133,11 @@ export abstract class ScriptedCluster<Member extends Observed> {
   /** Advances time until the condition holds. @throws Error after `limitMs` virtual milliseconds. */
   async until(what: string, holds: () => boolean, limitMs = 20_000): Promise<void> {
     if (await this.runUntil(holds, limitMs)) return;
-    throw new Error(`timed out after ${limitMs} virtual ms: ${what}\n${this.show()}`);
+    throw new Error(`timed out after ${limitMs} virtual ms: ${what}\n${this.describe()}`);
   }
 
   /** Describes the cluster for display. */
-  show(): string {
+  describe(): string {
     return [...this.members.values()]
       .map((member) => {
         const s = member.group.status();

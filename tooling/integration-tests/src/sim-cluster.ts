@@ -80,7 +80,8 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
   readonly hub: Hub;
   readonly tap: WireTap;
   /** The checkpoints that each node has created or installed, in commit order. */
-  readonly committed: { readonly id: string; readonly index: number; readonly root: string }[] = [];
+  readonly committedCheckpoints: { readonly id: string; readonly index: number; readonly root: string }[] =
+    [];
   readonly #checkpointStores = new Map<string, MemorySnapshotStore>();
   readonly #options: SimClusterOptions<Machine>;
 
@@ -146,7 +147,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     const store = new MemorySnapshotStore({ ...ports, durable: true, ...(old && { data: old.data }) });
     const commit = store.commit.bind(store);
     store.commit = (manifest, done) => {
-      this.committed.push({ id, index: manifest.anchor.index, root: manifest.root });
+      this.committedCheckpoints.push({ id, index: manifest.anchor.index, root: manifest.root });
       commit(manifest, done);
     };
     this.#checkpointStores.set(id, store);
@@ -174,7 +175,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
   }
 
   /** Returns a node's log store, which must be a memory store. */
-  memory(id: string): MemoryStore {
+  memoryLog(id: string): MemoryStore {
     const { store } = this.member(id);
     if (!(store instanceof MemoryStore)) throw new Error(`${id} has no memory store`);
     return store;
@@ -188,16 +189,16 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
   }
 
   /** Returns a node's sync status, or an empty one if the node has only just started. */
-  sync(id: string): SyncStatus {
+  syncStatus(id: string): SyncStatus {
     return this.member(id).group.status().sync ?? NO_SYNC_YET;
   }
 
   /** Copies a node's disk, so that it can be restored while the node is down. */
-  copy(id: string): SimDisk {
+  copyDisk(id: string): SimDisk {
     return this.member(id).sim.disk.clone();
   }
 
-  putBack(id: string, copy: SimDisk): void {
+  restoreDisk(id: string, copy: SimDisk): void {
     this.member(id).sim.disk.putBack(copy);
   }
 

@@ -6,20 +6,20 @@ import {
   type SnapshotStateMachine,
   textCodec,
 } from '@smalti/core';
-import { descriptorOf } from './number-machines.ts';
+import { testDescriptor } from './number-machines.ts';
 
-const count: Codec<number> = {
+const countCodec: Codec<number> = {
   encode: (value) => textCodec.encode(String(value)),
   decode: (bytes) => Number(textCodec.decode(bytes)),
 };
 
 /** Counts the occurrences of each word. It supports snapshots, and can be made to diverge from its replicas. */
 export class TallyMachine implements SnapshotStateMachine<string, string, number> {
-  readonly descriptor = descriptorOf('tally');
+  readonly descriptor = testDescriptor('tally');
   readonly signature = 'test/tally/1';
   readonly commands = textCodec;
   readonly queries = textCodec;
-  readonly results = count;
+  readonly results = countCodec;
   /** Replaced instead of mutated, because snapshots share it. */
   counts: ReadonlyMap<string, number> = new Map();
 
@@ -37,24 +37,24 @@ export class TallyMachine implements SnapshotStateMachine<string, string, number
     const words = [...this.counts].sort(([a], [b]) => (a < b ? -1 : 1));
     const items = words.map(([word, output]) => ({
       key: textCodec.encode(word),
-      value: count.encode(output),
+      value: countCodec.encode(output),
     }));
-    return snapshotOf(items);
+    return createSnapshot(items);
   }
 
   emptySnapshot(_version?: number): Snapshot {
-    return snapshotOf([]);
+    return createSnapshot([]);
   }
 
   installSnapshot(snapshot: Snapshot): void {
     const items = snapshot.items(0, snapshot.length);
     this.counts = new Map(
-      items.map(({ key, value }) => [textCodec.decode(key), count.decode(value)] as const),
+      items.map(({ key, value }) => [textCodec.decode(key), countCodec.decode(value)] as const),
     );
   }
 }
 
-function snapshotOf(items: SnapshotItem[]): Snapshot {
+function createSnapshot(items: SnapshotItem[]): Snapshot {
   return {
     get length() {
       return items.length;

@@ -56,7 +56,7 @@ export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extend
 
   /** Runs a scenario, and then kills all nodes. @throws Error that names the broken rule. */
   async run(scenario: (cluster: this) => Promise<void>): Promise<void> {
-    const ended = this.within(MAX_SCENARIO_MS, 'the scenario ends', scenario(this)).finally(() => {
+    const ended = this.withTimeout(MAX_SCENARIO_MS, 'the scenario ends', scenario(this)).finally(() => {
       for (const host of this.sim.nodes) host.kill();
     });
     await this.#hosts.time.drive(ended).catch((error: Error) => {
@@ -135,9 +135,9 @@ export class WholeCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extend
   }
 
   /** Passes on the result of `work`. @throws Error after `limitMs` virtual milliseconds. */
-  within<T>(limitMs: number, what: string, work: Promise<T>): Promise<T> {
+  withTimeout<T>(limitMs: number, what: string, work: Promise<T>): Promise<T> {
     const late = this.sleep(limitMs).then(() => {
-      throw new Error(`timed out after ${limitMs} virtual ms: ${what}\n${this.show()}`);
+      throw new Error(`timed out after ${limitMs} virtual ms: ${what}\n${this.describe()}`);
     });
     return Promise.race([work, late]);
   }

@@ -14,7 +14,7 @@ import { decodeMessage, type GroupMessage } from '@smalti/wire';
 const ENTRY_OVERHEAD_BYTES = 256;
 
 /** A message that a node passed to its transport. */
-export interface Sent {
+export interface SentMessage {
   readonly at: number;
   readonly from: string;
   readonly to: string;
@@ -22,7 +22,7 @@ export interface Sent {
   readonly body: GroupMessage;
 }
 
-type Pushing = Extract<GroupMessage, { type: 'append' | 'catch-up' }>;
+type PushMessage = Extract<GroupMessage, { type: 'append' | 'catch-up' }>;
 
 /** The options of a {@link WireTap}. */
 export interface WireTapOptions {
@@ -46,14 +46,14 @@ export class WireTap {
   /** How many messages of each type went over each lane: `bulk sync`, `control append`, … */
   readonly counts = new Map<string, number>();
   /** For each lane, the peak number of bytes that a single peer connection has queued. */
-  readonly most: Record<Lane, number> = { control: 0, bulk: 0 };
+  readonly peakQueued: Record<Lane, number> = { control: 0, bulk: 0 };
   /** The nodes that advertise group protocol 2 from their next start, so that their peers treat them as release 0.2.0. */
-  readonly older = new Set<string>();
+  readonly oldProtocolNodes = new Set<string>();
   /** Receives each arriving message. A test may replace it, to delay or repeat `deliver` as a real transport might. */
   arrive = (deliver: () => void, _lane: Lane, _bytes: Uint8Array): void => deliver();
   readonly #clock: { readonly now: number };
   readonly #options: Required<WireTapOptions>;
-  readonly #listeners: ((sent: Sent) => void)[] = [];
+  readonly #listeners: ((sent: SentMessage) => void)[] = [];
   /** For each log index, the size of the smallest encoded entry seen at that index. */
   readonly #sizes = new Map<number, number>();
   /**
@@ -67,7 +67,7 @@ export class WireTap {
     this.#options = { windowBytes: Number.POSITIVE_INFINITY, readMs: 0, ...options };
   }
 
-  listen(listener: (sent: Sent) => void): void {
+  listen(listener: (sent: SentMessage) => void): void {
     this.#listeners.push(listener);
   }
 
@@ -93,32 +93,32 @@ export class WireTap {
     from: string,
   ): TransportGroup {
     const local = () => ({ ...credentials.local(), protocol: { min: 1, max: 2 } });
-    const shown = this.older.has(from) ? { ...credentials, local } : credentials;
+    const shown = this.oldProtocolNodes.has(from) ? { ...credentials, local } : credentials;
     return tappedGroup((tapped) => transport.attach(shown, tapped), events, {
       arrive: (_, lane, bytes, deliver) => this.arrive(() => deliver(bytes), lane, bytes),
       send: (bond, lane, bytes, topic) => {
         const { body } = decodeMessage(bytes);
         const sent = bond.send(lane, bytes, topic);
-        this.most[lane] = Math.max(this.most[lane], bond.queued(lane));
-        if (sent) this.#saw({ at: this.#clock.now, from, to: bond.peer.id, lane, body });
+        this.peakQueued[lane] = Math.max(this.peakQueued[lane], bond.queued(lane));
+        if (sent) this.#recordSent({ at: this.#clock.now, from, to: bond.peer.id, lane, body });
         return sent;
       },
     });
   }
 
-  #saw(sent: Sent): void {
+  #recordSent(sent: SentMessage): void {
     const { lane, body } = sent;
     const key = `${lane} ${body.type}`;
     this.counts.set(key, (this.counts.get(key) ?? 0) + 1);
-    if (body.type === 'append' || body.type === 'catch-up') this.#pushed(sent, body);
-    if (body.type === 'heartbeat') this.#told(`${sent.from} ${body.term}`, body.leaderCommit);
+    if (body.type === 'append' || body.type === 'catch-up') this.#checkPush(sent, body);
+    if (body.type === 'heartbeat') this.#recordCommit(`${sent.from} ${body.term}`, body.leaderCommit);
     for (const listener of this.#listeners) listener(sent);
   }
 
-  #pushed({ from, to, at }: Sent, body: Pushing): void {
+  #checkPush({ from, to, at }: SentMessage, body: PushMessage): void {
     const commit = body.type === 'append' ? body.commit : body.leaderCommit;
     const leader = `${from} ${body.term}`;
-    this.#told(leader, commit);
+    this.#recordCommit(leader, commit);
     const entries = readFrames(body.entries);
     for (const { index, frame } of entries) {
       const known = this.#sizes.get(index) ?? Number.POSITIVE_INFINITY;
@@ -128,7 +128,7 @@ export class WireTap {
       if (index > commit) continue;
       this.pushedCommitted.set(to, (this.pushedCommitted.get(to) ?? 0) + 1);
       if (
-        this.#isBeyond(index, body.logEnd) &&
+        this.#isOutsideWindow(index, body.logEnd) &&
         this.#committedSince(leader, index) <= at - this.#options.readMs
       ) {
         const what = `entry ${index}, committed up to ${commit} and beyond its window, in a log up to ${body.logEnd}`;
@@ -141,7 +141,7 @@ export class WireTap {
    * The leader's in-memory log window is bounded in bytes, but always holds at least one entry. Entries that the tap has not seen are
    * counted at the minimum size.
    */
-  #isBeyond(index: number, logEnd: number): boolean {
+  #isOutsideWindow(index: number, logEnd: number): boolean {
     let bytes = 0;
     for (let i = index; i <= logEnd; i++) {
       bytes += (this.#sizes.get(i) ?? FRAME_HEADER_BYTES) + ENTRY_OVERHEAD_BYTES;
@@ -150,7 +150,7 @@ export class WireTap {
     return false;
   }
 
-  #told(leader: string, index: number): void {
+  #recordCommit(leader: string, index: number): void {
     const commits = this.#commits.get(leader) ?? [];
     this.#commits.set(leader, commits);
     if (index > (commits.at(-1)?.index ?? 0)) commits.push({ index, at: this.#clock.now });

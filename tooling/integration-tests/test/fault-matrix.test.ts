@@ -28,33 +28,33 @@ type Row = [FaultName, readonly Victim[], readonly Paging[], Effect, report: Reg
 const MINORITY: readonly Victim[] = ['the leader', 'a follower'];
 /** A sole voter has no links. */
 const WITH_PEERS: readonly Victim[] = [...MINORITY, 'all nodes'];
-const ANY: readonly Victim[] = [...WITH_PEERS, 'a sole voter'];
-const BOTH: readonly Paging[] = ['paged', 'unpaged'];
+const ANY_VICTIM: readonly Victim[] = [...WITH_PEERS, 'a sole voter'];
+const ANY_PAGING: readonly Paging[] = ['paged', 'unpaged'];
 
 const MATRIX: readonly Row[] = [
-  ['the log hangs', ANY, BOTH, 'stalled', /stalled.*log/],
-  ['the log is slow', ['the leader'], BOTH, 'none', /next leader because this node's disk is slow/],
-  ['the log is slow', ['a follower', 'all nodes', 'a sole voter'], BOTH, 'none', null],
-  ['the log is very slow', MINORITY, BOTH, 'stalled', /stalled.*log/],
-  ['the log is very slow', ['all nodes', 'a sole voter'], BOTH, 'no leader', /stalled.*log/],
-  ['the log is full', ANY, BOTH, 'stalled', /disk is full|disk space/],
-  ['the log fails its reads', ANY, BOTH, 'documented stop', /read of wal.*must stop/],
+  ['the log hangs', ANY_VICTIM, ANY_PAGING, 'stalled', /stalled.*log/],
+  ['the log is slow', ['the leader'], ANY_PAGING, 'none', /next leader because this node's disk is slow/],
+  ['the log is slow', ['a follower', 'all nodes', 'a sole voter'], ANY_PAGING, 'none', null],
+  ['the log is very slow', MINORITY, ANY_PAGING, 'stalled', /stalled.*log/],
+  ['the log is very slow', ['all nodes', 'a sole voter'], ANY_PAGING, 'no leader', /stalled.*log/],
+  ['the log is full', ANY_VICTIM, ANY_PAGING, 'stalled', /disk is full|disk space/],
+  ['the log fails its reads', ANY_VICTIM, ANY_PAGING, 'documented stop', /read of wal.*must stop/],
 
-  ['the checkpoint store hangs', ANY, ['paged'], 'stalled', /stalled.*checkpoint/],
-  ['the checkpoint store hangs', ANY, ['unpaged'], 'none', /waits for its disk to write a checkpoint/],
-  ['the checkpoint store is slow', ANY, BOTH, 'none', null],
-  ['the checkpoint store is full', ANY, ['paged'], 'stalled', /disk is full|disk space/],
-  ['the checkpoint store is full', ANY, ['unpaged'], 'none', /disk is full|disk space/],
-  ['the checkpoint store fails its reads', ANY, ['paged'], 'no state', /\bread\b/],
-  ['the checkpoint store fails its reads', ANY, ['unpaged'], 'none', /\bread\b/],
+  ['the checkpoint store hangs', ANY_VICTIM, ['paged'], 'stalled', /stalled.*checkpoint/],
+  ['the checkpoint store hangs', ANY_VICTIM, ['unpaged'], 'none', /waits for its disk to write a checkpoint/],
+  ['the checkpoint store is slow', ANY_VICTIM, ANY_PAGING, 'none', null],
+  ['the checkpoint store is full', ANY_VICTIM, ['paged'], 'stalled', /disk is full|disk space/],
+  ['the checkpoint store is full', ANY_VICTIM, ['unpaged'], 'none', /disk is full|disk space/],
+  ['the checkpoint store fails its reads', ANY_VICTIM, ['paged'], 'no state', /\bread\b/],
+  ['the checkpoint store fails its reads', ANY_VICTIM, ['unpaged'], 'none', /\bread\b/],
 
-  ['the links are cut', WITH_PEERS, BOTH, 'offline', /cannot connect to a peer/],
-  ['the link to the leader is cut', ['a follower'], BOTH, 'offline', /cannot connect to a peer/],
-  ['the links are slow', WITH_PEERS, BOTH, 'none', null],
+  ['the links are cut', WITH_PEERS, ANY_PAGING, 'offline', /cannot connect to a peer/],
+  ['the link to the leader is cut', ['a follower'], ANY_PAGING, 'offline', /cannot connect to a peer/],
+  ['the links are slow', WITH_PEERS, ANY_PAGING, 'none', null],
 ];
 
 /** The tests of the default run. */
-const SAMPLE = [
+const DEFAULT_RUN_TESTS = [
   'the log hangs on the leader, unpaged',
   'the checkpoint store is full on a follower, paged',
   'the log fails its reads on a sole voter, unpaged',
@@ -77,10 +77,10 @@ const TESTS = MATRIX.flatMap(([fault, victims, pagings, effect, report]) =>
 );
 
 it('the sample names rows of the matrix', () => {
-  expect(TESTS.map(([title]) => title)).toEqual(expect.arrayContaining(SAMPLE));
+  expect(TESTS.map(([title]) => title)).toEqual(expect.arrayContaining(DEFAULT_RUN_TESTS));
 });
 
-it.each(TESTS.filter(([title]) => THOROUGH || SAMPLE.includes(title)))(
+it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title)))(
   '%s',
   { timeout: 300_000 },
   async (_, { fault, victim, paging, effect, report }) => {
@@ -90,11 +90,11 @@ it.each(TESTS.filter(([title]) => THOROUGH || SAMPLE.includes(title)))(
 
     // Once two of three nodes have stopped, nothing commits, and the third may have nothing left to read.
     const spared = effect === 'documented stop' && victim === 'all nodes' ? 1 : 0;
-    const struck = during.victims.filter(({ hits }) => hits > 0);
-    expect(struck.length, 'victims that met the fault').toBeGreaterThanOrEqual(
+    const affected = during.victims.filter(({ hits }) => hits > 0);
+    expect(affected.length, 'victims that met the fault').toBeGreaterThanOrEqual(
       during.victims.length - spared,
     );
-    for (const { id, states, troubles, warnings } of struck) {
+    for (const { id, states, troubles, warnings } of affected) {
       const readiness = expect.soft(states, `the readiness of ${id}`);
       if (effect === 'none') readiness.toEqual(['ready']);
       else if (effect === 'no state' || effect === 'no leader') readiness.not.toContain('ready');
@@ -129,7 +129,7 @@ it.each(TESTS.filter(([title]) => THOROUGH || SAMPLE.includes(title)))(
 
     expect
       .soft(after.restarted, 'restarted nodes')
-      .toEqual(effect === 'documented stop' ? struck.map(({ id }) => id) : []);
+      .toEqual(effect === 'documented stop' ? affected.map(({ id }) => id) : []);
     expect.soft(after.failingMs, 'the time until writes succeed again').toBeLessThan(MAX_RECOVERY_MS);
     expect.soft(after.alarms, 'alarms after the fault').toEqual([]);
     expect.soft(after.lostWrites, 'acknowledged writes that a node lacks').toEqual([]);

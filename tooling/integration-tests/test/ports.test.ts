@@ -3,12 +3,12 @@ import * as ports from '@smalti/config/free-port';
 import { expect, it } from 'vitest';
 
 /** Loads a fresh copy of the module, which, like another process, knows nothing of earlier allocations. */
-function another(name: string): Promise<typeof ports> {
+function loadFreshModule(name: string): Promise<typeof ports> {
   return import(`${import.meta.resolve('@smalti/config/free-port')}?${name}`);
 }
 
 it('ports are free, and are not given to another process before they are used', async () => {
-  const others = await another('others');
+  const others = await loadFreshModule('others');
   const given: number[] = [];
   for (const { freeBase, freePort, freePorts } of [ports, others, ports]) {
     const base = await freeBase(3);
@@ -20,7 +20,7 @@ it('ports are free, and are not given to another process before they are used', 
 });
 
 it('ports that are in use are skipped', async () => {
-  const { freePort } = await another('beside somebody');
+  const { freePort } = await loadFreshModule('beside somebody');
   const next = (await freePort()) + 1;
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(next, '127.0.0.1', resolve));

@@ -36,7 +36,7 @@ export function checkConsumer(root: string, published: readonly Package[], host:
     if (host === 'Node.js') link(join(packageFolder, 'node_modules'), '@types/node', modules);
     // Only this repository's packages import an `internal` entry point, and those packages have the Node.js types.
     const entries = published
-      .flatMap(({ manifest }) => entriesOf(manifest))
+      .flatMap(({ manifest }) => entryPoints(manifest))
       // The adapters need their frameworks' types, with which the test of the `smalti` package compiles them.
       .filter((entry) => !entry.startsWith('smalti/adapters/'))
       .filter((entry) => host === 'Node.js' || !entry.endsWith('/internal'));
@@ -81,7 +81,7 @@ function link(from: string, name: string, modules: string): void {
   symlinkSync(realpathSync(join(from, name)), to, 'junction');
 }
 
-function entriesOf({ name, exports }: Package['manifest']): string[] {
+function entryPoints({ name, exports }: Package['manifest']): string[] {
   return Object.entries(typeof exports === 'object' ? exports : {})
     .filter(([, target]) => typeof target === 'object')
     .map(([entry]) => name + entry.slice(1));

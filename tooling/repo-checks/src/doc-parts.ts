@@ -2,20 +2,20 @@
  * Checks guides that quote a file. The code blocks marked `ts of <path>`, joined in order, must equal that whole file. Prose can then go
  * between the blocks, and readers still see exactly the code that is compiled and tested.
  */
-import { blocksOf } from './docs.ts';
+import { parseCodeBlocks } from './docs.ts';
 import type { SourceFile, Violation } from './repository.ts';
 
 /** `read` returns the text of a file, given its path from the root. */
-export function checkParts(document: SourceFile, read: (path: string) => string | undefined): Violation[] {
+export function checkExcerpts(document: SourceFile, read: (path: string) => string | undefined): Violation[] {
   const shown = new Map<string, Line[]>();
-  for (const { info, line, code } of blocksOf(document)) {
+  for (const { info, line, code } of parseCodeBlocks(document)) {
     const [, path] = /^ts of (\S+)$/.exec(info) ?? [];
     if (path === undefined) continue;
     const lines = shown.get(path) ?? [];
     shown.set(path, lines);
     // In the file, the contents of consecutive code blocks are separated by an empty line.
     if (lines.length > 0) lines.push({ text: '', at: line - 1 });
-    for (const [i, text] of linesOf(code).entries()) lines.push({ text, at: line + i });
+    for (const [i, text] of splitLines(code).entries()) lines.push({ text, at: line + i });
   }
   return [...shown].flatMap(([path, lines]) => difference(document.path, path, lines, read(path)));
 }
@@ -33,7 +33,7 @@ function difference(
   text: string | undefined,
 ): Violation[] {
   if (text === undefined) return [{ path: document, message: `shows ${path}, which does not exist` }];
-  const real = linesOf(text);
+  const real = splitLines(text);
   const differs = real.findIndex((line, i) => shown[i]?.text !== line);
   const at = differs === -1 ? real.length : differs;
   if (at === real.length && shown.length === real.length) return [];
@@ -44,6 +44,6 @@ function difference(
   ];
 }
 
-function linesOf(text: string): string[] {
+function splitLines(text: string): string[] {
   return text.trimEnd().split(/\r?\n/);
 }

@@ -47,13 +47,13 @@ export function readComments(root: string): SourceFile[] {
     .sort()
     .map((path) => ({ path: path.replaceAll('\\', '/'), text: readFileSync(join(root, path), 'utf8') }))
     .filter(({ text }) => text.includes(EXAMPLE))
-    .map(({ path, text }) => ({ path, text: commentsOf(text) }));
+    .map(({ path, text }) => ({ path, text: extractComments(text) }));
 }
 
 const EXAMPLE = ' * @example';
 
 /** Examples must be fenced as code, or they would not be checked. */
-export function commentsOf(source: string): string {
+export function extractComments(source: string): string {
   return source
     .split('\n')
     .map((line, i, lines) => {
@@ -66,7 +66,7 @@ export function commentsOf(source: string): string {
 }
 
 /** The code blocks of a document, in their order. */
-export function blocksOf(document: SourceFile): Block[] {
+export function parseCodeBlocks(document: SourceFile): Block[] {
   const blocks: Block[] = [];
   let fence: { info: string; ticks: string; indent: number; line: number; code: string[] } | undefined;
   for (const [index, text] of document.text.split(/\r?\n/).entries()) {
@@ -83,8 +83,8 @@ export function blocksOf(document: SourceFile): Block[] {
   return blocks;
 }
 
-export function examplesOf(document: SourceFile): Example[] {
-  return blocksOf(document)
+export function extractExamples(document: SourceFile): Example[] {
+  return parseCodeBlocks(document)
     .filter(({ info }) => info === 'ts' || info === 'ts run')
     .map(({ info, line, code }) => ({ path: document.path, line, code, run: info === 'ts run' }));
 }
@@ -149,9 +149,11 @@ function runExample(example: Example, file: string): Violation[] {
 function withFreePorts(code: string): string {
   const ports = [...new Set([...code.matchAll(/127\.0\.0\.1:([1-9]\d*)/g)].map(([, port = '']) => port))];
   if (ports.length === 0) return code;
-  const free = spawn(process.execPath, ['-e', FREE_PORTS, String(ports.length)], packageFolder).stdout.split(
-    ' ',
-  );
+  const free = spawn(
+    process.execPath,
+    ['-e', FREE_PORTS_SCRIPT, String(ports.length)],
+    packageFolder,
+  ).stdout.split(' ');
   return code.replaceAll(
     /127\.0\.0\.1:([1-9]\d*)/g,
     (_, port: string) => `127.0.0.1:${free[ports.indexOf(port)]}`,
@@ -159,7 +161,7 @@ function withFreePorts(code: string): string {
 }
 
 /** A program that prints the requested number of free ports. */
-const FREE_PORTS = `
+const FREE_PORTS_SCRIPT = `
 const { createServer } = require('node:net');
 const servers = Array.from({ length: Number(process.argv[1]) }, () => createServer());
 Promise.all(servers.map((each) => new Promise((done) => each.listen(0, '127.0.0.1', done)))).then(() => {

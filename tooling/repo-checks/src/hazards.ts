@@ -8,23 +8,23 @@ export interface NamedHazard {
 }
 
 /** A table row starts with the identifiers of its hazards: `| H38, H45 | …`. */
-const row = /^\| (H\d+(?:, H\d+)*) \|/;
+const HAZARD_ROW = /^\| (H\d+(?:, H\d+)*) \|/;
 /** Matches the title of a test or suite up to its colon: `H23 and H32: …`. */
-const title = /\b(?:it|test|describe)(?:\.each\([^\n]*\))?\(\s*(['"`])((?:H\d+)[^'"`:\n]*):/g;
+const TEST_TITLE = /\b(?:it|test|describe)(?:\.each\([^\n]*\))?\(\s*(['"`])((?:H\d+)[^'"`:\n]*):/g;
 
-export function hazardsOf(document: string): NamedHazard[] {
+export function parseHazards(document: string): NamedHazard[] {
   return document
     .split('\n')
-    .flatMap((text, i) => (row.exec(text)?.[1] ?? '').split(', ').map((id) => ({ id, line: i + 1 })))
+    .flatMap((text, i) => (HAZARD_ROW.exec(text)?.[1] ?? '').split(', ').map((id) => ({ id, line: i + 1 })))
     .filter(({ id }) => id !== '');
 }
 
 /** Maps each hazard identifier to the files that have it in a test title. */
-export function namesIn(files: readonly SourceFile[]): Map<string, Set<string>> {
+export function testFilesByHazard(files: readonly SourceFile[]): Map<string, Set<string>> {
   const names = new Map<string, Set<string>>();
   for (const { path, text } of files) {
     if (!path.endsWith('.test.ts')) continue;
-    for (const [, , head = ''] of text.matchAll(title)) {
+    for (const [, , head = ''] of text.matchAll(TEST_TITLE)) {
       for (const [id] of head.matchAll(/H\d+/g)) names.set(id, (names.get(id) ?? new Set()).add(path));
     }
   }
@@ -32,8 +32,8 @@ export function namesIn(files: readonly SourceFile[]): Map<string, Set<string>> 
 }
 
 export function checkHazards(document: SourceFile, files: readonly SourceFile[]): Violation[] {
-  const hazards = hazardsOf(document.text);
-  const names = namesIn(files);
+  const hazards = parseHazards(document.text);
+  const names = testFilesByHazard(files);
   const { path } = document;
   const untested = hazards
     .filter(({ id }) => !names.has(id))

@@ -47,7 +47,7 @@ export function checkZones(repository: Repository, table: readonly Zone[] = zone
   return eachImport(repository, (file, owner, imported) => {
     const zone = zoneOf(table, file.path);
     if (zone === undefined) return undefined;
-    const target = targetOf(repository, file, owner, imported);
+    const target = classifyImport(repository, file, owner, imported);
     if (target === undefined || zoneOf(table, `${target}/`) === zone) return undefined;
     const allowed = [...zone.mayImport, ...(imported.isOfTypes ? (zone.mayImportTypesOf ?? []) : [])];
     if (allowed.some((one) => matches(one, target))) return undefined;
@@ -78,7 +78,7 @@ export function checkCycles({ packages }: Repository): Violation[] {
       Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies, ...manifest.devDependencies }),
     ]),
   );
-  return cyclesIn(graph).map((cycle) => {
+  return findCycles(graph).map((cycle) => {
     const at = packages.find(({ manifest }) => manifest.name === cycle.at(-1));
     const message = `dependencies form a cycle: ${cycle.join(' -> ')}`;
     return { path: `${at?.folder}/package.json`, message };
@@ -99,7 +99,7 @@ export function checkFileCycles(
         return [file.path, own.flatMap(({ target }) => [target, ...sourceOfCompiled(target)])];
       }),
   );
-  return cyclesIn(graph).map((cycle) => ({
+  return findCycles(graph).map((cycle) => ({
     path: cycle[0] ?? '',
     message: `imports form a cycle: ${cycle.map((path) => posix.basename(path)).join(' -> ')}`,
   }));
@@ -113,7 +113,7 @@ export function ownImportsOf(file: SourceFile): (Import & { readonly target: str
 }
 
 /** Returns each cycle as its members in order, with the first repeated at the end. */
-export function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): (readonly string[])[] {
+export function findCycles(graph: ReadonlyMap<string, readonly string[]>): (readonly string[])[] {
   const cycles: (readonly string[])[] = [];
   const finished = new Set<string>();
   const visit = (name: string, path: readonly string[]): void => {
@@ -145,7 +145,7 @@ function eachImport(repository: Repository, rule: Rule): Violation[] {
 }
 
 /** Classifies an import for the table of allowed imports: a folder of the same package, a package, `node` or a library. */
-function targetOf(repository: Repository, file: SourceFile, owner: Package, imported: Import) {
+function classifyImport(repository: Repository, file: SourceFile, owner: Package, imported: Import) {
   if (isRelative(imported.name)) return resolve(file, imported.name);
   if (isNode(imported.name)) return node;
   const name = packageName(imported.name);

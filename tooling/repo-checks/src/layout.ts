@@ -1,6 +1,6 @@
 /** Checks the folders of the large packages: their layers, their cycles and their sizes. */
 import { posix } from 'node:path';
-import { cyclesIn, ownImportsOf } from './imports.ts';
+import { findCycles, ownImportsOf } from './imports.ts';
 import { isGenerated, type Package, type Repository, type SourceFile, type Violation } from './repository.ts';
 import { layout } from './rules.ts';
 
@@ -9,7 +9,7 @@ export function checkLayers(repository: Repository): Violation[] {
   return repository.packages
     .filter(({ folder }) => layout.layered.includes(folder))
     .flatMap((owner) => {
-      const rows = rowsOf(owner);
+      const rows = parseLayerRows(owner);
       const files = sourcesOf(repository, owner.folder);
       const topOf = (path: string) => /^([^/]+)\//.exec(path.slice(`${owner.folder}/src/`.length))?.[1] ?? '';
       const folders = new Set(files.map(({ path }) => topOf(path)).filter((name) => name !== ''));
@@ -48,7 +48,7 @@ export function checkFolderCycles(repository: Repository): Violation[] {
       [...new Set([...(graph.get(folder) ?? []), ...targets])].filter((each) => each !== folder),
     );
   }
-  return cyclesIn(graph).map((cycle) => ({
+  return findCycles(graph).map((cycle) => ({
     path: cycle[0] ?? '',
     message: `folders form a cycle: ${cycle.map((folder) => folder.split('/').slice(2).join('/')).join(' -> ')}`,
   }));
@@ -73,7 +73,7 @@ function sourcesOf({ files }: Repository, packageFolder: string): SourceFile[] {
 }
 
 /** Returns the row of each folder that the first column of the README's table names. */
-function rowsOf({ readme = '' }: Package): ReadonlyMap<string, number> {
+function parseLayerRows({ readme = '' }: Package): ReadonlyMap<string, number> {
   const [, table = ''] = /^## Source layout\r?\n[\s\S]*?((?:^\|.*\r?\n)+)/m.exec(readme) ?? [];
   return new Map(
     table

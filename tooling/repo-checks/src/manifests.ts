@@ -7,7 +7,7 @@ import { parse } from './parse.ts';
 import type { Manifest, Package, Repository, Violation } from './repository.ts';
 
 const core = '@smalti/core';
-const SOURCE = '@smalti/source';
+const SOURCE_CONDITION = '@smalti/source';
 
 /** The adapters package imports no other Smalti package, and its types extend those of Node.js frameworks. */
 export const ADAPTERS = '@smalti/adapters';
@@ -19,7 +19,10 @@ export function publishedPackages(repository: Repository): Package[] {
 /** Checks this repository's own rules for manifests. */
 export function checkManifests(repository: Repository): Violation[] {
   return publishedPackages(repository).flatMap(({ folder, manifest }) =>
-    problemsOf(repository, folder, manifest).map((message) => ({ path: `${folder}/package.json`, message })),
+    checkManifest(repository, folder, manifest).map((message) => ({
+      path: `${folder}/package.json`,
+      message,
+    })),
   );
 }
 
@@ -52,19 +55,19 @@ function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
 }
 
 /** Packages that programs do not import alongside the others: `smalti` includes all the others, and `create-smalti-plugin` is a command. */
-const BY_THEMSELVES = ['packages/smalti', 'packages/create-smalti-plugin'];
+const STANDALONE_PACKAGES = ['packages/smalti', 'packages/create-smalti-plugin'];
 
 /** The packages that plugin authors copy or depend on. `auto-sync` is not one of them, because it hosts other strategies as a node does. */
 const MODEL_PLUGINS = /^packages\/(storage-.*|transport-.*|platform-.*|log-replay|snapshot-sync|sync-kit)$/;
 
-function problemsOf(repository: Repository, folder: string, manifest: Manifest): string[] {
+function checkManifest(repository: Repository, folder: string, manifest: Manifest): string[] {
   const problems: string[] = [];
   const expect = (holds: boolean, message: string) => {
     if (!holds) problems.push(message);
   };
   const { dependencies = {}, peerDependencies = {}, devDependencies = {} } = manifest;
 
-  const byItself = BY_THEMSELVES.includes(folder);
+  const byItself = STANDALONE_PACKAGES.includes(folder);
   const name = `${byItself ? '' : '@smalti/'}${folder.split('/')[1]}`;
   expect(manifest.name === name, `the name is not ${name}`);
   expect(/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(String(manifest.version)), 'version is missing');
@@ -84,16 +87,16 @@ function problemsOf(repository: Repository, folder: string, manifest: Manifest):
     isTemplate ? 'templates' : '',
     manifest.name === 'smalti' ? 'types' : '',
   ].filter(Boolean);
-  expect(same(manifest.files, files), `files is not [${files.join(', ')}]`);
+  expect(isSameJson(manifest.files, files), `files is not [${files.join(', ')}]`);
   const publishConfig = { access: 'public', provenance: true };
   expect(
-    same(manifest.publishConfig, publishConfig),
+    isSameJson(manifest.publishConfig, publishConfig),
     `publishConfig is not ${JSON.stringify(publishConfig)}`,
   );
   const { keywords = [] } = manifest as { keywords?: readonly string[] };
   expect(keywords.includes('smalti'), 'keywords is not a list with smalti');
   for (const entry of badEntries(manifest.exports))
-    problems.push(`exports '${entry}' is not ${SOURCE}, types, default, all for one module`);
+    problems.push(`exports '${entry}' is not ${SOURCE_CONDITION}, types, default, all for one module`);
 
   const internalsUser = repository.files.find(
     (file) =>
@@ -139,10 +142,10 @@ function badEntries(exports: Manifest['exports']): string[] {
 }
 
 /** Returns true if an entry point has its conditions in order, and its declarations are built from its source. */
-function hasConditions(target: { readonly [SOURCE]?: string; readonly types?: string }): boolean {
-  const order = [SOURCE, ...('require' in target ? ['require'] : []), 'types', 'default'];
+function hasConditions(target: { readonly [SOURCE_CONDITION]?: string; readonly types?: string }): boolean {
+  const order = [SOURCE_CONDITION, ...('require' in target ? ['require'] : []), 'types', 'default'];
   const source = target.types?.replace(/^\.\/dist\/(.*)\.d\.ts$/, './src/$1.ts');
-  return same(Object.keys(target), order) && target[SOURCE] === source;
+  return isSameJson(Object.keys(target), order) && target[SOURCE_CONDITION] === source;
 }
 
 function hasNode(engines: unknown): boolean {
@@ -150,6 +153,6 @@ function hasNode(engines: unknown): boolean {
 }
 
 /** Whether two values serialize to the same JSON. */
-function same(a: unknown, b: unknown): boolean {
+function isSameJson(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

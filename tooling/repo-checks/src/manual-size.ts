@@ -14,19 +14,19 @@ const GENERATED_SECTION = /<!-- generated: ([a-z-]+) -->[\s\S]*?<!-- end of \1 -
 const MEASURED_SECTION = /<!-- measured by [\s\S]*?<!-- end of the measured figures -->/g;
 
 /** Returns the text outside code blocks, generated sections and benchmark results. */
-function proseOf(text: string): string {
+function extractProse(text: string): string {
   return withoutCode(text).replaceAll(GENERATED_SECTION, '').replaceAll(MEASURED_SECTION, '');
 }
 
 /** Counts the hand-written words. Markup without a letter or digit, such as a table's bars, is no word. */
 export function countWords(text: string): number {
-  return proseOf(text)
+  return extractProse(text)
     .split(/[\s|]+/)
     .filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
 }
 
 export function countQualifiers(text: string): number {
-  return proseOf(text).match(QUALIFIER)?.length ?? 0;
+  return extractProse(text).match(QUALIFIER)?.length ?? 0;
 }
 
 export function checkManualSize(documents: readonly SourceFile[]): Violation[] {

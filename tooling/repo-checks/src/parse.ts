@@ -25,16 +25,16 @@ export interface Syntax {
 
 const hosts = new Set(['globalThis', 'window', 'self', 'global']);
 
-const parsed = new WeakMap<SourceFile, Syntax>();
+const syntaxCache = new WeakMap<SourceFile, Syntax>();
 
 /** Parses a file. The result is cached, because many checks need the same file. */
 export function parse(file: SourceFile): Syntax {
-  const syntax = parsed.get(file) ?? syntaxOf(file);
-  parsed.set(file, syntax);
+  const syntax = syntaxCache.get(file) ?? parseUncached(file);
+  syntaxCache.set(file, syntax);
   return syntax;
 }
 
-function syntaxOf(file: SourceFile): Syntax {
+function parseUncached(file: SourceFile): Syntax {
   const result = parseSync(file.path, file.text);
   const [error] = result.errors;
   if (error !== undefined) throw new Error(`${file.path}: ${error.message}`);

@@ -68,7 +68,7 @@ export function readRepository(root: string = repositoryRoot): Repository {
   const files = packages
     .flatMap(({ folder }) => sourcePaths(root, folder))
     .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
-  const catalogs = catalogsIn(readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8'));
+  const catalogs = parseCatalogs(readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8'));
   return { root: readManifest(root, 'package.json'), catalogs, packages, files };
 }
 
@@ -77,17 +77,17 @@ function readManifest(root: string, path: string): Manifest {
 }
 
 /** Parses the entries under `catalog:`, and under each name in `catalogs:`. */
-function catalogsIn(settings: string): Repository['catalogs'] {
+function parseCatalogs(settings: string): Repository['catalogs'] {
   const [, common = ''] = /^catalog:\n((?: .*\n)+)/m.exec(settings) ?? [];
   const [, named = ''] = /^catalogs:\n((?: .*\n)+)/m.exec(settings) ?? [];
   const others = [...named.matchAll(/^ {2}([\w-]+):\n((?: {4}.*\n)+)/gm)];
   return new Map([
-    ['catalog:', versionsIn(common)],
-    ...others.map(([, name, lines = '']) => [`catalog:${name}`, versionsIn(lines)] as const),
+    ['catalog:', parseVersions(common)],
+    ...others.map(([, name, lines = '']) => [`catalog:${name}`, parseVersions(lines)] as const),
   ]);
 }
 
-function versionsIn(lines: string): ReadonlyMap<string, string> {
+function parseVersions(lines: string): ReadonlyMap<string, string> {
   const found = lines.matchAll(/^ +"?([^"#: ]+)"?: (\S+)$/gm);
   return new Map([...found].map(([, name = '', version = '']) => [name, version]));
 }

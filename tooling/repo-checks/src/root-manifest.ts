@@ -5,23 +5,25 @@
 import type { Manifest, Repository, Violation } from './repository.ts';
 
 /** The package that programs import. The root package.json stands in for this package when Smalti is installed from git. */
-const WHOLE = 'smalti';
+const UMBRELLA_PACKAGE = 'smalti';
 
 export function checkRootManifest({ root, catalogs, packages }: Repository): Violation[] {
   const catalog = catalogs.get('catalog:');
   const manifests = new Map(packages.map(({ manifest }) => [manifest.name, manifest]));
-  const whole = manifests.get(WHOLE);
+  const whole = manifests.get(UMBRELLA_PACKAGE);
   if (whole === undefined) return [];
   const problems: string[] = [];
   for (const name of [...librariesOf(whole, manifests)].sort()) {
     // A library in devDependencies is bundled; one in dependencies is installed beside the package.
     const [version, wanted] = [root.dependencies?.[name] ?? root.devDependencies?.[name], catalog?.get(name)];
     if (version !== wanted)
-      problems.push(`dependencies have ${version} of ${name}, and ${WHOLE} needs ${wanted}`);
+      problems.push(`dependencies have ${version} of ${name}, and ${UMBRELLA_PACKAGE} needs ${wanted}`);
   }
-  if (root.version !== whole.version) problems.push(`version is not that of ${WHOLE}: ${whole.version}`);
+  if (root.version !== whole.version)
+    problems.push(`version is not that of ${UMBRELLA_PACKAGE}: ${whole.version}`);
   for (const command of Object.keys(whole.bin ?? {})) {
-    if (root.bin?.[command] === undefined) problems.push(`bin has no ${command}, which ${WHOLE} has`);
+    if (root.bin?.[command] === undefined)
+      problems.push(`bin has no ${command}, which ${UMBRELLA_PACKAGE} has`);
   }
   for (const [name, version] of Object.entries(root.devDependencies ?? {})) {
     const common = catalog?.get(name) ?? version;

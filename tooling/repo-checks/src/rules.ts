@@ -153,7 +153,7 @@ export const withoutCycles: readonly string[] = [
 ];
 
 /** The globals, and members of globals, that bypass the ports (injected interfaces for time, timers and randomness). */
-export const pastPorts: readonly string[] = [
+export const portBypassingGlobals: readonly string[] = [
   'Date.now',
   'performance.now',
   'process.hrtime',

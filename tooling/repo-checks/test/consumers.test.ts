@@ -14,7 +14,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 /** Returns the findings for a package with these declarations, checked against the host's types. */
-function found(host: Host, declarations: string): string[] {
+function findViolations(host: Host, declarations: string): string[] {
   const folder = 'packages/one';
   const types = { types: './dist/index.d.ts', default: './dist/index.js' };
   const manifest: Package['manifest'] = { name: '@smalti/one', type: 'module', exports: { '.': types } };
@@ -25,7 +25,7 @@ function found(host: Host, declarations: string): string[] {
 }
 
 /** Declarations that both hosts support. */
-const SOUND = ['export declare const signal: AbortSignal;', 'export type Bytes = Uint8Array;'];
+const VALID_DECLARATIONS = ['export declare const signal: AbortSignal;', 'export type Bytes = Uint8Array;'];
 
 it.each([
   [
@@ -47,10 +47,10 @@ it.each([
   'finds exactly the names that are missing with the types of %s',
   { timeout: 60_000 },
   (host, lines) => {
-    expect(found(host, [...SOUND, ...Object.values(lines)].join('\n'))).toEqual(
+    expect(findViolations(host, [...VALID_DECLARATIONS, ...Object.values(lines)].join('\n'))).toEqual(
       Object.keys(lines).map((what, i) =>
         expect.stringMatching(
-          new RegExp(`^packages/one/dist/index.d.ts:${SOUND.length + i + 1}: error TS.*${what}`),
+          new RegExp(`^packages/one/dist/index.d.ts:${VALID_DECLARATIONS.length + i + 1}: error TS.*${what}`),
         ),
       ),
     );

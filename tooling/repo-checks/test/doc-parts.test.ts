@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { checkParts } from '../src/doc-parts.ts';
+import { checkExcerpts } from '../src/doc-parts.ts';
 import { format } from '../src/repository.ts';
 
 const files: Readonly<Record<string, string>> = { 'a/b.ts': 'const a = 1;\n\nconst b = 2;\nconst c = 3;\n' };
 const check = (...lines: string[]) =>
-  checkParts({ path: 'docs/planted.md', text: lines.join('\n') }, (path) => files[path]).map(format);
+  checkExcerpts({ path: 'docs/planted.md', text: lines.join('\n') }, (path) => files[path]).map(format);
 const part = (path: string, ...lines: string[]) => [`\`\`\`ts of ${path}`, ...lines, '```'];
 
 describe('checkParts', () => {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { checkExamples, commentsOf, examplesOf } from '../src/docs.ts';
+import { checkExamples, extractComments, extractExamples } from '../src/docs.ts';
 import { format } from '../src/repository.ts';
 
 const document = (...lines: string[]) => ({ path: 'docs/planted.md', text: lines.join('\n') });
-const check = (...lines: string[]) => checkExamples(examplesOf(document(...lines))).map(format);
+const check = (...lines: string[]) => checkExamples(extractExamples(document(...lines))).map(format);
 
 describe('examplesOf', () => {
   it('extracts the blocks marked ts and ts run, with their line numbers', () => {
@@ -28,7 +28,7 @@ describe('examplesOf', () => {
       'nonsense',
       '```',
     );
-    expect(examplesOf(text)).toEqual([
+    expect(extractExamples(text)).toEqual([
       { path: 'docs/planted.md', line: 3, code: 'const a = 1;\n', run: false },
       { path: 'docs/planted.md', line: 10, code: 'if (a) {\n  b();\n}\n', run: true },
       { path: 'docs/planted.md', line: 15, code: '```ts\n', run: false },
@@ -40,7 +40,7 @@ describe('commentsOf', () => {
   const source = (...lines: string[]) => lines.join('\n');
 
   it('extracts the text of doc comments, keeping line numbers', () => {
-    const text = commentsOf(
+    const text = extractComments(
       source(
         'let a = 1;',
         '/**',
@@ -54,13 +54,13 @@ describe('commentsOf', () => {
         'let c = 2;',
       ),
     );
-    expect(examplesOf({ path: 'a.ts', text })).toEqual([
+    expect(extractExamples({ path: 'a.ts', text })).toEqual([
       { path: 'a.ts', line: 7, code: 'b();\n', run: false },
     ]);
   });
 
   it('refuses an example that would not be checked', () => {
-    expect(() => commentsOf(source('/**', ' * @example', ' * b();', ' */'))).toThrow('line 2');
+    expect(() => extractComments(source('/**', ' * @example', ' * b();', ' */'))).toThrow('line 2');
   });
 });
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { checkHazards, hazardsOf } from '../src/hazards.ts';
+import { checkHazards, parseHazards } from '../src/hazards.ts';
 import { format, readRepository, repositoryRoot } from '../src/repository.ts';
 
 const document = (text: string) => ({ path: 'docs/internals/hazards.md', text });
@@ -15,7 +15,7 @@ describe('the table of hazards', () => {
   it('agrees with the tests of this repository', () => {
     const path = 'docs/internals/hazards.md';
     const text = readFileSync(join(repositoryRoot, path), 'utf8');
-    expect(hazardsOf(text)).toHaveLength(53);
+    expect(parseHazards(text)).toHaveLength(53);
     expect(checkHazards({ path, text }, readRepository().files).map(format)).toEqual([]);
   });
 

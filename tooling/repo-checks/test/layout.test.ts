@@ -18,7 +18,7 @@ Each folder imports only those below it.
 | \`flags/\` | parsing |
 `;
 
-function found(changed: Record<string, string>, readme = README): string[] {
+function findViolations(changed: Record<string, string>, readme = README): string[] {
   const files = {
     'index.ts': `export { run } from './program/run.ts';`,
     'program/run.ts': `import '../start/start.ts'; import '../flags/parse.ts';`,
@@ -38,8 +38,8 @@ function found(changed: Record<string, string>, readme = README): string[] {
 }
 
 it('accepts imports that point downwards, with either line ending', () => {
-  expect(found({})).toEqual([]);
-  expect(found({}, README.replaceAll('\n', '\r\n'))).toEqual([]);
+  expect(findViolations({})).toEqual([]);
+  expect(findViolations({}, README.replaceAll('\n', '\r\n'))).toEqual([]);
 });
 
 it.each([
@@ -47,20 +47,20 @@ it.each([
   ['the same row', 'backup/backup.ts', '../start/start.ts'],
   ['an entry point', 'backup/backup.ts', '../index.ts'],
 ])('refuses the import of a type from %s', (_, path, target) => {
-  expect(found({ [path]: `import type { T } from '${target}';` })).toEqual([
+  expect(findViolations({ [path]: `import type { T } from '${target}';` })).toEqual([
     expect.stringMatching(`^packages/cli/src/${path}:1: .* may import only the folders below it`),
   ]);
 });
 
 it('refuses a cycle between a folder and its subfolder', () => {
   const cyclic = { 'start/types.ts': '', 'start/nodes/spawn.ts': `import type { T } from '../types.ts';` };
-  expect(found(cyclic)).toEqual([
+  expect(findViolations(cyclic)).toEqual([
     expect.stringContaining('cycle: src/start -> src/start/nodes -> src/start'),
   ]);
 });
 
 it('demands that the table names exactly the folders', () => {
-  expect(found({}, README.replace('`backup/`', '`restore/`'))).toEqual([
+  expect(findViolations({}, README.replace('`backup/`', '`restore/`'))).toEqual([
     expect.stringContaining('lacks the folder backup/'),
     expect.stringContaining('names restore/, which does not exist'),
   ]);
@@ -69,6 +69,6 @@ it('demands that the table names exactly the folders', () => {
 it('allows 25 files in a folder', () => {
   const more = (count: number) =>
     Object.fromEntries(Array.from({ length: count }, (_, i) => [`flags/flag-${i}.ts`, '']));
-  expect(found(more(24))).toEqual([]);
-  expect(found(more(25))).toEqual([expect.stringContaining('packages/cli/src/flags: has 26 files')]);
+  expect(findViolations(more(24))).toEqual([]);
+  expect(findViolations(more(25))).toEqual([expect.stringContaining('packages/cli/src/flags: has 26 files')]);
 });

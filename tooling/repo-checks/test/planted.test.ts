@@ -4,7 +4,7 @@ import { checks } from '../src/all.ts';
 import { format, type Repository } from '../src/repository.ts';
 import { sampleRepo, sampleRepoWithManifest, sampleRepoWithPackage } from './fixture.ts';
 
-function found(repository: Repository): string[] {
+function findViolations(repository: Repository): string[] {
   return Object.entries(checks).flatMap(([name, check]) =>
     check(repository).map((violation) => `${name} | ${format(violation)}`),
   );
@@ -16,12 +16,12 @@ const declared = 'libraries that are imported are declared';
 const ports = 'time, randomness and timers come through ports';
 
 it('finds nothing in a repository that obeys every rule', () => {
-  expect(found(sampleRepo())).toEqual([]);
+  expect(findViolations(sampleRepo())).toEqual([]);
 });
 
 it('refuses an upward import of a type between the folders of raft', () => {
   const path = 'packages/raft/src/catch-up/port.ts';
-  expect(found(sampleRepo({ [path]: `import type { group } from '../group/group.ts';` }))).toEqual([
+  expect(findViolations(sampleRepo({ [path]: `import type { group } from '../group/group.ts';` }))).toEqual([
     expect.stringContaining(`${path}:1: catch-up/ may import only the folders below it`),
   ]);
 });
@@ -50,7 +50,7 @@ describe.each([
   ['the platform', 'packages/platform-node/src/clock.ts', ['@smalti/raft']],
 ])('%s', (_, path, targets) => {
   it.each(targets)('may not import %s', (target) => {
-    expect(found(sampleRepo({ [path]: `import '${target}';` }))).toContainEqual(
+    expect(findViolations(sampleRepo({ [path]: `import '${target}';` }))).toContainEqual(
       expect.stringContaining(`${zones} | ${path}:1:`),
     );
   });
@@ -67,7 +67,7 @@ describe('an import in any form is detected', () => {
     `export const x = require('@smalti/raft');`,
   ])('%s', (code) => {
     const path = 'packages/storage-wal/src/wal.ts';
-    expect(found(sampleRepo({ [path]: `\n${code}` }))).toContainEqual(
+    expect(findViolations(sampleRepo({ [path]: `\n${code}` }))).toContainEqual(
       expect.stringContaining(`${zones} | ${path}:2:`),
     );
   });
@@ -75,7 +75,7 @@ describe('an import in any form is detected', () => {
   it('and one whose target is computed is refused', () => {
     const path = 'packages/storage-wal/src/wal.ts';
     const code = 'export const load = (name: string) => import(name);';
-    expect(found(sampleRepo({ [path]: code }))).toEqual([
+    expect(findViolations(sampleRepo({ [path]: code }))).toEqual([
       expect.stringContaining(`${declared} | ${path}:1:`),
     ]);
   });
@@ -90,22 +90,22 @@ describe('packages', () => {
     ['packages/raft/test/group.test.ts', `import '@smalti/core/src/term.ts';`],
     ['packages/raft/test/group.test.ts', `import '/packages/core/src/term.ts';`],
   ])('are imported by their entry points: %s, %s', (path, code) => {
-    expect(found(sampleRepo({ [path]: code }))).toContainEqual(
+    expect(findViolations(sampleRepo({ [path]: code }))).toContainEqual(
       expect.stringContaining(`${entryPoints} | ${path}:1:`),
     );
   });
 
   it('import their own name only in tests', () => {
     const [path, code] = ['packages/raft/src/group/group.ts', `import type { Group } from '@smalti/raft';`];
-    expect(found(sampleRepo({ [path]: code }))).toEqual([
+    expect(findViolations(sampleRepo({ [path]: code }))).toEqual([
       expect.stringContaining(`${entryPoints} | ${path}:1: imports its own package`),
     ]);
-    expect(found(sampleRepo({ 'packages/raft/test/group.test.ts': code }))).toEqual([]);
+    expect(findViolations(sampleRepo({ 'packages/raft/test/group.test.ts': code }))).toEqual([]);
   });
 
   it('keep their sources away from their tests', () => {
     const path = 'packages/platform-node/src/clock.ts';
-    expect(found(sampleRepo({ [path]: `import '../test/helper.ts';` }))).toContainEqual(
+    expect(findViolations(sampleRepo({ [path]: `import '../test/helper.ts';` }))).toContainEqual(
       expect.stringContaining(`${entryPoints} | ${path}:1: leaves src`),
     );
   });
@@ -116,7 +116,7 @@ describe('packages', () => {
     // A development dependency is missing once the package is installed.
     ['packages/storage-memory/src/memory.ts', `import 'vitest';`],
   ])('declare what they import: %s, %s', (path, code) => {
-    expect(found(sampleRepo({ [path]: code }))).toEqual([
+    expect(findViolations(sampleRepo({ [path]: code }))).toEqual([
       expect.stringContaining(`${declared} | ${path}:1:`),
     ]);
   });
@@ -125,7 +125,7 @@ describe('packages', () => {
     const cyclic = sampleRepoWithManifest('packages/core', {
       devDependencies: { '@smalti/simulator': 'workspace:^' },
     });
-    expect(found(cyclic)).toContainEqual(
+    expect(findViolations(cyclic)).toContainEqual(
       expect.stringMatching(/dependencies form a cycle: .*@smalti\/core -> @smalti\/simulator/),
     );
   });
@@ -133,7 +133,7 @@ describe('packages', () => {
   it('have no import cycles between files, and in raft not even for types', () => {
     const typed = `import type { Group } from '../group/group.ts';`;
     const cyclic = sampleRepo({ 'packages/raft/src/catch-up/host.ts': typed });
-    expect(found(cyclic)).toContainEqual(
+    expect(findViolations(cyclic)).toContainEqual(
       expect.stringMatching(
         /imports form a cycle: (host.ts -> group.ts -> host|group.ts -> host.ts -> group).ts/,
       ),
@@ -142,15 +142,15 @@ describe('packages', () => {
       'packages/core/src/index.ts': `export { term as toTerm } from './term.ts';`,
       'packages/core/src/term.ts': `export { term } from './index.ts';`,
     };
-    expect(found(sampleRepo(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
+    expect(findViolations(sampleRepo(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
     const forTypes = { ...elsewhere, 'packages/core/src/term.ts': `import type { Term } from './index.ts';` };
-    expect(found(sampleRepo(forTypes))).toEqual([]);
+    expect(findViolations(sampleRepo(forTypes))).toEqual([]);
     const compiled = sampleRepo({ 'packages/raft/src/catch-up/host.ts': typed.replace('.ts', '.js') });
-    expect(found(compiled)).toContainEqual(expect.stringContaining('imports form a cycle'));
+    expect(findViolations(compiled)).toContainEqual(expect.stringContaining('imports form a cycle'));
   });
 
   it('have a row in the table', () => {
-    expect(found(sampleRepoWithPackage('packages/new-thing'))).toEqual([
+    expect(findViolations(sampleRepoWithPackage('packages/new-thing'))).toEqual([
       expect.stringContaining('packages/new-thing: has no row in the table'),
     ]);
   });
@@ -178,7 +178,7 @@ describe('behind a port', () => {
     'crypto.getRandomValues(new Uint8Array(1))',
     'process.hrtime()',
   ])('%s', (code) => {
-    expect(found(sampleRepo({ [path]: `\n\n${code};` }))).toEqual([
+    expect(findViolations(sampleRepo({ [path]: `\n\n${code};` }))).toEqual([
       expect.stringContaining(`${ports} | ${path}:3: uses `),
     ]);
   });
@@ -187,12 +187,12 @@ describe('behind a port', () => {
     'holds for %s',
     (name) => {
       const repository = sampleRepo({ [`packages/${name}/src/file.ts`]: 'Date.now();' });
-      expect(found(repository)).toEqual([expect.stringContaining(ports)]);
+      expect(findViolations(repository)).toEqual([expect.stringContaining(ports)]);
     },
   );
 
   it.each(['clock.setTimeout(1)', 'new Date(0)', 'Math.max(1, 2)', 'random.now()'])('%s is not', (code) => {
-    expect(found(sampleRepo({ [path]: code }))).toEqual([]);
+    expect(findViolations(sampleRepo({ [path]: code }))).toEqual([]);
   });
 });
 
@@ -204,7 +204,9 @@ describe('style', () => {
     'refuses the name %s',
     (name) => {
       const path = `packages/wire/src/${name}`;
-      expect(found(sampleRepo({ [path]: '' }))).toEqual([expect.stringContaining(`${names} | ${path}`)]);
+      expect(findViolations(sampleRepo({ [path]: '' }))).toEqual([
+        expect.stringContaining(`${names} | ${path}`),
+      ]);
     },
   );
 
@@ -218,7 +220,7 @@ describe('style', () => {
     `const a = 1; export { a };`,
   ])('refuses an index with %s', (code) => {
     const path = 'packages/core/src/index.ts';
-    expect(found(sampleRepo({ [path]: code }))).toContainEqual(
+    expect(findViolations(sampleRepo({ [path]: code }))).toContainEqual(
       expect.stringContaining(`${indexes} | ${path}:1:`),
     );
   });
@@ -228,8 +230,8 @@ describe('manifests', () => {
   const manifests = 'manifests are alike';
 
   it('leave the contracts in the range that plugins ask for', () => {
-    expect(found(sampleRepoWithManifest('packages/core', { version: '0.1.7' }))).toEqual([]);
-    expect(found(sampleRepoWithManifest('packages/core', { version: '0.2.0' }))).toEqual([
+    expect(findViolations(sampleRepoWithManifest('packages/core', { version: '0.1.7' }))).toEqual([]);
+    expect(findViolations(sampleRepoWithManifest('packages/core', { version: '0.2.0' }))).toEqual([
       expect.stringContaining(`${manifests} | packages/core/package.json: version is not 0.1.x`),
     ]);
   });
@@ -263,7 +265,7 @@ describe('manifests', () => {
     ['@smalti/core', { devDependencies: {} }],
   ])('refuses a wrong %s: %j', (field, fields) => {
     const folder = 'packages/storage-memory';
-    expect(found(sampleRepoWithManifest(folder, fields))).toContainEqual(
+    expect(findViolations(sampleRepoWithManifest(folder, fields))).toContainEqual(
       expect.stringMatching(new RegExp(`^${manifests} \\| ${folder}/package.json: .*${field}`)),
     );
   });
@@ -286,15 +288,15 @@ it.each([
     'packages/core/src/deprecated.ts': `export { /** @deprecated Internal. */ old } from './term.ts';`,
     [`packages/${path}`]: text,
   });
-  expect(found(repository)).toContainEqual(expect.stringContaining(message));
+  expect(findViolations(repository)).toContainEqual(expect.stringContaining(message));
 });
 
 it('finds a descriptor whose version differs from its package, but ignores examples', () => {
   const path = 'packages/storage-memory/src/store.ts';
-  expect(found(sampleRepo({ [path]: "export const descriptor = { version: '0.0.9' };" }))).toEqual([
+  expect(findViolations(sampleRepo({ [path]: "export const descriptor = { version: '0.0.9' };" }))).toEqual([
     expect.stringContaining(`${path}: the version in this file differs`),
   ]);
-  expect(found(sampleRepo({ [path]: "/** Example: `{ version: '1.0.0' }` */" }))).toEqual([]);
+  expect(findViolations(sampleRepo({ [path]: "/** Example: `{ version: '1.0.0' }` */" }))).toEqual([]);
 });
 
 it('a bare regular expression fails a partial match', () => {

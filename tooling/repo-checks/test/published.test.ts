@@ -9,7 +9,7 @@ import { sampleRepoWithPackage } from './fixture.ts';
 const FOLDER = 'packages/one';
 
 /** Returns the findings for a package with these files. */
-async function found(...paths: readonly string[]): Promise<readonly string[]> {
+async function findViolations(...paths: readonly string[]): Promise<readonly string[]> {
   const one = sampleRepoWithPackage(FOLDER).packages.find(({ folder }) => folder === FOLDER);
   if (one === undefined) throw new Error('there is one');
   const root = mkdtempSync(join(tmpdir(), 'smalti-published-'));
@@ -26,11 +26,11 @@ async function found(...paths: readonly string[]): Promise<readonly string[]> {
 }
 
 it('finds nothing in a package that contains every file it names', async () => {
-  expect(await found('dist/index.js', 'dist/index.d.ts')).toEqual([]);
+  expect(await findViolations('dist/index.js', 'dist/index.d.ts')).toEqual([]);
 });
 
 it('finds an entry point that is not published', async () => {
-  expect(await found('dist/index.js', 'lib/index.d.ts')).toEqual([
+  expect(await findViolations('dist/index.js', 'lib/index.d.ts')).toEqual([
     expect.stringMatching(/^packages\/one\/package\.json: .*dist\/index\.d\.ts/),
   ]);
 });

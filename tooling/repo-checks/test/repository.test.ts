@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { checkConsumer } from '../src/consumers.ts';
 import { checkCoreImports } from '../src/core-exports.ts';
-import { checkParts } from '../src/doc-parts.ts';
-import { checkExamples, examplesOf, readComments, readDocuments } from '../src/docs.ts';
+import { checkExcerpts } from '../src/doc-parts.ts';
+import { checkExamples, extractExamples, readComments, readDocuments } from '../src/docs.ts';
 import { ADAPTERS, checkPublished, publishedPackages } from '../src/manifests.ts';
 import { format, readRepository, repositoryRoot } from '../src/repository.ts';
 
@@ -39,7 +39,9 @@ describe('this repository', () => {
     timeout: 120_000,
   }, () => {
     const documents = [...readDocuments(repositoryRoot), ...readComments(repositoryRoot)];
-    const examples = documents.flatMap(examplesOf).map((each) => ({ ...each, run: each.run && THOROUGH }));
+    const examples = documents
+      .flatMap(extractExamples)
+      .map((each) => ({ ...each, run: each.run && THOROUGH }));
     expect(checkExamples(examples).map(format)).toEqual([]);
   });
 
@@ -59,7 +61,7 @@ describe('this repository', () => {
       return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
     };
     const documents = readDocuments(repositoryRoot);
-    expect(documents.flatMap((document) => checkParts(document, read)).map(format)).toEqual([]);
+    expect(documents.flatMap((document) => checkExcerpts(document, read)).map(format)).toEqual([]);
   });
 
   it.each(publishedPackages(repository).map(({ folder }) => folder))(

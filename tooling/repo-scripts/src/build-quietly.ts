@@ -27,7 +27,7 @@ async function succeeds(build: readonly string[]): Promise<boolean> {
   let begun = 0;
   createInterface({ input: child.stdout }).on('line', (line) => {
     const name = /^(\S+):build: cache miss/.exec(line)?.[1];
-    if (name !== undefined) status.say(`building changed packages: ${name} (${++begun})`);
+    if (name !== undefined) status.show(`building changed packages: ${name} (${++begun})`);
   });
   const success = await ended;
   status.clear();

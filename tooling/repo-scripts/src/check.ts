@@ -10,7 +10,7 @@ const { values } = parseArgs({
   args: process.argv.slice(2).filter((arg) => arg !== '--'),
   options: { since: { type: 'string' } },
 });
-const [since] = git('rev-parse', '--verify', values.since ?? commonWithMain());
+const [since] = git('rev-parse', '--verify', values.since ?? mergeBaseWithMain());
 const results = {
   lint: lint(),
   rules: run(process.execPath, ['tooling/repo-checks/src/main.ts'], { output: 'inherit' }),
@@ -26,7 +26,7 @@ console.log(failed.length === 0 ? '\ncheck passed' : `\ncheck failed (${failed.j
 process.exitCode = failed.length === 0 ? 0 : 1;
 
 /** Returns the merge base with `main`. On `main` itself, returns the last pushed commit. */
-function commonWithMain(): string {
+function mergeBaseWithMain(): string {
   const [branch] = git('rev-parse', '--abbrev-ref', 'HEAD');
   const main = branch === 'main' ? 'origin/main' : 'main';
   try {

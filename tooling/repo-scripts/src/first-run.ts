@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Machine, withPath } from './machine.ts';
+import { FreshMachine, withPath } from './machine.ts';
 import { tryStart } from './try-start.ts';
 import { root } from './turbo.ts';
 
@@ -22,13 +22,13 @@ const { values } = parseArgs({
     test: { type: 'boolean', default: false },
   },
 });
-using machine = new Machine('first-run');
+using machine = new FreshMachine('first-run');
 
 /** Installs a version of Node.js and returns the folder of its binary. */
 function installNode(version: string): string {
-  const folder = join(machine.place, `node-${version}`);
+  const folder = join(machine.directory, `node-${version}`);
   mkdirSync(folder);
-  machine.must('npm', ['install', '--silent', '--prefix', folder, `node@${version}`]);
+  machine.runSync('npm', ['install', '--silent', '--prefix', folder, `node@${version}`]);
   return join(folder, 'node_modules', 'node', 'bin');
 }
 
@@ -65,20 +65,20 @@ function test({ pnpm, home, clone, env }: Combination): string {
 for (const node of values.node.split(',')) {
   const bin = installNode(node);
   for (const pnpm of values.pnpm.split(',')) {
-    const home = join(machine.place, `node-${node}-pnpm-${pnpm}`);
+    const home = join(machine.directory, `node-${node}-pnpm-${pnpm}`);
     const clone = join(home, 'smalti');
     const env = { ...withPath(machine.env, bin), HOME: home };
-    const name = `Node.js ${machine.must('node', ['--version'], env)}, pnpm ${pnpm}`;
-    machine.must('git', ['clone', '--quiet', root, clone]);
+    const name = `Node.js ${machine.runSync('node', ['--version'], env)}, pnpm ${pnpm}`;
+    machine.runSync('git', ['clone', '--quiet', root, clone]);
     const combination = { pnpm, home, clone, env };
     try {
       const results = [await start(combination), ...(values.test ? [test(combination)] : [])];
       console.log(`${name}: ${results.join('; ')}`);
       rmSync(home, { recursive: true });
     } catch (error) {
-      machine.keep = true;
+      machine.keepDirectory = true;
       console.log(`${name}: FAILED, ${(error as Error).message}; the files are in ${home}`);
     }
   }
 }
-process.exitCode = machine.keep ? 1 : 0;
+process.exitCode = machine.keepDirectory ? 1 : 0;

@@ -20,17 +20,17 @@ interface Command {
 }
 
 const CLUSTER = '@smalti/node-cluster';
-const SEEDS = '@smalti/simulation...';
+const SIMULATION = '@smalti/simulation...';
 
 /** Makes Vitest import the build instead of the sources. */
-const BUILT = { SMALTI_BUILT: '1' };
+const USE_BUILD = { SMALTI_BUILT: '1' };
 
 function thoroughTests(...args: readonly string[]): Command {
   return {
     build: [CLUSTER, '@smalti/integration-tests...'],
     args: ['node_modules/vitest/vitest.mjs', 'run', ...args],
     cwd: 'tooling/integration-tests',
-    env: { ...BUILT, SMALTI_THOROUGH: '1' },
+    env: { ...USE_BUILD, SMALTI_THOROUGH: '1' },
   };
 }
 
@@ -39,18 +39,18 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   smalti: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js'] },
   example: { build: ['@smalti/web-service...'], args: ['apps/web-service/src/start.ts'] },
   sim: {
-    build: [SEEDS],
+    build: [SIMULATION],
     args: ['--min-semi-space-size=64', '--max-semi-space-size=64', 'tooling/simulation/src/main.ts'],
   },
   'sim:bugs': {
     build: ['@smalti/integration-tests...'],
     args: ['--no-warnings', 'tooling/simulation/src/bugs-main.ts'],
-    env: BUILT,
+    env: USE_BUILD,
   },
   'sim:drawn': {
-    build: [SEEDS],
+    build: [SIMULATION],
     args: ['--no-warnings', 'tooling/simulation/src/mutation-main.ts'],
-    env: BUILT,
+    env: USE_BUILD,
   },
   'sim:model': { build: ['@smalti/voting-model'], args: ['tooling/voting-model/src/main.ts'] },
   'test:chaos': { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/main.ts'] },

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 /** Exclude this repository's tools from the PATH. */
 const paths = (process.env.PATH ?? '').split(delimiter).filter((path) => !path.includes('node_modules'));
 
-const BUFFER = { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 } as const;
+const OUTPUT_OPTIONS = { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 } as const;
 
 const NPM_NETWORK_SETTINGS = ['registry', 'proxy', 'https-proxy', 'noproxy', 'ca', 'cafile'];
 const NETWORK_VARIABLES = [
@@ -28,21 +28,21 @@ function networkEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 /** A simulated fresh machine with Node.js, npm, git and an empty home directory. */
-export class Machine implements Disposable {
+export class FreshMachine implements Disposable {
   /** An initially empty working folder. */
-  readonly place: string;
+  readonly directory: string;
   readonly env: NodeJS.ProcessEnv;
   /** Whether to keep the folder for debugging. */
-  keep = false;
+  keepDirectory = false;
 
   constructor(name: string) {
-    this.place = mkdtempSync(join(tmpdir(), `smalti-${name}-`));
-    const home = join(this.place, 'home');
+    this.directory = mkdtempSync(join(tmpdir(), `smalti-${name}-`));
+    const home = join(this.directory, 'home');
     mkdirSync(home);
     const own = { PATH: paths.join(delimiter), TERM: process.env.TERM ?? 'dumb', ...networkEnv(process.env) };
     // The empty home directory has no .npmrc, so pass the user's npm network settings as environment variables.
     const configured = JSON.parse(
-      this.must('npm', ['config', 'list', '--json'], {
+      this.runSync('npm', ['config', 'list', '--json'], {
         ...own,
         HOME: process.env.HOME,
         npm_config_userconfig: process.env.npm_config_userconfig,
@@ -62,8 +62,8 @@ export class Machine implements Disposable {
   }
 
   /** Runs a program to completion and returns its output. @throws Error with the output if it fails. */
-  must(command: string, args: readonly string[], env = this.env, cwd = this.place): string {
-    const result = spawnSync(command, args, { ...BUFFER, cwd, env });
+  runSync(command: string, args: readonly string[], env = this.env, cwd = this.directory): string {
+    const result = spawnSync(command, args, { ...OUTPUT_OPTIONS, cwd, env });
     if (result.status !== 0) {
       const output = result.error?.message ?? `${result.stdout}${result.stderr}`;
       throw new Error(`${command} ${args.join(' ')}: ${output.slice(-4_000)}`);
@@ -71,10 +71,10 @@ export class Machine implements Disposable {
     return result.stdout.trim();
   }
 
-  /** Like `must`, but asynchronous, because this process may have to serve the program's requests. */
-  async run(command: string, args: readonly string[], env = this.env, cwd = this.place): Promise<string> {
+  /** Like `runSync`, but asynchronous, because this process may have to serve the program's requests. */
+  async run(command: string, args: readonly string[], env = this.env, cwd = this.directory): Promise<string> {
     try {
-      const { stdout } = await promisify(execFile)(command, args, { ...BUFFER, cwd, env });
+      const { stdout } = await promisify(execFile)(command, args, { ...OUTPUT_OPTIONS, cwd, env });
       return stdout.trim();
     } catch (error) {
       const { message, stdout = '', stderr = '' } = error as Error & { stdout?: string; stderr?: string };
@@ -83,7 +83,7 @@ export class Machine implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    if (!this.keep) rmSync(this.place, { recursive: true, force: true });
+    if (!this.keepDirectory) rmSync(this.directory, { recursive: true, force: true });
   }
 }
 

@@ -51,19 +51,20 @@ export function countReport(report: VitestReport): Counts {
 }
 
 /** Lists the failed tests and their errors, because some readers see only the end of a long output. */
-export function failuresOf({ testResults, unhandled = [] }: VitestReport): string[] {
+export function listFailures({ testResults, unhandled = [] }: VitestReport): string[] {
   const ofTests = testResults.flatMap(({ name, status, message, assertionResults }) => {
     const failed = assertionResults.filter((test) => test.status === 'failed');
-    if (status === 'failed' && assertionResults.length === 0) return [described(name, 'not loaded', message)];
-    return failed.map((test) => described(name, test.fullName, test.failureMessages.join('\n')));
+    if (status === 'failed' && assertionResults.length === 0)
+      return [formatFailure(name, 'not loaded', message)];
+    return failed.map((test) => formatFailure(name, test.fullName, test.failureMessages.join('\n')));
   });
   return [
     ...ofTests,
-    ...unhandled.map(({ file = 'no file', text }) => described(file, 'unhandled error', text)),
+    ...unhandled.map(({ file = 'no file', text }) => formatFailure(file, 'unhandled error', text)),
   ];
 }
 
-function described(file: string, test: string, message: string): string {
+function formatFailure(file: string, test: string, message: string): string {
   const lines = stripVTControlCharacters(message).split('\n').slice(0, REPEATED_LINES);
   return [`${basename(file)}: ${test}`, ...lines.map((line) => `  ${line}`)].join('\n');
 }
@@ -78,7 +79,7 @@ export interface Skip {
   readonly lacks: readonly RequirementName[];
 }
 
-export function skipsOf({ testResults }: VitestReport): Skip[] {
+export function listSkips({ testResults }: VitestReport): Skip[] {
   return testResults.flatMap(({ name, assertionResults }) =>
     assertionResults.flatMap(({ meta }) =>
       meta?.lacks === undefined ? [] : [{ file: basename(name), lacks: meta.lacks }],
@@ -132,7 +133,7 @@ export function fileTimesOf({ testResults }: VitestReport, root: string): Timing
 }
 
 /** Returns the lines that list the time of each phase, the total, and the slowest test files. */
-export function timesOf(phases: readonly Timing[], files: readonly Timing[]): string[] {
+export function formatTimings(phases: readonly Timing[], files: readonly Timing[]): string[] {
   const line = ({ name, ms }: Timing) => `${(ms / 1_000).toFixed(1).padStart(8)} s  ${name}`;
   const total = { name: 'in all', ms: phases.reduce((sum, { ms }) => sum + ms, 0) };
   const slowest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES);

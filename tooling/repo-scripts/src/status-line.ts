@@ -5,22 +5,22 @@ type Terminal = Pick<WriteStream, 'isTTY' | 'columns' | 'write'>;
 /** A temporary progress line on a terminal. On any other stream it prints nothing. */
 export class StatusLine {
   readonly #stream: Terminal;
-  #said = false;
+  #isShown = false;
 
   constructor(stream: Terminal = process.stderr) {
     this.#stream = stream;
   }
 
   /** Replaces the current text. */
-  say(text: string): void {
+  show(text: string): void {
     if (!this.#stream.isTTY) return;
     // Truncate the text, because a wrapped line could not be erased.
     this.#stream.write(`\r\x1b[K${text.slice(0, (this.#stream.columns || 80) - 1)}`);
-    this.#said = true;
+    this.#isShown = true;
   }
 
   clear(): void {
-    if (this.#said) this.say('');
-    this.#said = false;
+    if (this.#isShown) this.show('');
+    this.#isShown = false;
   }
 }

@@ -65,14 +65,14 @@ export interface Stage {
 }
 
 /** These packages take longest to test. They start first and get one batch for each core, so that no core is idle at the end. */
-const LONGEST = ['tooling/simulation', 'tooling/integration-tests'];
+const SLOWEST_PACKAGES = ['tooling/simulation', 'tooling/integration-tests'];
 
 /** These tests load all cores and expect no election, which a second test beside them can cause. */
-const SATURATING = /\/test\/processes\/(greedy-ticket|large-batches)\./;
+const CPU_SATURATING_TESTS = /\/test\/processes\/(greedy-ticket|large-batches)\./;
 
-const needsMachine = (path: string) =>
-  /\/test\/deploy\/|^tooling\/chaos\/test\/processes\//.test(path) || SATURATING.test(path);
-const needsRealTime = (path: string) => needsMachine(path) || path.includes('/test/processes/');
+const mustRunAlone = (path: string) =>
+  /\/test\/deploy\/|^tooling\/chaos\/test\/processes\//.test(path) || CPU_SATURATING_TESTS.test(path);
+const needsRealTime = (path: string) => mustRunAlone(path) || path.includes('/test/processes/');
 const folderOf = (path: string) => path.split('/', 2).join('/');
 
 /** Schedules test files. Tests with real processes depend on real time, so they run last, where other tests cannot starve them. */
@@ -92,13 +92,13 @@ export function planStages(files: readonly string[], cores: number): Stage[] {
     },
     {
       name: 'tests with real processes',
-      batches: batchEach(timed.filter((path) => !needsMachine(path))),
+      batches: batchEach(timed.filter((path) => !mustRunAlone(path))),
       // These tests spend most of their time waiting for elections and for other processes.
       concurrency: 2,
     },
     {
       name: 'tests that need the whole machine',
-      batches: batchEach(timed.filter(needsMachine)),
+      batches: batchEach(timed.filter(mustRunAlone)),
       concurrency: 1,
     },
   ].filter(({ batches }) => batches.length > 0);
@@ -114,7 +114,9 @@ function batchByPackage(files: readonly string[], cores: number): Batch[] {
       files: files.filter((_, i) => i % cores === core),
     }));
   return [
-    ...LONGEST.flatMap((longest) => packages.filter(({ folder }) => folder === longest).flatMap(split)),
-    ...packages.filter(({ folder }) => !LONGEST.includes(folder)),
+    ...SLOWEST_PACKAGES.flatMap((longest) =>
+      packages.filter(({ folder }) => folder === longest).flatMap(split),
+    ),
+    ...packages.filter(({ folder }) => !SLOWEST_PACKAGES.includes(folder)),
   ];
 }

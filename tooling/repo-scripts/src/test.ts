@@ -16,13 +16,13 @@ import {
   type Counts,
   conclusion,
   countReport,
-  failuresOf,
   fileTimesOf,
+  formatTimings,
+  listFailures,
+  listSkips,
   type Skip,
-  skipsOf,
   summaryLine,
   type Timing,
-  timesOf,
 } from './report.ts';
 import { setUp } from './set-up.ts';
 import { type Batch, findTestFiles, PARTS, partOf, planStages, type Stage } from './test-parts.ts';
@@ -54,12 +54,12 @@ const skips: Skip[] = [];
 const phases: Timing[] = [];
 const fileTimes: Timing[] = [];
 
-const notInstalled = await phase('set-up', () => setUp(requirementsOfRun(isThorough), { mayInstall }));
-if (isByName) await phase('tests', () => runBatch({ folder: '.', files }));
+const notInstalled = await runPhase('set-up', () => setUp(requirementsOfRun(isThorough), { mayInstall }));
+if (isByName) await runPhase('tests', () => runBatch({ folder: '.', files }));
 else await runParts();
 rmSync(scratch, { recursive: true });
 
-console.log(`\n=== times\n${timesOf(phases, fileTimes).join('\n')}`);
+console.log(`\n=== times\n${formatTimings(phases, fileTimes).join('\n')}`);
 
 console.log(`\n=== summary`);
 const isCi = !['', 'false', '0'].includes(process.env.CI ?? '');
@@ -74,7 +74,7 @@ function parseArguments(args: readonly string[]) {
   const words = args.filter((arg) => !['--', '--thorough', '--no-install'].includes(arg));
   const unknown = words.find((word) => (takesParts ? !all.includes(word) : word.startsWith('-')));
   if (unknown !== undefined) {
-    refuse(`unknown argument "${unknown}"; use one of these commands:
+    exitWithUsageError(`unknown argument "${unknown}"; use one of these commands:
   pnpm test [--no-install] [NAME]...
   pnpm test:thorough [--no-install] [PART]...   with the parts ${all.join(', ')}
   pnpm vitest [OPTION]... [NAME]...`);
@@ -96,10 +96,12 @@ function parseArguments(args: readonly string[]) {
 function selectFiles(paths: readonly string[], name: string): readonly string[] {
   const found = paths.filter((path) => join(path).includes(join(name)));
   if (found.length > 0) return found;
-  return refuse(`no test file has "${name}" in its path; a thorough test also needs SMALTI_THOROUGH=1`);
+  return exitWithUsageError(
+    `no test file has "${name}" in its path; a thorough test also needs SMALTI_THOROUGH=1`,
+  );
 }
 
-function refuse(message: string): never {
+function exitWithUsageError(message: string): never {
   console.error(message);
   return process.exit(2);
 }
@@ -111,14 +113,14 @@ async function runParts(): Promise<void> {
     await check('lint', lint);
   }
   for (const stage of planStages(files, availableParallelism()))
-    await phase(stage.name, () => runStage(stage));
+    await runPhase(stage.name, () => runStage(stage));
   for (const name of isThorough ? parts : []) {
     const { bugs } = PARTS[name] ?? {};
-    if (bugs !== undefined) await phase(name, () => findBugs(name, bugs));
+    if (bugs !== undefined) await runPhase(name, () => findBugs(name, bugs));
   }
 }
 
-async function phase<Result>(name: string, run: () => Result | Promise<Result>): Promise<Result> {
+async function runPhase<Result>(name: string, run: () => Result | Promise<Result>): Promise<Result> {
   console.log(`\n=== ${name}`);
   const started = performance.now();
   const result = await run();
@@ -127,7 +129,7 @@ async function phase<Result>(name: string, run: () => Result | Promise<Result>):
 }
 
 async function check(name: string, run: () => { readonly status: number | null }): Promise<void> {
-  if ((await phase(name, run)).status !== 0) fail(`${name} failed`);
+  if ((await runPhase(name, run)).status !== 0) fail(`${name} failed`);
 }
 
 function fail(what: string): void {
@@ -169,11 +171,11 @@ async function runBatch({ folder, files }: Batch): Promise<void> {
   const result = countReport(report);
   console.log(`${seconds.padStart(8)} s  ${name}: ${summaryLine(result)}`);
   counts = add(counts, result);
-  skips.push(...skipsOf(report));
+  skips.push(...listSkips(report));
   fileTimes.push(...fileTimesOf(report, root));
   const reported = new Set(fileTimesOf(report, root).map((file) => file.name));
   const missing = files.filter((path) => !reported.has(path));
-  if (result.failed > 0) failures.push(`${name}: ${summaryLine(result)}`, ...failuresOf(report));
+  if (result.failed > 0) failures.push(`${name}: ${summaryLine(result)}`, ...listFailures(report));
   else if (status !== 0) fail(`${name}: Vitest failed without a failed test`);
   else if (missing.length > 0) fail(`Vitest did not run ${missing.join(', ')}`);
 }

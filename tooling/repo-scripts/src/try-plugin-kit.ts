@@ -12,7 +12,7 @@ import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from '
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Machine } from './machine.ts';
+import { FreshMachine } from './machine.ts';
 import { root } from './turbo.ts';
 
 const KEY = '0123456789abcdef'.repeat(4);
@@ -36,7 +36,7 @@ export default { plugins: { logStore: openSqlite, strategies: [mirror()] }, limi
 `;
 
 /** A program that embeds a member, and answers its parent's reads and writes. */
-const MEMBER = `
+const MEMBER_PROGRAM = `
 import { openSmalti } from 'smalti';
 
 const { config, ...options } = JSON.parse(process.argv[2]);
@@ -67,8 +67,8 @@ const SCENARIOS: readonly Scenario[] = [
 const { values } = parseArgs({ options: { 'base-port': { type: 'string', default: '18000' } } });
 const addressOf = (offset: number): string => `127.0.0.1:${Number(values['base-port']) + offset}`;
 
-using machine = new Machine('try-plugin-kit');
-const [plugin, app] = [join(machine.place, 'my-sync'), join(machine.place, 'app')];
+using machine = new FreshMachine('try-plugin-kit');
+const [plugin, app] = [join(machine.directory, 'my-sync'), join(machine.directory, 'app')];
 const running = new Set<ChildProcess>();
 
 /** One node's process. */
@@ -106,7 +106,7 @@ class NodeProcess {
     running.add(this.#child);
   }
 
-  async logged(text: string): Promise<void> {
+  async untilLogged(text: string): Promise<void> {
     for (
       const end = Date.now() + WAIT_MS;
       !readFileSync(this.#log, 'utf8').includes(text);
@@ -117,7 +117,7 @@ class NodeProcess {
   }
 
   ready(): Promise<void> {
-    return this.logged(this.#scenario.isLibrary ? 'member is open' : '"online"');
+    return this.untilLogged(this.#scenario.isLibrary ? 'member is open' : '"online"');
   }
 
   /** Writes the value, if there is one, and then reads the key. */
@@ -145,14 +145,14 @@ function toFlags(flags: Readonly<Record<string, string>>): string[] {
 async function install(): Promise<void> {
   const kit = (...args: string[]) => machine.run('pnpm', ['plugin-kit', ...args], process.env, root);
   await kit(plugin, '--state-sync');
-  await machine.run('npm', ['pack', '--pack-destination', machine.place], process.env, plugin);
+  await machine.run('npm', ['pack', '--pack-destination', machine.directory], process.env, plugin);
   await kit(app, '@smalti/storage-sqlite', '@smalti/sync-kit');
   await machine.run('npm', ['install', '../my-sync-0.1.0.tgz'], machine.env, app);
   copyFileSync(join(root, 'apps', 'node-cluster', 'src', 'main.ts'), join(app, 'cluster.ts'));
   const files = {
     'keyspace.mjs': configModule(''),
     'machine.mjs': configModule('machine: notes'),
-    'member.mjs': MEMBER,
+    'member.mjs': MEMBER_PROGRAM,
     key: KEY,
   };
   for (const [name, content] of Object.entries(files))
@@ -177,7 +177,7 @@ async function tryScenario(scenario: Scenario): Promise<void> {
   for (let i = 0; i < WRITES; i++) await first.call(`key-${i}`, noteOf(i));
 
   const lagging = new NodeProcess(scenario, 3);
-  await lagging.logged('my-sync sync session finished');
+  await lagging.untilLogged('my-sync sync session finished');
   await lagging.ready();
   await expectAll(lagging);
   const { plugins } = (await (await fetch(`http://${lagging.http}/status`)).json()) as {
@@ -213,8 +213,8 @@ try {
     );
   }
 } catch (error) {
-  machine.keep = true;
-  console.error(`FAILED: ${(error as Error).message}\nthe files are in ${machine.place}`);
+  machine.keepDirectory = true;
+  console.error(`FAILED: ${(error as Error).message}\nthe files are in ${machine.directory}`);
   process.exitCode = 1;
 } finally {
   for (const child of running) child.kill('SIGKILL');

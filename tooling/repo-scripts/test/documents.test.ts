@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { publishedPackages, readRepository } from '@smalti/repo-checks';
 import { describe, expect, it } from 'vitest';
-import { documentsOf, type Links } from '../src/release/documents.ts';
+import { collectDocuments, type Links } from '../src/release/documents.ts';
 import { isShipped, linksOf } from '../src/release/stage.ts';
 import { root } from '../src/turbo.ts';
 
@@ -11,7 +11,7 @@ it.each(publishedPackages(repository).map((each) => [each.manifest.name, each] a
   '%s has documents without broken links',
   (_, each) => {
     const shipped = isShipped(root, each);
-    const documents = documentsOf(each.folder, shipped, linksOf(root, repository));
+    const documents = collectDocuments(each.folder, shipped, linksOf(root, repository));
     expect([...documents.keys()]).toContain('README.md');
     for (const [path, text] of documents) {
       const prose = text.replace(/^```[\s\S]*?^```$/gm, '');
@@ -36,7 +36,7 @@ describe('a link in a packed document', () => {
       packageIn: (folder) => (folder.startsWith('packages/') ? `@smalti/${folder.slice(9)}` : null),
       web,
     };
-    const documents = documentsOf('packages/a', (path) => path === 'src/a.ts', links);
+    const documents = collectDocuments('packages/a', (path) => path === 'src/a.ts', links);
     return [documents.get('README.md'), documents.get('docs/guide.md')];
   };
 
@@ -58,20 +58,20 @@ describe('a link in a packed document', () => {
 });
 
 it('a package ships the guides of its README, with their reference pages', () => {
-  const documents = documentsOf('packages/client', () => false, linksOf(root, repository));
+  const documents = collectDocuments('packages/client', () => false, linksOf(root, repository));
   expect([...documents.keys()]).toEqual(
     expect.arrayContaining(['docs/guides/client.md', 'docs/reference/client.md']),
   );
 });
 
 it('smalti ships all pages of the index, and the alert rules', () => {
-  const documents = documentsOf('packages/smalti', () => false, linksOf(root, repository));
+  const documents = collectDocuments('packages/smalti', () => false, linksOf(root, repository));
   expect([...documents.keys()]).toEqual(
     expect.arrayContaining(['docs/toolkit/paging.md', 'docs/prometheus-alerts.yml']),
   );
 });
 
 it('leaves out the screenshots, which do not ship', () => {
-  const documents = documentsOf('packages/smalti', () => false, linksOf(root, repository));
+  const documents = collectDocuments('packages/smalti', () => false, linksOf(root, repository));
   expect(documents.get('docs/operating/dashboard.md')).not.toMatch(/^!/m);
 });

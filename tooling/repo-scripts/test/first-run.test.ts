@@ -67,7 +67,7 @@ describe('the status line', () => {
     const write = (text: string | Uint8Array) => written.push(String(text)) > 0;
     const line = new StatusLine({ isTTY, columns: 10, write });
     line.clear();
-    line.say('building all of it');
+    line.show('building all of it');
     line.clear();
     return written;
   };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import { Machine, withPath } from '../src/machine.ts';
+import { FreshMachine, withPath } from '../src/machine.ts';
 import { root } from '../src/turbo.ts';
 
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
@@ -84,7 +84,7 @@ describe('the clean environment', () => {
     };
     const dropped = { NODE_TLS_REJECT_UNAUTHORIZED: '0', npm_config_strict_ssl: 'false', SMALTI_KEY: 'key' };
     for (const [name, value] of Object.entries({ ...kept, ...dropped })) vi.stubEnv(name, value);
-    using machine = new Machine('environment');
+    using machine = new FreshMachine('environment');
     expect(machine.env).toMatchObject(kept);
     for (const name of Object.keys(dropped)) expect(machine.env).not.toHaveProperty(name);
   });

@@ -1,21 +1,21 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Machine } from '../src/machine.ts';
+import { FreshMachine } from '../src/machine.ts';
 import { LocalRegistry } from '../src/release/local-registry.ts';
 import { packFolders } from '../src/release/pack.ts';
 import { findUnpublished, publish } from '../src/release/publish.ts';
 
 it('publishes only the versions that the registry lacks, and no development version', async () => {
-  using machine = new Machine('publish');
+  using machine = new FreshMachine('publish');
   await using registry = await LocalRegistry.start('http://127.0.0.1:1/', () => true);
-  const settings = join(machine.place, 'npmrc');
+  const settings = join(machine.directory, 'npmrc');
   writeFileSync(settings, `${registry.url.replace('http:', '')}:_authToken=local\n`);
   const env = { ...machine.env, npm_config_registry: registry.url, npm_config_userconfig: settings };
   const a = { name: '@own/a', version: '1.0.0' };
   const b = { name: 'own-b', version: '1.0.0' };
   const folders = [a, b].map((manifest, i) => {
-    const folder = join(machine.place, `package-${i}`);
+    const folder = join(machine.directory, `package-${i}`);
     mkdirSync(folder);
     writeFileSync(
       join(folder, 'package.json'),
@@ -23,13 +23,13 @@ it('publishes only the versions that the registry lacks, and no development vers
     );
     return folder;
   });
-  const tarballs = join(machine.place, 'tarballs');
+  const tarballs = join(machine.directory, 'tarballs');
   await packFolders(machine, folders, tarballs);
 
   // Every user can write to the temporary folder, so its settings must not count.
-  writeFileSync(join(machine.place, '.npmrc'), '@own:registry=http://127.0.0.1:1/\nfetch-retries=0\n');
-  writeFileSync(join(machine.place, 'package.json'), '{}');
-  vi.stubEnv('TMPDIR', machine.place);
+  writeFileSync(join(machine.directory, '.npmrc'), '@own:registry=http://127.0.0.1:1/\nfetch-retries=0\n');
+  writeFileSync(join(machine.directory, 'package.json'), '{}');
+  vi.stubEnv('TMPDIR', machine.directory);
   onTestFinished(() => void vi.unstubAllEnvs());
 
   expect(await findUnpublished([a, { ...b, version: '1.0.0-dev' }], env)).toEqual([]);

@@ -3,11 +3,11 @@ import {
   add,
   conclusion,
   countReport,
-  failuresOf,
   fileTimesOf,
-  skipsOf,
+  formatTimings,
+  listFailures,
+  listSkips,
   summaryLine,
-  timesOf,
   type VitestReport,
 } from '../src/report.ts';
 
@@ -63,15 +63,15 @@ describe('failuresOf', () => {
       numFailedTests: 1,
       testResults: [...passing.testResults, file],
     };
-    expect(failuresOf(report)).toEqual([
+    expect(listFailures(report)).toEqual([
       'sum.test.ts: a sum adds\n  expected 1 to be 2\n      at adds (a.test.ts:3:5)',
     ]);
-    expect(failuresOf(passing)).toEqual([]);
+    expect(listFailures(passing)).toEqual([]);
   });
 
   it('names an error outside any test, which also counts as a failure', () => {
     const report = { ...passing, unhandled: [{ file: '/a/passing.test.ts', text: 'Error: closed' }] };
-    expect(failuresOf(report)).toEqual(['passing.test.ts: unhandled error\n  Error: closed']);
+    expect(listFailures(report)).toEqual(['passing.test.ts: unhandled error\n  Error: closed']);
     expect(countReport(report)).toEqual({ passed: 3, failed: 1 });
   });
 
@@ -82,7 +82,7 @@ describe('failuresOf', () => {
       message: 'no such module',
       assertionResults: [],
     };
-    expect(failuresOf({ ...passing, success: false, testResults: [file] })).toEqual([
+    expect(listFailures({ ...passing, success: false, testResults: [file] })).toEqual([
       'sum.test.ts: not loaded\n  no such module',
     ]);
   });
@@ -101,7 +101,7 @@ describe('tests that lack a requirement', () => {
     skipped,
     passed('a'),
   ];
-  const skips = skipsOf({
+  const skips = listSkips({
     ...passing,
     testResults: [{ name: '/a/dns.test.ts', status: 'passed', message: '', assertionResults }],
   });
@@ -146,7 +146,7 @@ it('lists the time of each phase, and the 15 slowest files', () => {
     { name: 'build', ms: 1_240 },
     { name: 'test', ms: 600_000 },
   ];
-  const lines = timesOf(phases, fileTimesOf({ ...passing, testResults }, '/repo'));
+  const lines = formatTimings(phases, fileTimesOf({ ...passing, testResults }, '/repo'));
   expect(lines.slice(0, 5)).toEqual([
     '     1.2 s  build',
     '   600.0 s  test',

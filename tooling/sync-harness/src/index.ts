@@ -1,5 +1,5 @@
-export { BenchJoiner, type JoinerOptions } from './bench-joiner.ts';
-export { BenchProvider, type ProviderOptions } from './bench-provider.ts';
+export { BenchJoiner, type JoinerOptions } from './harness-joiner.ts';
+export { BenchProvider, type ProviderOptions } from './harness-provider.ts';
 export { cluster, damaged, framer, group, identityOf, makeLog, network, sealed } from './source.ts';
 export {
   type Conditions,
@@ -8,4 +8,4 @@ export {
   type SyncBenchOptions,
   TIMING,
   type TypedMessage,
-} from './sync-bench.ts';
+} from './sync-harness.ts';

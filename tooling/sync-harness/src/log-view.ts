@@ -1,7 +1,7 @@
 import type { GroupLog, Index, LogView } from '@smalti/core';
 
 /** Returns a sync strategy's view of a log. */
-export function viewOf(log: GroupLog, read: LogView['read']): LogView {
+export function createLogView(log: GroupLog, read: LogView['read']): LogView {
   return {
     get base() {
       return log.base;

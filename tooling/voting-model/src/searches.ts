@@ -77,7 +77,7 @@ export const REMOVALS: Readonly<Record<string, Removal>> = {
 };
 
 /** Returns all macros of the model, for a search with the removal `removed`, or with none. */
-export function macrosOf(bounds: Bounds, removed: string | null): Record<string, number> {
+export function buildMacros(bounds: Bounds, removed: string | null): Record<string, number> {
   const removals = Object.keys(REMOVALS).map((name) => [name, name === removed ? 1 : 0]);
   const defaults = { COMMANDS: 0, CHANGES: 0, DAMAGES: 0, RESTORES: 0, WIPES: 0 };
   return { ...defaults, ...bounds, ...Object.fromEntries(removals) };
@@ -92,12 +92,12 @@ export interface Check {
 /** The complete model in every search, and then the model without each rule or assumption. */
 export const CHECKS: readonly Check[] = [
   ...Object.entries(SEARCHES).map(
-    ([name, bounds]): Check => ({ name, macros: macrosOf(bounds, null), expected: 'safe' }),
+    ([name, bounds]): Check => ({ name, macros: buildMacros(bounds, null), expected: 'safe' }),
   ),
   ...Object.entries(REMOVALS).map(
     ([name, removal]): Check => ({
       name,
-      macros: macrosOf(SEARCHES[removal.search], name),
+      macros: buildMacros(SEARCHES[removal.search], name),
       expected: removal.staysSafe ? 'safe' : 'counterexample',
     }),
   ),

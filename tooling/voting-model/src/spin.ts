@@ -32,7 +32,7 @@ export function search(macros: Readonly<Record<string, number>>): Outcome {
     run('gcc', '-w', '-O2', '-DSAFETY', '-DNOREDUCE', `-DMEMLIM=${MAX_MEMORY_MIB}`, '-o', 'pan', 'pan.c');
     // With -E, a run may end when it reaches the bounds.
     const { stdout, stderr } = spawnSync(join(cwd, 'pan'), ['-E', '-n', '-w24'], { cwd, encoding: 'utf8' });
-    return outcomeOf(`${stdout}${stderr}`, () => run('spin', ...defines, '-T', '-B', '-t', MODEL));
+    return parseOutcome(`${stdout}${stderr}`, () => run('spin', ...defines, '-T', '-B', '-t', MODEL));
   } finally {
     rmSync(cwd, { recursive: true });
   }
@@ -43,7 +43,7 @@ export function search(macros: Readonly<Record<string, number>>): Outcome {
  *
  * @param replay returns what the model prints during the counterexample.
  */
-export function outcomeOf(output: string, replay: () => string): Outcome {
+export function parseOutcome(output: string, replay: () => string): Outcome {
   const states = Number(/^ *(\S+) states, stored/m.exec(output)?.[1]);
   if (output.includes('assertion violated')) {
     const lines = replay().split('\n');

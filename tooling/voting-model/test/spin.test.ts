@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { outcomeOf } from '../src/spin.ts';
+import { parseOutcome } from '../src/spin.ts';
 
 /** Returns the lines of the verifier's report that matter, after `warnings`. */
 function report(errors: number, ...warnings: string[]): string {
@@ -11,7 +11,7 @@ const STOPPED = 'Warning: Search not completed';
 
 describe('the outcome of a search', () => {
   it('is safe if the search ended without an error', () => {
-    expect(outcomeOf(report(0), () => '')).toEqual({ kind: 'safe', states: 1_132_527 });
+    expect(parseOutcome(report(0), () => '')).toEqual({ kind: 'safe', states: 1_132_527 });
   });
 
   it.each([
@@ -20,12 +20,14 @@ describe('the outcome of a search', () => {
     ['was killed', ''],
     ['failed in the model itself', report(1, 'pan:1: assertion violated - invalid array index', STOPPED)],
   ])('is incomplete if the search %s', (_, output) => {
-    expect(outcomeOf(output, () => '0 leads term 2\n')).toEqual({ kind: 'incomplete', output });
+    expect(parseOutcome(output, () => '0 leads term 2\n')).toEqual({ kind: 'incomplete', output });
   });
 
   it('is a counterexample that ends with the first violated property', () => {
     const replay = () => '0 leads term 2\nviolated: commitsAgree\nspin: trail ends after 9 steps\n';
-    expect(outcomeOf(report(1, 'pan:1: assertion violated 0 (at depth 9)', STOPPED), replay)).toMatchObject({
+    expect(
+      parseOutcome(report(1, 'pan:1: assertion violated 0 (at depth 9)', STOPPED), replay),
+    ).toMatchObject({
       kind: 'counterexample',
       steps: ['0 leads term 2', 'violated: commitsAgree'],
     });

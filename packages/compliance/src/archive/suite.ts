@@ -1,6 +1,6 @@
 import { type CheckpointArchive, compareBytes } from '@smalti/core';
 import { checkDescriptor } from '@smalti/core/internal';
-import { check, refused, same } from '../suite/expect.ts';
+import { check, failsWith, same } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 
 /** An empty archive, and control over the storage behind it. */
@@ -19,30 +19,30 @@ const LARGEST_OBJECT_BYTES = 8 * 1024 * 1024;
 const MIN_TIMESTAMP_MS = 1e11;
 const MAX_TIMESTAMP_MS = 1e14;
 
-function content(length: number, seed = 0): Uint8Array {
+function sampleBytes(length: number, seed = 0): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let i = 0; i < length; i++) bytes[i] = (i + seed) % 251;
   return bytes;
 }
 
-function holds(actual: Uint8Array | null, expected: Uint8Array, what: string): void {
+function checkBytes(actual: Uint8Array | null, expected: Uint8Array, what: string): void {
   same(actual?.length, expected.length, `the length of ${what}`);
   check(actual !== null && compareBytes(actual, expected) === 0, `${what} has the wrong content`);
 }
 
 /** Returns a listing as `key=size` strings. */
-async function listing(archive: CheckpointArchive, prefix: string, given = signal): Promise<string[]> {
+async function listObjects(archive: CheckpointArchive, prefix: string, given = signal): Promise<string[]> {
   const objects: string[] = [];
   for await (const { key, bytes } of archive.list(prefix, given)) objects.push(`${key}=${bytes}`);
   return objects;
 }
 
 /** Returns a description and a sample call for each method of the archive. */
-function callsOf(archive: CheckpointArchive, given: AbortSignal): [string, () => Promise<unknown>][] {
+function sampleCalls(archive: CheckpointArchive, given: AbortSignal): [string, () => Promise<unknown>][] {
   return [
     ['a get', () => archive.get('a/b', null, given)],
-    ['a listing', () => listing(archive, 'a/', given)],
-    ['a put', () => archive.put('a/c', content(1), given)],
+    ['a listing', () => listObjects(archive, 'a/', given)],
+    ['a put', () => archive.put('a/c', sampleBytes(1), given)],
     ['a delete', () => archive.delete('a/b', given)],
   ];
 }
@@ -61,26 +61,26 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     'returns the bytes that were put, also from a view into a larger buffer',
     async ({ archive }) => {
       const key = `a/b-c/${'d_'.repeat(90)}`;
-      const bytes = content(1_000).subarray(100, 400);
+      const bytes = sampleBytes(1_000).subarray(100, 400);
       await archive.put(key, bytes, signal);
       (await archive.get(key, null, signal))?.fill(0);
-      holds(await archive.get(key, null, signal), content(300, 100), 'the object');
+      checkBytes(await archive.get(key, null, signal), sampleBytes(300, 100), 'the object');
     },
   ],
   [
     'replaces',
     'replaces an object, so that a corrupt one can be repaired',
     async ({ archive }) => {
-      await archive.put('a/b', content(20), signal);
-      await archive.put('a/b', content(10, 1), signal);
-      holds(await archive.get('a/b', null, signal), content(10, 1), 'the replaced object');
+      await archive.put('a/b', sampleBytes(20), signal);
+      await archive.put('a/b', sampleBytes(10, 1), signal);
+      checkBytes(await archive.get('a/b', null, signal), sampleBytes(10, 1), 'the replaced object');
     },
   ],
   [
     'ranges',
     'reads ranges, and cuts them off at the end of the object',
     async ({ archive }) => {
-      const bytes = content(1_000);
+      const bytes = sampleBytes(1_000);
       await archive.put('a/b', bytes, signal);
       for (const [offset, length] of [
         [0, 1],
@@ -91,7 +91,11 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
         [1_000, 1],
       ] as const) {
         const read = await archive.get('a/b', { offset, length }, signal);
-        holds(read, bytes.subarray(offset, offset + length), `the range of ${length} bytes at ${offset}`);
+        checkBytes(
+          read,
+          bytes.subarray(offset, offset + length),
+          `the range of ${length} bytes at ${offset}`,
+        );
       }
     },
   ],
@@ -99,13 +103,13 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     'absent',
     'returns null for a missing key, and deletes idempotently',
     async ({ archive }) => {
-      same(await listing(archive, ''), [], 'the listing of an empty archive');
-      await archive.put('a/b', content(1), signal);
-      await archive.put('a/c', content(2), signal);
+      same(await listObjects(archive, ''), [], 'the listing of an empty archive');
+      await archive.put('a/b', sampleBytes(1), signal);
+      await archive.put('a/c', sampleBytes(2), signal);
       for (const key of ['a/b', 'a/b', 'x/y']) await archive.delete(key, signal);
       same(await archive.get('a/b', null, signal), null, 'a deleted object');
       same(await archive.get('x/y', { offset: 0, length: 1 }, signal), null, 'a range of a missing object');
-      same(await listing(archive, ''), ['a/c=2'], 'the listing after a delete');
+      same(await listObjects(archive, ''), ['a/c=2'], 'the listing after a delete');
     },
   ],
   [
@@ -113,12 +117,12 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     'lists the keys with a prefix in ascending order, with their sizes, right after the put',
     async ({ archive }) => {
       for (const [i, key] of ['b/x', 'ab/x', 'a/y/z', 'a/x'].entries()) {
-        await archive.put(key, content(i + 1), signal);
-        same(await listing(archive, key), [`${key}=${i + 1}`], `the listing of ${key}`);
+        await archive.put(key, sampleBytes(i + 1), signal);
+        same(await listObjects(archive, key), [`${key}=${i + 1}`], `the listing of ${key}`);
       }
-      same(await listing(archive, 'a/'), ['a/x=4', 'a/y/z=3'], 'the listing of a/');
-      same(await listing(archive, 'a'), ['a/x=4', 'a/y/z=3', 'ab/x=2'], 'the listing of a');
-      same(await listing(archive, 'c/'), [], 'the listing of an unused prefix');
+      same(await listObjects(archive, 'a/'), ['a/x=4', 'a/y/z=3'], 'the listing of a/');
+      same(await listObjects(archive, 'a'), ['a/x=4', 'a/y/z=3', 'ab/x=2'], 'the listing of a');
+      same(await listObjects(archive, 'c/'), [], 'the listing of an unused prefix');
     },
   ],
   [
@@ -131,10 +135,10 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
           if (storedAt !== undefined) times.push(storedAt);
         return times;
       };
-      await archive.put('a/b', content(1), signal);
+      await archive.put('a/b', sampleBytes(1), signal);
       const [first] = await timestamps();
       await archive.get('a/b', null, signal);
-      await archive.put('a/c', content(1), signal);
+      await archive.put('a/c', sampleBytes(1), signal);
       const times = await timestamps();
       same(times.length, first === undefined ? 0 : 2, 'the number of objects with storedAt');
       same(times[0], first, 'storedAt of an object that was only read');
@@ -151,9 +155,9 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     async ({ archive, pageKeys = 1_000 }) => {
       const keys = Array.from({ length: pageKeys + 5 }, (_, i) => `a/${String(i).padStart(6, '0')}`);
       for (let at = 0; at < keys.length; at += 16) {
-        await Promise.all(keys.slice(at, at + 16).map((key) => archive.put(key, content(1), signal)));
+        await Promise.all(keys.slice(at, at + 16).map((key) => archive.put(key, sampleBytes(1), signal)));
       }
-      const listed = await listing(archive, 'a/');
+      const listed = await listObjects(archive, 'a/');
       same(listed.length, keys.length, 'the number of listed keys');
       check(
         listed.every((object, i) => object === `${keys[i]}=1`),
@@ -165,7 +169,7 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     'atomic',
     'never shows a part of an object, also while two puts of its key overlap',
     async ({ archive }) => {
-      const bytes = content(LARGEST_OBJECT_BYTES);
+      const bytes = sampleBytes(LARGEST_OBJECT_BYTES);
       let isWriting = true;
       const puts = Promise.all([1, 2].map(() => archive.put('a/b', bytes, signal))).finally(() => {
         isWriting = false;
@@ -173,23 +177,23 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
       const watch = async (): Promise<void> => {
         for (let reads = 0; isWriting && reads < 1_000; reads++) {
           const read = await archive.get('a/b', null, signal);
-          if (read !== null) holds(read, bytes, 'an object that is being written');
+          if (read !== null) checkBytes(read, bytes, 'an object that is being written');
         }
       };
       await Promise.all([puts, watch()]);
-      holds(await archive.get('a/b', null, signal), bytes, 'the object');
+      checkBytes(await archive.get('a/b', null, signal), bytes, 'the object');
     },
   ],
   [
     'aborts',
     'rejects an aborted call, and changes nothing',
     async ({ archive }) => {
-      await archive.put('a/b', content(1), signal);
-      for (const [what, call] of callsOf(archive, AbortSignal.abort())) {
+      await archive.put('a/b', sampleBytes(1), signal);
+      for (const [what, call] of sampleCalls(archive, AbortSignal.abort())) {
         const [result] = await Promise.allSettled([call()]);
         check(result.status === 'rejected', `${what} with an aborted signal should reject, and resolved`);
       }
-      same(await listing(archive, ''), ['a/b=1'], 'the listing after aborted calls');
+      same(await listObjects(archive, ''), ['a/b=1'], 'the listing after aborted calls');
     },
   ],
   [
@@ -197,10 +201,10 @@ const CASES: readonly (readonly [string, string, (harness: ArchiveHarness) => Pr
     'fails with ARCHIVE_FAILED while its storage is unavailable, instead of appearing empty',
     async (harness) => {
       if (harness.interrupt === undefined) return;
-      await harness.archive.put('a/b', content(1), signal);
+      await harness.archive.put('a/b', sampleBytes(1), signal);
       await harness.interrupt();
-      for (const [what, call] of callsOf(harness.archive, signal)) {
-        await refused(call(), 'ARCHIVE_FAILED', `${what} in unavailable storage`);
+      for (const [what, call] of sampleCalls(harness.archive, signal)) {
+        await failsWith(call(), 'ARCHIVE_FAILED', `${what} in unavailable storage`);
       }
     },
   ],

@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import { serialize } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
-import { type ChildOptions, MailboxState, mailboxOf, packError, type Reply } from './protocol.ts';
+import { type ChildOptions, MailboxState, openMailbox, packError, type Reply } from './protocol.ts';
 
 /**
  * A worker thread between a test case and the child process. It keeps running while the case blocks its own event loop to wait
@@ -12,10 +12,10 @@ const { shared, program, options } = workerData as {
   readonly program: string;
   readonly options: ChildOptions;
 };
-const mailbox = mailboxOf(shared);
+const mailbox = openMailbox(shared);
 const child = fork(program, [JSON.stringify(options)], { serialization: 'advanced', execArgv: [] });
 
-function answer(reply: Reply): void {
+function writeReply(reply: Reply): void {
   let packed = serialize(reply);
   if (packed.length > mailbox.bytes.length && reply.type === 'answer') {
     const error = packError(new RangeError(`a reply of ${packed.length} bytes is too large`));
@@ -34,14 +34,14 @@ child.on('message', (message) => {
   if (reply.type === 'threw') {
     thrown = reply.text;
     child.kill('SIGKILL');
-  } else if (reply.type === 'answer') answer(reply);
+  } else if (reply.type === 'answer') writeReply(reply);
   else parentPort?.postMessage(reply);
 });
 child.on('exit', (code, signal) => {
   const how = thrown === null ? `exited with ${signal ?? code}` : `threw ${thrown}`;
   const reply: Reply = { type: 'exited', how };
   // Also wake a caller that is blocked on a reply.
-  answer(reply);
+  writeReply(reply);
   parentPort?.postMessage(reply);
   parentPort?.close();
 });

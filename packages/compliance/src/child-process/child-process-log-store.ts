@@ -28,7 +28,7 @@ export interface ChildProcessLogStore {
 
 /** The length of one step in milliseconds. A disk write takes a few dozen steps. */
 const STEP_MS = 0.1;
-const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
+const ABILITIES: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
 
 /**
  * Creates a factory for stores on a real disk, including those built on native libraries. Each store runs in a child process and
@@ -49,7 +49,7 @@ const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
  */
 export function childProcessLogStore(options: ChildProcessLogStore): LogStoreFactory {
   return {
-    abilities: options.abilities ?? ALL,
+    abilities: options.abilities ?? ABILITIES,
     create: async () => {
       const directory = await mkdtemp(join(options.directory ?? tmpdir(), 'smalti-compliance-'));
       return new ChildHarness(options, directory);
@@ -62,7 +62,7 @@ class ChildHarness implements LogStoreHarness {
   readonly #directory: string;
   readonly #children = new Set<ChildStore>();
   /** The functions that fail the waits in progress. */
-  readonly #waits = new Set<(error: Error) => void>();
+  readonly #pendingRejects = new Set<(error: Error) => void>();
 
   constructor(options: ChildProcessLogStore, directory: string) {
     this.#options = options;
@@ -73,13 +73,13 @@ class ChildHarness implements LogStoreHarness {
     const { program, options = null } = this.#options;
     const start = { directory: this.#directory, node, options };
     const child = new ChildStore(fileURLToPath(program), start, (error) => {
-      for (const fail of this.#waits) fail(error);
+      for (const fail of this.#pendingRejects) fail(error);
     });
     this.#children.add(child);
     try {
       await child.opened;
     } catch (error) {
-      await this.#end(child);
+      await this.#killChild(child);
       throw error;
     }
     return child.store;
@@ -88,8 +88,8 @@ class ChildHarness implements LogStoreHarness {
   /** Rejects if a child crashes meanwhile, because `work` would then never settle. */
   drive<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#waits.add(reject);
-      void work.then(resolve, reject).then(() => this.#waits.delete(reject));
+      this.#pendingRejects.add(reject);
+      void work.then(resolve, reject).then(() => this.#pendingRejects.delete(reject));
     });
   }
 
@@ -98,7 +98,7 @@ class ChildHarness implements LogStoreHarness {
   }
 
   async crash(): Promise<void> {
-    for (const child of this.#children) await this.#end(child);
+    for (const child of this.#children) await this.#killChild(child);
   }
 
   fill(): Promise<void> {
@@ -135,7 +135,7 @@ class ChildHarness implements LogStoreHarness {
     await rm(this.#directory, { recursive: true, force: true });
   }
 
-  async #end(child: ChildStore): Promise<void> {
+  async #killChild(child: ChildStore): Promise<void> {
     this.#children.delete(child);
     await child.kill();
   }

@@ -6,10 +6,10 @@ import {
   MAX_REPLY_BYTES,
   type Mailbox,
   MailboxState,
-  mailboxOf,
+  openMailbox,
   type Reply,
   type Request,
-  type StoreFacts,
+  type StoreProperties,
   unpackError,
 } from './protocol.ts';
 
@@ -19,12 +19,15 @@ const GETTERS: ReadonlySet<string> = new Set([
   'groups',
   ...['group', 'hardState', 'base', 'last', 'terms', 'configurations', 'bytes'],
 ]);
-const SUBMITTED: ReadonlySet<string> = new Set([
+const CALLBACK_METHODS: ReadonlySet<string> = new Set([
   ...['openGroup', 'close', 'write', 'read', 'prunePrefix', 'resetTo', 'probe'],
 ]);
 
 /** The bridge thread's entry point, which is next to this file in both the sources and the build. */
-const THREAD = new URL(import.meta.url.endsWith('.ts') ? './bridge.ts' : './bridge.js', import.meta.url);
+const BRIDGE_ENTRY = new URL(
+  import.meta.url.endsWith('.ts') ? './bridge.ts' : './bridge.js',
+  import.meta.url,
+);
 
 interface Deferred {
   readonly promise: Promise<void>;
@@ -40,35 +43,35 @@ function deferred(): Deferred {
 
 /** A proxy for a store in a child process. It forwards all calls, including getters. */
 export class ChildStore {
-  readonly store: LogStore = this.#facade(0) as LogStore;
+  readonly store: LogStore = this.#createProxy(0) as LogStore;
   /** Resolves when the child has exited. */
   readonly exited: Promise<void>;
   /** Resolves when the store is open, or rejects with the error from opening it. */
   readonly opened: Promise<void>;
   readonly #worker: Worker;
   readonly #mailbox: Mailbox;
-  readonly #waiting = new Map<number, StoreCallback<unknown>>();
+  readonly #callbacks = new Map<number, StoreCallback<unknown>>();
   #onFault: (error: SmaltiError) => void = () => {};
-  #requests = 0;
+  #lastRequestId = 0;
   #dead = false;
-  #facts: Partial<StoreFacts> = {};
+  #properties: Partial<StoreProperties> = {};
 
   /** @param onCrash is called if the child exits by itself after its store has opened. Its pending callbacks then never run. */
   constructor(program: string, options: ChildOptions, onCrash: (error: Error) => void) {
     const shared = new SharedArrayBuffer(8 + MAX_REPLY_BYTES);
-    this.#mailbox = mailboxOf(shared);
-    this.#worker = new Worker(THREAD, { workerData: { shared, program, options } });
+    this.#mailbox = openMailbox(shared);
+    this.#worker = new Worker(BRIDGE_ENTRY, { workerData: { shared, program, options } });
     const opened = deferred();
     const exited = deferred();
     this.opened = opened.promise;
     this.exited = exited.promise;
     this.#worker.on('message', (reply: Reply) => {
       if (reply.type === 'opened') {
-        this.#facts = reply.facts;
+        this.#properties = reply.facts;
         opened.resolve();
       } else if (reply.type === 'refused') opened.reject(unpackError(reply.error));
       else if (reply.type === 'exited') {
-        if (this.#facts.descriptor === undefined)
+        if (this.#properties.descriptor === undefined)
           opened.reject(new Error(`the child process ${reply.how} before the store was open`));
         else if (!this.#dead) onCrash(new Error(`the child process ${reply.how}`));
         exited.resolve();
@@ -85,7 +88,7 @@ export class ChildStore {
   /** Kills the child with SIGKILL. No more of the store's callbacks run. */
   async kill(): Promise<void> {
     this.#dead = true;
-    this.#waiting.clear();
+    this.#callbacks.clear();
     this.#worker.postMessage('kill');
     await this.exited;
   }
@@ -94,17 +97,17 @@ export class ChildStore {
     if (this.#dead) return;
     if (reply.type === 'fault') this.#onFault(unpackError(reply.error) as SmaltiError);
     if (reply.type !== 'done') return;
-    const done = this.#waiting.get(reply.id);
-    this.#waiting.delete(reply.id);
+    const done = this.#callbacks.get(reply.id);
+    this.#callbacks.delete(reply.id);
     const error = reply.error === null ? null : (unpackError(reply.error) as SmaltiError);
     done?.(error as null, reply.value);
   }
 
-  #ask(request: Omit<Request, 'id'>, done?: StoreCallback<unknown>): unknown {
+  #requestSync(request: Omit<Request, 'id'>, done?: StoreCallback<unknown>): unknown {
     if (this.#dead) throw new Error('the store was killed');
-    this.#requests += 1;
-    const id = this.#requests;
-    if (done !== undefined) this.#waiting.set(id, done);
+    this.#lastRequestId += 1;
+    const id = this.#lastRequestId;
+    if (done !== undefined) this.#callbacks.set(id, done);
     const { state, bytes } = this.#mailbox;
     Atomics.compareExchange(state, 0, MailboxState.answered, MailboxState.waiting);
     this.#worker.postMessage({ ...request, id });
@@ -120,31 +123,31 @@ export class ChildStore {
     if (reply.type === 'exited')
       throw new Error(`cannot call ${request.name}: the child process ${reply.how}`);
     if (reply.error === null) return reply.value;
-    this.#waiting.delete(id);
+    this.#callbacks.delete(id);
     throw unpackError(reply.error);
   }
 
   /** Returns a proxy for the store (target 0) or one of its logs. */
-  #facade(target: number): LogStore | GroupLog {
+  #createProxy(target: number): LogStore | GroupLog {
     return new Proxy({} as LogStore & GroupLog, {
       get: (_, member) => {
         const name = String(member);
         // The store's node record (`record`) is optional, and is not forwarded because it would need its own proxy.
         if (name === 'then' || name === 'record') return undefined;
-        if (target === 0 && name in this.#facts) return this.#facts[name as keyof StoreFacts];
-        if (GETTERS.has(name)) return this.#ask({ target, kind: 'get', name, args: [] });
+        if (target === 0 && name in this.#properties) return this.#properties[name as keyof StoreProperties];
+        if (GETTERS.has(name)) return this.#requestSync({ target, kind: 'get', name, args: [] });
         if (name === 'onFault')
           return (listener: (error: SmaltiError) => void) => {
             this.#onFault = listener;
           };
-        if (!SUBMITTED.has(name)) {
-          return (...args: readonly unknown[]) => this.#ask({ target, kind: 'call', name, args });
+        if (!CALLBACK_METHODS.has(name)) {
+          return (...args: readonly unknown[]) => this.#requestSync({ target, kind: 'call', name, args });
         }
         return (...given: readonly unknown[]): void => {
           const done = given.at(-1) as StoreCallback<unknown>;
           const args = given.slice(0, -1);
-          this.#ask({ target, kind: 'submit', name, args }, (error, value) => {
-            const log = error === null && name === 'openGroup' ? this.#facade(value as number) : value;
+          this.#requestSync({ target, kind: 'submit', name, args }, (error, value) => {
+            const log = error === null && name === 'openGroup' ? this.#createProxy(value as number) : value;
             done(error as null, log);
           });
         };

@@ -33,11 +33,11 @@ export interface PackedError {
 }
 
 /** A store's constant properties. They stay available after the child has exited. */
-export type StoreFacts = Pick<LogStore, 'descriptor' | 'identity' | 'durable'>;
+export type StoreProperties = Pick<LogStore, 'descriptor' | 'identity' | 'durable'>;
 
 /** A message from the child, such as the outcome of opening, a reply to a request, or the result of a callback. */
 export type Reply =
-  | { readonly type: 'opened'; readonly facts: StoreFacts }
+  | { readonly type: 'opened'; readonly facts: StoreProperties }
   | { readonly type: 'refused'; readonly error: PackedError }
   | {
       readonly type: 'answer';
@@ -84,6 +84,6 @@ export interface Mailbox {
   readonly bytes: Uint8Array;
 }
 
-export function mailboxOf(shared: SharedArrayBuffer): Mailbox {
+export function openMailbox(shared: SharedArrayBuffer): Mailbox {
   return { state: new Int32Array(shared, 0, 2), bytes: new Uint8Array(shared, 8) };
 }

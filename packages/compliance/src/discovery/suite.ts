@@ -15,7 +15,7 @@ export interface DiscoveryHarness {
 
 const [A, B, C] = ['127.0.0.1:9001', '127.0.0.1:9002', '127.0.0.1:9003'];
 
-async function finds({ discovery }: DiscoveryHarness, addresses: readonly string[]): Promise<void> {
+async function checkFinds({ discovery }: DiscoveryHarness, addresses: readonly string[]): Promise<void> {
   same(
     (await discovery.lookup(new AbortController().signal)).toSorted(),
     addresses,
@@ -40,7 +40,7 @@ const CASES: readonly (readonly [string, string, (harness: DiscoveryHarness) => 
     async (harness) => {
       for (const addresses of [[A, B], [B, C], []]) {
         await harness.publish([...addresses, ...addresses]);
-        await Promise.all([finds(harness, addresses), finds(harness, addresses)]);
+        await Promise.all([checkFinds(harness, addresses), checkFinds(harness, addresses)]);
       }
     },
   ],
@@ -52,7 +52,7 @@ const CASES: readonly (readonly [string, string, (harness: DiscoveryHarness) => 
       await harness.interrupt();
       await rejects(harness, new AbortController().signal, 'a lookup in an unavailable source');
       await harness.publish([B]);
-      await finds(harness, [B]);
+      await checkFinds(harness, [B]);
     },
   ],
   [
@@ -61,7 +61,7 @@ const CASES: readonly (readonly [string, string, (harness: DiscoveryHarness) => 
     async (harness) => {
       await harness.publish([A]);
       await rejects(harness, AbortSignal.abort(), 'an aborted lookup');
-      await finds(harness, [A]);
+      await checkFinds(harness, [A]);
     },
   ],
 ];

@@ -1,16 +1,16 @@
 import { type Cursor, cursor, type GroupLog, type LogStore, SmaltiError, toIndex } from '@smalti/core';
 import { BOUNDARIES } from '../suite/boundaries.ts';
 import { ComplianceError, same } from '../suite/expect.ts';
-import type { Bench } from './bench.ts';
 import type { LogStoreCase } from './case-list.ts';
-import { commands, configurationEntry, groupOf, hardState } from './entries.ts';
-import { after, type Change, EMPTY, type GroupState, lastOf, nameOf } from './model.ts';
+import { commands, configurationEntry, hardState, testGroupId } from './entries.ts';
+import type { LogStoreFixture } from './fixture.ts';
+import { applyChange, type Change, EMPTY, formatEntry, type GroupState, lastCursor } from './model.ts';
 
 /** Returns the changes that take a log from `last` across a boundary, in rounds. The store is checked and reopened after each round. */
-type Rounds = (boundary: number, last: Cursor) => readonly (readonly Change[])[];
+type ChangeRounds = (boundary: number, last: Cursor) => readonly (readonly Change[])[];
 
 /** Resets a short log to just below the boundary, and then appends, truncates and prunes across the boundary. */
-const acrossIndex: Rounds = (at, { index, term }) => [
+const crossIndexBoundary: ChangeRounds = (at, { index, term }) => [
   [
     { kind: 'write', write: { entries: commands(index + 1, index + 3, term + 1) } },
     {
@@ -40,7 +40,7 @@ const acrossIndex: Rounds = (at, { index, term }) => [
 ];
 
 /** Writes entries, a base and a hard state whose terms cross the boundary. */
-const acrossTerm: Rounds = (at, { index }) => [
+const crossTermBoundary: ChangeRounds = (at, { index }) => [
   [
     {
       kind: 'write',
@@ -57,14 +57,14 @@ const acrossTerm: Rounds = (at, { index }) => [
  * Gives each boundary a log of its own, so that one reopening checks all of them. If the store cannot hold that many logs, each log
  * crosses several boundaries.
  */
-function crossing(subject: string, roundsOf: Rounds): LogStoreCase['run'] {
-  return async (bench) => {
-    let store = await bench.open();
-    let logs = await openLogs(bench, store);
+function boundaryCase(subject: string, roundsOf: ChangeRounds): LogStoreCase['run'] {
+  return async (fixture) => {
+    let store = await fixture.open();
+    let logs = await openLogs(fixture, store);
     const states = logs.map(() => EMPTY);
     const expectAll = async (boundaries: readonly number[], when: string): Promise<void> => {
       for (const [i, boundary] of boundaries.entries()) {
-        await expectRanges(bench, logs[i] as GroupLog, states[i] ?? EMPTY).catch((error: unknown) => {
+        await expectRanges(fixture, logs[i] as GroupLog, states[i] ?? EMPTY).catch((error: unknown) => {
           throw new ComplianceError(`around ${subject} ${boundary}${when}: ${String(error)}`, {
             cause: error,
           });
@@ -73,18 +73,18 @@ function crossing(subject: string, roundsOf: Rounds): LogStoreCase['run'] {
     };
     for (let first = 0; first < BOUNDARIES.length; first += states.length) {
       const boundaries = BOUNDARIES.slice(first, first + states.length);
-      const plans = boundaries.map((boundary, i) => roundsOf(boundary, lastOf(states[i] ?? EMPTY)));
+      const plans = boundaries.map((boundary, i) => roundsOf(boundary, lastCursor(states[i] ?? EMPTY)));
       for (const round of plans[0]?.keys() ?? []) {
         const writes = plans.map(({ [round]: changes = [] }, i) => {
-          states[i] = changes.reduce(after, states[i] ?? EMPTY);
-          return bench.make(logs[i] as GroupLog, ...changes);
+          states[i] = changes.reduce(applyChange, states[i] ?? EMPTY);
+          return fixture.apply(logs[i] as GroupLog, ...changes);
         });
         await Promise.all(writes);
         await expectAll(boundaries, '');
-        if (!bench.reopens) continue;
-        await bench.close(store);
-        store = await bench.open();
-        logs = await openLogs(bench, store);
+        if (!fixture.canReopen) continue;
+        await fixture.close(store);
+        store = await fixture.open();
+        logs = await openLogs(fixture, store);
         await expectAll(boundaries, ', after reopening');
       }
     }
@@ -92,10 +92,11 @@ function crossing(subject: string, roundsOf: Rounds): LogStoreCase['run'] {
 }
 
 /** Opens one log for each boundary, or as many as the store can hold. */
-async function openLogs(bench: Bench, store: LogStore): Promise<readonly GroupLog[]> {
-  const logs = [await bench.group(store, groupOf(1))];
+async function openLogs(fixture: LogStoreFixture, store: LogStore): Promise<readonly GroupLog[]> {
+  const logs = [await fixture.openGroup(store, testGroupId(1))];
   try {
-    while (logs.length < BOUNDARIES.length) logs.push(await bench.group(store, groupOf(logs.length + 1)));
+    while (logs.length < BOUNDARIES.length)
+      logs.push(await fixture.openGroup(store, testGroupId(logs.length + 1)));
   } catch (error) {
     if (!(error instanceof SmaltiError) || error.code !== 'STORAGE_RANGE') throw error;
   }
@@ -103,12 +104,16 @@ async function openLogs(bench: Bench, store: LogStore): Promise<readonly GroupLo
 }
 
 /** Checks the whole log, and a range without its first and last entry. */
-async function expectRanges(bench: Bench, log: GroupLog, state: GroupState): Promise<void> {
-  await bench.expect(log, state);
+async function expectRanges(fixture: LogStoreFixture, log: GroupLog, state: GroupState): Promise<void> {
+  await fixture.expect(log, state);
   const inner = state.entries.slice(1, -1);
   if (inner.length === 0) return;
   const [first, last] = [state.base.index + 2, state.base.index + 1 + inner.length];
-  same((await bench.read(log, first, last)).map(nameOf), inner.map(nameOf), `entries ${first} to ${last}`);
+  same(
+    (await fixture.read(log, first, last)).map(formatEntry),
+    inner.map(formatEntry),
+    `entries ${first} to ${last}`,
+  );
 }
 
 /** Cases for large indices and terms. */
@@ -116,11 +121,11 @@ export const boundaryCases: readonly LogStoreCase[] = [
   {
     id: 'large-indices',
     title: 'keeps its entries in order where indices cross powers of ten, 2^16 and 2^32',
-    run: crossing('index', acrossIndex),
+    run: boundaryCase('index', crossIndexBoundary),
   },
   {
     id: 'large-terms',
     title: 'keeps terms that cross powers of ten, 2^16 and 2^32',
-    run: crossing('term', acrossTerm),
+    run: boundaryCase('term', crossTermBoundary),
   },
 ];

@@ -1,11 +1,11 @@
 import { cursor, toIndex } from '@smalti/core';
-import { refused, same } from '../suite/expect.ts';
+import { failsWith, same } from '../suite/expect.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { commands, configurationEntry, hardState } from './entries.ts';
-import { after, type Change, EMPTY } from './model.ts';
+import { applyChange, type Change, EMPTY } from './model.ts';
 
 /** Entries 1 to 10, with terms 1 1 1 2 2 2 3 3 3 3 and configurations at 2, 5 and 8. */
-const LOG: Change = {
+const INITIAL_LOG: Change = {
   kind: 'write',
   write: {
     entries: [
@@ -23,20 +23,20 @@ const LOG: Change = {
   },
 };
 
-/** Applies the changes to a log that is initialized with `LOG`, and checks the log against the model after each change. */
-function steps(...changes: readonly Change[]): LogStoreCase['run'] {
-  return async (bench) => {
-    const { log } = await bench.openLog();
+/** Applies the changes to a log that is initialized with `INITIAL_LOG`, and checks the log against the model after each change. */
+function checkChanges(...changes: readonly Change[]): LogStoreCase['run'] {
+  return async (fixture) => {
+    const { log } = await fixture.openLog();
     let state = EMPTY;
-    for (const change of [LOG, ...changes]) {
-      await bench.make(log, change);
-      state = after(state, change);
-      await bench.expect(log, state);
+    for (const change of [INITIAL_LOG, ...changes]) {
+      await fixture.apply(log, change);
+      state = applyChange(state, change);
+      await fixture.expect(log, state);
     }
     const { index, term } = log.last;
     const more: Change = { kind: 'write', write: { entries: commands(index + 1, index + 2, term + 1) } };
-    await bench.make(log, more);
-    await bench.expect(log, after(state, more));
+    await fixture.apply(log, more);
+    await fixture.expect(log, applyChange(state, more));
   };
 }
 
@@ -57,27 +57,27 @@ export const changeCases: readonly LogStoreCase[] = [
   {
     id: 'lists',
     title: 'tracks terms, runs of terms and configurations',
-    run: steps(),
+    run: checkChanges(),
   },
   {
     id: 'truncate-overwrite',
     title: 'replaces a suffix by a longer one, a shorter one, and nothing',
-    run: steps(truncate(9, 14, 4), truncate(5, 6, 5), truncate(3, 2, 6)),
+    run: checkChanges(truncate(9, 14, 4), truncate(5, 6, 5), truncate(3, 2, 6)),
   },
   {
     id: 'truncate-all',
     title: 'replaces the whole log',
-    run: steps(truncate(1, 3, 7)),
+    run: checkChanges(truncate(1, 3, 7)),
   },
   {
     id: 'truncate-nothing',
     title: 'ignores a truncation beyond its end',
-    run: steps(truncate(11, 12, 4)),
+    run: checkChanges(truncate(11, 12, 4)),
   },
   {
     id: 'hard-state',
     title: 'replaces the hard state, with entries and without',
-    run: steps(
+    run: checkChanges(
       { kind: 'write', write: { hardState: hardState(6, null, 5) } },
       { kind: 'write', write: { hardState: hardState(6, 'n3', 5) } },
       {
@@ -90,32 +90,32 @@ export const changeCases: readonly LogStoreCase[] = [
   {
     id: 'prune',
     title: 'prunes a prefix once, keeps indices, and knows the term and the configuration at its base',
-    run: steps(prune(1), prune(4), prune(4), prune(2), prune(0), prune(5), prune(9)),
+    run: checkChanges(prune(1), prune(4), prune(4), prune(2), prune(0), prune(5), prune(9)),
   },
   {
     id: 'prune-all',
     title: 'prunes everything, and accepts further appends',
-    run: steps(prune(10), prune(10), prune(3)),
+    run: checkChanges(prune(10), prune(10), prune(3)),
   },
   {
     id: 'prune-beyond',
     title: 'refuses to prune beyond its end, and stays unchanged',
-    async run(bench) {
-      const { log } = await bench.openLog();
-      await bench.make(log, LOG);
-      await refused(bench.make(log, prune(11)), 'STORAGE_RANGE', 'pruning beyond the end');
-      await bench.expect(log, after(EMPTY, LOG));
+    async run(fixture) {
+      const { log } = await fixture.openLog();
+      await fixture.apply(log, INITIAL_LOG);
+      await failsWith(fixture.apply(log, prune(11)), 'STORAGE_RANGE', 'pruning beyond the end');
+      await fixture.expect(log, applyChange(EMPTY, INITIAL_LOG));
     },
   },
   {
     id: 'reset-forward',
     title: 'is empty after a reset beyond its end',
-    run: steps(reset(4, 20, configurationEntry(18, 4))),
+    run: checkChanges(reset(4, 20, configurationEntry(18, 4))),
   },
   {
     id: 'reset-keeps-suffix',
     title: 'keeps the entries after the cursor of a reset if it has exactly that entry (H36)',
-    run: steps(
+    run: checkChanges(
       reset(2, 6, configurationEntry(5, 2)),
       reset(3, 7, configurationEntry(5, 2)),
       reset(3, 7, configurationEntry(5, 2)),
@@ -124,23 +124,23 @@ export const changeCases: readonly LogStoreCase[] = [
   {
     id: 'reset-drops-suffix',
     title: 'drops the entries after the cursor of a reset if that entry has another term',
-    run: steps(reset(3, 6, configurationEntry(6, 3))),
+    run: checkChanges(reset(3, 6, configurationEntry(6, 3))),
   },
   {
     id: 'reset-at-end',
     title: 'resets to its last entry, and to its base',
-    run: steps(reset(3, 10, configurationEntry(8, 3)), reset(3, 10, configurationEntry(8, 3))),
+    run: checkChanges(reset(3, 10, configurationEntry(8, 3)), reset(3, 10, configurationEntry(8, 3))),
   },
   {
     id: 'reset-without-configuration',
     title: 'has no configuration before the cursor if the reset gives none',
-    run: steps({ kind: 'reset', cursor: cursor(9, 30), hardState: hardState(9), configuration: null }),
+    run: checkChanges({ kind: 'reset', cursor: cursor(9, 30), hardState: hardState(9), configuration: null }),
   },
   {
     id: 'many-terms',
     title: 'stays correct when a log with many terms is pruned and truncated within them',
-    async run(bench) {
-      const { log } = await bench.openLog();
+    async run(fixture) {
+      const { log } = await fixture.openLog();
       const entries = Array.from({ length: 300 }, (_, i) =>
         commands(i + 1, i + 1, Math.ceil((i + 1) / 3)),
       ).flat();
@@ -150,9 +150,9 @@ export const changeCases: readonly LogStoreCase[] = [
         truncate(251, 260, 200),
         prune(200),
       ];
-      await bench.make(log, ...changes);
-      await bench.expect(log, changes.reduce(after, EMPTY));
-      same((await bench.read(log, 205, 210)).length, 6, 'entries 205 to 210');
+      await fixture.apply(log, ...changes);
+      await fixture.expect(log, changes.reduce(applyChange, EMPTY));
+      same((await fixture.read(log, 205, 210)).length, 6, 'entries 205 to 210');
     },
   },
 ];

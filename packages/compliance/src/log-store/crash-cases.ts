@@ -12,8 +12,8 @@ export const crashCases: readonly LogStoreCase[] = [
     title: 'keeps every completed write after an immediate crash (H5, H23)',
     requires: ['crash'],
     seeded: true,
-    async run(bench, seed) {
-      const run = new CrashRun(bench, seed, 1);
+    async run(fixture, seed) {
+      const run = new CrashRun(fixture, seed, 1);
       for (let round = 0; round < 4; round++) {
         await run.open();
         for (let i = 1 + run.random.below(6); i > 0; i--) {
@@ -30,17 +30,17 @@ export const crashCases: readonly LogStoreCase[] = [
     title: 'keeps completed writes, and a prefix of those in flight, after a crash at any point',
     requires: ['crash'],
     seeded: true,
-    async run(bench, seed) {
+    async run(fixture, seed) {
       const groups = 1 + (seed % 3);
-      const run = new CrashRun(bench, seed, groups);
+      const run = new CrashRun(fixture, seed, groups);
       for (let round = 0; round < 4; round++) {
         await run.open();
         for (let i = run.random.below(20); i > 0; i--) {
           const group = run.random.below(groups);
           run.submit(group, randomChange(run.random, run.state(group)));
-          if (run.random.chance(0.4)) await bench.harness.pass(run.random.below(8));
+          if (run.random.chance(0.4)) await fixture.harness.pass(run.random.below(8));
         }
-        await bench.harness.pass(run.random.below(30));
+        await fixture.harness.pass(run.random.below(30));
         await run.crash();
       }
       await run.open();
@@ -51,15 +51,15 @@ export const crashCases: readonly LogStoreCase[] = [
     title: 'recovers from crashes during its recovery',
     requires: ['crash'],
     seeded: true,
-    async run(bench, seed) {
-      const run = new CrashRun(bench, seed, 2);
+    async run(fixture, seed) {
+      const run = new CrashRun(fixture, seed, 2);
       await run.open();
       for (let round = 0; round < 3; round++) {
         for (let i = 5 + run.random.below(10); i > 0; i--) {
           const group = run.random.below(2);
           run.submit(group, randomChange(run.random, run.state(group)));
         }
-        await bench.harness.pass(run.random.below(40));
+        await fixture.harness.pass(run.random.below(40));
         await run.crash();
         for (let i = run.random.below(4); i > 0; i--) await run.crashWhileOpening(run.random.below(60));
         await run.open();
@@ -71,8 +71,8 @@ export const crashCases: readonly LogStoreCase[] = [
     title: 'can be created despite crashes at any point of its first opening',
     requires: ['crash'],
     seeded: true,
-    async run(bench, seed) {
-      const run = new CrashRun(bench, seed, 1);
+    async run(fixture, seed) {
+      const run = new CrashRun(fixture, seed, 1);
       for (let i = 1 + run.random.below(3); i > 0; i--) await run.crashWhileOpening(run.random.below(40));
       await run.open();
       run.submit(0, { kind: 'write', write: { entries: commands(1, 3, 1), hardState: hardState(1, 'n1') } });
@@ -86,8 +86,8 @@ export const crashCases: readonly LogStoreCase[] = [
     title: 'never brings back entries that a completed write truncated',
     requires: ['crash'],
     seeded: true,
-    async run(bench, seed) {
-      const run = new CrashRun(bench, seed, 1);
+    async run(fixture, seed) {
+      const run = new CrashRun(fixture, seed, 1);
       await run.open();
       const changes: readonly Change[] = [
         {
@@ -114,8 +114,8 @@ export const crashCases: readonly LogStoreCase[] = [
     title: 'never loses a term or a vote that was written, alone or with entries (H5)',
     requires: ['crash'],
     seeded: true,
-    async run(bench, seed) {
-      const run = new CrashRun(bench, seed, 3);
+    async run(fixture, seed) {
+      const run = new CrashRun(fixture, seed, 3);
       await run.open();
       for (let term = 1; term <= 5; term++) {
         const group = run.random.below(3);
@@ -128,7 +128,7 @@ export const crashCases: readonly LogStoreCase[] = [
         await run.complete();
         if (run.random.chance(0.5))
           run.submit(group, { kind: 'write', write: { hardState: hardState(term + 1) } });
-        await bench.harness.pass(run.random.below(6));
+        await fixture.harness.pass(run.random.below(6));
         await run.crash();
         await run.open();
       }
@@ -139,8 +139,8 @@ export const crashCases: readonly LogStoreCase[] = [
     title: 'resets atomically: base, hard state and configuration change together, or not at all',
     requires: ['crash'],
     seeded: true,
-    async run(bench, seed) {
-      const run = new CrashRun(bench, seed, 1);
+    async run(fixture, seed) {
+      const run = new CrashRun(fixture, seed, 1);
       await run.open();
       const entries = [configurationEntry(1, 1), ...commands(2, 12, 1), ...commands(13, 20, 2)];
       run.submit(0, { kind: 'write', write: { entries, hardState: hardState(2, 'n1', 8) } });
@@ -154,7 +154,7 @@ export const crashCases: readonly LogStoreCase[] = [
         configuration: configurationEntry(1, 1),
       });
       if (run.random.chance(0.3)) await run.complete();
-      else await bench.harness.pass(run.random.below(12));
+      else await fixture.harness.pass(run.random.below(12));
       await run.crash();
       await run.open();
     },

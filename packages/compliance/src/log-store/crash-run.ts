@@ -1,12 +1,12 @@
 import type { GroupLog, HardState, LogStore } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { check } from '../suite/expect.ts';
-import { type Bench, showHardState } from './bench.ts';
-import { groupOf, NODE } from './entries.ts';
-import { after, type Change, contentOf, EMPTY, type GroupState, nameOf, submit } from './model.ts';
+import { NODE, testGroupId } from './entries.ts';
+import { formatHardState, type LogStoreFixture } from './fixture.ts';
+import { applyChange, type Change, EMPTY, formatEntry, formatLog, type GroupState, submit } from './model.ts';
 
 /** Tracks the changes to one group's log since the store was opened. */
-export class Expected {
+export class ExpectedLog {
   /** The states after 0, 1, 2, … submitted changes. */
   #states: GroupState[];
   /** The number of changes that have completed. */
@@ -17,17 +17,17 @@ export class Expected {
     this.#states = [state];
   }
 
-  get now(): GroupState {
+  get current(): GroupState {
     return this.#states.at(-1) as GroupState;
   }
 
-  get underWay(): number {
+  get inFlight(): number {
     return this.#states.length - 1 - this.#completed;
   }
 
   /** Submits a change, and checks that changes complete in order and without errors. */
   submit(log: GroupLog, change: Change, problems: string[]): void {
-    this.#states.push(after(this.now, change));
+    this.#states.push(applyChange(this.current, change));
     this.#submitted.push(change);
     const number = this.#states.length - 1;
     submit(log, change, (error) => {
@@ -43,25 +43,25 @@ export class Expected {
    * hard state may be ahead of the log because it is stored twice, but never behind the completed changes. Tracking then continues from
    * the recovered state.
    */
-  async recover(bench: Bench, log: GroupLog): Promise<void> {
-    const entries = await bench.readAll(log);
-    const found = contentOf(log.base, entries);
+  async checkRecovered(fixture: LogStoreFixture, log: GroupLog): Promise<void> {
+    const entries = await fixture.readAll(log);
+    const found = formatLog(log.base, entries);
     const allowed = this.#states.slice(this.#completed);
-    const match = allowed.find(({ base, entries }) => contentOf(base, entries) === found);
-    check(match !== undefined, this.#explain(found, allowed));
+    const match = allowed.find(({ base, entries }) => formatLog(base, entries) === found);
+    check(match !== undefined, this.#describeMismatch(found, allowed));
     const hardState = this.#recoverHardState(log.hardState, allowed);
     // Check through the log's getters that the configurations match the recovered entries.
-    bench.expectVisible(log, match);
+    fixture.expectVisible(log, match);
     this.#states = [{ ...match, hardState }];
     this.#completed = 0;
     this.#submitted = [];
   }
 
   #recoverHardState(found: HardState, allowed: readonly GroupState[]): HardState {
-    const shown = (hardState: HardState): string => JSON.stringify(showHardState(hardState).slice(0, 2));
+    const shown = (hardState: HardState): string => JSON.stringify(formatHardState(hardState).slice(0, 2));
     const states = allowed.map(({ hardState }) => hardState);
     const ballot = states.some((state) => shown(state) === shown(found));
-    const words = states.map((state) => JSON.stringify(showHardState(state))).join(' or ');
+    const words = states.map((state) => JSON.stringify(formatHardState(state))).join(' or ');
     check(
       ballot,
       `term and vote are ${shown(found)} after a crash, but the allowed values are ${words} (H5)`,
@@ -73,10 +73,10 @@ export class Expected {
     return found;
   }
 
-  #explain(found: string, allowed: readonly GroupState[]): string {
+  #describeMismatch(found: string, allowed: readonly GroupState[]): string {
     const lines = allowed.map((state, i) => {
       const change = i === 0 ? null : this.#submitted[this.#completed + i - 1];
-      return `  ${contentOf(state.base, state.entries)}${change ? ` (after a ${describe(change)} in flight)` : ''}`;
+      return `  ${formatLog(state.base, state.entries)}${change ? ` (after a ${describeChange(change)} in flight)` : ''}`;
     });
     return `after a crash the log is\n  ${found}\nbut the allowed logs are\n${lines.join('\n')}`;
   }
@@ -85,31 +85,31 @@ export class Expected {
 /** Runs several groups on one storage medium through crashes and recoveries. */
 export class CrashRun {
   readonly random: SimRandom;
-  readonly #bench: Bench;
-  readonly #groups: Expected[];
+  readonly #fixture: LogStoreFixture;
+  readonly #groups: ExpectedLog[];
   readonly #problems: string[] = [];
   #logs: GroupLog[] = [];
   #store: LogStore | undefined;
 
-  constructor(bench: Bench, seed: number, groups: number) {
+  constructor(fixture: LogStoreFixture, seed: number, groups: number) {
     this.random = new SimRandom(`crash run ${seed}`);
-    this.#bench = bench;
-    this.#groups = Array.from({ length: groups }, () => new Expected(EMPTY));
+    this.#fixture = fixture;
+    this.#groups = Array.from({ length: groups }, () => new ExpectedLog(EMPTY));
   }
 
   /** Returns a group's state, including all submitted changes. */
   state(group: number): GroupState {
-    return (this.#groups[group] as Expected).now;
+    return (this.#groups[group] as ExpectedLog).current;
   }
 
-  get underWay(): number {
-    return this.#groups.reduce((sum, { underWay }) => sum + underWay, 0);
+  get inFlight(): number {
+    return this.#groups.reduce((sum, { inFlight }) => sum + inFlight, 0);
   }
 
   /** Opens the store, and checks that the recovered contents are a state that the contract allows. */
   async open(): Promise<void> {
     const before = this.#store?.identity;
-    this.#store = await this.#bench.open();
+    this.#store = await this.#fixture.open();
     const { identity } = this.#store;
     check(
       before === undefined || before.incarnation === identity.incarnation,
@@ -117,42 +117,42 @@ export class CrashRun {
     );
     this.#logs = [];
     for (const [number, expected] of this.#groups.entries()) {
-      const log = await this.#bench.group(this.#store, groupOf(number));
-      await expected.recover(this.#bench, log);
+      const log = await this.#fixture.openGroup(this.#store, testGroupId(number));
+      await expected.checkRecovered(this.#fixture, log);
       this.#logs.push(log);
     }
   }
 
   submit(group: number, change: Change): void {
-    (this.#groups[group] as Expected).submit(this.#logs[group] as GroupLog, change, this.#problems);
+    (this.#groups[group] as ExpectedLog).submit(this.#logs[group] as GroupLog, change, this.#problems);
   }
 
   /** Runs exactly until all submitted changes have completed. */
   async complete(): Promise<void> {
-    for (let passed = 0; this.underWay > 0; passed++) {
-      check(passed < 100_000, `${this.underWay} changes never completed`);
-      await this.#bench.harness.pass(1);
+    for (let passed = 0; this.inFlight > 0; passed++) {
+      check(passed < 100_000, `${this.inFlight} changes never completed`);
+      await this.#fixture.harness.pass(1);
     }
   }
 
   async crash(): Promise<void> {
     check(this.#problems.length === 0, this.#problems.join('; '));
-    await this.#bench.harness.crash(this.random.uint32());
+    await this.#fixture.harness.crash(this.random.uint32());
   }
 
   /** Starts to open the store, and crashes after `steps` steps. */
   async crashWhileOpening(steps: number): Promise<void> {
-    const opening = this.#bench.harness.open(NODE);
+    const opening = this.#fixture.harness.open(NODE);
     opening.catch(() => {});
-    await this.#bench.harness.pass(steps);
-    await this.#bench.harness.crash(this.random.uint32());
+    await this.#fixture.harness.pass(steps);
+    await this.#fixture.harness.crash(this.random.uint32());
   }
 }
 
-function describe(change: Change): string {
+function describeChange(change: Change): string {
   if (change.kind === 'prune') return `prune to ${change.through}`;
   if (change.kind === 'reset') return `reset to ${change.cursor.index}@${change.cursor.term}`;
   const { truncateFrom, entries = [] } = change.write;
   const cut = truncateFrom === undefined ? '' : ` from ${truncateFrom}`;
-  return `write${cut} of ${entries.map(nameOf).join(' ') || 'no entries'}`;
+  return `write${cut} of ${entries.map(formatEntry).join(' ') || 'no entries'}`;
 }

@@ -7,32 +7,32 @@ export const declaredCases: readonly LogStoreCase[] = [
   {
     id: 'descriptor',
     title: 'is a log store of the contract version that this core supports',
-    async run(bench) {
-      const store = await bench.open();
+    async run(fixture) {
+      const store = await fixture.open();
       checkDescriptor(store.descriptor, 'log-store');
-      await bench.close(store);
+      await fixture.close(store);
     },
   },
   {
     id: 'durable',
     title: 'claims to be durable only if it declares the abilities to reopen and to survive crashes',
-    async run(bench) {
-      const store = await bench.open();
+    async run(fixture) {
+      const store = await fixture.open();
       for (const ability of ['reopen', 'crash'] as const) {
-        const declared = bench.abilities.includes(ability);
+        const declared = fixture.abilities.includes(ability);
         check(
           !store.durable || declared,
           `it claims to be durable: declare ${ability}, or set durable to false`,
         );
       }
-      await bench.close(store);
+      await fixture.close(store);
     },
   },
   {
     id: 'undeclared',
     title: 'is not tested for abilities that it did not declare',
-    async run(bench) {
-      const { harness, abilities } = bench;
+    async run(fixture) {
+      const { harness, abilities } = fixture;
       const wants = {
         crash: () => harness.crash(1),
         full: () => harness.fill(),

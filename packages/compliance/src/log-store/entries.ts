@@ -23,14 +23,14 @@ const framer = new Framer(toClusterId('c0ffee00'.repeat(4)), simHasher);
 const incarnation = toIncarnation('0123456789abcdef'.repeat(2));
 
 /** A fixed timestamp, so that an entry is the same whichever batch created it. */
-const STAMP = 1000;
+const TIMESTAMP = 1000;
 
 /** The node that owns the stores under test, and a different node. */
 export const NODE = toPeerId('n1');
 export const OTHER_NODE = toPeerId('n2');
 
 /** Returns the group id for a number. */
-export function groupOf(number: number): GroupId {
+export function testGroupId(number: number): GroupId {
   return toGroupId(number.toString(16).padStart(2, '0').repeat(32));
 }
 
@@ -40,7 +40,7 @@ export function commands(first: number, last: number, term: number, bytes = 40):
     kind: EntryKind.command,
     payload: new Uint8Array(bytes).fill(first + i + term),
   }));
-  return framer.seal(drafts, first as Index, term as Term, STAMP);
+  return framer.seal(drafts, first as Index, term as Term, TIMESTAMP);
 }
 
 /** A configuration entry. */
@@ -48,7 +48,7 @@ export function configurationEntry(index: number, term: number): Entry {
   const voter: Member = { id: NODE, incarnation, address: `127.0.0.1:${1000 + index}`, preference: 'normal' };
   const configuration: Configuration = { voters: [voter], outgoing: [], learners: [] };
   const draft = { kind: EntryKind.configuration, payload: encodeConfiguration(configuration) };
-  return framer.seal([draft], index as Index, term as Term, STAMP)[0] as Entry;
+  return framer.seal([draft], index as Index, term as Term, TIMESTAMP)[0] as Entry;
 }
 
 /** Returns entries of random size and kind. The entries share one buffer, as the entries that a leader creates do. */
@@ -59,7 +59,7 @@ export function randomEntries(random: SimRandom, first: number, count: number, t
       ? { kind: EntryKind.configuration, payload: configurationEntry(first + i, term).frame.slice(36) }
       : { kind: EntryKind.command, payload: random.bytes(random.below(longest)) },
   );
-  return framer.seal(drafts, first as Index, term as Term, STAMP);
+  return framer.seal(drafts, first as Index, term as Term, TIMESTAMP);
 }
 
 /** Returns a hard state with the given fields, and defaults for the rest. */

@@ -37,7 +37,7 @@ export type Change =
 export const EMPTY: GroupState = { base: ORIGIN, entries: [], inForce: null, hardState: NO_HARD_STATE };
 
 /** Returns the state that the contract requires after a change. */
-export function after(state: GroupState, change: Change): GroupState {
+export function applyChange(state: GroupState, change: Change): GroupState {
   if (change.kind === 'write') return afterWrite(state, change.write);
   if (change.kind === 'prune') return afterPrune(state, change.through);
   const { cursor, hardState, configuration } = change;
@@ -54,7 +54,7 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
 }
 
 /** Returns the cursor of the last entry, or the base if there are no entries. */
-export function lastOf(state: GroupState): Cursor {
+export function lastCursor(state: GroupState): Cursor {
   const entry = state.entries.at(-1);
   return entry === undefined ? state.base : { term: entry.term, index: entry.index };
 }
@@ -66,7 +66,7 @@ export function termOf(state: GroupState, index: number): number | undefined {
 }
 
 /** Returns the first index of each term. */
-export function termsOf(state: GroupState): { first: number; term: number }[] {
+export function termStarts(state: GroupState): { first: number; term: number }[] {
   const runs: { first: number; term: number }[] = [];
   for (const { index, term } of state.entries) {
     if (runs.at(-1)?.term !== term) runs.push({ first: index, term });
@@ -81,22 +81,22 @@ export function configurationsOf(state: GroupState): readonly Entry[] {
 }
 
 /** Renders a log's base and entries as a string. Two logs give the same string exactly when their bases and entries are equal. */
-export function contentOf(base: Cursor, entries: readonly Entry[]): string {
-  return `${base.index}@${base.term} ${entries.map(nameOf).join(' ')}`;
+export function formatLog(base: Cursor, entries: readonly Entry[]): string {
+  return `${base.index}@${base.term} ${entries.map(formatEntry).join(' ')}`;
 }
 
 /** Renders an entry as its index, term and frame checksum. */
-export function nameOf({ index, term, frame }: Entry): string {
+export function formatEntry({ index, term, frame }: Entry): string {
   return `${index}@${term}#${simHasher.crc32(frame).toString(16)}`;
 }
 
 /** Returns the configuration entry that is active at `index`, or null if that entry is unknown. `index` must be in the log. */
-export function inForceAt(state: GroupState, index: number): Entry | null {
+export function configurationAt(state: GroupState, index: number): Entry | null {
   return state.entries.findLast((entry) => isConfiguration(entry) && entry.index <= index) ?? state.inForce;
 }
 
 /** Returns a frame in hex, for exact comparisons. */
-export function frameOf({ frame }: Entry): string {
+export function frameHex({ frame }: Entry): string {
   return toHex(frame);
 }
 
@@ -116,7 +116,7 @@ function afterPrune(state: GroupState, through: number): GroupState {
     ...state,
     base: { term: entry.term, index: entry.index },
     entries: state.entries.filter(({ index }) => index > through),
-    inForce: inForceAt(state, through),
+    inForce: configurationAt(state, through),
   };
 }
 

@@ -1,8 +1,8 @@
 import { SimRandom } from '@smalti/simulator';
 import { same } from '../suite/expect.ts';
 import type { LogStoreCase } from './case-list.ts';
-import { commands, groupOf, hardState } from './entries.ts';
-import { after, type Change, EMPTY, type GroupState } from './model.ts';
+import { commands, hardState, testGroupId } from './entries.ts';
+import { applyChange, type Change, EMPTY, type GroupState } from './model.ts';
 import { randomChange } from './workload.ts';
 
 /** Cases for the state of a store after it is closed and reopened. */
@@ -11,61 +11,64 @@ export const reopenCases: readonly LogStoreCase[] = [
     id: 'reopen-empty',
     title: 'keeps its incarnation when it is reopened',
     requires: ['reopen'],
-    async run(bench) {
-      const store = await bench.open();
+    async run(fixture) {
+      const store = await fixture.open();
       const { identity } = store;
-      await bench.close(store);
-      same((await bench.open()).identity, identity, 'the identity');
+      await fixture.close(store);
+      same((await fixture.open()).identity, identity, 'the identity');
     },
   },
   {
     id: 'reopen',
     title: "keeps each group's log and hard state when it is reopened",
     requires: ['reopen'],
-    async run(bench) {
+    async run(fixture) {
       const changes: Change[] = [
         { kind: 'write', write: { entries: commands(1, 20, 1), hardState: hardState(2, 'n2', 7) } },
         { kind: 'prune', through: 5 },
       ];
-      const { store, log } = await bench.openLog();
-      await bench.make(log, ...changes);
+      const { store, log } = await fixture.openLog();
+      await fixture.apply(log, ...changes);
       const other: Change = { kind: 'write', write: { hardState: hardState(9, 'n3') } };
-      await bench.make(await bench.group(store, groupOf(2)), other);
-      await bench.close(store);
-      const again = await bench.open();
-      same([...again.groups].sort(), [groupOf(1), groupOf(2)], 'groups');
-      await bench.expect(await bench.group(again, groupOf(1)), changes.reduce(after, EMPTY));
-      await bench.expect(await bench.group(again, groupOf(2)), after(EMPTY, other));
+      await fixture.apply(await fixture.openGroup(store, testGroupId(2)), other);
+      await fixture.close(store);
+      const again = await fixture.open();
+      same([...again.groups].sort(), [testGroupId(1), testGroupId(2)], 'groups');
+      await fixture.expect(
+        await fixture.openGroup(again, testGroupId(1)),
+        changes.reduce(applyChange, EMPTY),
+      );
+      await fixture.expect(await fixture.openGroup(again, testGroupId(2)), applyChange(EMPTY, other));
     },
   },
   {
     id: 'random',
     title: "matches the contract's model after random changes and reopenings",
     seeded: true,
-    async run(bench, seed) {
+    async run(fixture, seed) {
       const random = new SimRandom(`random ${seed}`);
-      let store = await bench.open();
+      let store = await fixture.open();
       const states: GroupState[] = [EMPTY, EMPTY];
       for (let round = 0; round < 3; round++) {
         for (const number of states.keys()) {
-          const log = await bench.group(store, groupOf(number));
-          await bench.expect(log, states[number] ?? EMPTY);
+          const log = await fixture.openGroup(store, testGroupId(number));
+          await fixture.expect(log, states[number] ?? EMPTY);
           const completions: Promise<void>[] = [];
           for (let i = random.below(15); i > 0; i--) {
             const change = randomChange(random, states[number] ?? EMPTY);
-            states[number] = after(states[number] ?? EMPTY, change);
-            const completion = bench.make(log, change);
-            bench.expectVisible(log, states[number] ?? EMPTY);
+            states[number] = applyChange(states[number] ?? EMPTY, change);
+            const completion = fixture.apply(log, change);
+            fixture.expectVisible(log, states[number] ?? EMPTY);
             if (random.chance(0.3)) await completion;
             else completions.push(completion);
           }
-          await bench.harness.drive(Promise.all(completions));
-          await bench.expect(log, states[number] ?? EMPTY);
-          await bench.call((done) => log.close(done));
+          await fixture.harness.drive(Promise.all(completions));
+          await fixture.expect(log, states[number] ?? EMPTY);
+          await fixture.call((done) => log.close(done));
         }
-        if (!bench.reopens) continue;
-        await bench.close(store);
-        store = await bench.open();
+        if (!fixture.canReopen) continue;
+        await fixture.close(store);
+        store = await fixture.open();
       }
     },
   },

@@ -15,17 +15,28 @@ export interface SimulatedLogStore {
   readonly tornSectors?: boolean;
 }
 
-const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'lock', 'foreign', 'files'];
+const ABILITIES: readonly LogStoreAbility[] = [
+  'reopen',
+  'crash',
+  'full',
+  'failure',
+  'lock',
+  'foreign',
+  'files',
+];
 
 /** Creates a factory that runs each store on a simulated node, with virtual time and an exact crash model. */
 export function simulatedLogStore(store: SimulatedLogStore): LogStoreFactory {
   return {
-    abilities: store.abilities ?? ALL,
-    create: (seed) => Promise.resolve(harnessOf(store, seed)),
+    abilities: store.abilities ?? ABILITIES,
+    create: (seed) => Promise.resolve(createHarness(store, seed)),
   };
 }
 
-function harnessOf({ open, disk, tornSectors = false }: SimulatedLogStore, seed: number): LogStoreHarness {
+function createHarness(
+  { open, disk, tornSectors = false }: SimulatedLogStore,
+  seed: number,
+): LogStoreHarness {
   const sim = new Simulation({ seed });
   const node = sim.node('n1', disk === undefined ? {} : { disk });
   return {

@@ -1,15 +1,15 @@
-import { abilityCase, missingOf } from '../suite/abilities.ts';
+import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { appendCases } from './append-cases.ts';
-import { Bench } from './bench.ts';
 import { boundaryCases } from './boundary-cases.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { changeCases } from './change-cases.ts';
 import { crashCases } from './crash-cases.ts';
 import { declaredCases } from './declared-cases.ts';
-import { declaredOnly } from './declared-only.ts';
+import { restrictToDeclared } from './declared-only.ts';
 import { faultCases } from './fault-cases.ts';
+import { LogStoreFixture } from './fixture.ts';
 import type { LogStoreAbility, LogStoreFactory } from './harness.ts';
 import { recordCases } from './record-cases.ts';
 import { reopenCases } from './reopen-cases.ts';
@@ -69,7 +69,7 @@ export function logStoreSuite(
       id: `log-store/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],
-      missing: missingOf(each.requires ?? [], factory.abilities),
+      missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
       run: async () => {
         const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
         for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
@@ -81,7 +81,7 @@ export function logStoreSuite(
 async function runCase(factory: LogStoreFactory, { id, run }: LogStoreCase, seed: number): Promise<void> {
   const harness = await factory.create(seed);
   try {
-    await run(new Bench(declaredOnly(harness, factory.abilities), factory.abilities), seed);
+    await run(new LogStoreFixture(restrictToDeclared(harness, factory.abilities), factory.abilities), seed);
   } catch (error) {
     throw new ComplianceError(`log-store/${id}, seed ${seed}: ${String(error)}`, { cause: error });
   } finally {

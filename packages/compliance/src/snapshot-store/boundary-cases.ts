@@ -1,30 +1,30 @@
 import type { SnapshotStore } from '@smalti/core';
 import { BOUNDARIES } from '../suite/boundaries.ts';
-import type { Bench } from './bench.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { checkpoint } from './checkpoints.ts';
+import type { SnapshotStoreFixture } from './fixture.ts';
 
 /** Commits a checkpoint on each side of every boundary, and drops the lower ones. `restart` runs before each check. */
 async function crossBoundaries(
-  bench: Bench,
+  fixture: SnapshotStoreFixture,
   restart: (store: SnapshotStore) => Promise<SnapshotStore>,
 ): Promise<void> {
   const all = BOUNDARIES.flatMap((at) => [at - 1, at].map((index) => checkpoint(index, 1, 1, index + 1)));
-  let store = await bench.open();
-  for (const each of all) await bench.keep(store, each);
+  let store = await fixture.open();
+  for (const each of all) await fixture.save(store, each);
   store = await restart(store);
-  bench.expectManifests(
+  fixture.expectManifests(
     store,
     all.map(({ manifest }) => manifest),
   );
-  for (const each of all.filter((_, i) => i % 2 === 0)) await bench.drop(store, each);
+  for (const each of all.filter((_, i) => i % 2 === 0)) await fixture.drop(store, each);
   store = await restart(store);
   const kept = all.filter((_, i) => i % 2 === 1);
-  bench.expectManifests(
+  fixture.expectManifests(
     store,
     kept.map(({ manifest }) => manifest),
   );
-  for (const each of kept) await bench.expectWhole(store, each);
+  for (const each of kept) await fixture.expectComplete(store, each);
 }
 
 /** Cases for large indices and terms. */
@@ -32,12 +32,12 @@ export const boundaryCases: readonly SnapshotStoreCase[] = [
   {
     id: 'large-indices',
     title: 'keeps its manifests in order where indices and terms cross powers of ten, 2^16 and 2^32',
-    run: (bench) => crossBoundaries(bench, async (store) => store),
+    run: (fixture) => crossBoundaries(fixture, async (store) => store),
   },
   {
     id: 'reopen-large-indices',
     title: 'keeps manifests with large indices and terms in order when it is reopened',
     requires: ['reopen'],
-    run: (bench) => crossBoundaries(bench, (store) => bench.close(store).then(() => bench.open())),
+    run: (fixture) => crossBoundaries(fixture, (store) => fixture.close(store).then(() => fixture.open())),
   },
 ];

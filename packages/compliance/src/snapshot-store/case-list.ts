@@ -1,4 +1,4 @@
-import type { Bench } from './bench.ts';
+import type { SnapshotStoreFixture } from './fixture.ts';
 import type { SnapshotStoreAbility } from './harness.ts';
 
 /** A test case, before it is bound to the factory of the store under test. */
@@ -8,5 +8,5 @@ export interface SnapshotStoreCase {
   readonly requires?: readonly SnapshotStoreAbility[];
   /** True if the case runs with many seeds, each on a fresh harness. */
   readonly seeded?: boolean;
-  readonly run: (bench: Bench, seed: number) => Promise<void>;
+  readonly run: (fixture: SnapshotStoreFixture, seed: number) => Promise<void>;
 }

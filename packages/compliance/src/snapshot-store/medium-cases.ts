@@ -1,9 +1,9 @@
 import { SimRandom } from '@smalti/simulator';
-import { check, refused, same } from '../suite/expect.ts';
+import { check, failsWith, same } from '../suite/expect.ts';
 import { checkRefusalOfDamage } from '../suite/refusal.ts';
-import type { Bench } from './bench.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { type Checkpoint, checkpoint } from './checkpoints.ts';
+import type { SnapshotStoreFixture } from './fixture.ts';
 
 /** Cases for a medium that loses data, fails, fills up or corrupts data. */
 export const mediumCases: readonly SnapshotStoreCase[] = [
@@ -11,19 +11,19 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
     id: 'reopen',
     title: 'keeps its data when it is reopened',
     requires: ['reopen'],
-    async run(bench) {
-      let store = await bench.open();
+    async run(fixture) {
+      let store = await fixture.open();
       const [first, second] = [checkpoint(10), checkpoint(20)];
-      await bench.keep(store, first);
-      await bench.keep(store, second);
-      await bench.commit(store, { ...second.manifest, agreed: true });
-      await bench.drop(store, first);
+      await fixture.save(store, first);
+      await fixture.save(store, second);
+      await fixture.commit(store, { ...second.manifest, agreed: true });
+      await fixture.drop(store, first);
       for (let i = 0; i < 3; i++) {
-        await bench.close(store);
-        store = await bench.open();
-        bench.expectManifests(store, [{ ...second.manifest, agreed: true }]);
-        await bench.expectWhole(store, second);
-        await bench.collected();
+        await fixture.close(store);
+        store = await fixture.open();
+        fixture.expectManifests(store, [{ ...second.manifest, agreed: true }]);
+        await fixture.expectComplete(store, second);
+        await fixture.waitForGc();
         for (const name of first.chunks.keys())
           same(store.has(name), second.chunks.has(name), `\`has\` of ${name}`);
       }
@@ -34,22 +34,22 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
     title: 'keeps every committed checkpoint complete after crashes, and no dropped one',
     requires: ['crash'],
     seeded: true,
-    run: crashRun,
+    run: runRandomCrashes,
   },
   {
     id: 'full',
     title: 'rejects writes when full, still serves reads, and resumes when space is free',
     requires: ['full'],
-    async run(bench) {
-      const store = await bench.open();
+    async run(fixture) {
+      const store = await fixture.open();
       const kept = checkpoint(10);
-      await bench.keep(store, kept);
-      await bench.harness.fill();
+      await fixture.save(store, kept);
+      await fixture.harness.fill();
       const lease = store.lease(null, Number.POSITIVE_INFINITY);
       let full: unknown = null;
       for (let i = 0; full === null && i < 200; i++) {
         try {
-          await bench.put(store, checkpoint(20, 1000 + i, 1000).chunks);
+          await fixture.put(store, checkpoint(20, 1000 + i, 1000).chunks);
         } catch (error) {
           full = error;
         }
@@ -62,10 +62,10 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
         (full as { retryable?: boolean }).retryable === true,
         '`STORAGE_FULL` is not marked as retryable',
       );
-      await bench.expectWhole(store, kept);
-      await bench.harness.free();
-      await bench.keep(store, checkpoint(20));
-      await bench.expectWhole(store, checkpoint(20));
+      await fixture.expectComplete(store, kept);
+      await fixture.harness.free();
+      await fixture.save(store, checkpoint(20));
+      await fixture.expectComplete(store, checkpoint(20));
       lease.release();
     },
   },
@@ -73,48 +73,48 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
     id: 'failure',
     title: 'fails permanently when its medium fails, and keeps completed writes after a restart',
     requires: ['failure', 'crash'],
-    async run(bench, seed) {
-      const store = await bench.open();
+    async run(fixture, seed) {
+      const store = await fixture.open();
       const kept = checkpoint(10);
-      await bench.keep(store, kept);
-      await bench.harness.breakDown();
+      await fixture.save(store, kept);
+      await fixture.harness.breakDown();
       const { chunks } = checkpoint(20, 77);
-      await refused(bench.put(store, chunks), 'STORAGE_FAILED', 'a put on a medium that fails');
-      await refused(bench.commit(store, kept.manifest), 'STORAGE_FAILED', 'a commit after a failure');
-      await refused(bench.put(store, new Map()), 'STORAGE_FAILED', 'a put after a failure');
-      await bench.harness.crash(seed);
-      await bench.expectWhole(await bench.open(), kept);
+      await failsWith(fixture.put(store, chunks), 'STORAGE_FAILED', 'a put on a medium that fails');
+      await failsWith(fixture.commit(store, kept.manifest), 'STORAGE_FAILED', 'a commit after a failure');
+      await failsWith(fixture.put(store, new Map()), 'STORAGE_FAILED', 'a put after a failure');
+      await fixture.harness.crash(seed);
+      await fixture.expectComplete(await fixture.open(), kept);
     },
   },
   {
     id: 'lock',
     title: 'cannot be opened twice at the same time',
     requires: ['lock'],
-    async run(bench) {
-      const store = await bench.open();
-      await refused(bench.open(), 'STORAGE_LOCKED', 'a second opening');
-      await bench.keep(store, checkpoint(1));
-      await bench.close(store);
-      await bench.close(await bench.open());
+    async run(fixture) {
+      const store = await fixture.open();
+      await failsWith(fixture.open(), 'STORAGE_LOCKED', 'a second opening');
+      await fixture.save(store, checkpoint(1));
+      await fixture.close(store);
+      await fixture.close(await fixture.open());
     },
   },
   {
     id: 'damage',
     title: 'detects a damaged chunk on read, reports it as missing, and accepts it again',
     requires: ['damage'],
-    async run(bench) {
-      const store = await bench.open();
+    async run(fixture) {
+      const store = await fixture.open();
       const kept = checkpoint(10);
-      await bench.keep(store, kept);
+      await fixture.save(store, kept);
       const lease = store.lease(kept.manifest.root, Number.POSITIVE_INFINITY);
       for (const [name, bytes] of kept.chunks) {
-        await bench.harness.damage(bytes);
-        same(await bench.get(store, name), null, `chunk ${name}, which is damaged`);
+        await fixture.harness.damage(bytes);
+        same(await fixture.get(store, name), null, `chunk ${name}, which is damaged`);
         same(store.has(name), false, '`has` of a chunk that was found damaged');
-        await bench.put(store, new Map([[name, bytes]]));
+        await fixture.put(store, new Map([[name, bytes]]));
       }
-      await bench.commit(store, kept.manifest);
-      await bench.expectWhole(store, kept);
+      await fixture.commit(store, kept.manifest);
+      await fixture.expectComplete(store, kept);
       lease.release();
     },
   },
@@ -123,16 +123,16 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
     title: 'changes no file when it refuses damaged data, and refuses it again at the next start',
     requires: ['files', 'crash'],
     seeded: true,
-    async run(bench, seed) {
-      const store = await bench.open();
-      await bench.keep(store, checkpoint(10));
-      await bench.keep(store, checkpoint(20));
-      await bench.harness.crash(seed);
-      await checkRefusalOfDamage(bench.harness, seed, async () => {
+    async run(fixture, seed) {
+      const store = await fixture.open();
+      await fixture.save(store, checkpoint(10));
+      await fixture.save(store, checkpoint(20));
+      await fixture.harness.crash(seed);
+      await checkRefusalOfDamage(fixture.harness, seed, async () => {
         try {
-          await bench.open();
+          await fixture.open();
         } finally {
-          await bench.harness.crash(seed);
+          await fixture.harness.crash(seed);
         }
       });
     },
@@ -140,14 +140,14 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
 ];
 
 /** Runs random operations and random crashes on one medium, several times. */
-async function crashRun(bench: Bench, seed: number): Promise<void> {
+async function runRandomCrashes(fixture: SnapshotStoreFixture, seed: number): Promise<void> {
   const random = new SimRandom(`crash ${seed}`);
   const known = new Map<number, Checkpoint>();
   /** The checkpoints that must exist, and those that may or may not exist. */
   const certain = new Set<number>();
   const doubtful = new Set<number>();
   for (let life = 0, index = 1; life < 6; life++) {
-    const store = await bench.open();
+    const store = await fixture.open();
     for (const { anchor, root } of store.manifests()) {
       const found = known.get(anchor.index);
       check(found?.manifest.root === root, `a checkpoint at ${anchor.index} that was never committed`);
@@ -158,20 +158,20 @@ async function crashRun(bench: Bench, seed: number): Promise<void> {
       certain.add(anchor.index);
     }
     doubtful.clear();
-    for (const each of certain) await bench.expectWhole(store, known.get(each) as Checkpoint);
+    for (const each of certain) await fixture.expectComplete(store, known.get(each) as Checkpoint);
     const lease = store.lease(null, Number.POSITIVE_INFINITY);
     for (let i = random.below(5); i >= 0; i--, index++) {
       const next = checkpoint(index, random.below(1000), 40);
       known.set(index, next);
-      for (const chunk of halves(next.chunks)) {
-        watch(
+      for (const chunk of splitInHalf(next.chunks)) {
+        submitChecked(
           (done) => store.put(chunk, done),
           () => {},
         );
       }
       const at = index;
       doubtful.add(at);
-      watch(
+      submitChecked(
         (done) => store.commit(next.manifest, done),
         () => {
           certain.add(at);
@@ -183,28 +183,28 @@ async function crashRun(bench: Bench, seed: number): Promise<void> {
         certain.delete(old);
         doubtful.add(old);
         const { anchor } = (known.get(old) as Checkpoint).manifest;
-        watch(
+        submitChecked(
           (done) => store.drop(anchor, done),
           () => doubtful.delete(old),
         );
       }
-      await bench.harness.pass(random.below(60));
-      if (random.chance(0.3)) await bench.harness.wait(random.below(5000));
+      await fixture.harness.pass(random.below(60));
+      if (random.chance(0.3)) await fixture.harness.wait(random.below(5000));
     }
-    await bench.harness.crash(random.below(1e9));
+    await fixture.harness.crash(random.below(1e9));
     lease.release();
   }
 }
 
 /** Submits a change that must succeed. */
-function watch(submit: (done: (error: Error | null) => void) => void, completed: () => void): void {
+function submitChecked(submit: (done: (error: Error | null) => void) => void, completed: () => void): void {
   submit((error) => {
     check(error === null, `a change failed: ${String(error)}`);
     completed();
   });
 }
 
-function halves<K, V>(map: ReadonlyMap<K, V>): Map<K, V>[] {
+function splitInHalf<K, V>(map: ReadonlyMap<K, V>): Map<K, V>[] {
   const all = [...map];
   const middle = Math.floor(all.length / 2);
   return [new Map(all.slice(0, middle)), new Map(all.slice(middle))];

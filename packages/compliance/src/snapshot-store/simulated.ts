@@ -15,7 +15,7 @@ export interface SimulatedSnapshotStore {
   readonly tornSectors?: boolean;
 }
 
-const ALL: readonly SnapshotStoreAbility[] = [
+const ABILITIES: readonly SnapshotStoreAbility[] = [
   'reopen',
   'crash',
   'full',
@@ -28,12 +28,12 @@ const ALL: readonly SnapshotStoreAbility[] = [
 /** Creates a factory that runs each store on a simulated node, with virtual time and an exact crash model. */
 export function simulatedSnapshotStore(store: SimulatedSnapshotStore): SnapshotStoreFactory {
   return {
-    abilities: store.abilities ?? ALL,
-    create: (seed) => Promise.resolve(harnessOf(store, seed)),
+    abilities: store.abilities ?? ABILITIES,
+    create: (seed) => Promise.resolve(createHarness(store, seed)),
   };
 }
 
-function harnessOf(store: SimulatedSnapshotStore, seed: number): SnapshotStoreHarness {
+function createHarness(store: SimulatedSnapshotStore, seed: number): SnapshotStoreHarness {
   const { open, disk, tornSectors = false } = store;
   const sim = new Simulation({ seed });
   const node = sim.node('n1', disk === undefined ? {} : { disk });

@@ -1,13 +1,13 @@
-import { abilityCase, missingOf } from '../suite/abilities.ts';
+import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
-import { Bench } from './bench.ts';
+import { basicCases } from './basic-cases.ts';
 import { boundaryCases } from './boundary-cases.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
+import { SnapshotStoreFixture } from './fixture.ts';
 import { getNowCases } from './get-now-cases.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory } from './harness.ts';
 import { mediumCases } from './medium-cases.ts';
-import { plainCases } from './plain-cases.ts';
 
 const ABILITIES: readonly SnapshotStoreAbility[] = [
   'reopen',
@@ -51,11 +51,11 @@ export function snapshotStoreSuite(
   const { seeds = 25, firstSeed = 1 } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[...plainCases, ...mediumCases, ...boundaryCases, ...getNowCases].map((each) => ({
+    ...[...basicCases, ...mediumCases, ...boundaryCases, ...getNowCases].map((each) => ({
       id: `snapshot-store/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],
-      missing: missingOf(each.requires ?? [], factory.abilities),
+      missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
       run: async () => {
         const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
         for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
@@ -71,7 +71,7 @@ async function runCase(
 ): Promise<void> {
   const harness = await factory.create(seed);
   try {
-    await run(new Bench(harness), seed);
+    await run(new SnapshotStoreFixture(harness), seed);
   } catch (error) {
     throw new ComplianceError(`snapshot-store/${id}, seed ${seed}: ${String(error)}`, { cause: error });
   } finally {

@@ -45,7 +45,7 @@ export class Checkpoints {
   }
 
   /** Stores the items. Those in the spans of a view are not read. A private checkpoint gets no manifest. */
-  cut(source: ItemSource, isPrivate = false): StoredCheckpoint {
+  write(source: ItemSource, isPrivate = false): StoredCheckpoint {
     const sections = new Map([[StateSection.machine, source]]);
     const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher });
     while (cutter.result === null)

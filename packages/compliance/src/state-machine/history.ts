@@ -21,7 +21,7 @@ const VERSION_RAISE_PROBABILITY = 0.02;
  * Generates a random log from the factory's commands. Group time never decreases, and often stays the same. If the state machine
  * supports several versions, the version is raised along the way.
  */
-export function historyOf<C, Q, R>(
+export function randomHistory<C, Q, R>(
   factory: StateMachineFactory<C, Q, R>,
   seed: number,
   length: number,

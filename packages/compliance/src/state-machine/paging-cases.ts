@@ -4,76 +4,80 @@ import type { StoredCheckpoint } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
-import { historyOf, type Step } from './history.ts';
-import { CACHE_BYTES, itemsOf, Replica, showItem } from './replica.ts';
+import { randomHistory, type Step } from './history.ts';
+import { CACHE_BYTES, formatItem, Replica, readAllItems } from './replica.ts';
 
-const LENGTH = 120;
+const HISTORY_STEPS = 120;
 /** Runs of steps are short, so that they leave some keys untouched even if the factory has few. */
 const MAX_RUN_STEPS = 8;
 
 type AnyReplica = Replica<unknown, unknown, unknown>;
 
 /** A position in the history, with the checkpoint that a healthy peer would have there. */
-interface Point {
+interface HistoryPoint {
   readonly checkpoint: StoredCheckpoint;
   readonly at: number;
   readonly version: number;
 }
 
 /** A replica with paging, and the correct behaviour at each point of its history. That comes from a replica that reads no checkpoint. */
-class Trial {
+class PagingTrial {
   readonly replica: AnyReplica;
   readonly random: SimRandom;
   readonly #factory: AnyMachineFactory;
   readonly #seed: number;
   readonly #steps: readonly Step[];
   #model: AnyReplica;
-  #at = 0;
+  #position = 0;
 
   constructor(factory: AnyMachineFactory, seed: number, cacheBytes: number) {
     this.replica = new Replica(factory, cacheBytes);
     this.random = new SimRandom(`paging ${seed}`);
     this.#factory = factory;
     this.#seed = seed;
-    this.#steps = historyOf(factory, seed, LENGTH);
+    this.#steps = randomHistory(factory, seed, HISTORY_STEPS);
     this.#model = new Replica(factory);
   }
 
   get isOver(): boolean {
-    return this.#at === LENGTH;
+    return this.#position === HISTORY_STEPS;
   }
 
   /** The correct items now. */
   get items(): string[] {
-    return this.#model.items().map(showItem);
+    return this.#model.items().map(formatItem);
   }
 
   /** Advances the history by a few steps that the replica does not apply, and returns them with their outcomes. */
   skip(): { readonly steps: readonly Step[]; readonly outcomes: readonly string[] } {
-    const steps = this.#steps.slice(this.#at, this.#at + 1 + this.random.below(MAX_RUN_STEPS));
-    this.#at += steps.length;
+    const steps = this.#steps.slice(this.#position, this.#position + 1 + this.random.below(MAX_RUN_STEPS));
+    this.#position += steps.length;
     return { steps, outcomes: this.#model.run(steps) };
   }
 
   /** Applies a few steps. */
   run(): void {
     const { steps, outcomes } = this.skip();
-    same(this.replica.run(steps), outcomes, `with paging, the outcomes of the entries up to ${this.#at}`);
+    same(
+      this.replica.run(steps),
+      outcomes,
+      `with paging, the outcomes of the entries up to ${this.#position}`,
+    );
   }
 
   /** Puts the correct checkpoint of this position into the replica's store. */
-  point(): Point {
-    const checkpoint = this.replica.checkpoints.cut(itemSource(this.#model.items()));
-    return { checkpoint, at: this.#at, version: this.#model.version };
+  storeCheckpoint(): HistoryPoint {
+    const checkpoint = this.replica.checkpoints.write(itemSource(this.#model.items()));
+    return { checkpoint, at: this.#position, version: this.#model.version };
   }
 
   /** Installs a checkpoint, and continues the history from there. */
-  install({ checkpoint, at, version }: Point, isRepair = false): void {
+  install({ checkpoint, at, version }: HistoryPoint, isRepair = false): void {
     this.replica.open(checkpoint, version, isRepair);
-    if (at !== this.#at) {
+    if (at !== this.#position) {
       this.#model = new Replica(this.#factory);
       this.#model.run(this.#steps.slice(0, at));
-      this.#at = at;
+      this.#position = at;
     }
     this.compare(`an install of the checkpoint at ${at}`);
   }
@@ -87,7 +91,7 @@ class Trial {
 function pagingCase(
   id: string,
   title: string,
-  run: (trial: Trial) => void,
+  run: (trial: PagingTrial) => void,
   caches = [CACHE_BYTES],
 ): MachineCase {
   return {
@@ -96,8 +100,8 @@ function pagingCase(
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
-      if (new Replica(factory).snapshots.openSnapshot === undefined) return;
-      for (const cacheBytes of caches) run(new Trial(factory, seed, cacheBytes));
+      if (new Replica(factory).snapshotMachine.openSnapshot === undefined) return;
+      for (const cacheBytes of caches) run(new PagingTrial(factory, seed, cacheBytes));
     },
   };
 }
@@ -110,10 +114,10 @@ export const pagingCases: readonly MachineCase[] = [
       trial.run();
       const before = replica.render(0);
       trial.skip();
-      const point = trial.point();
+      const point = trial.storeCheckpoint();
       // The runtime may refuse an install after it has opened the view.
       const view = replica.checkpoints.open(point.checkpoint);
-      replica.snapshots.openSnapshot?.(view, point.version)?.release();
+      replica.snapshotMachine.openSnapshot?.(view, point.version)?.release();
       view.release();
       same(replica.render(0), before, 'the state after openSnapshot without an install');
       trial.install(point);
@@ -127,7 +131,7 @@ export const pagingCases: readonly MachineCase[] = [
         trial.run();
         same(
           trial.replica.store().name,
-          trial.point().checkpoint.name,
+          trial.storeCheckpoint().checkpoint.name,
           'the root of a cut through the spans',
         );
       }
@@ -137,7 +141,7 @@ export const pagingCases: readonly MachineCase[] = [
   pagingCase('stored', 'keeps the changes after a snapshot when that snapshot is stored', (trial) => {
     for (let round = 0; round < 6; round++) {
       trial.run();
-      const snapshot = trial.replica.capture();
+      const snapshot = trial.replica.takeSnapshot();
       trial.run();
       trial.replica.store(snapshot, round % 2 === 1);
       trial.compare('stored');
@@ -148,32 +152,32 @@ export const pagingCases: readonly MachineCase[] = [
     const held: { readonly snapshot: Snapshot; readonly items: readonly string[] }[] = [];
     const hold = (): void => {
       trial.run();
-      held.push({ snapshot: replica.capture(), items: trial.items });
+      held.push({ snapshot: replica.takeSnapshot(), items: trial.items });
       trial.run();
     };
     for (let round = 0; round < 3; round++) {
       hold();
-      const stored = replica.capture();
+      const stored = replica.takeSnapshot();
       hold();
       replica.store(stored);
     }
-    trial.install(trial.point());
+    trial.install(trial.storeCheckpoint());
     for (const [i, { snapshot, items }] of held.entries()) {
-      same(itemsOf(snapshot).map(showItem), items, `snapshot ${i + 1}, after later ones were stored`);
+      same(readAllItems(snapshot).map(formatItem), items, `snapshot ${i + 1}, after later ones were stored`);
       snapshot.release();
     }
   }),
   pagingCase('overlay', 'counts its changes in overlayBytes until they are stored', (trial) => {
     const { replica } = trial;
-    const overlayBytes = (): number => replica.snapshots.overlayBytes ?? 0;
-    let most = 0;
+    const overlayBytes = (): number => replica.snapshotMachine.overlayBytes ?? 0;
+    let max = 0;
     for (let round = 0; round < 8; round++) {
       trial.run();
-      most = Math.max(most, overlayBytes());
-      replica.store(replica.capture(), round % 2 === 1);
+      max = Math.max(max, overlayBytes());
+      replica.store(replica.takeSnapshot(), round % 2 === 1);
       same(overlayBytes(), 0, 'overlayBytes after all changes were stored');
     }
-    check(most > 0, 'overlayBytes stays 0, so no checkpoint would ever be written to free its changes');
+    check(max > 0, 'overlayBytes stays 0, so no checkpoint would ever be written to free its changes');
   }),
   pagingCase('release', 'releases each view that neither its state nor a snapshot reads', (trial) => {
     const { replica } = trial;
@@ -183,13 +187,13 @@ export const pagingCases: readonly MachineCase[] = [
     };
     for (const isRepair of [false, true, false]) {
       trial.run();
-      const abandoned = replica.capture();
+      const abandoned = replica.takeSnapshot();
       trial.run();
       replica.store();
       abandoned.release();
       after('stored');
       trial.skip();
-      trial.install(trial.point(), isRepair);
+      trial.install(trial.storeCheckpoint(), isRepair);
       after('an install');
     }
   }),
@@ -197,9 +201,9 @@ export const pagingCases: readonly MachineCase[] = [
     const { replica } = trial;
     for (let round = 0; round < 4; round++) {
       trial.run();
-      const earlier = trial.point();
+      const earlier = trial.storeCheckpoint();
       trial.run();
-      const [stored, snapshot] = [trial.point(), replica.capture()];
+      const [stored, snapshot] = [trial.storeCheckpoint(), replica.takeSnapshot()];
       trial.run();
       replica.store(snapshot, round >= 2);
       trial.install(round % 2 === 0 ? stored : earlier);
@@ -212,9 +216,13 @@ export const pagingCases: readonly MachineCase[] = [
       for (let round = 0; round < 3; round++) {
         trial.run();
         trial.skip();
-        trial.install(trial.point(), true);
+        trial.install(trial.storeCheckpoint(), true);
         trial.run();
-        same(trial.replica.store().name, trial.point().checkpoint.name, 'the root of the next checkpoint');
+        same(
+          trial.replica.store().name,
+          trial.storeCheckpoint().checkpoint.name,
+          'the root of the next checkpoint',
+        );
       }
     },
   ),
@@ -228,7 +236,7 @@ export const pagingCases: readonly MachineCase[] = [
         trial.run();
         replica.store();
         const { steps } = trial.skip();
-        const point = trial.point();
+        const point = trial.storeCheckpoint();
         checkpoints.isUnreadable = true;
         try {
           if (round % 2 === 0) replica.run(steps);

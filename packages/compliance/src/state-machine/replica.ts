@@ -22,7 +22,7 @@ const MAX_FINISHING_CALLS = 100_000;
 export const CACHE_BYTES = 1 << 24;
 
 /** A callback that receives a step's command and result after it is applied. */
-export type Afterwards = (command: unknown, result: unknown) => void;
+export type OnApplied = (command: unknown, result: unknown) => void;
 
 /** One state machine instance, driven the way the runtime would drive it. */
 export class Replica<C, Q, R> {
@@ -44,7 +44,7 @@ export class Replica<C, Q, R> {
     if (cacheBytes === undefined && !machine.needsPaging) return;
     this.#checkpoints = new Checkpoints(cacheBytes ?? CACHE_BYTES);
     machine.views = this.#checkpoints.views;
-    if (!machine.needsPaging) machine.views.setInitialState(this.capture());
+    if (!machine.needsPaging) machine.views.setInitialState(this.takeSnapshot());
     this.open(null, this.version);
   }
 
@@ -55,12 +55,12 @@ export class Replica<C, Q, R> {
   }
 
   /** Applies steps one by one, and returns each outcome as text. */
-  run(steps: readonly Step[], afterwards: Afterwards = () => {}): string[] {
-    return steps.map((step) => this.#step(step, afterwards));
+  run(steps: readonly Step[], afterwards: OnApplied = () => {}): string[] {
+    return steps.map((step) => this.#applyStep(step, afterwards));
   }
 
-  /** Applies steps in batches of up to `most` commands. */
-  runInBatches(steps: readonly Step[], most: number, random: SimRandom): string[] {
+  /** Applies steps in batches of up to `max` commands. */
+  runInBatches(steps: readonly Step[], max: number, random: SimRandom): string[] {
     const outcomes: string[] = [];
     for (let at = 0; at < steps.length; ) {
       const [step] = steps.slice(at, at + 1);
@@ -69,14 +69,14 @@ export class Replica<C, Q, R> {
         at += 1;
         continue;
       }
-      const wanted = steps.slice(at, at + 1 + random.below(most));
+      const wanted = steps.slice(at, at + 1 + random.below(max));
       // A batch has one term and one version, and ends before a tick.
       const ends = wanted.findIndex(
         ({ command, context: { at, version } }) =>
           command === null || at.term !== step?.context.at.term || version !== step.context.version,
       );
       const batch = ends === -1 ? wanted : wanted.slice(0, ends);
-      outcomes.push(...this.#batch(batch));
+      outcomes.push(...this.#applyBatch(batch));
       at += batch.length;
     }
     return outcomes;
@@ -85,49 +85,49 @@ export class Replica<C, Q, R> {
   /** Renders all observable state as text. */
   render(seed: number): string {
     const random = new SimRandom(`queries ${seed}`);
-    const answers = Array.from({ length: QUERIES }, () => this.#ask(this.#factory.query(random)));
+    const answers = Array.from({ length: QUERIES }, () => this.#runQuery(this.#factory.query(random)));
     const deadline = this.machine.nextDeadline?.() ?? null;
-    const items = this.#factory.abilities.includes('snapshot') ? this.items().map(showItem) : [];
+    const items = this.#factory.abilities.includes('snapshot') ? this.items().map(formatItem) : [];
     return JSON.stringify([answers, deadline, items]);
   }
 
   /** Returns the state as snapshot items. */
   items(): readonly SnapshotItem[] {
-    const snapshot = this.capture();
-    const items = itemsOf(snapshot);
+    const snapshot = this.takeSnapshot();
+    const items = readAllItems(snapshot);
     snapshot.release();
     return items;
   }
 
   /** Takes a snapshot of the state. */
-  capture(): Snapshot {
-    return this.snapshots.createSnapshot(this.version);
+  takeSnapshot(): Snapshot {
+    return this.snapshotMachine.createSnapshot(this.version);
   }
 
   /** Replaces the state with the items of a snapshot that was taken at `version`, as a lagging node does. */
   install(given: readonly SnapshotItem[], version: number, random: SimRandom): void {
     const items = [...given].sort((a, b) => compareKeys(a.key, b.key));
     if (this.#checkpoints !== null) {
-      this.open(this.#checkpoints.cut(itemSource(items)), version);
+      this.open(this.#checkpoints.write(itemSource(items)), version);
       return;
     }
-    const snapshot = this.#appended(items, version, () => 1 + random.below(5));
-    this.snapshots.installSnapshot(snapshot);
+    const snapshot = this.#buildSnapshot(items, version, () => 1 + random.below(5));
+    this.snapshotMachine.installSnapshot(snapshot);
     snapshot.release();
     this.version = version;
   }
 
   /** Replaces the state with a checkpoint, or with the initial state, as a node with paging does. */
   open(checkpoint: StoredCheckpoint | null, version: number, isRepair = false): void {
-    const { snapshots, checkpoints } = this;
-    check(snapshots.openSnapshot !== undefined, 'it has needsPaging, but no openSnapshot');
+    const { snapshotMachine, checkpoints } = this;
+    check(snapshotMachine.openSnapshot !== undefined, 'it has needsPaging, but no openSnapshot');
     const view = checkpoints.open(checkpoint, isRepair);
-    const opened = snapshots.openSnapshot(view, version);
+    const opened = snapshotMachine.openSnapshot(view, version);
     check(opened !== null || isOpen(view), 'openSnapshot returned null, but released the view');
-    const snapshot = opened ?? this.#appended(view.items(0, view.length), version, () => 3);
+    const snapshot = opened ?? this.#buildSnapshot(view.items(0, view.length), version, () => 3);
     try {
       checkpoints.views.repair(view, () => {
-        snapshots.installSnapshot(snapshot);
+        snapshotMachine.installSnapshot(snapshot);
         if (opened === null) snapshot.stored?.(view);
       });
     } finally {
@@ -137,16 +137,16 @@ export class Replica<C, Q, R> {
   }
 
   /** Writes a checkpoint of a snapshot, passes its view to `stored`, and releases the snapshot. */
-  store(snapshot = this.capture(), isPrivate = false): StoredCheckpoint {
+  store(snapshot = this.takeSnapshot(), isPrivate = false): StoredCheckpoint {
     CheckedMachine.of(this.machine).finishBatch();
-    const checkpoint = this.checkpoints.cut(snapshot, isPrivate);
+    const checkpoint = this.checkpoints.write(snapshot, isPrivate);
     snapshot.stored?.(this.checkpoints.open(checkpoint), isPrivate);
     snapshot.release();
     return checkpoint;
   }
 
   /** Returns the state machine, after checking that it supports snapshots. */
-  get snapshots(): SnapshotStateMachine<C, Q, R> {
+  get snapshotMachine(): SnapshotStateMachine<C, Q, R> {
     const { machine } = this;
     check(
       isSnapshotStateMachine(machine),
@@ -155,8 +155,8 @@ export class Replica<C, Q, R> {
     return machine;
   }
 
-  #appended(items: readonly SnapshotItem[], version: number, count: () => number): Snapshot {
-    const snapshot = this.snapshots.emptySnapshot(version);
+  #buildSnapshot(items: readonly SnapshotItem[], version: number, count: () => number): Snapshot {
+    const snapshot = this.snapshotMachine.emptySnapshot(version);
     for (let at = 0; at < items.length; ) {
       const next = items.slice(at, at + count());
       if (snapshot.appendFrom !== undefined && at % 2 === 0) appendInPlace(snapshot, next);
@@ -169,7 +169,7 @@ export class Replica<C, Q, R> {
     return snapshot;
   }
 
-  #ask(query: Q): string {
+  #runQuery(query: Q): string {
     const { queries, results } = this.machine;
     const asked = decodeTrusted(queries, Uint8Array.from(queries.encode(query)));
     let answer: R;
@@ -182,7 +182,7 @@ export class Replica<C, Q, R> {
     return toHex(results.encode(answer));
   }
 
-  #step({ command: bytes, context }: Step, afterwards: Afterwards): string {
+  #applyStep({ command: bytes, context }: Step, afterwards: OnApplied): string {
     const { machine } = this;
     this.version = context.version;
     if (bytes === null) {
@@ -194,14 +194,14 @@ export class Replica<C, Q, R> {
     try {
       result = machine.apply(command, context);
     } catch (error) {
-      return this.#refused(error, context.at.index);
+      return this.#recordRejection(error, context.at.index);
     }
     const shown = toHex(machine.results.encode(result));
     afterwards(command, result);
     return shown;
   }
 
-  #batch(steps: readonly Step[]): string[] {
+  #applyBatch(steps: readonly Step[]): string[] {
     const { machine } = this;
     const commands = steps.map(({ command }) => machine.commands.decode(Uint8Array.from(command ?? [])));
     const contexts = steps.map(({ context }) => context);
@@ -212,12 +212,12 @@ export class Replica<C, Q, R> {
       `applyBatch returned ${results.length} results for ${steps.length} commands`,
     );
     return results.map((result, i) => {
-      if (result instanceof Error) return this.#refused(result, contexts[i]?.at.index ?? 0);
+      if (result instanceof Error) return this.#recordRejection(result, contexts[i]?.at.index ?? 0);
       return toHex(machine.results.encode(result));
     });
   }
 
-  #refused(error: unknown, index: number): string {
+  #recordRejection(error: unknown, index: number): string {
     if (!(error instanceof RejectCommand)) {
       const text = `apply of entry ${index} threw ${String(error)}, which is not a RejectCommand: every replica would stop`;
       throw new ComplianceError(text, { cause: error });
@@ -228,7 +228,7 @@ export class Replica<C, Q, R> {
 }
 
 /** All items of a snapshot. */
-export function itemsOf(snapshot: Snapshot): readonly SnapshotItem[] {
+export function readAllItems(snapshot: Snapshot): readonly SnapshotItem[] {
   // Copy the bytes, because the snapshot may still own them.
   return snapshot.items(0, snapshot.length).map(({ key, value }) => ({
     key: Uint8Array.from(key),
@@ -236,7 +236,7 @@ export function itemsOf(snapshot: Snapshot): readonly SnapshotItem[] {
   }));
 }
 
-export function showItem({ key, value }: SnapshotItem): string {
+export function formatItem({ key, value }: SnapshotItem): string {
   return `${toHex(key)}=${toHex(value)}`;
 }
 

@@ -8,13 +8,13 @@ export function scramble(value: unknown): void {
   if (Object.isFrozen(value)) return;
   for (const [name, member] of Object.entries(value)) {
     scramble(member);
-    const other = otherOf(member);
+    const other = differentValue(member);
     // Read-only members are skipped without an error.
     if (other !== undefined) Reflect.set(value, name, other);
   }
 }
 
-function otherOf(member: unknown): unknown {
+function differentValue(member: unknown): unknown {
   switch (typeof member) {
     case 'string':
       return `${member}, scrambled`;

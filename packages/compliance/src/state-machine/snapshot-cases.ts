@@ -2,18 +2,18 @@ import type { Snapshot, SnapshotSpan } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
-import { historyOf } from './history.ts';
-import { compareKeys, itemsOf, Replica, showItem } from './replica.ts';
+import { randomHistory } from './history.ts';
+import { compareKeys, formatItem, Replica, readAllItems } from './replica.ts';
 
-const LENGTH = 200;
+const HISTORY_STEPS = 200;
 
 function replicaAfter(
   factory: AnyMachineFactory,
   seed: number,
-  length = LENGTH,
+  length = HISTORY_STEPS,
 ): Replica<unknown, unknown, unknown> {
   const replica = new Replica<unknown, unknown, unknown>(factory);
-  replica.run(historyOf(factory, seed, length));
+  replica.run(randomHistory(factory, seed, length));
   return replica;
 }
 
@@ -31,7 +31,7 @@ export const snapshotCases: readonly MachineCase[] = [
         if (before === undefined) continue;
         check(
           compareKeys(before.key, item.key) < 0,
-          `item ${showItem(item)} comes after ${showItem(before)}`,
+          `item ${formatItem(item)} comes after ${formatItem(before)}`,
         );
       }
     },
@@ -43,13 +43,13 @@ export const snapshotCases: readonly MachineCase[] = [
     seeded: true,
     run(factory, seed) {
       const random = new SimRandom(`ranges ${seed}`);
-      const snapshot = replicaAfter(factory, seed).capture();
-      const all = itemsOf(snapshot).map(showItem);
+      const snapshot = replicaAfter(factory, seed).takeSnapshot();
+      const all = readAllItems(snapshot).map(formatItem);
       same(all.length, snapshot.length, 'the number of items');
       for (let i = 0; i < 20; i++) {
         const from = random.below(all.length + 1);
         const to = from + random.below(all.length - from + 1);
-        same(snapshot.items(from, to).map(showItem), all.slice(from, to), `items ${from} to ${to}`);
+        same(snapshot.items(from, to).map(formatItem), all.slice(from, to), `items ${from} to ${to}`);
       }
       snapshot.release();
     },
@@ -62,14 +62,14 @@ export const snapshotCases: readonly MachineCase[] = [
     run(factory, seed) {
       const replica = new Replica(factory);
       const held: { readonly snapshot: Snapshot; readonly items: readonly string[] }[] = [];
-      for (const [i, step] of historyOf(factory, seed, LENGTH).entries()) {
+      for (const [i, step] of randomHistory(factory, seed, HISTORY_STEPS).entries()) {
         replica.run([step]);
         if (i % 40 !== 0) continue;
-        const snapshot = replica.capture();
-        held.push({ snapshot, items: itemsOf(snapshot).map(showItem) });
+        const snapshot = replica.takeSnapshot();
+        held.push({ snapshot, items: readAllItems(snapshot).map(formatItem) });
       }
       for (const [i, { snapshot, items }] of held.entries()) {
-        same(itemsOf(snapshot).map(showItem), items, `snapshot ${i + 1}, after more commands`);
+        same(readAllItems(snapshot).map(formatItem), items, `snapshot ${i + 1}, after more commands`);
         snapshot.release();
       }
     },
@@ -82,12 +82,12 @@ export const snapshotCases: readonly MachineCase[] = [
     run(factory, seed) {
       const replica = new Replica(factory);
       const known = new Map<SnapshotSpan, readonly string[]>();
-      for (const [i, step] of historyOf(factory, seed, LENGTH).entries()) {
+      for (const [i, step] of randomHistory(factory, seed, HISTORY_STEPS).entries()) {
         replica.run([step]);
-        const snapshot = replica.capture();
+        const snapshot = replica.takeSnapshot();
         let at = 0;
         for (const span of snapshot.spans?.() ?? []) {
-          const items = snapshot.items(at, at + span.length).map(showItem);
+          const items = snapshot.items(at, at + span.length).map(formatItem);
           same(items, known.get(span) ?? items, `after entry ${i + 1}, the items of the span at ${at}`);
           known.set(span, items);
           at += span.length;
@@ -103,17 +103,17 @@ export const snapshotCases: readonly MachineCase[] = [
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
-      const steps = historyOf(factory, seed, 2 * LENGTH);
+      const steps = randomHistory(factory, seed, 2 * HISTORY_STEPS);
       const original = new Replica<unknown, unknown, unknown>(factory);
-      original.run(steps.slice(0, LENGTH));
+      original.run(steps.slice(0, HISTORY_STEPS));
       const items = original.items();
       // Start from a different state, which the install must replace completely.
       const copy = replicaAfter(factory, seed + 1000);
       const { version } = original;
       copy.install(items, version, new SimRandom(`install ${seed}`));
-      same(copy.items().map(showItem), items.map(showItem), 'the items after an install');
+      same(copy.items().map(formatItem), items.map(formatItem), 'the items after an install');
       same(copy.render(seed), original.render(seed), 'the state after an install');
-      const rest = steps.slice(LENGTH);
+      const rest = steps.slice(HISTORY_STEPS);
       same(copy.run(rest), original.run(rest), 'the outcomes of later entries');
       same(copy.render(seed), original.render(seed), 'the state after later entries');
     },
@@ -127,7 +127,7 @@ export const snapshotCases: readonly MachineCase[] = [
       // One replica applies the whole log. The others start from snapshots taken at several points.
       const original = new Replica<unknown, unknown, unknown>(factory);
       const joined: Replica<unknown, unknown, unknown>[] = [];
-      for (const [i, step] of historyOf(factory, seed, LENGTH).entries()) {
+      for (const [i, step] of randomHistory(factory, seed, HISTORY_STEPS).entries()) {
         for (const replica of [original, ...joined]) replica.run([step]);
         if (i % 40 !== 20) continue;
         const joiner = new Replica<unknown, unknown, unknown>(factory);
@@ -135,10 +135,10 @@ export const snapshotCases: readonly MachineCase[] = [
         const { version } = original;
         joiner.install(original.items(), version, random);
         joined.push(joiner);
-        const items = original.items().map(showItem);
+        const items = original.items().map(formatItem);
         for (const [n, replica] of joined.entries()) {
           same(
-            replica.items().map(showItem),
+            replica.items().map(formatItem),
             items,
             `after entry ${i + 1}, the items of a replica that joined at ${n * 40 + 21}`,
           );
@@ -152,10 +152,10 @@ export const snapshotCases: readonly MachineCase[] = [
     requires: ['snapshot'],
     run(factory) {
       const fresh = new Replica<unknown, unknown, unknown>(factory);
-      const { snapshots, version } = fresh;
+      const { snapshotMachine, version } = fresh;
       // With paging, the runtime calls emptySnapshot only after openSnapshot has returned null.
-      if (snapshots.needsPaging !== true) {
-        const empty = snapshots.emptySnapshot(version);
+      if (snapshotMachine.needsPaging !== true) {
+        const empty = snapshotMachine.emptySnapshot(version);
         same([empty.length, empty.items(0, 0).length], [0, 0], 'the length of an empty snapshot');
         empty.release();
       }

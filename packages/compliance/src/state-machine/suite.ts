@@ -1,12 +1,12 @@
 import type { AnyCheckedMachine, AnyStateMachine } from '@smalti/core';
 import { CheckedMachine, synchronous } from '@smalti/core/internal';
-import { abilityCase, missingOf } from '../suite/abilities.ts';
+import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
+import { basicCases } from './basic-cases.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
 import type { StateMachineAbility, StateMachineFactory } from './factory.ts';
 import { pagingCases } from './paging-cases.ts';
-import { plainCases } from './plain-cases.ts';
 import { snapshotCases } from './snapshot-cases.ts';
 import { versionCases } from './version-cases.ts';
 
@@ -48,11 +48,11 @@ export function stateMachineSuite<Command, Query, Result>(
   const { seeds = 10, firstSeed = 1 } = options;
   return [
     abilityCase('state-machine', factory.abilities, ABILITIES),
-    ...[...plainCases, ...snapshotCases, ...pagingCases, ...versionCases].map((each) => ({
+    ...[...basicCases, ...snapshotCases, ...pagingCases, ...versionCases].map((each) => ({
       id: `state-machine/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],
-      missing: missingOf(each.requires ?? [], factory.abilities),
+      missing: undeclaredAbilities(each.requires ?? [], factory.abilities),
       run: async () => {
         const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
         for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);

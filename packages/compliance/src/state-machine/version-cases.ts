@@ -2,13 +2,13 @@ import { versionsOf } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
-import { historyOf, type Step } from './history.ts';
-import { Replica, showItem } from './replica.ts';
+import { randomHistory, type Step } from './history.ts';
+import { formatItem, Replica } from './replica.ts';
 
-const LENGTH = 200;
+const HISTORY_STEPS = 200;
 
 /** Returns a factory for the older release. It keeps the current factory's queries, so that the states of both releases can be compared. */
-function olderOf(factory: AnyMachineFactory): AnyMachineFactory {
+function olderFactory(factory: AnyMachineFactory): AnyMachineFactory {
   check(factory.older !== undefined, 'it declares `versions`, but has no `older` to compare it with');
   return { ...factory, ...factory.older };
 }
@@ -16,14 +16,14 @@ function olderOf(factory: AnyMachineFactory): AnyMachineFactory {
 /** Generates a log of the older release's commands, at the newest version that the older release supports. */
 function oldLog(older: AnyMachineFactory, seed: number): Step[] {
   const { newest: version } = versionsOf(older.create());
-  return historyOf(older, seed, LENGTH).map(({ command, context }) => ({
+  return randomHistory(older, seed, HISTORY_STEPS).map(({ command, context }) => ({
     command,
     context: { ...context, version },
   }));
 }
 
 /** Returns the same steps at a higher version, as after an upgrade that all replicas apply at the same index. */
-function raised(steps: readonly Step[], version: number): Step[] {
+function withRaisedVersion(steps: readonly Step[], version: number): Step[] {
   return steps.map(({ command, context }) => ({ command, context: { ...context, version } }));
 }
 
@@ -34,7 +34,7 @@ export const versionCases: readonly MachineCase[] = [
     title: 'is compatible with older code of the same machine, and supports a newer version',
     requires: ['versions'],
     run(factory) {
-      const [machine, old] = [factory.create(), olderOf(factory).create()];
+      const [machine, old] = [factory.create(), olderFactory(factory).create()];
       const [here, there] = [versionsOf(machine), versionsOf(old)];
       same(machine.signature, old.signature, 'the signature of older code');
       check(
@@ -53,7 +53,7 @@ export const versionCases: readonly MachineCase[] = [
     requires: ['versions'],
     seeded: true,
     run(factory, seed) {
-      const older = olderOf(factory);
+      const older = olderFactory(factory);
       const [old, young] = [new Replica(older), new Replica(factory)];
       for (const [i, step] of oldLog(older, seed).entries()) {
         same(
@@ -77,17 +77,17 @@ export const versionCases: readonly MachineCase[] = [
     requires: ['versions', 'snapshot'],
     seeded: true,
     run(factory, seed) {
-      const older = olderOf(factory);
+      const older = olderFactory(factory);
       const steps = oldLog(older, seed);
       const [old, long, joiner] = [new Replica(older), new Replica(factory), new Replica(factory)];
-      const half = steps.slice(0, LENGTH / 2);
+      const half = steps.slice(0, HISTORY_STEPS / 2);
       old.run(half);
       long.run(half);
       const random = new SimRandom(`take over ${seed}`);
       joiner.install(old.items(), old.version, random);
-      const rest = raised(steps.slice(LENGTH / 2), versionsOf(long.machine).newest);
+      const rest = withRaisedVersion(steps.slice(HISTORY_STEPS / 2), versionsOf(long.machine).newest);
       same(joiner.run(rest), long.run(rest), 'the outcomes of entries after the newest version is activated');
-      same(joiner.items().map(showItem), long.items().map(showItem), 'the items after those entries');
+      same(joiner.items().map(formatItem), long.items().map(formatItem), 'the items after those entries');
       same(joiner.render(seed), long.render(seed), 'the state after those entries');
     },
   },

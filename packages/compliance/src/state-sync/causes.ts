@@ -3,7 +3,7 @@ import { type Logger, silentLogger } from '@smalti/core';
 /** The maximum number of lines of each kind in a report. */
 const MAX_LINES = 8;
 /** The suffix that a node adds to a rate-limited warning. */
-const REPEATED = / \(repeated \d+ times .*\)$/;
+const REPEAT_SUFFIX = / \(repeated \d+ times .*\)$/;
 
 /** A line of the report, and the number of times that it occurred. */
 interface Cause {
@@ -15,19 +15,19 @@ interface Cause {
  * Collects the errors of strategies and the warnings of nodes. A node survives them, so without this record a case would only time out.
  * Lines that differ only in their numbers are counted as one.
  */
-export class Causes {
+export class FailureCauses {
   readonly #errors = new Map<string, Cause>();
   readonly #warnings = new Map<string, Cause>();
 
   /** Records an error. `where` starts the line, as in `the provider on n1: sendTo threw`. */
   error(where: string, error: unknown): void {
-    count(this.#errors, `${where} ${String(error)}`);
+    countCause(this.#errors, `${where} ${String(error)}`);
   }
 
   /** Returns a logger that records a node's warnings and errors. These include every throw that the sync host catches. */
-  loggerOf(node: string): Logger {
+  createLogger(node: string): Logger {
     const record = (message: string): void =>
-      count(this.#warnings, `${node} logged: ${message.replace(REPEATED, '')}`);
+      countCause(this.#warnings, `${node} logged: ${message.replace(REPEAT_SUFFIX, '')}`);
     const logger: Logger = { ...silentLogger, warn: record, error: record, with: () => logger };
     return logger;
   }
@@ -44,7 +44,7 @@ export class Causes {
   }
 }
 
-function count(causes: Map<string, Cause>, text: string): void {
+function countCause(causes: Map<string, Cause>, text: string): void {
   const key = text.replaceAll(/\d+/g, '0');
   const cause = causes.get(key) ?? { text, count: 0 };
   cause.count += 1;

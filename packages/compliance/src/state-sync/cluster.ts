@@ -20,7 +20,7 @@ import {
 } from '@smalti/storage-memory';
 import { type Hub, memoryHub } from '@smalti/transport-memory';
 import { ComplianceError } from '../suite/expect.ts';
-import type { Causes } from './causes.ts';
+import type { FailureCauses } from './causes.ts';
 import type { StateSyncFactory } from './factory.ts';
 import { type Item, Ledger } from './ledger.ts';
 import { Observer } from './observer.ts';
@@ -94,12 +94,12 @@ export class SyncCluster {
   readonly members = new Map<string, ClusterMember>();
   readonly #factory: AnyFactory;
   readonly #options: ClusterOptions;
-  readonly #causes: Causes;
+  readonly #causes: FailureCauses;
   readonly #hub: Hub;
   readonly #disks = new Map<string, MemoryData>();
   readonly #checkpoints = new Map<string, MemorySnapshots>();
 
-  constructor(factory: AnyFactory, options: ClusterOptions, causes: Causes) {
+  constructor(factory: AnyFactory, options: ClusterOptions, causes: FailureCauses) {
     const { seed = 1, messageBytes = MESSAGE_BYTES, network } = options;
     this.#factory = factory;
     this.#options = options;
@@ -182,16 +182,16 @@ export class SyncCluster {
     const logs: GroupLog[] = [];
     const msPerKib = this.#options.diskMsPerKib?.(id) ?? 0;
     const paced: LogStore = pacedStore(store, ports.clock, msPerKib, (log) => logs.push(log));
-    const snapshots = this.#snapshots(id, ports);
+    const snapshots = this.#openSnapshotStore(id, ports);
     const transport = this.tampering.wrap(this.#hub.transport(id, ports), id);
-    const platform = { ...ports, logger: this.#causes.loggerOf(id), meter: silentMeter };
+    const platform = { ...ports, logger: this.#causes.createLogger(id), meter: silentMeter };
     const node = createNode({ network: toNetworkId('compliance'), platform, store: paced, transport });
     const machine = new Ledger();
     const group = await this.sim.complete(
       node.join<Item, number, number>({
         keys: [KEY],
         machine,
-        sync: [this.observer.of(this.#strategy(id), id)],
+        sync: [this.observer.wrap(this.#createStrategy(id), id)],
         peers: Object.fromEntries(this.ids.map((peer) => [peer, peer])),
         bootstrap: old === undefined && id === this.ids[0],
         ...(snapshots && { checkpoints: { store: snapshots, everyEntries: 50, keepBytes: 0 } }),
@@ -207,7 +207,7 @@ export class SyncCluster {
     return member;
   }
 
-  #snapshots(id: string, { clock, scheduler }: SimNode['ports']): MemorySnapshotStore | null {
+  #openSnapshotStore(id: string, { clock, scheduler }: SimNode['ports']): MemorySnapshotStore | null {
     if (this.#options.checkpoints !== true) return null;
     const data = this.#checkpoints.get(id);
     const store = new MemorySnapshotStore({ clock, scheduler, hasher: simHasher, ...(data && { data }) });
@@ -215,7 +215,7 @@ export class SyncCluster {
     return store;
   }
 
-  #strategy(id: string): AnyStrategy {
+  #createStrategy(id: string): AnyStrategy {
     const usual = this.#factory.create(id);
     return this.#options.strategy?.(id, usual) ?? usual;
   }
@@ -256,7 +256,7 @@ export class SyncCluster {
     while (!holds()) {
       if (this.sim.now >= end) {
         throw new ComplianceError(
-          `timed out after ${limitMs} virtual ms waiting for: ${what}\n${this.show()}`,
+          `timed out after ${limitMs} virtual ms waiting for: ${what}\n${this.describe()}`,
         );
       }
       await this.sim.runFor(POLL_INTERVAL_MS);
@@ -277,7 +277,7 @@ export class SyncCluster {
   }
 
   /** Describes the cluster's state, for error messages. */
-  show(): string {
+  describe(): string {
     const lines = [...this.members.values()].map(({ id, sim, faults, group }) => {
       const { role, term, log, committed, applied, trouble, sync } = group.status();
       const state = sim.running ? role : 'down';
@@ -292,7 +292,7 @@ export class SyncCluster {
 }
 
 /** Copies a strategy into a plain object, so that individual members can be replaced. */
-export function copyOf(strategy: AnyStrategy): AnyStrategy {
+export function copyStrategy(strategy: AnyStrategy): AnyStrategy {
   const { descriptor, name, wireVersions, signature } = strategy;
   return {
     descriptor,

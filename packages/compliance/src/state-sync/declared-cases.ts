@@ -1,7 +1,7 @@
 import { checkDescriptor } from '@smalti/core/internal';
-import { check, refused } from '../suite/expect.ts';
+import { check, failsWith } from '../suite/expect.ts';
 import type { SyncCase } from './case-list.ts';
-import { type ClusterOptions, copyOf } from './cluster.ts';
+import { type ClusterOptions, copyStrategy } from './cluster.ts';
 
 /** Cases for a strategy's descriptor and declared abilities. */
 export const declaredCases: readonly SyncCase[] = [
@@ -15,25 +15,25 @@ export const declaredCases: readonly SyncCase[] = [
   {
     id: 'unknown-contract',
     title: 'is refused by the host if it names an unsupported contract version',
-    async run(bench) {
+    async run(fixture) {
       const strategy: ClusterOptions['strategy'] = (_, usual) => ({
-        ...copyOf(usual),
+        ...copyStrategy(usual),
         descriptor: { ...usual.descriptor, contractVersion: 99 },
       });
-      const { message } = await refused(bench.cluster({ size: 1, strategy }), 'PLUGIN_MISMATCH', 'it');
+      const { message } = await failsWith(fixture.cluster({ size: 1, strategy }), 'PLUGIN_MISMATCH', 'it');
       check(message.includes('99'), `the error should name the version: ${message}`);
     },
   },
   {
     id: 'undeclared-reports',
     title: 'declares that it reports progress, if it does',
-    async run(bench) {
-      const scene = await bench.gap({ entries: 60 });
-      await scene.boot();
-      await scene.equal();
-      const reports = scene.cluster.observer.sessions.some((session) => session.reports.length > 0);
+    async run(fixture) {
+      const scenario = await fixture.withGap({ entries: 60 });
+      await scenario.boot();
+      await scenario.checkConverges();
+      const reports = scenario.cluster.observer.sessions.some((session) => session.reports.length > 0);
       check(
-        !reports || bench.has('reports'),
+        !reports || fixture.has('reports'),
         'it reports its progress: declare `reports`, so that it is tested',
       );
     },

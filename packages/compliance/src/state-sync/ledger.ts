@@ -14,7 +14,7 @@ export interface Item {
 }
 
 /** Generates padding that does not repeat, like real data. */
-function fillingOf(number: number, bytes: number): Uint8Array {
+function generatePadding(number: number, bytes: number): Uint8Array {
   let draw = Math.imul(number + 1, 0x9e3779b1) | 1;
   return new Uint8Array(bytes).map(() => {
     draw ^= draw << 13;
@@ -26,7 +26,7 @@ function fillingOf(number: number, bytes: number): Uint8Array {
 
 const items: Codec<Item> = {
   encode({ number, bytes }) {
-    return new ByteWriter().varint(number).raw(fillingOf(number, bytes)).finish();
+    return new ByteWriter().varint(number).raw(generatePadding(number, bytes)).finish();
   },
   decode(encoded) {
     const reader = new ByteReader(encoded);
@@ -34,7 +34,7 @@ const items: Codec<Item> = {
   },
 };
 
-const counts: Codec<number> = {
+const countCodec: Codec<number> = {
   encode: (count) => new ByteWriter().varint(count).finish(),
   decode: (bytes) => new ByteReader(bytes).varint(),
 };
@@ -81,8 +81,8 @@ export class Ledger implements SnapshotStateMachine<Item, number, number> {
   } as const;
   readonly signature = 'smalti/compliance-ledger/1';
   readonly commands = items;
-  readonly queries = counts;
-  readonly results = counts;
+  readonly queries = countCodec;
+  readonly results = countCodec;
   numbers: number[] = [];
   bytes = 0;
   /** Append-only. Installing a checkpoint replaces the array. */

@@ -1,28 +1,33 @@
 import type { Codec } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { damaged, readsOrThrows, rejectsRandomBytes, roundTrips } from '../suite/codec-checks.ts';
+import {
+  checkDecodesOrThrows,
+  damagedVariants,
+  rejectsRandomBytes,
+  roundTrips,
+} from '../suite/codec-checks.ts';
 import { check, same } from '../suite/expect.ts';
-import type { SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
+import type { SyncFixture } from './fixture.ts';
 import type { TransitMessage } from './tampering.ts';
 
 /**
  * The number of messages sampled for each distinct message length. A few are enough, because messages with batches of entries are long
  * and similar.
  */
-const PER_LENGTH = 2;
+const SAMPLES_PER_LENGTH = 2;
 const MAX_SAMPLED_MESSAGES = 80;
 
 /** Returns a sample of the messages exchanged while a node catches up, with a few messages of each distinct length. */
-async function messagesOf(bench: SyncBench): Promise<readonly TransitMessage[]> {
-  const scene = await bench.gap({ entries: 150 });
-  await scene.boot();
-  await scene.equal();
+async function sampleMessages(fixture: SyncFixture): Promise<readonly TransitMessage[]> {
+  const scenario = await fixture.withGap({ entries: 150 });
+  await scenario.boot();
+  await scenario.checkConverges();
   const lengths = new Map<number, number>();
-  const chosen = scene.cluster.tampering.sent.filter(({ bytes }) => {
+  const chosen = scenario.cluster.tampering.sent.filter(({ bytes }) => {
     const before = lengths.get(bytes.length) ?? 0;
     lengths.set(bytes.length, before + 1);
-    return before < PER_LENGTH;
+    return before < SAMPLES_PER_LENGTH;
   });
   check(chosen.length > 0, 'no message was sent');
   return chosen.slice(0, MAX_SAMPLED_MESSAGES);
@@ -52,9 +57,9 @@ export const messageCases: readonly SyncCase[] = [
   {
     id: 'codec',
     title: 'round-trips its messages through its codec',
-    async run(bench) {
-      const strategy = bench.factory.create('n1');
-      for (const { version, bytes } of await messagesOf(bench)) {
+    async run(fixture) {
+      const strategy = fixture.factory.create('n1');
+      for (const { version, bytes } of await sampleMessages(fixture)) {
         const codec = strategy.messages(version);
         roundTrips(codec, bytes, 'a message');
       }
@@ -63,12 +68,12 @@ export const messageCases: readonly SyncCase[] = [
   {
     id: 'codec-garbage',
     title: 'throws on invalid bytes, or decodes a valid message',
-    async run(bench) {
-      const strategy = bench.factory.create('n1');
+    async run(fixture) {
+      const strategy = fixture.factory.create('n1');
       const random = new SimRandom('codec');
-      for (const { version, bytes } of await messagesOf(bench)) {
+      for (const { version, bytes } of await sampleMessages(fixture)) {
         const codec = strategy.messages(version) as Codec<unknown>;
-        for (const worse of damaged(bytes, random)) readsOrThrows(codec, worse);
+        for (const worse of damagedVariants(bytes, random)) checkDecodesOrThrows(codec, worse);
       }
       const codec = strategy.messages(strategy.wireVersions.max) as Codec<unknown>;
       rejectsRandomBytes(codec, random);

@@ -3,9 +3,9 @@ export interface Observed {
   readonly node: string;
   readonly role: 'provider' | 'session';
   /** True once the provider or session has been closed. */
-  over: boolean;
+  isClosed: boolean;
   /** The number of promises that the provider or session has started, and that have not settled yet. */
-  underWay: number;
+  inFlight: number;
 }
 
 /**
@@ -26,15 +26,15 @@ export function observedContext<C extends object>(
       ...instead(context as object as C),
       start: (work: (signal: AbortSignal) => Promise<unknown>, tag: string): void => {
         const counted = async (signal: AbortSignal): Promise<unknown> => {
-          seen.underWay += 1;
+          seen.inFlight += 1;
           try {
             return await work(signal);
           } catch (error) {
-            if (!seen.over)
+            if (!seen.isClosed)
               host.failed(`the ${seen.role} on ${seen.node}: its work "${tag}" rejected with`, error);
             throw error;
           } finally {
-            seen.underWay -= 1;
+            seen.inFlight -= 1;
           }
         };
         (context as { start(work: unknown, tag: string): void }).start(counted, tag);
@@ -42,7 +42,7 @@ export function observedContext<C extends object>(
     };
     const proxy = new Proxy(context, {
       get: (target, name) => {
-        if (seen.over) host.wrong(`a ${seen.role} on ${seen.node} uses ${String(name)} after it ended`);
+        if (seen.isClosed) host.wrong(`a ${seen.role} on ${seen.node} uses ${String(name)} after it ended`);
         const isOwn = typeof name === 'string' && Object.hasOwn(own, name);
         const value: unknown = isOwn ? own[name] : Reflect.get(target, name, target);
         if (typeof value !== 'function') return value;

@@ -11,9 +11,9 @@ import type {
   SyncSession,
   SyncSessionContext,
 } from '@smalti/core';
-import type { Causes } from './causes.ts';
+import type { FailureCauses } from './causes.ts';
 import { type Observed, observedContext } from './observed-context.ts';
-import { type Piece, piecesOf } from './pieces.ts';
+import { type Piece, splitIntoPieces } from './pieces.ts';
 import { progressProblem } from './progress.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: messages are the strategy's own matter
@@ -25,38 +25,38 @@ type SessionContext = SyncSessionContext<AnyStateMachine, Any>;
 /** The observations of one sync session. */
 export class ObservedSession implements Observed {
   readonly node: string;
-  readonly at: number;
+  readonly startedAt: number;
   readonly role = 'session';
-  over = false;
-  underWay = 0;
+  isClosed = false;
+  inFlight = 0;
   /** The bytes received, excluding duplicates: a session that asks two peers for the same data holds only one reply. */
-  received = 0;
+  receivedBytes = 0;
   readonly #pieces = new Set<string>();
   /** The bytes of the entry frames that the session has appended and that are durable. */
-  durable = 0;
+  durableBytes = 0;
   /** The peak bytes that were received but not yet durable. */
-  held = 0;
+  peakHeldBytes = 0;
   readonly reports: SyncProgress[] = [];
   readonly outcomes: string[] = [];
 
   constructor(node: string, at: number) {
     this.node = node;
-    this.at = at;
+    this.startedAt = at;
   }
 
-  came(pieces: readonly Piece[]): void {
+  recordReceived(pieces: readonly Piece[]): void {
     for (const { name, bytes } of pieces) {
-      if (!this.#pieces.has(name)) this.received += bytes;
+      if (!this.#pieces.has(name)) this.receivedBytes += bytes;
       this.#pieces.add(name);
     }
-    this.held = Math.max(this.held, this.received - this.durable);
+    this.peakHeldBytes = Math.max(this.peakHeldBytes, this.receivedBytes - this.durableBytes);
   }
 }
 
 /** The view of the cluster that an observer needs. */
-export interface Surroundings {
+export interface ObserverDeps {
   /** Receives the errors that a strategy gets from its context, and those of the work that it starts. */
-  readonly causes: Causes;
+  readonly causes: FailureCauses;
   now(): number;
   /** Returns a function that returns true while the node's current process is alive. */
   isAlive(node: string): () => boolean;
@@ -69,45 +69,45 @@ export interface Surroundings {
 export class Observer {
   readonly sessions: ObservedSession[] = [];
   readonly problems: string[] = [];
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: ObserverDeps;
   readonly #ended: { readonly seen: Observed; readonly isAlive: () => boolean }[] = [];
   /** The content-defined chunks (pieces) of each received message. */
   readonly #pieces = new WeakMap<object, readonly Piece[]>();
 
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: ObserverDeps) {
     this.#surroundings = surroundings;
   }
 
   /** Wraps a strategy for observation. */
-  of(strategy: StateSync<AnyStateMachine, Any>, node: string): StateSync<AnyStateMachine, Any> {
+  wrap(strategy: StateSync<AnyStateMachine, Any>, node: string): StateSync<AnyStateMachine, Any> {
     const isAlive = this.#surroundings.isAlive(node);
     return {
       descriptor: strategy.descriptor,
       name: strategy.name,
       wireVersions: strategy.wireVersions,
       signature: strategy.signature,
-      messages: (version) => this.#measured(strategy.messages(version)),
+      messages: (version) => this.#measuringCodec(strategy.messages(version)),
       createProvider: (context) => {
-        const seen: Observed = { node, role: 'provider', over: false, underWay: 0 };
+        const seen: Observed = { node, role: 'provider', isClosed: false, inFlight: 0 };
         const observe = observedContext(seen, this.#host(isAlive));
-        return this.#provider(strategy.createProvider(observe(context)), seen, observe, isAlive);
+        return this.#wrapProvider(strategy.createProvider(observe(context)), seen, observe, isAlive);
       },
       createSession: (context, position, leaderCommit, entries) => {
         const seen = new ObservedSession(node, this.#surroundings.now());
         this.sessions.push(seen);
         const observe = observedContext<SessionContext>(seen, this.#host(isAlive), (cx) =>
-          this.#requests(cx, seen),
+          this.#wrapRequests(cx, seen),
         );
         const session = strategy.createSession(observe(context), position, leaderCommit, entries);
-        return this.#session(session, seen, observe, isAlive);
+        return this.#wrapSession(session, seen, observe, isAlive);
       },
     };
   }
 
   /** Reports closed sync providers and sessions whose work is still running. Read this getter after they have had time to stop. */
-  get leftOvers(): readonly string[] {
+  get leaks(): readonly string[] {
     return this.#ended.flatMap(({ seen, isAlive }) =>
-      seen.underWay > 0 && isAlive()
+      seen.inFlight > 0 && isAlive()
         ? [
             `a ${seen.role} on ${seen.node} has ended, but work that it started is still running: observe its signal`,
           ]
@@ -126,18 +126,19 @@ export class Observer {
     };
   }
 
-  #measured(codec: Codec<Any>): Codec<Any> {
+  #measuringCodec(codec: Codec<Any>): Codec<Any> {
     return {
       encode: (message) => codec.encode(message),
       decode: (bytes) => {
         const message = codec.decode(bytes);
-        if (typeof message === 'object' && message !== null) this.#pieces.set(message, piecesOf(bytes));
+        if (typeof message === 'object' && message !== null)
+          this.#pieces.set(message, splitIntoPieces(bytes));
         return message;
       },
     };
   }
 
-  #provider(
+  #wrapProvider(
     inner: Provider,
     seen: Observed,
     observe: <T extends object>(context: T) => T,
@@ -161,13 +162,13 @@ export class Observer {
       }),
       ...(completed && { completed: (tag, outcome, cx) => completed.call(inner, tag, outcome, observe(cx)) }),
       close: () => {
-        this.#closes(seen, isAlive);
+        this.#recordClosed(seen, isAlive);
         inner.close?.();
       },
     };
   }
 
-  #session(
+  #wrapSession(
     inner: Session,
     seen: ObservedSession,
     observe: <T extends object>(context: T) => T,
@@ -177,29 +178,29 @@ export class Observer {
     return {
       poll: (cx) => {
         const answer = inner.poll(observe(cx));
-        this.#answered(seen, answer, cx);
+        this.#onPolled(seen, answer, cx);
         return answer;
       },
       receive: (message, sender, cx) => {
-        seen.came(this.#pieces.get(message) ?? []);
+        seen.recordReceived(this.#pieces.get(message) ?? []);
         inner.receive(message, sender, observe(cx));
       },
       ...(buffer && { buffer: (at, count, bytes, cx) => buffer.call(inner, at, count, bytes, observe(cx)) }),
       ...(unreadable && { unreadable: (sender, cx) => unreadable.call(inner, sender, observe(cx)) }),
       ...(completed && { completed: (tag, outcome, cx) => completed.call(inner, tag, outcome, observe(cx)) }),
       close: (closeContext) => {
-        this.#closes(seen, isAlive);
+        this.#recordClosed(seen, isAlive);
         inner.close?.(closeContext);
       },
     };
   }
 
-  #closes(seen: Observed, isAlive: () => boolean): void {
-    seen.over = true;
+  #recordClosed(seen: Observed, isAlive: () => boolean): void {
+    seen.isClosed = true;
     this.#ended.push({ seen, isAlive });
   }
 
-  #answered(seen: ObservedSession, answer: SessionPoll, { verified, position }: SessionContext): void {
+  #onPolled(seen: ObservedSession, answer: SessionPoll, { verified, position }: SessionContext): void {
     if (answer === 'pending' || answer === 'again') return;
     if ('failed' in answer) {
       seen.outcomes.push('failed');
@@ -217,7 +218,7 @@ export class Observer {
   }
 
   /** Wraps the calls that a session makes to the runtime. */
-  #requests(cx: SessionContext, seen: ObservedSession): Readonly<Record<string, unknown>> {
+  #wrapRequests(cx: SessionContext, seen: ObservedSession): Readonly<Record<string, unknown>> {
     return {
       append: (entries: readonly Entry[], done: StoreCallback): void => {
         const last = entries.at(-1);
@@ -226,7 +227,7 @@ export class Observer {
         }
         const bytes = entries.reduce((all, { frame }) => all + frame.length, 0);
         cx.append(entries, (error, value) => {
-          if (error === null) seen.durable += bytes;
+          if (error === null) seen.durableBytes += bytes;
           else this.#surroundings.causes.error(`the session on ${seen.node}: append failed with`, error);
           done(error, value);
         });

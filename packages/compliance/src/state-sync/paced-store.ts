@@ -16,7 +16,7 @@ export function pacedStore(
       opened(log);
       done(null, msPerKib === 0 ? log : pacedLog(log, clock, msPerKib));
     });
-  return replacing(store, { openGroup });
+  return withOverrides(store, { openGroup });
 }
 
 function pacedLog(log: GroupLog, clock: Pick<Clock, 'now' | 'setTimer'>, msPerKib: number): GroupLog {
@@ -28,11 +28,11 @@ function pacedLog(log: GroupLog, clock: Pick<Clock, 'now' | 'setTimer'>, msPerKi
     // Keep the callbacks in submission order.
     log.write(change, (error, value) => void clock.setTimer(at - clock.now(), () => done(error, value)));
   };
-  return replacing(log, { write });
+  return withOverrides(log, { write });
 }
 
 /** Returns a proxy for `target` with some members replaced. */
-function replacing<T extends object>(target: T, members: Partial<T>): T {
+function withOverrides<T extends object>(target: T, members: Partial<T>): T {
   return new Proxy(target, {
     get: (_, name) => {
       if (Object.hasOwn(members, name)) return members[name as keyof T];

@@ -14,7 +14,7 @@ const NAME_BYTES = 12;
  * Splits a message into content-defined pieces, omitting the first and the last piece. Peers frame and split the same data differently,
  * but the pieces are the same, so data that arrives twice can be counted once.
  */
-export function piecesOf(message: Uint8Array): readonly Piece[] {
+export function splitIntoPieces(message: Uint8Array): readonly Piece[] {
   const pieces: Piece[] = [];
   let begin = 0;
   for (let i = 1; i < message.length; i++) {

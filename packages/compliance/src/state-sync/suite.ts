@@ -1,16 +1,16 @@
-import { abilityCase, missingOf } from '../suite/abilities.ts';
+import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
-import { SyncBench } from './bench.ts';
+import { basicCases } from './basic-cases.ts';
 import { checkpointCases } from './checkpoint-cases.ts';
 import { declaredCases } from './declared-cases.ts';
 import type { StateSyncAbility, StateSyncFactory } from './factory.ts';
-import { lieCases, ownLieCases } from './lie-cases.ts';
-import { lifeCases } from './life-cases.ts';
+import { customLieCases, faultyPeerCases } from './faulty-peer-cases.ts';
+import { SyncFixture } from './fixture.ts';
+import { interruptionCases } from './interruption-cases.ts';
+import { lifecycleCases } from './lifecycle-cases.ts';
 import { messageCases } from './message-cases.ts';
 import { networkCases } from './network-cases.ts';
-import { plainCases } from './plain-cases.ts';
-import { shareCases } from './share-cases.ts';
 
 const ABILITIES: readonly StateSyncAbility[] = [
   'tolerant',
@@ -42,12 +42,12 @@ export function stateSyncSuite<Message>(factory: StateSyncFactory<Message>): rea
   const cases = [
     ...declaredCases,
     ...messageCases,
-    ...plainCases,
-    ...shareCases,
+    ...basicCases,
+    ...interruptionCases,
     ...networkCases,
-    ...lieCases,
-    ...ownLieCases(lies as Parameters<typeof ownLieCases>[0]),
-    ...lifeCases,
+    ...faultyPeerCases,
+    ...customLieCases(lies as Parameters<typeof customLieCases>[0]),
+    ...lifecycleCases,
     ...checkpointCases,
   ];
   return [
@@ -56,18 +56,18 @@ export function stateSyncSuite<Message>(factory: StateSyncFactory<Message>): rea
       id: `state-sync/${id}`,
       title,
       requires,
-      missing: missingOf(requires, abilities),
-      run: () => runCase(new SyncBench(factory), run),
+      missing: undeclaredAbilities(requires, abilities),
+      run: () => runCase(new SyncFixture(factory), run),
     })),
   ];
 }
 
-async function runCase(bench: SyncBench, run: (bench: SyncBench) => Promise<void>): Promise<void> {
+async function runCase(fixture: SyncFixture, run: (fixture: SyncFixture) => Promise<void>): Promise<void> {
   try {
-    await run(bench);
-    await bench.sound();
+    await run(fixture);
+    await fixture.checkInvariants();
   } catch (error) {
-    const { lines } = bench.causes;
+    const { lines } = fixture.causes;
     if (lines.length === 0) throw error;
     const failure = error instanceof ComplianceError ? error.message : String(error);
     const heading = 'Errors and warnings during the case, including any that its injected faults caused:';

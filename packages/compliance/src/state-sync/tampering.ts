@@ -13,10 +13,10 @@ export interface TransitMessage {
   readonly at: number;
 }
 
-/** A replacement for a message, delivered with an extra delay of `lateMs`. */
+/** A replacement for a message, delivered with an extra delay of `delayMs`. */
 export interface Replacement {
   readonly bytes: Uint8Array;
-  readonly lateMs?: number;
+  readonly delayMs?: number;
 }
 
 /** Returns the replacements for a message, or null if the rule does not apply to it. */
@@ -29,9 +29,9 @@ export class Tampering {
   /** Every message that strategies tried to send, in order. */
   readonly sent: TransitMessage[] = [];
   /** The bytes of strategy messages actually passed to a transport, keyed by direction, such as `n1 n2`. */
-  readonly carried = new Map<string, number>();
+  readonly sentBytes = new Map<string, number>();
   /** The number of messages that rules have changed, withheld or added. */
-  tampered = 0;
+  tamperedCount = 0;
   readonly #sim: Simulation;
 
   constructor(sim: Simulation) {
@@ -62,7 +62,7 @@ export class Tampering {
   ): TransportGroup {
     const wrapped = new WeakMap<Bond, Bond>();
     const wrap = (bond: Bond): Bond => {
-      const known = wrapped.get(bond) ?? this.#bond(bond, node);
+      const known = wrapped.get(bond) ?? this.#wrapBond(bond, node);
       wrapped.set(bond, known);
       return known;
     };
@@ -85,7 +85,7 @@ export class Tampering {
     };
   }
 
-  #bond(bond: Bond, node: string): Bond {
+  #wrapBond(bond: Bond, node: string): Bond {
     return {
       peer: bond.peer,
       group: bond.group,
@@ -111,20 +111,20 @@ export class Tampering {
       at: this.#sim.now,
     };
     this.sent.push(passing);
-    this.#sim.note(`${from}>${passing.to} ${sum(passing.bytes)}`);
+    this.#sim.note(`${from}>${passing.to} ${checksum(passing.bytes)}`);
     const carry = (bytes: Uint8Array): boolean => {
       const sent = bond.send('bulk', encodeMessage(cluster, { type: 'sync', strategy, version, bytes }));
-      const way = `${from} ${passing.to}`;
-      if (sent) this.carried.set(way, (this.carried.get(way) ?? 0) + bytes.length);
+      const direction = `${from} ${passing.to}`;
+      if (sent) this.sentBytes.set(direction, (this.sentBytes.get(direction) ?? 0) + bytes.length);
       return sent;
     };
     for (const rule of this.rules) {
       const instead = rule(passing);
       if (instead === null) continue;
-      this.tampered += 1;
-      for (const { bytes, lateMs } of instead) {
-        if (lateMs === undefined) carry(bytes);
-        else this.#sim.schedule(lateMs, `late ${from}>${passing.to}`, () => void carry(bytes));
+      this.tamperedCount += 1;
+      for (const { bytes, delayMs } of instead) {
+        if (delayMs === undefined) carry(bytes);
+        else this.#sim.schedule(delayMs, `late ${from}>${passing.to}`, () => void carry(bytes));
       }
       // The sender sees a successful send.
       return true;
@@ -134,7 +134,7 @@ export class Tampering {
 }
 
 /** Hashes a message's contents, for the digest of a run. */
-function sum(bytes: Uint8Array): number {
+function checksum(bytes: Uint8Array): number {
   let hash = 0;
   for (const byte of bytes) hash = (Math.imul(hash, 31) + byte) | 0;
   return hash;

@@ -11,7 +11,7 @@ export class Writer {
   readonly #cluster: SyncCluster;
   readonly #acknowledged = new Set<number>();
   #next = 0;
-  #busy = false;
+  #isRunning = false;
 
   constructor(cluster: SyncCluster) {
     this.#cluster = cluster;
@@ -27,7 +27,7 @@ export class Writer {
     for (let left = count; left > 0; left -= MAX_COMMANDS_IN_FLIGHT) {
       const leader = await this.#cluster.untilLeader();
       const calls = Array.from({ length: Math.min(left, MAX_COMMANDS_IN_FLIGHT) }, async () => {
-        const number = this.#number();
+        const number = this.#nextNumber();
         await leader.group.execute({ number, bytes }, { timeoutMs: 60_000 });
         this.#acknowledged.add(number);
       });
@@ -37,13 +37,13 @@ export class Writer {
 
   /** Writes commands one after another through the current leader, until `stop` is called. */
   start(bytes: number, pauseMs = PAUSE_MS): void {
-    if (this.#busy) return;
-    this.#busy = true;
-    this.#again(bytes, pauseMs);
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    this.#scheduleWrite(bytes, pauseMs);
   }
 
   stop(): void {
-    this.#busy = false;
+    this.#isRunning = false;
   }
 
   /** Returns any problems with the commands that the running nodes have applied. All nodes must have applied the same commands. */
@@ -65,16 +65,16 @@ export class Writer {
     return problems;
   }
 
-  #number(): number {
+  #nextNumber(): number {
     this.#next += 1;
     return this.#next;
   }
 
-  #again(bytes: number, pauseMs: number): void {
+  #scheduleWrite(bytes: number, pauseMs: number): void {
     this.#cluster.sim.schedule(pauseMs, 'write', () => {
-      if (!this.#busy) return;
+      if (!this.#isRunning) return;
       const { leader } = this.#cluster;
-      const number = this.#number();
+      const number = this.#nextNumber();
       leader?.group.submit(
         { number, bytes },
         (error: SmaltiError | null) => {
@@ -82,7 +82,7 @@ export class Writer {
         },
         { timeoutMs: 2000 },
       );
-      this.#again(bytes, pauseMs);
+      this.#scheduleWrite(bytes, pauseMs);
     });
   }
 }

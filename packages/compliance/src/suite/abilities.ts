@@ -2,7 +2,7 @@ import { check, same } from './expect.ts';
 import type { SuiteCase } from './suite-case.ts';
 
 /** Returns the required abilities that were not declared. */
-export function missingOf<Ability extends string>(
+export function undeclaredAbilities<Ability extends string>(
   requires: readonly Ability[],
   declared: readonly Ability[],
 ): readonly Ability[] {

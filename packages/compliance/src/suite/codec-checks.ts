@@ -3,7 +3,7 @@ import type { SimRandom } from '@smalti/simulator';
 import { check, same } from './expect.ts';
 
 /** Returns damaged variants of an encoded message, such as truncations and bit flips. */
-export function damaged(bytes: Uint8Array, random: SimRandom): Uint8Array[] {
+export function damagedVariants(bytes: Uint8Array, random: SimRandom): Uint8Array[] {
   const cuts = Array.from({ length: 12 }, (_, i) => (i < 6 ? i : random.below(bytes.length + 1)));
   const flipped = Array.from({ length: 12 }, (_, i) => {
     const copy = Uint8Array.from(bytes);
@@ -27,7 +27,7 @@ export function roundTrips<T>(codec: Codec<T>, bytes: Uint8Array, what: string):
 }
 
 /** Asserts that decoding either throws an Error, or returns a value that survives a round trip. */
-export function readsOrThrows<T>(codec: Codec<T>, bytes: Uint8Array): void {
+export function checkDecodesOrThrows<T>(codec: Codec<T>, bytes: Uint8Array): void {
   let value: T;
   try {
     value = codec.decode(bytes);

@@ -12,12 +12,12 @@ export function check(condition: boolean, message: string): asserts condition {
 
 /** Compares by value, as JSON. @throws ComplianceError if they differ. */
 export function same(actual: unknown, expected: unknown, what: string): void {
-  const [is, shouldBe] = [show(actual), show(expected)];
+  const [is, shouldBe] = [formatValue(actual), formatValue(expected)];
   check(is === shouldBe, `${what} is ${is}, but should be ${shouldBe}`);
 }
 
 /** Asserts that `work` fails with `code`. @throws ComplianceError if it does not. */
-export async function refused(work: Promise<unknown>, code: ErrorCode, what: string): Promise<SmaltiError> {
+export async function failsWith(work: Promise<unknown>, code: ErrorCode, what: string): Promise<SmaltiError> {
   try {
     await work;
   } catch (error) {
@@ -29,6 +29,6 @@ export async function refused(work: Promise<unknown>, code: ErrorCode, what: str
   throw new ComplianceError(`${what} should fail with ${code}, but succeeded`);
 }
 
-function show(value: unknown): string {
+function formatValue(value: unknown): string {
   return JSON.stringify(value) ?? 'undefined';
 }

@@ -61,7 +61,7 @@ export async function reportOf(
 ): Promise<ComplianceReport> {
   const reports: CaseReport[] = [];
   for (const each of cases) {
-    const report = await run(each, options.clock);
+    const report = await runCase(each, options.clock);
     reports.push(report);
     options.onCase?.(report);
   }
@@ -83,7 +83,10 @@ export function showReport(report: ComplianceReport): string {
   return `${JSON.stringify(report, null, 2)}\n`;
 }
 
-async function run({ id, title, missing, run }: SuiteCase, clock?: Pick<Clock, 'now'>): Promise<CaseReport> {
+async function runCase(
+  { id, title, missing, run }: SuiteCase,
+  clock?: Pick<Clock, 'now'>,
+): Promise<CaseReport> {
   if (missing.length > 0) return { id, title, outcome: 'skipped', missing, error: null, ms: null };
   const began = clock?.now() ?? 0;
   const took = (): number | null => (clock === undefined ? null : Math.round(clock.now() - began));

@@ -28,7 +28,7 @@ const MALFORMED = [
   'A'.repeat(8_192),
 ];
 
-function claimsOf(subject: string, now: number): TicketClaims {
+function sampleClaims(subject: string, now: number): TicketClaims {
   const grants = { read: ['prices', `${subject}:*`], write: ['grüße'], queries: true };
   return { subject, expiresAt: Math.floor(now / 1_000) * 1_000 + HOUR_MS, grants };
 }
@@ -60,7 +60,7 @@ const CASES: readonly (readonly [id: string, title: string, run: Run])[] = [
     'returns the claims of each ticket, also to repeated and overlapping calls',
     async (harness, now) => {
       const validations = ['ada', 'bob'].map(async (subject) => {
-        const claims = claimsOf(subject, now);
+        const claims = sampleClaims(subject, now);
         const ticket = await harness.issue(claims);
         await Promise.all([1, 2].map(() => accepts(harness.validator, ticket, now, claims)));
       });
@@ -71,7 +71,7 @@ const CASES: readonly (readonly [id: string, title: string, run: Run])[] = [
     'expires',
     'denies a ticket from its expiry on, by the time that it is given',
     async (harness, now) => {
-      const claims = claimsOf('ada', now);
+      const claims = sampleClaims('ada', now);
       const ticket = await harness.issue(claims);
       await accepts(harness.validator, ticket, claims.expiresAt - 1, claims);
       await denies(harness.validator, ticket, claims.expiresAt, 'an expired ticket');
@@ -81,13 +81,13 @@ const CASES: readonly (readonly [id: string, title: string, run: Run])[] = [
     'denies-forgery',
     'denies a ticket from another issuer',
     async (harness, now) =>
-      denies(harness.validator, await harness.forge(claimsOf('ada', now)), now, 'a forged ticket'),
+      denies(harness.validator, await harness.forge(sampleClaims('ada', now)), now, 'a forged ticket'),
   ],
   [
     'denies-changes',
     'denies a ticket that was changed or truncated',
     async (harness, now) => {
-      const ticket = await harness.issue(claimsOf('ada', now));
+      const ticket = await harness.issue(sampleClaims('ada', now));
       // Leave the end of the ticket alone. The last characters of base64 can hold padding, which decoders ignore.
       for (let at = 0; at < ticket.length - 3; at += Math.ceil(ticket.length / 64)) {
         const changed = ticket.slice(0, at) + (ticket[at] === '0' ? '1' : '0') + ticket.slice(at + 1);

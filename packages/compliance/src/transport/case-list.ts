@@ -1,4 +1,4 @@
-import type { TransportBench } from './bench.ts';
+import type { TransportFixture } from './fixture.ts';
 import type { TransportAbility } from './harness.ts';
 
 /** A test case, before it is bound to the factory of the transport under test. */
@@ -6,5 +6,5 @@ export interface TransportCase {
   readonly id: string;
   readonly title: string;
   readonly requires?: readonly TransportAbility[];
-  readonly run: (bench: TransportBench) => Promise<void>;
+  readonly run: (fixture: TransportFixture) => Promise<void>;
 }

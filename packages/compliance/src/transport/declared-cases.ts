@@ -6,10 +6,10 @@ export const declaredCases: readonly TransportCase[] = [
   {
     id: 'undeclared',
     title: 'is not tested for abilities that it did not declare',
-    async run(bench) {
-      await bench.start('a');
-      if (!bench.abilities.includes('kill')) await refusedFor('kill', () => bench.kill('a'));
-      if (!bench.abilities.includes('break')) await refusedFor('break', async () => bench.breakLinks());
+    async run(fixture) {
+      await fixture.start('a');
+      if (!fixture.abilities.includes('kill')) await refusedFor('kill', () => fixture.kill('a'));
+      if (!fixture.abilities.includes('break')) await refusedFor('break', async () => fixture.breakLinks());
     },
   },
 ];

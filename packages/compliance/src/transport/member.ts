@@ -43,7 +43,7 @@ export interface Received {
 const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, '0');
 
 /** The id of the group with that number. */
-export function groupNumber(number: number): GroupId {
+export function testGroupId(number: number): GroupId {
   return toGroupId(hex(number, 64));
 }
 
@@ -52,25 +52,25 @@ export class Member implements BondEvents {
   readonly name: string;
   readonly group: TransportGroup;
   readonly received: Received[] = [];
-  readonly ended: { readonly bond: Bond; readonly reason: Refusal }[] = [];
+  readonly closedBonds: { readonly bond: Bond; readonly reason: Refusal }[] = [];
   readonly refusals: Refusal[] = [];
   readonly writables: { readonly bond: Bond; readonly lane: Lane }[] = [];
-  readonly made: Bond[] = [];
+  readonly openedBonds: Bond[] = [];
   readonly local: PeerIdentity;
-  readonly #live = new Set<Bond>();
-  readonly #changed: () => void;
-  #inside = false;
+  readonly #liveBonds = new Set<Bond>();
+  readonly #onChange: () => void;
+  #isInEvent = false;
   #calling = false;
   #closed = false;
   /** The contract violation found in an event, or null. It is reported when the case next waits. */
-  broken: string | null = null;
+  violation: string | null = null;
   /** The number of messages for which `send` returned false. */
   unsent = 0;
 
   constructor(transport: Transport, name: string, options: MemberOptions, changed: () => void) {
     this.name = name;
-    this.#changed = changed;
-    const groups = (options.groups ?? [1]).map(groupNumber);
+    this.#onChange = changed;
+    const groups = (options.groups ?? [1]).map(testGroupId);
     const keys = (options.keys ?? [1]).map((key) => new Uint8Array(32).fill(key));
     const directory =
       options.incarnation ?? [...name].reduce((sum, letter) => sum * 31 + letter.charCodeAt(0), 7);
@@ -132,53 +132,56 @@ export class Member implements BondEvents {
   }
 
   bonded(bond: Bond): void {
-    this.#note(() => {
+    this.#recordEvent(() => {
       const { id, incarnation } = bond.peer;
-      for (const other of this.#live) {
+      for (const other of this.#liveBonds) {
         const twice = other.peer.id === id && other.peer.incarnation === incarnation;
-        if (twice) this.#wrong(`a second bond with ${id}`);
+        if (twice) this.#recordViolation(`a second bond with ${id}`);
       }
-      this.#live.add(bond);
-      this.made.push(bond);
+      this.#liveBonds.add(bond);
+      this.openedBonds.push(bond);
     });
   }
 
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
-    this.#note(() => {
-      if (!this.#live.has(bond)) this.#wrong(`a message on a bond with ${bond.peer.id} that does not exist`);
+    this.#recordEvent(() => {
+      if (!this.#liveBonds.has(bond))
+        this.#recordViolation(`a message on a bond with ${bond.peer.id} that does not exist`);
       this.received.push({ bond, lane, bytes });
     });
   }
 
   writable(bond: Bond, lane: Lane): void {
-    this.#note(() => this.writables.push({ bond, lane }));
+    this.#recordEvent(() => this.writables.push({ bond, lane }));
   }
 
   unbonded(bond: Bond, reason: Refusal): void {
-    this.#note(() => {
-      if (!this.#live.delete(bond)) this.#wrong(`the end of a bond with ${bond.peer.id} that does not exist`);
-      if (this.group.bonds.includes(bond)) this.#wrong('a bond that has ended is still among the bonds');
+    this.#recordEvent(() => {
+      if (!this.#liveBonds.delete(bond))
+        this.#recordViolation(`the end of a bond with ${bond.peer.id} that does not exist`);
+      if (this.group.bonds.includes(bond))
+        this.#recordViolation('a bond that has ended is still among the bonds');
       if (bond.send('control', new Uint8Array(1)))
-        this.#wrong('a bond that has ended still accepts messages');
-      this.ended.push({ bond, reason });
+        this.#recordViolation('a bond that has ended still accepts messages');
+      this.closedBonds.push({ bond, reason });
     });
   }
 
   refused(refusal: Refusal): void {
-    this.#note(() => this.refusals.push(refusal));
+    this.#recordEvent(() => this.refusals.push(refusal));
   }
 
-  #note(event: () => void): void {
-    if (this.#closed) this.#wrong('an event after the group was closed');
-    if (this.#inside) this.#wrong('a reentrant event');
-    if (this.#calling) this.#wrong('a synchronous event during a call to the transport');
-    this.#inside = true;
+  #recordEvent(event: () => void): void {
+    if (this.#closed) this.#recordViolation('an event after the group was closed');
+    if (this.#isInEvent) this.#recordViolation('a reentrant event');
+    if (this.#calling) this.#recordViolation('a synchronous event during a call to the transport');
+    this.#isInEvent = true;
     event();
-    this.#inside = false;
-    this.#changed();
+    this.#isInEvent = false;
+    this.#onChange();
   }
 
-  #wrong(what: string): void {
-    this.broken ??= `${this.name} got ${what}`;
+  #recordViolation(what: string): void {
+    this.violation ??= `${this.name} got ${what}`;
   }
 }

@@ -1,8 +1,8 @@
-import { abilityCase, missingOf } from '../suite/abilities.ts';
+import { abilityCase, undeclaredAbilities } from '../suite/abilities.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
-import { TransportBench } from './bench.ts';
 import { bondCases } from './bond-cases.ts';
 import { declaredCases } from './declared-cases.ts';
+import { TransportFixture } from './fixture.ts';
 import type { TransportAbility, TransportFactory } from './harness.ts';
 import { messageCases } from './message-cases.ts';
 import { refusalCases } from './refusal-cases.ts';
@@ -29,13 +29,13 @@ export function transportSuite(factory: TransportFactory): readonly SuiteCase[] 
       id: `transport/${id}`,
       title,
       requires,
-      missing: missingOf(requires, factory.abilities),
+      missing: undeclaredAbilities(requires, factory.abilities),
       run: async () => {
         const harness = await factory.create();
-        const bench = new TransportBench(harness, factory.abilities);
+        const fixture = new TransportFixture(harness, factory.abilities);
         try {
-          await run(bench);
-          bench.sound();
+          await run(fixture);
+          fixture.checkInvariants();
         } finally {
           await harness.drive(harness.dispose());
         }

@@ -1,5 +1,5 @@
 import { invariant } from '@smalti/core';
-import type { SimRandom } from '../chance/sim-random.ts';
+import type { SimRandom } from '../random/sim-random.ts';
 
 /** One piece of unsynced state whose fate a power loss decides. */
 export interface CrashItem {

@@ -20,7 +20,7 @@ interface NameChange {
   readonly appears?: { readonly folder: Folder; readonly name: string };
   /** The entry that an unlink or rename removes. */
   readonly disappears?: { readonly folder: Folder; readonly name: string };
-  readonly thing: Inode;
+  readonly inode: Inode;
 }
 
 /** The directory tree of a disk. It is synchronous and injects no faults. A change is durable once its directories are synced. */
@@ -36,11 +36,11 @@ export class Namespace {
 
   /** @throws DiskError `missing`, or `denied` if it is a folder. */
   file(path: string): SectorFile {
-    const { folder, name } = this.#place(path);
-    const thing = folder.names.get(name);
-    if (thing === undefined) throw new DiskError('missing', path, `${path} does not exist`);
-    if (thing instanceof Folder) throw new DiskError('denied', path, `${path} is a folder`);
-    return thing;
+    const { folder, name } = this.#resolvePath(path);
+    const inode = folder.names.get(name);
+    if (inode === undefined) throw new DiskError('missing', path, `${path} does not exist`);
+    if (inode instanceof Folder) throw new DiskError('denied', path, `${path} is a folder`);
+    return inode;
   }
 
   /** @throws DiskError `missing`, or `denied` if it is a file. */
@@ -56,37 +56,37 @@ export class Namespace {
   }
 
   /** @throws DiskError `exists`, or the error from looking up the parent directory. */
-  create<T extends Inode>(path: string, thing: T): T {
-    const { folder, name } = this.#place(path);
+  create<T extends Inode>(path: string, inode: T): T {
+    const { folder, name } = this.#resolvePath(path);
     if (folder.names.has(name)) throw new DiskError('exists', path, `${path} exists`);
-    folder.names.set(name, thing);
-    this.#add({ path, unsynced: new Set([folder]), appears: { folder, name }, thing });
-    return thing;
+    folder.names.set(name, inode);
+    this.#add({ path, unsynced: new Set([folder]), appears: { folder, name }, inode });
+    return inode;
   }
 
   /** @throws DiskError `missing`; `denied` if a folder is in the way. */
   rename(from: string, to: string): void {
-    const source = this.#place(from);
-    const target = this.#place(to);
-    const thing = source.folder.names.get(source.name);
-    if (thing === undefined) throw new DiskError('missing', from, `${from} does not exist`);
+    const source = this.#resolvePath(from);
+    const target = this.#resolvePath(to);
+    const inode = source.folder.names.get(source.name);
+    if (inode === undefined) throw new DiskError('missing', from, `${from} does not exist`);
     const there = target.folder.names.get(target.name);
-    if (there === thing) return;
-    if (there !== undefined && (there instanceof Folder || thing instanceof Folder)) {
+    if (there === inode) return;
+    if (there !== undefined && (there instanceof Folder || inode instanceof Folder)) {
       throw new DiskError('denied', to, `${to} already exists`);
     }
     source.folder.names.delete(source.name);
-    target.folder.names.set(target.name, thing);
+    target.folder.names.set(target.name, inode);
     const unsynced = new Set([source.folder, target.folder]);
-    this.#add({ path: to, unsynced, appears: target, disappears: source, thing });
+    this.#add({ path: to, unsynced, appears: target, disappears: source, inode });
   }
 
   /** @throws DiskError `missing`, or `denied` if it is a folder. */
   unlink(path: string): void {
-    const thing = this.file(path);
-    const disappears = this.#place(path);
+    const inode = this.file(path);
+    const disappears = this.#resolvePath(path);
     disappears.folder.names.delete(disappears.name);
-    this.#add({ path, unsynced: new Set([disappears.folder]), disappears, thing });
+    this.#add({ path, unsynced: new Set([disappears.folder]), disappears, inode });
   }
 
   /** Applies a successful directory sync, which covers the changes up to `upTo`. */
@@ -94,7 +94,7 @@ export class Namespace {
     this.#changes = this.#changes.filter((change) => {
       if (change.id <= upTo) change.unsynced.delete(folder);
       if (change.unsynced.size > 0) return true;
-      settle(change);
+      makeDurable(change);
       return false;
     });
   }
@@ -102,33 +102,33 @@ export class Namespace {
   /** Applies a power loss: `choose` keeps or drops each unsynced directory change, and each file's unsynced data. */
   crash(choose: Chooser): void {
     for (const change of this.#changes) {
-      if (choose({ kind: 'name', path: change.path }, 2) === 1) settle(change);
+      if (choose({ kind: 'name', path: change.path }, 2) === 1) makeDurable(change);
     }
     this.#changes = [];
-    for (const [path, thing] of walk(this.root, 'durable')) {
-      if (thing instanceof Folder) thing.names = new Map(thing.durable);
-      else thing.crash(path, choose);
+    for (const [path, inode] of walk(this.root, 'durable')) {
+      if (inode instanceof Folder) inode.names = new Map(inode.durable);
+      else inode.crash(path, choose);
     }
   }
 
   /** Every file, by path, as processes see them. */
   files(): Map<string, SectorFile> {
     const found = new Map<string, SectorFile>();
-    for (const [path, thing] of walk(this.root, 'names'))
-      if (thing instanceof SectorFile) found.set(path, thing);
+    for (const [path, inode] of walk(this.root, 'names'))
+      if (inode instanceof SectorFile) found.set(path, inode);
     return found;
   }
 
   clone(): Namespace {
     const copies = new Map<Inode, Inode>();
-    const copyOf = <T extends Inode>(thing: T): T => {
-      const known = copies.get(thing);
+    const copyOf = <T extends Inode>(inode: T): T => {
+      const known = copies.get(inode);
       if (known !== undefined) return known as T;
-      const copy = thing instanceof Folder ? new Folder() : (thing as SectorFile).clone();
-      copies.set(thing, copy);
-      if (thing instanceof Folder && copy instanceof Folder) {
-        for (const [name, inner] of thing.names) copy.names.set(name, copyOf(inner));
-        for (const [name, inner] of thing.durable) copy.durable.set(name, copyOf(inner));
+      const copy = inode instanceof Folder ? new Folder() : (inode as SectorFile).clone();
+      copies.set(inode, copy);
+      if (inode instanceof Folder && copy instanceof Folder) {
+        for (const [name, inner] of inode.names) copy.names.set(name, copyOf(inner));
+        for (const [name, inner] of inode.durable) copy.durable.set(name, copyOf(inner));
       }
       return copy as T;
     };
@@ -138,7 +138,7 @@ export class Namespace {
     clone.#changes = this.#changes.map((change) => ({
       ...change,
       unsynced: new Set([...change.unsynced].map(copyOf)),
-      thing: copyOf(change.thing),
+      inode: copyOf(change.inode),
       ...(change.appears && { appears: { ...change.appears, folder: copyOf(change.appears.folder) } }),
       ...(change.disappears && {
         disappears: { ...change.disappears, folder: copyOf(change.disappears.folder) },
@@ -151,7 +151,7 @@ export class Namespace {
     this.#changes.push({ id: ++this.#lastChange, ...change });
   }
 
-  #place(path: string): { folder: Folder; name: string } {
+  #resolvePath(path: string): { folder: Folder; name: string } {
     const slash = path.lastIndexOf('/');
     const name = path.slice(slash + 1);
     if (name === '' || name === '.' || name === '..') invariant(false, `"${path}" is not a file name`);
@@ -160,18 +160,18 @@ export class Namespace {
 }
 
 /** Makes a change durable to the extent that it still applies, because the earlier changes that it depends on may have been lost. */
-function settle({ appears, disappears, thing }: NameChange): void {
-  if (disappears !== undefined && disappears.folder.durable.get(disappears.name) === thing) {
+function makeDurable({ appears, disappears, inode }: NameChange): void {
+  if (disappears !== undefined && disappears.folder.durable.get(disappears.name) === inode) {
     disappears.folder.durable.delete(disappears.name);
   }
-  appears?.folder.durable.set(appears.name, thing);
+  appears?.folder.durable.set(appears.name, inode);
 }
 
 function* walk(folder: Folder, names: 'names' | 'durable', prefix = ''): Generator<[string, Inode]> {
   yield [prefix, folder];
-  for (const [name, thing] of [...folder[names]].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [name, inode] of [...folder[names]].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const path = prefix === '' ? name : `${prefix}/${name}`;
-    if (thing instanceof Folder) yield* walk(thing, names, path);
-    else yield [path, thing];
+    if (inode instanceof Folder) yield* walk(inode, names, path);
+    else yield [path, inode];
   }
 }

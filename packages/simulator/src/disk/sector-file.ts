@@ -13,7 +13,7 @@ export function blockBytes(offset: number, length: number): number {
 }
 
 /** One unsynced version of a sector's contents. */
-interface Version {
+interface SectorVersion {
   readonly id: number;
   readonly bytes: Uint8Array;
   /** True if a truncate zeroed the sector. This version survives a crash only together with that truncate. */
@@ -37,7 +37,7 @@ const ZEROS = new Uint8Array(SECTOR_BYTES);
  */
 export class SectorFile {
   #durable = new Map<number, Uint8Array>();
-  #unsynced = new Map<number, Version[]>();
+  #unsynced = new Map<number, SectorVersion[]>();
   #durableLength = 0;
   #lengths: LengthChange[] = [];
   #blocks = new Set<number>();
@@ -48,7 +48,7 @@ export class SectorFile {
   }
 
   /** The total size of the file's allocated blocks. */
-  get occupied(): number {
+  get allocatedBytes(): number {
     return this.#blocks.size * BLOCK_BYTES;
   }
 
@@ -58,7 +58,7 @@ export class SectorFile {
   }
 
   /** Returns the size of the new blocks that a write to this range would need. */
-  lacking(offset: number, length: number): number {
+  bytesToAllocate(offset: number, length: number): number {
     let missing = 0;
     for (let block = Math.floor(offset / BLOCK_BYTES); block * BLOCK_BYTES < offset + length; block++) {
       if (!this.#blocks.has(block)) missing += BLOCK_BYTES;
@@ -76,9 +76,9 @@ export class SectorFile {
       const content = this.#sector(sector).slice();
       const from = Math.max(start, offset);
       content.set(bytes.subarray(from - offset, Math.min(start + SECTOR_BYTES, end) - offset), from - start);
-      this.#push(sector, { id, bytes: content, cut: false, orphan: false });
+      this.#addVersion(sector, { id, bytes: content, cut: false, orphan: false });
     }
-    this.#occupy(offset, bytes.length);
+    this.#allocateBlocks(offset, bytes.length);
     if (end > this.length) this.#lengths.push({ id, length: end, orphan: false });
   }
 
@@ -86,7 +86,7 @@ export class SectorFile {
     const end = Math.min(offset + length, this.length);
     const bytes = new Uint8Array(Math.max(0, end - offset));
     for (let sector = Math.floor(offset / SECTOR_BYTES); sector * SECTOR_BYTES < end; sector++) {
-      const content = this.#written(sector);
+      const content = this.#writtenSector(sector);
       // Most of a preallocated file has never been written, and the result is already zero-filled.
       if (content === undefined) continue;
       const start = sector * SECTOR_BYTES;
@@ -101,7 +101,7 @@ export class SectorFile {
   /** Allocates every block below `length`, and grows the file to that length if it is shorter. */
   allocate(length: number): void {
     const id = ++this.#lastChange;
-    this.#occupy(0, length);
+    this.#allocateBlocks(0, length);
     if (length > this.length) this.#lengths.push({ id, length, orphan: false });
   }
 
@@ -113,9 +113,9 @@ export class SectorFile {
         if (start + SECTOR_BYTES <= length) continue;
         const content = this.#sector(sector).slice();
         content.fill(0, Math.max(0, length - start));
-        this.#push(sector, { id, bytes: content, cut: true, orphan: false });
+        this.#addVersion(sector, { id, bytes: content, cut: true, orphan: false });
       }
-      this.#free(length);
+      this.#freeBlocks(length);
     }
     this.#lengths.push({ id, length, orphan: false });
   }
@@ -126,7 +126,7 @@ export class SectorFile {
     for (const [sector, versions] of this.#unsynced) {
       const last = versions.findLastIndex(covered);
       if (last < 0) continue;
-      this.#setDurable(sector, (versions[last] as Version).bytes);
+      this.#setDurable(sector, (versions[last] as SectorVersion).bytes);
       if (last === versions.length - 1) this.#unsynced.delete(sector);
       else versions.splice(0, last + 1);
     }
@@ -138,7 +138,7 @@ export class SectorFile {
   }
 
   /** Applies a failed sync: the changes up to `upTo` stay in the cache, and no later sync writes them. */
-  forsake(upTo: number): void {
+  failSync(upTo: number): void {
     for (const change of [...this.#lengths, ...[...this.#unsynced.values()].flat()]) {
       if (change.id <= upTo) change.orphan = true;
     }
@@ -173,7 +173,7 @@ export class SectorFile {
       if (kept <= 0) this.#durable.delete(sector);
       else if (kept < SECTOR_BYTES) this.#setDurable(sector, content.slice().fill(0, kept));
     }
-    this.#free(length);
+    this.#freeBlocks(length);
   }
 
   /** Flips bits of one byte, in the cache and on the disk alike. */
@@ -219,15 +219,15 @@ export class SectorFile {
   }
 
   #sector(sector: number): Uint8Array {
-    return this.#written(sector) ?? ZEROS;
+    return this.#writtenSector(sector) ?? ZEROS;
   }
 
   /** Returns a sector's current contents, or undefined if it was never written. */
-  #written(sector: number): Uint8Array | undefined {
+  #writtenSector(sector: number): Uint8Array | undefined {
     return this.#unsynced.get(sector)?.at(-1)?.bytes ?? this.#durable.get(sector);
   }
 
-  #push(sector: number, version: Version): void {
+  #addVersion(sector: number, version: SectorVersion): void {
     const versions = this.#unsynced.get(sector);
     if (versions === undefined) this.#unsynced.set(sector, [version]);
     else versions.push(version);
@@ -237,13 +237,13 @@ export class SectorFile {
     this.#durable.set(sector, bytes);
   }
 
-  #occupy(offset: number, length: number): void {
+  #allocateBlocks(offset: number, length: number): void {
     for (let block = Math.floor(offset / BLOCK_BYTES); block * BLOCK_BYTES < offset + length; block++) {
       this.#blocks.add(block);
     }
   }
 
-  #free(length: number): void {
+  #freeBlocks(length: number): void {
     for (const block of this.#blocks) if (block * BLOCK_BYTES >= length) this.#blocks.delete(block);
   }
 }

@@ -7,7 +7,7 @@ import {
   invariant,
   type OpenMode,
 } from '@smalti/core';
-import { SimRandom } from '../chance/sim-random.ts';
+import { SimRandom } from '../random/sim-random.ts';
 import type { Scheduled } from '../time/simulation.ts';
 import { type CrashChoice, chooser } from './crash-choice.ts';
 import { DiskFaults, type PlannedFault } from './disk-faults.ts';
@@ -93,13 +93,13 @@ export class SimDisk implements Disk {
   readonly #pending = new Set<Pending>();
   readonly #listeners = new Set<(operation: DiskOperation, stage: DiskStage) => void>();
   readonly #locks = new Map<string, DiskUser>();
-  readonly #open = new Map<SectorFile, Set<DiskUser>>();
+  readonly #openFiles = new Map<SectorFile, Set<DiskUser>>();
   #names = new Namespace();
   #operations = 0;
-  #hanging: (() => void)[] | null = null;
-  #misdirected = 0;
+  #blockedSyncs: (() => void)[] | null = null;
+  #nextWriteShift = 0;
   #user: DiskUser & { alive: boolean };
-  #own: ProcessDisk;
+  #defaultView: ProcessDisk;
 
   constructor(host: DiskHost, options: SimDiskOptions = {}) {
     this.#host = host;
@@ -115,7 +115,7 @@ export class SimDisk implements Disk {
     this.ignoreSync = options.ignoreSync ?? false;
     this.ignoreDirectorySync = options.ignoreDirectorySync ?? false;
     this.#user = this.#newUser();
-    this.#own = new ProcessDisk(this, this.#user);
+    this.#defaultView = new ProcessDisk(this, this.#user);
   }
 
   /** The number of operations submitted so far. */
@@ -131,8 +131,8 @@ export class SimDisk implements Disk {
   /** The total size of the allocated blocks, including those of unlinked files that are still open. */
   get used(): number {
     let used = 0;
-    for (const file of new Set([...this.#names.files().values(), ...this.#open.keys()]))
-      used += file.occupied;
+    for (const file of new Set([...this.#names.files().values(), ...this.#openFiles.keys()]))
+      used += file.allocatedBytes;
     return used;
   }
 
@@ -168,13 +168,13 @@ export class SimDisk implements Disk {
 
   /** Blocks all file syncs until `releaseSyncs` is called. */
   hangSyncs(): void {
-    this.#hanging ??= [];
+    this.#blockedSyncs ??= [];
   }
 
   /** Completes the blocked syncs in order, and stops blocking new ones. */
   releaseSyncs(): void {
-    const hanging = this.#hanging ?? [];
-    this.#hanging = null;
+    const hanging = this.#blockedSyncs ?? [];
+    this.#blockedSyncs = null;
     for (const complete of hanging) this.#host.schedule(0, `${this.location} released sync`, complete);
   }
 
@@ -182,14 +182,15 @@ export class SimDisk implements Disk {
   crash(choice: CrashChoice): void {
     const choose = chooser(choice);
     for (const { operation, effect } of this.#takePending(() => true)) {
-      if (effect !== null && choose({ kind: 'pending', path: operation.path }, 2) === 1) attempt(effect);
+      if (effect !== null && choose({ kind: 'pending', path: operation.path }, 2) === 1)
+        applyIgnoringErrors(effect);
     }
     this.#names.crash(choose);
     this.#locks.clear();
-    this.#open.clear();
+    this.#openFiles.clear();
     this.#user.alive = false;
     this.#user = this.#newUser();
-    this.#own = new ProcessDisk(this, this.#user);
+    this.#defaultView = new ProcessDisk(this, this.#user);
   }
 
   /**
@@ -198,19 +199,19 @@ export class SimDisk implements Disk {
    */
   kill(process: DiskUser): void {
     for (const { effect } of this.#takePending(({ user }) => user === process)) {
-      if (effect !== null && this.#random.chance(0.5)) attempt(effect);
+      if (effect !== null && this.#random.chance(0.5)) applyIgnoringErrors(effect);
     }
     for (const [path, holder] of this.#locks) if (holder === process) this.#locks.delete(path);
-    for (const [file, users] of this.#open)
-      if (users.delete(process) && users.size === 0) this.#open.delete(file);
+    for (const [file, users] of this.#openFiles)
+      if (users.delete(process) && users.size === 0) this.#openFiles.delete(file);
   }
 
   /** Erases the disk. No process may be using it. */
   format(): void {
     invariant(this.#pending.size === 0 && this.#locks.size === 0, `${this.location} is in use`);
     this.#names = new Namespace();
-    this.#open.clear();
-    this.#misdirected = 0;
+    this.#openFiles.clear();
+    this.#nextWriteShift = 0;
   }
 
   /** Restores the contents of a copy made by `clone`. No process may be using this disk. */
@@ -221,7 +222,7 @@ export class SimDisk implements Disk {
 
   /** Misdirects the next write by `byBytes` within its file (backwards if negative). The write still reports success. */
   misdirect(byBytes: number): void {
-    this.#misdirected = byBytes;
+    this.#nextWriteShift = byBytes;
   }
 
   /** Flips bits of one byte of a file, in the cache and on the disk. @throws DiskError `missing`. */
@@ -264,31 +265,31 @@ export class SimDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
-    this.#own.open(path, mode, done);
+    this.#defaultView.open(path, mode, done);
   }
 
   makeDirectory(path: string, done: DiskCallback): void {
-    this.#own.makeDirectory(path, done);
+    this.#defaultView.makeDirectory(path, done);
   }
 
   list(path: string, done: DiskCallback<readonly string[]>): void {
-    this.#own.list(path, done);
+    this.#defaultView.list(path, done);
   }
 
   rename(from: string, to: string, done: DiskCallback): void {
-    this.#own.rename(from, to, done);
+    this.#defaultView.rename(from, to, done);
   }
 
   unlink(path: string, done: DiskCallback): void {
-    this.#own.unlink(path, done);
+    this.#defaultView.unlink(path, done);
   }
 
   syncDirectory(path: string, done: DiskCallback): void {
-    this.#own.syncDirectory(path, done);
+    this.#defaultView.syncDirectory(path, done);
   }
 
   lock(path: string, done: DiskCallback<DiskLock>): void {
-    this.#own.lock(path, done);
+    this.#defaultView.lock(path, done);
   }
 
   // The remaining members are for `ProcessDisk` and `SimFile`.
@@ -305,21 +306,21 @@ export class SimDisk implements Disk {
 
   /** @internal Counts a user of a file, so that an unlinked file keeps its blocks while it is open. */
   opened(file: SectorFile, user: DiskUser): void {
-    const users = this.#open.get(file);
-    if (users === undefined) this.#open.set(file, new Set([user]));
+    const users = this.#openFiles.get(file);
+    if (users === undefined) this.#openFiles.set(file, new Set([user]));
     else users.add(user);
   }
 
   /** @internal */
   closed(file: SectorFile, user: DiskUser): void {
-    const users = this.#open.get(file);
-    if (users?.delete(user) && users.size === 0) this.#open.delete(file);
+    const users = this.#openFiles.get(file);
+    if (users?.delete(user) && users.size === 0) this.#openFiles.delete(file);
   }
 
   /** @internal Returns the actual offset of a write to `offset`, after any misdirection. */
   placeOf(offset: number): number {
-    const place = Math.max(0, offset + this.#misdirected);
-    this.#misdirected = 0;
+    const place = Math.max(0, offset + this.#nextWriteShift);
+    this.#nextWriteShift = 0;
     return place;
   }
 
@@ -354,7 +355,7 @@ export class SimDisk implements Disk {
     if (!this.#pending.has(pending)) return;
     const label = `${this.location} ${kind} ${path} ${offset} ${length}`;
     const apply = (): void => {
-      if (this.#hanging !== null && kind === 'sync') this.#hanging.push(apply);
+      if (this.#blockedSyncs !== null && kind === 'sync') this.#blockedSyncs.push(apply);
       else if (this.#pending.delete(pending)) this.#apply(user, operation, submission, done);
     };
     this.#host.schedule(this.latency(operation), label, apply);
@@ -429,7 +430,7 @@ export class SimDisk implements Disk {
 }
 
 /** Applies an interrupted operation, ignoring disk errors: an interrupted operation may have failed anyway. */
-function attempt(effect: () => void): void {
+function applyIgnoringErrors(effect: () => void): void {
   try {
     effect();
   } catch (error) {

@@ -33,7 +33,7 @@ export type KvOutput = string | number | boolean | null | readonly (string | nul
 export type KvState = ReadonlyMap<string, string>;
 
 /** Matches an integer in the form that `incr` writes. */
-const WHOLE = /^(0|-?[1-9]\d*)$/;
+const INTEGER_PATTERN = /^(0|-?[1-9]\d*)$/;
 
 /** A model of a key-value store. Independent keys are checked separately. */
 export const kvModel: SequentialModel<KvState, KvInput, KvOutput> = {
@@ -68,7 +68,8 @@ export const kvModel: SequentialModel<KvState, KvInput, KvOutput> = {
       case 'incr': {
         const before = state.get(input.key) ?? '0';
         const sum = Number(before) + input.by;
-        if (!WHOLE.test(before) || !Number.isSafeInteger(sum)) return output === undefined ? state : null;
+        if (!INTEGER_PATTERN.test(before) || !Number.isSafeInteger(sum))
+          return output === undefined ? state : null;
         return sameOrUnknown(output, sum) ? put(state, input.key, String(sum)) : null;
       }
       default:

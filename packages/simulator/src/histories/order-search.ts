@@ -58,10 +58,10 @@ interface Placement<State> {
 export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   readonly #model: SequentialModel<State, Input, Output>;
   readonly #budget: number;
-  readonly #closed: readonly Operation<Input, Output>[];
+  readonly #completed: readonly Operation<Input, Output>[];
   readonly #open: readonly Operation<Input, Output>[];
   /** For each open operation, the previous equivalent one, or -1. */
-  readonly #twin: readonly number[];
+  readonly #previousEquivalent: readonly number[];
   readonly #events: EventList;
   readonly #memory = new SearchMemory();
   readonly #used: NumberSet;
@@ -82,10 +82,10 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   ) {
     this.#model = model;
     this.#budget = budget;
-    this.#closed = operations.filter((operation) => !isOpen(operation));
+    this.#completed = operations.filter((operation) => !isOpen(operation));
     this.#open = operations.filter(isOpen).sort((a, b) => a.call - b.call);
-    this.#twin = twins(this.#open, model);
-    this.#events = new EventList(this.#closed);
+    this.#previousEquivalent = findEquivalents(this.#open, model);
+    this.#events = new EventList(this.#completed);
     this.#used = new NumberSet(this.#open.length);
     this.#state = model.initial;
   }
@@ -138,7 +138,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
       .sort((a, b) => returnOf(this.#operation(a)) - returnOf(this.#operation(b)));
     const open: number[] = [];
     for (let number = 0; number < this.#open.length; number++) {
-      const twin = this.#twin[number] as number;
+      const twin = this.#previousEquivalent[number] as number;
       if ((this.#open[number] as Operation<Input, Output>).call > returnOf(urgent)) break;
       if (!this.#used.has(number) && (twin < 0 || this.#used.has(twin))) open.push(~number);
     }
@@ -155,12 +155,12 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   /** Places the first untried candidate that the model accepts. */
   #place(choices: Choices): boolean {
     while (choices.tried < choices.list.length) {
-      if (this.#try(choices.list[choices.tried++] as number, choices)) return true;
+      if (this.#tryPlace(choices.list[choices.tried++] as number, choices)) return true;
     }
     return false;
   }
 
-  #try(choice: number, among: Choices): boolean {
+  #tryPlace(choice: number, among: Choices): boolean {
     const before = this.#state;
     const state = this.#step(before, this.#operation(choice));
     if (state === null) return false;
@@ -228,7 +228,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   #operation(choice: number): Operation<Input, Output> {
-    return (choice < 0 ? this.#open[~choice] : this.#closed[choice]) as Operation<Input, Output>;
+    return (choice < 0 ? this.#open[~choice] : this.#completed[choice]) as Operation<Input, Output>;
   }
 
   #step(state: State, { input, output }: Operation<Input, Output>): State | null {
@@ -263,7 +263,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
 }
 
 /** Returns, for each open operation, the number of the previous equivalent one, or -1. */
-function twins<Input, Output>(
+function findEquivalents<Input, Output>(
   open: readonly Operation<Input, Output>[],
   model: { inputKey?(input: Input): string },
 ): number[] {

@@ -78,10 +78,10 @@ export class SimNetwork implements Medium {
   readonly #sim: Simulation;
   /** All directions, indexed by source and destination, and also as a list in order of first use. */
   readonly #directions = new Map<string, Map<string, Direction>>();
-  readonly #ways: Direction[] = [];
+  readonly #directionList: Direction[] = [];
   readonly #listeners = new Set<(a: string, b: string) => void>();
   readonly #watched = new Set<string>();
-  #groups: ReadonlyMap<string, number> | null = null;
+  #partitions: ReadonlyMap<string, number> | null = null;
 
   constructor(sim: Simulation, options: SimNetworkOptions = {}) {
     const { detectionMs, ...conditions } = options;
@@ -100,10 +100,11 @@ export class SimNetwork implements Medium {
    * arrive sooner.
    */
   setDirection(from: string, to: string, conditions: Partial<LinkConditions>): void {
-    const way = this.#direction(from, to);
-    way.conditions = conditions;
+    const direction = this.#direction(from, to);
+    direction.conditions = conditions;
     const { bytesPerMs } = this.conditionsOf(from, to);
-    for (const lane of way.lanes.values()) if (lane.delayed.length > 0) this.#reschedule(lane, bytesPerMs);
+    for (const lane of direction.lanes.values())
+      if (lane.delayed.length > 0) this.#reschedule(lane, bytesPerMs);
   }
 
   /** Returns the current conditions of a direction, ignoring cuts. */
@@ -120,60 +121,65 @@ export class SimNetwork implements Medium {
     arriving?: () => void,
   ): boolean {
     if (!(bytes >= 0)) invariant(false, `invalid message size: ${bytes} bytes`);
-    this.#watch(from);
-    this.#watch(to);
-    const way = this.#direction(from, to);
+    this.#watchForCrash(from);
+    this.#watchForCrash(to);
+    const direction = this.#direction(from, to);
     const common = this.#conditions;
     const {
       delay = common.delay,
       bytesPerMs = common.bytesPerMs,
       loss = common.loss,
       ordered = common.ordered,
-    } = way.conditions;
-    if (this.#isCutOff(way, from, to) || way.broken) {
-      this.#lose(from, to);
+    } = direction.conditions;
+    if (this.#isCutOff(direction, from, to) || direction.broken) {
+      this.#recordLoss(from, to);
       return false;
     }
     if (loss > 0 && this.#sim.random.chance(loss)) {
-      this.#lose(from, to);
+      this.#recordLoss(from, to);
       return true;
     }
-    let state = way.lanes.get(lane);
+    let state = direction.lanes.get(lane);
     if (state === undefined) {
       state = { free: 0, arrived: 0, delayed: [] };
-      way.lanes.set(lane, state);
+      direction.lanes.set(lane, state);
     }
     state.free = Math.max(state.free, this.#sim.now) + bytes / bytesPerMs;
     let arrival = state.free + this.#sim.random.between(...delay);
     if (ordered) arrival = Math.max(arrival, state.arrived);
     state.arrived = arrival;
-    const { epoch, resetAt } = way;
+    const { epoch, resetAt } = direction;
     if (resetAt !== null) {
-      way.resetAt = null;
+      direction.resetAt = null;
       this.#sim.schedule((arrival - this.#sim.now) * resetAt, `net reset in a frame ${from}>${to}`, () => {
-        if (way.epoch === epoch) this.reset(from, to);
+        if (direction.epoch === epoch) this.reset(from, to);
       });
     }
     const receiver = this.#sim.findNode(to)?.process;
     let hasArrived = false;
     const arrive = (): void => {
       hasArrived = true;
-      if (way.epoch !== epoch) return;
-      if (way.broken || this.#isCutOff(way, from, to)) this.#lose(from, to);
+      if (direction.epoch !== epoch) return;
+      if (direction.broken || this.#isCutOff(direction, from, to)) this.#recordLoss(from, to);
       else if (receiver === undefined) deliver();
       else receiver.run('delivery', deliver);
     };
-    const event = this.#sim.schedule(arrival - this.#sim.now, way.label + bytes, arrive);
-    if (way.conditions.bytesPerMs !== undefined) state.delayed.push({ bytes, arrival, event, arrive });
+    const event = this.#sim.schedule(arrival - this.#sim.now, direction.label + bytes, arrive);
+    if (direction.conditions.bytesPerMs !== undefined) state.delayed.push({ bytes, arrival, event, arrive });
     const transitMs = bytes / bytesPerMs;
     if (arriving === undefined || transitMs <= PART_INTERVAL_MS || bytesPerMs === 0) return true;
     const arriveInPart = (): void => {
-      if (hasArrived || way.epoch !== epoch || way.broken || this.#isCutOff(way, from, to)) return;
+      if (hasArrived || direction.epoch !== epoch || direction.broken || this.#isCutOff(direction, from, to))
+        return;
       if (receiver === undefined) arriving();
       else receiver.run('partial delivery', arriving);
-      this.#sim.schedule(PART_INTERVAL_MS, `${way.label}part`, arriveInPart);
+      this.#sim.schedule(PART_INTERVAL_MS, `${direction.label}part`, arriveInPart);
     };
-    this.#sim.schedule(Math.max(0, arrival - transitMs - this.#sim.now), `${way.label}part`, arriveInPart);
+    this.#sim.schedule(
+      Math.max(0, arrival - transitMs - this.#sim.now),
+      `${direction.label}part`,
+      arriveInPart,
+    );
     return true;
   }
 
@@ -216,7 +222,7 @@ export class SimNetwork implements Medium {
   /** Cuts one direction. The other keeps working until the connection is reset. */
   cutOneWay(from: string, to: string): void {
     this.#direction(from, to).cut = true;
-    this.#detect(from, to);
+    this.#scheduleReset(from, to);
   }
 
   /**
@@ -226,8 +232,9 @@ export class SimNetwork implements Medium {
   partition(groups: readonly (readonly string[])[]): void {
     const member = new Map<string, number>();
     for (const [number, names] of groups.entries()) for (const name of names) member.set(name, number);
-    this.#groups = member;
-    for (const { from, to } of [...this.#ways]) if (this.isCut(from, to)) this.#detect(from, to);
+    this.#partitions = member;
+    for (const { from, to } of [...this.#directionList])
+      if (this.isCut(from, to)) this.#scheduleReset(from, to);
   }
 
   /** Removes all cuts and the partition. With two names, removes only the cuts between those nodes. */
@@ -237,16 +244,16 @@ export class SimNetwork implements Medium {
       this.#direction(b, a).cut = false;
       return;
     }
-    this.#groups = null;
-    for (const way of this.#ways) way.cut = false;
+    this.#partitions = null;
+    for (const direction of this.#directionList) direction.cut = false;
   }
 
   /** Resets the connection between two nodes now. */
   reset(a: string, b: string): void {
-    for (const way of [this.#direction(a, b), this.#direction(b, a)]) {
-      way.epoch += 1;
-      way.broken = false;
-      way.lanes.clear();
+    for (const direction of [this.#direction(a, b), this.#direction(b, a)]) {
+      direction.epoch += 1;
+      direction.broken = false;
+      direction.lanes.clear();
     }
     for (const listener of [...this.#listeners]) listener(a, b);
   }
@@ -260,36 +267,37 @@ export class SimNetwork implements Medium {
     this.#direction(from, to).resetAt = at;
   }
 
-  #isCutOff(way: Direction | undefined, from: string, to: string): boolean {
-    if (way?.cut) return true;
-    return this.#groups !== null && this.#groups.get(from) !== this.#groups.get(to);
+  #isCutOff(direction: Direction | undefined, from: string, to: string): boolean {
+    if (direction?.cut) return true;
+    return this.#partitions !== null && this.#partitions.get(from) !== this.#partitions.get(to);
   }
 
-  #lose(from: string, to: string): void {
+  #recordLoss(from: string, to: string): void {
     this.#direction(from, to).broken = true;
-    this.#detect(from, to);
+    this.#scheduleReset(from, to);
   }
 
   /** Resets the connection after the detection delay, if the direction is still cut or has lost a message. */
-  #detect(from: string, to: string): void {
-    const way = this.#direction(from, to);
-    if (way.resetting) return;
-    way.resetting = true;
-    const { epoch } = way;
+  #scheduleReset(from: string, to: string): void {
+    const direction = this.#direction(from, to);
+    if (direction.resetting) return;
+    direction.resetting = true;
+    const { epoch } = direction;
     this.#sim.schedule(this.detectionMs, `net reset ${from}>${to}`, () => {
-      way.resetting = false;
-      if (way.epoch === epoch && (way.broken || this.isCut(from, to))) this.reset(from, to);
+      direction.resetting = false;
+      if (direction.epoch === epoch && (direction.broken || this.isCut(from, to))) this.reset(from, to);
     });
   }
 
   /** Breaks a node's connections when its process dies. Its peers notice after the detection delay. */
-  #watch(name: string): void {
+  #watchForCrash(name: string): void {
     if (this.#watched.has(name)) return;
     const node = this.#sim.findNode(name);
     if (node === undefined) return;
     this.#watched.add(name);
     node.onCrash(() => {
-      for (const { from, to } of [...this.#ways]) if (from === name || to === name) this.#lose(from, to);
+      for (const { from, to } of [...this.#directionList])
+        if (from === name || to === name) this.#recordLoss(from, to);
     });
   }
 
@@ -298,9 +306,9 @@ export class SimNetwork implements Medium {
   }
 
   #direction(from: string, to: string): Direction {
-    let way = this.#find(from, to);
-    if (way === undefined) {
-      way = {
+    let direction = this.#find(from, to);
+    if (direction === undefined) {
+      direction = {
         from,
         to,
         label: `net ${from}>${to} `,
@@ -312,11 +320,11 @@ export class SimNetwork implements Medium {
         resetAt: null,
         lanes: new Map(),
       };
-      this.#ways.push(way);
+      this.#directionList.push(direction);
       const others = this.#directions.get(from);
-      if (others === undefined) this.#directions.set(from, new Map([[to, way]]));
-      else others.set(to, way);
+      if (others === undefined) this.#directions.set(from, new Map([[to, direction]]));
+      else others.set(to, direction);
     }
-    return way;
+    return direction;
   }
 }

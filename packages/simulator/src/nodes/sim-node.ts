@@ -1,8 +1,8 @@
 import type { Clock, Disk, Hasher, Random, Scheduler } from '@smalti/core';
-import { simHasher } from '../chance/sim-hasher.ts';
-import type { SimRandom } from '../chance/sim-random.ts';
 import type { CrashChoice } from '../disk/crash-choice.ts';
 import { SimDisk, type SimDiskOptions } from '../disk/sim-disk.ts';
+import { simHasher } from '../random/sim-hasher.ts';
+import type { SimRandom } from '../random/sim-random.ts';
 import type { Simulation } from '../time/simulation.ts';
 import { SimProcess } from './sim-process.ts';
 

@@ -2,7 +2,7 @@ import { type Clock, invariant, type Scheduler, type Timer } from '@smalti/core'
 import type { Scheduled, Simulation } from '../time/simulation.ts';
 import type { WallClock } from './sim-node.ts';
 
-const DEAD: Timer = Object.freeze({ cancel: () => {} });
+const NOT_SCHEDULED: Timer = Object.freeze({ cancel: () => {} });
 
 /**
  * One lifetime of a node's process. All its events go through `post` or `run`. They are queued in order while the process is
@@ -16,7 +16,7 @@ export class SimProcess {
   readonly scheduler: Scheduler;
   readonly #sim: Simulation;
   readonly #wall: WallClock;
-  readonly #held: { label: string; run: () => void }[] = [];
+  readonly #pausedWork: { label: string; run: () => void }[] = [];
   #alive = true;
   #paused = false;
 
@@ -43,14 +43,14 @@ export class SimProcess {
   }
 
   #post(delayMs: number, name: string, run: () => void): Scheduled {
-    if (!this.#alive) return DEAD;
+    if (!this.#alive) return NOT_SCHEDULED;
     let held = false;
     let cancelled = false;
     const event = this.#sim.schedule(delayMs, name, () => {
       if (!this.#alive) return;
       if (this.#paused) {
         held = true;
-        this.#held.push({ label: name, run: () => cancelled || run() });
+        this.#pausedWork.push({ label: name, run: () => cancelled || run() });
       } else {
         run();
       }
@@ -66,7 +66,7 @@ export class SimProcess {
   /** Runs work in this process within the current event. The work waits if the process is paused, and is dropped if the process is dead. */
   run(label: string, work: () => void): void {
     if (!this.#alive) return;
-    if (this.#paused) this.#held.push({ label: `${this.node} ${label}`, run: work });
+    if (this.#paused) this.#pausedWork.push({ label: `${this.node} ${label}`, run: work });
     else work();
   }
 
@@ -78,10 +78,10 @@ export class SimProcess {
   /** Resumes the process like SIGCONT. Held work runs in order, each item as a separate event. */
   resume(): void {
     this.#paused = false;
-    for (const { label, run } of this.#held.splice(0)) {
+    for (const { label, run } of this.#pausedWork.splice(0)) {
       const again = (): void => {
         if (!this.#alive) return;
-        if (this.#paused) this.#held.push({ label, run });
+        if (this.#paused) this.#pausedWork.push({ label, run });
         else run();
       };
       this.#sim.schedule(0, label, again);
@@ -91,7 +91,7 @@ export class SimProcess {
   /** Kills the process, and drops all its pending work. */
   kill(): void {
     this.#alive = false;
-    this.#held.length = 0;
+    this.#pausedWork.length = 0;
   }
 
   #makeClock(): Clock {
@@ -114,7 +114,7 @@ export class SimProcess {
         this.#sim.endOfTurn(() => {
           if (!this.#alive) return;
           // A process paused in the middle of an event loop turn finishes that turn when it is resumed.
-          if (this.#paused) this.#held.push({ label: `${this.node} turn`, run: work });
+          if (this.#paused) this.#pausedWork.push({ label: `${this.node} turn`, run: work });
           else work();
         });
       },

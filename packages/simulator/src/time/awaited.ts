@@ -14,10 +14,10 @@ interface Waiting {
 }
 
 /** Once no events are left, microtasks are drained this many more times, so that a long promise chain can still finish. */
-const LAST_ROUNDS = 16;
+const FINAL_MICROTASK_ROUNDS = 16;
 
 /** The promises being awaited on virtual time. One loop drives them all, so that waits can overlap. */
-export class Awaited {
+export class AwaitedPromises {
   readonly #driver: Driver;
   readonly #waiting = new Set<Waiting>();
   #driving = false;
@@ -65,7 +65,7 @@ export class Awaited {
   }
 
   async #giveUp(): Promise<void> {
-    for (let i = 0; i < LAST_ROUNDS; i++) {
+    for (let i = 0; i < FINAL_MICROTASK_ROUNDS; i++) {
       await this.#driver.settle();
       if (this.#waiting.size === 0 || this.#driver.nextAt <= this.#deadline()) return;
     }

@@ -1,8 +1,8 @@
 import { invariant } from '@smalti/core';
-import { SimRandom } from '../chance/sim-random.ts';
 import { SimNetwork, type SimNetworkOptions } from '../network/sim-network.ts';
 import { SimNode, type SimNodeOptions } from '../nodes/sim-node.ts';
-import { Awaited } from './awaited.ts';
+import { SimRandom } from '../random/sim-random.ts';
+import { AwaitedPromises } from './awaited.ts';
 import { Digest } from './digest.ts';
 import { EventQueue, type QueuedEvent } from './event-queue.ts';
 
@@ -60,7 +60,7 @@ export class Simulation {
   readonly #nodes = new Map<string, SimNode>();
   readonly #microtaskTurns: number;
   readonly #endOfTurn: (() => void)[] = [];
-  readonly #awaited = new Awaited(this);
+  readonly #awaited = new AwaitedPromises(this);
   #now = 0;
   #sequence = 0;
   #events = 0;

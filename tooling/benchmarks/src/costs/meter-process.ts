@@ -2,7 +2,7 @@
 import { Session } from 'node:inspector/promises';
 import { getHeapStatistics } from 'node:v8';
 import type { Costs, Reading, Readings } from './meter.ts';
-import { Follower, Leader, type LoadedBuild, loadBuild, type Pass, passOf } from './replicas.ts';
+import { Follower, Leader, type LoadedBuild, loadBuild, type Pass, preparePass } from './replicas.ts';
 import { allWorkloads, type TypedWorkload, type Workload } from './workloads.ts';
 
 /** Each build runs a workload for this long to warm up, and then for as long again to be timed. */
@@ -103,7 +103,7 @@ function meanOf(passes: readonly Reading[], operations: number): Reading {
 /** Returns each build's mean cost of an operation. The builds take turns after each pass, so that a slow phase of the machine hits them alike. */
 async function measure(workload: Workload | TypedWorkload): Promise<Costs[]> {
   const count = Math.ceil(workload.operations * Number(share));
-  const planned = builds.map((build) => passOf(build, workload, count));
+  const planned = builds.map((build) => preparePass(build, workload, count));
   const passes = builds.map((): Costs[] => []);
   const end = mode === 'counts' ? 0 : performance.now() + TIMED_MS * builds.length * Number(share);
   const turns = [...builds.entries()];

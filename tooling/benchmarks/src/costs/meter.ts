@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { NODE_OPTIONS } from '../node-options.ts';
-import { alignedText, figure } from '../report/table.ts';
+import { alignedText, formatNumber } from '../report/table.ts';
 import type { Build } from '../rows/row.ts';
 
 const COLUMNS = { calls: 'calls', bytes: 'bytes', fuel: 'Lua fuel', cpuUs: 'CPU µs' } as const;
@@ -51,12 +51,12 @@ export function costTable([own = [], other]: readonly (readonly Readings[])[]): 
           return values[values.length >> 1] || null;
         };
         const value = medianOf(own);
-        if (other === undefined) return [figure(value)];
+        if (other === undefined) return [formatNumber(value)];
         const before = medianOf(other);
         const percent = value === null || before === null ? null : Math.round((value / before - 1) * 100);
         return [
-          figure(value),
-          figure(before),
+          formatNumber(value),
+          formatNumber(before),
           percent === null ? '' : `${percent > 0 ? '+' : ''}${percent} %`,
         ];
       });

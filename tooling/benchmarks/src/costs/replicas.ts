@@ -60,7 +60,7 @@ export interface Pass {
   readonly version?: number;
 }
 
-export function passOf(build: LoadedBuild, workload: Workload | TypedWorkload, count: number): Pass {
+export function preparePass(build: LoadedBuild, workload: Workload | TypedWorkload, count: number): Pass {
   if ('perform' in workload) return recordPass(build, workload, count);
   const requests = Array.from({ length: count }, (_, number) => workload.requests(number)).flat();
   return { setup: workload.setup(count), requests };
@@ -137,7 +137,7 @@ export class Leader {
       const entries = this.#propose(
         requests
           .slice(at, at + PIPELINE_REQUESTS)
-          .map((each) => this.#limit('op' in each ? each : this.#parse(each))),
+          .map((each) => this.#withLimits('op' in each ? each : this.#parse(each))),
       );
       this.#replica.apply(entries);
       log.push(...entries);
@@ -154,7 +154,7 @@ export class Leader {
     return command;
   }
 
-  #limit(command: Command): Command {
+  #withLimits(command: Command): Command {
     return this.#build.demandsOf(command).dependsOnState
       ? ({ ...command, limits: LIMITS } as Command)
       : command;

@@ -33,7 +33,7 @@ export const START_TIME = 1_800_000_000_000;
 const COMMANDS = 4_096;
 const JOBS = 256;
 /** The number of keys, members or jobs that exist before a pass. */
-const EXISTING = 1_000;
+const EXISTING_ITEMS = 1_000;
 const ACTIVE_JOBS = 100;
 
 function times<T>(count: number, item: (number: number) => T): T[] {
@@ -148,18 +148,18 @@ export function allWorkloads(): (Workload | TypedWorkload)[] {
     command('HSET, 6 fields', (number) => hset(`job:${number}`)),
     command(
       'HINCRBY',
-      (number) => ['HINCRBY', `job:${number % EXISTING}`, 'runs', '1'],
-      () => times(EXISTING, (number) => hset(`job:${number}`)),
+      (number) => ['HINCRBY', `job:${number % EXISTING_ITEMS}`, 'runs', '1'],
+      () => times(EXISTING_ITEMS, (number) => hset(`job:${number}`)),
     ),
     command(
       'RPOPLPUSH',
       () => ['RPOPLPUSH', 'waiting', 'active'],
-      (count) => [['LPUSH', 'waiting', ...times(count + EXISTING, String)]],
+      (count) => [['LPUSH', 'waiting', ...times(count + EXISTING_ITEMS, String)]],
     ),
     command(
       'ZADD',
-      (number) => zadd(EXISTING + number),
-      () => times(EXISTING, zadd),
+      (number) => zadd(EXISTING_ITEMS + number),
+      () => times(EXISTING_ITEMS, zadd),
     ),
     command('XADD', (number) => ['XADD', 'events', '*', 'event', 'completed', 'jobId', `${number}`]),
     command("EVAL 'return 1'", () => ['EVAL', 'return 1', '0']),

@@ -18,7 +18,7 @@ const children = ids.map((id, i) =>
   fork(join(import.meta.dirname, 'node.ts'), [id, String(ports[i]), peers, join(directory, id), groups]),
 );
 
-function hear<T extends NodeMessage['type'] | 'up'>(
+function receiveFrom<T extends NodeMessage['type'] | 'up'>(
   child: ChildProcess,
   type: T,
 ): Promise<Extract<NodeMessage, { type: T }>> {
@@ -36,7 +36,7 @@ function hear<T extends NodeMessage['type'] | 'up'>(
 function receiveFromAll<T extends NodeMessage['type'] | 'up'>(
   type: T,
 ): Promise<Extract<NodeMessage, { type: T }>[]> {
-  return Promise.all(children.map((child) => hear(child, type)));
+  return Promise.all(children.map((child) => receiveFrom(child, type)));
 }
 
 function print(line: string): void {

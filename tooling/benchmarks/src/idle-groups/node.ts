@@ -26,7 +26,7 @@ const node = createNode({ network: toNetworkId('bench'), platform, store, transp
 const peers = JSON.parse(peersText) as Record<string, string>;
 const groups: Group<Uint8Array, void, number>[] = [];
 
-function say(output: NodeMessage): void {
+function send(output: NodeMessage): void {
   process.send?.(output);
 }
 
@@ -40,13 +40,13 @@ async function begin(): Promise<void> {
     const bootstrap = id === `n${(i % 3) + 1}`;
     groups.push(await node.join({ keys: [key], machine, sync: [logReplay()], peers, bootstrap }));
   }
-  say({ type: 'joined', ms: performance.now() - began, rssBefore });
+  send({ type: 'joined', ms: performance.now() - began, rssBefore });
   for (const group of groups) await group.when.online();
   const rss = process.memoryUsage.rss();
-  say({ type: 'led', ms: performance.now() - began, leads: leads(), rss });
+  send({ type: 'led', ms: performance.now() - began, leads: countLedGroups(), rss });
 }
 
-function leads(): number {
+function countLedGroups(): number {
   return groups.filter((group) => group.status().role === 'leader').length;
 }
 
@@ -56,8 +56,8 @@ async function measure(ms: number): Promise<void> {
   const began = performance.now();
   await sleep(ms);
   const { user, system } = process.cpuUsage(before);
-  say({ type: 'used', userMs: user / 1_000, systemMs: system / 1_000, wallMs: performance.now() - began });
-  say({ type: 'elections', count: sumOfTerms() - terms });
+  send({ type: 'used', userMs: user / 1_000, systemMs: system / 1_000, wallMs: performance.now() - began });
+  send({ type: 'elections', count: sumOfTerms() - terms });
 }
 
 function sumOfTerms(): number {

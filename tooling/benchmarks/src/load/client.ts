@@ -1,5 +1,5 @@
 import type { LoadTask } from './load-task.ts';
-import type { Prepared } from './prepared.ts';
+import type { PreparedRequest } from './prepared.ts';
 
 /** The part of the load generator's settings that a connection needs. */
 export type ClientTask = Pick<LoadTask, 'endpoint' | 'operation' | 'depth' | 'together' | 'bytes'>;
@@ -7,11 +7,11 @@ export type ClientTask = Pick<LoadTask, 'endpoint' | 'operation' | 'depth' | 'to
 /** A connection that sends a pipeline of commands and calls back when all are answered. */
 export interface Client {
   /** The next request. It may be modified whenever none is in flight. */
-  readonly prepared: Prepared;
+  readonly prepared: PreparedRequest;
   /** @param answered called once, when all commands are answered. */
   send(answered: () => void): void;
   close(): void;
 }
 
 /** Called when a response is wrong or missing. */
-export type Failed = (error: Error) => void;
+export type OnFailure = (error: Error) => void;

@@ -1,17 +1,17 @@
 import { connect, type Socket } from 'node:net';
 import { Writer } from 'protobufjs/minimal.js';
-import type { Client, ClientTask, Failed } from './client.ts';
+import type { Client, ClientTask, OnFailure } from './client.ts';
 import * as http2 from './http2-frames.ts';
-import { KEY, KEY_BYTES, makeValue, Prepared } from './prepared.ts';
+import { KEY, KEY_BYTES, makeValue, PreparedRequest } from './prepared.ts';
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 /** Encodes messages of etcd's `rpc.proto` by field number. */
 function putRequest(writer: Writer, value: Buffer): Writer {
   return writer.uint32(0x0a).bytes(KEY).uint32(0x12).bytes(value);
 }
 
-function requestsOf({
+function encodeRequests({
   operation,
   bytes,
   depth,
@@ -35,40 +35,40 @@ function requestsOf({
  * two to four times as much CPU per request. Client and server share the cores, so that CPU time would be taken from etcd.
  */
 export class EtcdClient implements Client {
-  readonly prepared: Prepared;
+  readonly prepared: PreparedRequest;
   readonly #socket: Socket;
-  readonly #failed: Failed;
+  readonly #failed: OnFailure;
   /** For each HTTP/2 stream, the two offsets in the prepared request at which its stream id is written. */
-  readonly #streams: (readonly [number, number])[] = [];
+  readonly #streamIdOffsets: (readonly [number, number])[] = [];
   /** The minimum size of a successful response: the size of the requested value for a `get`, and otherwise 1. */
-  readonly #leastBytes: number;
+  readonly #minResponseBytes: number;
   #nextStream = 1;
-  #rest: Buffer = NOTHING;
+  #unparsed: Buffer = EMPTY_BUFFER;
   #contents = 0;
-  #ended = 0;
-  #answered: () => void = () => {};
+  #endedStreams = 0;
+  #onAnswered: () => void = () => {};
 
-  private constructor(socket: Socket, task: ClientTask, failed: Failed) {
+  private constructor(socket: Socket, task: ClientTask, failed: OnFailure) {
     const frames: Buffer[] = [];
     let at = 0;
-    for (const [path, message] of requestsOf(task)) {
+    for (const [path, message] of encodeRequests(task)) {
       const { headers, data } = http2.grpcRequest(path, message);
-      this.#streams.push([at + http2.STREAM_AT, at + headers.length + http2.STREAM_AT]);
+      this.#streamIdOffsets.push([at + http2.STREAM_ID_OFFSET, at + headers.length + http2.STREAM_ID_OFFSET]);
       frames.push(headers, data);
       at += headers.length + data.length;
     }
-    this.prepared = new Prepared(Buffer.concat(frames), task.depth);
-    this.#leastBytes = task.operation === 'get' ? task.bytes : 1;
+    this.prepared = new PreparedRequest(Buffer.concat(frames), task.depth);
+    this.#minResponseBytes = task.operation === 'get' ? task.bytes : 1;
     this.#socket = socket;
     this.#failed = failed;
     socket.setNoDelay(true);
-    socket.on('data', (chunk: Buffer) => this.#hear(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('close', () => failed(new Error('etcd has closed the connection')));
     socket.on('error', failed);
-    socket.write(http2.greeting());
+    socket.write(http2.clientPreface());
   }
 
-  static open(task: ClientTask, failed: Failed): Promise<EtcdClient> {
+  static open(task: ClientTask, failed: OnFailure): Promise<EtcdClient> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: '127.0.0.1', port: task.endpoint.port });
       socket.once('error', reject);
@@ -78,9 +78,9 @@ export class EtcdClient implements Client {
 
   send(answered: () => void): void {
     this.#contents = 0;
-    this.#ended = 0;
-    this.#answered = answered;
-    for (const [headers, data] of this.#streams) {
+    this.#endedStreams = 0;
+    this.#onAnswered = answered;
+    for (const [headers, data] of this.#streamIdOffsets) {
       this.prepared.bytes.writeUInt32BE(this.#nextStream, headers);
       this.prepared.bytes.writeUInt32BE(this.#nextStream, data);
       this.#nextStream += 2;
@@ -93,28 +93,28 @@ export class EtcdClient implements Client {
     this.#socket.destroy();
   }
 
-  #hear(chunk: Buffer): void {
-    const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+  #onData(chunk: Buffer): void {
+    const bytes = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
     let at = 0;
-    while (bytes.length - at >= http2.HEAD_BYTES) {
-      const end = at + http2.HEAD_BYTES + bytes.readUIntBE(at, 3);
+    while (bytes.length - at >= http2.HEADER_BYTES) {
+      const end = at + http2.HEADER_BYTES + bytes.readUIntBE(at, 3);
       if (end > bytes.length) break;
-      this.#take(bytes[at + 3] ?? 0, bytes[at + 4] ?? 0, bytes.subarray(at + http2.HEAD_BYTES, end));
+      this.#onFrame(bytes[at + 3] ?? 0, bytes[at + 4] ?? 0, bytes.subarray(at + http2.HEADER_BYTES, end));
       at = end;
     }
-    this.#rest = at === bytes.length ? NOTHING : bytes.subarray(at);
+    this.#unparsed = at === bytes.length ? EMPTY_BUFFER : bytes.subarray(at);
   }
 
-  #take(type: number, flags: number, payload: Buffer): void {
+  #onFrame(type: number, flags: number, payload: Buffer): void {
     switch (type) {
       case http2.DATA:
-        if (payload.length > this.#leastBytes) this.#contents += 1;
+        if (payload.length > this.#minResponseBytes) this.#contents += 1;
         break;
       case http2.HEADERS:
-        if ((flags & http2.END_STREAM) !== 0) this.#end();
+        if ((flags & http2.END_STREAM) !== 0) this.#checkResponse();
         break;
       case http2.SETTINGS:
-        if ((flags & http2.ACK) === 0) this.#socket.write(http2.frame(type, http2.ACK, 0, NOTHING));
+        if ((flags & http2.ACK) === 0) this.#socket.write(http2.frame(type, http2.ACK, 0, EMPTY_BUFFER));
         break;
       case http2.PING:
         if ((flags & http2.ACK) === 0) this.#socket.write(http2.frame(type, http2.ACK, 0, payload));
@@ -127,10 +127,10 @@ export class EtcdClient implements Client {
   }
 
   /** Checks a complete response. A response that reports an error or a missing key is recognised by its lack of the requested content. */
-  #end(): void {
-    this.#ended += 1;
-    if (this.#contents < this.#ended)
+  #checkResponse(): void {
+    this.#endedStreams += 1;
+    if (this.#contents < this.#endedStreams)
       this.#failed(new Error('etcd has refused a request, or has no such key'));
-    else if (this.#ended === this.#streams.length) this.#answered();
+    else if (this.#endedStreams === this.#streamIdOffsets.length) this.#onAnswered();
   }
 }

@@ -14,20 +14,20 @@ const END_HEADERS = 4;
 const WINDOW_UPDATE = 8;
 
 /** The size of a frame header. */
-export const HEAD_BYTES = 9;
+export const HEADER_BYTES = 9;
 /** The maximum frame payload, unless a larger one is negotiated. */
 export const MAX_FRAME_BYTES = 16_384;
 /** The offset of the stream id in a frame header. */
-export const STREAM_AT = 5;
+export const STREAM_ID_OFFSET = 5;
 const MAX_WINDOW = 2 ** 31 - 1;
-const FIRST_WINDOW = 65_535;
+const INITIAL_WINDOW = 65_535;
 
 export function frame(type: number, flags: number, stream: number, payload: Buffer): Buffer {
-  const head = Buffer.alloc(HEAD_BYTES);
+  const head = Buffer.alloc(HEADER_BYTES);
   head.writeUIntBE(payload.length, 0, 3);
   head[3] = type;
   head[4] = flags;
-  head.writeUInt32BE(stream, STREAM_AT);
+  head.writeUInt32BE(stream, STREAM_ID_OFFSET);
   return Buffer.concat([head, payload]);
 }
 
@@ -35,13 +35,13 @@ export function frame(type: number, flags: number, stream: number, payload: Buff
  * Builds the client preface. It disables the dynamic header table and opens a window too large ever to fill, so the
  * client needs no flow control.
  */
-export function greeting(): Buffer {
+export function clientPreface(): Buffer {
   const settings = Buffer.alloc(12);
   settings.writeUInt16BE(1, 0); // SETTINGS_HEADER_TABLE_SIZE: 0
   settings.writeUInt16BE(4, 6); // SETTINGS_INITIAL_WINDOW_SIZE
   settings.writeUInt32BE(MAX_WINDOW, 8);
   const window = Buffer.alloc(4);
-  window.writeUInt32BE(MAX_WINDOW - FIRST_WINDOW);
+  window.writeUInt32BE(MAX_WINDOW - INITIAL_WINDOW);
   return Buffer.concat([
     Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
     frame(SETTINGS, 0, 0, settings),

@@ -1,16 +1,16 @@
 /** Generates a load and prints its results: `node load-process.ts TASK`. */
-import type { Client, Failed } from './client.ts';
+import type { Client, OnFailure } from './client.ts';
 import type { LoadFigures, LoadTask } from './load-task.ts';
 import { openClient } from './open-client.ts';
 import { STRIDE } from './prepared.ts';
-import { Window } from './window.ts';
+import { MeasurementWindow } from './window.ts';
 
 const task = JSON.parse(process.argv[2] ?? '{}') as LoadTask;
 
 /** Each connection runs independently until there is nothing left to send. */
 function run(
   clients: readonly Client[],
-  window: Window,
+  window: MeasurementWindow,
   nextKeys: () => ((i: number) => number) | null,
 ): Promise<void> {
   return new Promise((resolve) => {
@@ -22,10 +22,10 @@ function run(
         if (open === 0) resolve();
         return;
       }
-      for (let i = 0; i < task.depth; i++) client.prepared.number(i, keyOf(i));
+      for (let i = 0; i < task.depth; i++) client.prepared.setKeyNumber(i, keyOf(i));
       const sent = performance.now();
       client.send(() => {
-        window.note(performance.now() - sent, task.depth);
+        window.record(performance.now() - sent, task.depth);
         next(client);
       });
     };
@@ -35,7 +35,7 @@ function run(
 
 async function measure(clients: readonly Client[]): Promise<LoadFigures> {
   const { keys, depth, time } = task;
-  const window = new Window(task.pids);
+  const window = new MeasurementWindow(task.pids);
   let sent = 0;
   if (time === null) {
     window.begin();
@@ -61,15 +61,17 @@ async function measure(clients: readonly Client[]): Promise<LoadFigures> {
   return figures as unknown as LoadFigures;
 }
 
-const failed: Failed = (error) => {
+const exitWithError: OnFailure = (error) => {
   process.stderr.write(`${error.message}\n`);
   process.exit(1);
 };
 try {
-  const clients = await Promise.all(Array.from({ length: task.connections }, () => openClient(task, failed)));
+  const clients = await Promise.all(
+    Array.from({ length: task.connections }, () => openClient(task, exitWithError)),
+  );
   const figures = await measure(clients);
   for (const client of clients) client.close();
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } catch (error) {
-  failed(error as Error);
+  exitWithError(error as Error);
 }

@@ -1,4 +1,4 @@
-import { quantile, Steps } from '../distribution.ts';
+import { Histogram, quantile } from '../distribution.ts';
 import type { Client } from './client.ts';
 import type { Endpoint } from './load-task.ts';
 import { openClient } from './open-client.ts';
@@ -7,8 +7,8 @@ import { STRIDE } from './prepared.ts';
 const SECOND_MS = 1_000;
 
 /** The latencies of a load over a period, in milliseconds. The samples are never sorted, because sorting would delay the load generator. */
-export class Seen {
-  readonly #all = new Steps();
+export class LatencyStats {
+  readonly #all = new Histogram();
   readonly #seconds: number[] = [];
   #count = 0;
 
@@ -30,14 +30,14 @@ export class Seen {
   }
 
   /** @param steps the latency histogram of one second. A partial second contributes no p99. */
-  addSecond(steps: Steps, isWhole: boolean): void {
+  addSecond(steps: Histogram, isWhole: boolean): void {
     const count = steps.counts.reduce((sum, each) => sum + (each ?? 0), 0);
     this.#all.add(steps.counts, 0);
     this.#count += count;
     if (isWhole && count > 0) this.#seconds.push(steps.quantile(0.99));
   }
 
-  add(other: Seen): void {
+  add(other: LatencyStats): void {
     this.#all.add(other.#all.counts, 0);
     this.#count += other.#count;
     this.#seconds.push(...other.#seconds);
@@ -59,22 +59,22 @@ export interface Pace {
  */
 export class PacedLoad {
   readonly #clients: readonly Client[];
-  readonly #free: Client[];
+  readonly #idleClients: Client[];
   readonly #pace: Pace;
   readonly #timer: NodeJS.Timeout;
-  readonly #began = performance.now();
+  readonly #startedAt = performance.now();
   #sent = 0;
   #failure: Error | null = null;
-  #seen = new Seen();
-  #second = new Steps();
-  #until = this.#began + SECOND_MS;
+  #seen = new LatencyStats();
+  #second = new Histogram();
+  #secondEndsAt = this.#startedAt + SECOND_MS;
 
   /** @param clients idle connections, which are closed when the load stops. */
   constructor(clients: readonly Client[], pace: Pace) {
     this.#clients = clients;
-    this.#free = [...clients];
+    this.#idleClients = [...clients];
     this.#pace = pace;
-    this.#timer = setInterval(() => this.#turn(), 1);
+    this.#timer = setInterval(() => this.#sendDueWrites(), 1);
   }
 
   /** @param connections must exceed the number of writes in flight at this rate, or writes wait for a free connection. */
@@ -92,18 +92,18 @@ export class PacedLoad {
    *
    * @throws Error if a write has failed.
    */
-  take(): Seen {
+  takeLatencies(): LatencyStats {
     if (this.#failure !== null) throw this.#failure;
     this.#endSecond(performance.now(), false);
     const seen = this.#seen;
-    this.#seen = new Seen();
+    this.#seen = new LatencyStats();
     return seen;
   }
 
   stop(): void {
     clearInterval(this.#timer);
     for (const client of this.#clients) client.close();
-    this.#free.length = 0;
+    this.#idleClients.length = 0;
   }
 
   /** Records a failed write or connection, which ends the load. */
@@ -113,31 +113,31 @@ export class PacedLoad {
   }
 
   /** Sends the writes that are due, while connections are free. */
-  #turn(): void {
+  #sendDueWrites(): void {
     const { perSecond, keys } = this.#pace;
-    while (this.#free.length > 0) {
-      const due = this.#began + (this.#sent * SECOND_MS) / perSecond;
+    while (this.#idleClients.length > 0) {
+      const due = this.#startedAt + (this.#sent * SECOND_MS) / perSecond;
       if (due > performance.now()) return;
-      const client = this.#free.pop() as Client;
-      client.prepared.number(0, (this.#sent * STRIDE) % keys);
+      const client = this.#idleClients.pop() as Client;
+      client.prepared.setKeyNumber(0, (this.#sent * STRIDE) % keys);
       this.#sent += 1;
       client.send(() => {
-        this.#note(due);
-        this.#free.push(client);
-        this.#turn();
+        this.#recordLatency(due);
+        this.#idleClients.push(client);
+        this.#sendDueWrites();
       });
     }
   }
 
-  #note(due: number): void {
+  #recordLatency(due: number): void {
     const now = performance.now();
-    if (now >= this.#until) this.#endSecond(now, true);
-    this.#second.note(now - due);
+    if (now >= this.#secondEndsAt) this.#endSecond(now, true);
+    this.#second.record(now - due);
   }
 
   #endSecond(now: number, isWhole: boolean): void {
     this.#seen.addSecond(this.#second, isWhole);
-    this.#second = new Steps();
-    this.#until = now + SECOND_MS;
+    this.#second = new Histogram();
+    this.#secondEndsAt = now + SECOND_MS;
   }
 }

@@ -8,7 +8,7 @@ const { endpoint, pace, connections } = JSON.parse(process.argv[2] ?? '{}') as P
 try {
   const load = await PacedLoad.start(endpoint, pace, connections);
   for await (const _ of createInterface({ input: process.stdin })) {
-    const { count, p50, p99 } = load.take();
+    const { count, p50, p99 } = load.takeLatencies();
     process.stdout.write(`${JSON.stringify({ count, p50, p99 } satisfies Latencies)}\n`);
   }
   load.stop();

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Worker } from '../systems/child.ts';
 import type { Endpoint } from './load-task.ts';
-import type { Pace, Seen } from './paced-load.ts';
+import type { LatencyStats, Pace } from './paced-load.ts';
 
 export interface PacedTask {
   readonly endpoint: Endpoint;
@@ -9,7 +9,7 @@ export interface PacedTask {
   readonly connections: number;
 }
 
-export type Latencies = Pick<Seen, 'count' | 'p50' | 'p99'>;
+export type Latencies = Pick<LatencyStats, 'count' | 'p50' | 'p99'>;
 
 /**
  * A steady load in a separate process. In the benchmark's own process the load would stall whenever the benchmark starts a member or
@@ -25,8 +25,8 @@ export class PacedWorker extends Worker {
    *
    * @throws Error if a write has failed.
    */
-  take(): Promise<Latencies> {
-    this.tell({});
+  takeLatencies(): Promise<Latencies> {
+    this.send({});
     return this.next<Latencies>();
   }
 }

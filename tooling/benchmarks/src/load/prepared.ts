@@ -1,8 +1,8 @@
 /** The placeholder for a key's eight-digit number in a pre-encoded request. It occurs nowhere else in the request. */
-const NUMBER = '########';
+const PLACEHOLDER = '########';
 /** The size of each key in bytes. Keys sort by number. */
 export const KEY_BYTES = 16;
-export const KEY = Buffer.from(`key-0000${NUMBER}`);
+export const KEY = Buffer.from(`key-0000${PLACEHOLDER}`);
 /** The distance between consecutively written keys. It is not a multiple of any key count in use. */
 export const STRIDE = 7_919;
 
@@ -17,33 +17,37 @@ export function makeValue(bytes: number): Buffer {
     // Digits, letters and the characters between them.
     value[i] = 48 + ((state >>> 8) % 75);
   }
-  if (bytes >= NUMBER.length) value.write(NUMBER, 'latin1');
+  if (bytes >= PLACEHOLDER.length) value.write(PLACEHOLDER, 'latin1');
   return value;
 }
 
 /** A request that is sent repeatedly with different key numbers. */
-export class Prepared {
+export class PreparedRequest {
   readonly bytes: Buffer;
   /** The offsets of the key numbers, grouped by command. */
-  readonly #places: readonly number[];
+  readonly #numberOffsets: readonly number[];
   readonly #perCommand: number;
 
   constructor(bytes: Buffer, commands: number) {
     this.bytes = bytes;
     const places: number[] = [];
-    for (let at = bytes.indexOf(NUMBER); at >= 0; at = bytes.indexOf(NUMBER, at + NUMBER.length))
+    for (
+      let at = bytes.indexOf(PLACEHOLDER);
+      at >= 0;
+      at = bytes.indexOf(PLACEHOLDER, at + PLACEHOLDER.length)
+    )
       places.push(at);
-    this.#places = places;
+    this.#numberOffsets = places;
     this.#perCommand = places.length / commands;
   }
 
   /** Sets the key number of one command. */
-  number(command: number, key: number): void {
+  setKeyNumber(command: number, key: number): void {
     const first = command * this.#perCommand;
     for (let i = first; i < first + this.#perCommand; i++) {
       let left = key;
-      const place = this.#places[i] ?? 0;
-      for (let digit = NUMBER.length - 1; digit >= 0; digit--) {
+      const place = this.#numberOffsets[i] ?? 0;
+      for (let digit = PLACEHOLDER.length - 1; digit >= 0; digit--) {
         this.bytes[place + digit] = 48 + (left % 10);
         left = Math.floor(left / 10);
       }

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { encodeCommand } from '@smalti/config/resp-client';
-import type { Client, ClientTask, Failed } from './client.ts';
+import type { Client, ClientTask, OnFailure } from './client.ts';
 import type { LoadTask } from './load-task.ts';
-import { KEY, KEY_BYTES, makeValue, Prepared } from './prepared.ts';
+import { KEY, KEY_BYTES, makeValue, PreparedRequest } from './prepared.ts';
 
 /** Encodes a command in the Redis protocol. */
 function command(...words: readonly (string | Buffer)[]): Buffer {
@@ -20,7 +20,7 @@ end
 return redis.call('SET', KEYS[1], ARGV[1])`;
 
 /** Returns the request for one key and its expected reply. */
-export function dialogue({ operation, bytes }: Pick<LoadTask, 'operation' | 'bytes'>): {
+export function requestAndReply({ operation, bytes }: Pick<LoadTask, 'operation' | 'bytes'>): {
   readonly request: Buffer;
   readonly reply: Buffer;
 } {
@@ -39,28 +39,28 @@ export function dialogue({ operation, bytes }: Pick<LoadTask, 'operation' | 'byt
 
 /** A Redis client for load. It writes prepared bytes and counts replies of a known length, because parsing would slow the load. */
 export class RespLoadClient implements Client {
-  readonly prepared: Prepared;
+  readonly prepared: PreparedRequest;
   readonly #socket: Socket;
   readonly #reply: Buffer;
-  readonly #expected: number;
-  readonly #failed: Failed;
-  #got = 0;
-  #answered: () => void = () => {};
+  readonly #expectedBytes: number;
+  readonly #failed: OnFailure;
+  #receivedBytes = 0;
+  #onAnswered: () => void = () => {};
 
-  private constructor(socket: Socket, task: ClientTask, failed: Failed) {
-    const { request, reply } = dialogue(task);
-    this.prepared = new Prepared(Buffer.concat(Array(task.depth).fill(request)), task.depth);
+  private constructor(socket: Socket, task: ClientTask, failed: OnFailure) {
+    const { request, reply } = requestAndReply(task);
+    this.prepared = new PreparedRequest(Buffer.concat(Array(task.depth).fill(request)), task.depth);
     this.#socket = socket;
     this.#reply = reply;
-    this.#expected = reply.length * task.depth;
+    this.#expectedBytes = reply.length * task.depth;
     this.#failed = failed;
     socket.setNoDelay(true);
-    socket.on('data', (chunk: Buffer) => this.#hear(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('close', () => failed(new Error('the server has closed the connection')));
     socket.on('error', failed);
   }
 
-  static open(task: ClientTask, failed: Failed): Promise<RespLoadClient> {
+  static open(task: ClientTask, failed: OnFailure): Promise<RespLoadClient> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: '127.0.0.1', port: task.endpoint.port });
       socket.once('error', reject);
@@ -69,8 +69,8 @@ export class RespLoadClient implements Client {
   }
 
   send(answered: () => void): void {
-    this.#got = 0;
-    this.#answered = answered;
+    this.#receivedBytes = 0;
+    this.#onAnswered = answered;
     this.#socket.write(this.prepared.bytes);
   }
 
@@ -79,19 +79,19 @@ export class RespLoadClient implements Client {
     this.#socket.destroy();
   }
 
-  #hear(chunk: Buffer): void {
+  #onData(chunk: Buffer): void {
     // Check only the first two bytes of each reply. They are enough to tell an error or a missing key from the expected reply.
     const size = this.#reply.length;
     for (const offset of [0, 1]) {
-      const first = (offset + size - (this.#got % size)) % size;
+      const first = (offset + size - (this.#receivedBytes % size)) % size;
       for (let at = first; at < chunk.length; at += size) {
         if (chunk[at] === this.#reply[offset]) continue;
         this.#failed(new Error(`it was answered ${JSON.stringify(chunk.toString('latin1', 0, 200))}`));
         return;
       }
     }
-    this.#got += chunk.length;
-    if (this.#got === this.#expected) this.#answered();
+    this.#receivedBytes += chunk.length;
+    if (this.#receivedBytes === this.#expectedBytes) this.#onAnswered();
   }
 }
 

@@ -21,7 +21,7 @@ const TEMPLATES = words('order-confirmation shipping-notice payment-reminder rev
 const FIRST_TIME_MS = Date.UTC(2026, 0, 1);
 
 /** Returns the random choices for one item: a UUID, a token, a person, a time, and a function that draws further numbers. */
-function drawsFor(name: string, number: number) {
+function randomFieldsFor(name: string, number: number) {
   const hash = createHash('sha512').update(`${name} ${number}`).digest();
   let at = 16;
   const below = (limit: number): number => {
@@ -40,8 +40,8 @@ function drawsFor(name: string, number: number) {
   };
 }
 
-function orderOf(number: number): object {
-  const { below, pick, id, token, person, time } = drawsFor('order', number);
+function generateOrder(number: number): object {
+  const { below, pick, id, token, person, time } = randomFieldsFor('order', number);
   const items = Array.from({ length: 1 + below(3) }, () => ({
     sku: `SKU-${10_000 + below(5_000)}`,
     title: pick(PRODUCTS),
@@ -65,8 +65,8 @@ function orderOf(number: number): object {
   };
 }
 
-function jobOf(number: number): object {
-  const { below, pick, id, token, person, time } = drawsFor('job', number);
+function generateJob(number: number): object {
+  const { below, pick, id, token, person, time } = randomFieldsFor('job', number);
   const variables = {
     order: `order:${1_000_000 + below(60_000)}`,
     product: pick(PRODUCTS),
@@ -91,8 +91,8 @@ export interface ShopBatch {
 /** Yields the fraction `share` of the data, in batches that fit into one transaction of etcd. */
 export function* shopBatches(share: number): Generator<ShopBatch> {
   for (const [kind, count, itemOf] of [
-    ['order', ORDERS * share, orderOf],
-    ['job', JOBS * share, jobOf],
+    ['order', ORDERS * share, generateOrder],
+    ['job', JOBS * share, generateJob],
   ] as const) {
     for (let from = 0; from < count; from += BATCH_ITEMS) {
       const numbers = Array.from({ length: Math.min(BATCH_ITEMS, count - from) }, (_, i) => from + i);

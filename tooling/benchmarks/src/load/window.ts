@@ -1,15 +1,15 @@
-import { Steps } from '../distribution.ts';
+import { Histogram } from '../distribution.ts';
 import { processorTime } from '../processor-time.ts';
 import type { LoadFigures } from './load-task.ts';
 
 /** Measures the responses and the CPU time within a time window. */
-export class Window {
+export class MeasurementWindow {
   readonly #pids: readonly number[];
-  readonly #steps = new Steps();
+  readonly #steps = new Histogram();
   #operations = 0;
-  #began = 0;
+  #startedAt = 0;
   #cpuMs = 0;
-  #own: NodeJS.CpuUsage = process.cpuUsage();
+  #ownCpuAtStart: NodeJS.CpuUsage = process.cpuUsage();
   #open = false;
 
   constructor(pids: readonly number[]) {
@@ -19,20 +19,20 @@ export class Window {
   begin(): void {
     this.#open = true;
     this.#cpuMs = processorTime(this.#pids);
-    this.#own = process.cpuUsage();
-    this.#began = performance.now();
+    this.#ownCpuAtStart = process.cpuUsage();
+    this.#startedAt = performance.now();
   }
 
   /** Records that `operations` commands were answered `ms` after they were sent. */
-  note(ms: number, operations: number): void {
+  record(ms: number, operations: number): void {
     if (!this.#open) return;
     this.#operations += operations;
-    this.#steps.note(ms);
+    this.#steps.record(ms);
   }
 
   end(): LoadFigures {
-    const ms = performance.now() - this.#began;
-    const own = process.cpuUsage(this.#own);
+    const ms = performance.now() - this.#startedAt;
+    const own = process.cpuUsage(this.#ownCpuAtStart);
     this.#open = false;
     return {
       operations: this.#operations,

@@ -2,9 +2,9 @@ import type { Result } from './result.ts';
 import { valueText } from './table.ts';
 
 const WIDTH = 860;
-const LABELS = 210;
-const BARS = 470;
-const BAR = 16;
+const LABEL_WIDTH = 210;
+const MAX_BAR_WIDTH = 470;
+const BAR_HEIGHT = 16;
 const GAP = 4;
 
 const STYLE = `
@@ -20,7 +20,7 @@ const STYLE = `
     .other { fill: #59636e }
   }`;
 
-function quoted(text: string): string {
+function escapeXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;');
 }
 
@@ -34,27 +34,27 @@ export function chart(all: readonly Result[]): string {
   let y = 8;
   const text = (x: number, content: string, kind = ''): void => {
     parts.push(
-      `<text x="${x}" y="${y + 12}"${kind === '' ? '' : ` class="${kind}"`}>${quoted(content)}</text>`,
+      `<text x="${x}" y="${y + 12}"${kind === '' ? '' : ` class="${kind}"`}>${escapeXml(content)}</text>`,
     );
   };
   text(8, 'Longer bars are faster. Each group is scaled to its fastest system.', 'quiet');
-  y += BAR + 2 * GAP;
+  y += BAR_HEIGHT + 2 * GAP;
   for (const { title, unit, lines } of results) {
     text(8, title, 'title');
-    y += BAR + GAP;
+    y += BAR_HEIGHT + GAP;
     for (const { line, systems } of lines) {
       // Speeds are relative to the first system, whose own ratio is 1.
       const fastest = Math.max(...systems.map(({ firstIs }) => 1 / firstIs));
       text(8, line, 'quiet');
-      y += BAR;
+      y += BAR_HEIGHT;
       for (const [i, { name, value, firstIs }] of systems.entries()) {
-        const length = Math.max(1, Math.round(BARS / firstIs / fastest));
+        const length = Math.max(1, Math.round(MAX_BAR_WIDTH / firstIs / fastest));
         text(16, name);
         parts.push(
-          `<rect x="${LABELS}" y="${y + 2}" width="${length}" height="${BAR - 4}" class="${i === 0 ? 'first' : 'other'}"/>`,
+          `<rect x="${LABEL_WIDTH}" y="${y + 2}" width="${length}" height="${BAR_HEIGHT - 4}" class="${i === 0 ? 'first' : 'other'}"/>`,
         );
-        text(LABELS + length + 6, `${valueText(value, unit)}${unit === 'ms' ? '' : ' a second'}`);
-        y += BAR;
+        text(LABEL_WIDTH + length + 6, `${valueText(value, unit)}${unit === 'ms' ? '' : ' a second'}`);
+        y += BAR_HEIGHT;
       }
       y += GAP;
     }

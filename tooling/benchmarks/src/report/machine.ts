@@ -4,7 +4,7 @@ import { cpus, release, totalmem } from 'node:os';
 import { SCRATCH } from '../scratch.ts';
 import { ROOT } from '../systems/smalti.ts';
 
-function outputOf(command: string, ...args: readonly string[]): string {
+function runForOutput(command: string, ...args: readonly string[]): string {
   try {
     return execFileSync(command, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
   } catch {
@@ -28,14 +28,14 @@ export function hasNoDisk(): boolean {
 }
 
 /** Describes the date, machine and software of a run. */
-export function aboutMachine(now: Date): string {
+export function describeMachine(now: Date): string {
   const fileSystem = fileSystemOf(SCRATCH, readFileSync('/proc/mounts', 'utf8'));
-  const etcd = /Version: (\S+)/.exec(outputOf('etcd', '--version'))?.[1];
-  const redis = /v=(\S+)/.exec(outputOf('redis-server', '--version'))?.[1];
+  const etcd = /Version: (\S+)/.exec(runForOutput('etcd', '--version'))?.[1];
+  const redis = /v=(\S+)/.exec(runForOutput('redis-server', '--version'))?.[1];
   const raft = /^Version: ([\d.]+)/m.exec(
-    outputOf('dpkg-query', '-s', 'golang-github-hashicorp-raft-dev'),
+    runForOutput('dpkg-query', '-s', 'golang-github-hashicorp-raft-dev'),
   )?.[1];
-  const commit = outputOf('git', '-C', ROOT, 'log', '-1', '--format=%h');
+  const commit = runForOutput('git', '-C', ROOT, 'log', '-1', '--format=%h');
   const parts = [
     `${cpus().length} cores (${cpus()[0]?.model.trim()})`,
     `${Math.round(totalmem() / 1024 ** 3)} GiB`,

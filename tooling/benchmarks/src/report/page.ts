@@ -1,9 +1,9 @@
 /** Writes the figures of docs/reference/benchmarks.md, which all come from one run. */
-import { doubtsOf, type Result } from './result.ts';
+import { listCaveats, type Result } from './result.ts';
 import { markdownTable } from './table.ts';
 
-const BEGIN = '<!-- measured by pnpm bench --write -->';
-const END = '<!-- end of the measured figures -->';
+const BEGIN_MARKER = '<!-- measured by pnpm bench --write -->';
+const END_MARKER = '<!-- end of the measured figures -->';
 
 /** How a benchmark appears in the table of ratios. */
 interface Comparison {
@@ -47,8 +47,8 @@ function ratioRows({ name, lines }: Result): string[] {
   return ratios.map((ratio, i) => (i === 0 ? `| ${workload} | ${peer} | ${ratio} |` : `|  |  | ${ratio} |`));
 }
 
-function details(result: Result): string[] {
-  const doubts = doubtsOf(result);
+function formatDetails(result: Result): string[] {
+  const doubts = listCaveats(result);
   const warning = doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`];
   return [`### ${result.title}`, ...warning, markdownTable(result)];
 }
@@ -61,7 +61,7 @@ export interface Run {
   readonly results: readonly Result[];
 }
 
-function figures({ machine, rounds, results }: Run): string {
+function formatFigures({ machine, rounds, results }: Run): string {
   const ratios = [
     "| workload | compared with | case | Smalti's speed |",
     '| --- | --- | --- | ---: |',
@@ -72,14 +72,14 @@ function figures({ machine, rounds, results }: Run): string {
     `${machine}. ${rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`}.`,
     '## Results',
     '![Speed of each system, relative to the fastest](benchmarks.svg)',
-    ...results.flatMap(details),
+    ...results.flatMap(formatDetails),
   ].join('\n\n');
 }
 
 /** Returns the page with its figures replaced by those of `run`. @throws Error if the page has no markers for the figures. */
 export function withFigures(page: string, run: Run): string {
-  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
+  const [begin, end] = [page.indexOf(BEGIN_MARKER), page.indexOf(END_MARKER)];
   if (begin < 0 || end < begin)
-    throw new Error(`the page has no place for figures, between ${BEGIN} and ${END}`);
-  return `${page.slice(0, begin + BEGIN.length)}\n\n${figures(run)}\n\n${page.slice(end)}`;
+    throw new Error(`the page has no place for figures, between ${BEGIN_MARKER} and ${END_MARKER}`);
+  return `${page.slice(0, begin + BEGIN_MARKER.length)}\n\n${formatFigures(run)}\n\n${page.slice(end)}`;
 }

@@ -26,13 +26,13 @@ export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each'> {
 }
 
 /** The machine counts as busy if unrelated processes use more than this fraction of its cores. */
-const QUIET_SHARE = 0.1;
+const MAX_FOREIGN_CPU_SHARE = 0.1;
 
 /** Returns the caveats that make a result less reliable. */
-export function doubtsOf({ others, failed = {} }: Pick<Result, 'others' | 'failed'>): string[] {
+export function listCaveats({ others, failed = {} }: Pick<Result, 'others' | 'failed'>): string[] {
   const percent = Math.round(others * 100);
   return [
-    ...(others <= QUIET_SHARE
+    ...(others <= MAX_FOREIGN_CPU_SHARE
       ? []
       : [`the machine was busy: other work took ${percent} % of its cores meanwhile`]),
     ...Object.entries(failed).map(
@@ -52,7 +52,7 @@ export function median(values: readonly number[]): number {
   return below === undefined || above === undefined ? Number.NaN : (below + above) / 2;
 }
 
-export function resultOf(
+export function summarizeRounds(
   row: Row,
   rounds: Rounds,
   others: number,
@@ -60,11 +60,11 @@ export function resultOf(
 ): Result {
   const { name, title, unit, each } = row;
   const count = Math.max(0, ...[...rounds.values()].map(({ length }) => length));
-  const lines = row.lines.map((line) => ({ line, systems: systemsOf(row, line, rounds) }));
+  const lines = row.lines.map((line) => ({ line, systems: summarizeSystems(row, line, rounds) }));
   return { name, title, unit, each, rounds: count, others, failed, lines };
 }
 
-function systemsOf({ contenders, unit }: Row, line: string, rounds: Rounds): SystemResult[] {
+function summarizeSystems({ contenders, unit }: Row, line: string, rounds: Rounds): SystemResult[] {
   const found: SystemResult[] = [];
   for (const contender of contenders) {
     const all = (rounds.get(contender.name) ?? []).flatMap((round) => round.get(line) ?? []);

@@ -1,6 +1,6 @@
 import type { Result, SystemResult } from './result.ts';
 
-interface Place {
+interface CellContext {
   readonly result: Result;
   readonly line: string;
   readonly system: SystemResult;
@@ -10,13 +10,13 @@ interface Place {
 
 interface Column {
   head(result: Result): string;
-  cell(place: Place): string;
+  cell(place: CellContext): string;
   /** Columns of figures are right-aligned. */
   readonly figures: boolean;
 }
 
 /** Formats a number with three significant digits. */
-export function figure(value: number | null | undefined): string {
+export function formatNumber(value: number | null | undefined): string {
   if (value == null) return '';
   if (!Number.isFinite(value)) return '–';
   const digits = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3;
@@ -25,10 +25,10 @@ export function figure(value: number | null | undefined): string {
 
 /** Formats a measurement: operations per second, or a duration. */
 export function valueText(value: number, unit: Result['unit']): string {
-  return unit === 'ms' ? `${figure(value / 1_000)} s` : Math.round(value).toLocaleString('en-US');
+  return unit === 'ms' ? `${formatNumber(value / 1_000)} s` : Math.round(value).toLocaleString('en-US');
 }
 
-const BEFORE: readonly Column[] = [
+const LEADING_COLUMNS: readonly Column[] = [
   { figures: false, head: () => '', cell: ({ line, isFirst }) => (isFirst ? line : '') },
   { figures: false, head: () => 'system', cell: ({ system }) => system.name },
   {
@@ -41,28 +41,28 @@ const BEFORE: readonly Column[] = [
     head: () => 'min to max',
     cell: ({ system, result }) => system.spread.map((value) => valueText(value, result.unit)).join(' to '),
   },
-  { figures: true, head: () => 'p50 ms', cell: ({ system }) => figure(system.latency?.p50) },
-  { figures: true, head: () => 'p99 ms', cell: ({ system }) => figure(system.latency?.p99) },
+  { figures: true, head: () => 'p50 ms', cell: ({ system }) => formatNumber(system.latency?.p50) },
+  { figures: true, head: () => 'p99 ms', cell: ({ system }) => formatNumber(system.latency?.p99) },
 ];
 
-const AFTER: readonly Column[] = [
-  { figures: true, head: ({ each }) => `CPU µs / ${each}`, cell: ({ system }) => figure(system.cpuUs) },
-  { figures: true, head: () => 'of the load', cell: ({ system }) => figure(system.loadUs) },
+const TRAILING_COLUMNS: readonly Column[] = [
+  { figures: true, head: ({ each }) => `CPU µs / ${each}`, cell: ({ system }) => formatNumber(system.cpuUs) },
+  { figures: true, head: () => 'of the load', cell: ({ system }) => formatNumber(system.loadUs) },
   {
     figures: true,
     head: ({ lines }) => `${lines[0]?.systems[0]?.name} is`,
-    cell: ({ system, isFirst }) => (isFirst ? '' : `${figure(system.firstIs)} × as fast`),
+    cell: ({ system, isFirst }) => (isFirst ? '' : `${formatNumber(system.firstIs)} × as fast`),
   },
   { figures: false, head: () => 'note', cell: ({ system }) => system.about },
 ];
 
 /** Returns the columns that are specific to this benchmark. */
-function own(result: Result): Column[] {
+function extraColumns(result: Result): Column[] {
   const all = result.lines.flatMap(({ systems }) => systems.flatMap(({ more = {} }) => Object.keys(more)));
   return [...new Set(all)].map((name) => ({
     figures: true,
     head: () => name,
-    cell: ({ system }) => figure(system.more?.[name]),
+    cell: ({ system }) => formatNumber(system.more?.[name]),
   }));
 }
 
@@ -73,11 +73,11 @@ interface Cells {
 }
 
 /** Builds one table row per system and test case (line). Empty columns are omitted. */
-function cellsOf(result: Result): Cells {
+function buildCells(result: Result): Cells {
   const places = result.lines.flatMap(({ line, systems }) =>
-    systems.map((system, i): Place => ({ result, line, system, isFirst: i === 0 })),
+    systems.map((system, i): CellContext => ({ result, line, system, isFirst: i === 0 })),
   );
-  const columns = [...BEFORE, ...own(result), ...AFTER].filter(({ cell }) =>
+  const columns = [...LEADING_COLUMNS, ...extraColumns(result), ...TRAILING_COLUMNS].filter(({ cell }) =>
     places.some((place) => cell(place) !== ''),
   );
   return {
@@ -89,7 +89,7 @@ function cellsOf(result: Result): Cells {
 
 /** Formats a result for a terminal. */
 export function textTable(result: Result): string {
-  const { columns, head, rows } = cellsOf(result);
+  const { columns, head, rows } = buildCells(result);
   return alignedText([head, ...rows], (i) => columns[i]?.figures ?? false);
 }
 
@@ -106,7 +106,7 @@ export function alignedText(
 
 /** Formats a result as Markdown. */
 export function markdownTable(result: Result): string {
-  const { columns, head, rows } = cellsOf(result);
+  const { columns, head, rows } = buildCells(result);
   const rule = columns.map(({ figures }) => (figures ? '---:' : '---'));
   return [head, rule, ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 }

@@ -20,14 +20,14 @@ export function bullmqRow(builds: readonly Build[]): Row {
         name,
         about,
         needs: [],
-        measure: on(() => SmaltiMembers.start({ root })),
+        measure: measureOn(() => SmaltiMembers.start({ root })),
       })),
-      { ...REDIS, measure: on(startRedis) },
+      { ...REDIS, measure: measureOn(startRedis) },
     ],
   };
 }
 
-function on(start: () => Promise<Server>): Contender['measure'] {
+function measureOn(start: () => Promise<Server>): Contender['measure'] {
   return async ({ share }) => {
     const server = await start();
     try {

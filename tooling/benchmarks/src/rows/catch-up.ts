@@ -9,22 +9,22 @@ import { BARE_TRANSFER, ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
 
 /** Checkpoints are taken only on request. */
-export const WHEN_ASKED = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
+export const MANUAL_CHECKPOINTS = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
 /** Lifts the checkpoint rate limit that older builds have by default, because checkpoint creation is not what is measured. */
-const AT_ONCE = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
-export const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
+const UNTHROTTLED = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
+export const FOR_CATCHING_UP = { ...MANUAL_CHECKPOINTS, ...UNTHROTTLED, keepBytes: 0 };
 /**
  * Snapshot intervals for etcd: one so long that no member ever needs a snapshot, and one so short that a new member
  * always does.
  */
-const NEVER = 100_000_000;
-export const OFTEN = 1_000;
+const SNAPSHOT_NEVER = 100_000_000;
+export const SNAPSHOT_OFTEN = 1_000;
 /** The label of the result line that gives the time from the new member's first request for data until it is online. */
-const TRANSFER = 'the transfer alone';
+const TRANSFER_LABEL = 'the transfer alone';
 
 /** Calls `what` and waits until the watched member has caught up. Returns the elapsed time and the CPU time of all members. */
-export async function timed(members: Members, what: () => void, operations: number): Promise<Measured> {
-  const target = await members.reached();
+export async function timeCatchUp(members: Members, what: () => void, operations: number): Promise<Measured> {
+  const target = await members.leaderApplied();
   const before = processorTime(members.pids);
   const began = performance.now();
   what();
@@ -34,22 +34,23 @@ export async function timed(members: Members, what: () => void, operations: numb
   return { value, latency: null, cpuUs, loadUs: null };
 }
 
-type Scene = (members: Members, size: Size) => Promise<Measured>;
+type Scenario = (members: Members, size: Size) => Promise<Measured>;
 
 interface Start {
   readonly smalti: object;
   readonly etcd: number | null;
 }
 
-function contenders(builds: readonly Build[], line: string, start: Start, scene: Scene): Contender[] {
+function contenders(builds: readonly Build[], line: string, start: Start, scenario: Scenario): Contender[] {
   const play =
     (open: () => Promise<Members>): Contender['measure'] =>
     async (size) => {
       const members = await open();
       try {
-        const whole = await scene(members, size);
+        const whole = await scenario(members, size);
         const { transferMs = null } = members;
-        const transfer = transferMs === null ? [] : [[TRANSFER, { ...whole, value: transferMs }] as const];
+        const transfer =
+          transferMs === null ? [] : [[TRANSFER_LABEL, { ...whole, value: transferMs }] as const];
         return new Map([[line, whole], ...transfer]);
       } finally {
         await members.close();
@@ -69,7 +70,7 @@ function contenders(builds: readonly Build[], line: string, start: Start, scene:
 export function logRow(builds: readonly Build[]): Row {
   const [entries, bytes] = [300_000, 128];
   const line = '300,000 entries';
-  const start: Start = { smalti: { sync: 'replay', checkpoints: FOR_CATCHING_UP }, etcd: NEVER };
+  const start: Start = { smalti: { sync: 'replay', checkpoints: FOR_CATCHING_UP }, etcd: SNAPSHOT_NEVER };
   return {
     name: 'log',
     title: `Catch-up by log replay, entries of ${bytes} B`,
@@ -80,7 +81,7 @@ export function logRow(builds: readonly Build[]): Row {
       await fill(members.endpoint, 1_000, bytes);
       members.pause();
       await fill(members.endpoint, entries * share, bytes);
-      return timed(members, () => members.resume(), entries * share);
+      return timeCatchUp(members, () => members.resume(), entries * share);
     }),
   };
 }
@@ -96,14 +97,14 @@ interface State {
 }
 
 function joinRow(builds: readonly Build[], { name, values, line, keys, bytes, perSecond = 0 }: State): Row {
-  const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: OFTEN };
-  const scene: Scene = async (members, { share }) => {
+  const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: SNAPSHOT_OFTEN };
+  const scenario: Scenario = async (members, { share }) => {
     const { endpoint } = members;
     await fill(endpoint, keys * share, bytes, { together: true });
-    await members.forgetLogs();
-    await members.rest();
-    await members.expect();
-    const join = (): Promise<Measured> => timed(members, () => members.join(), keys * share);
+    await members.compactLogs();
+    await members.untilIdle();
+    await members.announceJoiner();
+    const join = (): Promise<Measured> => timeCatchUp(members, () => members.join(), keys * share);
     if (perSecond === 0) return join();
     const load = new PacedWorker({
       endpoint,
@@ -111,9 +112,9 @@ function joinRow(builds: readonly Build[], { name, values, line, keys, bytes, pe
       connections: 64,
     });
     try {
-      await load.take();
+      await load.takeLatencies();
       const measured = await join();
-      const { p50, p99 } = await load.take();
+      const { p50, p99 } = await load.takeLatencies();
       return { ...measured, latency: { p50, p99 } };
     } finally {
       await load.kill();
@@ -123,15 +124,15 @@ function joinRow(builds: readonly Build[], { name, values, line, keys, bytes, pe
   const ceiling: Contender = {
     ...BARE_TRANSFER,
     measure: async ({ share }) =>
-      new Map([[TRANSFER, await bareTransfer(keys * share * bytes, keys * share)]]),
+      new Map([[TRANSFER_LABEL, await bareTransfer(keys * share * bytes, keys * share)]]),
   };
   return {
     name,
     title: `Catch-up of a new member by snapshot, ${values} values${during}, timed from process start`,
     unit: 'ms',
     each: 'key',
-    lines: [line, TRANSFER],
-    contenders: [...contenders(builds, line, start, scene), ceiling],
+    lines: [line, TRANSFER_LABEL],
+    contenders: [...contenders(builds, line, start, scenario), ceiling],
   };
 }
 
@@ -157,32 +158,32 @@ export function joinBusyRow(builds: readonly Build[]): Row {
   });
 }
 
-function restartOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'title'> {
+function createRestartRow(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'title'> {
   const bytes = 48;
   const line = `${keys.toLocaleString('en-US')} keys of ${bytes} B`;
-  const start: Start = { smalti: { checkpoints: AT_ONCE }, etcd: null };
+  const start: Start = { smalti: { checkpoints: UNTHROTTLED }, etcd: null };
   return {
     unit: 'ms',
     each: 'key',
     lines: [line],
     contenders: contenders(builds, line, start, async (members, { share }) => {
       await fill(members.endpoint, keys * share, bytes, { together: true });
-      await members.rest();
+      await members.untilIdle();
       await members.crash();
-      return timed(members, () => members.restart(), keys * share);
+      return timeCatchUp(members, () => members.restart(), keys * share);
     }),
   };
 }
 
 export function restartRow(builds: readonly Build[]): Row {
   const title = 'Restart after a kill, timed from process start';
-  return { name: 'restart', title, ...restartOf(builds, 1_000_000) };
+  return { name: 'restart', title, ...createRestartRow(builds, 1_000_000) };
 }
 
 /** With default settings, the keys of {@link restartRow} do not yet cause a checkpoint, so that row times a replay of the log. */
 export function restartCheckpointRow(builds: readonly Build[]): Row {
   const [keys, bytes, line] = [1_000_000, 100, '1,000,000 keys of 100 B'];
-  const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: OFTEN };
+  const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: SNAPSHOT_OFTEN };
   return {
     name: 'restart-checkpoint',
     title: 'Restart from a checkpoint after a kill, timed from process start',
@@ -191,10 +192,10 @@ export function restartCheckpointRow(builds: readonly Build[]): Row {
     lines: [line],
     contenders: contenders(builds, line, start, async (members, { share }) => {
       await fill(members.endpoint, keys * share, bytes, { together: true });
-      await members.forgetLogs();
-      await members.rest();
+      await members.compactLogs();
+      await members.untilIdle();
       await members.crash();
-      return timed(members, () => members.restart(), keys * share);
+      return timeCatchUp(members, () => members.restart(), keys * share);
     }),
   };
 }
@@ -202,7 +203,7 @@ export function restartCheckpointRow(builds: readonly Build[]): Row {
 /** This benchmark omits etcd, because three etcd members would need more than 20 GiB. */
 export function restartManyRow(builds: readonly Build[]): Row {
   const title = 'Restart after a kill, ten million keys';
-  const row = restartOf(builds, 10_000_000);
+  const row = createRestartRow(builds, 10_000_000);
   const withoutEtcd = row.contenders.filter(({ name }) => name !== ETCD.name);
   return { name: 'restart-10m', title, slow: true, ...row, contenders: withoutEtcd };
 }

@@ -3,7 +3,7 @@ import { fill } from '../load/run-load.ts';
 import { processorTime } from '../processor-time.ts';
 import { bareTransfer } from '../systems/bare-transfer.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
-import { WHEN_ASKED } from './catch-up.ts';
+import { MANUAL_CHECKPOINTS } from './catch-up.ts';
 import { BARE_TRANSFER } from './peers.ts';
 import type { Build, Measured, Row } from './row.ts';
 
@@ -17,14 +17,14 @@ const INCREMENTAL = 'after one write';
 const SETTLE_MS = 3_000;
 
 async function measure(root: string, nodes: number, keys: number): Promise<Map<string, Measured>> {
-  const members = await SmaltiMembers.start({ root, nodes, config: { checkpoints: WHEN_ASKED } });
+  const members = await SmaltiMembers.start({ root, nodes, config: { checkpoints: MANUAL_CHECKPOINTS } });
   const timed = async (): Promise<Measured> => {
     await sleep(SETTLE_MS);
     const [began, cpuBefore] = [performance.now(), processorTime(members.pids)];
     // Older builds count the timeout from the request, not from the last progress.
     await members.requestCheckpoint('?timeout=600000');
     const value = performance.now() - began;
-    await members.rest();
+    await members.untilIdle();
     return {
       value,
       latency: null,
@@ -35,7 +35,7 @@ async function measure(root: string, nodes: number, keys: number): Promise<Map<s
   try {
     await fill(members.endpoint, keys, BYTES, { together: true });
     const full = await timed();
-    await members.touch();
+    await members.writeOneKey();
     const incremental = await timed();
     const more = { '% of the whole': (100 * incremental.value) / full.value };
     return new Map([
@@ -47,7 +47,7 @@ async function measure(root: string, nodes: number, keys: number): Promise<Map<s
   }
 }
 
-function rowOf(builds: readonly Build[], name: string, nodes: number, keys: number): Row {
+function createRow(builds: readonly Build[], name: string, nodes: number, keys: number): Row {
   const where = nodes === 1 ? 'one idle node' : `${nodes} idle nodes`;
   return {
     name,
@@ -72,9 +72,9 @@ function rowOf(builds: readonly Build[], name: string, nodes: number, keys: numb
 }
 
 export function checkpointRow(builds: readonly Build[]): Row {
-  return rowOf(builds, 'checkpoint', 3, 1_000_000);
+  return createRow(builds, 'checkpoint', 3, 1_000_000);
 }
 
 export function checkpointManyRow(builds: readonly Build[]): Row {
-  return { ...rowOf(builds, 'checkpoint-10m', 1, 10_000_000), slow: true };
+  return { ...createRow(builds, 'checkpoint-10m', 1, 10_000_000), slow: true };
 }

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { Embedded, type EmbeddedTask } from '../systems/embedded.ts';
+import { EmbeddedCluster, type EmbeddedTask } from '../systems/embedded.ts';
 import { hashicorpRaft } from '../systems/hashicorp-raft.ts';
 import { ROOT } from '../systems/smalti.ts';
 import { BARE_PIPELINE, HASHICORP_RAFT } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
-import { rateOf } from './throughput.ts';
+import { toThroughput } from './throughput.ts';
 
 const BYTES = 128;
 const MIB = 1024 * 1024;
@@ -28,13 +28,13 @@ async function measure(
   works: WorkByLabel,
   { warmMs, settleMs, ms }: Size,
 ): Promise<Map<string, Measured>> {
-  const embedded = await Embedded.start(command, root);
+  const embedded = await EmbeddedCluster.start(command, root);
   try {
     const measured = new Map<string, Measured>();
     for (const [line, work] of works) {
       const isFirst = measured.size === 0;
       const figures = await embedded.load({ ...work, warmMs: isFirst ? warmMs : settleMs, ms });
-      measured.set(line, rateOf(figures, false));
+      measured.set(line, toThroughput(figures, false));
     }
     return measured;
   } finally {

@@ -1,13 +1,13 @@
 import { join, relative } from 'node:path';
 import type { LoadFigures } from '../load/load-task.ts';
-import { Embedded, loadThrough } from '../systems/embedded.ts';
+import { EmbeddedCluster, loadThrough } from '../systems/embedded.ts';
 import type { JobTask } from '../systems/job-load.ts';
 import { programPath, withProgram } from '../systems/program.ts';
 import { type Server, startRedis } from '../systems/server.ts';
 import { ROOT, SmaltiMembers } from '../systems/smalti.ts';
 import { REDIS } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
-import { rateOf } from './throughput.ts';
+import { toThroughput } from './throughput.ts';
 
 type Tasks = Readonly<Record<string, JobTask>>;
 
@@ -47,16 +47,16 @@ async function measureAll(
   await load(scaled({ ...BUSY, concurrency: 10, jobs: 20_000 }));
   const measured = new Map<string, Measured>();
   for (const [line, task] of Object.entries(tasks))
-    measured.set(line, { ...rateOf(await load(scaled(task)), loadIsApart), latency: null });
+    measured.set(line, { ...toThroughput(await load(scaled(task)), loadIsApart), latency: null });
   return measured;
 }
 
 /** @param other another checkout, whose own load program is then run. */
-function member(tasks: Tasks, other?: Build): Contender {
+function embeddedWorker(tasks: Tasks, other?: Build): Contender {
   const root = other?.root ?? ROOT;
   const program = join(root, relative(ROOT, programPath(PROGRAM)));
   const measure: Contender['measure'] = async (size) => {
-    const embedded = await Embedded.start([process.execPath, program, 'member'], root);
+    const embedded = await EmbeddedCluster.start([process.execPath, program, 'member'], root);
     try {
       return await measureAll(tasks, size, false, (task) => embedded.load(task));
     } finally {
@@ -68,7 +68,7 @@ function member(tasks: Tasks, other?: Build): Contender {
 }
 
 /** Measures a worker in a process of its own. */
-function apart<S extends Server>(
+function separateWorker<S extends Server>(
   start: () => Promise<S>,
   argsOf: (server: S) => readonly unknown[],
 ): Contender['measure'] {
@@ -80,11 +80,11 @@ function apart<S extends Server>(
 }
 
 export function jobsRow([, ...others]: readonly Build[]): Row {
-  const client = apart(
+  const client = separateWorker(
     () => SmaltiMembers.start(),
     ({ httpPort }) => ['client', httpPort],
   );
-  const bullmq = apart(startRedis, ({ endpoint }) => ['bullmq', endpoint.port]);
+  const bullmq = separateWorker(startRedis, ({ endpoint }) => ['bullmq', endpoint.port]);
   return {
     name: 'jobs',
     title: 'Jobs that do nothing, one worker, three processes',
@@ -92,8 +92,8 @@ export function jobsRow([, ...others]: readonly Build[]): Row {
     each: 'job',
     lines: Object.keys(WITH_FAMILIES),
     contenders: [
-      member(WITH_FAMILIES),
-      ...others.map((build) => member(CONCURRENCIES, build)),
+      embeddedWorker(WITH_FAMILIES),
+      ...others.map((build) => embeddedWorker(CONCURRENCIES, build)),
       { name: 'connectSmalti', about: 'the worker is a client of the leader', needs: [], measure: client },
       { ...REDIS, name: 'BullMQ on redis', measure: bullmq },
     ],
@@ -107,7 +107,7 @@ export function jobBacklogRow(): Row {
     unit: 'a second',
     each: 'job',
     lines: Object.keys(SIZES),
-    contenders: [member(SIZES)],
+    contenders: [embeddedWorker(SIZES)],
     slow: true,
   };
 }

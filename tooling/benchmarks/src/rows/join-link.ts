@@ -3,7 +3,7 @@ import { Worker } from '../systems/child.ts';
 import type { JoinTask } from '../systems/link-join.ts';
 import { programPath } from '../systems/program.ts';
 import { BARE_TRANSFER, ETCD } from './peers.ts';
-import type { Build, Contender, Measured, Needed, Row } from './row.ts';
+import type { Build, Contender, Measured, Prerequisite, Row } from './row.ts';
 
 const LINKS: ReadonlyMap<string, JoinTask> = new Map([
   ['100 Mbit/s', { mbitPerSecond: 100 }],
@@ -11,7 +11,7 @@ const LINKS: ReadonlyMap<string, JoinTask> = new Map([
   ['loopback', { mbitPerSecond: null }],
 ]);
 
-const NEEDS: readonly Needed[] = [
+const NEEDS: readonly Prerequisite[] = [
   { what: 'unshare', install: 'apt-get install util-linux' },
   { what: 'tc', install: 'apt-get install iproute2, and add /usr/sbin to PATH' },
 ];
@@ -47,7 +47,7 @@ function contender(peer: Pick<Contender, 'name' | 'about' | 'needs'>, system: st
       const lines = new Map<string, Measured>();
       try {
         for (const [line, task] of LINKS) {
-          worker.tell(task);
+          worker.send(task);
           lines.set(line, await worker.next<Measured>());
         }
       } catch (error) {

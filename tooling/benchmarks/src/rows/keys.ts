@@ -3,25 +3,29 @@ import { residentMemory } from '../resident-memory.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { caughtUp, type Members } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
-import { WHEN_ASKED } from './catch-up.ts';
+import { MANUAL_CHECKPOINTS } from './catch-up.ts';
 import { ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
-import { rateOf } from './throughput.ts';
+import { toThroughput } from './throughput.ts';
 
 const BYTES = 48;
 const MIB = 1024 * 1024;
 /** With fewer keys, the program itself accounts for most of the memory. */
 const KEY_COUNT = 1_000_000;
-const lineOf = (keys: number): string => `${keys.toLocaleString('en-US')} keys`;
+const caseLabel = (keys: number): string => `${keys.toLocaleString('en-US')} keys`;
 
-async function seconds(what: () => Promise<unknown>): Promise<number> {
+async function timeSeconds(what: () => Promise<unknown>): Promise<number> {
   const began = performance.now();
   await what();
   return (performance.now() - began) / 1_000;
 }
 
 /** Fills a new group and measures everything that may grow with its state. */
-async function look(members: Members, named: number, { share, warmMs, ms }: Size): Promise<Measured> {
+async function measureAtSize(
+  members: Members,
+  named: number,
+  { share, warmMs, ms }: Size,
+): Promise<Measured> {
   const keys = named * share;
   const memory = (): number[] =>
     [members.leading, members.watched].map(({ pid }) => residentMemory(pid) / MIB);
@@ -32,11 +36,11 @@ async function look(members: Members, named: number, { share, warmMs, ms }: Size
     ...{ bytes: BYTES, keys, time: { warmMs, ms }, pids: members.pids },
   });
   const [leader = 0, follower = 0] = memory();
-  const checkpoint = members.checkpoint && (await seconds(() => members.checkpoint?.() as Promise<void>));
-  await members.rest();
+  const checkpoint = members.checkpoint && (await timeSeconds(() => members.checkpoint?.() as Promise<void>));
+  await members.untilIdle();
   await members.crash();
-  const target = await members.reached();
-  const start = await seconds(async () => {
+  const target = await members.leaderApplied();
+  const start = await timeSeconds(async () => {
     members.restart();
     await caughtUp(members, target);
   });
@@ -47,7 +51,7 @@ async function look(members: Members, named: number, { share, warmMs, ms }: Size
     'start s': start,
     ...(named < KEY_COUNT ? {} : { 'B / key': ((leader - empty) * MIB) / keys }),
   };
-  return { ...rateOf(figures, true), more };
+  return { ...toThroughput(figures, true), more };
 }
 
 function measure(start: () => Promise<Members>, sizes: readonly number[]): Contender['measure'] {
@@ -56,7 +60,7 @@ function measure(start: () => Promise<Members>, sizes: readonly number[]): Conte
     for (const keys of sizes) {
       const members = await start();
       try {
-        all.set(lineOf(keys), await look(members, keys, size));
+        all.set(caseLabel(keys), await measureAtSize(members, keys, size));
       } finally {
         await members.close();
       }
@@ -65,7 +69,7 @@ function measure(start: () => Promise<Members>, sizes: readonly number[]): Conte
   };
 }
 
-function rowOf(
+function createRow(
   builds: readonly Build[],
   sizes: readonly number[],
   peers: readonly Contender[],
@@ -73,13 +77,16 @@ function rowOf(
   return {
     unit: 'a second',
     each: 'SET',
-    lines: sizes.map(lineOf),
+    lines: sizes.map(caseLabel),
     contenders: [
       ...builds.map(({ name, about, root }) => ({
         name,
         about,
         needs: [],
-        measure: measure(() => SmaltiMembers.start({ root, config: { checkpoints: WHEN_ASKED } }), sizes),
+        measure: measure(
+          () => SmaltiMembers.start({ root, config: { checkpoints: MANUAL_CHECKPOINTS } }),
+          sizes,
+        ),
       })),
       ...peers,
     ],
@@ -89,11 +96,11 @@ function rowOf(
 export function keysRow(builds: readonly Build[]): Row {
   const sizes = [10_000, KEY_COUNT];
   const etcd = { ...ETCD, measure: measure(() => EtcdMembers.start(), sizes) };
-  return { name: 'keys', title: `SET with more keys of ${BYTES} B`, ...rowOf(builds, sizes, [etcd]) };
+  return { name: 'keys', title: `SET with more keys of ${BYTES} B`, ...createRow(builds, sizes, [etcd]) };
 }
 
 /** This benchmark omits etcd, because three etcd members would need more than 20 GiB. */
 export function manyKeysRow(builds: readonly Build[]): Row {
   const title = `SET with ten million keys of ${BYTES} B`;
-  return { name: 'keys-10m', title, slow: true, ...rowOf(builds, [10 * KEY_COUNT], []) };
+  return { name: 'keys-10m', title, slow: true, ...createRow(builds, [10 * KEY_COUNT], []) };
 }

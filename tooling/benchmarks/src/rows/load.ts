@@ -7,7 +7,7 @@ import type { Build, Contender, Row } from './row.ts';
 const BYTES = 48;
 /** Imitates a bulk import: few connections and long pipelines. */
 const SHAPE = { connections: 4, depth: 1_000 };
-const lineOf = (keys: number): string => `${keys.toLocaleString('en-US')} keys of ${BYTES} B`;
+const caseLabel = (keys: number): string => `${keys.toLocaleString('en-US')} keys of ${BYTES} B`;
 
 function load(start: () => Promise<Server>, keys: number): Contender['measure'] {
   return async ({ share }) => {
@@ -19,7 +19,7 @@ function load(start: () => Promise<Server>, keys: number): Contender['measure'] 
       });
       const each = (all: number): number => (all * 1_000) / operations;
       return new Map([
-        [lineOf(keys), { value: ms, latency: null, cpuUs: each(cpuMs), loadUs: each(ownCpuMs) }],
+        [caseLabel(keys), { value: ms, latency: null, cpuUs: each(cpuMs), loadUs: each(ownCpuMs) }],
       ]);
     } finally {
       await server.close();
@@ -27,11 +27,11 @@ function load(start: () => Promise<Server>, keys: number): Contender['measure'] 
   };
 }
 
-function rowOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'title'> {
+function createRow(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'title'> {
   return {
     unit: 'ms',
     each: 'key',
-    lines: [lineOf(keys)],
+    lines: [caseLabel(keys)],
     contenders: [
       ...builds.map(({ name, about, root }) => ({
         name,
@@ -46,10 +46,10 @@ function rowOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'titl
 
 export function loadRow(builds: readonly Build[]): Row {
   const title = `Bulk load: ${SHAPE.connections} connections, 1,000 in a pipeline`;
-  return { name: 'load', title, ...rowOf(builds, 1_000_000) };
+  return { name: 'load', title, ...createRow(builds, 1_000_000) };
 }
 
 export function loadManyRow(builds: readonly Build[]): Row {
   const title = 'Bulk load of ten million keys';
-  return { name: 'load-10m', title, slow: true, ...rowOf(builds, 10_000_000) };
+  return { name: 'load-10m', title, slow: true, ...createRow(builds, 10_000_000) };
 }

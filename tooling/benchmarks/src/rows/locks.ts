@@ -5,11 +5,11 @@ import type { Server } from '../systems/server.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { ETCD } from './peers.ts';
 import type { Contender, Measured, Row } from './row.ts';
-import { rateOf } from './throughput.ts';
+import { toThroughput } from './throughput.ts';
 
 const LINES = { '1 lock': 1, '64 locks at once': 64 };
 
-function through<S extends Server>(
+function measureOn<S extends Server>(
   library: string,
   start: () => Promise<S>,
   portOf: (server: S) => number,
@@ -25,7 +25,7 @@ function through<S extends Server>(
         const measured = new Map<string, Measured>();
         for (const [line, inFlight] of Object.entries(LINES)) {
           const figures = await loadThrough(worker, pids, { inFlight, bytes: 0, warmMs: settleMs, ms });
-          measured.set(line, rateOf(figures, true));
+          measured.set(line, toThroughput(figures, true));
         }
         return measured;
       },
@@ -33,12 +33,12 @@ function through<S extends Server>(
 }
 
 export function locksRow(): Row {
-  const smalti = through(
+  const smalti = measureOn(
     'connectSmalti',
     () => SmaltiMembers.start(),
     ({ httpPort }) => httpPort,
   );
-  const etcd = through(
+  const etcd = measureOn(
     'etcd',
     () => EtcdMembers.start(),
     ({ endpoint }) => endpoint.port,

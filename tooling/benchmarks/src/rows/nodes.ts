@@ -3,19 +3,20 @@ import type { Server } from '../systems/server.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row } from './row.ts';
-import { BYTES, type Loads, measureLoads, type Shape } from './throughput.ts';
+import { BYTES, type LoadShape, type Loads, measureLoads } from './throughput.ts';
 
 /** A cluster of three nodes is already measured by the `set` benchmark. */
 const NODES = [5, 7];
 const CONNECTIONS = [64, 256];
-const lineOf = (nodes: number, connections: number): string => `${nodes} nodes, ${connections} connections`;
+const caseLabel = (nodes: number, connections: number): string =>
+  `${nodes} nodes, ${connections} connections`;
 
 function measure(start: (nodes: number) => Promise<Server>): Contender['measure'] {
   return async (size) => {
     const all = new Map<string, Measured>();
     for (const nodes of NODES) {
-      const shapes = CONNECTIONS.map((connections): [string, Shape] => [
-        lineOf(nodes, connections),
+      const shapes = CONNECTIONS.map((connections): [string, LoadShape] => [
+        caseLabel(nodes, connections),
         { connections, depth: 1 },
       ]);
       const loads: Loads = { operation: 'set', lines: new Map(shapes) };
@@ -36,7 +37,7 @@ export function nodesRow(builds: readonly Build[]): Row {
     title: `SET, ${BYTES} B, with more nodes, each a process`,
     unit: 'a second',
     each: 'SET',
-    lines: NODES.flatMap((nodes) => CONNECTIONS.map((connections) => lineOf(nodes, connections))),
+    lines: NODES.flatMap((nodes) => CONNECTIONS.map((connections) => caseLabel(nodes, connections))),
     contenders: [
       ...builds.map(({ name, about, root }) => ({
         name,

@@ -5,7 +5,7 @@ import { processorTime } from '../processor-time.ts';
 import { residentMemory } from '../resident-memory.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { until, Worker } from '../systems/child.ts';
-import type { MachinePlace, MachineReport, MachineTask } from '../systems/machine-member.ts';
+import type { MachineOptions, MachineReport, MachineTask } from '../systems/machine-member.ts';
 import { FOR_CATCHING_UP } from './catch-up.ts';
 import type { Build, Contender, Measured, Row } from './row.ts';
 
@@ -20,17 +20,17 @@ const LINES = {
   catchUp: 'CPU time of a catch-up on 1,000 changes',
 } as const;
 
-function ask(worker: Worker, task: MachineTask): Promise<MachineReport> {
-  worker.tell(task);
+function runTask(worker: Worker, task: MachineTask): Promise<MachineReport> {
+  worker.send(task);
   return worker.next<MachineReport>();
 }
 
 function untilReported(worker: Worker, what: string, holds: (report: MachineReport) => boolean) {
-  return until(what, async () => holds(await ask(worker, { type: 'report' })), 50);
+  return until(what, async () => holds(await runTask(worker, { type: 'report' })), 50);
 }
 
 /** Runs the cases on a follower, and the writes on the leader. CPU time and memory are those of that one process. */
-async function play(start: (index: number) => Worker, share: number): Promise<Map<string, Measured>> {
+async function runCases(start: (index: number) => Worker, share: number): Promise<Map<string, Measured>> {
   const items = ITEMS * share;
   const workers = [0, 1, 2].map(start);
   const reports = await Promise.all(workers.map((worker) => worker.next<MachineReport>()));
@@ -39,19 +39,19 @@ async function play(start: (index: number) => Worker, share: number): Promise<Ma
   const index = workers.findIndex((worker) => worker !== leader);
   /** The log is kept back to the second-newest checkpoint, so compacting all of it takes two. */
   const compact = async (members: readonly Worker[]): Promise<number> => {
-    const { applied } = await ask(leader, { type: 'report' });
+    const { applied } = await runTask(leader, { type: 'report' });
     for (let i = 0; i < 2; i++) {
-      const { applied: before } = await ask(leader, { type: 'report' });
-      await ask(leader, { type: 'checkpoint' });
+      const { applied: before } = await runTask(leader, { type: 'report' });
+      await runTask(leader, { type: 'checkpoint' });
       // A member that is still busy with one checkpoint may skip it for the next.
       for (const member of members)
         await untilReported(member, 'the checkpoint is stored', ({ marker }) => marker > before);
     }
     for (const member of members)
       await untilReported(member, 'the log is compacted', ({ pruned }) => pruned >= applied);
-    return (await ask(leader, { type: 'report' })).applied;
+    return (await runTask(leader, { type: 'report' })).applied;
   };
-  await ask(leader, { type: 'write', items, count: items, round: 0 });
+  await runTask(leader, { type: 'write', items, count: items, round: 0 });
   await compact(workers);
 
   const measured = new Map<string, Measured>();
@@ -80,21 +80,21 @@ async function play(start: (index: number) => Worker, share: number): Promise<Ma
   workers[index] = follower;
   await measure(LINES.restart, follower, items, async () => (await follower.next<MachineReport>()).ms);
   const scattered = { items, count: 10_000, round: 1 };
-  const read = async (count: number) => (await ask(follower, { type: 'read', ...scattered, count })).ms;
+  const read = async (count: number) => (await runTask(follower, { type: 'read', ...scattered, count })).ms;
   await measure(LINES.coldReads, follower, scattered.count, () => read(scattered.count));
   // The chunks of 10,000 scattered items do not fit into the cache, but those of 1,000 do.
   await read(1_000);
   await measure(LINES.warmReads, follower, 1_000, () => read(1_000));
   await measure(LINES.writes, leader, scattered.count, async () => {
-    const { ms } = await ask(leader, { type: 'write', ...scattered, round: 2 });
-    return ms + (await ask(leader, { type: 'checkpoint' })).ms;
+    const { ms } = await runTask(leader, { type: 'write', ...scattered, round: 2 });
+    return ms + (await runTask(leader, { type: 'checkpoint' })).ms;
   });
   await compact(workers);
 
   follower.signal('SIGSTOP');
   await untilReported(leader, 'the follower is disconnected', ({ peers }) => peers === 1);
   const count = 1_000;
-  await ask(leader, { type: 'write', items, count, round: 3 });
+  await runTask(leader, { type: 'write', items, count, round: 3 });
   const target = await compact(workers.filter((worker) => worker !== follower));
   await measure(LINES.catchUp, follower, count, async () => {
     follower.signal('SIGCONT');
@@ -111,13 +111,13 @@ function contender({ name, about, root }: Build, paging: boolean): Contender {
     const started: Worker[] = [];
     const start = (index: number): Worker => {
       const directory = join(scratch, String(index));
-      const place: MachinePlace = { index, ports, directory, root, paging, checkpoints: FOR_CATCHING_UP };
+      const place: MachineOptions = { index, ports, directory, root, paging, checkpoints: FOR_CATCHING_UP };
       const worker = new Worker(process.execPath, [PROGRAM, JSON.stringify(place)], { NODE_OPTIONS });
       started.push(worker);
       return worker;
     };
     try {
-      return await play(start, share);
+      return await runCases(start, share);
     } finally {
       await Promise.all(started.map((worker) => worker.kill()));
       removeScratch(scratch);

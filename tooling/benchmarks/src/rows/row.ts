@@ -27,7 +27,7 @@ export interface Measured {
 }
 
 /** Something that must be installed before a system can be measured. */
-export interface Needed {
+export interface Prerequisite {
   /** A program on the PATH, or a file. */
   readonly what: string;
   readonly install: string;
@@ -38,7 +38,7 @@ export interface Contender {
   readonly name: string;
   /** The caveat shown beside a ratio: what this system does or omits compared with the others. */
   readonly about: string;
-  readonly needs: readonly Needed[];
+  readonly needs: readonly Prerequisite[];
   /** Starts the system, measures all test cases (lines) of the benchmark, and stops it. */
   measure(size: Size): Promise<ReadonlyMap<string, Measured>>;
   /** Stops a system that keeps running between rounds. Called after the last round. */

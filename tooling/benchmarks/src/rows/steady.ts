@@ -5,7 +5,7 @@ import { processorTime } from '../processor-time.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { caughtUp, type Members } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
-import { WHEN_ASKED } from './catch-up.ts';
+import { MANUAL_CHECKPOINTS } from './catch-up.ts';
 import { ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
 
@@ -13,15 +13,15 @@ const BYTES = 128;
 const KEYS = 300_000;
 const CONNECTIONS = 256;
 /** The load as a fraction of peak throughput. */
-const SHARE = 0.5;
+const LOAD_SHARE = 0.5;
 /** Pauses and latency windows are this many times longer than in other benchmarks, because p99 needs more samples. */
 const DURATION_FACTOR = 6;
 /** The polling interval, long enough to barely affect the measurement. */
 const POLL_INTERVAL_MS = 250;
 
-const QUIET = 'quiet';
-const CHECKPOINT = 'while a checkpoint is taken';
-const JOIN = 'while a member joins';
+const QUIET_LABEL = 'quiet';
+const CHECKPOINT_LABEL = 'while a checkpoint is taken';
+const JOIN_LABEL = 'while a member joins';
 
 async function measure(
   members: Members,
@@ -34,7 +34,7 @@ async function measure(
     ...{ endpoint, operation: 'set', connections: CONNECTIONS, depth: 1, together: false },
     ...{ bytes: BYTES, keys, time: { warmMs, ms }, pids: [] },
   });
-  const perSecond = (SHARE * top.operations * 1_000) / top.ms;
+  const perSecond = (LOAD_SHARE * top.operations * 1_000) / top.ms;
   const load = new PacedWorker({
     endpoint,
     pace: { perSecond, bytes: BYTES, keys },
@@ -42,41 +42,41 @@ async function measure(
   });
   const measured = new Map<string, Measured>();
   const during = async (line: string, what: () => Promise<unknown>): Promise<void> => {
-    await load.take();
+    await load.takeLatencies();
     const before = processorTime(members.pids);
     const began = performance.now();
     await what();
-    const { count, p50, p99 } = await load.take();
+    const { count, p50, p99 } = await load.takeLatencies();
     const tookMs = performance.now() - began;
     measured.set(line, {
       value: (count * 1_000) / tookMs,
       latency: { p50, p99 },
       cpuUs: ((processorTime(members.pids) - before) * 1_000) / count,
       loadUs: null,
-      more: line === JOIN ? { 'join s': tookMs / 1_000 } : {},
+      more: line === JOIN_LABEL ? { 'join s': tookMs / 1_000 } : {},
     });
   };
   try {
-    await load.take();
+    await load.takeLatencies();
     // Warm up the checkpoint code too, as other benchmarks do for the code they measure.
     await members.checkpoint?.();
-    await members.rest();
+    await members.untilIdle();
     await sleep(DURATION_FACTOR * settleMs);
-    await during(QUIET, () => sleep(DURATION_FACTOR * ms));
+    await during(QUIET_LABEL, () => sleep(DURATION_FACTOR * ms));
     if (members.checkpoint !== undefined) {
-      await during(CHECKPOINT, async () => {
+      await during(CHECKPOINT_LABEL, async () => {
         const end = performance.now() + DURATION_FACTOR * ms;
         while (performance.now() < end) {
           await members.checkpoint?.();
-          await members.rest(POLL_INTERVAL_MS);
+          await members.untilIdle(POLL_INTERVAL_MS);
         }
       });
     }
     // Pause, so that the log compaction after the last checkpoint is not measured as part of the join.
     await sleep(DURATION_FACTOR * settleMs);
-    await members.expect();
-    await during(JOIN, async () => {
-      const target = await members.reached();
+    await members.announceJoiner();
+    await during(JOIN_LABEL, async () => {
+      const target = await members.leaderApplied();
       members.join();
       await caughtUp(members, target, POLL_INTERVAL_MS);
     });
@@ -86,7 +86,7 @@ async function measure(
   }
 }
 
-function started(start: () => Promise<Members>): Contender['measure'] {
+function measureOn(start: () => Promise<Members>): Contender['measure'] {
   return async (size) => {
     const members = await start();
     try {
@@ -98,21 +98,21 @@ function started(start: () => Promise<Members>): Contender['measure'] {
 }
 
 export function steadyRow(builds: readonly Build[]): Row {
-  const config = { checkpoints: WHEN_ASKED };
+  const config = { checkpoints: MANUAL_CHECKPOINTS };
   return {
     name: 'steady',
     title: `SET, ${BYTES} B, at half of the top rate, ${KEYS.toLocaleString('en-US')} keys`,
     unit: 'a second',
     each: 'SET',
-    lines: [QUIET, CHECKPOINT, JOIN],
+    lines: [QUIET_LABEL, CHECKPOINT_LABEL, JOIN_LABEL],
     contenders: [
       ...builds.map(({ name, about, root }) => ({
         name,
         about,
         needs: [],
-        measure: started(() => SmaltiMembers.start({ root, config })),
+        measure: measureOn(() => SmaltiMembers.start({ root, config })),
       })),
-      { ...ETCD, measure: started(() => EtcdMembers.start()) },
+      { ...ETCD, measure: measureOn(() => EtcdMembers.start()) },
     ],
   };
 }

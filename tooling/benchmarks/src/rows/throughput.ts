@@ -1,6 +1,6 @@
-import { stepsOf } from '../distribution.ts';
+import { histogramFromCounts } from '../distribution.ts';
 import type { LoadFigures, LoadTask } from '../load/load-task.ts';
-import { dialogue, loadScript } from '../load/resp-load-client.ts';
+import { loadScript, requestAndReply } from '../load/resp-load-client.ts';
 import { fill, runLoad } from '../load/run-load.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { type Server, startBareServer, startRedis } from '../systems/server.ts';
@@ -12,12 +12,12 @@ import type { Build, Contender, Measured, Row, Size } from './row.ts';
 export const BYTES = 128;
 const KEYS = 10_000;
 
-export type Shape = Pick<LoadTask, 'connections' | 'depth'>;
+export type LoadShape = Pick<LoadTask, 'connections' | 'depth'>;
 
 /** Converts a load's figures into a result in operations per second. */
-export function rateOf(figures: LoadFigures, loadIsApart: boolean): Measured {
+export function toThroughput(figures: LoadFigures, loadIsApart: boolean): Measured {
   const { operations, ms, cpuMs, ownCpuMs } = figures;
-  const steps = stepsOf(figures.steps);
+  const steps = histogramFromCounts(figures.steps);
   return {
     value: (operations * 1_000) / ms,
     latency: { p50: steps.quantile(0.5), p99: steps.quantile(0.99) },
@@ -28,10 +28,10 @@ export function rateOf(figures: LoadFigures, loadIsApart: boolean): Measured {
 
 export interface Loads {
   readonly operation: LoadTask['operation'];
-  readonly lines: ReadonlyMap<string, Shape>;
+  readonly lines: ReadonlyMap<string, LoadShape>;
 }
 
-const WARM_UP: Shape = { connections: 64, depth: 1 };
+const WARM_UP: LoadShape = { connections: 64, depth: 1 };
 
 /** Warms the server up, then runs the load for each line of the result table. */
 export async function measureLoads(
@@ -39,7 +39,7 @@ export async function measureLoads(
   { operation, lines }: Loads,
   { warmMs, settleMs, ms }: Size,
 ): Promise<Map<string, Measured>> {
-  const load = (shape: Shape, time: LoadTask['time']): Promise<LoadFigures> =>
+  const load = (shape: LoadShape, time: LoadTask['time']): Promise<LoadFigures> =>
     runLoad({
       ...{
         endpoint: server.endpoint,
@@ -56,13 +56,13 @@ export async function measureLoads(
   for (const [line, shape] of lines) {
     // Many connections share few log entries, so the first warm-up leaves the code that runs once per entry uncompiled.
     const time = { warmMs: shape.connections === 1 ? warmMs : settleMs, ms };
-    measured.set(line, rateOf(await load(shape, time), true));
+    measured.set(line, toThroughput(await load(shape, time), true));
   }
   return measured;
 }
 
 /** @param start starts an empty server. */
-function under(loads: Loads, start: () => Promise<Server>): Contender['measure'] {
+function measureOn(loads: Loads, start: () => Promise<Server>): Contender['measure'] {
   return async (size) => {
     const server = await start();
     try {
@@ -79,7 +79,7 @@ function bareServer({ operation, lines }: Loads): Contender {
   return {
     ...BARE_SERVER,
     async measure(size) {
-      const { request, reply } = dialogue({ operation, bytes: BYTES });
+      const { request, reply } = requestAndReply({ operation, bytes: BYTES });
       const server = await startBareServer(request.length, reply);
       try {
         return await measureLoads(server, { operation, lines }, size);
@@ -90,16 +90,16 @@ function bareServer({ operation, lines }: Loads): Contender {
   };
 }
 
-const smaltis = (builds: readonly Build[], loads: Loads): Contender[] =>
+const smaltiContenders = (builds: readonly Build[], loads: Loads): Contender[] =>
   builds.map(({ name, about, root }) => ({
     name,
     about,
     needs: [],
-    measure: under(loads, () => SmaltiMembers.start({ root })),
+    measure: measureOn(loads, () => SmaltiMembers.start({ root })),
   }));
 
 export function setRow(builds: readonly Build[]): Row {
-  const shapes = [1, 64, 256].map((connections): [string, Shape] => [
+  const shapes = [1, 64, 256].map((connections): [string, LoadShape] => [
     connections === 1 ? '1 connection' : `${connections} connections`,
     { connections, depth: 1 },
   ]);
@@ -111,8 +111,8 @@ export function setRow(builds: readonly Build[]): Row {
     each: 'SET',
     lines: [...loads.lines.keys()],
     contenders: [
-      ...smaltis(builds, loads),
-      { ...ETCD, measure: under(loads, () => EtcdMembers.start()) },
+      ...smaltiContenders(builds, loads),
+      { ...ETCD, measure: measureOn(loads, () => EtcdMembers.start()) },
       bareServer(loads),
     ],
   };
@@ -120,7 +120,7 @@ export function setRow(builds: readonly Build[]): Row {
 
 export function scriptRow(builds: readonly Build[]): Row {
   const lines = new Map([['64 connections', { connections: 64, depth: 1 }]]);
-  const sets = smaltis(builds, { operation: 'set', lines });
+  const sets = smaltiContenders(builds, { operation: 'set', lines });
   return {
     name: 'script',
     title: `A Lua script of five lines that reads and writes ${BYTES} B, three processes`,
@@ -128,7 +128,7 @@ export function scriptRow(builds: readonly Build[]): Row {
     each: 'call',
     lines: [...lines.keys()],
     contenders: [
-      ...smaltis(builds, { operation: 'script', lines }),
+      ...smaltiContenders(builds, { operation: 'script', lines }),
       ...sets.map((each) => ({ ...each, name: `${each.name}, SET`, about: 'plain SET, without a script' })),
     ],
   };
@@ -145,8 +145,8 @@ export function pipelineRow(builds: readonly Build[]): Row {
     each: 'SET',
     lines: [line],
     contenders: [
-      ...smaltis(builds, loads),
-      { ...REDIS, measure: under(loads, startRedis) },
+      ...smaltiContenders(builds, loads),
+      { ...REDIS, measure: measureOn(loads, startRedis) },
       { ...bareServer(without), name: 'bare server without a pipeline' },
     ],
   };
@@ -164,8 +164,8 @@ export function getRow(builds: readonly Build[]): Row {
     each: 'GET',
     lines: [...loads.lines.keys()],
     contenders: [
-      ...smaltis(builds, loads),
-      { ...ETCD, measure: under(loads, () => EtcdMembers.start()) },
+      ...smaltiContenders(builds, loads),
+      { ...ETCD, measure: measureOn(loads, () => EtcdMembers.start()) },
       bareServer(loads),
     ],
   };

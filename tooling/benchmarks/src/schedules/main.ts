@@ -23,7 +23,7 @@ try {
 
   const measure = async (what: string, forSeconds: number): Promise<void> => {
     await sleep(SETTLE_MS);
-    await members.rest();
+    await members.untilIdle();
     const [before, runsBefore, start] = [
       members.pids.map((pid) => processorTime([pid])),
       runs,

@@ -7,16 +7,16 @@ import { closeSync, constants, mkdirSync, openSync, write, writeSync } from 'nod
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EmbeddedPlace } from './embedded.ts';
+import type { EmbeddedOptions } from './embedded.ts';
 import { serveLoads } from './embedded-load.ts';
 
 /** The file is overwritten cyclically and never read. */
 const FILE_BYTES = 64 * 1024 * 1024;
 const HEAD_BYTES = 4;
 /** The size of a follower's acknowledgement, in bytes. */
-const WORD_BYTES = 8;
+const ACK_BYTES = 8;
 
-const { index, ports, directory } = JSON.parse(process.argv[2] ?? '{}') as EmbeddedPlace;
+const { index, ports, directory } = JSON.parse(process.argv[2] ?? '{}') as EmbeddedOptions;
 mkdirSync(directory, { recursive: true });
 const file = join(directory, 'log');
 // Preallocate the file, so that writes change no metadata.
@@ -27,44 +27,44 @@ const log = openSync(file, constants.O_RDWR | constants.O_DSYNC);
 
 /** Persists bytes one write at a time. Data that arrives during a write is batched into the next. */
 class Disk {
-  readonly #done: (bytes: number) => void;
+  readonly #onDurable: (bytes: number) => void;
   #waiting: Buffer[] = [];
   #busy = false;
-  #at = 0;
+  #offset = 0;
   #written = 0;
 
   /** @param done receives the total number of bytes persisted so far. */
   constructor(done: (bytes: number) => void) {
-    this.#done = done;
+    this.#onDurable = done;
   }
 
   append(bytes: Buffer): void {
     this.#waiting.push(bytes);
-    if (!this.#busy) this.#next();
+    if (!this.#busy) this.#writeNext();
   }
 
-  #next(): void {
+  #writeNext(): void {
     const bytes = this.#waiting.length === 1 ? (this.#waiting[0] as Buffer) : Buffer.concat(this.#waiting);
     this.#waiting = [];
-    if (this.#at + bytes.length > FILE_BYTES) this.#at = 0;
+    if (this.#offset + bytes.length > FILE_BYTES) this.#offset = 0;
     this.#busy = true;
-    write(log, bytes, 0, bytes.length, this.#at, (error) => {
+    write(log, bytes, 0, bytes.length, this.#offset, (error) => {
       if (error !== null) throw error;
-      this.#at += bytes.length;
+      this.#offset += bytes.length;
       this.#written += bytes.length;
       this.#busy = false;
-      if (this.#waiting.length > 0) this.#next();
-      this.#done(this.#written);
+      if (this.#waiting.length > 0) this.#writeNext();
+      this.#onDurable(this.#written);
     });
   }
 }
 
 /** Persists what the leader sends, and acknowledges the number of durable bytes. */
-function follow(): void {
+function runFollower(): void {
   createServer((socket) => {
     socket.setNoDelay(true);
     const disk = new Disk((bytes) => {
-      const word = Buffer.alloc(WORD_BYTES);
+      const word = Buffer.alloc(ACK_BYTES);
       word.writeDoubleLE(bytes);
       socket.write(word);
     });
@@ -73,7 +73,7 @@ function follow(): void {
   serveLoads(false, () => Promise.reject(new Error('this node is not the leader')));
 }
 
-async function reach(port: number): Promise<Socket> {
+async function connectWithRetry(port: number): Promise<Socket> {
   for (;;) {
     const socket = connect({ host: '127.0.0.1', port });
     const reached = await new Promise<boolean>((resolve) => {
@@ -91,7 +91,7 @@ interface Batch {
   readonly answers: readonly (() => void)[];
 }
 
-async function lead(): Promise<void> {
+async function runLeader(): Promise<void> {
   /** The durable bytes on each of the three disks. */
   const held = [0, 0, 0];
   const batches: Batch[] = [];
@@ -103,14 +103,14 @@ async function lead(): Promise<void> {
     }
   };
   const disk = new Disk((bytes) => count(0, bytes));
-  const followers = await Promise.all(ports.slice(1).map(reach));
+  const followers = await Promise.all(ports.slice(1).map(connectWithRetry));
   for (const [i, socket] of followers.entries()) {
     let rest = Buffer.alloc(0);
     socket.on('data', (chunk) => {
       const words = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-      const whole = words.length - (words.length % WORD_BYTES);
+      const whole = words.length - (words.length % ACK_BYTES);
       // Acknowledgements are cumulative, so only the newest matters.
-      if (whole > 0) count(i + 1, words.readDoubleLE(whole - WORD_BYTES));
+      if (whole > 0) count(i + 1, words.readDoubleLE(whole - ACK_BYTES));
       rest = words.subarray(whole);
     });
   }
@@ -140,5 +140,5 @@ async function lead(): Promise<void> {
   serveLoads(true, execute);
 }
 
-if (index === 0) await lead();
-else follow();
+if (index === 0) await runLeader();
+else runFollower();

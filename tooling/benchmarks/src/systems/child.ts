@@ -3,34 +3,34 @@ import { createInterface } from 'node:readline';
 import { until as poll } from '@smalti/config/until';
 
 /** The number of characters kept from the end of a process's output. */
-const LAST_WORDS = 2_000;
+const OUTPUT_TAIL_LENGTH = 2_000;
 
-const living = new Set<Child>();
+const runningChildren = new Set<Child>();
 // Kill the children before their directories are removed.
 process.prependOnceListener('exit', () => {
-  for (const child of living) child.signal('SIGKILL');
+  for (const child of runningChildren) child.signal('SIGKILL');
 });
 
-/** How often `giveUp` has been called. */
-let givenUp = 0;
+/** How often `killAll` has been called. */
+let killAllCount = 0;
 
 /** Kills all child processes, so that every call that is waiting for a child fails. */
-export function giveUp(): void {
-  givenUp += 1;
-  for (const child of living) child.signal('SIGKILL');
+export function killAll(): void {
+  killAllCount += 1;
+  for (const child of runningChildren) child.signal('SIGKILL');
 }
 
 /** A benchmark's child process. It is killed by its pid and never left running. */
 export class Child {
   readonly #process: ChildProcess;
   readonly #ended: Promise<void>;
-  #said = '';
+  #output = '';
 
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
     this.#process = spawn(command, args, { stdio: 'pipe', env: { ...process.env, ...env } });
-    living.add(this);
+    runningChildren.add(this);
     const hear = (text: Buffer): void => {
-      this.#said = (this.#said + text.toString()).slice(-LAST_WORDS);
+      this.#output = (this.#output + text.toString()).slice(-OUTPUT_TAIL_LENGTH);
     };
     this.#process.stdout?.on('data', hear);
     this.#process.stderr?.on('data', hear);
@@ -38,12 +38,12 @@ export class Child {
     this.#process.stdin?.on('error', () => {});
     this.#ended = new Promise((resolve) => {
       this.#process.once('error', (error) => {
-        this.#said += error.message;
+        this.#output += error.message;
         resolve();
       });
       this.#process.once('close', () => resolve());
     });
-    void this.#ended.then(() => living.delete(this));
+    void this.#ended.then(() => runningChildren.delete(this));
   }
 
   get pid(): number {
@@ -51,8 +51,8 @@ export class Child {
   }
 
   /** The end of the process's output, for error messages. */
-  get lastWords(): string {
-    return this.#said.trim();
+  get outputTail(): string {
+    return this.#output.trim();
   }
 
   get ended(): Promise<void> {
@@ -60,7 +60,7 @@ export class Child {
   }
 
   get hasEnded(): boolean {
-    return !living.has(this);
+    return !runningChildren.has(this);
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -88,7 +88,7 @@ export class Worker extends Child {
     this.#lines = createInterface({ input: stdout })[Symbol.asyncIterator]();
   }
 
-  tell(what: object): void {
+  send(what: object): void {
     this.streams.stdin?.write(`${JSON.stringify(what)}\n`);
   }
 
@@ -103,20 +103,20 @@ export class Worker extends Child {
     const { value, done } = await this.#lines.next();
     if (done !== true) return JSON.parse(value) as T;
     await this.ended;
-    throw new Error(`a process has exited: ${this.lastWords}`);
+    throw new Error(`a process has exited: ${this.outputTail}`);
   }
 }
 
-/** Polls every few milliseconds until the condition is true. An exception counts as false, and `giveUp` ends the wait. */
+/** Polls every few milliseconds until the condition is true. An exception counts as false, and `killAll` ends the wait. */
 export async function until(
   what: string,
   holds: () => Promise<boolean>,
   everyMs = 5,
   timeoutMs = 60_000,
 ): Promise<void> {
-  const before = givenUp;
-  await poll(what, () => before !== givenUp || holds(), timeoutMs, everyMs);
-  if (before !== givenUp) throw new Error(`given up: ${what}`);
+  const before = killAllCount;
+  await poll(what, () => before !== killAllCount || holds(), timeoutMs, everyMs);
+  if (before !== killAllCount) throw new Error(`given up: ${what}`);
 }
 
 /**
@@ -133,6 +133,8 @@ export async function untilServed(
     await until(`${what} serves`, async () => gone() || (await holds()));
     if (gone()) throw new Error(`${what}: a process has exited`);
   } catch (error) {
-    throw new Error(`${(error as Error).message}: ${children.map(({ lastWords }) => lastWords).join('\n')}`);
+    throw new Error(
+      `${(error as Error).message}: ${children.map(({ outputTail }) => outputTail).join('\n')}`,
+    );
   }
 }

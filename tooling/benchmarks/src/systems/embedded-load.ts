@@ -1,10 +1,10 @@
 import { createInterface } from 'node:readline';
 import type { LoadFigures } from '../load/load-task.ts';
-import { Window } from '../load/window.ts';
+import { MeasurementWindow } from '../load/window.ts';
 import type { EmbeddedTask, Ready } from './embedded.ts';
 
 /** Sends a message to the parent process. */
-export function say(what: object): void {
+export function send(what: object): void {
   process.stdout.write(`${JSON.stringify(what)}\n`);
 }
 
@@ -16,29 +16,29 @@ export function serveLoads(leads: boolean, execute: Execute): void {
   createInterface({ input: process.stdin }).on('line', (line) => {
     void load(JSON.parse(line) as EmbeddedTask, execute);
   });
-  say({ leads } satisfies Ready);
+  send({ leads } satisfies Ready);
 }
 
 async function load({ inFlight, bytes, warmMs, ms }: EmbeddedTask, execute: Execute): Promise<void> {
   const command = new Uint8Array(bytes).fill(7);
-  const window = new Window([]);
+  const window = new MeasurementWindow([]);
   let figures: LoadFigures | null = null;
   setTimeout(() => {
-    say({});
+    send({});
     window.begin();
   }, warmMs);
   setTimeout(() => {
     figures = window.end();
-    say({});
+    send({});
   }, warmMs + ms);
   const keepOn = async (lane: number): Promise<void> => {
     while (figures === null) {
       const began = performance.now();
       await execute(command, lane);
-      window.note(performance.now() - began, 1);
+      window.record(performance.now() - began, 1);
     }
   };
   await Promise.all(Array.from({ length: inFlight }, (_, lane) => keepOn(lane)));
   // Report the figures only after the last command has finished, because the report lets the next load start.
-  say(figures ?? {});
+  send(figures ?? {});
 }

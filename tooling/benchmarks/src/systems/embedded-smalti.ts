@@ -2,10 +2,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { registerMachine } from '../register.ts';
-import type { EmbeddedPlace } from './embedded.ts';
+import type { EmbeddedOptions } from './embedded.ts';
 import { serveLoads } from './embedded-load.ts';
 
-const { index, ports, directory, root } = JSON.parse(process.argv[3] ?? '{}') as EmbeddedPlace;
+const { index, ports, directory, root } = JSON.parse(process.argv[3] ?? '{}') as EmbeddedOptions;
 const count = Number(process.argv[2]);
 const entry = (name: string): string => join(root, 'packages', name, 'dist/index.js');
 const { silentLogger, toNetworkId, toPeerId } = (await import(

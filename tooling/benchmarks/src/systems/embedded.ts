@@ -8,7 +8,7 @@ import { Worker } from './child.ts';
 import type { JobTask } from './job-load.ts';
 
 /** The startup options of one of three embedded processes. There are no external clients: one of the processes generates the commands. */
-export interface EmbeddedPlace {
+export interface EmbeddedOptions {
   readonly index: number;
   readonly ports: readonly number[];
   readonly directory: string;
@@ -30,7 +30,7 @@ export interface Ready {
 }
 
 /** Three processes that generate and replicate their own commands. */
-export class Embedded {
+export class EmbeddedCluster {
   readonly #directory: string;
   readonly #workers: readonly Worker[];
   #leader: Worker | undefined;
@@ -40,15 +40,18 @@ export class Embedded {
     this.#workers = workers;
   }
 
-  /** @param command a program and its arguments. An `EmbeddedPlace` is appended as JSON. */
-  static async start([program, ...args]: readonly [string, ...string[]], root: string): Promise<Embedded> {
+  /** @param command a program and its arguments. An `EmbeddedOptions` is appended as JSON. */
+  static async start(
+    [program, ...args]: readonly [string, ...string[]],
+    root: string,
+  ): Promise<EmbeddedCluster> {
     const directory = makeScratch();
     const ports = await freePorts(3);
     const workers = ports.map((_, index) => {
-      const place: EmbeddedPlace = { index, ports, directory: join(directory, String(index)), root };
+      const place: EmbeddedOptions = { index, ports, directory: join(directory, String(index)), root };
       return new Worker(program, [...args, JSON.stringify(place)], { NODE_OPTIONS });
     });
-    const embedded = new Embedded(directory, workers);
+    const embedded = new EmbeddedCluster(directory, workers);
     try {
       const all = await Promise.all(workers.map((worker) => worker.next<Ready>()));
       embedded.#leader = workers[all.findIndex(({ leads }) => leads)];
@@ -77,7 +80,7 @@ export async function loadThrough(
   pids: readonly number[],
   task: EmbeddedTask | JobTask,
 ): Promise<LoadFigures> {
-  worker.tell(task);
+  worker.send(task);
   // The process sends a message when it starts measuring, one when it stops, and then its figures.
   await worker.next();
   const before = processorTime(pids);

@@ -13,13 +13,13 @@ interface Status {
   readonly header?: { readonly member_id?: string };
 }
 
-interface Place {
+interface MemberAddress {
   readonly name: string;
   readonly client: number;
   readonly peer: number;
 }
 
-interface Member extends Place {
+interface Member extends MemberAddress {
   readonly args: readonly string[];
   child: Child;
 }
@@ -36,7 +36,7 @@ export class EtcdMembers implements Members {
   readonly #members: Member[] = [];
   #leader = 0;
   #watched = 2;
-  #newcomer: Place = { name: '', client: 0, peer: 0 };
+  #joinerPorts: MemberAddress = { name: '', client: 0, peer: 0 };
 
   private constructor(snapshotEvery: number | null) {
     this.#snapshotEvery = snapshotEvery;
@@ -45,7 +45,7 @@ export class EtcdMembers implements Members {
   static async start(snapshotEvery: number | null = null, count = 3): Promise<EtcdMembers> {
     const members = new EtcdMembers(snapshotEvery);
     try {
-      await members.#found(count);
+      await members.#bootstrap(count);
       return members;
     } catch (error) {
       await members.close();
@@ -61,7 +61,7 @@ export class EtcdMembers implements Members {
     return this.#members.map(({ child }) => child.pid);
   }
 
-  reached(): Promise<number> {
+  leaderApplied(): Promise<number> {
     return this.#appliedBy(this.#leader);
   }
 
@@ -96,9 +96,12 @@ export class EtcdMembers implements Members {
     if (member !== undefined) member.child = new Child('etcd', member.args);
   }
 
-  async forgetLogs(): Promise<void> {
+  async compactLogs(): Promise<void> {
     // Keep writing one key until the log is long enough for its first entries to be compacted, whatever the size of the state.
-    while ((await this.reached()) < KEPT_ENTRIES + 3 * (this.#snapshotEvery ?? DEFAULT_SNAPSHOT_EVERY)) {
+    while (
+      (await this.leaderApplied()) <
+      KEPT_ENTRIES + 3 * (this.#snapshotEvery ?? DEFAULT_SNAPSHOT_EVERY)
+    ) {
       await runLoad({
         ...{ endpoint: this.endpoint, operation: 'set', connections: 64, depth: 1, together: false },
         ...{ bytes: 48, keys: 1, time: { warmMs: 0, ms: 500 }, pids: [] },
@@ -107,9 +110,9 @@ export class EtcdMembers implements Members {
   }
 
   /** etcd has no background work to wait for. */
-  async rest(): Promise<void> {}
+  async untilIdle(): Promise<void> {}
 
-  async expect(): Promise<void> {
+  async announceJoiner(): Promise<void> {
     const [client = 0, peer = 0] = await freePorts(2);
     // etcd accepts no new member until all members have been connected for a few seconds.
     await until('etcd adds a member', async () => {
@@ -117,20 +120,20 @@ export class EtcdMembers implements Members {
       return true;
     });
     // A new member asks any existing member for the member list, and exits if it does not find itself there.
-    const added = await this.reached();
+    const added = await this.leaderApplied();
     await until('all members of etcd know the new one', async () => {
       const applied = await Promise.all(this.#members.map((_, i) => this.#appliedBy(i)));
       return applied.every((index) => index >= added);
     });
-    this.#newcomer = { name: `e${this.#members.length + 1}`, client, peer };
+    this.#joinerPorts = { name: `e${this.#members.length + 1}`, client, peer };
   }
 
   join(): void {
     this.#watched = this.#members.length;
-    this.#add([...this.#members, this.#newcomer], this.#watched, 'existing');
+    this.#add([...this.#members, this.#joinerPorts], this.#watched, 'existing');
   }
 
-  async dismiss(): Promise<void> {
+  async removeJoiner(): Promise<void> {
     const { header } = await this.#status(this.#members.length - 1);
     const { name, child } = this.#members.pop() as Member;
     await child.kill();
@@ -153,7 +156,7 @@ export class EtcdMembers implements Members {
     removeScratch(this.#directory);
   }
 
-  async #found(count: number): Promise<void> {
+  async #bootstrap(count: number): Promise<void> {
     const ports = await freePorts(2 * count);
     const places = Array.from({ length: count }, (_, i) => ({
       name: `e${i + 1}`,
@@ -171,8 +174,8 @@ export class EtcdMembers implements Members {
     this.#watched = this.#leader === count - 1 ? count - 2 : count - 1;
   }
 
-  #add(places: readonly Place[], i: number, state: 'new' | 'existing'): void {
-    const { name, client, peer } = places[i] as Place;
+  #add(places: readonly MemberAddress[], i: number, state: 'new' | 'existing'): void {
+    const { name, client, peer } = places[i] as MemberAddress;
     const url = (port: number): string => `http://127.0.0.1:${port}`;
     const args = [
       ...['--name', name, '--data-dir', join(this.#directory, name)],

@@ -19,6 +19,6 @@ async function build(): Promise<string> {
   const source = join(import.meta.dirname, 'hashicorp-raft/main.go');
   const compiler = new Child('go', ['build', '-o', program, source], { GO111MODULE: 'off', GOPATH: GO_PATH });
   await compiler.ended;
-  if (compiler.lastWords !== '') throw new Error(`go build: ${compiler.lastWords}`);
+  if (compiler.outputTail !== '') throw new Error(`go build: ${compiler.outputTail}`);
   return program;
 }

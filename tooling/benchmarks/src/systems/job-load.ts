@@ -5,9 +5,9 @@
 import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { type Collections, connectSmalti, type Smalti } from 'smalti';
-import { Window } from '../load/window.ts';
+import { MeasurementWindow } from '../load/window.ts';
 import type { Ready } from './embedded.ts';
-import { say } from './embedded-load.ts';
+import { send } from './embedded-load.ts';
 import { openMember } from './embedded-member.ts';
 
 export interface JobTask {
@@ -72,26 +72,26 @@ async function run(queue: Queue, { jobs, backlog }: JobTask): Promise<void> {
   const warmUp = Math.ceil(jobs / 5);
   for (let from = 0; from < warmUp + jobs + backlog; from += JOBS_PER_PUT)
     await queue.add(Array.from({ length: JOBS_PER_PUT }, (_, i) => from + i));
-  const [window, stop] = [new Window([]), new AbortController()];
+  const [window, stop] = [new MeasurementWindow([]), new AbortController()];
   let [started, figures] = [0, {}];
   await queue.work(() => {
-    window.note(0, 1);
+    window.record(0, 1);
     if (++started === warmUp) {
-      say({});
+      send({});
       window.begin();
     } else if (started === warmUp + jobs) {
       figures = window.end();
-      say({});
+      send({});
       stop.abort();
     }
   }, stop.signal);
-  say(figures);
+  send(figures);
 }
 
 async function runFamilies(queue: Queue, { jobs, children = 1 }: JobTask): Promise<void> {
-  const [window, stop, parents] = [new Window([]), new AbortController(), new EventEmitter()];
+  const [window, stop, parents] = [new MeasurementWindow([]), new AbortController(), new EventEmitter()];
   const working = queue.work((value) => {
-    window.note(0, 1);
+    window.record(0, 1);
     if (value === PARENT) parents.emit('start');
   }, stop.signal);
   const values = Array.from({ length: children }, (_, i) => i);
@@ -100,20 +100,20 @@ async function runFamilies(queue: Queue, { jobs, children = 1 }: JobTask): Promi
       await Promise.all([once(parents, 'start'), queue.addFamily(values)]);
   };
   await runJobs(jobs / 5);
-  say({});
+  send({});
   window.begin();
   await runJobs(jobs);
   const figures = window.end();
-  say({});
+  send({});
   stop.abort();
   await working;
-  say(figures);
+  send(figures);
 }
 
 const [kind, place = ''] = process.argv.slice(2);
 const member: Smalti | null = kind === 'member' ? await openMember(place) : null;
 const smalti = kind === 'client' ? await connectSmalti(`127.0.0.1:${place}`) : member;
-say({ leads: member?.group.status().role === 'leader' } satisfies Ready);
+send({ leads: member?.group.status().role === 'leader' } satisfies Ready);
 let queues = 0;
 for await (const line of createInterface({ input: process.stdin })) {
   const [task, name] = [JSON.parse(line) as JobTask, `queue-${queues++}`];

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { Redis } from 'ioredis';
 import { connectSmalti } from 'smalti';
 import { type ShopBatch, shopBatches, shopSize } from '../load/shop-data.ts';
-import { FOR_CATCHING_UP, OFTEN, timed } from '../rows/catch-up.ts';
+import { FOR_CATCHING_UP, SNAPSHOT_OFTEN, timeCatchUp } from '../rows/catch-up.ts';
 import type { Measured } from '../rows/row.ts';
 import { bareTransfer } from './bare-transfer.ts';
 import { EtcdMembers } from './etcd.ts';
@@ -59,7 +59,7 @@ async function filledSmalti(): Promise<Members> {
 }
 
 async function filledEtcd(): Promise<Members> {
-  const members = await EtcdMembers.start(OFTEN);
+  const members = await EtcdMembers.start(SNAPSHOT_OFTEN);
   await fill((batch) => members.putAll(pairsOf(batch)));
   return members;
 }
@@ -80,14 +80,14 @@ if (Object.keys(networkInterfaces()).length > 0) throw new Error('run this progr
 run('ip link set lo up');
 const { items, bytes } = shopSize(share);
 const members = system === 'bare' ? null : await (system === 'etcd' ? filledEtcd() : filledSmalti());
-await members?.forgetLogs();
+await members?.compactLogs();
 for await (const line of createInterface({ input: process.stdin })) {
-  await members?.rest();
-  await members?.expect();
+  await members?.untilIdle();
+  await members?.announceJoiner();
   const measured = await onLink(JSON.parse(line) as JoinTask, () =>
-    members === null ? bareTransfer(bytes, items) : timed(members, () => members.join(), items),
+    members === null ? bareTransfer(bytes, items) : timeCatchUp(members, () => members.join(), items),
   );
-  await members?.dismiss();
+  await members?.removeJoiner();
   process.stdout.write(`${JSON.stringify(measured)}\n`);
 }
 await members?.close();

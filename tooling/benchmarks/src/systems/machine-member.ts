@@ -1,10 +1,10 @@
 /** `node machine-member.ts PLACE` runs one of three members with a `defineMachine` state, from the given checkout. */
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { EmbeddedPlace } from './embedded.ts';
+import type { EmbeddedOptions } from './embedded.ts';
 
 /** The startup options of a member. */
-export interface MachinePlace extends EmbeddedPlace {
+export interface MachineOptions extends EmbeddedOptions {
   readonly paging: boolean;
   readonly checkpoints: object;
 }
@@ -41,7 +41,7 @@ const STRIDE = 618_041;
 
 const { index, ports, directory, root, paging, checkpoints } = JSON.parse(
   process.argv[2] ?? '{}',
-) as MachinePlace;
+) as MachineOptions;
 const { defineMachine, mapOf, openSmalti } = (await import(
   join(root, 'packages/smalti/dist/index.js')
 )) as typeof import('smalti');
@@ -52,7 +52,7 @@ function keyOf({ items, count, round }: Keys, i: number): string {
 }
 
 /** Returns 100 hexadecimal digits, with which an item has about 120 bytes. */
-function textOf(seed: number): string {
+function generateValue(seed: number): string {
   const parts: string[] = [];
   for (let i = 0, state = seed; i < 20; i++) {
     state = Math.imul(state ^ (state >>> 15), 0x2c1b_3c6d) + 0x297a_2d39;
@@ -89,7 +89,7 @@ async function runBatch(task: MachineTask & Keys, from: number): Promise<void> {
   const options = { timeoutMs: 120_000 };
   if (task.type === 'write')
     await member.commands.write(
-      keys.map((key, i) => [key, textOf(task.round * task.items + from + i)]),
+      keys.map((key, i) => [key, generateValue(task.round * task.items + from + i)]),
       options,
     );
   else if ((await member.queries.count(keys, options)) !== BATCH) throw new Error('a key is missing');

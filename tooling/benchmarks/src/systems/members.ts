@@ -7,7 +7,7 @@ export interface Members {
   readonly endpoint: Endpoint;
   readonly pids: readonly number[];
   /** The last entry that the leader has applied. */
-  reached(): Promise<number>;
+  leaderApplied(): Promise<number>;
   /** The last entry that the watched member has applied. @throws Error while that member is not serving. */
   applied(): Promise<number>;
   readonly leading: Child;
@@ -25,15 +25,15 @@ export interface Members {
   /** Takes a checkpoint now. Absent if the system takes checkpoints only on its own schedule. */
   checkpoint?(): Promise<void>;
   /** Makes all members compact their logs, so that a new member needs a snapshot. */
-  forgetLogs(): Promise<void>;
+  compactLogs(): Promise<void>;
   /** Waits until no background work is running, polling all members every `lookMs`. */
-  rest(lookMs?: number): Promise<void>;
+  untilIdle(lookMs?: number): Promise<void>;
   /** Announces a new member to the group, if the system requires that. */
-  expect(): Promise<void>;
+  announceJoiner(): Promise<void>;
   /** Starts an empty member, which becomes the watched one. */
   join(): void;
   /** Kills the member that joined last, and removes it from the group. */
-  dismiss(): Promise<void>;
+  removeJoiner(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -46,5 +46,5 @@ export async function caughtUp(members: Members, target: number, lookMs = POLL_I
   const { watched } = members;
   const there = async (): Promise<boolean> => watched.hasEnded || (await members.applied()) >= target;
   await until('a member catches up', there, lookMs, WAIT_TIMEOUT_MS);
-  if (watched.hasEnded) throw new Error(`the member has exited: ${watched.lastWords}`);
+  if (watched.hasEnded) throw new Error(`the member has exited: ${watched.outputTail}`);
 }

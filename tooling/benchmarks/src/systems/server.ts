@@ -12,7 +12,7 @@ export interface Server {
   close(): Promise<void>;
 }
 
-async function listens(port: number): Promise<boolean> {
+async function isListening(port: number): Promise<boolean> {
   const socket = connect({ host: '127.0.0.1', port });
   try {
     await new Promise((resolve, reject) => {
@@ -31,7 +31,7 @@ async function serve(port: number, child: Child, directory: string | null): Prom
     if (directory !== null) removeScratch(directory);
   };
   try {
-    await untilServed('a server', [child], () => listens(port));
+    await untilServed('a server', [child], () => isListening(port));
   } catch (error) {
     await close();
     throw error;

@@ -58,7 +58,7 @@ export class SmaltiMembers implements Members {
   #watched = 2;
   /** The number of nodes that were ever started, so that no id is used twice. */
   #started = 0;
-  #newcomer: Ports = { resp: 0, http: 0, listen: 0 };
+  #joinerPorts: Ports = { resp: 0, http: 0, listen: 0 };
   /** The time at which a new member's status first showed a sync session. Null before that, and undefined if no member has joined. */
   #sessionAt: number | null | undefined;
   transferMs: number | null = null;
@@ -86,7 +86,7 @@ export class SmaltiMembers implements Members {
   static async start(settings: SmaltiSettings = {}): Promise<SmaltiMembers> {
     const members = new SmaltiMembers(settings);
     try {
-      await members.#found(settings.nodes ?? 3);
+      await members.#bootstrap(settings.nodes ?? 3);
       return members;
     } catch (error) {
       await members.close();
@@ -107,7 +107,7 @@ export class SmaltiMembers implements Members {
     return this.#nodes.map(({ child }) => child.pid);
   }
 
-  async reached(): Promise<number> {
+  async leaderApplied(): Promise<number> {
     return (await this.#status(this.#leader)).applied;
   }
 
@@ -147,7 +147,7 @@ export class SmaltiMembers implements Members {
   }
 
   /** Writes one key. */
-  async touch(): Promise<void> {
+  async writeOneKey(): Promise<void> {
     const { http } = this.#nodes[this.#leader] as Node;
     const touched = await fetch(`http://127.0.0.1:${http}/kv/zz`, { method: 'PUT', body: 'z' });
     if (!touched.ok) throw new Error(`a write is refused: ${await touched.text()}`);
@@ -166,7 +166,7 @@ export class SmaltiMembers implements Members {
 
   async checkpoint(): Promise<void> {
     const { http } = this.#nodes[this.#leader] as Node;
-    await this.touch();
+    await this.writeOneKey();
     // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once the checkpoint is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
       headers: { authorization: `Bearer ${TOKEN}` },
@@ -179,8 +179,8 @@ export class SmaltiMembers implements Members {
    * Compacts at least the fraction `share` of the log entries written so far. That takes two checkpoints, because logs are kept back to
    * the second-newest.
    */
-  async forgetLogs(share = 1): Promise<void> {
-    const before = share * (await this.reached());
+  async compactLogs(share = 1): Promise<void> {
+    const before = share * (await this.leaderApplied());
     for (let i = 0; i < 2; i++) await this.checkpoint();
     for (const i of this.#nodes.keys()) {
       const cut = async (): Promise<boolean> => (await this.#status(i)).log.first > before;
@@ -189,7 +189,7 @@ export class SmaltiMembers implements Members {
   }
 
   /** Waits until no checkpoint is being created. */
-  async rest(lookMs = 50): Promise<void> {
+  async untilIdle(lookMs = 50): Promise<void> {
     await until(
       'checkpoints are cut',
       async () => {
@@ -201,19 +201,19 @@ export class SmaltiMembers implements Members {
     );
   }
 
-  async expect(): Promise<void> {
+  async announceJoiner(): Promise<void> {
     const [resp = 0, http = 0, listen = 0] = await freePorts(3);
-    this.#newcomer = { resp, http, listen };
+    this.#joinerPorts = { resp, http, listen };
   }
 
   join(): void {
     const others = this.#nodes.map((node) => `127.0.0.1:${node.listen}`).join(',');
     this.#watched = this.#nodes.length;
     this.#sessionAt = null;
-    this.#add(`n${++this.#started}`, this.#newcomer, ['--join', others]);
+    this.#add(`n${++this.#started}`, this.#joinerPorts, ['--join', others]);
   }
 
-  async dismiss(): Promise<void> {
+  async removeJoiner(): Promise<void> {
     const { id, child } = this.#nodes.pop() as Node;
     await child.kill();
     await until('the new member is removed', async () => {
@@ -228,7 +228,7 @@ export class SmaltiMembers implements Members {
   }
 
   /** Describes how the watched member catches up. */
-  async how(): Promise<string> {
+  async describeCatchUp(): Promise<string> {
     return JSON.stringify((await this.#status(this.#watched)).sync);
   }
 
@@ -237,7 +237,7 @@ export class SmaltiMembers implements Members {
     removeScratch(this.#directory);
   }
 
-  async #found(nodes: number): Promise<void> {
+  async #bootstrap(nodes: number): Promise<void> {
     const ports = await freePorts(3 * nodes);
     const places = Array.from({ length: nodes }, (_, i) => {
       const [resp = 0, http = 0, listen = 0] = ports.slice(3 * i, 3 * i + 3);

@@ -12,8 +12,8 @@ export interface ChaosOptions {
 }
 
 /** Thrown when the arguments are invalid or ask for help, so that nothing should run. The process prints `text` and exits with `code`. */
-export class NoRun extends Error {
-  override readonly name = 'NoRun';
+export class UsageExit extends Error {
+  override readonly name = 'UsageExit';
   readonly code: number;
 
   constructor(code: number, text: string) {
@@ -26,18 +26,18 @@ const MAX_MINUTES = 24 * 60;
 
 /**
  * @param fresh generates the seed if none is given
- * @throws NoRun for `--help`, and for invalid arguments, naming the argument and the expected value.
+ * @throws UsageExit for `--help`, and for invalid arguments, naming the argument and the expected value.
  */
 export function readOptions(args: readonly string[], fresh: () => string): ChaosOptions {
   let output = '';
-  const say = (text: string): void => {
+  const print = (text: string): void => {
     output += text;
   };
-  const command = build()
+  const command = buildCommand()
     .exitOverride()
     .configureOutput({
-      writeOut: say,
-      writeErr: say,
+      writeOut: print,
+      writeErr: print,
       outputError: (text, write) => write(`chaos: ${text.replace(/^error: /, '').trim()}; see --help\n`),
     });
   try {
@@ -47,20 +47,20 @@ export function readOptions(args: readonly string[], fresh: () => string): Chaos
     );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new NoRun(error.exitCode === 0 ? 0 : 2, output);
+    throw new UsageExit(error.exitCode === 0 ? 0 : 2, output);
   }
-  const { minutes, seed, nodes, nemesis, history } = command.opts<Parsed>();
+  const { minutes, seed, nodes, nemesis, history } = command.opts<ParsedFlags>();
   const chosen = seed ?? fresh();
   return {
     minutes,
     seed: chosen,
-    nodes: nodes ?? nodesOf(chosen),
+    nodes: nodes ?? nodeCountForSeed(chosen),
     nemeses: nemesis ?? NEMESES,
     history: history ?? null,
   };
 }
 
-interface Parsed {
+interface ParsedFlags {
   readonly minutes: number;
   readonly seed?: string;
   readonly nodes?: number;
@@ -69,26 +69,26 @@ interface Parsed {
 }
 
 /** Derives the cluster size from the seed: three, four or five nodes. */
-function nodesOf(seed: string): number {
+function nodeCountForSeed(seed: string): number {
   const sum = [...seed].reduce((all, letter) => (all * 31 + letter.charCodeAt(0)) >>> 0, 7);
   return 3 + (sum % 3);
 }
 
-function build(): Command {
+function buildCommand(): Command {
   return new Command('chaos')
     .description(
       'Runs a cluster of real processes under client load, injects faults, and checks that every result was ' +
         'correct. Needs Linux and root; the other requirements of each nemesis are checked before anything starts.',
     )
-    .option('--minutes <n>', 'how long faults are injected, 0.1 to 1440', minutesOf, 5)
+    .option('--minutes <n>', 'how long faults are injected, 0.1 to 1440', parseMinutes, 5)
     .option(
       '--seed <text>',
       'determines the faults, their targets and the requests; random by default',
-      seedOf,
+      parseSeed,
     )
-    .option('--nodes <n>', 'the number of nodes, 3 to 5; chosen by the seed by default', countOf)
-    .option('--nemesis <list>', `the faults to inject, all by default: ${NEMESES.join(',')}`, listOf)
-    .option('--history <file>', 'the file for the history of all operations, as JSON', pathOf)
+    .option('--nodes <n>', 'the number of nodes, 3 to 5; chosen by the seed by default', parseNodeCount)
+    .option('--nemesis <list>', `the faults to inject, all by default: ${NEMESES.join(',')}`, parseNemeses)
+    .option('--history <file>', 'the file for the history of all operations, as JSON', parsePath)
     .allowExcessArguments(false)
     .addHelpText(
       'after',
@@ -97,30 +97,30 @@ function build(): Command {
     );
 }
 
-function minutesOf(text: string): number {
+function parseMinutes(text: string): number {
   const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : Number.NaN;
   if (value >= 0.1 && value <= MAX_MINUTES) return value;
   throw new InvalidArgumentError(`it must be a number from 0.1 to ${MAX_MINUTES}, such as 5`);
 }
 
-function seedOf(text: string): string {
+function parseSeed(text: string): string {
   if (/^[\w.-]{1,64}$/.test(text)) return text;
   throw new InvalidArgumentError(
     'it must be 1 to 64 letters, digits, dots, dashes or underscores, such as 7',
   );
 }
 
-function countOf(text: string): number {
+function parseNodeCount(text: string): number {
   if (/^[345]$/.test(text)) return Number(text);
   throw new InvalidArgumentError('it must be 3, 4 or 5');
 }
 
-function pathOf(text: string): string {
+function parsePath(text: string): string {
   if (text !== '') return text;
   throw new InvalidArgumentError('it must name a file');
 }
 
-function listOf(text: string): readonly NemesisName[] {
+function parseNemeses(text: string): readonly NemesisName[] {
   const names = text.split(',').map((name) => name.trim());
   const wrong = names.find((name) => !isNemesisName(name));
   if (wrong !== undefined) {

@@ -17,7 +17,7 @@ export class ClientRecord {
   readonly #recorder = new HistoryRecorder<KvInput, KvOutput>({ now: () => performance.now() });
   readonly #counts = { ok: 0, refused: 0, open: 0, dropped: 0 };
   /** Responses that no server should give. */
-  readonly wrong: string[] = [];
+  readonly invalidResponses: string[] = [];
 
   get counts(): OutcomeCounts {
     return { ...this.#counts };
@@ -36,7 +36,7 @@ export class ClientRecord {
         this.#counts.refused++;
       } else {
         if (outcome.kind === 'wrong')
-          this.wrong.push(`${client}: ${input.op} was answered with ${outcome.why}`);
+          this.invalidResponses.push(`${client}: ${input.op} was answered with ${outcome.why}`);
         if (isRead) handle.failed();
         else handle.unknown();
         this.#counts[isRead ? 'dropped' : 'open']++;

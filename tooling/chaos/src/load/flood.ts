@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ErrorReply, RespClient } from '@smalti/integration-tests/processes';
-import type { Subject } from '../field/subject.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
 
 const VALUE = 'x'.repeat(32 * 1024);
 const KEYS = 8;
-const AT_ONCE = 4;
+const BATCH_WRITES = 4;
 const BACK_OFF_MS = 20;
 const DEADLINE_MS = 3_000;
 /** The pause between batches. Writing faster than a follower can replicate only makes the other nodes' logs longer. */
@@ -17,16 +17,16 @@ const PAUSE_MS = 10;
  */
 export async function flood(
   what: string,
-  subjects: readonly Subject[],
+  nodes: readonly ChaosNode[],
   condition: () => boolean,
   timeoutMs: number,
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   const isOver = (): boolean => condition() || performance.now() > deadline;
   await Promise.all(
-    subjects.map(async (subject) => {
+    nodes.map(async (node) => {
       while (!isOver()) {
-        const taken = subject.node.alive && (await some(subject).catch(() => false));
+        const taken = node.server.alive && (await writeBatch(node).catch(() => false));
         await pause(taken ? PAUSE_MS : BACK_OFF_MS);
       }
     }),
@@ -35,11 +35,13 @@ export async function flood(
 }
 
 /** Returns false if the node does not accept the writes now. */
-async function some({ node }: Subject): Promise<boolean> {
-  const client = await RespClient.connect(node.resp);
+async function writeBatch({ server }: ChaosNode): Promise<boolean> {
+  const client = await RespClient.connect(server.resp);
   const timer = setTimeout(() => client.close(), DEADLINE_MS);
   try {
-    const sets = Array.from({ length: AT_ONCE }, (_, i) => client.call('SET', `flood-${i % KEYS}`, VALUE));
+    const sets = Array.from({ length: BATCH_WRITES }, (_, i) =>
+      client.call('SET', `flood-${i % KEYS}`, VALUE),
+    );
     const replies = await Promise.all(sets);
     return !replies.some((reply) => reply instanceof ErrorReply);
   } finally {

@@ -10,7 +10,7 @@ export interface Key {
   uses: number;
   /** The number of operations with an unknown outcome. Each makes the history more expensive to check. */
   open: number;
-  readonly bornAt: number;
+  readonly createdAt: number;
 }
 
 const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'counter', 'pair'];
@@ -21,43 +21,43 @@ const MAX_USES = 300;
 export class KeyRing {
   readonly #random: SimRandom;
   readonly #now: () => number;
-  readonly #lifeMs: number;
+  readonly #keyLifetimeMs: number;
   readonly #slots: Key[];
-  #made = 0;
+  #createdCount = 0;
 
   /** @param lifeMs the approximate lifetime of a key. */
   constructor(random: SimRandom, now: () => number, width: number, lifeMs: number) {
     this.#random = random;
     this.#now = now;
-    this.#lifeMs = lifeMs;
+    this.#keyLifetimeMs = lifeMs;
     // Keys start at different ages, so that they are not all replaced at once.
-    this.#slots = Array.from({ length: width }, (_, i) => this.#make(-(i / width) * lifeMs));
+    this.#slots = Array.from({ length: width }, (_, i) => this.#createKey(-(i / width) * lifeMs));
   }
 
   /** The number of keys created so far. */
-  get made(): number {
-    return this.#made;
+  get createdCount(): number {
+    return this.#createdCount;
   }
 
   /** Picks a key for the next operation. */
   next(): Key {
     const slot = this.#random.below(this.#slots.length);
-    const key = this.#slots[slot] ?? this.#make(0);
+    const key = this.#slots[slot] ?? this.#createKey(0);
     const isSpent = key.open >= MAX_IN_FLIGHT || key.uses >= MAX_USES;
-    if (!isSpent && this.#now() - key.bornAt < this.#lifeMs) return key;
-    const fresh = this.#make(0);
+    if (!isSpent && this.#now() - key.createdAt < this.#keyLifetimeMs) return key;
+    const fresh = this.#createKey(0);
     this.#slots[slot] = fresh;
     return fresh;
   }
 
-  #make(ageMs: number): Key {
+  #createKey(ageMs: number): Key {
     const kind = this.#random.pick(KINDS);
     return {
-      name: `${kind}-${++this.#made}`,
+      name: `${kind}-${++this.#createdCount}`,
       kind,
       uses: 0,
       open: 0,
-      bornAt: this.#now() + ageMs,
+      createdAt: this.#now() + ageMs,
     };
   }
 }

@@ -1,9 +1,9 @@
 import { SimRandom } from '@smalti/simulator';
-import type { Subject } from '../field/subject.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
 import { ClientRecord } from './client-record.ts';
-import { httpWorker } from './http-worker.ts';
+import { runHttpWorker } from './http-worker.ts';
 import { KeyRing } from './key-ring.ts';
-import { respWorker } from './resp-worker.ts';
+import { runRespWorker } from './resp-worker.ts';
 
 export interface LoadOptions {
   /** The number of keys in use at a time, and the approximate lifetime of each in milliseconds. */
@@ -20,24 +20,24 @@ export class Load {
   readonly #stop = new AbortController();
   readonly #workers: readonly Promise<void>[];
 
-  constructor(seed: string, subjects: readonly Subject[], options: LoadOptions) {
+  constructor(seed: string, nodes: readonly ChaosNode[], options: LoadOptions) {
     const random = new SimRandom(`load ${seed}`);
     const { keys, keyLifeMs, pauseMs } = options;
     this.keys = new KeyRing(random.fork('keys'), () => performance.now(), keys, keyLifeMs);
-    this.#workers = subjects.flatMap(({ id, node }) =>
+    this.#workers = nodes.flatMap(({ id, server }) =>
       ['a', 'b', 'pipeline', 'http'].map((kind) => {
         const name = `${id}.${kind}`;
         const isHttp = kind === 'http';
         const worker = {
           name,
-          address: isHttp ? node.http : node.resp,
+          address: isHttp ? server.http : server.resp,
           depth: kind === 'pipeline' ? 4 : 1,
           pauseMs,
           keys: this.keys,
           record: this.record,
           random: random.fork(name),
         };
-        return (isHttp ? httpWorker : respWorker)(worker, this.#stop.signal);
+        return (isHttp ? runHttpWorker : runRespWorker)(worker, this.#stop.signal);
       }),
     );
   }

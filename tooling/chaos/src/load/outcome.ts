@@ -16,7 +16,7 @@ export function httpOutcome(method: 'GET' | 'PUT' | 'DELETE', { status, body }: 
   if (method === 'GET' && status === 200) return { kind: 'ok', output: body };
   if (method === 'PUT' && status === 204) return { kind: 'ok', output: null };
   if (method === 'DELETE' && status === 204) return { kind: 'ok', output: true };
-  const { code, outcome } = errorOf(body);
+  const { code, outcome } = parseErrorBody(body);
   if (status === 404 && code === 'KEY_NOT_FOUND' && method !== 'PUT') {
     return { kind: 'ok', output: method === 'GET' ? null : false };
   }
@@ -26,7 +26,7 @@ export function httpOutcome(method: 'GET' | 'PUT' | 'DELETE', { status, body }: 
   return { kind: 'open', why };
 }
 
-function errorOf(body: string): { readonly code?: string; readonly outcome?: string } {
+function parseErrorBody(body: string): { readonly code?: string; readonly outcome?: string } {
   try {
     return JSON.parse(body) as { code?: string; outcome?: string };
   } catch {
@@ -35,13 +35,13 @@ function errorOf(body: string): { readonly code?: string; readonly outcome?: str
 }
 
 /** Classifies an error that ended a request before the response arrived. Only a failure to connect proves that the request had no effect. */
-export function lostOutcome(error: unknown): Outcome {
+export function connectionErrorOutcome(error: unknown): Outcome {
   const { code } = error as NodeJS.ErrnoException;
   const why = code ?? String(error);
   return code === 'ECONNREFUSED' ? { kind: 'refused', why } : { kind: 'open', why };
 }
 
-/** Classifies a Redis reply. Error codes are classified as in `answerTo`, which the integration tests' clients use. */
+/** Classifies a Redis reply. Error codes are classified as in `classifyError`, which the integration tests' clients use. */
 export function replyOutcome(
   reply: Reply,
   toOutput: (reply: Reply) => KvOutput,

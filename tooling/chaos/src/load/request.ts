@@ -10,7 +10,7 @@ export interface Request {
 }
 
 /** Generates a request for this key. `tag` must be unique among all requests. */
-export function request(key: Key, random: SimRandom, tag: string): Request {
+export function randomRequest(key: Key, random: SimRandom, tag: string): Request {
   const { name } = key;
   if (random.chance(0.35)) return key.kind === 'pair' ? getBoth(name) : get(name);
   switch (key.kind) {
@@ -31,11 +31,11 @@ export function request(key: Key, random: SimRandom, tag: string): Request {
 }
 
 export function get(key: string): Request {
-  return { input: { op: 'get', key }, words: ['GET', key], toOutput: text };
+  return { input: { op: 'get', key }, words: ['GET', key], toOutput: replyToText };
 }
 
 function set(key: string, value: string): Request {
-  return { input: { op: 'set', key, value }, words: ['SET', key, value], toOutput: nothing };
+  return { input: { op: 'set', key, value }, words: ['SET', key, value], toOutput: noOutput };
 }
 
 function setIfAbsent(key: string, value: string): Request {
@@ -56,30 +56,30 @@ function increment(key: string, by: number): Request {
 }
 
 /** Returns the two Redis keys that make up a key of kind `pair`. */
-export function halves(key: string): [string, string] {
+export function pairKeys(key: string): [string, string] {
   return [`${key}:a`, `${key}:b`];
 }
 
 function getBoth(key: string): Request {
-  const keys = halves(key);
-  const toOutput = (reply: Reply): KvOutput => (Array.isArray(reply) ? reply.map(text) : null);
+  const keys = pairKeys(key);
+  const toOutput = (reply: Reply): KvOutput => (Array.isArray(reply) ? reply.map(replyToText) : null);
   return { input: { op: 'mget', keys }, words: ['MGET', ...keys], toOutput };
 }
 
 function setBoth(key: string, value: string): Request {
-  const [a, b] = halves(key);
+  const [a, b] = pairKeys(key);
   return {
     input: { op: 'mset', values: { [a]: value, [b]: value } },
     words: ['MSET', a, value, b, value],
-    toOutput: nothing,
+    toOutput: noOutput,
   };
 }
 
-function text(reply: Reply): string | null {
+function replyToText(reply: Reply): string | null {
   return reply === null ? null : String(reply);
 }
 
 /** The output of a write that has only one possible reply. */
-function nothing(): null {
+function noOutput(): null {
   return null;
 }

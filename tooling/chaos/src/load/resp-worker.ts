@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { answerTo, RespClient } from '@smalti/integration-tests/processes';
+import { classifyError, RespClient } from '@smalti/integration-tests/processes';
 import type { SimRandom } from '@smalti/simulator';
 import type { ClientRecord } from './client-record.ts';
 import type { KeyRing } from './key-ring.ts';
-import { lostOutcome, replyOutcome } from './outcome.ts';
-import { request } from './request.ts';
+import { connectionErrorOutcome, replyOutcome } from './outcome.ts';
+import { randomRequest } from './request.ts';
 
 /** A client drops its connection after this long without a reply, in milliseconds. */
 export const DEADLINE_MS = 2_000;
@@ -23,7 +23,7 @@ export interface WorkerOptions {
 }
 
 /** Runs a Redis client against one node until the signal aborts. */
-export async function respWorker(options: WorkerOptions, stop: AbortSignal): Promise<void> {
+export async function runRespWorker(options: WorkerOptions, stop: AbortSignal): Promise<void> {
   const { address, depth, pauseMs, random } = options;
   let client: RespClient | null = null;
   for (let turn = 0; !stop.aborted; turn++) {
@@ -48,12 +48,12 @@ export async function respWorker(options: WorkerOptions, stop: AbortSignal): Pro
 async function send(options: WorkerOptions, client: RespClient, turn: string): Promise<boolean> {
   const { name, keys, record, random } = options;
   const key = keys.next();
-  const { input, words, toOutput } = request(key, random, `${name}.${turn}`);
+  const { input, words, toOutput } = randomRequest(key, random, `${name}.${turn}`);
   key.uses++;
   const settle = record.begin(name, input);
   const outcome = await client.call(...words).then(
-    (reply) => replyOutcome(reply, toOutput, answerTo),
-    (error: unknown) => lostOutcome(error),
+    (reply) => replyOutcome(reply, toOutput, classifyError),
+    (error: unknown) => connectionErrorOutcome(error),
   );
   settle(outcome);
   if (outcome.kind === 'open') key.open++;

@@ -2,15 +2,15 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const living = new Set<Tmpfs>();
+const mounted = new Set<Tmpfs>();
 process.once('exit', () => {
-  for (const each of living) each[Symbol.dispose]();
+  for (const each of mounted) each[Symbol.dispose]();
 });
 
 /** The prefix of a mount's source name, which is followed by the pid. */
-const SOURCE = 'smalti-chaos-';
-const BALLAST = 'ballast';
-const CHUNK = Buffer.alloc(1024 * 1024, 0x62);
+const MOUNT_SOURCE_PREFIX = 'smalti-chaos-';
+const FILLER_FILE = 'ballast';
+const FILLER_CHUNK = Buffer.alloc(1024 * 1024, 0x62);
 
 /** Mounts a tmpfs on one directory, so that it can be filled. */
 export class Tmpfs implements Disposable {
@@ -23,19 +23,27 @@ export class Tmpfs implements Disposable {
     this.#bytes = bytes;
     removeOrphans();
     mkdirSync(path, { recursive: true, mode: 0o700 });
-    run('mount', '-t', 'tmpfs', '-o', `size=${bytes},mode=0700`, `${SOURCE}${process.pid}`, path);
-    living.add(this);
+    run(
+      'mount',
+      '-t',
+      'tmpfs',
+      '-o',
+      `size=${bytes},mode=0700`,
+      `${MOUNT_SOURCE_PREFIX}${process.pid}`,
+      path,
+    );
+    mounted.add(this);
   }
 
   /** Uses up all free space. Already allocated space remains writable. */
   fill(): void {
     const { blocks, bfree, bsize } = statfsSync(this.path);
     // Shrink the file system to its used size, so that the filler file needs almost no memory.
-    this.#resize((blocks - bfree) * bsize + CHUNK.length);
-    for (const piece of [CHUNK, CHUNK.subarray(0, bsize)]) {
+    this.#resize((blocks - bfree) * bsize + FILLER_CHUNK.length);
+    for (const piece of [FILLER_CHUNK, FILLER_CHUNK.subarray(0, bsize)]) {
       for (;;) {
         try {
-          writeFileSync(join(this.path, BALLAST), piece, { flag: 'a' });
+          writeFileSync(join(this.path, FILLER_FILE), piece, { flag: 'a' });
         } catch (error) {
           if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
           break;
@@ -46,12 +54,12 @@ export class Tmpfs implements Disposable {
 
   /** Frees the space again. */
   free(): void {
-    rmSync(join(this.path, BALLAST), { force: true });
+    rmSync(join(this.path, FILLER_FILE), { force: true });
     this.#resize(this.#bytes);
   }
 
   [Symbol.dispose](): void {
-    if (!living.delete(this)) return;
+    if (!mounted.delete(this)) return;
     spawnSync('umount', ['-l', this.path], { stdio: 'ignore' });
   }
 
@@ -64,7 +72,7 @@ export class Tmpfs implements Disposable {
 function removeOrphans(): void {
   for (const line of readFileSync('/proc/mounts', 'utf8').split('\n')) {
     const [source = '', path = ''] = line.split(' ');
-    const pid = source.startsWith(SOURCE) ? source.slice(SOURCE.length) : null;
+    const pid = source.startsWith(MOUNT_SOURCE_PREFIX) ? source.slice(MOUNT_SOURCE_PREFIX.length) : null;
     if (pid !== null && !existsSync(`/proc/${pid}`)) spawnSync('umount', ['-l', path], { stdio: 'ignore' });
   }
 }

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 /** Segments consist of sectors. An unwritten sector is all zeros. */
 export const SECTOR_BYTES = 512;
 /** The offset of a sector's stamp. The stamp is the sector's number within its write batch, with the highest bit set. */
-const STAMP_AT = 4;
-const WRITTEN = 0x8000_0000;
+const STAMP_OFFSET = 4;
+const WRITTEN_FLAG = 0x8000_0000;
 /** The offset of the sector count in a batch's first sector. */
-const COUNT_AT = 12;
+const SECTOR_COUNT_OFFSET = 12;
 
 /** A log segment on disk, inspected while its node is down. */
 export interface WalFile {
@@ -27,19 +27,19 @@ export function walFiles(directory: string): WalFile[] {
     .map((name) => {
       const path = join(directory, name);
       const { size } = statSync(path);
-      return { name, path, end: endOf(path, size), sectors: Math.floor(size / SECTOR_BYTES) };
+      return { name, path, end: findWrittenEnd(path, size), sectors: Math.floor(size / SECTOR_BYTES) };
     });
 }
 
-const PIECE_BYTES = 64 * 1024;
-const BLANK = Buffer.alloc(PIECE_BYTES);
+const SCAN_BYTES = 64 * 1024;
+const ZEROS = Buffer.alloc(SCAN_BYTES);
 
 /** Searches backwards, because most segments are full or nearly full. */
-function endOf(path: string, size: number): number {
+function findWrittenEnd(path: string, size: number): number {
   for (let to = size; to > 0; ) {
-    const from = Math.max(0, to - PIECE_BYTES);
+    const from = Math.max(0, to - SCAN_BYTES);
     const piece = readBytes({ path }, from, to - from);
-    if (!piece.equals(BLANK.subarray(0, piece.length))) {
+    if (!piece.equals(ZEROS.subarray(0, piece.length))) {
       let at = piece.length;
       while (piece[at - 1] === 0) at--;
       return Math.ceil((from + at) / SECTOR_BYTES);
@@ -63,7 +63,10 @@ export function hasClosedSegment(directory: string): boolean {
 }
 
 /** Returns the last written segment, and the next one if it already exists. */
-export function newest(files: readonly WalFile[]): { readonly last: WalFile; readonly next: WalFile | null } {
+export function newestSegments(files: readonly WalFile[]): {
+  readonly last: WalFile;
+  readonly next: WalFile | null;
+} {
   const at = files.findLastIndex(({ end }) => end > 0);
   const last = files[at];
   if (last === undefined) throw new Error('nothing was ever written to the log');
@@ -71,13 +74,15 @@ export function newest(files: readonly WalFile[]): { readonly last: WalFile; rea
 }
 
 /** Returns the first sector of the segment's last batch, or null if that batch is already torn. */
-export function lastBatch(file: WalFile): number | null {
+export function findLastBatch(file: WalFile): number | null {
   const word = (sector: number, at: number): number =>
     readBytes(file, sector * SECTOR_BYTES + at, 4).readUInt32LE();
-  const number = word(file.end - 1, STAMP_AT) - WRITTEN;
+  const number = word(file.end - 1, STAMP_OFFSET) - WRITTEN_FLAG;
   const first = file.end - 1 - number;
   if (number < 0 || first < 0) return null;
-  return word(first, STAMP_AT) === WRITTEN && word(first, COUNT_AT) === number + 1 ? first : null;
+  return word(first, STAMP_OFFSET) === WRITTEN_FLAG && word(first, SECTOR_COUNT_OFFSET) === number + 1
+    ? first
+    : null;
 }
 
 export function readBytes(file: Pick<WalFile, 'path'>, at: number, length: number): Buffer {

@@ -1,13 +1,13 @@
 import { until } from '@smalti/integration-tests/processes';
-import { reasonOf } from '../field/exits.ts';
-import type { Field } from '../field/field.ts';
-import type { Subject } from '../field/subject.ts';
-import { writable } from '../field/writable.ts';
-import { flipBit, newest, SECTOR_BYTES, type WalFile, walFiles } from '../machine/wal-files.ts';
-import { type Nemesis, pick, victims } from './nemesis.ts';
+import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
+import { findExitReason } from '../cluster/exits.ts';
+import { timeUntilWritable } from '../cluster/writable.ts';
+import { flipBit, newestSegments, SECTOR_BYTES, type WalFile, walFiles } from '../machine/wal-files.ts';
+import { type Nemesis, pick, selectVictims } from './nemesis.ts';
 
 const REFUSES_WITHIN_MS = 20_000;
-const GOES_ON_WITHIN_MS = 10_000;
+const CONTINUES_WITHIN_MS = 10_000;
 /**
  * The maximum size of a write batch in the log. A node's error message gives only the start of the batch with the flipped bit, so the
  * reported offset can be off by this much.
@@ -19,12 +19,12 @@ const BATCH_BYTES = 9 * 1024 * 1024;
  * the others continue. The bit is then restored.
  */
 export const bitflip: Nemesis = {
-  async inject(field, { variant, picks }) {
-    const [victim] = await victims(field, variant, picks);
+  async inject(cluster, { variant, picks }) {
+    const [victim] = await selectVictims(cluster, variant, picks);
     if (victim === undefined) throw new Error('there is a node');
     await victim.kill();
-    const files = walFiles(victim.node.place.data);
-    const { last } = newest(files);
+    const files = walFiles(victim.server.location.data);
+    const { last } = newestSegments(files);
     const closed = files.filter(({ name, end }) => name < last.name && end > 0);
     if (closed.length === 0) throw new Error(`the log of ${victim.id} has no closed segment yet`);
     const file = pick(closed, picks[1]);
@@ -33,10 +33,10 @@ export const bitflip: Nemesis = {
     const bit = Math.floor((picks[3] ?? 0) * 8);
     flipBit(file, at, bit);
     victim.launch(true);
-    await refuses(field, victim, file, at);
-    await goesOn(field, victim);
+    await checkRefusesToStart(cluster, victim, file, at);
+    await checkClusterContinues(cluster, victim);
     return {
-      what: `flipped bit ${bit} of byte ${at} of ${file.name} of ${victim.id}`,
+      description: `flipped bit ${bit} of byte ${at} of ${file.name} of ${victim.id}`,
       heal: async () => {
         await victim.kill();
         flipBit(file, at, bit);
@@ -46,21 +46,26 @@ export const bitflip: Nemesis = {
   },
 };
 
-async function refuses(field: Field, victim: Subject, file: WalFile, at: number): Promise<void> {
+async function checkRefusesToStart(
+  cluster: ChaosCluster,
+  victim: ChaosNode,
+  file: WalFile,
+  at: number,
+): Promise<void> {
   const where = `${victim.id} with a flipped bit in ${file.name}, byte ${at}`;
   try {
-    await until(`${where} ends`, () => !victim.node.alive, REFUSES_WITHIN_MS);
+    await until(`${where} ends`, () => !victim.server.alive, REFUSES_WITHIN_MS);
   } catch (error) {
-    field.faults.push((error as Error).message);
+    cluster.problems.push((error as Error).message);
     return;
   }
-  const { code } = await victim.node.ended;
-  const fault = refusalFault(reasonOf(victim.said), code, file.name, at);
-  if (fault !== null) field.faults.push(`${where}: ${fault}`);
+  const { code } = await victim.server.ended;
+  const fault = refusalProblem(findExitReason(victim.output), code, file.name, at);
+  if (fault !== null) cluster.problems.push(`${where}: ${fault}`);
 }
 
 /** Checks that a node refused to start in the expected way. Returns a description of the problem, or null. */
-export function refusalFault(
+export function refusalProblem(
   reason: string | null,
   code: number | null,
   file: string,
@@ -76,10 +81,10 @@ export function refusalFault(
   return null;
 }
 
-async function goesOn(field: Field, victim: Subject): Promise<void> {
-  const others = field.subjects.filter((subject) => subject !== victim);
-  const took = await writable(others, GOES_ON_WITHIN_MS);
+async function checkClusterContinues(cluster: ChaosCluster, victim: ChaosNode): Promise<void> {
+  const others = cluster.nodes.filter((node) => node !== victim);
+  const took = await timeUntilWritable(others, CONTINUES_WITHIN_MS);
   if (took === null) {
-    field.faults.push(`no write within ${GOES_ON_WITHIN_MS} ms while ${victim.id} refuses to start`);
+    cluster.problems.push(`no write within ${CONTINUES_WITHIN_MS} ms while ${victim.id} refuses to start`);
   }
 }

@@ -1,8 +1,8 @@
 import { flood } from '../load/flood.ts';
-import { type Nemesis, victims } from './nemesis.ts';
+import { type Nemesis, selectVictims } from './nemesis.ts';
 
 /** The message that a node logs when it notices that its disk is full. */
-const NOTICED = 'the disk is full';
+const DISK_FULL_MESSAGE = 'the disk is full';
 /**
  * How long to keep writing until the node notices the full disk. The node can still write to preallocated space: at most two segments of
  * 16 MiB.
@@ -11,23 +11,23 @@ const FLOOD_MS = 30_000;
 
 /** Fills a node's file system. The node must reject what it cannot write, stop leading, and recover later. */
 export const diskFull: Nemesis = {
-  async inject(field, { variant, picks }) {
-    const [wanted] = await victims(field, variant, picks);
-    const victim = wanted?.tmpfs ? wanted : field.subjects.find(({ tmpfs }) => tmpfs !== null);
+  async inject(cluster, { variant, picks }) {
+    const [wanted] = await selectVictims(cluster, variant, picks);
+    const victim = wanted?.tmpfs ? wanted : cluster.nodes.find(({ tmpfs }) => tmpfs !== null);
     const tmpfs = victim?.tmpfs;
     if (victim === undefined || !tmpfs) throw new Error('no node has a file system of its own');
-    const before = victim.said.length;
+    const before = victim.output.length;
     tmpfs.fill();
     try {
       await flood(
         `${victim.id} finds its disk full`,
-        field.subjects,
-        () => victim.said.slice(before).includes(NOTICED),
+        cluster.nodes,
+        () => victim.output.slice(before).includes(DISK_FULL_MESSAGE),
         FLOOD_MS,
       );
     } catch (error) {
-      field.faults.push(`the disk of ${victim.id} was filled: ${(error as Error).message}`);
+      cluster.problems.push(`the disk of ${victim.id} was filled: ${(error as Error).message}`);
     }
-    return { what: `filled the disk of ${victim.id}`, heal: () => tmpfs.free() };
+    return { description: `filled the disk of ${victim.id}`, heal: () => tmpfs.free() };
   },
 };

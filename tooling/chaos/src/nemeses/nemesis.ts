@@ -1,17 +1,17 @@
-import type { Field } from '../field/field.ts';
-import type { Subject } from '../field/subject.ts';
+import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
 import type { Injection } from '../plan/schedule.ts';
 
 /** A fault that can be injected into a cluster. */
 export interface Nemesis {
-  /** Injects the fault. Wrong cluster behaviour is added to `field.faults`; an error means that the injection failed. */
-  inject(field: Field, injection: Injection): Promise<ActiveFault>;
+  /** Injects the fault. Wrong cluster behaviour is added to `cluster.problems`; an error means that the injection failed. */
+  inject(cluster: ChaosCluster, injection: Injection): Promise<ActiveFault>;
 }
 
 /** An injected fault and the way to undo it. */
 export interface ActiveFault {
   /** Describes the fault and its targets. */
-  readonly what: string;
+  readonly description: string;
   /** Undoes the fault completely. */
   heal(): Promise<void> | void;
 }
@@ -34,21 +34,25 @@ export function pickSome<T>(all: readonly T[], count: number, picks: readonly nu
 }
 
 /** Selects the leader, a follower, a majority or all nodes, according to `who`. */
-export async function victims(field: Field, who: string, picks: readonly number[]): Promise<Subject[]> {
+export async function selectVictims(
+  cluster: ChaosCluster,
+  who: string,
+  picks: readonly number[],
+): Promise<ChaosNode[]> {
   switch (who) {
     case 'leader':
-      return [await field.leader()];
+      return [await cluster.leader()];
     case 'follower':
-      return [pick(await field.followers(), picks[0])];
+      return [pick(await cluster.followers(), picks[0])];
     case 'majority':
-      return pickSome(field.subjects, field.majority, picks);
+      return pickSome(cluster.nodes, cluster.majority, picks);
     case 'all':
-      return [...field.subjects];
+      return [...cluster.nodes];
     default:
       throw new Error(`node '${who}' not found`);
   }
 }
 
-export function named(subjects: readonly Subject[]): string {
-  return subjects.map(({ id }) => id).join(' ');
+export function formatIds(nodes: readonly ChaosNode[]): string {
+  return nodes.map(({ id }) => id).join(' ');
 }

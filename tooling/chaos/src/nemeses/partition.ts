@@ -1,15 +1,15 @@
-import { between, cutLinks } from './cuts.ts';
-import { type Nemesis, named, pickSome, victims } from './nemesis.ts';
+import { cutLinks, linksBetween } from './cuts.ts';
+import { formatIds, type Nemesis, pickSome, selectVictims } from './nemesis.ts';
 
 /** Splits the cluster into two partitions. */
 export const partition: Nemesis = {
-  async inject(field, { variant, picks }) {
-    const { subjects, majority } = field;
+  async inject(cluster, { variant, picks }) {
+    const { nodes, majority } = cluster;
     const side =
       variant === 'halves'
-        ? pickSome(subjects, subjects.length - majority, picks)
-        : await victims(field, variant.split(' ')[0] ?? '', picks);
-    const rest = subjects.filter((subject) => !side.includes(subject));
-    return cutLinks(field, `cut off ${named(side)} from ${named(rest)}`, between(side, rest));
+        ? pickSome(nodes, nodes.length - majority, picks)
+        : await selectVictims(cluster, variant.split(' ')[0] ?? '', picks);
+    const rest = nodes.filter((node) => !side.includes(node));
+    return cutLinks(cluster, `cut off ${formatIds(side)} from ${formatIds(rest)}`, linksBetween(side, rest));
   },
 };

@@ -1,14 +1,14 @@
-import { type Nemesis, named, victims } from './nemesis.ts';
+import { formatIds, type Nemesis, selectVictims } from './nemesis.ts';
 
 /** Sends SIGSTOP, waits for longer than an election takes, and sends SIGCONT. The node is unaware that time has passed. */
 export const pause: Nemesis = {
-  async inject(field, { variant, picks }) {
-    const paused = await victims(field, variant, picks);
-    for (const subject of paused) subject.pause();
+  async inject(cluster, { variant, picks }) {
+    const paused = await selectVictims(cluster, variant, picks);
+    for (const node of paused) node.pause();
     return {
-      what: `paused ${named(paused)}`,
+      description: `paused ${formatIds(paused)}`,
       heal: () => {
-        for (const subject of paused) subject.resume();
+        for (const node of paused) node.resume();
       },
     };
   },

@@ -1,17 +1,17 @@
 import { cutLinks, type DirectedLink } from './cuts.ts';
-import { type Nemesis, named, pickSome } from './nemesis.ts';
+import { formatIds, type Nemesis, pickSome } from './nemesis.ts';
 
 /**
  * Arranges the nodes in a ring. Each node reaches only its nearest neighbours, and so sees a different majority. Three nodes form a line
  * instead, because a ring of three is fully connected.
  */
 export const ring: Nemesis = {
-  async inject(field, { picks }) {
-    const around = pickSome(field.subjects, field.subjects.length, picks);
+  async inject(cluster, { picks }) {
+    const around = pickSome(cluster.nodes, cluster.nodes.length, picks);
     const links = around.flatMap((from, a) =>
       around.flatMap((to, b): DirectedLink[] => (seeEachOther(around.length, a, b) ? [] : [[from, to]])),
     );
-    return cutLinks(field, `a ring of ${named(around)}`, links);
+    return cutLinks(cluster, `a ring of ${formatIds(around)}`, links);
   },
 };
 

@@ -10,7 +10,7 @@ import { pause } from './pause.ts';
 import { ring } from './ring.ts';
 import { tornTail } from './torn-tail.ts';
 
-export const TABLE: Readonly<Record<NemesisName, Nemesis>> = Object.freeze({
+export const NEMESES_BY_NAME: Readonly<Record<NemesisName, Nemesis>> = Object.freeze({
   kill,
   pause,
   partition,

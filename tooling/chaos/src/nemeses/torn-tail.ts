@@ -1,7 +1,14 @@
 import { SimRandom } from '@smalti/simulator';
-import type { Subject } from '../field/subject.ts';
-import { lastBatch, newest, readBytes, SECTOR_BYTES, walFiles, writeBytes } from '../machine/wal-files.ts';
-import { type Nemesis, victims } from './nemesis.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
+import {
+  findLastBatch,
+  newestSegments,
+  readBytes,
+  SECTOR_BYTES,
+  walFiles,
+  writeBytes,
+} from '../machine/wal-files.ts';
+import { type Nemesis, selectVictims } from './nemesis.ts';
 
 /**
  * Simulates kill -9 during a write that reached the disk partly or garbled. Most variants change only the space after the last batch,
@@ -9,24 +16,28 @@ import { type Nemesis, victims } from './nemesis.ts';
  * have lost acknowledged entries. The node must restart in every case.
  */
 export const tornTail: Nemesis = {
-  async inject(field, { variant, picks }) {
+  async inject(cluster, { variant, picks }) {
     // Pick the leader half of the time, because it writes the most. A node that may already have lost acknowledged entries (it is in
     // doubt) must not lose another batch before it has recovered.
-    const [victim] = await victims(field, (picks[0] ?? 0) < 0.5 ? 'leader' : 'follower', picks.slice(1));
+    const [victim] = await selectVictims(
+      cluster,
+      (picks[0] ?? 0) < 0.5 ? 'leader' : 'follower',
+      picks.slice(1),
+    );
     if (victim === undefined) throw new Error('there is a node');
     await victim.kill();
     const random = new SimRandom(`tail ${picks.join(' ')}`);
-    const what = tear(victim, variant, random);
-    return { what: `killed ${victim.id} and ${what}`, heal: () => victim.restart() };
+    const what = tearTail(victim, variant, random);
+    return { description: `killed ${victim.id} and ${what}`, heal: () => victim.restart() };
   },
 };
 
 /** Damages the log's tail and returns a description. */
-function tear(victim: Subject, variant: string, random: SimRandom): string {
-  const { last, next } = newest(walFiles(victim.node.place.data));
-  const first = lastBatch(last);
+function tearTail(victim: ChaosNode, variant: string, random: SimRandom): string {
+  const { last, next } = newestSegments(walFiles(victim.server.location.data));
+  const first = findLastBatch(last);
   if (first === null) return `found the end of ${last.name} torn already`;
-  const room = last.sectors - last.end;
+  const capacity = last.sectors - last.end;
   const count = 2 + random.below(6);
   const end = last.end * SECTOR_BYTES;
   if (variant === 'rotten batch') {
@@ -38,7 +49,7 @@ function tear(victim: Subject, variant: string, random: SimRandom): string {
     writeBytes(next, 0, random.bytes(count * SECTOR_BYTES));
     return `left garbage at the beginning of ${next.name}, which was still unused`;
   }
-  if (room < count + 1) return `found ${last.name} full`;
+  if (capacity < count + 1) return `found ${last.name} full`;
   if (variant === 'stale') {
     const from = Math.max(0, first - count);
     writeBytes(last, end, readBytes(last, from * SECTOR_BYTES, Math.min(count, first) * SECTOR_BYTES));

@@ -23,13 +23,13 @@ export interface Pace {
   /** The range of the faults' duration, in milliseconds. It is longer than an election. */
   readonly holdMs: readonly [number, number];
   /** The probability that a round has a second fault. The same probability then applies to a third. */
-  readonly together: number;
+  readonly overlapProbability: number;
 }
 
 /** About ten rounds per minute. */
-export const STEADY: Pace = { calmMs: [300, 1_500], holdMs: [2_000, 5_000], together: 0.35 };
+export const STEADY_PACE: Pace = { calmMs: [300, 1_500], holdMs: [2_000, 5_000], overlapProbability: 0.35 };
 /** The pace for a test that must finish in half a minute. */
-export const BRIEF: Pace = { calmMs: [100, 200], holdMs: [800, 1_000], together: 0 };
+export const BRIEF_PACE: Pace = { calmMs: [100, 200], holdMs: [800, 1_000], overlapProbability: 0 };
 
 /** The variants of each nemesis, with more likely variants listed several times. */
 export const VARIANTS: Readonly<Record<NemesisName, readonly string[]>> = Object.freeze({
@@ -57,7 +57,7 @@ const KINDS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'cloc
   clock: 'clock',
 });
 
-const ORDER = ['clock', 'network', 'disk', 'process'];
+const INJECTION_ORDER = ['clock', 'network', 'disk', 'process'];
 
 /**
  * The minimum time between the first two disk-full faults, in milliseconds. The interval doubles each time. These faults are expensive:
@@ -85,15 +85,15 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
       fullAfter *= 2;
     }
     const names = [first];
-    while (names.length < 3 && random.chance(pace.together)) {
+    while (names.length < 3 && random.chance(pace.overlapProbability)) {
       const second = random.pick(enabled);
-      if (second !== 'disk-full' && names.every((name) => goTogether(name, second))) names.push(second);
+      if (second !== 'disk-full' && names.every((name) => canCombine(name, second))) names.push(second);
     }
     const holdMs = Math.round(random.between(...pace.holdMs));
     const calmMs = Math.round(random.between(...pace.calmMs));
     elapsed += holdMs + calmMs;
     // Clock faults come first and process faults last, so that the target nodes still respond when an injection needs to query them.
-    names.sort((a, b) => ORDER.indexOf(KINDS[a]) - ORDER.indexOf(KINDS[b]));
+    names.sort((a, b) => INJECTION_ORDER.indexOf(KINDS[a]) - INJECTION_ORDER.indexOf(KINDS[b]));
     const injections = names.map((nemesis) => ({
       nemesis,
       variant: random.pick(VARIANTS[nemesis]),
@@ -103,7 +103,7 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
   }
 }
 
-export function goTogether(a: NemesisName, b: NemesisName): boolean {
+export function canCombine(a: NemesisName, b: NemesisName): boolean {
   const [kindA, kindB] = [KINDS[a], KINDS[b]];
   if (kindA === kindB) return false;
   const isDisk = kindA === 'disk' || kindB === 'disk';
@@ -113,9 +113,9 @@ export function goTogether(a: NemesisName, b: NemesisName): boolean {
 /** Formats a round as one line. */
 export function describeRound({ number, calmMs, injections, holdMs }: Round): string {
   const what = injections.map(({ nemesis, variant }) => `${nemesis} (${variant})`).join(' + ');
-  return `round ${number}: ${what} for ${seconds(holdMs)}, after ${seconds(calmMs)} of calm`;
+  return `round ${number}: ${what} for ${formatSeconds(holdMs)}, after ${formatSeconds(calmMs)} of calm`;
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(1)} s`;
 }

@@ -1,5 +1,5 @@
 import type { OutcomeCounts } from '../load/client-record.ts';
-import type { Judgement } from '../verdict/judge.ts';
+import type { Verdict } from '../verdict/check-history.ts';
 import type { RoundsReport } from './run-rounds.ts';
 
 export interface ChaosReport extends RoundsReport {
@@ -8,36 +8,36 @@ export interface ChaosReport extends RoundsReport {
   readonly outcomes: OutcomeCounts;
   /** The longest time that a restart took to read the log, in milliseconds. */
   readonly slowestStartMs: number;
-  readonly judgement: Judgement;
+  readonly judgement: Verdict;
   /** All problems found. Empty if the run passed. */
-  readonly faults: readonly string[];
+  readonly problems: readonly string[];
   /** The path of the history file. */
   readonly history: string;
   /** The path of the data and logs, if they were kept. */
-  readonly kept: string | null;
+  readonly keptDirectory: string | null;
 }
 
 /** Formats the summary that ends a run's output. */
-export function summary(report: ChaosReport): string {
-  const { outcomes, nemeses, judgement, faults } = report;
+export function formatSummary(report: ChaosReport): string {
+  const { outcomes, nemeses, judgement, problems } = report;
   const counts = Object.entries(nemeses).map(([name, count]) => `${name} ${count}`);
   return [
     `seed ${report.seed}, ${report.nodes} nodes, ${report.rounds} rounds: ${counts.join(', ')}`,
     `operations: ${outcomes.ok} done, ${outcomes.refused} refused, ${outcomes.open} of unknown outcome, ` +
       `${outcomes.dropped} reads without an answer`,
     `healed: writable after ${Math.round(report.slowestWritableMs)} ms at most, ` +
-      `all nodes back after ${Math.round(report.slowestBackMs)} ms at most; ` +
+      `all nodes back after ${Math.round(report.slowestRecoveryMs)} ms at most; ` +
       `a restart read its log within ${Math.round(report.slowestStartMs)} ms`,
     `history: ${judgement.operations} operations on ${judgement.keys} keys, ${judgement.steps} steps of the checker, ` +
       report.history,
-    ...faults.map((fault) => `WRONG: ${fault}`),
-    ...(report.kept === null ? [] : [`data and logs are kept in ${report.kept}`]),
-    faults.length === 0 ? 'verdict: all checks passed' : `verdict: ${faults.length} checks failed`,
+    ...problems.map((fault) => `WRONG: ${fault}`),
+    ...(report.keptDirectory === null ? [] : [`data and logs are kept in ${report.keptDirectory}`]),
+    problems.length === 0 ? 'verdict: all checks passed' : `verdict: ${problems.length} checks failed`,
   ].join('\n');
 }
 
 /** Lists the events that must occur in a full-length run, but did not occur in this one. */
-export function neverSeen(nemeses: ChaosReport['nemeses'], outcomes: OutcomeCounts): string[] {
+export function missingEvents(nemeses: ChaosReport['nemeses'], outcomes: OutcomeCounts): string[] {
   const counts = { ...nemeses, ...outcomes };
   return Object.entries(counts)
     .filter(([, count]) => count === 0)

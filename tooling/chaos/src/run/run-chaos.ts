@@ -1,11 +1,11 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Field } from '../field/field.ts';
+import { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { Load, type LoadOptions } from '../load/load.ts';
+import { checkHistory } from '../verdict/check-history.ts';
 import { readEverything } from '../verdict/final-reads.ts';
-import { judge } from '../verdict/judge.ts';
 import { saveHistory } from '../verdict/save-history.ts';
-import { type ChaosReport, neverSeen } from './chaos-report.ts';
+import { type ChaosReport, missingEvents } from './chaos-report.ts';
 import { type RoundsOptions, runRounds } from './run-rounds.ts';
 
 export interface RunOptions extends RoundsOptions {
@@ -17,47 +17,48 @@ export interface RunOptions extends RoundsOptions {
   /** The path of the history file; null for the temporary directory. */
   readonly history: string | null;
   /** If true, the run fails when some fault type or operation outcome never occurred. */
-  readonly whole: boolean;
+  readonly isFullRun: boolean;
 }
 
 const MIB = 1024 * 1024;
 /** The maximum growth of a log per minute, including a full-disk fault. */
-const LOG_BYTES_A_MINUTE = 64 * MIB;
+const LOG_BYTES_PER_MINUTE = 64 * MIB;
 
 /** Performs one run, from bootstrap to verdict. */
 export async function runChaos(options: RunOptions): Promise<ChaosReport> {
-  const { seed, nodes, nemeses, timing, expectedMs, say } = options;
-  const diskBytes = 512 * MIB + Math.ceil(expectedMs / 60_000) * LOG_BYTES_A_MINUTE;
-  await using field = await Field.start({ nodes, nemeses, timing, diskBytes });
-  say(`${nodes} nodes in ${field.cluster.directory}`);
-  const { faults } = field;
-  const load = new Load(seed, field.subjects, options.load);
-  const rounds = await runRounds(field, options, load.record);
+  const { seed, nodes, nemeses, timing, expectedMs, print } = options;
+  const diskBytes = 512 * MIB + Math.ceil(expectedMs / 60_000) * LOG_BYTES_PER_MINUTE;
+  await using cluster = await ChaosCluster.start({ nodes, nemeses, timing, diskBytes });
+  print(`${nodes} nodes in ${cluster.processes.directory}`);
+  const { problems } = cluster;
+  const load = new Load(seed, cluster.nodes, options.load);
+  const rounds = await runRounds(cluster, options, load.record);
   await load.stop();
   try {
-    await field.cluster.agree();
-    faults.push(...(await readEverything(field.subjects, load.record)));
+    await cluster.processes.converge();
+    problems.push(...(await readEverything(cluster.nodes, load.record)));
   } catch (error) {
-    faults.push(`at the end: ${(error as Error).message}`);
+    problems.push(`at the end: ${(error as Error).message}`);
   }
-  faults.push(...load.record.wrong);
+  problems.push(...load.record.invalidResponses);
   const history = load.record.history();
   const file = options.history ?? join(tmpdir(), `smalti-chaos-${seed}-${process.pid}.json`);
   saveHistory(file, history);
-  say(`checking ${history.length} operations`);
-  const judgement = judge(history);
-  faults.push(...judgement.faults);
-  if (options.whole && faults.length === 0) faults.push(...neverSeen(rounds.nemeses, load.record.counts));
-  field.cluster.keep ||= faults.length > 0;
+  print(`checking ${history.length} operations`);
+  const judgement = checkHistory(history);
+  problems.push(...judgement.faults);
+  if (options.isFullRun && problems.length === 0)
+    problems.push(...missingEvents(rounds.nemeses, load.record.counts));
+  cluster.processes.keepDirectory ||= problems.length > 0;
   return {
     seed,
     nodes,
     ...rounds,
-    slowestStartMs: Math.max(...field.subjects.map((subject) => subject.slowestStartMs)),
+    slowestStartMs: Math.max(...cluster.nodes.map((node) => node.slowestStartMs)),
     outcomes: load.record.counts,
     judgement,
-    faults,
+    problems,
     history: file,
-    kept: field.cluster.keep ? field.cluster.directory : null,
+    keptDirectory: cluster.processes.keepDirectory ? cluster.processes.directory : null,
   };
 }

@@ -1,4 +1,4 @@
-import type { Field } from '../field/field.ts';
+import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { ClientRecord } from '../load/client-record.ts';
 import { flood } from '../load/flood.ts';
 import { hasClosedSegment } from '../machine/wal-files.ts';
@@ -11,8 +11,8 @@ export interface RoundsOptions {
   readonly nemeses: readonly NemesisName[];
   readonly pace: Pace;
   /** Decides whether to start another round, given the rounds and milliseconds so far. */
-  readonly goesOn: (rounds: number, elapsedMs: number) => boolean;
-  readonly say: (line: string) => void;
+  readonly shouldContinue: (rounds: number, elapsedMs: number) => boolean;
+  readonly print: (line: string) => void;
 }
 
 export interface RoundsReport {
@@ -21,49 +21,49 @@ export interface RoundsReport {
   readonly nemeses: Readonly<Partial<Record<NemesisName, number>>>;
   /** The slowest recovery, in milliseconds. */
   readonly slowestWritableMs: number;
-  readonly slowestBackMs: number;
+  readonly slowestRecoveryMs: number;
 }
 
 const CLOSED_WITHIN_MS = 60_000;
 
 /** Runs rounds until done, or until one finds a problem, so that later rounds do not bury the evidence. */
 export async function runRounds(
-  field: Field,
+  cluster: ChaosCluster,
   options: RoundsOptions,
   record: ClientRecord,
 ): Promise<RoundsReport> {
-  const { seed, nemeses, pace, say, goesOn } = options;
+  const { seed, nemeses, pace, print, shouldContinue } = options;
   const counts: Partial<Record<NemesisName, number>> = Object.fromEntries(nemeses.map((name) => [name, 0]));
   let slowestWritableMs = 0;
-  let slowestBackMs = 0;
+  let slowestRecoveryMs = 0;
   let rounds = 0;
   const began = performance.now();
   try {
-    if (nemeses.includes('bitflip')) await closeASegment(field);
+    if (nemeses.includes('bitflip')) await ensureClosedSegments(cluster);
     for (const round of schedule(seed, nemeses, pace)) {
-      if (!goesOn(rounds, performance.now() - began) || field.faults.length > 0) break;
-      say(`${timeOfDay()} ${describeRound(round)}`);
-      const { done, writableMs, backMs } = await runRound(field, round);
+      if (!shouldContinue(rounds, performance.now() - began) || cluster.problems.length > 0) break;
+      print(`${timeOfDay()} ${describeRound(round)}`);
+      const { done, writableMs, recoveredMs } = await runRound(cluster, round);
       rounds++;
       for (const { nemesis } of done) counts[nemesis] = (counts[nemesis] ?? 0) + 1;
       slowestWritableMs = Math.max(slowestWritableMs, writableMs ?? Number.POSITIVE_INFINITY);
-      slowestBackMs = Math.max(slowestBackMs, backMs ?? Number.POSITIVE_INFINITY);
+      slowestRecoveryMs = Math.max(slowestRecoveryMs, recoveredMs ?? Number.POSITIVE_INFINITY);
       const { ok, open } = record.counts;
-      say(
-        `${timeOfDay()}   ${done.map(({ what }) => what).join('; ')}: writable after ${shown(writableMs)}, ` +
-          `all back after ${shown(backMs)}; ${ok} operations done, ${open} unknown`,
+      print(
+        `${timeOfDay()}   ${done.map(({ what }) => what).join('; ')}: writable after ${formatMs(writableMs)}, ` +
+          `all back after ${formatMs(recoveredMs)}; ${ok} operations done, ${open} unknown`,
       );
     }
   } catch (error) {
-    field.faults.push(`after ${rounds} rounds: ${error instanceof Error ? error.stack : String(error)}`);
+    cluster.problems.push(`after ${rounds} rounds: ${error instanceof Error ? error.stack : String(error)}`);
   }
-  return { rounds, nemeses: counts, slowestWritableMs, slowestBackMs };
+  return { rounds, nemeses: counts, slowestWritableMs, slowestRecoveryMs };
 }
 
 /** Ensures that every log has a closed segment, which the bit flip fault needs. */
-async function closeASegment(field: Field): Promise<void> {
-  const closed = (): boolean => field.subjects.every(({ node }) => hasClosedSegment(node.place.data));
-  await flood('every node closes a segment', field.subjects, closed, CLOSED_WITHIN_MS);
+async function ensureClosedSegments(cluster: ChaosCluster): Promise<void> {
+  const closed = (): boolean => cluster.nodes.every(({ server }) => hasClosedSegment(server.location.data));
+  await flood('every node closes a segment', cluster.nodes, closed, CLOSED_WITHIN_MS);
 }
 
 /** Returns the rounds of a schedule that are expected to fit in the given time. */
@@ -83,7 +83,7 @@ export function plannedRounds(
   return planned;
 }
 
-function shown(ms: number | null): string {
+function formatMs(ms: number | null): string {
   return ms === null ? 'too long' : `${Math.round(ms)} ms`;
 }
 

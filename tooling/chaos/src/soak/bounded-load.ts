@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ErrorReply, RespClient } from '@smalti/integration-tests/processes';
-import type { Subject } from '../field/subject.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
 
 const KEYS = 10_000;
 const VALUE_BYTES = 200;
@@ -15,7 +15,7 @@ export interface Pace {
   readonly pauseMs: number;
 }
 
-const BUSY: Pace = { clients: 2, depth: 8, pauseMs: 20 };
+const BUSY_PACE: Pace = { clients: 2, depth: 8, pauseMs: 20 };
 
 /** Clients at each node that endlessly write and read the same keys, so that the state does not grow. */
 export class BoundedLoad {
@@ -24,11 +24,9 @@ export class BoundedLoad {
   readonly #stop = new AbortController();
   readonly #clients: readonly Promise<void>[];
 
-  constructor(subjects: readonly Subject[], pace = BUSY) {
+  constructor(nodes: readonly ChaosNode[], pace = BUSY_PACE) {
     this.#pace = pace;
-    this.#clients = subjects.flatMap((subject) =>
-      Array.from({ length: pace.clients }, () => this.#run(subject)),
-    );
+    this.#clients = nodes.flatMap((node) => Array.from({ length: pace.clients }, () => this.#run(node)));
   }
 
   async stop(): Promise<void> {
@@ -36,10 +34,10 @@ export class BoundedLoad {
     await Promise.all(this.#clients);
   }
 
-  async #run(subject: Subject): Promise<void> {
+  async #run(node: ChaosNode): Promise<void> {
     while (!this.#stop.signal.aborted) {
       try {
-        await this.#converse(await RespClient.connect(subject.node.resp));
+        await this.#sendPipelines(await RespClient.connect(node.server.resp));
       } catch {
         this.counts.lost += 1;
         await pause(BACK_OFF_MS);
@@ -47,13 +45,13 @@ export class BoundedLoad {
     }
   }
 
-  async #converse(client: RespClient): Promise<void> {
+  async #sendPipelines(client: RespClient): Promise<void> {
     const { depth, pauseMs } = this.#pace;
     try {
       for (let turn = 0; !this.#stop.signal.aborted; turn++) {
         const timer = setTimeout(() => client.close(), DEADLINE_MS);
         const replies = await Promise.all(
-          Array.from({ length: depth }, (_, i) => this.#ask(client, turn * depth + i)),
+          Array.from({ length: depth }, (_, i) => this.#sendCommand(client, turn * depth + i)),
         ).finally(() => clearTimeout(timer));
         const refused = replies.filter((reply) => reply instanceof ErrorReply).length;
         this.counts.refused += refused;
@@ -65,7 +63,7 @@ export class BoundedLoad {
     }
   }
 
-  #ask(client: RespClient, number: number): Promise<unknown> {
+  #sendCommand(client: RespClient, number: number): Promise<unknown> {
     const key = `key:${(number * 7_919) % KEYS}`;
     return number % 4 === 0
       ? client.call('GET', key)

@@ -9,7 +9,7 @@
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { missingAbilities } from '../machine/abilities.ts';
+import { missingCapabilities } from '../machine/capabilities.ts';
 import { runKills } from './run-kills.ts';
 import { runSoak } from './run-soak.ts';
 
@@ -42,20 +42,20 @@ function parseFlags(args: readonly string[]): SoakFlags | string {
   }
 }
 
-function lackingFor({ kills }: SoakFlags): string[] {
-  return kills ? missingAbilities([], 'chromium') : missingAbilities(['disk-full', 'clock']);
+function missingRequirements({ kills }: SoakFlags): string[] {
+  return kills ? missingCapabilities([], 'chromium') : missingCapabilities(['disk-full', 'clock']);
 }
 
 async function main(): Promise<number> {
   const wanted = parseFlags(process.argv.slice(2));
-  const missing = typeof wanted === 'string' ? [wanted] : lackingFor(wanted);
+  const missing = typeof wanted === 'string' ? [wanted] : missingRequirements(wanted);
   for (const line of missing) console.error(`soak: ${line}`);
   if (typeof wanted === 'string' || missing.length > 0) return 2;
-  const say = (line: string): void => console.log(`${new Date().toISOString().slice(11, 19)} ${line}`);
+  const print = (line: string): void => console.log(`${new Date().toISOString().slice(11, 19)} ${line}`);
   const run = wanted.kills ? runKills : runSoak;
   const { minutes, snapshots } = wanted;
   if (snapshots !== null) mkdirSync(snapshots, { recursive: true });
-  const faults = await run({ lengthMs: minutes * MINUTE_MS, snapshots, say });
+  const faults = await run({ lengthMs: minutes * MINUTE_MS, snapshots, print });
   for (const fault of faults) console.log(`WRONG: ${fault}`);
   if (faults.length === 0) console.log('nothing was wrong');
   return faults.length === 0 ? 0 : 1;

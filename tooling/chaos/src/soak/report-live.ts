@@ -7,25 +7,25 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString, writeHeapSnapshot } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
-import type { Live } from './live.ts';
+import type { LiveMemory } from './live-memory.ts';
 
 const { SMALTI_SOAK_LIVE: file = '', SMALTI_SOAK_SNAPSHOTS: snapshots = '' } = process.env;
 /** One collection can release objects that retain others, so collect several times. */
-const TIMES = 3;
+const GC_PASSES = 3;
 
 setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as () => void;
+const collectGarbage = runInNewContext('gc') as () => void;
 
 async function report(): Promise<void> {
   const before = process.memoryUsage();
-  for (let time = 0; time < TIMES; time++) {
-    collect();
+  for (let time = 0; time < GC_PASSES; time++) {
+    collectGarbage();
     await nextTurn();
   }
   const after = process.memoryUsage();
   const handles: Record<string, number> = {};
   for (const kind of process.getActiveResourcesInfo()) handles[kind] = (handles[kind] ?? 0) + 1;
-  const live: Live = {
+  const live: LiveMemory = {
     heapBytes: after.heapUsed,
     bufferBytes: after.external,
     unneededBytes: before.heapUsed + before.external - after.heapUsed - after.external,

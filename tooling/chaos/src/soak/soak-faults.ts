@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import type { Field } from '../field/field.ts';
+import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { clock } from '../nemeses/clock.ts';
 import { diskFull } from '../nemeses/disk-full.ts';
 import type { ActiveFault } from '../nemeses/nemesis.ts';
@@ -7,7 +7,7 @@ import type { ActiveFault } from '../nemeses/nemesis.ts';
 /** A long-lasting fault. */
 export interface SoakFault {
   readonly name: string;
-  begin(field: Field): Promise<ActiveFault>;
+  begin(cluster: ChaosCluster): Promise<ActiveFault>;
 }
 
 const SLOW_BYTES_PER_SECOND = 8 * 1024;
@@ -17,34 +17,34 @@ const IDLE_CLIENTS = 1_000;
 export const SOAK_FAULTS: readonly SoakFault[] = [
   {
     name: 'a follower behind a slow link',
-    begin: async (field) => {
-      const [follower] = await field.followers();
+    begin: async (cluster) => {
+      const [follower] = await cluster.followers();
       if (follower === undefined) throw new Error('nobody follows');
-      field.namespaces.slow(follower.number, SLOW_BYTES_PER_SECOND);
+      cluster.namespaces.throttle(follower.number, SLOW_BYTES_PER_SECOND);
       return {
-        what: `${SLOW_BYTES_PER_SECOND} bytes a second reach ${follower.id}`,
-        heal: () => field.namespaces.slow(follower.number, null),
+        description: `${SLOW_BYTES_PER_SECOND} bytes a second reach ${follower.id}`,
+        heal: () => cluster.namespaces.throttle(follower.number, null),
       };
     },
   },
   {
     name: 'a full disk',
-    begin: (field) => diskFull.inject(field, { nemesis: 'disk-full', variant: 'follower', picks: [0] }),
+    begin: (cluster) => diskFull.inject(cluster, { nemesis: 'disk-full', variant: 'follower', picks: [0] }),
   },
   {
     name: 'a wrong clock',
-    begin: (field) => clock.inject(field, { nemesis: 'clock', variant: 'ahead', picks: [1] }),
+    begin: (cluster) => clock.inject(cluster, { nemesis: 'clock', variant: 'ahead', picks: [1] }),
   },
   {
     name: `${IDLE_CLIENTS} idle clients`,
-    begin: async (field) => {
+    begin: async (cluster) => {
       const sockets = await Promise.all(
         Array.from({ length: IDLE_CLIENTS }, (_, i) =>
-          idleClient(field.subjects[i % field.subjects.length]?.node.resp ?? ''),
+          idleClient(cluster.nodes[i % cluster.nodes.length]?.server.resp ?? ''),
         ),
       );
       return {
-        what: `${sockets.length} idle clients are connected`,
+        description: `${sockets.length} idle clients are connected`,
         heal: () => {
           for (const socket of sockets) socket.destroy();
         },

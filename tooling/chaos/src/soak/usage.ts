@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { residentBytes } from '@smalti/integration-tests/processes';
-import type { Subject } from '../field/subject.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
 
 /** A node's resource use. */
 export interface Usage {
@@ -17,7 +17,7 @@ const MIB = 1024 * 1024;
  * The growth allowed for each figure. It covers normal fluctuation, such as uncollected garbage, a new segment, or a temporary dashboard
  * row.
  */
-const MORE = Object.freeze({
+const ALLOWED_GROWTH = Object.freeze({
   memoryBytes: { factor: 1.25, and: 32 * MIB },
   descriptors: { factor: 1, and: 8 },
   files: { factor: 1.25, and: 8 },
@@ -29,49 +29,49 @@ const MORE = Object.freeze({
 });
 
 /** The resource figures of one process that are checked for growth. */
-type Figures = Readonly<Partial<Record<keyof typeof MORE, number>>>;
+type CheckedUsage = Readonly<Partial<Record<keyof typeof ALLOWED_GROWTH, number>>>;
 
-export function usageOf({ node }: Subject): Usage {
-  const sizes = readdirSync(node.place.data, { recursive: true, withFileTypes: true })
+export function measureUsage({ server }: ChaosNode): Usage {
+  const sizes = readdirSync(server.location.data, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     // A file that is removed meanwhile counts as empty.
     .map(({ parentPath, name }) => statSync(join(parentPath, name), { throwIfNoEntry: false })?.size ?? 0);
   return {
-    memoryBytes: residentBytes(node.pid),
-    descriptors: readdirSync(`/proc/${node.pid}/fd`).length,
+    memoryBytes: residentBytes(server.pid),
+    descriptors: readdirSync(`/proc/${server.pid}/fd`).length,
     files: sizes.length,
     fileBytes: sizes.reduce((sum, size) => sum + size, 0),
   };
 }
 
 /** Returns the resource use of each running node. */
-export function usagesOf(subjects: readonly Subject[]): ReadonlyMap<string, Usage> {
-  return new Map(subjects.filter(({ node }) => node.alive).map((subject) => [subject.id, usageOf(subject)]));
+export function measureAllUsage(nodes: readonly ChaosNode[]): ReadonlyMap<string, Usage> {
+  return new Map(nodes.filter(({ server }) => server.alive).map((node) => [node.id, measureUsage(node)]));
 }
 
 /** Returns the minimum of each figure, to ignore short spikes. Requires at least one sample. */
-export function minimumOf<Of extends Figures>(all: readonly Of[]): Of {
-  const names = Object.keys(all[0] ?? {}) as (keyof Of & keyof Figures)[];
+export function minimumUsage<Of extends CheckedUsage>(all: readonly Of[]): Of {
+  const names = Object.keys(all[0] ?? {}) as (keyof Of & keyof CheckedUsage)[];
   const least = names.map((name) => [name, Math.min(...all.map((each) => each[name] ?? 0))]);
   return Object.fromEntries(least) as Of;
 }
 
 /** Lists unexpected growth between two samples, one line each. */
-export function growth<Of extends Figures>(id: string, before: Of, after: Of): string[] {
-  return (Object.keys(before) as (keyof Of & keyof Figures)[])
-    .filter((of) => (after[of] ?? 0) > (before[of] ?? 0) * MORE[of].factor + MORE[of].and)
+export function excessGrowth<Of extends CheckedUsage>(id: string, before: Of, after: Of): string[] {
+  return (Object.keys(before) as (keyof Of & keyof CheckedUsage)[])
+    .filter((of) => (after[of] ?? 0) > (before[of] ?? 0) * ALLOWED_GROWTH[of].factor + ALLOWED_GROWTH[of].and)
     .map((of) => `${id} has ${after[of]} ${of} at the end, and had ${before[of]}`);
 }
 
-export function shown({ memoryBytes, descriptors, files, fileBytes }: Usage): string {
-  return `${mebibytes(memoryBytes)}, ${descriptors} descriptors, ${files} files of ${mebibytes(fileBytes)}`;
+export function formatUsage({ memoryBytes, descriptors, files, fileBytes }: Usage): string {
+  return `${formatMib(memoryBytes)}, ${descriptors} descriptors, ${files} files of ${formatMib(fileBytes)}`;
 }
 
-export function mebibytes(bytes: number): string {
+export function formatMib(bytes: number): string {
   return `${Math.round((10 * bytes) / MIB) / 10} MiB`;
 }
 
 /** Formats a duration. Null means that it timed out. */
-export function shownMs(ms: number | null): string {
+export function formatMs(ms: number | null): string {
   return ms === null ? 'too long' : `${Math.round(ms)} ms`;
 }

@@ -1,26 +1,26 @@
-import { answerTo, RespClient } from '@smalti/integration-tests/processes';
+import { classifyError, RespClient } from '@smalti/integration-tests/processes';
 import { kvModel } from '@smalti/simulator';
-import type { Subject } from '../field/subject.ts';
+import type { ChaosNode } from '../cluster/chaos-node.ts';
 import type { ClientRecord } from '../load/client-record.ts';
-import { lostOutcome, replyOutcome } from '../load/outcome.ts';
+import { connectionErrorOutcome, replyOutcome } from '../load/outcome.ts';
 import { get } from '../load/request.ts';
 
-const AT_ONCE = 100;
+const READ_BATCH_SIZE = 100;
 
 /** Reads every used key at every node with a linearizable read, and adds those reads to the history. Returns the problems found. */
-export async function readEverything(subjects: readonly Subject[], record: ClientRecord): Promise<string[]> {
+export async function readEverything(nodes: readonly ChaosNode[], record: ClientRecord): Promise<string[]> {
   const keys = [...new Set(record.history().flatMap(({ input }) => kvModel.keysOf?.(input) ?? []))];
   const faults: string[] = [];
-  for (const { id, node } of subjects) {
-    const client = await RespClient.connect(node.resp);
-    for (let at = 0; at < keys.length; at += AT_ONCE) {
+  for (const { id, server } of nodes) {
+    const client = await RespClient.connect(server.resp);
+    for (let at = 0; at < keys.length; at += READ_BATCH_SIZE) {
       const outcomes = await Promise.all(
-        keys.slice(at, at + AT_ONCE).map(async (key) => {
+        keys.slice(at, at + READ_BATCH_SIZE).map(async (key) => {
           const { input, words, toOutput } = get(key);
           const settle = record.begin(`last at ${id}`, input);
           const outcome = await client.call(...words).then(
-            (reply) => replyOutcome(reply, toOutput, answerTo),
-            (error: unknown) => lostOutcome(error),
+            (reply) => replyOutcome(reply, toOutput, classifyError),
+            (error: unknown) => connectionErrorOutcome(error),
           );
           settle(outcome);
           return outcome;

@@ -6,7 +6,15 @@
  * leads to it.
  */
 import { type ObjectShape, type Reference, type Shape, type Signature, withArgs } from './shape.ts';
-import { discriminantOf, isDerived, isLiteral, membersOf, objectOf, optionsOf, textOf } from './structure.ts';
+import {
+  discriminantOf,
+  formatShape,
+  isLiteral,
+  isUtilityType,
+  membersOf,
+  resolveObject,
+  unionMembers,
+} from './structure.ts';
 import { type Declaration, nameOf, type Surface } from './surface.ts';
 
 /** How programs use a type: they construct its values (`made`: options, plugins) or receive them (`taken`: results, events). */
@@ -15,18 +23,18 @@ interface Role {
   readonly taken: boolean;
 }
 
-const TAKEN: Role = { made: false, taken: true };
-const MADE: Role = { made: true, taken: false };
+const CONSUMED_ROLE: Role = { made: false, taken: true };
+const CONSTRUCTED_ROLE: Role = { made: true, taken: false };
 
 /** Returns the breaking changes, each as `where: what is wrong`. */
 export function breaksBetween(then: Surface, now: Surface): string[] {
   const comparison = new Comparison(then, now);
   // A type's role follows from the functions that accept or return it. Types that no function mentions count as `taken`: programs only
   // receive them.
-  for (const module of then.modules) comparison.values(module);
+  for (const module of then.modules) comparison.compareValues(module);
   // The next pass also visits options as `taken`, although the API never hands them out. So it finds no further handles.
   const handles = new Set(comparison.handles);
-  for (const module of then.modules) comparison.types(module);
+  for (const module of then.modules) comparison.compareTypes(module);
   return comparison.result(handles);
 }
 
@@ -36,8 +44,8 @@ class Comparison {
   readonly #additions = new Map<string, string>();
   /** The ids of the hidden types whose values programs get from the API, and at most pass back. */
   readonly handles = new Set<string>();
-  readonly #then: Surface;
-  readonly #now: Surface;
+  readonly #released: Surface;
+  readonly #current: Surface;
   /** The pairs of declarations already compared, by role. */
   readonly #seen = new Set<string>();
   /** The pairs of differently named types whose comparison is in progress. */
@@ -46,33 +54,33 @@ class Comparison {
   readonly #releasedNames = new Map<string, string>();
 
   constructor(then: Surface, now: Surface) {
-    this.#then = then;
-    this.#now = now;
+    this.#released = then;
+    this.#current = now;
     for (const [old, fresh] of then.modules.flatMap((module) => this.#exported(module))) {
       if (nameOf(old) !== nameOf(fresh)) this.#releasedNames.set(nameOf(fresh), nameOf(old));
     }
   }
 
   /** Compares a module's run-time exports. */
-  values(module: string): void {
-    if (!this.#now.modules.includes(module)) this.#breaks.add(`${module}: is gone`);
+  compareValues(module: string): void {
+    if (!this.#current.modules.includes(module)) this.#breaks.add(`${module}: is gone`);
     for (const [then, now] of this.#exported(module)) {
       if (!then.isValue) continue;
-      if (now.isValue) this.#declarations(then, now, TAKEN);
+      if (now.isValue) this.#compareDeclarations(then, now, CONSUMED_ROLE);
       else this.#breaks.add(`${then.id}: is a type only`);
     }
   }
 
-  types(module: string): void {
+  compareTypes(module: string): void {
     for (const [then, now] of this.#exported(module)) {
-      const isMade = ({ id }: Declaration): boolean => this.#seen.has(keyOf(id, MADE));
+      const isMade = ({ id }: Declaration): boolean => this.#seen.has(keyOf(id, CONSTRUCTED_ROLE));
       // A program that can construct a base type can also construct its subtypes.
       const bases = then.shape.kind === 'object' ? then.shape.bases : [];
       const made = bases.some((base) => {
-        const found = this.#then.refersTo(base);
+        const found = this.#released.refersTo(base);
         return found !== null && isMade(found);
       });
-      this.#declarations(then, now, made ? MADE : TAKEN);
+      this.#compareDeclarations(then, now, made ? CONSTRUCTED_ROLE : CONSUMED_ROLE);
     }
   }
 
@@ -82,8 +90,8 @@ class Comparison {
   }
 
   #exported(module: string): [Declaration, Declaration][] {
-    return this.#then.exportsOf(module).flatMap((name): [Declaration, Declaration][] => {
-      const [then, now] = [this.#then.exported(module, name), this.#now.exported(module, name)];
+    return this.#released.exportsOf(module).flatMap((name): [Declaration, Declaration][] => {
+      const [then, now] = [this.#released.exported(module, name), this.#current.exported(module, name)];
       if (then !== null && now !== null) return [[then, now]];
       if (then !== null) this.#breaks.add(`${module} ${name}: is gone`);
       return [];
@@ -95,7 +103,7 @@ class Comparison {
     return text.replace(/(?<!['"])\b\w+/g, (name) => this.#releasedNames.get(name) ?? name);
   }
 
-  #declarations(
+  #compareDeclarations(
     then: Declaration,
     now: Declaration,
     role: Role,
@@ -103,10 +111,10 @@ class Comparison {
   ): void {
     if (OPERATIONS.has(nameOf(then))) return;
     const key = keyOf(then.id, role);
-    const full = [key, ...args.flat().map(textOf)].join(' ');
+    const full = [key, ...args.flat().map(formatShape)].join(' ');
     if (this.#seen.has(full)) return;
     this.#seen.add(key).add(full);
-    if (!this.#then.isExported(then)) {
+    if (!this.#released.isExported(then)) {
       if (role.taken && !this.#isPlainData(then)) this.handles.add(then.id);
     } else if (now.needed > then.needed || now.parameters < then.parameters) {
       this.#breaks.add(`${then.id}: has other type parameters`);
@@ -114,106 +122,111 @@ class Comparison {
     // Programs do not construct our classes or plugin contexts, so new members of those break nothing.
     const inner = now.isClass || CONTEXT.test(then.id) ? { ...role, made: false } : role;
     const [old = [], fresh = []] = args;
-    this.#shapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
+    this.#compareShapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
   }
 
   /** Returns false for an object with a method or an instance of a class. */
   #isPlainData({ shape }: Declaration): boolean {
-    const members = shape.kind === 'object' ? [...membersOf(this.#then, shape).values()] : [];
+    const members = shape.kind === 'object' ? [...membersOf(this.#released, shape).values()] : [];
     return !members
-      .flatMap((member) => optionsOf(this.#then, member.shape))
+      .flatMap((member) => unionMembers(this.#released, member.shape))
       .some(
         (type) =>
-          type.kind === 'function' || (type.kind === 'reference' && this.#then.refersTo(type)?.isClass),
+          type.kind === 'function' || (type.kind === 'reference' && this.#released.refersTo(type)?.isClass),
       );
   }
 
   #isHidden(shape: Shape): boolean {
-    const found = shape.kind === 'reference' ? this.#then.refersTo(shape) : null;
-    return found !== null && !this.#then.isExported(found);
+    const found = shape.kind === 'reference' ? this.#released.refersTo(shape) : null;
+    return found !== null && !this.#released.isExported(found);
   }
 
   /** Returns the shape of a declaration, without a constructor that programs could not call. */
   #usableShape(then: Declaration): Shape {
     const { shape } = then;
     if (!then.isClass || shape.kind !== 'object') return shape;
-    const members = membersOf(this.#then, shape);
+    const members = membersOf(this.#released, shape);
     const make = members.get('new')?.shape;
     if (make?.kind !== 'function') return shape;
     const isInternal = (type: Shape): boolean => {
-      const found = type.kind === 'reference' ? this.#then.refersTo(type) : null;
-      return found !== null && (found.isClass ? !this.#then.exportsValue(found) : isInternal(found.shape));
+      const found = type.kind === 'reference' ? this.#released.refersTo(type) : null;
+      return (
+        found !== null && (found.isClass ? !this.#released.exportsValue(found) : isInternal(found.shape))
+      );
     };
     const needsInternals = make.signatures.every(({ params }) =>
       params.some((param) => !param.optional && isInternal(param.shape)),
     );
-    if (this.#then.exportsValue(then) && !needsInternals) return shape;
+    if (this.#released.exportsValue(then) && !needsInternals) return shape;
     return { kind: 'object', members: new Map([...members].filter(([name]) => name !== 'new')), bases: [] };
   }
 
-  #shapes(then: Shape, now: Shape, role: Role, where: string): void {
+  #compareShapes(then: Shape, now: Shape, role: Role, where: string): void {
     if (then.kind !== 'reference' || now.kind !== 'reference') {
-      this.#structures(then, now, role, where);
+      this.#compareStructures(then, now, role, where);
       return;
     }
-    if (this.#references(then, now, role, where)) return;
+    if (this.#compareReferences(then, now, role, where)) return;
     // The type was renamed or moved. If it is recursive, its comparison leads back here.
-    const pair = keyOf(`${then.module} ${textOf(then)} ${textOf(now)}`, role);
+    const pair = keyOf(`${then.module} ${formatShape(then)} ${formatShape(now)}`, role);
     if (this.#comparing.has(pair)) return;
     this.#comparing.add(pair);
-    this.#structures(then, now, role, where);
+    this.#compareStructures(then, now, role, where);
     this.#comparing.delete(pair);
   }
 
-  #structures(then: Shape, now: Shape, role: Role, where: string): void {
-    const [thenOptions, nowOptions] = [optionsOf(this.#then, then), optionsOf(this.#now, now)];
+  #compareStructures(then: Shape, now: Shape, role: Role, where: string): void {
+    const [thenOptions, nowOptions] = [unionMembers(this.#released, then), unionMembers(this.#current, now)];
     if (thenOptions.length > 1 || nowOptions.length > 1) {
-      this.#unions(thenOptions, nowOptions, role, where);
+      this.#compareUnions(thenOptions, nowOptions, role, where);
       return;
     }
-    const [old, fresh] = [objectOf(this.#then, then), objectOf(this.#now, now)];
+    const [old, fresh] = [resolveObject(this.#released, then), resolveObject(this.#current, now)];
     if (old !== null && fresh !== null) {
-      this.#objects(old, fresh, role, where);
+      this.#compareObjects(old, fresh, role, where);
     } else if (then.kind === 'function' && now.kind === 'function') {
       for (const [i, signature] of then.signatures.entries()) {
         const other = now.signatures[i];
         if (other === undefined) this.#breaks.add(`${where}: has lost one of its overloads`);
-        else this.#signatures(signature, other, role, where);
+        else this.#compareSignatures(signature, other, role, where);
       }
     } else if (then.kind === 'list' && now.kind === 'list') {
       const narrower =
         (role.made && then.readonly && !now.readonly) || (role.taken && !then.readonly && now.readonly);
       if (narrower) this.#breaks.add(`${where}: is ${now.readonly ? 'readonly now' : 'changed there now'}`);
-      this.#shapes(then.of, now.of, role, `${where}[]`);
+      this.#compareShapes(then.of, now.of, role, `${where}[]`);
     } else if (!this.#isSameText(then, now) && !onlyAddsOptions(fresh, then)) {
-      this.#breaks.add(`${where}: is ${textOf(now)} now, and was ${textOf(then)}`);
+      this.#breaks.add(`${where}: is ${formatShape(now)} now, and was ${formatShape(then)}`);
     }
   }
 
   #isSameText(then: Shape, now: Shape): boolean {
-    return [textOf(now), this.#asReleased(textOf(now))].includes(textOf(then));
+    return [formatShape(now), this.#asReleased(formatShape(now))].includes(formatShape(then));
   }
 
   /** Returns true if `then` and `now` refer to the same declaration, or to the same type from an external library. */
-  #references(then: Reference, now: Reference, role: Role, where: string): boolean {
-    const [old, fresh] = [this.#then.refersTo(then), this.#now.refersTo(now)];
+  #compareReferences(then: Reference, now: Reference, role: Role, where: string): boolean {
+    const [old, fresh] = [this.#released.refersTo(then), this.#current.refersTo(now)];
     if (old !== null && fresh !== null) {
       if (!isSame(old, fresh) && this.#releasedNames.get(nameOf(fresh)) !== nameOf(old)) return false;
-      this.#declarations(old, fresh, role, [then.args, now.args]);
+      this.#compareDeclarations(old, fresh, role, [then.args, now.args]);
       return true;
     }
-    if (old !== fresh || then.name !== now.name || isDerived(then)) return false;
+    if (old !== fresh || then.name !== now.name || isUtilityType(then)) return false;
     for (const [i, arg] of then.args.entries()) {
       const other = now.args[i];
-      if (other !== undefined) this.#shapes(arg, other, role, where);
+      if (other !== undefined) this.#compareShapes(arg, other, role, where);
     }
     return true;
   }
 
-  #unions(then: readonly Shape[], now: readonly Shape[], role: Role, where: string): void {
-    const old = byKey(this.#then, then);
+  #compareUnions(then: readonly Shape[], now: readonly Shape[], role: Role, where: string): void {
+    const old = byDiscriminant(this.#released, then);
     const fresh = new Map(
-      [...byKey(this.#now, now)].map(([key, shape]) => [old.has(key) ? key : this.#asReleased(key), shape]),
+      [...byDiscriminant(this.#current, now)].map(([key, shape]) => [
+        old.has(key) ? key : this.#asReleased(key),
+        shape,
+      ]),
     );
     // A hidden member may have been renamed.
     const [gone, ...moreGone] = [...old].filter(([key]) => !fresh.has(key));
@@ -224,7 +237,7 @@ class Comparison {
     }
     for (const [key, shape] of old) {
       const other = fresh.get(key);
-      if (other !== undefined) this.#shapes(shape, other, role, `${where} ${key}`);
+      if (other !== undefined) this.#compareShapes(shape, other, role, `${where} ${key}`);
       // A result type may stop being nullable: that only makes a program's null check redundant.
       else if (role.made || !isNothing(key)) this.#breaks.add(`${where}: is ${key} no more`);
     }
@@ -235,8 +248,8 @@ class Comparison {
     }
   }
 
-  #objects(then: ObjectShape, now: ObjectShape, role: Role, where: string): void {
-    const [old, fresh] = [membersOf(this.#then, then), membersOf(this.#now, now)];
+  #compareObjects(then: ObjectShape, now: ObjectShape, role: Role, where: string): void {
+    const [old, fresh] = [membersOf(this.#released, then), membersOf(this.#current, now)];
     for (const [name, member] of old) {
       const at = name === '()' ? where : `${where}.${name}`;
       const other = fresh.get(name);
@@ -252,7 +265,7 @@ class Comparison {
       }
       if (role.taken && !member.readonly && other.readonly) this.#breaks.add(`${at}: is readonly now`);
       // A constructor is called by the user of the class.
-      this.#shapes(member.shape, other.shape, name === 'new' ? TAKEN : role, at);
+      this.#compareShapes(member.shape, other.shape, name === 'new' ? CONSUMED_ROLE : role, at);
     }
     if (!role.made) return;
     for (const [name, member] of fresh) {
@@ -261,7 +274,7 @@ class Comparison {
     }
   }
 
-  #signatures(then: Signature, now: Signature, role: Role, where: string): void {
+  #compareSignatures(then: Signature, now: Signature, role: Role, where: string): void {
     // The roles of parameters are reversed: a caller constructs the arguments and receives the result.
     const given: Role = { made: role.taken, taken: role.made };
     for (const [i, param] of then.params.entries()) {
@@ -273,15 +286,15 @@ class Comparison {
       }
       if (given.made && param.optional && !other.optional) this.#breaks.add(`${at}: is needed now`);
       if (given.taken && !param.optional && other.optional) this.#breaks.add(`${at}: can be missing now`);
-      this.#shapes(param.shape, other.shape, given, at);
+      this.#compareShapes(param.shape, other.shape, given, at);
     }
     for (const param of now.params.slice(then.params.length)) {
       if (given.made && !param.optional) this.#breaks.add(`${where}(${param.name}): is new, and needed`);
     }
-    const result = textOf(now.returns);
+    const result = formatShape(now.returns);
     // A caller notices if a function has become asynchronous.
-    if (textOf(then.returns) !== 'void' || /\bvoid\b|\bPromise</.test(result)) {
-      this.#shapes(then.returns, now.returns, role, `${where}()`);
+    if (formatShape(then.returns) !== 'void' || /\bvoid\b|\bPromise</.test(result)) {
+      this.#compareShapes(then.returns, now.returns, role, `${where}()`);
     } else if (role.made) {
       // A caller can ignore a new result, but an implementation must supply it.
       this.#additions.set(`${where}(): must return ${result} now`, where.replace(/\.\w+$/, ''));
@@ -309,7 +322,7 @@ function keyOf(id: string, { made, taken }: Role): string {
 }
 
 /** Indexes the members of a union by their discriminants. */
-function byKey(surface: Surface, shapes: readonly Shape[]): Map<string, Shape> {
+function byDiscriminant(surface: Surface, shapes: readonly Shape[]): Map<string, Shape> {
   return new Map(shapes.map((shape) => [discriminantOf(surface, shape), shape]));
 }
 
@@ -324,6 +337,6 @@ function isTold(shape: Shape, key: string): boolean {
 
 /** Returns true if `shape` extends only `base`, and only by optional members. Each of the two types is then assignable to the other. */
 function onlyAddsOptions(shape: ObjectShape | null, base: Shape): boolean {
-  if (shape === null || shape.bases.map(textOf).join() !== textOf(base)) return false;
+  if (shape === null || shape.bases.map(formatShape).join() !== formatShape(base)) return false;
   return [...shape.members.values()].every(({ optional }) => optional);
 }

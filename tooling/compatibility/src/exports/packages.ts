@@ -35,7 +35,7 @@ export function fileOf(module: string): string {
 }
 
 /** Reads the declarations recorded in a folder, by import specifier. */
-export function readKept(folder: string): Map<string, string> {
+export function readRecorded(folder: string): Map<string, string> {
   return new Map(
     globSync(`*${SUFFIX}`, { cwd: folder })
       .sort()

@@ -72,13 +72,13 @@ export function rollUp(entry: string): string {
     const specifier = source.name === name ? name : `${source.name} as ${name}`;
     return source.isType ? `type ${specifier}` : specifier;
   });
-  const heads = [...imports].map(([module, all]) => `import ${list([...all])} from '${module}';\n`);
+  const heads = [...imports].map(([module, all]) => `import ${formatNameList([...all])} from '${module}';\n`);
   heads.push(...open(entry).forwarded.map((module) => `export * from '${module}';\n`));
   const declarations = [...texts].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, text]) => `${text}\n`);
-  return `${heads.sort().join('')}export ${list(names)};\n\n${declarations.join('\n')}`;
+  return `${heads.sort().join('')}export ${formatNameList(names)};\n\n${declarations.join('\n')}`;
 }
 
-function list(names: readonly string[]): string {
+function formatNameList(names: readonly string[]): string {
   return `{\n${names
     .toSorted()
     .map((name) => `  ${name},\n`)

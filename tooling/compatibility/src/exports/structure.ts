@@ -3,7 +3,7 @@ import { type Member, type ObjectShape, type Reference, type Shape, withArgs } f
 import type { Surface } from './surface.ts';
 
 /** TypeScript's utility types. Each is a function that takes another type's members and the selected names, and derives the new members. */
-const DERIVED: Readonly<Record<string, (members: Members, names: ReadonlySet<string>) => Members>> = {
+const UTILITY_TYPES: Readonly<Record<string, (members: Members, names: ReadonlySet<string>) => Members>> = {
   Partial: (members) => members.map(([name, member]) => [name, { ...member, optional: true }]),
   Required: (members) => members.map(([name, member]) => [name, { ...member, optional: false }]),
   Readonly: (members) => members.map(([name, member]) => [name, { ...member, readonly: true }]),
@@ -13,16 +13,16 @@ const DERIVED: Readonly<Record<string, (members: Members, names: ReadonlySet<str
 type Members = readonly (readonly [string, Member])[];
 
 /** Returns true for a reference to one of the utility types. */
-export function isDerived({ name }: Reference): boolean {
-  return name in DERIVED;
+export function isUtilityType({ name }: Reference): boolean {
+  return name in UTILITY_TYPES;
 }
 
 /** Returns the members of a union, flattening nested unions. */
-export function optionsOf(surface: Surface, shape: Shape): readonly Shape[] {
-  if (shape.kind === 'union') return shape.of.flatMap((each) => optionsOf(surface, each));
+export function unionMembers(surface: Surface, shape: Shape): readonly Shape[] {
+  if (shape.kind === 'union') return shape.of.flatMap((each) => unionMembers(surface, each));
   if (shape.kind === 'intersection') {
     // Distribute the intersection: (A | B) & C is (A & C) | (B & C).
-    const each = shape.of.map((part) => optionsOf(surface, part));
+    const each = shape.of.map((part) => unionMembers(surface, part));
     const all = each.reduce<readonly (readonly Shape[])[]>(
       (some, options) => some.flatMap((parts) => options.map((option) => [...parts, option])),
       [[]],
@@ -32,30 +32,33 @@ export function optionsOf(surface: Surface, shape: Shape): readonly Shape[] {
   if (shape.kind !== 'reference') return [shape];
   const named = surface.refersTo(shape)?.shape;
   if (named?.kind !== 'union' && named?.kind !== 'intersection') return [shape];
-  const options = optionsOf(surface, withArgs(named, shape.args));
+  const options = unionMembers(surface, withArgs(named, shape.args));
   return options.length > 1 ? options : [shape];
 }
 
 /** Resolves a shape to an object type, or returns null if it is not one. */
-export function objectOf(surface: Surface, shape: Shape): ObjectShape | null {
+export function resolveObject(surface: Surface, shape: Shape): ObjectShape | null {
   if (shape.kind === 'object') return shape;
   if (shape.kind === 'reference') {
     const named = surface.refersTo(shape)?.shape;
-    return named === undefined ? derived(surface, shape) : objectOf(surface, withArgs(named, shape.args));
+    return named === undefined
+      ? applyUtilityType(surface, shape)
+      : resolveObject(surface, withArgs(named, shape.args));
   }
   if (shape.kind !== 'intersection') return null;
-  const parts = shape.of.map((each) => objectOf(surface, each));
+  const parts = shape.of.map((each) => resolveObject(surface, each));
   if (parts.includes(null)) return null;
   const members = parts.flatMap((each) => [...(each === null ? [] : membersOf(surface, each))]);
   return { kind: 'object', members: new Map(members), bases: [] };
 }
 
 /** Applies a utility type to an object. Returns null for other types, or if the argument cannot be resolved. */
-function derived(surface: Surface, { name, args: [of, named] }: Reference): ObjectShape | null {
-  const make = DERIVED[name];
-  const object = of === undefined ? null : objectOf(surface, of);
+function applyUtilityType(surface: Surface, { name, args: [of, named] }: Reference): ObjectShape | null {
+  const make = UTILITY_TYPES[name];
+  const object = of === undefined ? null : resolveObject(surface, of);
   if (make === undefined || object === null) return null;
-  const names = named === undefined ? [] : optionsOf(surface, named).map((each) => textOf(each).slice(1, -1));
+  const names =
+    named === undefined ? [] : unionMembers(surface, named).map((each) => formatShape(each).slice(1, -1));
   const members = make([...membersOf(surface, object)], new Set(names));
   return { kind: 'object', members: new Map(members), bases: [] };
 }
@@ -63,10 +66,10 @@ function derived(surface: Surface, { name, args: [of, named] }: Reference): Obje
 /** Returns an object's members, including inherited ones. A base type from outside these packages counts as one member. */
 export function membersOf(surface: Surface, { members, bases }: ObjectShape): ReadonlyMap<string, Member> {
   const inherited = bases.flatMap((base): (readonly [string, Member])[] => {
-    const found = objectOf(surface, base);
+    const found = resolveObject(surface, base);
     if (found !== null) return [...membersOf(surface, found)];
     return [
-      [`(${textOf(base)})`, { optional: false, readonly: true, shape: { kind: 'text', text: 'base' } }],
+      [`(${formatShape(base)})`, { optional: false, readonly: true, shape: { kind: 'text', text: 'base' } }],
     ];
   });
   return new Map([...inherited, ...members]);
@@ -74,10 +77,10 @@ export function membersOf(surface: Surface, { members, bases }: ObjectShape): Re
 
 /** Returns the discriminant of a union member. For an object, the discriminant consists of its literal fields, as in `{ type: 'added' }`. */
 export function discriminantOf(surface: Surface, shape: Shape): string {
-  const object = objectOf(surface, shape);
-  if (object === null) return textOf(shape);
+  const object = resolveObject(surface, shape);
+  if (object === null) return formatShape(shape);
   const fields = [...membersOf(surface, object)].map(
-    ([name, each]) => [name, each.shape, textOf(each.shape)] as const,
+    ([name, each]) => [name, each.shape, formatShape(each.shape)] as const,
   );
   const literal = fields.filter(([, each, text]) => each.kind === 'text' && isLiteral(text));
   const discriminants =
@@ -87,7 +90,7 @@ export function discriminantOf(surface: Surface, shape: Shape): string {
   if (shape.kind === 'reference') return shape.name;
   // An object that gains an optional field is still the same member of its union, and its fields are compared as usual.
   const required = [...membersOf(surface, object)].filter(([, each]) => !each.optional);
-  if (shape.kind !== 'object' || required.length === 0) return textOf(shape);
+  if (shape.kind !== 'object' || required.length === 0) return formatShape(shape);
   return `{ ${required.map(([name]) => name).join(', ')} }`;
 }
 
@@ -98,17 +101,19 @@ export function isLiteral(text: string): boolean {
 
 const LITERAL = /^(['"`].*['"`]|-?\d+n?|true|false)$/;
 
-export function textOf(shape: Shape): string {
+export function formatShape(shape: Shape): string {
   switch (shape.kind) {
     case 'text':
       return shape.text;
     case 'reference':
-      return shape.args.length === 0 ? shape.name : `${shape.name}<${shape.args.map(textOf).join(', ')}>`;
+      return shape.args.length === 0
+        ? shape.name
+        : `${shape.name}<${shape.args.map(formatShape).join(', ')}>`;
     case 'list':
-      return `${shape.readonly ? 'readonly ' : ''}${textOf(shape.of)}[]`;
+      return `${shape.readonly ? 'readonly ' : ''}${formatShape(shape.of)}[]`;
     case 'union':
     case 'intersection':
-      return shape.of.map(textOf).join(shape.kind === 'union' ? ' | ' : ' & ');
+      return shape.of.map(formatShape).join(shape.kind === 'union' ? ' | ' : ' & ');
     case 'function':
       return 'a function';
     case 'object':

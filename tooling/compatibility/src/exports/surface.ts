@@ -118,14 +118,14 @@ function readModule(name: string, source: string): Module {
         if (exportKind !== 'type') values.add(local.name);
       }
     } else {
-      const found = declarationOf(name, reader, statement);
-      if (found !== null) declared.set(found[0], together(declared.get(found[0]), found[1]));
+      const found = parseDeclaration(name, reader, statement);
+      if (found !== null) declared.set(found[0], mergeDeclarations(declared.get(found[0]), found[1]));
     }
   }
   return { exported, forwarded, values, imported, declared };
 }
 
-function declarationOf(
+function parseDeclaration(
   module: string,
   reader: ShapeReader,
   statement: Statement,
@@ -183,7 +183,7 @@ function declarationOf(
 }
 
 /** Merges function overloads. If a constant and a type share a name, the constant is compared. */
-function together(earlier: Declaration | undefined, next: Declaration): Declaration {
+function mergeDeclarations(earlier: Declaration | undefined, next: Declaration): Declaration {
   if (earlier === undefined) return next;
   if (earlier.shape.kind === 'function' && next.shape.kind === 'function') {
     const signatures = [...earlier.shape.signatures, ...next.shape.signatures];

@@ -1,5 +1,5 @@
 import { linesUpTo, type Release } from '../released.ts';
-import { documentOf, type Seen } from './form.ts';
+import { type Observation, reduceDocument } from './observation.ts';
 import { run } from './run.ts';
 
 /** The commands whose machine-readable results are compared: exit code, error code and JSON fields. */
@@ -45,20 +45,20 @@ resume-schedule ada --queue log:digests --json --http NODE
 `,
 };
 
-export async function seeExits(
+export async function observeExits(
   release: Release,
   program: string,
   directory: string,
   node: string,
   token: string,
-): Promise<Seen> {
-  const seen = linesUpTo(release, COMMANDS).map(async (line): Promise<[string, Seen]> => {
+): Promise<Observation> {
+  const seen = linesUpTo(release, COMMANDS).map(async (line): Promise<[string, Observation]> => {
     const words = line.split(' ').map((word) => word.replace('NODE', node).replace('DIRECTORY', directory));
     const { code, out, error } = await run(program, words, { SMALTI_TOKEN: token });
     const [failure = 'nothing'] = /^smalti: [A-Z_]+/m.exec(error) ?? [];
     return [
       line,
-      { code, failure, ...(words.includes('--json') ? { out: documentOf(JSON.parse(out)) } : {}) },
+      { code, failure, ...(words.includes('--json') ? { out: reduceDocument(JSON.parse(out)) } : {}) },
     ];
   });
   return Object.fromEntries(await Promise.all(seen));

@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import type { Seen } from './form.ts';
+import type { Observation } from './observation.ts';
 
 /**
  * A script that prints the help of all commands in one process, because startup takes far longer than printing. It runs the program
  * again by importing it under a different URL.
  */
-const ASK = `
+const SCRIPT = `
 const [program, url, ...commands] = process.argv.slice(1);
 // Disable process.exit, or the program would exit after printing the first help text.
 process.exit = () => {};
@@ -29,28 +29,28 @@ const DEFAULT = /\(default: (\S*)\)/;
 const FLAG = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
 
 /** Parses `--help` to collect the commands, their arguments, their flags and the flags' defaults. */
-export async function seeFlags(program: string): Promise<Seen> {
+export async function observeFlags(program: string): Promise<Observation> {
   const [, all = ''] = await help(program, []);
   const names = [...all.slice(all.indexOf('Commands:')).matchAll(/^ {2}([a-z-]+) /gm)].map(
     ([, name = '']) => name,
   );
   const commands = names.filter((name) => name !== 'help');
   const [, , ...texts] = await help(program, commands);
-  return Object.fromEntries(texts.map((text, i) => [commands[i], flagsIn(text)]));
+  return Object.fromEntries(texts.map((text, i) => [commands[i], parseFlags(text)]));
 }
 
 /** Returns the text before the first usage line, the program's help, and each command's help. */
 async function help(program: string, commands: readonly string[]): Promise<string[]> {
-  const args = ['--input-type=module', '-e', ASK, program, pathToFileURL(program).href, ...commands];
+  const args = ['--input-type=module', '-e', SCRIPT, program, pathToFileURL(program).href, ...commands];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   return stdout.split(USAGE);
 }
 
-function flagsIn(text: string): Seen {
+function parseFlags(text: string): Observation {
   const usage = text.slice(0, text.indexOf('\n'));
   // Rejoin wrapped lines, whose continuations are deeply indented.
   const lines = text.replace(/\n {10,}/g, ' ').split('\n');
-  const flags = lines.flatMap((line): [string, Seen][] => {
+  const flags = lines.flatMap((line): [string, Observation][] => {
     const [, flag, about = ''] = FLAG.exec(line) ?? [];
     return flag === undefined ? [] : [[flag, DEFAULT.exec(about)?.[1] ?? null]];
   });

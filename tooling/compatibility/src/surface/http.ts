@@ -1,5 +1,5 @@
 import { linesUpTo, type Release } from '../released.ts';
-import { documentOf, type Seen } from './form.ts';
+import { type Observation, reduceDocument } from './observation.ts';
 
 /** The requests, ordered so that each gets a meaningful response: method, path and an optional body. */
 const REQUESTS = {
@@ -87,22 +87,32 @@ POST /admin/stored-schedules/resume?queue=log:invoices&schedule=running
 const HEADERS = /^(smalti-.*|content-type|allow|www-authenticate|retry-after)$/;
 
 /** Collects a node's HTTP responses, using the admin token. The node must have the id n1, and must be the leader. */
-export async function seeAnswers(release: Release, address: string, token: string): Promise<Seen> {
-  const seen: [string, Seen][] = [
-    ['POST /admin/transfer without a token', await ask(address, 'POST', '/admin/transfer', '')],
+export async function observeResponses(
+  release: Release,
+  address: string,
+  token: string,
+): Promise<Observation> {
+  const seen: [string, Observation][] = [
+    ['POST /admin/transfer without a token', await observe(address, 'POST', '/admin/transfer', '')],
   ];
   for (const line of linesUpTo(release, REQUESTS)) {
     const [method = '', path = '', ...body] = line.split(' ');
     const before = seen.filter(([name]) => name.startsWith(line)).length;
     seen.push([
       before === 0 ? line : `${line} again`,
-      await ask(address, method, path, token, body.join(' ')),
+      await observe(address, method, path, token, body.join(' ')),
     ]);
   }
   return Object.fromEntries(seen);
 }
 
-async function ask(address: string, method: string, path: string, token: string, body = ''): Promise<Seen> {
+async function observe(
+  address: string,
+  method: string,
+  path: string,
+  token: string,
+  body = '',
+): Promise<Observation> {
   const ended = new AbortController();
   const response = await fetch(`http://${address}${path}`, {
     method,
@@ -119,8 +129,8 @@ async function ask(address: string, method: string, path: string, token: string,
       named.map(([name, value]) => [name, /^\d+$/.test(value) ? 'a number' : value]),
     ),
   };
-  if (type.includes('application/json')) return { ...seen, body: documentOf(await response.json()) };
-  if (path === '/metrics') return { ...seen, body: metricsIn(await response.text()) };
+  if (type.includes('application/json')) return { ...seen, body: reduceDocument(await response.json()) };
+  if (path === '/metrics') return { ...seen, body: parseMetrics(await response.text()) };
   // An event stream never ends.
   if (type.includes('ndjson')) ended.abort();
   else await response.arrayBuffer();
@@ -128,7 +138,7 @@ async function ask(address: string, method: string, path: string, token: string,
 }
 
 /** Returns the type of each of Smalti's metrics, by name. */
-function metricsIn(text: string): Seen {
+function parseMetrics(text: string): Observation {
   return Object.fromEntries(
     [...text.matchAll(/^# TYPE (smalti_\w+) (\w+)$/gm)].map(([, name, type]) => [name, type]),
   );

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { ErrorReply, type Reply, RespClient } from '@smalti/integration-tests/processes';
 import { linesUpTo, type Release } from '../released.ts';
-import type { Seen } from './form.ts';
+import type { Observation } from './observation.ts';
 
 /**
  * Every command, ordered so that each gets a meaningful reply. For a command marked with `?`, only the reply type is compared. Commands
@@ -302,15 +302,15 @@ SENTINEL SLAVES mymaster
 };
 
 /** Collects a node's replies to Redis commands. */
-export async function seeReplies(release: Release, address: string): Promise<Seen> {
-  const seen: [string, Seen][] = [
-    ['INFO', namesIn(String(await call(address, 'INFO')))],
+export async function observeReplies(release: Release, address: string): Promise<Observation> {
+  const seen: [string, Observation][] = [
+    ['INFO', infoFieldNames(String(await call(address, 'INFO')))],
     ['COMMAND', commandsIn(await call(address, 'COMMAND'))],
   ];
   for (const line of linesUpTo(release, COMMANDS)) {
     const commands = line.replace(/^\? /, '');
     const reply = await call(address, commands);
-    seen.push([commands, line.startsWith('? ') ? kindOf(reply) : textOf(reply)]);
+    seen.push([commands, line.startsWith('? ') ? kindOf(reply) : formatReply(reply)]);
   }
   return Object.fromEntries(seen);
 }
@@ -328,21 +328,21 @@ async function call(address: string, commands: string): Promise<Reply> {
 }
 
 /** Formats a reply. For an error it keeps only the code, which is what programs match on. */
-function textOf(reply: Reply): string {
+function formatReply(reply: Reply): string {
   if (reply instanceof ErrorReply) return `-${reply.code}`;
-  return JSON.stringify(reply, (_, each) => (each instanceof ErrorReply ? textOf(each) : each));
+  return JSON.stringify(reply, (_, each) => (each instanceof ErrorReply ? formatReply(each) : each));
 }
 
 function kindOf(reply: Reply): string {
-  return Array.isArray(reply) ? 'a list' : reply instanceof ErrorReply ? textOf(reply) : typeof reply;
+  return Array.isArray(reply) ? 'a list' : reply instanceof ErrorReply ? formatReply(reply) : typeof reply;
 }
 
 /** Returns the field names in an `INFO` reply. */
-function namesIn(info: string): Seen {
+function infoFieldNames(info: string): Observation {
   return Object.fromEntries([...info.matchAll(/^(\w+):/gm)].map(([, name = '']) => [name, null]));
 }
 
-function commandsIn(reply: Reply): Seen {
+function commandsIn(reply: Reply): Observation {
   const commands = Array.isArray(reply) ? (reply as readonly (readonly Reply[])[]) : [];
   return Object.fromEntries(commands.map(([name]) => [String(name), null]));
 }

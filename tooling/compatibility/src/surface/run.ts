@@ -7,7 +7,7 @@ export interface CommandResult {
 }
 
 /** The timeout of a command, in milliseconds. */
-const LIMIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Runs a `smalti` command to completion. Never rejects. */
 export function run(
@@ -16,7 +16,7 @@ export function run(
   env: Readonly<Record<string, string>> = {},
 ): Promise<CommandResult> {
   return new Promise((resolve) => {
-    const options = { env: { ...process.env, ...env }, timeout: LIMIT_MS };
+    const options = { env: { ...process.env, ...env }, timeout: TIMEOUT_MS };
     execFile(process.execPath, [program, ...words], options, (failure, out, error) => {
       const code = failure === null ? 0 : typeof failure.code === 'number' ? failure.code : -1;
       resolve({ code, out, error });

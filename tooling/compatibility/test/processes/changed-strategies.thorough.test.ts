@@ -50,5 +50,5 @@ it('a group with the data of 0.2.0 gains and loses a strategy under load, and no
 
   expect(await group.verify()).toBeGreaterThan(100);
   // When the last node restarted, both of its peers had the `relay` strategy.
-  expect(nodes[2]?.said).toMatch(/relay sync session finished/);
+  expect(nodes[2]?.output).toMatch(/relay sync session finished/);
 });

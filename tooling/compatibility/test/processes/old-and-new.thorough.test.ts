@@ -23,11 +23,11 @@ it.each(RELEASES)(
     await using group = await MixedGroup.plan(release, released, 5, 1);
     const [n1, n2, n3, n4, n5] = group.nodes as unknown as Five;
     await Promise.all([group.start(n1, PROGRAM), group.start(n2, released), group.start(n3, released)]);
-    expect(await group.intrude(n1, n5, released)).toContain('smalti: STORAGE_LOCKED');
-    expect(await group.intrude(n2, n5, PROGRAM)).toContain('smalti: STORAGE_LOCKED');
-    await group.lead(n2);
+    expect(await group.startOnUsedDirectory(n1, n5, released)).toContain('smalti: STORAGE_LOCKED');
+    expect(await group.startOnUsedDirectory(n2, n5, PROGRAM)).toContain('smalti: STORAGE_LOCKED');
+    await group.makeLeader(n2);
     await group.join(n4, PROGRAM);
-    await group.lead(n1);
+    await group.makeLeader(n1);
     await group.join(n5, released);
     // Until all nodes are upgraded, an upgraded node can be rolled back.
     await group.start(n1, released);

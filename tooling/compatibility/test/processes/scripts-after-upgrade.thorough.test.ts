@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   type ClusterNode,
+  FAST_ELECTIONS,
   PROGRAM,
-  QUICK,
   type Reply,
   RespClient,
 } from '@smalti/integration-tests/processes';
@@ -48,7 +48,7 @@ it('scripts and pub/sub are refused during an upgrade from 0.2.0; after it they 
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const release = findRelease('0.2.0');
   const released = releasedProgram(release, scratch);
-  const timing = { ...QUICK, electionMinMs: 1_000, electionMaxMs: 2_000 };
+  const timing = { ...FAST_ELECTIONS, electionMinMs: 1_000, electionMaxMs: 2_000 };
   await using group = await MixedGroup.plan(release, released, 3, 1, timing);
   const [n1, n2, n3] = group.nodes as [ClusterNode, ClusterNode, ClusterNode];
   await Promise.all([group.start(n1, PROGRAM), group.start(n2, PROGRAM), group.start(n3, released)]);

@@ -6,9 +6,9 @@ import { toGroupId, toPeerId } from '@smalti/core';
 import {
   Cluster,
   type ClusterNode,
+  FAST_ELECTIONS,
   Operator,
   PROGRAM,
-  QUICK,
   until,
 } from '@smalti/integration-tests/processes';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
@@ -16,10 +16,8 @@ import { isRolledBack } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Stored } from '../../released/0.2.0/library/stored.ts';
-import { asClient, call, type Item, readContent, type StoredFacts } from '../../src/content.ts';
+import { call, type Item, readContent, type StoredFacts, withClient } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
-import type { MemberFacts } from '../../src/keep-members.ts';
-import { DATA_AGE_MS, factsOf, startKeptGroup, WAIT_TIMEOUT_MS } from '../../src/kept-group.ts';
 import {
   LIBRARY_0_2,
   LIBRARY_0_3,
@@ -27,24 +25,26 @@ import {
   LIBRARY_0_5,
   LibraryProcess,
 } from '../../src/library-process.ts';
-import { told } from '../../src/log-content.ts';
+import { awaitCallback } from '../../src/log-content.ts';
+import type { MemberFacts } from '../../src/record-members.ts';
+import { DATA_AGE_MS, readFacts, startRecordedGroup, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import {
   hasClient,
   hasLibrary,
   hasVersion5,
   hasVersion6,
   isAtLeast,
-  keptFile,
-  keptJson,
   RELEASES,
   type Release,
+  recordedFile,
+  recordedJson,
   SAMPLED_RELEASES,
   scratchFolder,
   unpack,
 } from '../../src/released.ts';
 import { shiftedBy } from '../../src/shifted-clock.ts';
-import { goneFrom } from '../../src/surface/form.ts';
-import { seeSurface } from '../../src/surface/see.ts';
+import { findRemoved } from '../../src/surface/observation.ts';
+import { observeSurface } from '../../src/surface/observe.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
 const realNow = Date.now;
@@ -60,7 +60,7 @@ function resetClocks(): void {
  */
 function travelTo(release: Release): StoredFacts {
   resetClocks();
-  const facts = factsOf(release);
+  const facts = readFacts(release);
   const offsetMs = facts.at + DATA_AGE_MS - realNow();
   Date.now = () => realNow() + offsetMs;
   vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${shiftedBy(String(offsetMs))}`);
@@ -89,7 +89,7 @@ async function checkThroughClient(
   await using reader = await LibraryProcess.connect(LIBRARY_0_3.today, cluster);
   await Promise.all(places.map((place) => reader.call('check', client[place])));
   await reader.call('close');
-  await asClient(cluster.node('n1'), async (redis) => {
+  await withClient(cluster.node('n1'), async (redis) => {
     for (const i of places.keys()) expect(await call(redis, 'EVALSHA', scripts[i] ?? '', '0')).toBe(i);
     const flags = places.includes('log') ? 'zK' : 'tK';
     expect(await call(redis, 'CONFIG', 'GET', 'notify-keyspace-events')).toEqual([
@@ -122,7 +122,7 @@ async function checkVersion6(
   await using reader = await LibraryProcess.connect(LIBRARY_0_5.today, cluster);
   for (const place of places) {
     await reader.call('check', version6[place]);
-    const ttls = await asClient(cluster.node('n1'), (redis) =>
+    const ttls = await withClient(cluster.node('n1'), (redis) =>
       call(redis, 'HPTTL', `${place}:fields`, 'FIELDS', '2', 'expiring', 'lasting'),
     );
     expect(ttls).toEqual([expect.toSatisfy((ms) => ms > 0), -1]);
@@ -133,8 +133,8 @@ async function checkVersion6(
 async function restore(cluster: Cluster, name: string, ...flags: string[]): Promise<ClusterNode> {
   const [node] = cluster.nodes as [ClusterNode];
   node.wipe();
-  const places = ['--data', node.place.data, '--id', node.id, '--listen', node.listen];
-  await new Operator(cluster).does(
+  const places = ['--data', node.location.data, '--id', node.id, '--listen', node.listen];
+  await new Operator(cluster).mustRun(
     'restore',
     join(cluster.directory, name),
     ...places,
@@ -153,14 +153,14 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
 
   beforeAll(async () => {
     facts = travelTo(release);
-    cluster = await startKeptGroup(release, PROGRAM);
-    await cluster.upgraded();
+    cluster = await startRecordedGroup(release, PROGRAM);
+    await cluster.untilUpgraded();
   });
 
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
   it('has all its data', async () => {
-    const [status] = await cluster.agree();
+    const [status] = await cluster.converge();
     expect(status?.cluster).toBe(facts.cluster);
     const members = status?.members.map(({ id, role }) => `${id} ${role}`).sort();
     expect(members).toEqual(['n1 voter', 'n2 voter', 'n3 voter']);
@@ -186,7 +186,7 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
   );
 
   it.runIf(THOROUGH)('accepts writes, and keeps everything after a power loss', async () => {
-    await asClient(cluster.node('n1'), async (client) => {
+    await withClient(cluster.node('n1'), async (client) => {
       const count = (...words: string[]) => call(client, 'SMALTI.EXEC', facts.session, ...words);
       // The sequence number was already used, so the command returns its original result and is not applied again.
       expect(await count('2', '1', 'INCRBY', 'counted once', '10')).toBe(15);
@@ -215,22 +215,22 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
       const stored = Object.values(facts.library ?? {});
       expect(stored).toHaveLength(2);
       await checkThroughLibrary(cluster, stored);
-      await new Operator(cluster).does('remove', 'reader');
+      await new Operator(cluster).mustRun('remove', 'reader');
     },
   );
 
   it('answers programs and operators as the release did', async () => {
-    const then = JSON.parse(keptJson(release, 'surface'));
+    const then = JSON.parse(recordedJson(release, 'surface'));
     // A new leader exports the metrics of its archive only once it has listed that.
     const n1 = cluster.node('n1');
-    if ((await cluster.leader()) !== n1) await new Operator(cluster).does('transfer', 'n1');
+    if ((await cluster.leader()) !== n1) await new Operator(cluster).mustRun('transfer', 'n1');
     await until('n1 knows its archive', async () => {
       const { archive } = (await n1.status()) as { archive?: { ageMs: number | null } | null };
       return archive?.ageMs !== null;
     });
     // Each difference found here breaks programs. CONTRIBUTING.md explains what to do.
     const deliberate = deliberateChanges('surface');
-    const found = goneFrom(then, await seeSurface(release, cluster, THOROUGH));
+    const found = findRemoved(then, await observeSurface(release, cluster, THOROUGH));
     expect(found.filter((line) => !deliberate.includes(line))).toEqual([]);
   });
 });
@@ -243,12 +243,14 @@ it.runIf(THOROUGH).each(BACKUPS)(
   'the checkpoint in $name of $release.version is verified and restored',
   async ({ release, name }) => {
     const facts = travelTo(release);
-    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
-    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
-    const { file: _, ...said } = JSON.parse(facts.summary);
-    const { cluster: id, index, sections } = said;
-    const verified = await new Operator(cluster).does('verify', join(cluster.directory, name), '--json');
-    expect(JSON.parse(verified)).toMatchObject(name === 'archive' ? { cluster: id, index, sections } : said);
+    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: FAST_ELECTIONS });
+    unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
+    const { file: _, ...summary } = JSON.parse(facts.summary);
+    const { cluster: id, index, sections } = summary;
+    const verified = await new Operator(cluster).mustRun('verify', join(cluster.directory, name), '--json');
+    expect(JSON.parse(verified)).toMatchObject(
+      name === 'archive' ? { cluster: id, index, sections } : summary,
+    );
     const withoutLog = name === 'archive' && hasVersion5(release) ? ['--at', String(index)] : [];
     expectContent(await readContent(await restore(cluster, name, ...withoutLog)), facts.backedUp, facts.at);
     // The archive has the same checkpoint as the backup.
@@ -265,16 +267,16 @@ it.runIf(THOROUGH).each(BACKUPS)(
 describe.runIf(THOROUGH).each(RELEASES.filter(hasVersion5))('the archived log of $version', (release) => {
   it('is restored to a point in calendar time', async () => {
     const { at, point } = travelTo(release);
-    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
-    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: FAST_ELECTIONS });
+    unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
     const node = await restore(cluster, 'archive', '--to', new Date(point?.time ?? 0).toISOString());
     expectContent(await readContent(node), point?.content ?? {}, at);
   });
 
   it('is restored to its end', async () => {
     const facts = travelTo(release);
-    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
-    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: FAST_ELECTIONS });
+    unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
     expectContent(await readContent(await restore(cluster, 'archive')), facts.stored, facts.at);
     const [resumed] = await Promise.all([
       checkVersion5(cluster, facts, ['checkpoint', 'log']),
@@ -293,7 +295,7 @@ it.runIf(THOROUGH).each(RELEASES.filter(hasClient))(
     travelTo(release);
     const folder = mkdtempSync(join(tmpdir(), 'smalti-members-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
-    unpack(keptFile(release, 'members.tar.gz'), folder);
+    unpack(recordedFile(release, 'members.tar.gz'), folder);
     const facts: MemberFacts = JSON.parse(readFileSync(join(folder, 'facts.json'), 'utf8'));
     expect([Object.keys(facts.bank).length, facts.sqlite.length]).toEqual([2, 2]);
     await using member = new LibraryProcess(LIBRARY_0_3.today);
@@ -310,7 +312,7 @@ it.each(SAMPLED_RELEASES.filter(hasVersion6))(
   async (release) => {
     travelTo(release);
     using scratch = scratchFolder();
-    unpack(keptFile(release, 'members.tar.gz'), scratch.path);
+    unpack(recordedFile(release, 'members.tar.gz'), scratch.path);
     const data = join(scratch.path, 'paged');
     expect(readdirSync(join(data, 'checkpoints'))).toContain('index-0000000001');
     await using member = new LibraryProcess(LIBRARY_0_5.today);
@@ -322,15 +324,15 @@ it.runIf(THOROUGH).each(RELEASES)(
   'a cluster is recovered from one data directory of $version',
   async (release) => {
     const facts = travelTo(release);
-    await using cluster = await Cluster.plan({ timing: QUICK });
+    await using cluster = await Cluster.plan({ timing: FAST_ELECTIONS });
     const operator = new Operator(cluster);
-    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
     const node = cluster.node('n3');
     const data = join(cluster.directory, 'recovered');
-    const look = ['recover', node.place.data, '--id', 'n3', '--key-file', cluster.keyFile, '--json'];
-    const { words, ...found } = JSON.parse(await operator.does(...look, '--dry-run'));
+    const look = ['recover', node.location.data, '--id', 'n3', '--key-file', cluster.keyFile, '--json'];
+    const { words, ...found } = JSON.parse(await operator.mustRun(...look, '--dry-run'));
     expect(found).toMatchObject({ cluster: facts.cluster, members: ['n1', 'n2', 'n3'], lost: 0 });
-    await operator.does(...look, '--data', data, '--listen', node.listen, '--yes', words);
+    await operator.mustRun(...look, '--data', data, '--listen', node.listen, '--yes', words);
     node.launch(['--data', data]);
     await node.ready(WAIT_TIMEOUT_MS);
     expectContent(await readContent(node), facts.stored, facts.at);
@@ -341,24 +343,24 @@ it.runIf(THOROUGH).each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')
   'the node records of $version still detect a directory that was rolled back',
   async (release) => {
     travelTo(release);
-    await using cluster = await Cluster.plan({ timing: QUICK });
-    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
-    // Deleting n3's node record makes its directory look rolled back. The directory then lacks the rollback-detection mark that n1 and
+    await using cluster = await Cluster.plan({ timing: FAST_ELECTIONS });
+    unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
+    // Deleting n3's node record makes its directory look rolled back. The directory then lacks the generation that n1 and
     // n2 have recorded for n3.
-    rmSync(join(cluster.node('n3').place.data, 'node-record'));
+    rmSync(join(cluster.node('n3').location.data, 'node-record'));
     cluster.launch();
     await cluster.ready(WAIT_TIMEOUT_MS);
-    await cluster.agree();
+    await cluster.converge();
     await Promise.all(cluster.nodes.map((node) => node.stop()));
 
-    const wasRolledBack = async ({ id, place }: ClusterNode): Promise<boolean> => {
+    const wasRolledBack = async ({ id, location }: ClusterNode): Promise<boolean> => {
       const store = await openWal({
         ...nodePlatform(),
-        disk: await openDisk(place.data),
+        disk: await openDisk(location.data),
         node: toPeerId(id),
       });
       const record = store.record?.bytes ?? new Uint8Array(0);
-      await told<void>((done) => store.close(done));
+      await awaitCallback<void>((done) => store.close(done));
       // The real group has recovered by now, but the node record still shows the rollback for every other group. Query it with a made-up
       // group id.
       return isRolledBack(record, toGroupId('00'.repeat(32)));

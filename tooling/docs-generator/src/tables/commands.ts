@@ -3,28 +3,32 @@ import {
   commandDescriptions,
   redisCommandDescriptions,
 } from '@smalti/server/reference';
-import { code, table, withoutTags } from '../markdown.ts';
+import { code, escapeTags, table } from '../markdown.ts';
 
 type Flag = CommandDescription['flags'][number];
 
 /** The flags of this command are exactly those that all commands that query nodes have in common. */
-const ASKING = 'status';
+const SHARED_FLAGS_COMMAND = 'status';
 
-/** Lists each `smalti` command with its flags. The shared flags are listed only once, under {@link ASKING}. */
+/** Lists each `smalti` command with its flags. The shared flags are listed only once, under {@link SHARED_FLAGS_COMMAND}. */
 export function commandLine(): string {
   const commands = commandDescriptions();
-  const common = commands.find(({ name }) => name === ASKING)?.flags ?? [];
+  const common = commands.find(({ name }) => name === SHARED_FLAGS_COMMAND)?.flags ?? [];
   const isCommon = ({ flag, text }: Flag): boolean =>
     common.some((each) => each.flag === flag && each.text === text);
   return commands
     .map(({ name, usage, summary, flags }) => {
-      const refers = name !== ASKING && flags.filter(isCommon).length === common.length;
+      const refers = name !== SHARED_FLAGS_COMMAND && flags.filter(isCommon).length === common.length;
       const own = refers ? flags.filter((each) => !isCommon(each)) : flags;
-      const rows = own.map(({ flag, text }) => [code(flag), withoutTags(text)]);
+      const rows = own.map(({ flag, text }) => [code(flag), escapeTags(text)]);
       return [
         `## smalti ${name}\n\n${summary}\n\n    smalti ${usage}`,
         ...(rows.length === 0 ? [] : [table(['flag', 'what it does'], rows)]),
-        ...(refers ? [`It takes the flags of [smalti ${ASKING}](#smalti-${ASKING}) as well.`] : []),
+        ...(refers
+          ? [
+              `It takes the flags of [smalti ${SHARED_FLAGS_COMMAND}](#smalti-${SHARED_FLAGS_COMMAND}) as well.`,
+            ]
+          : []),
       ].join('\n\n');
     })
     .join('\n\n');

@@ -5,7 +5,7 @@ import { readSource } from '../read-source.ts';
 const FIELD = /readonly ([a-zA-Z]+)\??:/g;
 
 /** Lists the variants of a discriminated union, each with its other fields. */
-export function eventsOf(path: string, name: string, key: string): string {
+export function eventsTable(path: string, name: string, key: string): string {
   const variants = new Declarations(path, readSource(path)).variants(name);
   return table(
     [key, 'when', 'fields'],

@@ -4,13 +4,13 @@ import { code, table } from '../markdown.ts';
 import { readSource } from '../read-source.ts';
 
 /** Formats an options interface as a table, in source order. */
-export function optionsOf(path: string, name: string, without: readonly string[] = []): string {
+export function optionsTable(path: string, name: string, without: readonly string[] = []): string {
   const properties = new Declarations(path, readSource(path)).properties(name);
   return table(
     ['option', 'type', 'what it does'],
     properties
       .filter((each) => !without.includes(each.name))
-      .map((each) => [code(each.name), code(plain(each.type)), each.text]),
+      .map((each) => [code(each.name), code(simplifyType(each.type)), each.text]),
   );
 }
 
@@ -23,7 +23,7 @@ export function settingNamesTable(): string {
 }
 
 /** Lists the fields of an interface without their types. It is used for the tables of status fields and of limits. */
-export function fieldsOf(path: string, name: string, head: readonly [string, string]): string {
+export function fieldsTable(path: string, name: string, head: readonly [string, string]): string {
   const properties = new Declarations(path, readSource(path)).properties(name);
   return table(
     head,
@@ -32,7 +32,7 @@ export function fieldsOf(path: string, name: string, head: readonly [string, str
 }
 
 /** Lists the literals of a union with their meanings. */
-export function wordsOf(path: string, name: string, head: readonly [string, string]): string {
+export function literalsTable(path: string, name: string, head: readonly [string, string]): string {
   const variants = new Declarations(path, readSource(path)).variants(name);
   return table(
     head,
@@ -41,6 +41,6 @@ export function wordsOf(path: string, name: string, head: readonly [string, stri
 }
 
 /** Simplifies an option's type by removing `readonly` and `undefined`, which the table does not need. */
-function plain(type: string): string {
+function simplifyType(type: string): string {
   return type.replaceAll('readonly ', '').replace(/ \| undefined$/, '');
 }

@@ -5,18 +5,18 @@ import { hasImage, podman, run } from './podman.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..', '..');
 /** The directory of the deployment files. */
-export const DEPLOY = join(root, 'apps', 'node-cluster', 'deploy');
+export const DEPLOY_DIRECTORY = join(root, 'apps', 'node-cluster', 'deploy');
 export const IMAGE = 'localhost/smalti';
 
-export const DEBIAN = 'docker.io/library/debian:bookworm-slim';
-const NODE = 'docker.io/library/node:24-bookworm-slim';
+export const DEBIAN_IMAGE = 'docker.io/library/debian:bookworm-slim';
+const NODE_IMAGE = 'docker.io/library/node:24-bookworm-slim';
 /** The path of Debian's trusted CA certificates. */
-const TRUSTED = '/etc/ssl/certs/ca-certificates.crt';
+const CA_BUNDLE = '/etc/ssl/certs/ca-certificates.crt';
 
 /** Builds the image from its Dockerfile. */
 export async function buildImage(): Promise<void> {
-  await makeBases();
-  const file = join(DEPLOY, 'Dockerfile');
+  await buildBaseImages();
+  const file = join(DEPLOY_DIRECTORY, 'Dockerfile');
   await build(IMAGE, root, `--file=${file}`, `--ignorefile=${file}.dockerignore`);
 }
 
@@ -26,8 +26,8 @@ export async function build(tag: string, context: string, ...more: readonly stri
     // If this machine uses a registry mirror, the build must use it too.
     const settings = join(place, 'npmrc');
     const registry = await run('npm', ['config', 'get', 'registry']);
-    writeFileSync(settings, `registry=${registry}\ncafile=${TRUSTED}\n`);
-    const volumes = [`--volume=${settings}:/root/.npmrc:ro`, `--volume=${TRUSTED}:${TRUSTED}:ro`];
+    writeFileSync(settings, `registry=${registry}\ncafile=${CA_BUNDLE}\n`);
+    const volumes = [`--volume=${settings}:/root/.npmrc:ro`, `--volume=${CA_BUNDLE}:${CA_BUNDLE}:ro`];
     await podman('build', '--format=docker', '--network=host', `--tag=${tag}`, ...volumes, ...more, context);
   } finally {
     rmSync(place, { recursive: true });
@@ -35,31 +35,31 @@ export async function build(tag: string, context: string, ...more: readonly stri
 }
 
 /** Builds any missing base images from Debian's packages and the current Node.js, so that no image registry is needed. */
-async function makeBases(): Promise<void> {
+async function buildBaseImages(): Promise<void> {
   const place = mkdtempSync(join(tmpdir(), 'smalti-image-'));
   try {
-    if (!hasImage(DEBIAN)) {
+    if (!hasImage(DEBIAN_IMAGE)) {
       const system = join(place, 'debian.tar');
       await run('mmdebstrap', ['--variant=minbase', 'bookworm', system]);
-      await podman('import', system, DEBIAN);
+      await podman('import', system, DEBIAN_IMAGE);
       rmSync(system);
     }
-    if (!hasImage(NODE)) await makeNode(place);
+    if (!hasImage(NODE_IMAGE)) await buildNodeImage(place);
   } finally {
     rmSync(place, { recursive: true, force: true });
   }
 }
 
-async function makeNode(place: string): Promise<void> {
+async function buildNodeImage(place: string): Promise<void> {
   cpSync(process.execPath, join(place, 'node'));
   const npm = dirname(dirname(realpathSync(await run('which', ['npm']))));
   cpSync(npm, join(place, 'npm'), { recursive: true, dereference: true });
   const lines = [
-    `FROM ${DEBIAN}`,
+    `FROM ${DEBIAN_IMAGE}`,
     'COPY node /usr/local/bin/node',
     'COPY npm /usr/local/lib/node_modules/npm',
     'RUN cd /usr/local/bin && for name in npm npx; do ln -s ../lib/node_modules/npm/bin/$name-cli.js $name; done',
   ];
   writeFileSync(join(place, 'Dockerfile'), lines.join('\n'));
-  await build(NODE, place);
+  await build(NODE_IMAGE, place);
 }

@@ -15,7 +15,7 @@ const DOMAIN = 'default.svc.cluster.local';
 const RESOLV_CONF = `nameserver 127.0.0.1\nsearch ${DOMAIN} svc.cluster.local cluster.local\noptions ndots:5\n`;
 const DNSMASQ_FLAGS =
   '-k -C /dev/null --no-resolv --no-hosts -z -a 127.0.0.1 -u root --pid-file= --local=/#/';
-const READY_MS = 60_000;
+const READY_TIMEOUT_MS = 60_000;
 
 interface Pod {
   readonly address: string;
@@ -70,8 +70,8 @@ export class LocalPods implements AsyncDisposable {
     ]);
     // `ip netns exec` also creates a mount namespace, so the mount affects only this pod.
     const mount = ['sh', '-c', 'mount --bind "$0" /etc/resolv.conf && exec "$@"', this.#path('resolv.conf')];
-    const node = spawn('ip', [...inside, ...mount, ...this.#commandOf(id)], {
-      env: this.#envOf(id, address),
+    const node = spawn('ip', [...inside, ...mount, ...this.#buildCommand(id)], {
+      env: this.#buildEnv(id, address),
     });
     const pod = { address, node, dns, exited: once(node, 'exit'), output: '' };
     for (const stream of [node.stdout, node.stderr]) {
@@ -83,16 +83,18 @@ export class LocalPods implements AsyncDisposable {
   }
 
   /** Returns true if the probe succeeds now. */
-  async passes(id: string, probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
+  async passesProbe(id: string, probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
     const { path, port } = this.#container[probe].httpGet;
     const answer = await http(`${this.#pods.get(id)?.address}:${port}`, path).catch(() => null);
     return answer?.status === 200;
   }
 
   async until(id: string, probe: 'livenessProbe' | 'readinessProbe'): Promise<void> {
-    await until(`${id} passes its ${probe}`, () => this.passes(id, probe), READY_MS).catch((error: Error) => {
-      throw new Error(`${error.message}; its output: ${this.#pods.get(id)?.output}`);
-    });
+    await until(`${id} passes its ${probe}`, () => this.passesProbe(id, probe), READY_TIMEOUT_MS).catch(
+      (error: Error) => {
+        throw new Error(`${error.message}; its output: ${this.#pods.get(id)?.output}`);
+      },
+    );
   }
 
   /** Runs the `preStop` hook, sends SIGTERM, and returns the exit code. The pod is killed at the end of its grace period. */
@@ -125,7 +127,7 @@ export class LocalPods implements AsyncDisposable {
     return join(this.#directory, name);
   }
 
-  #commandOf(id: string): string[] {
+  #buildCommand(id: string): string[] {
     const { command, args, volumeMounts } = this.#container;
     const folderOf = (path: string): string => {
       const mount = volumeMounts.find(({ mountPath }) => mountPath === path);
@@ -137,7 +139,7 @@ export class LocalPods implements AsyncDisposable {
     return [...withoutInit, ...args.map((arg) => arg.replaceAll(/(?<==)\/\w+/g, folderOf))];
   }
 
-  #envOf(id: string, address: string): Record<string, string | undefined> {
+  #buildEnv(id: string, address: string): Record<string, string | undefined> {
     const fields: Readonly<Record<string, string>> = { 'metadata.name': id, 'status.podIPs': address };
     const given = this.#container.env.map(({ name, valueFrom }) => [
       name,

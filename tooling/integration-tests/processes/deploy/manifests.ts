@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { DEPLOY } from './image.ts';
+import { DEPLOY_DIRECTORY } from './image.ts';
 
 /** A Kubernetes object. */
 export interface Manifest {
@@ -60,7 +60,7 @@ export interface Container {
 /** Returns all objects that `kubectl apply` would receive. */
 export function manifests(): readonly Manifest[] {
   // Parse as Kubernetes does, which reads 0440 as octal.
-  const documents = parseAllDocuments(readFileSync(join(DEPLOY, 'kubernetes.yaml'), 'utf8'), {
+  const documents = parseAllDocuments(readFileSync(join(DEPLOY_DIRECTORY, 'kubernetes.yaml'), 'utf8'), {
     version: '1.1',
   });
   return documents.map((each) => {

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-const ENOUGH_BYTES = 2 ** 26;
+const MAX_OUTPUT_BYTES = 2 ** 26;
 
 // Every podman process of the tests inherits these settings.
 process.env.CONTAINERS_CONF ??= join(import.meta.dirname, 'containers.conf');
@@ -18,7 +18,7 @@ export async function podman(...args: readonly string[]): Promise<string> {
 /** Like `podman`, for any program. */
 export async function run(command: string, args: readonly string[], env = process.env): Promise<string> {
   try {
-    const { stdout } = await promisify(execFile)(command, args, { maxBuffer: ENOUGH_BYTES, env });
+    const { stdout } = await promisify(execFile)(command, args, { maxBuffer: MAX_OUTPUT_BYTES, env });
     return stdout.trim();
   } catch (error) {
     const { message, code, stdout = '', stderr = '' } = error as Error & Readonly<Record<string, string>>;

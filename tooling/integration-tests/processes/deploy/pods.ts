@@ -8,8 +8,8 @@ import type { Container, StatefulSetManifest } from './manifests.ts';
 import { podman, run } from './podman.ts';
 
 /** The total number of pods that can be started. Each gets an unused address. */
-const PLACES = 16;
-const READY_MS = 60_000;
+const MAX_PODS = 16;
+const READY_TIMEOUT_MS = 60_000;
 
 interface Pod {
   readonly id: string;
@@ -22,7 +22,7 @@ interface Pod {
 export class Pods implements AsyncDisposable {
   readonly #set: StatefulSetManifest;
   readonly #image: string;
-  readonly #namespaces = new Namespaces(PLACES);
+  readonly #namespaces = new Namespaces(MAX_PODS);
   readonly #directory = mkdtempSync(join(tmpdir(), 'smalti-pods-'));
   readonly #pods = new Map<string, Pod>();
   #started = 0;
@@ -36,9 +36,9 @@ export class Pods implements AsyncDisposable {
     mkdirSync(key, { mode: 0o755 });
     for (const [name, text] of Object.entries(secrets)) {
       writeFileSync(join(key, name), text);
-      this.#giveToGroup(join(key, name), volume?.secret?.defaultMode ?? 0);
+      this.#chownToGroup(join(key, name), volume?.secret?.defaultMode ?? 0);
     }
-    writeFileSync(this.#hosts, '');
+    writeFileSync(this.#hostsFile, '');
   }
 
   /** The pods that clients may use. */
@@ -63,7 +63,7 @@ export class Pods implements AsyncDisposable {
   }
 
   /** Performs a rolling update, last pod first, waiting until each is ready. Returns the exit codes. */
-  async roll(): Promise<readonly number[]> {
+  async restartAll(): Promise<readonly number[]> {
     const codes: number[] = [];
     for (const id of [...this.#pods.keys()].reverse()) {
       codes.push(...(await this.stop([id])));
@@ -73,12 +73,12 @@ export class Pods implements AsyncDisposable {
   }
 
   /** Returns a pod's log output. */
-  said(id: string): Promise<string> {
-    return run('sh', ['-c', 'podman logs "$0" 2>&1', this.#nameOf(id)]);
+  logs(id: string): Promise<string> {
+    return run('sh', ['-c', 'podman logs "$0" 2>&1', this.#containerName(id)]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const id of this.#pods.keys()) await podman('rm', '--force', '--time=0', this.#nameOf(id));
+    for (const id of this.#pods.keys()) await podman('rm', '--force', '--time=0', this.#containerName(id));
     this.#namespaces[Symbol.dispose]();
     rmSync(this.#directory, { recursive: true, force: true });
   }
@@ -88,11 +88,11 @@ export class Pods implements AsyncDisposable {
   }
 
   /** The hosts file, which stands in for the cluster's DNS. */
-  get #hosts(): string {
+  get #hostsFile(): string {
     return join(this.#directory, 'hosts');
   }
 
-  #nameOf(id: string): string {
+  #containerName(id: string): string {
     return `${this.#directory.split('-').at(-1)}-${id}`;
   }
 
@@ -104,18 +104,18 @@ export class Pods implements AsyncDisposable {
     const { serviceName } = this.#set.spec;
     const lines = this.nodes.map((pod) => `${pod.address} ${pod.id}.${serviceName} ${pod.id}`);
     // Write in place, because the pods have this file mounted.
-    writeFileSync(this.#hosts, ['127.0.0.1 localhost', ...lines, ''].join('\n'));
+    writeFileSync(this.#hostsFile, ['127.0.0.1 localhost', ...lines, ''].join('\n'));
     const { command, args } = this.#container;
     await podman(
-      ...['run', '--detach', '--replace', `--name=${this.#nameOf(id)}`, `--hostname=${id}`],
+      ...['run', '--detach', '--replace', `--name=${this.#containerName(id)}`, `--hostname=${id}`],
       ...[`--network=ns:/run/netns/${this.#namespaces.name(place)}`, '--no-hosts'],
-      ...[`--volume=${this.#hosts}:/etc/hosts:ro`, ...this.#volumes(id), ...this.#limits()],
+      ...[`--volume=${this.#hostsFile}:/etc/hosts:ro`, ...this.#volumeFlags(id), ...this.#securityFlags()],
       ...this.#container.env.map(({ name }) => `--env=${name}=${name === 'POD_IPS' ? address : id}`),
       ...[`--entrypoint=${JSON.stringify(command)}`, this.#image, ...args],
     );
   }
 
-  #volumes(id: string): string[] {
+  #volumeFlags(id: string): string[] {
     const { fsGroup } = this.#set.spec.template.spec.securityContext;
     return this.#container.volumeMounts.map(({ name, mountPath, readOnly = false }) => {
       const isShared = this.#set.spec.template.spec.volumes.some(
@@ -130,7 +130,7 @@ export class Pods implements AsyncDisposable {
     });
   }
 
-  #limits(): string[] {
+  #securityFlags(): string[] {
     const { runAsUser, runAsGroup } = this.#set.spec.template.spec.securityContext;
     const memory = this.#container.resources.limits.memory.replace('Gi', 'g').replace('Mi', 'm');
     return [
@@ -147,14 +147,14 @@ export class Pods implements AsyncDisposable {
       return true;
     };
     try {
-      await until(`${id} is ready`, probe, READY_MS);
+      await until(`${id} is ready`, probe, READY_TIMEOUT_MS);
     } catch (error) {
-      throw new Error(`${(error as Error).message}; it said: ${await this.said(id)}`);
+      throw new Error(`${(error as Error).message}; it said: ${await this.logs(id)}`);
     }
   }
 
   async #stop(id: string): Promise<number> {
-    const name = this.#nameOf(id);
+    const name = this.#containerName(id);
     const pod = this.#pods.get(id);
     // Stop routing new clients to the pod.
     if (pod !== undefined) pod.alive = false;
@@ -163,7 +163,7 @@ export class Pods implements AsyncDisposable {
     return Number(await podman('inspect', '--format={{.State.ExitCode}}', name));
   }
 
-  #giveToGroup(file: string, mode: number): void {
+  #chownToGroup(file: string, mode: number): void {
     chownSync(file, 0, this.#set.spec.template.spec.securityContext.fsGroup);
     chmodSync(file, mode);
   }

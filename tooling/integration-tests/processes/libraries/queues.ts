@@ -2,11 +2,11 @@ import { until } from '@smalti/config/until';
 import Bull from 'bull';
 import { FlowProducer, type Processor, Queue, QueueEvents, Worker, type WorkerOptions } from 'bullmq';
 import { expect } from 'vitest';
-import type { Setup, Workload } from './workload.ts';
+import type { LibraryClients, Workload } from './workload.ts';
 
 /** Opens a queue and its events on one node, and a worker on another. */
 async function openQueue(
-  setup: Setup,
+  setup: LibraryClients,
   name: string,
   processor: Processor,
   options: Partial<WorkerOptions> = {},

@@ -6,10 +6,10 @@ import type { ClusterNode } from '../cluster-node.ts';
 export type Round = (round: number) => Promise<void>;
 
 /** Sets up a library's clients, and returns its rounds by name. */
-export type Workload = (setup: Setup) => Promise<Readonly<Record<string, Round>>>;
+export type Workload = (setup: LibraryClients) => Promise<Readonly<Record<string, Round>>>;
 
 /** Connects the libraries' clients, collects their error events, and closes them at the end. */
-export class Setup {
+export class LibraryClients {
   /** `first` and `second` are the addresses of two nodes that stay up. `all` has the addresses of all nodes. */
   readonly first: Address;
   readonly second: Address;
@@ -18,7 +18,10 @@ export class Setup {
   readonly #closers: (() => unknown)[] = [];
 
   constructor(leader: ClusterNode, followers: readonly ClusterNode[]) {
-    this.all = [leader, ...followers].map(({ place }) => ({ host: place.host, port: place.ports.resp }));
+    this.all = [leader, ...followers].map(({ location }) => ({
+      host: location.host,
+      port: location.ports.resp,
+    }));
     [this.first, this.second] = this.all.slice(1) as [Address, Address];
   }
 

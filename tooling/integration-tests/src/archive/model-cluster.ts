@@ -18,16 +18,23 @@ import { nodeHasher as hasher } from '@smalti/platform-node';
 import { FaultyArchive } from '@smalti/simulation/faulty-archive';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
-import { type Checkpoint, CLUSTER, type ModelLog, type Point, SPEED, trueTimeOf } from './model-log.ts';
+import {
+  CALENDAR_SPEEDUP,
+  type Checkpoint,
+  CLUSTER,
+  type LogPoint,
+  type ModelLog,
+  trueTimeOf,
+} from './model-log.ts';
 
 const EVERY_MS = 5_000;
 /** The default retention, with the tolerance for gaps that a node gives it. Small packs make generations short. */
-const OPTIONS = { packBytes: 2_048, maxGapMs: EVERY_MS * SPEED + 3_600_000 };
+const OPTIONS = { packBytes: 2_048, maxGapMs: EVERY_MS * CALENDAR_SPEEDUP + 3_600_000 };
 const POLL_MS = 200;
 const FOREVER_MS = 1e12;
 
 /** The surroundings that a cluster shares with its copy. */
-export interface Site {
+export interface Environment {
   readonly sim: Simulation;
   readonly archive: MemoryArchive;
   note(source: string, text: string): void;
@@ -38,7 +45,7 @@ export interface Site {
 }
 
 export class ModelCluster {
-  readonly site: Site;
+  readonly site: Environment;
   readonly log: ModelLog;
   readonly random: SimRandom;
   readonly nodes: ModelNode[] = [];
@@ -49,7 +56,7 @@ export class ModelCluster {
   /** How many entries the nodes keep before their older checkpoint. */
   readonly keptEntries: number;
 
-  private constructor(site: Site, log: ModelLog) {
+  private constructor(site: Environment, log: ModelLog) {
     this.site = site;
     this.log = log;
     this.random = site.sim.random.fork(log.name);
@@ -57,7 +64,7 @@ export class ModelCluster {
   }
 
   /** @param original the cluster whose data directories are copied. */
-  static async create(site: Site, log: ModelLog, original?: ModelCluster): Promise<ModelCluster> {
+  static async create(site: Environment, log: ModelLog, original?: ModelCluster): Promise<ModelCluster> {
     const cluster = new ModelCluster(site, log);
     for (let i = 0; i < 3; i++) {
       const memory = await ArchiveMemory.open('');
@@ -83,11 +90,11 @@ export class ModelNode {
   clockErrorMs = 0;
   readonly #cluster: ModelCluster;
   #process: { readonly archiver: Archiver; readonly connection: FaultyArchive } | null = null;
-  #leads = false;
+  #isLeader = false;
   /** The commit index and the lead while the node is cut off from its peers; otherwise null. */
-  #frozen: { readonly commit: number; readonly leadMs: number } | null = null;
+  #stateAtIsolation: { readonly commit: number; readonly leadMs: number } | null = null;
   /** The index of the last checkpoint that the node has installed in place of its log. */
-  #installed = 0;
+  #installedIndex = 0;
 
   constructor(cluster: ModelCluster, name: string, memory: ArchiveMemory) {
     this.#cluster = cluster;
@@ -96,11 +103,11 @@ export class ModelNode {
   }
 
   get isFollower(): boolean {
-    return this.#process !== null && this.#frozen === null && !this.#leads;
+    return this.#process !== null && this.#stateAtIsolation === null && !this.#isLeader;
   }
 
   /** The last point that this node reports as restorable, unless it reports an error. */
-  get reportedPoint(): Point | undefined {
+  get reportedPoint(): LogPoint | undefined {
     const { error, logIndex } = this.#process?.archiver.status ?? {};
     return error === null && logIndex != null ? this.#cluster.log.at(logIndex) : undefined;
   }
@@ -149,19 +156,19 @@ export class ModelNode {
   }
 
   setLeading(leads: boolean): void {
-    this.#leads = leads;
+    this.#isLeader = leads;
     this.#process?.archiver.heard({ type: 'role' } as never);
   }
 
   /** Passes on the event that every connected node has at the outcome of a checkpoint. */
-  hearCheckpoint(): void {
-    if (this.#frozen === null) this.#process?.archiver.heard({ type: 'checkpoint' } as never);
+  onCheckpoint(): void {
+    if (this.#stateAtIsolation === null) this.#process?.archiver.heard({ type: 'checkpoint' } as never);
   }
 
   /** Cuts the node off from its peers, but not from the archive. */
   isolate(): void {
     const { points, leadMs } = this.#cluster.log;
-    this.#frozen ??= { commit: points.length, leadMs };
+    this.#stateAtIsolation ??= { commit: points.length, leadMs };
     if (this.#cluster.leader === this) this.#cluster.leader = null;
   }
 
@@ -174,8 +181,8 @@ export class ModelNode {
   rejoin(): void {
     const commit = this.#commit;
     this.setLeading(false);
-    this.#frozen = null;
-    if (commit < this.#base) this.#installed = this.#markers.at(-1)?.entry.index ?? 0;
+    this.#stateAtIsolation = null;
+    if (commit < this.#base) this.#installedIndex = this.#markers.at(-1)?.entry.index ?? 0;
     if (this.#process === null) this.start();
   }
 
@@ -190,25 +197,25 @@ export class ModelNode {
     this.isolate();
     this.stall(FOREVER_MS);
     this.#cluster.site.sim.node(this.name).kill();
-    [this.#process, this.#leads] = [null, false];
+    [this.#process, this.#isLeader] = [null, false];
   }
 
   get #commit(): number {
-    return this.#frozen?.commit ?? this.#cluster.log.points.length;
+    return this.#stateAtIsolation?.commit ?? this.#cluster.log.points.length;
   }
 
   get #leadMs(): number {
-    return (this.#frozen ?? this.#cluster.log).leadMs;
+    return (this.#stateAtIsolation ?? this.#cluster.log).leadMs;
   }
 
-  get #markers(): readonly Point[] {
+  get #markers(): readonly LogPoint[] {
     const agreed = this.#cluster.log.at(this.#commit)?.agreed ?? [];
-    return agreed.filter(({ entry }) => entry.index >= this.#installed);
+    return agreed.filter(({ entry }) => entry.index >= this.#installedIndex);
   }
 
   get #base(): number {
     const older = this.#markers.at(-2)?.entry.index ?? 0;
-    return Math.max(this.#installed, older - this.#cluster.keptEntries);
+    return Math.max(this.#installedIndex, older - this.#cluster.keptEntries);
   }
 
   #group(): ArchiverDeps['group'] {
@@ -232,18 +239,20 @@ export class ModelNode {
         return cluster.log.groupTime;
       },
       status: () => ({
-        role: this.#leads ? 'leader' : 'follower',
+        role: this.#isLeader ? 'leader' : 'follower',
         cluster: CLUSTER,
-        leader: this.#frozen === null ? (cluster.leader?.name ?? null) : null,
+        leader: this.#stateAtIsolation === null ? (cluster.leader?.name ?? null) : null,
         applied: { index: this.#commit },
         machineVersion: { inForce: 1 },
         // A node knows group time only while it leads or is connected to a leader.
         clock:
-          this.#leads || this.#frozen === null ? { leadMs: this.#leadMs, aheadMs: 0 } : { aheadMs: null },
+          this.#isLeader || this.#stateAtIsolation === null
+            ? { leadMs: this.#leadMs, aheadMs: 0 }
+            : { aheadMs: null },
       }),
       readBarrier: async () => {
         await this.#sleep(cluster.random.between(1, 50));
-        if (this.#frozen !== null) throw new Error('there is no quorum');
+        if (this.#stateAtIsolation !== null) throw new Error('there is no quorum');
       },
     };
     return group as never;

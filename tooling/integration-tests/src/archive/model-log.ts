@@ -1,4 +1,4 @@
-/** The committed log of a model cluster, and the state after each entry. It is the truth that restores are compared with. */
+/** The committed log of a model cluster, and the state after each entry. It is the oracle that restores are compared with. */
 import {
   type ChunkName,
   cursor,
@@ -21,7 +21,7 @@ import type { SimRandom, Simulation } from '@smalti/simulator';
 export const CLUSTER = toClusterId('c3'.repeat(16));
 export const DAY_MS = 86_400_000;
 /** Dates pass this much faster than timers, so that a week of backups takes few events. */
-export const SPEED = 1_200;
+export const CALENDAR_SPEEDUP = 1_200;
 const KEYS = 48;
 const VALUE_BYTES = 100;
 const NO_PAYLOAD = new Uint8Array(0);
@@ -32,7 +32,7 @@ export interface Checkpoint {
 }
 
 /** A committed entry, and the state after it. Two logs share the points from before their fork. */
-export interface Point {
+export interface LogPoint {
   readonly entry: Entry;
   readonly values: readonly Uint8Array[];
   /** The date of the commit by a correct clock. */
@@ -40,17 +40,17 @@ export interface Point {
   /** The date of the commit by the cluster's calendar. */
   readonly calendarTime: number;
   /** The markers of the checkpoints that are agreed after this entry; at most the newest two. */
-  readonly agreed: readonly Point[];
+  readonly agreed: readonly LogPoint[];
   /** The checkpoint at this entry, if it is a marker. */
   readonly checkpoint?: Checkpoint;
 }
 
 /** Returns the date by a correct clock. */
 export function trueTimeOf(sim: Simulation): number {
-  return Math.floor(sim.wallStart + sim.now * SPEED);
+  return Math.floor(sim.wallStart + sim.now * CALENDAR_SPEEDUP);
 }
 
-export function cutCheckpoint(
+export function buildCheckpoint(
   values: readonly Uint8Array[],
   index: number,
   time: number,
@@ -80,7 +80,7 @@ export function cutCheckpoint(
 export class ModelLog {
   readonly name: string;
   /** The point of entry `i` is at `i - 1`. */
-  readonly points: Point[];
+  readonly points: LogPoint[];
   /** The error of the clocks of the voters. */
   clockErrorMs = 0;
   /** How far group time is ahead of the true time. It never shrinks. */
@@ -88,7 +88,7 @@ export class ModelLog {
   /** The logged lead of group time over calendar time. */
   leadMs = 0;
   /** The marker that has no outcome yet. */
-  marker: Point | null = null;
+  marker: LogPoint | null = null;
   /** The command that stops the state machine until it is skipped. */
   poison: Entry | null = null;
   readonly #sim: Simulation;
@@ -113,7 +113,7 @@ export class ModelLog {
     return trueTimeOf(this.#sim) + this.aheadMs;
   }
 
-  at(index: number): Point | undefined {
+  at(index: number): LogPoint | undefined {
     return this.points[index - 1];
   }
 
@@ -139,8 +139,8 @@ export class ModelLog {
   }
 
   /** Deletes two thirds of the keys for good, and returns the point before. */
-  deleteByMistake(): Point {
-    const before = this.points.at(-1) as Point;
+  deleteByMistake(): LogPoint {
+    const before = this.points.at(-1) as LogPoint;
     this.#values = this.#values.slice(0, KEYS / 3);
     this.#append(EntryKind.command, this.#newValue());
     return before;
@@ -149,18 +149,18 @@ export class ModelLog {
   /** Begins a checkpoint, unless one is open or the state machine has stopped. */
   openMarker(): void {
     if (this.marker !== null || this.poison !== null) return;
-    const checkpoint = cutCheckpoint(this.#values, this.points.length + 1, this.groupTime, this.#term);
+    const checkpoint = buildCheckpoint(this.#values, this.points.length + 1, this.groupTime, this.#term);
     this.marker = this.#append(EntryKind.marker, NO_PAYLOAD, { checkpoint });
   }
 
-  #closeMarker(point: Point): void {
+  #closeMarker(point: LogPoint): void {
     const { anchor, root } = (point.checkpoint as Checkpoint).manifest;
     const marker = anchor.index;
     this.marker = null;
     if (this.#random.chance(0.05))
       this.#append(EntryKind.outcome, encodeOutcome({ verdict: 'abandoned', marker }));
     else {
-      const agreed = [...(this.points.at(-1) as Point).agreed.slice(-1), point];
+      const agreed = [...(this.points.at(-1) as LogPoint).agreed.slice(-1), point];
       this.#append(EntryKind.outcome, encodeOutcome({ verdict: 'agreed', marker, root }), { agreed });
     }
   }
@@ -187,7 +187,7 @@ export class ModelLog {
     this.#append(EntryKind.skip, encodeSkip(skip));
   }
 
-  #append(kind: EntryKind, payload: Uint8Array = NO_PAYLOAD, facts: Partial<Point> = {}): Point {
+  #append(kind: EntryKind, payload: Uint8Array = NO_PAYLOAD, facts: Partial<LogPoint> = {}): LogPoint {
     const index = toIndex(this.points.length + 1);
     const [entry] = this.#framer.seal([{ kind, payload }], index, toTerm(this.#term), this.groupTime);
     const point = {

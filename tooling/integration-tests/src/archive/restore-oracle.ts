@@ -14,7 +14,7 @@ import { nodeHasher as hasher } from '@smalti/platform-node';
 import { appendArchived } from '@smalti/raft';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
-import { CLUSTER, DAY_MS, type ModelLog, type Point, trueTimeOf } from './model-log.ts';
+import { CLUSTER, DAY_MS, type LogPoint, type ModelLog, trueTimeOf } from './model-log.ts';
 
 const NEW_CLUSTER = toClusterId('d4'.repeat(16));
 const RETENTION_DAYS = 7;
@@ -23,7 +23,7 @@ const SAMPLES = 2;
 const { signal } = new AbortController();
 
 /** One history as `verify --list` shows it. */
-interface Offer {
+interface ListedHistory {
   readonly history: ArchivedHistory;
   readonly whole: readonly ArchivedCheckpoint[];
   readonly ranges: readonly RestorableRange[];
@@ -37,10 +37,10 @@ export class RestoreOracle {
   /** The logs whose cluster has ended so long ago that none of its requests can still arrive. */
   readonly ended = new Set<ModelLog>();
   /** The points just before a large drop in size. */
-  readonly beforeDrops = new Set<Point>();
+  readonly beforeDrops = new Set<LogPoint>();
   readonly counts = { restores: 0, histories: 0, writers: 0, deletedSegments: 0, deletedManifests: 0 };
   /** The points that the last audit found on offer. */
-  offered: ReadonlySet<Point> = new Set();
+  restorablePoints: ReadonlySet<LogPoint> = new Set();
   readonly #sim: Simulation;
   readonly #random: SimRandom;
   readonly #archive: MemoryArchive;
@@ -48,7 +48,7 @@ export class RestoreOracle {
   /** The successful uploads, by generation and root. Other manifests may be incomplete, and need not be kept. */
   readonly #acknowledged = new Map<string, ArchivedCheckpoint>();
   /** The points that must stay on offer, each until a true time. */
-  readonly #promised = new Map<Point, { readonly until: number; readonly reason: string }>();
+  readonly #guaranteedPoints = new Map<LogPoint, { readonly until: number; readonly reason: string }>();
   /** The log that has written each segment and manifest that belongs to no other log. */
   readonly #owners = new Map<string, ModelLog>();
   /** The highest index up to which each log has deleted a segment of its own. */
@@ -101,7 +101,7 @@ export class RestoreOracle {
   #isAroundDrop(log: ModelLog, index: number): boolean {
     return [...this.beforeDrops].some((point) => {
       const at = point.entry.index;
-      if (log.at(at) !== point || (this.#promised.get(point)?.until ?? 0) <= trueTimeOf(this.#sim))
+      if (log.at(at) !== point || (this.#guaranteedPoints.get(point)?.until ?? 0) <= trueTimeOf(this.#sim))
         return false;
       const between = log.points.slice(Math.min(at, index - 1), Math.max(at, index - 1));
       return between.every(({ checkpoint }) => !checkpoint);
@@ -113,39 +113,39 @@ export class RestoreOracle {
    * @param isComplete restores every index and its time, instead of a sample.
    */
   async audit(isComplete: boolean): Promise<void> {
-    const offered = new Set<Point>();
+    const offered = new Set<LogPoint>();
     const kept = new Set<string>();
     const histories = await ArchivedHistory.list(this.#client, CLUSTER, signal);
     this.counts.histories = Math.max(this.counts.histories, histories.length);
     for (const history of histories) {
       const sizes = await history.wholeCheckpoints(signal);
       const whole = history.checkpoints.filter((each) => sizes.has(each));
-      const offer: Offer = { history, whole, ranges: history.ranges(whole), logs: this.logs };
+      const offer: ListedHistory = { history, whole, ranges: history.ranges(whole), logs: this.logs };
       for (const { to } of offer.ranges) await this.#restore(offer, { index: to.index });
       for (const range of offer.ranges) await this.#checkRange(offer, range, isComplete);
       await checkGaps(offer);
       for (const point of pointsIn(offer.ranges, offer.logs[0] as ModelLog)) offered.add(point);
       for (const { root } of whole) kept.add(root);
-      this.#promise(offer);
+      this.#recordGuarantees(offer);
     }
-    this.offered = offered;
-    for (const [point, { until, reason }] of this.#promised) {
-      if (until <= trueTimeOf(this.#sim)) this.#promised.delete(point);
+    this.restorablePoints = offered;
+    for (const [point, { until, reason }] of this.#guaranteedPoints) {
+      if (until <= trueTimeOf(this.#sim)) this.#guaranteedPoints.delete(point);
       else if (!offered.has(point)) throw new Error(`${reason} is lost: index ${point.entry.index}`);
     }
     for (const log of this.logs) this.#checkDays(log, kept);
   }
 
-  async #checkRange(offer: Offer, range: RestorableRange, isComplete: boolean): Promise<void> {
+  async #checkRange(offer: ListedHistory, range: RestorableRange, isComplete: boolean): Promise<void> {
     const { from, to } = range;
     const log = offer.logs[0] as ModelLog;
     const points = pointsIn([range], log);
     for (const { index, time } of [from, to]) {
-      const errorMs = time - (log.at(index) as Point).calendarTime;
+      const errorMs = time - (log.at(index) as LogPoint).calendarTime;
       if (errorMs !== 0) throw new Error(`a wrong time is offered: index ${index} is off by ${errorMs} ms`);
     }
     const samples = Array.from({ length: points.length > 1 ? SAMPLES : 0 }, () => this.#random.pick(points));
-    for (const { entry, calendarTime } of isComplete ? points : [points[0] as Point, ...samples]) {
+    for (const { entry, calendarTime } of isComplete ? points : [points[0] as LogPoint, ...samples]) {
       await this.#restore(offer, { index: entry.index });
       const time = calendarTime + this.#random.pick([-1, 0, 1_000]);
       if (time >= from.time && time <= to.time) await this.#checkTime(offer, time);
@@ -153,7 +153,7 @@ export class RestoreOracle {
   }
 
   /** A time may be refused only if a wrong clock was involved. Where the clock was right, the time must select that point. */
-  async #checkTime(offer: Offer, time: number): Promise<void> {
+  async #checkTime(offer: ListedHistory, time: number): Promise<void> {
     const { points } = offer.logs[0] as ModelLog;
     const passes = points.filter(({ entry, calendarTime }, at) => {
       const next = points[at + 1];
@@ -171,7 +171,7 @@ export class RestoreOracle {
     });
     if (point === null && (!isPlain || mayRepeatInGap(offer, this.logs, time))) return;
     const index = await this.#restore(offer, { time });
-    const found = points[index - 1] as Point;
+    const found = points[index - 1] as LogPoint;
     // The archive may end before further entries with the same stamp.
     const isEnd = found.calendarTime === time && offer.ranges.some(({ to }) => to.index === index);
     // If the archive ends before the clock was set back, nothing in it shows that the time comes again.
@@ -188,7 +188,7 @@ export class RestoreOracle {
   }
 
   /** Restores as `smalti restore` does, compares the result with the logs, and returns its index. */
-  async #restore(offer: Offer, target: NonNullable<RestoreTarget>): Promise<number> {
+  async #restore(offer: ListedHistory, target: NonNullable<RestoreTarget>): Promise<number> {
     const what = JSON.stringify(target);
     const point = await offer.history.find(target, signal, offer.whole);
     if (point === null) throw new Error(`an offered point cannot be restored: ${what}`);
@@ -230,10 +230,11 @@ export class RestoreOracle {
     return download.root;
   }
 
-  #promise({ history, whole, logs }: Offer): void {
+  #recordGuarantees({ history, whole, logs }: ListedHistory): void {
     const log = logs[0] as ModelLog;
-    const promise = (point: Point, until: number, reason: string): void => {
-      if (until > (this.#promised.get(point)?.until ?? 0)) this.#promised.set(point, { until, reason });
+    const promise = (point: LogPoint, until: number, reason: string): void => {
+      if (until > (this.#guaranteedPoints.get(point)?.until ?? 0))
+        this.#guaranteedPoints.set(point, { until, reason });
     };
     const ranges = history.ranges(whole.filter((each) => this.#acknowledged.has(idOf(each))));
     const roots = new Set(whole.map(({ root }) => root as string));
@@ -254,7 +255,7 @@ export class RestoreOracle {
     const uploads = [...this.#acknowledged.values()].filter(isOwn).sort((a, b) => a.index - b.index);
     const keptPoints = log.points.filter(({ checkpoint }) => kept.has(checkpoint?.manifest.root ?? ''));
     const sinceJump = uploads.filter(
-      ({ index, time }) => time - (log.at(index) as Point).trueTime === log.aheadMs,
+      ({ index, time }) => time - (log.at(index) as LogPoint).trueTime === log.aheadMs,
     );
     const clocks = [
       { aheadMs: 0, dated: uploads.map((each) => ({ ...each, time: this.#storedAt.get(each.root) ?? 0 })) },
@@ -263,10 +264,10 @@ export class RestoreOracle {
     for (const { aheadMs, dated } of clocks) {
       const today = dayOf(trueTimeOf(this.#sim) + aheadMs);
       for (const [day, index] of new Map(dated.map((each) => [dayOf(each.time), each.index]))) {
-        const isAsGood = ({ entry, trueTime }: Point) =>
+        const isAsGood = ({ entry, trueTime }: LogPoint) =>
           entry.index >= index && dayOf(trueTime + aheadMs) <= day;
         // Writing a shared checkpoint again does not make it younger for the other cluster, which may delete it.
-        const point = log.at(index) as Point;
+        const point = log.at(index) as LogPoint;
         const isShared = this.logs.some((other) => other !== log && other.at(index) === point);
         const since = isShared ? dayOf(point.trueTime + aheadMs) : day;
         if (since >= today - RETENTION_DAYS && !keptPoints.some(isAsGood))
@@ -276,7 +277,7 @@ export class RestoreOracle {
   }
 }
 
-async function checkGaps({ history, whole, ranges }: Offer): Promise<void> {
+async function checkGaps({ history, whole, ranges }: ListedHistory): Promise<void> {
   for (const index of ranges.map(({ to }) => to.index + 1)) {
     const isOffered = ranges.some(({ from, to }) => from.index <= index && index <= to.index);
     if (!isOffered && (await history.find({ index }, signal, whole)) !== null)
@@ -289,7 +290,7 @@ async function checkGaps({ history, whole, ranges }: Offer): Promise<void> {
  * range, that may be the clock of any log, because a path without a checkpoint can fit every history.
  */
 function mayRepeatInGap(
-  { history, logs, ranges }: Offer,
+  { history, logs, ranges }: ListedHistory,
   allLogs: readonly ModelLog[],
   time: number,
 ): boolean {
@@ -299,9 +300,10 @@ function mayRepeatInGap(
     const gap = (next ? [own] : allLogs).flatMap(({ points }) =>
       points.slice(to.index, (next ?? history.end).index),
     );
-    const leadMs = leadOf(own.at(to.index) as Point);
+    const leadMs = clockLeadOf(own.at(to.index) as LogPoint);
     return (
-      time <= to.time && gap.map(leadOf).some((each) => each > leadMs && to.time - (each - leadMs) <= time)
+      time <= to.time &&
+      gap.map(clockLeadOf).some((each) => each > leadMs && to.time - (each - leadMs) <= time)
     );
   });
 }
@@ -310,23 +312,23 @@ function mayRepeatInGap(
  * Returns true if the point lies in a gap with a larger lead at both ends, and `time` is later than those ends suggest. Nothing then shows
  * that the clock was right in between.
  */
-function isHidden({ logs, ranges }: Offer, point: Point, time: number): boolean {
+function isHidden({ logs, ranges }: ListedHistory, point: LogPoint, time: number): boolean {
   const { index } = point.entry;
   const after = ranges.findIndex(({ to }) => to.index >= index);
   const [start, end] = [ranges[after - 1]?.to, ranges[after]?.from].map(
     (each) => each && logs[0]?.at(each.index),
   );
   if (!start || !end || index >= end.entry.index) return false;
-  const leadMs = Math.min(leadOf(start), leadOf(end));
-  return leadMs > leadOf(point) && time >= end.entry.stamp - leadMs;
+  const leadMs = Math.min(clockLeadOf(start), clockLeadOf(end));
+  return leadMs > clockLeadOf(point) && time >= end.entry.stamp - leadMs;
 }
 
-function leadOf({ entry, calendarTime }: Point): number {
+function clockLeadOf({ entry, calendarTime }: LogPoint): number {
   return entry.stamp - calendarTime;
 }
 
 /** Checks that a restored log ends with nothing but skips, and skips every command whose skip is on offer. */
-function checkSkips({ logs, ranges }: Offer, written: readonly Entry[], count: number): void {
+function checkSkips({ logs, ranges }: ListedHistory, written: readonly Entry[], count: number): void {
   if (written.slice(count).some(({ kind }) => kind !== EntryKind.skip))
     throw new Error('a restore copies entries after its point');
   const skipped = written.filter(isSkip).map((each) => decodeSkip(payloadOf(each)).entry);
@@ -354,7 +356,7 @@ function isSkip({ kind }: Entry): boolean {
   return kind === EntryKind.skip;
 }
 
-function pointsIn(ranges: readonly RestorableRange[], { points }: ModelLog): Point[] {
+function pointsIn(ranges: readonly RestorableRange[], { points }: ModelLog): LogPoint[] {
   return ranges.flatMap(({ from, to }) => points.slice(from.index - 1, to.index));
 }
 

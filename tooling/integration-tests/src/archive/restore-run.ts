@@ -4,12 +4,12 @@
  */
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { ModelCluster, type ModelNode, type Site } from './model-cluster.ts';
-import { DAY_MS, ModelLog, type Point, SPEED, trueTimeOf } from './model-log.ts';
+import { type Environment, ModelCluster, type ModelNode } from './model-cluster.ts';
+import { CALENDAR_SPEEDUP, DAY_MS, type LogPoint, ModelLog, trueTimeOf } from './model-log.ts';
 import { RestoreOracle } from './restore-oracle.ts';
 
 /** A day, in the time of timers. */
-const TIMER_DAY_MS = DAY_MS / SPEED;
+const TIMER_DAY_MS = DAY_MS / CALENDAR_SPEEDUP;
 const FAULTS_MS = 8.5 * TIMER_DAY_MS;
 /** A request can take a minute, and so can the wait before a retry. */
 const CALM_MS = 130_000;
@@ -26,7 +26,7 @@ export interface RestoreRun {
 }
 
 /** The workload and the faults of one cluster. */
-class Operation {
+class ClusterWorkload {
   readonly cluster: ModelCluster;
   isEnded = false;
   readonly #sim: Simulation;
@@ -48,7 +48,7 @@ class Operation {
         if (cluster.leader === null) continue;
         const { marker } = log;
         log.advance();
-        if (marker !== log.marker) for (const node of cluster.nodes) node.hearCheckpoint();
+        if (marker !== log.marker) for (const node of cluster.nodes) node.onCheckpoint();
         if (random.chance(0.02)) log.openMarker();
       }
     })();
@@ -141,24 +141,24 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
   const archive = new MemoryArchive({ clock: { wallNow: () => trueTimeOf(sim) } });
   const oracle = new RestoreOracle(sim, archive);
   const timeline: string[] = [];
-  const site: Site = {
+  const site: Environment = {
     sim,
     archive,
     note: (source, text) => timeline.push(`${(sim.now / 1_000).toFixed(3).padStart(8)} s  ${source} ${text}`),
     changed: (log, key) => oracle.changed(log, key),
     acknowledged: (checkpoint) => oracle.acknowledged(checkpoint),
   };
-  const operations: Operation[] = [];
-  const add = async (name: string, original?: ModelCluster): Promise<Operation> => {
+  const operations: ClusterWorkload[] = [];
+  const add = async (name: string, original?: ModelCluster): Promise<ClusterWorkload> => {
     const log = new ModelLog(sim, name, original?.log);
     site.note(name, `begins after index ${log.points.length}`);
     oracle.logs.push(log);
-    const operation = new Operation(await ModelCluster.create(site, log, original));
+    const operation = new ClusterWorkload(await ModelCluster.create(site, log, original));
     operations.push(operation);
     return operation;
   };
   let isOriginalDestroyed = false;
-  const destroy = (operation: Operation): void => {
+  const destroy = (operation: ClusterWorkload): void => {
     isOriginalDestroyed ||= operation === original;
     operation.destroy();
     sim.schedule(CALM_MS, 'ended', () => oracle.ended.add(operation.cluster.log));
@@ -191,7 +191,7 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
       await sim.runFor(random.between(0, 2 * AUDIT_EVERY_MS));
       await oracle.audit(false);
       for (const point of operations.flatMap(({ cluster }) => cluster.leader?.reportedPoint ?? []))
-        if (!oracle.offered.has(point))
+        if (!oracle.restorablePoints.has(point))
           oracle.problems.add(`a good backup is reported, but there is none: index ${point.entry.index}`);
     }
     if (oracle.problems.size === 0) {
@@ -200,7 +200,7 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
       // No timer is left that would let a long promise chain go on, so time passes in small steps.
       for (let ms = 0; ms < LAST_UPLOAD_MS; ms += 10) await sim.runFor(10);
       await oracle.audit(true);
-      if (running.some(({ cluster }) => !oracle.offered.has(cluster.log.points.at(-1) as Point)))
+      if (running.some(({ cluster }) => !oracle.restorablePoints.has(cluster.log.points.at(-1) as LogPoint)))
         oracle.problems.add('the last committed entry is not archived');
     }
   } catch (error) {

@@ -14,7 +14,7 @@ import { nodeHasher as hasher } from '@smalti/platform-node';
 import { FaultyArchive } from '@smalti/simulation/faulty-archive';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { cutCheckpoint } from './model-log.ts';
+import { buildCheckpoint } from './model-log.ts';
 
 const NODES = 3;
 const CHECKPOINT_EVERY_MS = 4_000;
@@ -35,7 +35,7 @@ function checkpointAt(index: number): Pick<Upload, 'manifest' | 'parts'> {
   const values = Array.from({ length: 48 }, (_, i) =>
     new SimRandom(`${i} ${Math.floor((index + Math.floor(i / 16)) / 3)}`).bytes(100),
   );
-  const { manifest, chunks } = cutCheckpoint(values, index, index * CHECKPOINT_EVERY_MS);
+  const { manifest, chunks } = buildCheckpoint(values, index, index * CHECKPOINT_EVERY_MS);
   return { manifest, parts: { get: async (names) => names.map((name) => chunks.get(name) ?? null) } };
 }
 

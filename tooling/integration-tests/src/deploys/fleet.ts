@@ -16,14 +16,14 @@ export const GRACE_MS = 60_000;
 /** A simulated orchestrator: it starts and stops replicas, and publishes their addresses for discovery. */
 export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
   /** The addresses that discovery returns. */
-  readonly listed = new Set<string>();
+  readonly publishedAddresses = new Set<string>();
   /** Makes every lookup fail. */
   isDiscoveryDown = false;
   readonly discovery: Discovery = {
     descriptor: { name: 'fleet', version: '0.0.0', contract: 'discovery', contractVersion: 1 },
     lookup: async () => {
       check(!this.isDiscoveryDown, 'the registry is down');
-      return [...this.listed];
+      return [...this.publishedAddresses];
     },
   };
   #started = 0;
@@ -44,7 +44,7 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
   /** Starts a replica with a new id, a new address and an empty disk. */
   async add(options: Settings): Promise<Replica> {
     const id = `n${++this.#started}`;
-    this.listed.add(id);
+    this.publishedAddresses.add(id);
     return this.boot(id, { peers: {}, ...options });
   }
 
@@ -52,7 +52,7 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
   async addJoiner(options: Settings = {}): Promise<Replica> {
     const replica = await this.add({ join: this.running.map(({ id }) => id), ...options });
     await this.until(`${replica.id} is a member`, () =>
-      this.view.members.some(({ id }) => id === replica.id),
+      this.leaderStatus.members.some(({ id }) => id === replica.id),
     );
     await this.sleep(500);
     return replica;
@@ -60,9 +60,9 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
 
   /** Stops a replica's process, and takes its address out of discovery. */
   async stop(replica: Replica, how: 'leave' | 'close' | 'kill'): Promise<void> {
-    if (how !== 'kill') await this.within(GRACE_MS, `${replica.id} stops`, replica.node[how]());
+    if (how !== 'kill') await this.withTimeout(GRACE_MS, `${replica.id} stops`, replica.node[how]());
     this.kill(replica.id);
-    this.listed.delete(replica.id);
+    this.publishedAddresses.delete(replica.id);
   }
 
   /** Waits as an orchestrator waits for `/readyz`. */
@@ -71,16 +71,16 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
   }
 
   /** The status of the leader, or else of the running replica with the longest log. */
-  get view(): GroupStatus {
+  get leaderStatus(): GroupStatus {
     const all = this.running.map(({ group }) => group.status()).sort((a, b) => b.log.last - a.log.last);
     return this.leader?.group.status() ?? (all[0] as GroupStatus);
   }
 
   get voters(): string[] {
-    return this.view.members.flatMap(({ id, role }) => (role === 'voter' ? [id] : [])).sort();
+    return this.leaderStatus.members.flatMap(({ id, role }) => (role === 'voter' ? [id] : [])).sort();
   }
 
-  get clusters(): string[] {
+  get clusterIds(): string[] {
     return [...new Set([...this.members.values()].flatMap(({ group }) => group.status().cluster ?? []))];
   }
 

@@ -3,17 +3,17 @@ import type { SmaltiError } from '@smalti/core';
 import { check } from '../scripted-cluster.ts';
 import type { Settings } from '../whole-cluster.ts';
 import { Fleet, followersOf, type Replica, type Scenario } from './fleet.ts';
-import { closeAll, idsOf, VOTES } from './vote-scenarios.ts';
+import { closeAll, formatIds, VOTE_SCENARIOS } from './vote-scenarios.ts';
 
 const THREE = () => [3, 3] as const;
 
-const discovering = (fleet: Fleet, more: Settings = {}): Settings => ({
+const withDiscovery = (fleet: Fleet, more: Settings = {}): Settings => ({
   plugins: { discovery: fleet.discovery },
   voters: 3,
   ...more,
 });
 
-function failureOf(call: Promise<unknown>): Promise<SmaltiError | null> {
+function captureError(call: Promise<unknown>): Promise<SmaltiError | null> {
   return call.then(() => null).catch((error: SmaltiError) => error);
 }
 
@@ -21,21 +21,24 @@ async function addThree(fleet: Fleet, options: Settings): Promise<[Replica, Repl
   return [await fleet.add(options), await fleet.add(options), await fleet.add(options)];
 }
 
-async function initialized(fleet: Fleet, options: Settings): Promise<void> {
+async function initCluster(fleet: Fleet, options: Settings): Promise<void> {
   const replicas = await addThree(fleet, options);
   await replicas[2].group.members.init();
   for (const replica of replicas) await fleet.untilReady(replica);
 }
 
 async function checkNoDeadMember(fleet: Fleet): Promise<void> {
-  const isClean = await fleet.runUntil(() => idsOf(fleet.view.members) === idsOf(fleet.running), 30_000);
-  check(isClean, `a dead member is left among ${idsOf(fleet.view.members)}`);
+  const isClean = await fleet.runUntil(
+    () => formatIds(fleet.leaderStatus.members) === formatIds(fleet.running),
+    30_000,
+  );
+  check(isClean, `a dead member is left among ${formatIds(fleet.leaderStatus.members)}`);
 }
 
 const ROLLOUTS = {
   'ephemeral replicas are replaced three times over, and scaled from 3 to 5 to 3': async (fleet) => {
-    const options = discovering(fleet, { ephemeral: true });
-    await initialized(fleet, options);
+    const options = withDiscovery(fleet, { ephemeral: true });
+    await initCluster(fleet, options);
     const { random } = fleet.sim;
     let range: readonly [number, number] = [3, 3];
     const setVoters = (count: number) => (fleet.running[0] as Replica).group.members.setVoters(count);
@@ -59,7 +62,7 @@ const ROLLOUTS = {
     );
     await checkNoDeadMember(fleet);
     check(fleet.voters.length === 3, `the group has ${fleet.voters.length} voters`);
-    check(fleet.clusters.length === 1, 'there is a second cluster');
+    check(fleet.clusterIds.length === 1, 'there is a second cluster');
   },
 
   'a rollout that only calls close() hands each vote to the new replica': async (fleet) => {
@@ -72,7 +75,7 @@ const ROLLOUTS = {
         check(fleet.voters.includes(next.id), `${id} closed without handing over its vote`);
       }
     });
-    check(fleet.view.members.length === 6, 'close() removed a member');
+    check(fleet.leaderStatus.members.length === 6, 'close() removed a member');
   },
 
   'close() moves no vote without the autopilot': async (fleet) => {
@@ -147,7 +150,7 @@ const ROLLOUTS = {
     for (const other of others) await fleet.stop(other, 'leave');
     await fleet.checkWrites('after scaling down');
     await checkNoDeadMember(fleet);
-    check(fleet.view.targetVoters === 1, 'the target was lost');
+    check(fleet.leaderStatus.targetVoters === 1, 'the target was lost');
   },
 
   'a forced leave needs no replacement, and removing oneself resolves without a warning': async (fleet) => {
@@ -182,7 +185,7 @@ const ROLLOUTS = {
     for (const id of fleet.ids) {
       fleet.wipe(id);
       const replica = await fleet.boot(id);
-      const error = await failureOf(replica.group.when.safe({ timeoutMs: 30_000 }));
+      const error = await captureError(replica.group.when.safe({ timeoutMs: 30_000 }));
       check(error === null, `the group is blocked after ${id} was wiped`);
       const { voter, members } = replica.group.status();
       check(
@@ -227,7 +230,7 @@ const ROLLOUTS = {
     const others = Array.from({ length: 252 }, (_, n) => ({ ...script(n), preference: 'normal' }));
     await members.change(others.map((member) => ({ type: 'add', member })) as never);
     await fleet.addJoiner();
-    const ids: string[] = fleet.view.members.map(({ id }) => id);
+    const ids: string[] = fleet.leaderStatus.members.map(({ id }) => id);
     check(ids.includes(down.id), 'a voter was evicted');
     check(ids.length === 256 && !ids.includes('s999'), 'the longest-silent learner is still a member');
   },
@@ -235,19 +238,19 @@ const ROLLOUTS = {
 
 const UPGRADES = {
   'voters is stored only when no member is older, and then keeps older nodes out': async (fleet) => {
-    fleet.tap.older.add('n3');
+    fleet.tap.oldProtocolNodes.add('n3');
     for (const id of ['n1', 'n2']) await fleet.boot(id, { voters: 3, bootstrap: id === 'n1' });
     await fleet.boot('n3', { preference: 'reluctant' });
     const leader = await fleet.untilLeader();
     await fleet.sleep(3_000);
-    check(fleet.view.targetVoters === null, 'the target was stored beside an older member');
-    check(fleet.view.settingsBlockedBy?.join() === 'n3', 'the status does not name the older member');
-    const refusal = await failureOf(leader.group.members.setVoters(5));
+    check(fleet.leaderStatus.targetVoters === null, 'the target was stored beside an older member');
+    check(fleet.leaderStatus.settingsBlockedBy?.join() === 'n3', 'the status does not name the older member');
+    const refusal = await captureError(leader.group.members.setVoters(5));
     check(refusal?.details.reason === 'older-member', `setVoters ended with ${refusal}`);
-    fleet.tap.older.clear();
+    fleet.tap.oldProtocolNodes.clear();
     await fleet.restart('n3');
-    await fleet.until('the target is stored', () => fleet.view.targetVoters === 3);
-    fleet.tap.older.add('n3');
+    await fleet.until('the target is stored', () => fleet.leaderStatus.targetVoters === 3);
+    fleet.tap.oldProtocolNodes.add('n3');
     fleet.wipe('n3');
     const { group } = await fleet.boot('n3');
     await fleet.sleep(5_000);
@@ -259,12 +262,12 @@ const UPGRADES = {
   },
 
   'under an older leader, leave() waits and says why unless it is forced': async (fleet) => {
-    fleet.tap.older.add('n1');
+    fleet.tap.oldProtocolNodes.add('n1');
     await fleet.withPeers();
     await fleet.member('n1').group.members.transfer('n1');
     await fleet.sleep(1_000);
     const { members } = fleet.member('n2').group;
-    const error = await failureOf(members.leave({ timeoutMs: 2_000 }));
+    const error = await captureError(members.leave({ timeoutMs: 2_000 }));
     check(/runs release 0\.2\.0 or older/.test(error?.message ?? ''), `leave() ended with ${error}`);
     await members.leave({ force: true });
     check(fleet.voters.join() === 'n1,n3', 'the forced leave removed nothing');
@@ -276,7 +279,7 @@ const UPGRADES = {
     await fleet.member('n1').group.members.transfer();
     await fleet.addJoiner();
     await fleet.sleep(3_000);
-    check(fleet.view.targetVoters === 5, 'the target was lost');
+    check(fleet.leaderStatus.targetVoters === 5, 'the target was lost');
     check(
       fleet.warnings.some((text) => text.includes("the group's stored target of 5")),
       'no node warned of the mismatch',
@@ -285,18 +288,18 @@ const UPGRADES = {
 } satisfies Record<string, Scenario>;
 
 async function checkInitFails(replica: Replica, why: RegExp): Promise<void> {
-  const error = await failureOf(replica.group.members.init({ timeoutMs: 8_000 }));
+  const error = await captureError(replica.group.members.init({ timeoutMs: 8_000 }));
   check(replica.group.status().cluster === null, 'a cluster was bootstrapped that must not be');
   check(why.test(error?.message ?? ''), `init ended with ${error}`);
 }
 
 const DISCOVERY = {
   'discovered nodes wait for init, and create one cluster if each of them receives it': async (fleet) => {
-    await fleet.add(discovering(fleet, { preference: 'observer' }));
-    await addThree(fleet, discovering(fleet));
-    await fleet.add(discovering(fleet));
+    await fleet.add(withDiscovery(fleet, { preference: 'observer' }));
+    await addThree(fleet, withDiscovery(fleet));
+    await fleet.add(withDiscovery(fleet));
     await fleet.sleep(15_000);
-    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+    check(fleet.clusterIds.length === 0, 'a cluster was bootstrapped that must not be');
     const ids = await Promise.all(fleet.running.map(({ group }) => group.members.init()));
     check(new Set(ids).size === 1, 'there is a second cluster');
     await checkNoDeadMember(fleet);
@@ -305,11 +308,11 @@ const DISCOVERY = {
   },
 
   'init needs enough nodes, a working lookup, and an answer from every address': async (fleet) => {
-    const first = await fleet.add(discovering(fleet));
+    const first = await fleet.add(withDiscovery(fleet));
     await checkInitFails(first, /1 of the 3 voters/);
-    await fleet.add(discovering(fleet));
-    await fleet.add(discovering(fleet));
-    const stranger = await fleet.add(discovering(fleet, { network: 'another' }));
+    await fleet.add(withDiscovery(fleet));
+    await fleet.add(withDiscovery(fleet));
+    const stranger = await fleet.add(withDiscovery(fleet, { network: 'another' }));
     await checkInitFails(first, /n4 has not answered, or refuses/);
     await fleet.stop(stranger, 'kill');
     await fleet.sleep(3_000);
@@ -318,32 +321,32 @@ const DISCOVERY = {
     await checkInitFails(first, /the registry is down/);
     fleet.isDiscoveryDown = false;
     await fleet.sleep(10_000);
-    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+    check(fleet.clusterIds.length === 0, 'a cluster was bootstrapped that must not be');
   },
 
   'init ends when the discovered nodes change': async (fleet) => {
-    const [first, second] = await addThree(fleet, discovering(fleet));
+    const [first, second] = await addThree(fleet, withDiscovery(fleet));
     await fleet.sleep(3_000);
     // The node that would bootstrap dies before it receives permission to bootstrap.
     fleet.isolate(first.id);
     const call = second.group.members.init({ timeoutMs: 30_000 }).catch((error: SmaltiError) => error);
     await fleet.stop(first, 'kill');
     fleet.heal();
-    await fleet.add(discovering(fleet));
+    await fleet.add(withDiscovery(fleet));
     await fleet.sleep(31_000);
-    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+    check(fleet.clusterIds.length === 0, 'a cluster was bootstrapped that must not be');
     check(/discovered nodes changed/.test(String(await call)), `init ended with ${await call}`);
   },
 
   'new nodes create no second cluster while the members are missing from discovery': async (fleet) => {
-    await initialized(fleet, discovering(fleet));
-    fleet.listed.clear();
-    const replicas = await addThree(fleet, discovering(fleet));
+    await initCluster(fleet, withDiscovery(fleet));
+    fleet.publishedAddresses.clear();
+    const replicas = await addThree(fleet, withDiscovery(fleet));
     await fleet.sleep(20_000);
-    check(fleet.clusters.length === 1, 'there is a second cluster');
-    fleet.listed.add('n2');
+    check(fleet.clusterIds.length === 1, 'there is a second cluster');
+    fleet.publishedAddresses.add('n2');
     for (const replica of replicas) await fleet.untilReady(replica);
-    check(fleet.clusters.length === 1, 'there is a second cluster');
+    check(fleet.clusterIds.length === 1, 'there is a second cluster');
   },
 
   'a node that discovers two clusters joins neither, unless one is pinned': async (fleet) => {
@@ -352,8 +355,8 @@ const DISCOVERY = {
     await fleet.sleep(3_000);
     const cluster = second.group.status().cluster ?? '';
     const [open, pinned] = [
-      await fleet.add(discovering(fleet)),
-      await fleet.add(discovering(fleet, { cluster })),
+      await fleet.add(withDiscovery(fleet)),
+      await fleet.add(withDiscovery(fleet, { cluster })),
     ];
     await fleet.sleep(10_000);
     check(/different clusters/.test(open.group.status().trouble ?? ''), 'a node chose one of two clusters');
@@ -361,14 +364,14 @@ const DISCOVERY = {
   },
 
   'autoInit bootstraps without init, but never with a pinned cluster': async (fleet) => {
-    const pinned = await addThree(fleet, discovering(fleet, { autoInit: true, cluster: 'c1'.repeat(16) }));
+    const pinned = await addThree(fleet, withDiscovery(fleet, { autoInit: true, cluster: 'c1'.repeat(16) }));
     await checkInitFails(pinned[0], /may only join cluster/);
     await fleet.sleep(10_000);
-    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+    check(fleet.clusterIds.length === 0, 'a cluster was bootstrapped that must not be');
     for (const replica of pinned) await fleet.stop(replica, 'kill');
-    for (const replica of await addThree(fleet, discovering(fleet, { autoInit: true })))
+    for (const replica of await addThree(fleet, withDiscovery(fleet, { autoInit: true })))
       await fleet.untilReady(replica);
-    check(Number(fleet.clusters.length) === 1, 'there is a second cluster');
+    check(Number(fleet.clusterIds.length) === 1, 'there is a second cluster');
   },
 } satisfies Record<string, Scenario>;
 
@@ -380,17 +383,17 @@ async function runAlone(fleet: Fleet, ids: readonly string[]): Promise<void> {
   }
 }
 
-const leaders = (fleet: Fleet): number =>
+const countLeaders = (fleet: Fleet): number =>
   fleet.running.filter(({ group }) => group.status().role === 'leader').length;
 
-const STRANGERS = {
+const FOREIGN_CLUSTERS = {
   'nodes that each ran alone never lead together once they are given peers': async (fleet) => {
     await runAlone(fleet, fleet.ids);
     for (const id of fleet.ids) {
       await fleet.boot(id);
       await fleet.sleep(fleet.sim.random.chance(0.5) ? 0 : fleet.sim.random.between(0, 8_000));
     }
-    check(!(await fleet.runUntil(() => leaders(fleet) > 1, 15_000)), 'two clusters lead at once');
+    check(!(await fleet.runUntil(() => countLeaders(fleet) > 1, 15_000)), 'two clusters lead at once');
     const refused = [...fleet.members.values()].filter(({ faults }) =>
       /^WRONG_CLUSTER.*join/.test(faults.join()),
     );
@@ -426,7 +429,7 @@ const STRANGERS = {
   },
 } satisfies Record<string, Scenario>;
 
-export const SCENARIOS = { ...ROLLOUTS, ...VOTES, ...UPGRADES, ...DISCOVERY, ...STRANGERS };
+export const SCENARIOS = { ...ROLLOUTS, ...VOTE_SCENARIOS, ...UPGRADES, ...DISCOVERY, ...FOREIGN_CLUSTERS };
 export type ScenarioName = keyof typeof SCENARIOS;
 
 export function run(name: ScenarioName, seed: number): Promise<void> {

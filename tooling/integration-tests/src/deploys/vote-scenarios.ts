@@ -14,7 +14,7 @@ async function addJoiners(fleet: Fleet, count: number, options: Settings): Promi
 }
 
 /** Starts the durable voters n1 to n3, and the ephemeral learners n4 and n5. */
-async function mixed(fleet: Fleet): Promise<Replica[]> {
+async function startMixedFleet(fleet: Fleet): Promise<Replica[]> {
   await fleet.withPeers(DURABLE);
   const learners = await addJoiners(fleet, 2, EPHEMERAL);
   await fleet.sleep(3_000);
@@ -22,7 +22,7 @@ async function mixed(fleet: Fleet): Promise<Replica[]> {
 }
 
 export async function closeAll(fleet: Fleet, replicas: readonly Replica[]): Promise<void> {
-  await fleet.within(GRACE_MS, 'all have closed', Promise.all(replicas.map(({ node }) => node.close())));
+  await fleet.withTimeout(GRACE_MS, 'all have closed', Promise.all(replicas.map(({ node }) => node.close())));
   // A killed process loses the messages in flight, which include its notice of a clean stop.
   await fleet.sleep(100);
   for (const replica of replicas) await fleet.stop(replica, 'kill');
@@ -38,7 +38,7 @@ async function checkVotersStay(fleet: Fleet, ids: string, forMs: number): Promis
   check(!hasChanged, `the voters changed from ${ids} to ${fleet.voters}`);
 }
 
-export function idsOf(replicas: readonly { readonly id: string }[]): string {
+export function formatIds(replicas: readonly { readonly id: string }[]): string {
   return replicas
     .map(({ id }) => id)
     .sort()
@@ -58,9 +58,9 @@ function warningsLike(fleet: Fleet, pattern: RegExp): string[] {
   return fleet.warnings.filter((text) => pattern.test(text));
 }
 
-const RANK = {
+const VOTER_PRIORITY = {
   'durable voters keep their votes through restarts beside ephemeral learners': async (fleet) => {
-    const learners = await mixed(fleet);
+    const learners = await startMixedFleet(fleet);
     for (const [id, how] of [
       ['n1', 'close'],
       ['n2', 'kill'],
@@ -78,7 +78,7 @@ const RANK = {
 
   'a closed durable voter keeps its vote under the next leader too, and holds up no ephemeral replica':
     async (fleet) => {
-      await mixed(fleet);
+      await startMixedFleet(fleet);
       await closeAll(fleet, followersOf(fleet).slice(0, 1));
       await (fleet.leader as Replica).group.members.transfer();
       await fleet.untilReady(await fleet.addJoiner(EPHEMERAL));
@@ -92,7 +92,7 @@ const RANK = {
   'of two durable voters that close at once, only the one with a durable replacement hands over': async (
     fleet,
   ) => {
-    await mixed(fleet);
+    await startMixedFleet(fleet);
     const durable = await fleet.addJoiner(DURABLE);
     await closeAll(fleet, followersOf(fleet));
     const { voters } = fleet;
@@ -101,7 +101,7 @@ const RANK = {
   },
 
   'a durable voter that leaves for good may hand its vote to an ephemeral learner': async (fleet) => {
-    await mixed(fleet);
+    await startMixedFleet(fleet);
     const leader = fleet.leader as Replica;
     await leader.group.members.leave({ drain: async () => {} });
     fleet.kill(leader.id);
@@ -110,7 +110,7 @@ const RANK = {
   },
 
   'a durable member gets its vote back after a long outage': async (fleet) => {
-    await mixed(fleet);
+    await startMixedFleet(fleet);
     await fleet.stop(fleet.member('n3'), 'kill');
     await fleet.sleep(65_000);
     check(fleet.voters.join() === 'n1,n2,n4', `the voters are ${fleet.voters}`);
@@ -118,7 +118,7 @@ const RANK = {
     await untilVoters(fleet, 'n1,n2,n3');
   },
 
-  'durable learners take all votes from ephemeral founders, under load': async (fleet) => {
+  'durable learners take all votes from ephemeral initial members, under load': async (fleet) => {
     await fleet.withPeers(EPHEMERAL);
     await fleet.underLoad(
       () => [3, 3],
@@ -152,7 +152,7 @@ const RANK = {
   },
 
   'a durable member that an operator has demoted stays a learner': async (fleet) => {
-    await mixed(fleet);
+    await startMixedFleet(fleet);
     const leader = fleet.leader as Replica;
     await leader.group.members.demote(leader.id);
     const others = fleet.ids.filter((id) => id !== leader.id);
@@ -180,8 +180,11 @@ const DEPARTURES = {
       fleet.running.filter((replica) => !staying.includes(replica)),
     );
     check(fleet.sim.now - start > 4_000, 'the departures were too fast to need a longer wait');
-    await untilVoters(fleet, idsOf(staying));
-    check(idsOf(fleet.view.members) === idsOf(staying), `the members are ${idsOf(fleet.view.members)}`);
+    await untilVoters(fleet, formatIds(staying));
+    check(
+      formatIds(fleet.leaderStatus.members) === formatIds(staying),
+      `the members are ${formatIds(fleet.leaderStatus.members)}`,
+    );
     check(changes.length <= 7, `the departures took these changes: ${changes.join('; ')}`);
     check(warningsLike(fleet, /closes without|shrink/).length === 0, `the warnings are ${fleet.warnings}`);
     await fleet.checkWrites('after the scale-down');
@@ -229,7 +232,7 @@ const DEPARTURES = {
     check(warningsLike(fleet, /with one voter fewer/).length > 0, `the warnings are ${fleet.warnings}`);
     for (const _ of [2, 3]) {
       await fleet.addJoiner(EPHEMERAL);
-      await untilVoters(fleet, idsOf(fleet.running));
+      await untilVoters(fleet, formatIds(fleet.running));
     }
     await closeAll(fleet, fleet.running);
     check(warningsLike(fleet, /as the last voter/).length === 1, `the warnings are ${fleet.warnings}`);
@@ -243,7 +246,7 @@ const DEPARTURES = {
       const replica = closing() as Replica;
       cutOff(fleet, fleet.running, 11_000);
       await closeAll(fleet, [replica]);
-      await untilVoters(fleet, idsOf(fleet.running));
+      await untilVoters(fleet, formatIds(fleet.running));
     }
   },
 
@@ -284,7 +287,7 @@ const DEPARTURES = {
   },
 
   'an ephemeral member closes at once if the voters have stopped cleanly': async (fleet) => {
-    const learners = await mixed(fleet);
+    const learners = await startMixedFleet(fleet);
     await closeAll(
       fleet,
       fleet.running.filter((replica) => !learners.includes(replica)),
@@ -318,7 +321,7 @@ const DEPARTURES = {
     await fleet.sleep(8_000);
     // Only this node has seen the clean stop.
     await leader.group.members.transfer(leader.id);
-    await untilVoters(fleet, idsOf(fleet.running));
+    await untilVoters(fleet, formatIds(fleet.running));
   },
 
   'leave() of an ephemeral voter times out on time, and does not happen later': async (fleet) => {
@@ -381,7 +384,7 @@ const DEPARTURES = {
     await fleet.untilReady(first);
     await fleet.addJoiner(options);
     fleet.isolate('n2');
-    await fleet.until('n2 is disconnected', () => fleet.view.members.every(({ bonded }) => !bonded));
+    await fleet.until('n2 is disconnected', () => fleet.leaderStatus.members.every(({ bonded }) => !bonded));
     fleet.sim.schedule(500, 'the network recovers', () => fleet.heal());
     await closeAll(fleet, [first]);
     await fleet.checkWrites('after the last voter has closed');
@@ -435,4 +438,4 @@ const DEPARTURES = {
   },
 } satisfies Record<string, Scenario>;
 
-export const VOTES = { ...RANK, ...DEPARTURES };
+export const VOTE_SCENARIOS = { ...VOTER_PRIORITY, ...DEPARTURES };

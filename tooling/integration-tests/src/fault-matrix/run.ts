@@ -35,7 +35,7 @@ export function runFault(scenario: Scenario) {
     const cluster = new FaultRun(hosts, scenario);
     try {
       await cluster.start();
-      return { during: await cluster.suffer(), after: await cluster.heal() };
+      return { during: await cluster.runUnderFault(), after: await cluster.heal() };
     } finally {
       for (const host of time.simulation.nodes) host.kill();
     }
@@ -84,7 +84,7 @@ class FaultRun {
     await this.#sleep(WARM_UP_MS + this.#sim.random.between(0, 10_000));
   }
 
-  async suffer() {
+  async runUnderFault() {
     const [sim, victims, client] = [this.#sim, this.#victims, this.#client];
     const [startAt, endAt, firstTerm] = [sim.now, sim.now + FAULT_MS, this.#term];
     const records = victims.map((victim) => ({

@@ -17,10 +17,10 @@ type Put = Extract<KvCommand, { op: 'putlinked' | 'putstrict' }>;
 /** Applies random operations on batches, steps and deadlines to a real state machine. The oracle judges each of them, and each tick. */
 export class BatchRun {
   readonly #random: SimRandom;
-  readonly #reached = new Set<string>();
+  readonly #coveredCases = new Set<string>();
   readonly #oracle = new BatchOracle('', {
     fail: (promise, text) => fail(`${promise}: ${text}`),
-    count: (situation) => this.#reached.add(situation),
+    count: (situation) => this.#coveredCases.add(situation),
   });
   /** With long texts the collections are stored as trees. With short ones they stay in their packed encoding. */
   readonly #padding: string;
@@ -48,9 +48,9 @@ export class BatchRun {
         () =>
           this.#apply({
             op: 'savestep',
-            ...this.#lease(),
+            ...this.#pickLease(),
             step: random.pick(['s', 't']),
-            result: this.#text(),
+            result: this.#randomText(),
           }),
       ],
       [1, () => this.#transact()],
@@ -69,7 +69,7 @@ export class BatchRun {
     }
     this.#finishAll();
     this.#checkNothingIsLeft();
-    return this.#reached;
+    return this.#coveredCases;
   }
 
   get #context() {
@@ -91,24 +91,24 @@ export class BatchRun {
     this.#oracle.observe({ machine, ...this.#context, leadMs: this.#leadMs });
   }
 
-  #text(): string {
+  #randomText(): string {
     return this.#padding + this.#random.below(100);
   }
 
   /** Returns one of the recent leases, which may have ended. */
-  #lease() {
+  #pickLease() {
     const current = this.#leases.filter(({ id, token }) => this.#oracle.ledger.jobs.get(id)?.token === token);
     return this.#random.pick([...current, ...current, ...this.#leases.slice(-2)]);
   }
 
-  #reference(name: string): RunReference {
+  #pickRun(name: string): RunReference {
     const runs = [...this.#oracle.ledger.runs].flatMap((each) => (each.name === name ? each.run : []));
     return { name, run: this.#random.chance(0.25) ? this.#random.pick([1, ...runs]) : 0 };
   }
 
   #put(): Put {
     const random = this.#random;
-    const payloads = Array.from({ length: random.pick([0, 1, 1, 1, 2, 3]) }, () => this.#text());
+    const payloads = Array.from({ length: random.pick([0, 1, 1, 1, 2, 3]) }, () => this.#randomText());
     const [lower = '', upper = ''] = [random.pick(BATCHES), random.pick(BATCHES)].sort();
     const isHeld = random.chance(0.5);
     return {
@@ -126,8 +126,8 @@ export class BatchRun {
       replaces: false,
       trace: '',
       random: '',
-      batch: random.chance(isHeld ? 0.5 : 0.9) ? this.#reference(isHeld ? upper : lower) : null,
-      after: isHeld ? this.#reference(lower) : null,
+      batch: random.chance(isHeld ? 0.5 : 0.9) ? this.#pickRun(isHeld ? upper : lower) : null,
+      after: isHeld ? this.#pickRun(lower) : null,
       runsAnyway: random.chance(0.4),
       startWithin: random.chance(0.2) ? random.pick([30, 400, 2_000]) : null,
       startBy: random.chance(0.1) ? this.#time - this.#leadMs + random.pick([-10, 100, 2_000]) : null,
@@ -138,7 +138,7 @@ export class BatchRun {
     const holders = this.#oracle.ledger.where(({ dedupKey, state }) => dedupKey !== '' && state !== 'dead');
     const { queue: name, dedupKey } = this.#random.pick([...holders, { queue: 'p', dedupKey: 'x' }]);
     const dedup = { name, dedupUntil: 'started', dedupMs: null, dedupKeys: [dedupKey] } as const;
-    const put = { ...this.#put(), ...dedup, keys: [], payloads: [this.#text()], replaces: true };
+    const put = { ...this.#put(), ...dedup, keys: [], payloads: [this.#randomText()], replaces: true };
     this.#apply(this.#random.chance(0.5) ? { ...put, op: 'enqueue' } : { ...put, batch: null, after: null });
   }
 
@@ -150,11 +150,11 @@ export class BatchRun {
   }
 
   #settle(): void {
-    const [random, lease] = [this.#random, this.#lease()];
+    const [random, lease] = [this.#random, this.#pickLease()];
     const ending = { ...lease, delay: random.pick([0, 100]), reason: 'r' };
     this.#apply(
       random.pick<KvCommand>([
-        { op: 'finish', ...lease, result: this.#text() },
+        { op: 'finish', ...lease, result: this.#randomText() },
         { op: 'finishjobs', name: lease.name, leases: [[lease.id, lease.token]], next: null },
         { op: 'settle', ...ending, how: random.pick(['done', 'again', 'back', 'keep', 'dead']) },
         random.chance(0.5) ? { op: 'failjob', ...ending } : { op: 'bury', ...ending, error: '{}' },
@@ -164,7 +164,7 @@ export class BatchRun {
 
   /** Completes a job and puts others, and sometimes rolls all of that back. */
   #transact(): void {
-    const finish = { op: 'finish', ...this.#lease(), result: this.#text() } as const;
+    const finish = { op: 'finish', ...this.#pickLease(), result: this.#randomText() } as const;
     const last = this.#random.chance(0.3)
       ? { ...this.#put(), after: { name: 'unknown', run: 0 } }
       : this.#put();
@@ -175,7 +175,7 @@ export class BatchRun {
       steps: [finish, this.#put(), last],
     });
     const isApplied = result.kind === 'results' && result.results.every(({ kind }) => kind !== 'error');
-    this.#reached.add(isApplied ? 'transaction' : 'rollback');
+    this.#coveredCases.add(isApplied ? 'transaction' : 'rollback');
   }
 
   #change(): void {
@@ -195,7 +195,7 @@ export class BatchRun {
   /** Cancels or opens a run, or asks to drop the results of all runs, as a leader with an outdated choice could. */
   #manageRuns(): void {
     const random = this.#random;
-    const batch = this.#reference(random.pick(BATCHES));
+    const batch = this.#pickRun(random.pick(BATCHES));
     const command = random.pick<KvCommand>([
       { op: 'cancelbatch', batch, before: null, running: random.chance(0.5) },
       { op: 'openbatch', name: batch.name, keepMs: random.pick([500, 1.5 * KEEP_RUN_MS, 1.5 * KEEP_RUN_MS]) },

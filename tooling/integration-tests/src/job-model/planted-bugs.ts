@@ -3,20 +3,20 @@ import { type Bug, bugsFor } from '@smalti/simulation/bug';
 const QUEUE = 'packages/keyspace/src/types/jobs/stored-queue.ts';
 
 /** The models report a difference with a failed assertion. No other error counts. */
-const ASSERTION = /^AssertionError/;
-const errorOf = (test: Promise<unknown>) =>
+const ASSERTION_ERROR = /^AssertionError/;
+const collectErrors = (test: Promise<unknown>) =>
   test.then(
     () => [],
     (error: Error) => [String(error)],
   );
 const queue = (seed: number) =>
-  errorOf(import('./queue-run.ts').then(({ QueueRun }) => new QueueRun(seed).run()));
+  collectErrors(import('./queue-run.ts').then(({ QueueRun }) => new QueueRun(seed).run()));
 const batches = (seed: number) =>
-  errorOf(import('./batch-run.ts').then(({ BatchRun }) => new BatchRun(seed).run()));
+  collectErrors(import('./batch-run.ts').then(({ BatchRun }) => new BatchRun(seed).run()));
 
 /** Bugs in the state machine of queues, which the model tests must find. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(queue, ASSERTION, {
+  ...bugsFor(queue, ASSERTION_ERROR, {
     'index-at-version-3': { what: 'Every lease is indexed', marks: { 'indexes-lease': 'true' } },
     'counters-at-version-3': { what: 'Every job is counted', seed: 3, marks: { 'skips-counters': 'false' } },
     'dead-keeps-slot': {

@@ -43,22 +43,22 @@ export class QueueInvariants {
   /** Returns the result of `apply`, which applies the command. @throws AssertionError if a promise is broken. */
   check(machine: KvMachine, command: KvCommand, context: Context, apply: () => KvResult): KvResult {
     const { time, version } = context;
-    const wasDue = this.#dueOf(machine) <= time;
+    const wasDue = this.#queryDueTime(machine) <= time;
     const running = command.op === 'drainjobs' ? this.#idsIn(machine, 'running') : [];
     const result = apply();
     switch (command.op) {
       case 'addjobs':
       case 'enqueue':
-        this.#added(command, result, time, machine.leadMs);
+        this.#onAdded(command, result, time, machine.leadMs);
         break;
       case 'take':
       case 'takejobs':
       case 'finishjobs': {
         const { jobs } = decodeTakenJobs(result);
-        for (const { id, value } of jobs) this.#started(machine, id, value, context);
+        for (const { id, value } of jobs) this.#onStarted(machine, id, value, context);
         if (command.op !== 'takejobs' || command.suspect) break;
         ok(jobs.length === 0 || wasDue, 'promise: workers sleep while a job can start');
-        ok(jobs.length > 0 || this.#dueOf(machine) > time, 'promise: workers poll');
+        ok(jobs.length > 0 || this.#queryDueTime(machine) > time, 'promise: workers poll');
         break;
       }
       case 'settle':
@@ -99,7 +99,7 @@ export class QueueInvariants {
     return result;
   }
 
-  #added(command: Command<'addjobs' | 'enqueue'>, result: KvResult, time: number, leadMs: number): void {
+  #onAdded(command: Command<'addjobs' | 'enqueue'>, result: KvResult, time: number, leadMs: number): void {
     const date = command.op === 'enqueue' && command.at !== null ? command.at + leadMs : 0;
     for (const [place, added] of (result.kind === 'scored' ? result.members : []).entries()) {
       const cancelledAtVersion = this.#jobs.get(added?.member ?? '')?.cancelledAtVersion ?? 0;
@@ -116,7 +116,7 @@ export class QueueInvariants {
     }
   }
 
-  #started(machine: KvMachine, id: string, payload: string, { time, version }: Context): void {
+  #onStarted(machine: KvMachine, id: string, payload: string, { time, version }: Context): void {
     ok(!this.#isPaused && time >= this.#pausedUntil, 'promise: a job has started during a pause');
     const job = this.#jobs.get(id);
     if (job === undefined) return;
@@ -147,7 +147,7 @@ export class QueueInvariants {
     Object.assign(this.#jobs.get(id) ?? {}, changes);
   }
 
-  #dueOf(machine: KvMachine): number {
+  #queryDueTime(machine: KvMachine): number {
     const state = machine.query({ op: 'jobs', name: this.#name, after: null, dead: 0 });
     const next = state.kind === 'results' ? state.results[0] : undefined;
     return next?.kind === 'expiry' && next.at !== null ? Number(next.at) : Number.POSITIVE_INFINITY;

@@ -42,7 +42,7 @@ const byId = (a: ModelJob, b: ModelJob): number => (a.id < b.id ? -1 : 1);
 const byTime = (a: ModelJob, b: ModelJob): number => a.at - b.at || byId(a, b);
 
 export const RATE_WINDOW_MS = 60;
-export const LIVE = ['parked', 'behind', 'line', 'ready', 'running', 'suspect'] as const;
+export const LIVE_STATES = ['parked', 'behind', 'line', 'ready', 'running', 'suspect'] as const;
 
 /** A job queue without indexes: every rule is a scan over one list. */
 export class QueueModel {
@@ -52,7 +52,7 @@ export class QueueModel {
   /** The job that has released each deduplication key by starting. */
   readonly started = new Map<string, ModelJob>();
   /** The job of each key that waits for the key's rate. */
-  readonly fronts = new Map<string, ModelJob>();
+  readonly throttledHeads = new Map<string, ModelJob>();
   readonly keyStarts: { readonly key: string; readonly at: number }[] = [];
   time = 1_000;
   version = 3;
@@ -68,7 +68,7 @@ export class QueueModel {
   /** The time of every job start that counts against the rate limit. */
   starts: number[] = [];
 
-  in(...states: readonly ModelJob['state'][]): ModelJob[] {
+  jobsIn(...states: readonly ModelJob['state'][]): ModelJob[] {
     return this.jobs.filter(({ state }) => states.includes(state));
   }
 
@@ -81,7 +81,7 @@ export class QueueModel {
   }
 
   /** The number of jobs that the rate limit allows to start now. */
-  get allowance(): number {
+  get allowedStarts(): number {
     if (this.rateLimit === 0) return Number.POSITIVE_INFINITY;
     return Math.max(
       0,
@@ -90,28 +90,28 @@ export class QueueModel {
   }
 
   get freeSlots(): number {
-    const running = this.in('running').filter(({ isTracked }) => isTracked);
+    const running = this.jobsIn('running').filter(({ isTracked }) => isTracked);
     return Math.max(0, (this.queueConcurrency || Number.POSITIVE_INFINITY) - running.length);
   }
 
   /** The earliest time at which a job may start, but not earlier than now. */
   get nextStart(): number {
     if (this.isPaused || this.freeSlots === 0) return Number.POSITIVE_INFINITY;
-    const slot = this.allowance > 0 ? 0 : (this.starts.at(-this.rateLimit) ?? 0) + this.rateWindowMs;
+    const slot = this.allowedStarts > 0 ? 0 : (this.starts.at(-this.rateLimit) ?? 0) + this.rateWindowMs;
     return Math.max(this.time, this.pausedUntil, slot);
   }
 
   get suspectDue(): number {
-    if (this.isPaused || this.in('suspect').length === 0) return Number.POSITIVE_INFINITY;
+    if (this.isPaused || this.jobsIn('suspect').length === 0) return Number.POSITIVE_INFINITY;
     if (this.freeSlots > 0) return this.nextStart;
-    const leaseEnds = this.in('running').flatMap(({ isTracked, at }) => (isTracked ? at : []));
+    const leaseEnds = this.jobsIn('running').flatMap(({ isTracked, at }) => (isTracked ? at : []));
     return Math.max(this.time, this.pausedUntil, Math.min(...leaseEnds));
   }
 
   /** The earliest time at which `take` has something to do, but not earlier than now. */
   get due(): number | null {
     const { nextStart } = this;
-    const times = this.in('ready', 'running', 'parked').map(({ state, at, isTracked }) =>
+    const times = this.jobsIn('ready', 'running', 'parked').map(({ state, at, isTracked }) =>
       Math.max(at, this.time, this.pausedUntil, state === 'ready' || !isTracked ? nextStart : 0),
     );
     const first = Math.min(...times);
@@ -120,7 +120,7 @@ export class QueueModel {
 
   /** The next time at which the state that the API reports changes without a command. */
   get nextChange(): number {
-    const times = this.in('ready', 'running', 'parked').map(({ at }) => at);
+    const times = this.jobsIn('ready', 'running', 'parked').map(({ at }) => at);
     return Math.min(...times.filter((at) => at > this.time));
   }
 
@@ -152,7 +152,7 @@ export class QueueModel {
     job.state = isBehind ? 'behind' : 'ready';
     if (at > this.time && (needsSlot || isBehind || job.priority > 0)) job.state = 'parked';
     if (job.state !== 'ready' || !needsSlot) return;
-    job.hasSlot = this.#hasFreeSlot(job.key) && this.#line(job.key).length === 0;
+    job.hasSlot = this.#hasFreeSlot(job.key) && this.#waitingForKey(job.key).length === 0;
     if (job.hasSlot) return;
     job.state = 'line';
     this.#admit(job.key);
@@ -165,9 +165,9 @@ export class QueueModel {
     this.enqueue(Object.assign(job, options), at);
   }
 
-  trimDead(most: number): void {
-    const dead = this.in('dead').sort(byTime);
-    const excess = Math.max(0, Math.min(most, dead.length - this.deadMaxJobs));
+  trimDead(max: number): void {
+    const dead = this.jobsIn('dead').sort(byTime);
+    const excess = Math.max(0, Math.min(max, dead.length - this.deadMaxJobs));
     for (const job of dead.slice(0, excess)) job.state = 'removed';
   }
 
@@ -178,19 +178,19 @@ export class QueueModel {
   take(count: number, leaseMs: number, isOld: boolean, suspect: boolean): ModelJob[] {
     if (this.isPaused || this.pausedUntil > this.time) return [];
     const due = (...states: ModelJob['state'][]) =>
-      this.in(...states)
+      this.jobsIn(...states)
         .filter(({ at }) => at <= this.time)
         .sort(byTime);
     for (const job of due('running')) if (job.isTracked) this.#recover(job, isOld);
     for (const job of due('parked')) this.#place(job, job.at);
     const isolated = suspect ? due('suspect')[0] : undefined;
     const taken: ModelJob[] = [];
-    const maxJobs = Math.min(isolated === undefined ? count : 1, count, this.allowance, this.freeSlots);
+    const maxJobs = Math.min(isolated === undefined ? count : 1, count, this.allowedStarts, this.freeSlots);
     if (isolated !== undefined && maxJobs > 0 && this.#throttle(isolated)) return [];
     while (taken.length < maxJobs) {
       const job = isolated ?? due('ready', 'running').sort((a, b) => b.priority - a.priority)[0];
       if (job === undefined) break;
-      if (job !== isolated && job.hasSlot && this.#slotsOf(job.key) > this.keyConcurrency)
+      if (job !== isolated && job.hasSlot && this.#countSlots(job.key) > this.keyConcurrency)
         this.#returnToLine(job);
       else if (!isOld && job.state === 'running') this.#recover(job, false);
       else if (!isOld && job.state === 'ready' && job.lostLeases >= 2)
@@ -208,7 +208,7 @@ export class QueueModel {
 
   fail(job: ModelJob, delayMs: number): void {
     if (this.#endIfCancelled(job)) return;
-    this.#event('failed', job);
+    this.#recordEvent('failed', job);
     if (delayMs > 0 && this.keyConcurrency > 1) this.#releaseSlot(job);
     this.enqueue(job, this.time + delayMs);
   }
@@ -219,10 +219,11 @@ export class QueueModel {
     this.#releaseDedupKey(job);
     if (this.started.get(job.dedupKey) === job) {
       this.started.delete(job.dedupKey);
-      for (const next of this.in('behind')) if (next.dedupKey === job.dedupKey) this.#place(next, this.time);
+      for (const next of this.jobsIn('behind'))
+        if (next.dedupKey === job.dedupKey) this.#place(next, this.time);
     }
     this.#releaseSlot(job);
-    this.#event(state, job);
+    this.#recordEvent(state, job);
     if (state === 'dead') this.trimDead(1);
   }
 
@@ -242,9 +243,9 @@ export class QueueModel {
   #throttle(job: ModelJob): boolean {
     const until = this.throttledUntil(job);
     if (until === 0) return false;
-    if ((this.fronts.get(job.key) ?? job) !== job) this.#returnToLine(job);
+    if ((this.throttledHeads.get(job.key) ?? job) !== job) this.#returnToLine(job);
     else {
-      this.fronts.set(job.key, job);
+      this.throttledHeads.set(job.key, job);
       this.enqueue(job, until);
     }
     return true;
@@ -259,7 +260,7 @@ export class QueueModel {
     if (job.dedupEndsAtStart && this.#releaseDedupKey(job) && this.version >= 5)
       this.started.set(job.dedupKey, job);
     if (this.keyRateLimit > 0) this.keyStarts.push({ key: job.key, at: this.time });
-    if (this.fronts.get(job.key) === job) this.fronts.delete(job.key);
+    if (this.throttledHeads.get(job.key) === job) this.throttledHeads.delete(job.key);
     if (this.rateLimit > 0) this.starts.push(this.time);
     job.isTracked ||= !isOld || this.queueConcurrency > 0;
     this.#admit(job.key);
@@ -268,36 +269,38 @@ export class QueueModel {
 
   #recover(job: ModelJob, isOld: boolean): void {
     if (this.#endIfCancelled(job)) return;
-    this.#event('failed', job);
+    this.#recordEvent('failed', job);
     job.dueSince = job.at;
     this.#place(job, job.createdAt);
     job.isTracked = true;
     if (!isOld && ++job.lostLeases >= 2) Object.assign(job, { state: 'suspect', at: this.time });
   }
 
-  #line(key: string): ModelJob[] {
-    return this.in('line')
+  #waitingForKey(key: string): ModelJob[] {
+    return this.jobsIn('line')
       .filter((job) => job.key === key)
       .sort(byId);
   }
 
-  #slotsOf(key: string): number {
+  #countSlots(key: string): number {
     return this.jobs.filter((job) => job.key === key && job.hasSlot).length;
   }
 
   #hasFreeSlot(key: string): boolean {
-    return !(this.keyRateLimit > 0 && this.fronts.has(key)) && this.#slotsOf(key) < this.keyConcurrency;
+    return (
+      !(this.keyRateLimit > 0 && this.throttledHeads.has(key)) && this.#countSlots(key) < this.keyConcurrency
+    );
   }
 
   #admit(key: string): void {
-    for (const job of this.#line(key).slice(0, this.keyRateLimit > 0 ? 1 : undefined))
+    for (const job of this.#waitingForKey(key).slice(0, this.keyRateLimit > 0 ? 1 : undefined))
       if (this.#hasFreeSlot(key)) Object.assign(job, { state: 'ready', at: this.time, hasSlot: true });
   }
 
   #releaseSlot(job: ModelJob): void {
     if (!job.hasSlot) return;
     job.hasSlot = false;
-    if (this.fronts.get(job.key) === job) this.fronts.delete(job.key);
+    if (this.throttledHeads.get(job.key) === job) this.throttledHeads.delete(job.key);
     this.#admit(job.key);
   }
 
@@ -305,7 +308,7 @@ export class QueueModel {
     return this.dedup.get(dedupKey) === id && this.dedup.delete(dedupKey);
   }
 
-  #event(type: string, { id }: ModelJob): void {
+  #recordEvent(type: string, { id }: ModelJob): void {
     if (this.recordsEvents) this.events.push(`${type} ${id}`);
   }
 }

@@ -18,12 +18,12 @@ import {
 } from '@smalti/keyspace/wire';
 import { Simulation } from '@smalti/simulator';
 import { QueueInvariants } from './queue-invariants.ts';
-import { LIVE, type ModelJob, QueueModel, RATE_WINDOW_MS } from './queue-model.ts';
+import { LIVE_STATES, type ModelJob, QueueModel, RATE_WINDOW_MS } from './queue-model.ts';
 
 const name = 'q';
 const NO_TERMS = { attempts: 0, leaseMs: 0, maxLostLeases: 0 };
 /** These limits are so high that no job reaches the dead-letter queue because of them. */
-const WORKER = { attempts: 1_000, leaseMs: 40, maxLostLeases: 1_000 };
+const LIMITS = { attempts: 1_000, leaseMs: 40, maxLostLeases: 1_000 };
 const KEEP_RESULT_MS = 1_000_000;
 const STEPS = 550;
 const STEPS_AT_VERSION_3 = 25;
@@ -32,8 +32,8 @@ const STEPS_BEFORE_VERSION_6 = 400;
 /** A due job or an expired lease shows in queries at most this late. */
 const MAX_TICK_DELAY_MS = 250;
 
-function jsonOf<T>(result: KvResult | undefined): T {
-  if (result?.kind === 'results') return jsonOf(result.results[0]);
+function parseJsonResult<T>(result: KvResult | undefined): T {
+  if (result?.kind === 'results') return parseJsonResult(result.results[0]);
   return JSON.parse((result?.kind === 'value' && result.value) || 'null');
 }
 
@@ -82,7 +82,7 @@ export class QueueRun {
       () => this.#add(),
       () => this.#cancel(),
       () => this.#setLimits(),
-      () => this.#empty(),
+      () => this.#drainOrDelete(),
     ];
     const reached = new Set<string>();
     for (let step = 0; step < STEPS; step++) {
@@ -110,14 +110,14 @@ export class QueueRun {
   }
 
   #query<T>(query: KvQuery): T {
-    return jsonOf(this.#machine.query(query));
+    return parseJsonResult(this.#machine.query(query));
   }
 
   /**
    * Returns the distinct first letters of the keys in the system database. In a checkpoint item's key, that letter follows one prefix
    * byte.
    */
-  #letters(): string {
+  #keyPrefixes(): string {
     const snapshot = this.#machine.createSnapshot();
     const letters = snapshot.items(1, snapshot.length - 1).map(({ key }) => String.fromCharCode(key[1] ?? 0));
     return [...new Set(letters)].join('');
@@ -133,7 +133,7 @@ export class QueueRun {
   #upgrade(letters: RegExp): void {
     const { version } = this.#model;
     deepStrictEqual(
-      this.#letters().replace(letters, ''),
+      this.#keyPrefixes().replace(letters, ''),
       '',
       `a newer collection was written at version ${version}`,
     );
@@ -160,23 +160,23 @@ export class QueueRun {
     this.#model.enqueue(job, time + delay);
   }
 
-  #delay(): number {
+  #randomDelay(): number {
     return this.#random.pick([0, 0, 0, 15, 70]);
   }
 
   #put(): void {
-    const delay = this.#delay();
+    const delay = this.#randomDelay();
     this.#apply({ op: 'put', name, delay, payloads: [this.#payload] });
     this.#enqueue(parseJobId(`${this.#model.time * 1_000}-0`) ?? '', delay, {});
   }
 
-  #addition(): Extract<KvCommand, { op: 'addjobs' }> {
+  #randomAdd(): Extract<KvCommand, { op: 'addjobs' }> {
     const random = this.#random;
     const payloads = [0, 1, 2].slice(random.below(3)).map(() => this.#payload + random.below(100));
     return {
       op: 'addjobs',
       name,
-      delay: this.#delay(),
+      delay: this.#randomDelay(),
       terms: NO_TERMS,
       extras: {
         ...NO_EXTRAS,
@@ -194,7 +194,7 @@ export class QueueRun {
   #add(): void {
     const [random, model] = [this.#random, this.#model];
     const { dedup, time } = model;
-    const addition = this.#addition();
+    const addition = this.#randomAdd();
     const isNew = model.version >= 5 && random.chance(0.7);
     const at = isNew && random.chance(0.2) ? time - this.#leadMs + random.pick([-30, 30]) : null;
     const added = {
@@ -239,11 +239,11 @@ export class QueueRun {
     count = 1 + this.#random.below(4),
     suspect = !isOld && this.#random.chance(0.3),
   ): ModelJob[] {
-    const { attempts, leaseMs } = WORKER;
+    const { attempts, leaseMs } = LIMITS;
     const result = this.#apply(
       isOld
         ? { op: 'take', name, lease: leaseMs, attempts, count }
-        : { op: 'takejobs', name, terms: WORKER, count, suspect },
+        : { op: 'takejobs', name, terms: LIMITS, count, suspect },
     );
     return this.#compareTaken(result, this.#model.take(count, leaseMs, isOld, suspect));
   }
@@ -278,7 +278,7 @@ export class QueueRun {
     const { job, token } = random.pick(this.#leases.slice(-6));
     const lease = { name, id: job.id, token };
     const how = random.pick(['done', 'done', 'again', 'back', 'keep', 'dead'] as const);
-    const delay = this.#delay();
+    const delay = this.#randomDelay();
     const isNew = model.version >= 4 && random.chance(0.5);
     let command: KvCommand = { op: 'settle', ...lease, how, delay, reason: 'r' };
     if (isNew && how === 'done') command = { op: 'finish', ...lease, result: '1' };
@@ -303,7 +303,7 @@ export class QueueRun {
     const held = this.#leases.slice(-6).filter(() => this.#random.chance(0.4));
     const leases = held.map(({ job, token }) => [job.id, token] as const);
     const count = this.#random.below(3);
-    const result = this.#apply({ op: 'finishjobs', name, leases, next: count > 0 ? [WORKER, count] : null });
+    const result = this.#apply({ op: 'finishjobs', name, leases, next: count > 0 ? [LIMITS, count] : null });
     const lost: string[] = [];
     for (const { job, token } of held) {
       if (job.state === 'running' && job.token === token) this.#model.end(job, 'completed');
@@ -311,12 +311,12 @@ export class QueueRun {
     }
     const found = result.kind === 'results' && result.results[2];
     deepStrictEqual(found, { kind: 'values', values: lost }, 'the check of a token differs');
-    if (count > 0) this.#compareTaken(result, this.#model.take(count, WORKER.leaseMs, false, false));
+    if (count > 0) this.#compareTaken(result, this.#model.take(count, LIMITS.leaseMs, false, false));
   }
 
   #change(): void {
     const [random, model] = [this.#random, this.#model];
-    const dead = random.chance(0.4) ? model.in('dead') : [];
+    const dead = random.chance(0.4) ? model.jobsIn('dead') : [];
     const job = random.pick([...(dead.length > 0 ? dead : model.jobs.slice(-12)), undefined]);
     if (job === undefined) return;
     const state = model.shownState(job);
@@ -347,14 +347,16 @@ export class QueueRun {
   #cancel(): void {
     const [random, model] = [this.#random, this.#model];
     const [running, dedupKey] = [random.chance(0.7), random.pick([null, null, 'x', 'y'])];
-    const id = dedupKey ?? random.pick([...model.in('running'), ...model.jobs.slice(-2), { id: '' }]).id;
+    const id = dedupKey ?? random.pick([...model.jobsIn('running'), ...model.jobs.slice(-2), { id: '' }]).id;
     const ids = dedupKey === null ? [id] : [model.dedup.get(dedupKey), model.started.get(dedupKey)?.id];
     if (dedupKey !== null) {
       const { jobs } = this.#query<JobPage>({ op: 'findjob', name, dedupKey, values: false });
       deepStrictEqual(jobs[0]?.id, ids[0] ?? ids[1], 'another job was found');
     }
     let value = 0;
-    for (const job of ids.flatMap((each) => model.in(...LIVE).filter((live) => live.id === each))) {
+    for (const job of ids.flatMap((each) =>
+      model.jobsIn(...LIVE_STATES).filter((live) => live.id === each),
+    )) {
       if (model.shownState(job) !== 'running') model.end(job, 'cancelled');
       else if (!running || !model.cancelRunning(job)) continue;
       value++;
@@ -382,10 +384,10 @@ export class QueueRun {
   }
 
   /** Sometimes drains the queue, or deletes it. */
-  #empty(): void {
+  #drainOrDelete(): void {
     const model = this.#model;
     if (this.#random.chance(0.15)) {
-      const waiting = model.in(...LIVE).filter((job) => model.shownState(job) !== 'running');
+      const waiting = model.jobsIn(...LIVE_STATES).filter((job) => model.shownState(job) !== 'running');
       for (const job of waiting.reverse()) model.end(job, 'cancelled');
       const results = [
         { kind: 'integer', value: waiting.length },
@@ -394,7 +396,7 @@ export class QueueRun {
       deepStrictEqual(this.#apply({ op: 'drainjobs', name, before: null }), { kind: 'results', results });
     } else if (this.#random.chance(0.04)) {
       this.#apply({ op: 'deletequeue', name });
-      deepStrictEqual(this.#letters().replace(/[#t]/g, ''), '', 'a deleted queue has left a collection');
+      deepStrictEqual(this.#keyPrefixes().replace(/[#t]/g, ''), '', 'a deleted queue has left a collection');
       for (const job of model.jobs) job.state = 'removed';
       Object.assign(model, new QueueModel(), { time: model.time, version: model.version });
     }
@@ -426,11 +428,11 @@ export class QueueRun {
     const model = this.#model;
     if (this.#random.chance(0.6)) {
       const failing = { op: 'put', name: 'n'.repeat(1_024), delay: 0, payloads: [''] } as const;
-      this.#apply({ op: 'transaction', whole: true, conditions: [], steps: [this.#addition(), failing] });
+      this.#apply({ op: 'transaction', whole: true, conditions: [], steps: [this.#randomAdd(), failing] });
       return;
     }
     const ms = 500;
-    for (const job of model.in('running')) if (job.isTracked && job.at > model.time) job.at += ms;
+    for (const job of model.jobsIn('running')) if (job.isTracked && job.at > model.time) job.at += ms;
     model.time += ms;
     const context = { time: model.time, version: model.version };
     this.#machine.timeJumped(ms, context);
@@ -485,7 +487,7 @@ export class QueueRun {
       'the events differ',
     );
     // Job lists and counts do not include leases that were taken at state machine version 3.
-    if (model.in('running').some(({ isTracked }) => !isTracked)) return;
+    if (model.jobsIn('running').some(({ isTracked }) => !isTracked)) return;
     const stats = this.#query<QueueView>({ op: 'queuestats', name });
     for (const state of JOB_STATES) {
       const listed = summary(this.#query({ op: 'listjobs', name, state, after: '', count: 1_000 }));
@@ -503,17 +505,17 @@ export class QueueRun {
   #drain(): void {
     const model = this.#model;
     this.#configure(false, 0);
-    for (let left = 4 * model.jobs.length; left > 0 && model.in(...LIVE).length > 0; left--) {
+    for (let left = 4 * model.jobs.length; left > 0 && model.jobsIn(...LIVE_STATES).length > 0; left--) {
       model.time += 50;
       for (const job of this.#take(false, 1_000, true)) {
         this.#apply({ op: 'finish', name, id: job.id, token: job.token, result: '' });
         model.end(job, 'completed');
       }
     }
-    const dead = model.in('dead').map(({ id }) => id);
+    const dead = model.jobsIn('dead').map(({ id }) => id);
     this.#apply({ op: 'deadjobs', name, ids: dead, how: 'remove' });
     model.time += 2_000;
     this.#tick();
-    deepStrictEqual(this.#letters().replace(/[#emnot]/g, ''), '', 'a collection is left over');
+    deepStrictEqual(this.#keyPrefixes().replace(/[#emnot]/g, ''), '', 'a collection is left over');
   }
 }

@@ -24,13 +24,13 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
   /** The warnings of all nodes, each after the id of its node. */
   readonly warnings: string[];
   /** The addresses that discovery returns. */
-  readonly listed = new Set<string>();
+  readonly publishedAddresses = new Set<string>();
   /** How long a lookup takes. */
   lookupMs = 1;
   /** The id of the restored cluster. */
   cluster = '';
   /** The restore record as it is on the restored node's disk; null once it is deleted. */
-  joined: readonly string[] | null = null;
+  restoreRecord: readonly string[] | null = null;
   #restoredId = '';
 
   constructor(seed: number, size: number) {
@@ -45,19 +45,21 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
   }
 
   /** The options of a node that uses discovery. */
-  get discovering(): JoinExtras {
+  get discoveryOptions(): JoinExtras {
     const discovery: Discovery = {
       descriptor: { name: 'disaster', version: '0.0.0', contract: 'discovery', contractVersion: 1 },
       lookup: () =>
         new Promise((resolve) =>
-          this.sim.node('world').ports.clock.setTimer(this.lookupMs, () => resolve([...this.listed])),
+          this.sim
+            .node('world')
+            .ports.clock.setTimer(this.lookupMs, () => resolve([...this.publishedAddresses])),
         ),
     };
     return { peers: {}, discovery };
   }
 
   /** Runs the old cluster, stops it, and recovers `id` from its data. The nodes in `survivors` keep their old data. */
-  async strike(id: string, survivors: readonly string[] = []): Promise<void> {
+  async loseAndRecover(id: string, survivors: readonly string[] = []): Promise<void> {
     await this.ready();
     await this.sim.complete(this.member(id).group.execute(OLD_WRITE));
     await this.converge();
@@ -66,7 +68,7 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
     for (const each of this.ids) if (!survivors.includes(each)) this.wipe(each);
     this.member(id).data = data;
     this.#restoredId = id;
-    this.joined = [];
+    this.restoreRecord = [];
     this.warnings.length = 0;
     // A link that lost a message to a killed node carries nothing until the network has reset it.
     await this.sleep(2_000);
@@ -74,15 +76,15 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
 
   /** Starts a node. The restored node finds its restore record, as in a data directory. */
   override boot(id: string, join: JoinExtras = {}, address = id): Promise<TallyMember> {
-    if (id !== this.#restoredId || this.joined === null) return super.boot(id, join, address);
+    if (id !== this.#restoredId || this.restoreRecord === null) return super.boot(id, join, address);
     const restored: RestoreRecord = {
       cluster: this.cluster,
-      joined: this.joined,
+      joined: this.restoreRecord,
       update: (joined) => {
-        this.joined = joined;
+        this.restoreRecord = joined;
       },
       end: () => {
-        this.joined = null;
+        this.restoreRecord = null;
       },
     };
     return super.boot(id, { restored, ...join }, address);
@@ -99,7 +101,7 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
       return cluster === this.cluster && voter && this.member(id).machine.counts.has(OLD_WRITE);
     };
     const hasFormed = await this.runUntil(() => ids.every(isFormed), 40_000);
-    check(hasFormed, `the cluster has not formed:\n${this.show()}`);
+    check(hasFormed, `the cluster has not formed:\n${this.describe()}`);
     await this.sleep(1_000);
   }
 
@@ -114,8 +116,8 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
     const node = toPeerId(id);
     const from = memoryStore({ ...ports, node, ...(data === null ? {} : { data }) });
     const to = memoryStore({ ...ports, node });
-    const old = { log: await called<GroupLog>((done) => from.openGroup(group, done)), checkpoints: null };
-    const log = await called<GroupLog>((done) => to.openGroup(group, done));
+    const old = { log: await promisify<GroupLog>((done) => from.openGroup(group, done)), checkpoints: null };
+    const log = await promisify<GroupLog>((done) => to.openGroup(group, done));
     const cluster = toClusterId(toHex(ports.random.bytes(16)));
     const member = {
       id: node,
@@ -137,7 +139,7 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
   }
 }
 
-function called<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+function promisify<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     submit((error, value) => (error === null ? resolve(value) : reject(error))),
   );

@@ -17,7 +17,7 @@ export const SCENARIOS = {
     const nodes = new Disaster(seed, seed % 2 === 0 ? 5 : 3);
     const { random } = nodes.sim;
     const anyOf = (ids: readonly string[]) => ids[Math.floor(random.next() * ids.length)] as string;
-    await nodes.strike(anyOf(nodes.ids));
+    await nodes.loseAndRecover(anyOf(nodes.ids));
     const isRunning = (id: string) => nodes.running.some((each) => each.id === id);
     for (let step = 0; step < 12; step++) {
       const id = anyOf(nodes.ids);
@@ -27,12 +27,12 @@ export const SCENARIOS = {
     }
     for (const id of nodes.ids) if (!isRunning(id)) await nodes.boot(id);
     await nodes.checkFormed();
-    check(nodes.joined === null, 'the inviting has not ended');
+    check(nodes.restoreRecord === null, 'the inviting has not ended');
   },
 
   'a peer with bootstrap waits for its invitation, even if another member reaches it first': async (seed) => {
     const nodes = new Disaster(seed, 3);
-    await nodes.strike('n2');
+    await nodes.loseAndRecover('n2');
     await nodes.boot('n2');
     await nodes.sim.complete((await nodes.boot('n3')).group.when.online());
     nodes.isolate('n2');
@@ -48,10 +48,10 @@ export const SCENARIOS = {
 
   'a peer is invited once, and no other node is invited': async (seed) => {
     const nodes = new Disaster(seed, 3);
-    await nodes.strike('n1');
+    await nodes.loseAndRecover('n1');
     const { group } = await nodes.boot('n1');
     await nodes.boot('n2');
-    await nodes.until('n2 is a member', () => nodes.joined?.includes('n2') === true);
+    await nodes.until('n2 is a member', () => nodes.restoreRecord?.includes('n2') === true);
     await nodes.sim.complete(group.members.remove('n2'));
     nodes.kill('n2');
     nodes.wipe('n2');
@@ -69,7 +69,7 @@ export const SCENARIOS = {
     await checkStaysOut(nodes, 'n9', 'a stranger');
     await nodes.boot('n3');
     await nodes.until('n3 is a member', () => nodes.member('n3').group.status().cluster === nodes.cluster);
-    check(nodes.joined === null, 'the inviting has not ended');
+    check(nodes.restoreRecord === null, 'the inviting has not ended');
     nodes.kill('n1');
     await nodes.boot('n1', { peers: { n1: 'n1', n8: 'n8' } });
     await nodes.untilLeader();
@@ -78,7 +78,7 @@ export const SCENARIOS = {
 
   'a node that first ran without peers still invites them': async (seed) => {
     const nodes = new Disaster(seed, 3);
-    await nodes.strike('n1');
+    await nodes.loseAndRecover('n1');
     await nodes.boot('n1', { peers: {} });
     await nodes.untilLeader();
     nodes.kill('n1');
@@ -88,7 +88,7 @@ export const SCENARIOS = {
 
   'peers with the old data keep it, and stop the restored node until they are emptied': async (seed) => {
     const nodes = new Disaster(seed, 3);
-    await nodes.strike('n1', ['n2', 'n3']);
+    await nodes.loseAndRecover('n1', ['n2', 'n3']);
     const old = [await nodes.boot('n2'), await nodes.boot('n3')];
     const { faults } = await nodes.boot('n1');
     await nodes.checkNeverLeads(8_000);
@@ -108,33 +108,33 @@ export const SCENARIOS = {
 
   'discovered nodes wait for the restored node, and join it': async (seed) => {
     const nodes = new Disaster(seed, 3);
-    await nodes.strike('n3');
+    await nodes.loseAndRecover('n3');
     for (const id of nodes.ids) {
-      nodes.listed.add(id);
-      await nodes.boot(id, nodes.discovering);
+      nodes.publishedAddresses.add(id);
+      await nodes.boot(id, nodes.discoveryOptions);
       await nodes.sleep(nodes.sim.random.between(0, 9_000));
     }
     await nodes.checkFormed();
-    check(nodes.joined === null, 'the inviting has not ended');
+    check(nodes.restoreRecord === null, 'the inviting has not ended');
   },
 
   'a restored node with discovery does not lead beside the old cluster': async (seed) => {
     const nodes = new Disaster(seed, 3);
-    await nodes.strike('n1', ['n2', 'n3']);
-    nodes.listed.add('r1');
-    const { group } = await nodes.boot('n1', nodes.discovering, 'r1');
+    await nodes.loseAndRecover('n1', ['n2', 'n3']);
+    nodes.publishedAddresses.add('r1');
+    const { group } = await nodes.boot('n1', nodes.discoveryOptions, 'r1');
     await nodes.untilLeader();
     await nodes.sleep(5_000);
 
-    for (const id of ['n2', 'n3']) await nodes.boot(id, nodes.discovering);
-    nodes.listed.add('n2');
+    for (const id of ['n2', 'n3']) await nodes.boot(id, nodes.discoveryOptions);
+    nodes.publishedAddresses.add('n2');
     await nodes.sleep(4_000);
     await nodes.checkNeverLeads(3_000);
     check(
       /another cluster/.test(group.status().trouble ?? ''),
       'the restored node does not report the conflict',
     );
-    nodes.listed.delete('n2');
+    nodes.publishedAddresses.delete('n2');
     await nodes.checkNeverLeads(6_000);
     nodes.kill('n2');
     check(
@@ -143,9 +143,9 @@ export const SCENARIOS = {
     );
 
     nodes.kill('n1');
-    nodes.listed.add('n3');
+    nodes.publishedAddresses.add('n3');
     nodes.lookupMs = 3_500;
-    const { faults } = await nodes.boot('n1', nodes.discovering, 'r1');
+    const { faults } = await nodes.boot('n1', nodes.discoveryOptions, 'r1');
     await nodes.checkNeverLeads(8_000);
     check(/^WRONG_CLUSTER/.test(faults.join()), `n1 ended with ${faults}`);
   },

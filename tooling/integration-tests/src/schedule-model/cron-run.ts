@@ -54,7 +54,7 @@ interface Run {
 }
 
 /** A firing that the machine has accepted. */
-interface Accepted {
+interface AcceptedFiring {
   readonly id: string;
   readonly at: number;
   readonly overlap: Overlap;
@@ -78,7 +78,7 @@ export class CronRun {
   readonly #paused = new Set<string>();
   /** The group time at which each schedule's last pause ended. */
   readonly #resumedAt = new Map<string, number>();
-  readonly #reached = new Set<string>();
+  readonly #coveredCases = new Set<string>();
 
   constructor(seed: number) {
     this.#random = new Simulation({ seed }).random;
@@ -98,14 +98,14 @@ export class CronRun {
     this.#checkProgress();
     this.#disturb('far back');
     this.#checkProgress();
-    return this.#reached;
+    return this.#coveredCases;
   }
 
   get #now(): number {
     return this.#time - this.#machine.leadMs;
   }
 
-  #drawSpec(): { spec: string; skipAfterMs: number | null } {
+  #randomSpec(): { spec: string; skipAfterMs: number | null } {
     const random = this.#random;
     const [overlap, missed] = [random.pick(OVERLAPS), random.pick(['once', 'skip'])];
     const spec = JSON.stringify({
@@ -120,7 +120,7 @@ export class CronRun {
   #operate(id: string): void {
     const random = this.#random;
     const name = QUEUES[id] as string;
-    const before = this.#recordOf(id);
+    const before = this.#queryRecord(id);
     if (random.chance(0.2)) {
       const result = this.#execute({ op: 'runschedule', name, id, random: RANDOM });
       const jobId = result.kind === 'value' ? result.value : null;
@@ -132,7 +132,7 @@ export class CronRun {
       this.#paused.delete(id);
       this.#resumedAt.delete(id);
     } else if (id === '') {
-      this.#sent.push(this.#declaration(this.#drawSpec()));
+      this.#sent.push(this.#declaration(this.#randomSpec()));
     } else if (before !== null && random.chance(this.#paused.has(id) ? 0.7 : 0.25)) {
       const paused = !this.#paused.delete(id);
       this.#execute({ op: 'pauseschedule', name, id, paused });
@@ -140,14 +140,14 @@ export class CronRun {
       else this.#resumedAt.set(id, this.#time);
     } else {
       const isSame = before !== null && random.chance(0.6);
-      const timing = isSame ? { spec: before.spec, skipAfterMs: before.skipAfterMs } : this.#drawSpec();
+      const timing = isSame ? { spec: before.spec, skipAfterMs: before.skipAfterMs } : this.#randomSpec();
       const payload = 'x'.repeat(random.pick([1, 20_000]));
       this.#execute({
         op: 'setschedules',
         name,
         schedules: [{ id, ...timing, terms: NO_TERMS, extras: NO_EXTRAS, payload }],
       });
-      if (isSame) deepEqual(this.#recordOf(id), before, 'setting the same times has changed the record');
+      if (isSame) deepEqual(this.#queryRecord(id), before, 'setting the same times has changed the record');
     }
   }
 
@@ -174,8 +174,8 @@ export class CronRun {
       running.token = 0;
       if (how === 'again') return;
       this.#runs.delete(jobId);
-      const newest = this.#recordOf(id)?.runs?.[0];
-      if (this.#recordOf(id) !== null)
+      const newest = this.#queryRecord(id)?.runs?.[0];
+      if (this.#queryRecord(id) !== null)
         deepEqual(
           [newest?.jobId, newest?.outcome],
           [jobId, how === 'done' ? 'completed' : 'dead'],
@@ -195,7 +195,7 @@ export class CronRun {
   }
 
   #declaration(timing: { spec: string; skipAfterMs: number | null }): KvCommand {
-    const [record, { leadMs }, now] = [this.#recordOf(''), this.#machine, this.#now];
+    const [record, { leadMs }, now] = [this.#queryRecord(''), this.#machine, this.#now];
     const calendar = parseTiming('', timing.spec).calendar.continuing(record?.next, now);
     const correction = correctionOf(record, leadMs, this.#time);
     const first = {
@@ -212,8 +212,8 @@ export class CronRun {
   }
 
   #declaredCommand(): KvCommand {
-    const [record, { leadMs }] = [this.#recordOf(''), this.#machine];
-    if (record?.next == null) return this.#declaration(this.#drawSpec());
+    const [record, { leadMs }] = [this.#queryRecord(''), this.#machine];
+    if (record?.next == null) return this.#declaration(this.#randomSpec());
     if (correctionOf(record, leadMs, this.#time).isDue)
       return this.#declaration({ spec: record.spec, skipAfterMs: record.skipAfterMs });
     const timing = parseTiming('', record.spec);
@@ -257,7 +257,7 @@ export class CronRun {
   }
 
   #apply(command: KvCommand): void {
-    const before = new Map(IDS.map((id) => [id, this.#recordOf(id)]));
+    const before = new Map(IDS.map((id) => [id, this.#queryRecord(id)]));
     const memory = this.#machine.memory;
     const result = parseJsonResult<ScheduleView | (Fired | null)[]>(this.#execute(command));
     // The estimate of the state's memory jumps when a small collection outgrows its packed form.
@@ -266,9 +266,9 @@ export class CronRun {
       'more memory was used than reserved',
     );
     const replaced = before.get('');
-    if (command.op === 'calendardeclare' && replaced && replaced.spec !== this.#recordOf('')?.spec)
+    if (command.op === 'calendardeclare' && replaced && replaced.spec !== this.#queryRecord('')?.spec)
       equal(command.replaces?.[1], replaced.next?.[0], 'a change was planned for another pending occurrence');
-    let accepted: Accepted[] = [];
+    let accepted: AcceptedFiring[] = [];
     if (command.op === 'fireschedules')
       accepted = command.firings.filter((_, place) => (result as (Fired | null)[])[place]);
     if (command.op === 'calendarfire' && (result as ScheduleView).fired) accepted = [{ id: '', ...command }];
@@ -276,30 +276,30 @@ export class CronRun {
       const firing = accepted.find((each) => each.id === id);
       const expected = firing === undefined ? null : this.#expectFiring(firing, before.get(id) as AnyRecord);
       this.#checkJobs(id, expected);
-      if (firing === undefined) this.#checkMove(id, before.get(id) ?? null, this.#recordOf(id));
+      if (firing === undefined) this.#checkNothingFired(id, before.get(id) ?? null, this.#queryRecord(id));
     }
   }
 
   /** Applies the rules of the manual to the model. Returns the occurrence if it must have got a job. */
-  #expectFiring({ id, at, overlap }: Accepted, record: AnyRecord): number | null {
+  #expectFiring({ id, at, overlap }: AcceptedFiring, record: AnyRecord): number | null {
     const now = this.#now;
     ok(!this.#paused.has(id), 'a paused schedule has fired');
     ok(at <= now && at === record.next?.[0], 'an occurrence has fired early, or twice');
     const { expression, overlap: declared } = JSON.parse(record.spec);
     const [period, givenStart] = EXPRESSIONS[expression as keyof typeof EXPRESSIONS];
-    const nextAt = this.#recordOf(id)?.next?.[0] ?? Number.NaN;
+    const nextAt = this.#queryRecord(id)?.next?.[0] ?? Number.NaN;
     if (givenStart === null && !this.#starts.has(id)) this.#starts.set(id, nextAt);
     equal(overlap, declared, 'another declaration has fired');
     ok((nextAt - Number(givenStart ?? this.#starts.get(id))) % period === 0, 'an occurrence has drifted');
     ok(at > (this.#resumedAt.get(id) ?? 0) - this.#machine.leadMs, 'a schedule has caught up after a pause');
-    if (this.#resumedAt.has(id)) this.#reached.add('resumed');
+    if (this.#resumedAt.has(id)) this.#coveredCases.add('resumed');
     const own = [...this.#runs].filter(([, run]) => run.schedule === id);
     const { ranUntil = 0 } = record;
     if (at <= ranUntil && ranUntil <= now && now - at > 10_000) return null;
     const isLate = record.skipAfterMs !== null && now - at > GRACE_MS;
     if (isLate || (overlap === 'skip' && own.length > 0)) {
-      this.#reached.add(isLate ? 'missed' : 'blocked');
-      const isShown = this.#recordOf(id)?.runs?.some(
+      this.#coveredCases.add(isLate ? 'missed' : 'blocked');
+      const isShown = this.#queryRecord(id)?.runs?.some(
         ({ outcome, first, last }) => outcome === 'skipped' && first <= at && at <= last,
       );
       ok(isShown, 'a skipped occurrence has left no trace');
@@ -308,11 +308,11 @@ export class CronRun {
     for (const [jobId, run] of own) {
       if (overlap !== 'latest' || run.hasStarted || run.at === null) continue;
       this.#runs.delete(jobId);
-      this.#reached.add('replaced');
+      this.#coveredCases.add('replaced');
     }
     if (at <= (this.#lastRuns.get(id) ?? 0)) ok(this.#mayRepeat.delete(id), 'an occurrence has run twice');
     this.#lastRuns.set(id, at);
-    this.#reached.add(id === '' ? 'declared' : 'stored');
+    this.#coveredCases.add(id === '' ? 'declared' : 'stored');
     return at;
   }
 
@@ -338,11 +338,11 @@ export class CronRun {
   }
 
   /** Checks a command that has fired nothing. */
-  #checkMove(id: string, before: AnyRecord | null, after: AnyRecord | null): void {
+  #checkNothingFired(id: string, before: AnyRecord | null, after: AnyRecord | null): void {
     if (before?.next == null || after?.next == null || before.next[0] === after.next[0]) return;
     const isChange = before.changedAt !== undefined || before.spec !== after.spec;
     const isCorrection = (before.leadMs ?? 0) < this.#machine.leadMs;
-    this.#reached.add(isChange ? 'changed' : 'corrected');
+    this.#coveredCases.add(isChange ? 'changed' : 'corrected');
     ok(isChange || (isCorrection && after.next[0] < before.next[0]), 'an occurrence was lost');
     // A change applies from the moment at which it was made, which may lie before its command arrives.
     const changedAt = before.changedAt === undefined ? 0 : before.changedAt - this.#machine.leadMs;
@@ -357,7 +357,7 @@ export class CronRun {
       this.#apply(this.#batch());
     }
     for (const id of IDS.filter((each) => each !== '')) {
-      const record = this.#recordOf(id);
+      const record = this.#queryRecord(id);
       if (record === null || this.#paused.has(id)) continue;
       const nextAt = record.next?.[0] ?? 0;
       ok(nextAt > this.#now - 2 * GRACE_MS, 'a schedule stays overdue');
@@ -370,11 +370,11 @@ export class CronRun {
     const { commands } = this.#machine;
     const result = this.#machine.apply(commands.decode(commands.encode(command)), { time: this.#time });
     for (const id of this.#starts.keys())
-      if (!this.#recordOf(id)?.spec.includes('@every 23s')) this.#starts.delete(id);
+      if (!this.#queryRecord(id)?.spec.includes('@every 23s')) this.#starts.delete(id);
     return result;
   }
 
-  #recordOf(id: string): AnyRecord | null {
+  #queryRecord(id: string): AnyRecord | null {
     const name = QUEUES[id] as string;
     if (id === '')
       return parseJsonResult<QueueView>(this.#machine.query({ op: 'queuestats', name })).schedule;

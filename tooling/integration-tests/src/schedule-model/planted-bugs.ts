@@ -1,20 +1,20 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
 /** The models report a difference with a failed assertion. No other error counts. */
-const ASSERTION = /^AssertionError/;
-const errorOf = (test: Promise<unknown>) =>
+const ASSERTION_ERROR = /^AssertionError/;
+const collectErrors = (test: Promise<unknown>) =>
   test.then(
     () => [],
     (error: Error) => [String(error)],
   );
 const released = (seed: number) =>
-  errorOf(import('./schedule-run.ts').then(({ runSchedules }) => runSchedules(seed)));
+  collectErrors(import('./schedule-run.ts').then(({ runSchedules }) => runSchedules(seed)));
 const cron = (seed: number) =>
-  errorOf(import('./cron-run.ts').then(({ CronRun }) => new CronRun(seed).run()));
+  collectErrors(import('./cron-run.ts').then(({ CronRun }) => new CronRun(seed).run()));
 
 /** Bugs in schedules, which their models must find. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(released, ASSERTION, {
+  ...bugsFor(released, ASSERTION_ERROR, {
     'fire-without-revision': {
       what: "A late fire installs an old declaration's occurrence",
       marks: { 'fires-same-revision': 'revision' },
@@ -31,7 +31,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'starts-too-early': 'Infinity' },
     },
   }),
-  ...bugsFor(cron, ASSERTION, {
+  ...bugsFor(cron, ASSERTION_ERROR, {
     'change-drops-overdue': {
       what: 'A change forgets an overdue occurrence',
       seed: 4,

@@ -10,7 +10,7 @@ const name = 's';
  */
 const PERIODS = [40_000, 60_000];
 
-function after(period: number, time: number): Occurrence {
+function nextOccurrence(period: number, time: number): Occurrence {
   const at = (Math.floor(time / period) + 1) * period;
   return [at, at];
 }
@@ -39,7 +39,7 @@ export function runSchedules(seed: number): number {
         spec: String(period),
         since: random.chance(0.5) ? period : null,
         skipAfterMs: null,
-        next: after(period, time),
+        next: nextOccurrence(period, time),
       });
     else
       sent.push({
@@ -47,7 +47,7 @@ export function runSchedules(seed: number): number {
         name,
         revision: before.revision,
         at: before.next[0],
-        next: after(Number(before.spec), before.next[0]),
+        next: nextOccurrence(Number(before.spec), before.next[0]),
       });
     const command = random.pick(sent.slice(-8));
     machine.apply(command, { time });

@@ -2,18 +2,18 @@
 import { check } from '../scripted-cluster.ts';
 import { WholeCluster } from '../whole-cluster.ts';
 import {
-  bursts,
   type Cluster,
   checkedMachine,
-  engineOf,
+  createEngine,
+  createPausableEngine,
   Load,
   MAX_COMMAND_BYTES,
   outcomeOf,
-  pausableEngineOf,
   runBehindTick,
   type Scenario,
   SHA,
   script,
+  sendBursts,
   textAt,
 } from './script-load.ts';
 import { SLOW_SCENARIOS } from './slow-scenarios.ts';
@@ -30,14 +30,14 @@ async function reluctantMember(cluster: Cluster) {
   return member;
 }
 
-const OF_THREE = {
+const THREE_NODE_SCENARIOS = {
   'scripts, transactions, plain writes and resent scripts form one history, and none starves': async (
     cluster,
   ) => {
     const load = new Load(cluster);
     for (let round = 0; round < 4; round++) {
-      await bursts(cluster, load, 15);
-      await load.repeat();
+      await sendBursts(cluster, load, 15);
+      await load.sendDuplicate();
     }
     await load.verify();
     check(load.timeouts === 0, `${load.timeouts} commands timed out`);
@@ -46,12 +46,12 @@ const OF_THREE = {
   'each script is applied at most once while leaders are killed, isolated and replaced': async (cluster) => {
     const load = new Load(cluster);
     for (const fault of ['kill', 'isolate', 'transfer', 'kill', 'transfer']) {
-      await bursts(cluster, load, 8);
+      await sendBursts(cluster, load, 8);
       const { id, group } = await cluster.untilLeader();
       if (fault === 'kill') cluster.kill(id);
       else if (fault === 'isolate') cluster.isolate(id);
       else void group.members.transfer().catch(() => {});
-      await bursts(cluster, load, 4);
+      await sendBursts(cluster, load, 4);
       await cluster.sleep(fault === 'transfer' ? 50 : 3_000);
       cluster.heal();
       if (fault === 'kill') await cluster.boot(id);
@@ -96,7 +96,7 @@ const OF_THREE = {
   },
 } satisfies Record<string, Scenario>;
 
-const OF_FIVE = {
+const FIVE_NODE_SCENARIOS = {
   'a script that two leaders were lost to is not sent to a third': async (cluster) => {
     const { group, id } = await reluctantMember(cluster);
     const sent = group.execute(script('suspect', 'isolates its leader'), { timeoutMs: 30_000 });
@@ -125,7 +125,7 @@ const OF_FIVE = {
   },
 } satisfies Record<string, Scenario>;
 
-export const SCENARIOS = { ...OF_THREE, ...OF_FIVE, ...SLOW_SCENARIOS };
+export const SCENARIOS = { ...THREE_NODE_SCENARIOS, ...FIVE_NODE_SCENARIOS, ...SLOW_SCENARIOS };
 export type ScenarioName = keyof typeof SCENARIOS;
 
 /** Starts the nodes, loads the script once, and runs the scenario. */
@@ -135,7 +135,7 @@ export function run(name: ScenarioName, seed: number): Promise<void> {
   const isSlow = name in SLOW_SCENARIOS;
   const cluster: Cluster = new WholeCluster({
     seed,
-    size: name in OF_FIVE ? 5 : 3,
+    size: name in FIVE_NODE_SCENARIOS ? 5 : 3,
     machine: () => checkedMachine(forkDigests, cluster.problems),
     settings: {
       limits: {
@@ -145,7 +145,7 @@ export function run(name: ScenarioName, seed: number): Promise<void> {
       },
       ...(isSlow && { checkpoints: { everyEntries: 100 } }),
     },
-    scripts: (id) => (isSlow ? pausableEngineOf(cluster, id, slowRuns) : engineOf(cluster, id)),
+    scripts: (id) => (isSlow ? createPausableEngine(cluster, id, slowRuns) : createEngine(cluster, id)),
   });
   return cluster.run(async () => {
     await cluster.ready();

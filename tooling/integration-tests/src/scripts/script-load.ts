@@ -35,7 +35,7 @@ export type Ending =
   | 'writes too much'
   | 'works too much'
   | 'isolates its leader';
-const STOPPED: readonly Ending[] = ['loops', 'writes too much', 'works too much'];
+const ABORTED_ENDINGS: readonly Ending[] = ['loops', 'writes too much', 'works too much'];
 const ENDINGS: readonly Ending[] = [
   'returns',
   'returns',
@@ -121,9 +121,9 @@ function write(host: ScriptHost, id: string, ending: Ending): number {
 }
 
 /** Returns an engine that runs slow scripts on virtual time, and adds their ids to `slowRuns` when they start. */
-export function pausableEngineOf(cluster: Cluster, leader: string, slowRuns: string[]): ScriptEngine {
+export function createPausableEngine(cluster: Cluster, leader: string, slowRuns: string[]): ScriptEngine {
   return {
-    ...engineOf(cluster, leader),
+    ...createEngine(cluster, leader),
     pausable: () => ({
       compile: () => null,
       *run({ args: [id = '', ending] }, host) {
@@ -140,7 +140,7 @@ export function pausableEngineOf(cluster: Cluster, leader: string, slowRuns: str
 }
 
 /** Returns the interpreter of the node `leader`. It cannot pause, so a script that exceeds the limits of a round fails. */
-export function engineOf(cluster: Cluster, leader: string): ScriptEngine {
+export function createEngine(cluster: Cluster, leader: string): ScriptEngine {
   // Virtual time stands still within a round, so the node's clock is ahead by the time that its scripts have spent, until the round ends.
   const { clock } = cluster.member(leader).node.ports;
   const now = clock.now.bind(clock);
@@ -215,7 +215,7 @@ export class Load {
   }
 
   /** Sends two transactions that are larger than an entry, one of them with a script. */
-  large(): void {
+  sendOversized(): void {
     const { id: node } = this.#cluster.sim.random.pick(this.#cluster.running);
     const id = `script ${this.#ids.length}`;
     this.#ids.push(id);
@@ -227,7 +227,7 @@ export class Load {
   }
 
   /** Sends one script twice with the same client session and sequence number, immediately followed by another script. */
-  async repeat(): Promise<void> {
+  async sendDuplicate(): Promise<void> {
     const { sim, running } = this.#cluster;
     const { id: node, group } = sim.random.pick(running);
     const as = { session: await group.openSession(), sequence: 1 };
@@ -272,7 +272,7 @@ export class Load {
     this.#senders.set(group, senders);
     const { handle, counts } = senders[this.#ids.length % 2] as Sender;
     const place = counts.push(undefined) - 1;
-    const isStopped = run !== null && STOPPED.includes(run.ending);
+    const isStopped = run !== null && ABORTED_ENDINGS.includes(run.ending);
     const acknowledged = ({ result }: { result: KvResult }): void => {
       const message = result.kind === 'error' ? result.message : '';
       const hasWaited = message.includes('TRYAGAIN');
@@ -299,7 +299,7 @@ export class Load {
   }
 }
 
-export async function bursts(cluster: Cluster, load: Load, count: number): Promise<void> {
+export async function sendBursts(cluster: Cluster, load: Load, count: number): Promise<void> {
   for (let left = count; left > 0; left--) {
     load.burst();
     await cluster.sleep(cluster.sim.random.below(12));

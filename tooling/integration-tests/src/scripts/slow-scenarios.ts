@@ -1,7 +1,6 @@
 /** Scenarios for scripts that the leader runs in time slices, and for commands that span several entries. */
 import { check } from '../scripted-cluster.ts';
 import {
-  bursts,
   type Cluster,
   type Ending,
   LONG_SCRIPT_MS,
@@ -11,6 +10,7 @@ import {
   runBehindTick,
   type Scenario,
   script,
+  sendBursts,
   textAt,
 } from './script-load.ts';
 
@@ -33,9 +33,9 @@ export const SLOW_SCENARIOS = {
   ) => {
     const load = new Load(cluster, ENDINGS);
     for (let round = 0; round < 3; round++) {
-      await bursts(cluster, load, 5);
-      load.large();
-      await bursts(cluster, load, 5);
+      await sendBursts(cluster, load, 5);
+      load.sendOversized();
+      await sendBursts(cluster, load, 5);
       await cluster.sleep(2_000);
     }
     await load.verify();
@@ -49,14 +49,14 @@ export const SLOW_SCENARIOS = {
   ) => {
     const load = new Load(cluster, ENDINGS);
     for (const fault of ['kill', 'isolate', 'transfer', 'kill']) {
-      await bursts(cluster, load, 6);
-      load.large();
+      await sendBursts(cluster, load, 6);
+      load.sendOversized();
       const { id, group } = await cluster.untilLeader();
       await cluster.sleep(cluster.sim.random.below(2 * LONG_SCRIPT_MS));
       if (fault === 'kill') cluster.kill(id);
       else if (fault === 'isolate') cluster.isolate(id);
       else void group.members.transfer().catch(() => {});
-      await bursts(cluster, load, 3);
+      await sendBursts(cluster, load, 3);
       await cluster.sleep(4_000);
       cluster.heal();
       if (fault === 'kill') await cluster.boot(id);

@@ -14,7 +14,7 @@ const MIB = 1024 * 1024;
 const LAGGED = 'lagged';
 
 /** Stands in for Lua. A script increments a counter, publishes its first argument, and fails if its second argument requests that. */
-const ENGINE: ScriptEngine = {
+const FAKE_LUA_ENGINE: ScriptEngine = {
   compile: () => null,
   run({ args: [id = '', ending] }, host) {
     host.run({ op: 'incrby', key: id, delta: 1 });
@@ -23,12 +23,12 @@ const ENGINE: ScriptEngine = {
   },
 };
 
-const scriptOf = (id: string, ending = 'returns') =>
+const scriptCommand = (id: string, ending = 'returns') =>
   ({ op: 'eval', mode: 'write', sha: 'a', source: 'a', keys: [], args: [id, ending] }) as const;
 
 /** Runs a script as the Redis server does. */
 async function runScript(cluster: Cluster, caller: string, id: string, ending?: string): Promise<void> {
-  const { result } = await cluster.member(caller).group.execute(scriptOf(id, ending));
+  const { result } = await cluster.member(caller).group.execute(scriptCommand(id, ending));
   if (result.kind === 'values') brokerOf(cluster.member(caller).node).publishForScript(result.values);
 }
 
@@ -194,8 +194,8 @@ async function flood(cluster: Cluster): Promise<void> {
   await cluster.sleep(8_000);
   check(group.status().term === term, 'the flood caused an election');
   check(
-    cluster.tap.most.bulk < 3 * MIB,
-    `the flood filled the bulk lane with ${cluster.tap.most.bulk} bytes`,
+    cluster.tap.peakQueued.bulk < 3 * MIB,
+    `the flood filled the bulk lane with ${cluster.tap.peakQueued.bulk} bytes`,
   );
   // A publisher that awaits each message is slowed down by backpressure, so none of its messages are dropped.
   for (let at = 160; at < 320; at++) await publish(cluster, leader, 'flood', String(at).padEnd(MIB / 4));
@@ -211,7 +211,7 @@ async function flood(cluster: Cluster): Promise<void> {
 
 async function upgrade(cluster: Cluster): Promise<void> {
   cluster.upgraded.clear();
-  cluster.tap.older.add('n3');
+  cluster.tap.oldProtocolNodes.add('n3');
   cluster.tap.listen(({ from, to, body }) => {
     if ([from, to].includes('n3') && body.type.startsWith('topic-'))
       cluster.problems.push(`${from} sent ${body.type} to protocol 2`);
@@ -328,7 +328,7 @@ async function logOrder(cluster: Cluster): Promise<void> {
   const call = async (caller: string): Promise<void> => {
     for (let number = 0; number < 8; number++) {
       const id = `${caller} ${number}`;
-      logged[(await cluster.member(caller).group.execute(scriptOf(id))).at.index] = id;
+      logged[(await cluster.member(caller).group.execute(scriptCommand(id))).at.index] = id;
     }
   };
   await Promise.all(cluster.ids.map(call));
@@ -454,7 +454,7 @@ export function run(name: ScenarioName, seed: number): Promise<void> {
   const upgraded = name.startsWith('under version 4') ? { version: 4 } : {};
   const machine = (isUpgraded: boolean) =>
     Object.assign(new KvMachine(), isUpgraded ? upgraded : { version: old });
-  const cluster: Cluster = new WholeCluster({ seed, machine, scripts: () => ENGINE });
+  const cluster: Cluster = new WholeCluster({ seed, machine, scripts: () => FAKE_LUA_ENGINE });
   for (const id of cluster.ids) cluster.upgraded.add(id);
   return cluster.run(SCENARIOS[name]);
 }

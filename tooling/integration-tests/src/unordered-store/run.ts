@@ -73,7 +73,7 @@ export async function run(seed: number): Promise<void> {
   clients.stop();
   await sim.complete(stopped);
   await cluster.converge();
-  check(cluster.running.length === cluster.ids.length, `a node has failed:\n${cluster.show()}`);
+  check(cluster.running.length === cluster.ids.length, `a node has failed:\n${cluster.describe()}`);
   const problems = clients.check();
   check(problems.length === 0, problems.join('; '));
   check(overtakes > 0, 'no write has overtaken another');

@@ -7,7 +7,7 @@ import { BadStrategy, type Misbehavior } from '../../src/misbehaviors.ts';
 
 const GAP = 60;
 
-interface Scene {
+interface Scenario {
   readonly cluster: CounterCluster;
   readonly bad: BadStrategy;
   readonly joiner: string;
@@ -16,7 +16,7 @@ interface Scene {
 }
 
 /** Sets up a node that lacks many entries and whose first sync strategy misbehaves. */
-async function scene(misbehavior: Misbehavior, others = true): Promise<Scene> {
+async function setUp(misbehavior: Misbehavior, others = true): Promise<Scenario> {
   const bad = new BadStrategy(misbehavior);
   const more = others ? [logReplay()] : [];
   const cluster = await catchUpCluster({ sync: () => [bad.strategy, ...more] }).ready();
@@ -32,11 +32,11 @@ async function scene(misbehavior: Misbehavior, others = true): Promise<Scene> {
 }
 
 /** Checks that the node is healthy and caught up through the next sync strategy. */
-async function expectUnharmed({ cluster, bad, joiner, held }: Scene): Promise<void> {
+async function expectUnharmed({ cluster, bad, joiner, held }: Scenario): Promise<void> {
   await write(cluster, await cluster.untilLeader(), [1]);
   await cluster.converge();
   expectEqual(cluster);
-  const { session, failure, totals } = cluster.sync(joiner);
+  const { session, failure, totals } = cluster.syncStatus(joiner);
   expect({ session, failure }).toEqual({ session: null, failure: null });
   expect(totals).toMatchObject({ sessions: 2, done: 1, failed: 1 });
   // All missing entries came from log replay.
@@ -158,7 +158,7 @@ const refusals: readonly (readonly [name: string, misbehavior: Misbehavior, why:
 
 describe('a bad strategy is refused, by name, and the next one serves the node', () => {
   it.each(refusals)('%s', async (_, misbehavior, why) => {
-    const at = await scene(misbehavior);
+    const at = await setUp(misbehavior);
     await at.cluster.boot(at.joiner);
     await expectUnharmed(at);
     expect(at.bad.accepted).toBe(0);
@@ -182,14 +182,14 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
   ] as const satisfies readonly (readonly [string, Misbehavior])[])(
     'a session that %s',
     async (_, misbehavior) => {
-      const at = await scene(misbehavior);
+      const at = await setUp(misbehavior);
       await at.cluster.boot(at.joiner);
       await expectUnharmed(at);
     },
   );
 
   it('a context that is used after its session’s end', async () => {
-    const at = await scene(() => ({ failed: new Error('it gives up') as SmaltiError }));
+    const at = await setUp(() => ({ failed: new Error('it gives up') as SmaltiError }));
     const { bad, cluster, joiner } = at;
     await cluster.boot(joiner);
     const uses = (): void => {
@@ -206,7 +206,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
       bad.attempt(() => old.wakeAfter(1));
     };
     // Use the revoked context twice: while the next sync session is fetching the same missing entries, and after that session has ended.
-    await cluster.sim.runUntil(() => cluster.sync(joiner).session?.strategy === 'log-replay', 10_000);
+    await cluster.sim.runUntil(() => cluster.syncStatus(joiner).session?.strategy === 'log-replay', 10_000);
     uses();
     await expectUnharmed(at);
     uses();
@@ -222,7 +222,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
 
   it('a session whose epoch is over, because its node was elected', async () => {
     const callLog = new CallLog();
-    callLog.hold = true;
+    callLog.holdsCompletion = true;
     const cluster = await catchUpCluster({ sync: (id) => [callLog.strategy(id), logReplay()] }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -234,37 +234,37 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     await cluster.boot(joiner.id);
     const { group } = cluster.member(joiner.id);
     const { last } = leader.group.status().log;
-    await sim.runUntil(() => cluster.sync(joiner.id).session?.verified.index === last, 10_000);
+    await sim.runUntil(() => cluster.syncStatus(joiner.id).session?.verified.index === last, 10_000);
     await sim.runFor(200);
-    expect(cluster.sync(joiner.id).session).toMatchObject({ strategy: 'copy', epoch: 1 });
+    expect(cluster.syncStatus(joiner.id).session).toMatchObject({ strategy: 'copy', epoch: 1 });
     cluster.kill(leader.id);
     await sim.runUntil(() => group.status().role === 'leader', 20_000);
-    expect(group.status().role, cluster.show()).toBe('leader');
-    expect(cluster.sync(joiner.id)).toMatchObject({ session: null, failure: null });
-    expect(callLog.of(joiner.id, 'session.close')).toHaveLength(1);
+    expect(group.status().role, cluster.describe()).toBe('leader');
+    expect(cluster.syncStatus(joiner.id)).toMatchObject({ session: null, failure: null });
+    expect(callLog.callsOn(joiner.id, 'session.close')).toHaveLength(1);
     const [old] = callLog.sessions;
     for (const use of [() => old?.append([], () => {}), () => old?.setCommitted(group.status().committed)]) {
       expect(use).toThrow(expect.objectContaining({ code: 'CONTEXT_REVOKED' }));
     }
     await write(cluster, cluster.member(joiner.id), [5]);
     await cluster.boot(leader.id);
-    callLog.hold = false;
+    callLog.holdsCompletion = false;
     await cluster.converge();
     expectEqual(cluster);
-    expect(callLog.of(joiner.id).at(-1)?.what).not.toMatch(/^session/);
+    expect(callLog.callsOn(joiner.id).at(-1)?.what).not.toMatch(/^session/);
   });
 
   it('a session that makes no progress, and one of a process that is gone', async () => {
-    const at = await scene(() => 'pending');
+    const at = await setUp(() => 'pending');
     const { bad, cluster, joiner } = at;
     const { sim } = cluster;
     await cluster.boot(joiner);
-    await sim.runUntil(() => cluster.sync(joiner).session?.strategy === 'bad', 10_000);
+    await sim.runUntil(() => cluster.syncStatus(joiner).session?.strategy === 'bad', 10_000);
     const [old] = bad.contexts;
-    const before = cluster.sync(joiner).session?.epoch;
+    const before = cluster.syncStatus(joiner).session?.epoch;
     cluster.kill(joiner);
     await cluster.boot(joiner);
-    await sim.runUntil(() => cluster.sync(joiner).session?.strategy === 'bad', 10_000);
+    await sim.runUntil(() => cluster.syncStatus(joiner).session?.strategy === 'bad', 10_000);
     expect(before).toBe(1);
     const { log } = cluster.member(joiner).group.status();
     bad.attempt(() => old?.append([], () => {}));
@@ -274,21 +274,21 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     await sim.runFor(35_000);
     await cluster.converge();
     expectEqual(cluster);
-    expect(cluster.sync(joiner).totals).toMatchObject({ sessions: 2, done: 1, failed: 1 });
+    expect(cluster.syncStatus(joiner).totals).toMatchObject({ sessions: 2, done: 1, failed: 1 });
   });
 });
 
 describe('a node without a working strategy', () => {
   it('reports why it cannot catch up, keeps voting, and retries later', async () => {
-    const at = await scene((cx, { entry, done }) => {
+    const at = await setUp((cx, { entry, done }) => {
       cx.append([entry(cx.verified.index + 2, cx.position.term)], done);
       return undefined;
     }, false);
     const { cluster, joiner } = at;
     const { sim } = cluster;
     await cluster.boot(joiner);
-    await sim.runUntil(() => cluster.sync(joiner).failure !== null, 10_000);
-    expect(cluster.sync(joiner)).toMatchObject({
+    await sim.runUntil(() => cluster.syncStatus(joiner).failure !== null, 10_000);
+    expect(cluster.syncStatus(joiner)).toMatchObject({
       session: null,
       failure: {
         code: 'CANNOT_SYNC',
@@ -298,11 +298,11 @@ describe('a node without a working strategy', () => {
     });
     const { group } = cluster.member(joiner);
     expect(group.status().trouble).toMatch(/^cannot catch up: bad: /);
-    const { sessions } = cluster.sync(joiner).totals;
+    const { sessions } = cluster.syncStatus(joiner).totals;
     await sim.runFor(20_000);
     // The node keeps retrying, with exponential backoff.
-    expect(cluster.sync(joiner).totals.sessions).toBeGreaterThan(sessions);
-    expect(cluster.sync(joiner).totals.sessions).toBeLessThan(sessions + 8);
+    expect(cluster.syncStatus(joiner).totals.sessions).toBeGreaterThan(sessions);
+    expect(cluster.syncStatus(joiner).totals.sessions).toBeLessThan(sessions + 8);
     // The node still follows its leader and counts as a voter, so one more node may fail.
     const leader = await cluster.untilLeader();
     expect(group.status()).toMatchObject({ role: 'follower', leader: leader.id, voter: true });

@@ -2,8 +2,8 @@ import { logReplay } from '@smalti/log-replay';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { decodeMessage } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
-import { KvCluster, singles } from '../../src/kv-cluster.ts';
-import type { Sent } from '../../src/wire-tap.ts';
+import { KvCluster, singleWrites } from '../../src/kv-cluster.ts';
+import type { SentMessage } from '../../src/wire-tap.ts';
 
 const KEYS = 200;
 /** The simulator's compressor finds only runs of one byte. */
@@ -22,11 +22,11 @@ describe.each([
       join: { limits: { windowBytes: 1 } },
       tap: {},
     }).ready();
-    await cluster.each(singles(ITEMS));
-    if (strategy === snapshotSync) await cluster.freeze();
+    await cluster.writeEach(singleWrites(ITEMS));
+    if (strategy === snapshotSync) await cluster.compactLogs();
     await cluster.converge();
     cluster.sim.network.set({ bytesPerMs: 1250 });
-    const sent: (Omit<Sent, 'body'> & Extract<Sent['body'], { type: 'sync' }>)[] = [];
+    const sent: (Omit<SentMessage, 'body'> & Extract<SentMessage['body'], { type: 'sync' }>)[] = [];
     cluster.tap.listen(({ body, ...rest }) => body.type === 'sync' && sent.push({ ...rest, ...body }));
     return { cluster, sent };
   }
@@ -34,7 +34,7 @@ describe.each([
   it('sends a fraction of the bytes, and the same ones in every run', async () => {
     const run = async () => {
       const { cluster, sent } = await filled();
-      await cluster.untilEqual(await cluster.reader('r1'), 10_000);
+      await cluster.untilEqual(await cluster.addReader('r1'), 10_000);
       await cluster.expectEqual(KEYS);
       return sent;
     };
@@ -45,7 +45,7 @@ describe.each([
 
   it.each(['r1', 'n2'])('sends neither compressed data nor receipts if %s has no codec', async (old) => {
     const { cluster, sent } = await filled((id) => id !== old);
-    await cluster.untilEqual(await cluster.reader('r1'), 10_000);
+    await cluster.untilEqual(await cluster.addReader('r1'), 10_000);
     await cluster.expectEqual(KEYS);
     const ofOld = sent.filter(({ from, to }) => from === old || to === old);
     expect(ofOld.length).toBeGreaterThan(0);
@@ -61,14 +61,14 @@ describe.each([
       if (body.type === 'sync' && body.codec !== undefined && corrupted++ === 0) body.bytes.fill(7, 20, 30);
       deliver();
     };
-    await cluster.untilEqual(await cluster.reader('r1'), 30_000);
+    await cluster.untilEqual(await cluster.addReader('r1'), 30_000);
     await cluster.expectEqual(KEYS);
-    expect(cluster.sync('r1').totals).toMatchObject({ dropped: 1, failed: 0 });
+    expect(cluster.syncStatus('r1').totals).toMatchObject({ dropped: 1, failed: 0 });
   });
 
   it('continues when a provider is killed in the middle', async () => {
     const { cluster, sent } = await filled();
-    const reader = await cluster.reader('r1');
+    const reader = await cluster.addReader('r1');
     const first = () => sent.find(({ codec }) => codec !== undefined);
     expect(await cluster.sim.runUntil(() => first() !== undefined, 10_000)).toBe(true);
     cluster.kill(first()?.from ?? '');

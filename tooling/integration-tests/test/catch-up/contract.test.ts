@@ -5,7 +5,10 @@ import { CallLog, type CopyMessage } from '../../src/copy-strategy.ts';
 import { type CounterCluster, catchUpCluster, expectEqual, grow, write } from '../../src/counter-cluster.ts';
 
 /** Returns a cluster whose nodes have two sync strategies: log replay, and one that records its calls. */
-async function recorded(callLog = new CallLog(), windowBytes?: number): Promise<[CounterCluster, CallLog]> {
+async function recordingCluster(
+  callLog = new CallLog(),
+  windowBytes?: number,
+): Promise<[CounterCluster, CallLog]> {
   const cluster = await catchUpCluster({
     sync: (id) => [callLog.strategy(id), logReplay()],
     ...(windowBytes === undefined ? {} : { windowBytes }),
@@ -14,7 +17,7 @@ async function recorded(callLog = new CallLog(), windowBytes?: number): Promise<
 }
 
 /** Makes a follower miss `count` entries and come back. */
-async function lag(cluster: CounterCluster, count: number): Promise<string> {
+async function makeFollowerLag(cluster: CounterCluster, count: number): Promise<string> {
   const [victim] = await cluster.followers();
   cluster.kill(victim.id);
   await grow(cluster, await cluster.untilLeader(), count);
@@ -41,13 +44,13 @@ describe('bonds and providers', () => {
   });
 
   it('SS2: each node has one provider for its lifetime, whatever its role', async () => {
-    const [cluster, callLog] = await recorded();
+    const [cluster, callLog] = await recordingCluster();
     const first = await cluster.untilLeader();
     cluster.isolate(first.id);
     await cluster.sim.runUntil(() => cluster.leader !== null && cluster.leader.id !== first.id, 10_000);
     cluster.heal();
     await cluster.converge();
-    for (const { id } of cluster.running) expect(callLog.of(id, 'createProvider'), id).toHaveLength(1);
+    for (const { id } of cluster.running) expect(callLog.callsOn(id, 'createProvider'), id).toHaveLength(1);
     const [victim] = await cluster.followers();
     cluster.kill(victim.id);
     cluster.wipe(victim.id);
@@ -55,47 +58,51 @@ describe('bonds and providers', () => {
     await cluster.converge();
     expect(victim.group.status().voter).toBe(true);
     expect(cluster.member(victim.id).group.status().voter).toBe(false);
-    expect(callLog.of(victim.id, 'createProvider')).toHaveLength(2);
+    expect(callLog.callsOn(victim.id, 'createProvider')).toHaveLength(2);
   });
 
   it('SS4: a provider that returns again is polled again in the same turn, and otherwise waits', async () => {
     const callLog = new CallLog();
-    callLog.again = 3;
-    const [cluster] = await recorded(callLog);
+    callLog.repeatPolls = 3;
+    const [cluster] = await recordingCluster(callLog);
     for (const { id } of cluster.running) {
-      const [first, ...more] = callLog.of(id, 'provider.poll').map(({ at }) => at);
+      const [first, ...more] = callLog.callsOn(id, 'provider.poll').map(({ at }) => at);
       expect(more.slice(0, 3)).toEqual([first, first, first]);
     }
-    const before = callLog.of('n1', 'provider.poll').length;
+    const before = callLog.callsOn('n1', 'provider.poll').length;
     await cluster.sim.runFor(5000);
-    expect(callLog.of('n1', 'provider.poll')).toHaveLength(before);
+    expect(callLog.callsOn('n1', 'provider.poll')).toHaveLength(before);
   });
 
   it('SS6: nothing is pruned without a checkpoint, even if a strategy needs no log', async () => {
     const callLog = new CallLog();
     callLog.prunable = (context) => context.committed.index;
-    const [cluster] = await recorded(callLog);
+    const [cluster] = await recordingCluster(callLog);
     await grow(cluster, await cluster.untilLeader(), 300);
     await cluster.converge();
     for (const { group } of cluster.running) expect(group.status().log.first).toBe(1);
-    const id = await lag(cluster, 50);
+    const id = await makeFollowerLag(cluster, 50);
     await cluster.converge();
     expect(cluster.member(id).group.status().log.first).toBe(1);
   });
 
   it('SS7: every provider is notified as the commit index advances, up to the newest', async () => {
-    const [cluster, callLog] = await recorded();
+    const [cluster, callLog] = await recordingCluster();
     const leader = await cluster.untilLeader();
     for (let i = 0; i < 20; i++) {
       await write(cluster, leader, [1]);
       await cluster.converge();
       await cluster.sim.runFor(1);
       for (const { id, group } of cluster.running) {
-        expect(callLog.of(id, 'provider.committed').at(-1)?.details, id).toEqual(group.status().committed);
+        expect(callLog.callsOn(id, 'provider.committed').at(-1)?.details, id).toEqual(
+          group.status().committed,
+        );
       }
     }
     for (const { id } of cluster.running) {
-      const reported = callLog.of(id, 'provider.committed').map(({ details }) => (details as Cursor).index);
+      const reported = callLog
+        .callsOn(id, 'provider.committed')
+        .map(({ details }) => (details as Cursor).index);
       expect(reported).toEqual([...new Set(reported)].sort((a, b) => a - b));
       expect(reported.length).toBeGreaterThanOrEqual(20);
     }
@@ -104,14 +111,14 @@ describe('bonds and providers', () => {
 
 describe('a session', () => {
   it('SS3: begins with a committed position when more is missing than the window holds', async () => {
-    const [cluster, callLog] = await recorded(new CallLog(), 4000);
-    const near = await lag(cluster, 3);
+    const [cluster, callLog] = await recordingCluster(new CallLog(), 4000);
+    const near = await makeFollowerLag(cluster, 3);
     await cluster.converge();
-    expect(callLog.of(near, 'createSession')).toEqual([]);
-    expect(cluster.sync(near).totals.sessions).toBe(0);
-    const far = await lag(cluster, 40);
+    expect(callLog.callsOn(near, 'createSession')).toEqual([]);
+    expect(cluster.syncStatus(near).totals.sessions).toBe(0);
+    const far = await makeFollowerLag(cluster, 40);
     await cluster.converge();
-    expect(callLog.of(far, 'createSession')).toHaveLength(1);
+    expect(callLog.callsOn(far, 'createSession')).toHaveLength(1);
     const { position, leaderCommit, entries } = callLog.last<{
       readonly position: Cursor;
       readonly leaderCommit: Index;
@@ -130,33 +137,33 @@ describe('a session', () => {
   });
 
   it('SS5 and SS9: gets what its provider hands back, in order, and nothing else', async () => {
-    const [cluster, callLog] = await recorded();
-    const id = await lag(cluster, 40);
+    const [cluster, callLog] = await recordingCluster();
+    const id = await makeFollowerLag(cluster, 40);
     await cluster.converge();
     type Received = { readonly message: CopyMessage; readonly sender: string; readonly taken?: boolean };
-    const seen = callLog.of(id, 'provider.receive').map(({ details }) => details as Received);
+    const seen = callLog.callsOn(id, 'provider.receive').map(({ details }) => details as Received);
     const handed = seen.filter(({ taken }) => taken === false);
-    const got = callLog.of(id, 'session.receive').map(({ details }) => details as Received);
+    const got = callLog.callsOn(id, 'session.receive').map(({ details }) => details as Received);
     expect(got.length).toBeGreaterThan(5);
     expect(got.map(({ message }) => message.type)).toEqual(got.map(() => 'give'));
     expect(got).toEqual(handed.map(({ message, sender }) => ({ message, sender })));
     // The other nodes have no sync session, and only acted as sync providers.
     for (const other of cluster.ids.filter((other) => other !== id)) {
-      expect(callLog.of(other, 'session.receive')).toEqual([]);
-      expect(callLog.of(other, 'provider.receive').length).toBeGreaterThan(0);
+      expect(callLog.callsOn(other, 'session.receive')).toEqual([]);
+      expect(callLog.callsOn(other, 'provider.receive').length).toBeGreaterThan(0);
     }
   });
 
   it('SS8: is dropped when it reports the end of the log, and the node is then online', async () => {
-    const [cluster, callLog] = await recorded();
-    const id = await lag(cluster, 40);
+    const [cluster, callLog] = await recordingCluster();
+    const id = await makeFollowerLag(cluster, 40);
     const member = cluster.member(id);
-    await cluster.sim.runUntil(() => cluster.sync(id).session !== null, 5000);
-    expect(cluster.sync(id).session?.strategy).toBe('copy');
-    await cluster.sim.runUntil(() => cluster.sync(id).totals.done === 1, 20_000);
-    const [done] = callLog.of(id, 'session.done');
+    await cluster.sim.runUntil(() => cluster.syncStatus(id).session !== null, 5000);
+    expect(cluster.syncStatus(id).session?.strategy).toBe('copy');
+    await cluster.sim.runUntil(() => cluster.syncStatus(id).totals.done === 1, 20_000);
+    const [done] = callLog.callsOn(id, 'session.done');
     expect(done?.details).toMatchObject({ index: expect.any(Number) });
-    expect(cluster.sync(id).session).toBeNull();
+    expect(cluster.syncStatus(id).session).toBeNull();
     await write(cluster, await cluster.untilLeader(), [1]);
     await cluster.sim.complete(member.group.when.online(), 1000);
     const calls = callLog.calls.filter(({ owner }) => owner === done?.owner);
@@ -168,18 +175,18 @@ describe('a session', () => {
 
   it('SS10: is notified in order of the entries that the leader sends meanwhile, and the runtime buffers them', async () => {
     const callLog = new CallLog();
-    callLog.pace = 1;
-    const [cluster] = await recorded(callLog);
-    const id = await lag(cluster, 60);
-    await cluster.sim.runUntil(() => cluster.sync(id).session !== null, 5000);
+    callLog.batchEntries = 1;
+    const [cluster] = await recordingCluster(callLog);
+    const id = await makeFollowerLag(cluster, 60);
+    await cluster.sim.runUntil(() => cluster.syncStatus(id).session !== null, 5000);
     const leader = await cluster.untilLeader();
-    const before = cluster.sync(id).totals.entries;
+    const before = cluster.syncStatus(id).totals.entries;
     for (let i = 0; i < 10; i++) await write(cluster, leader, [1]);
-    expect(cluster.sync(id).totals.done).toBe(0);
-    expect(cluster.sync(id).totals.entries).toBeGreaterThan(before);
+    expect(cluster.syncStatus(id).totals.done).toBe(0);
+    expect(cluster.syncStatus(id).totals.entries).toBeGreaterThan(before);
     type Progress = { readonly position: Cursor; readonly count: number; readonly bytes: number };
     await cluster.sim.runFor(0);
-    const reported = callLog.of(id, 'session.buffer').map(({ details }) => details as Progress);
+    const reported = callLog.callsOn(id, 'session.buffer').map(({ details }) => details as Progress);
     expect(reported.length).toBeGreaterThan(5);
     for (const [i, { position, count, bytes }] of reported.entries()) {
       const next = reported[i + 1]?.position.index ?? position.index + count;
@@ -189,11 +196,11 @@ describe('a session', () => {
     const kept = reported.reduce((total, { count }) => total + count, 0);
     // The entries that came with the request were passed to the new sync session.
     const shown = callLog.last<{ readonly entries: readonly Entry[] }>(id, 'createSession').entries;
-    expect(cluster.sync(id).totals.buffered).toBe(kept + shown.length);
+    expect(cluster.syncStatus(id).totals.buffered).toBe(kept + shown.length);
     expect(reported[0]?.position.index).toBe(shown.at(-1)?.index);
     await cluster.converge();
     // The buffered entries were not fetched.
-    const { totals } = cluster.sync(id);
+    const { totals } = cluster.syncStatus(id);
     const last = cluster.member(id).group.status().log.last;
     expect(totals.entries).toBeLessThanOrEqual(last - kept);
     expectEqual(cluster);
@@ -202,7 +209,7 @@ describe('a session', () => {
 
 describe('a context', () => {
   it('CX1: exposes machine, log, commit index, identity and bonds, and returns the receivers of a broadcast', async () => {
-    const [cluster, callLog] = await recorded();
+    const [cluster, callLog] = await recordingCluster();
     await write(cluster, await cluster.untilLeader(), [3, 4]);
     await cluster.converge();
     // A peer's wire versions are looked up only when the first message is sent to that peer.
@@ -221,10 +228,10 @@ describe('a context', () => {
   });
 
   it('CX2: of a session knows the leader, and applies the entries that it commits', async () => {
-    const [cluster, callLog] = await recorded();
-    const id = await lag(cluster, 40);
+    const [cluster, callLog] = await recordingCluster();
+    const id = await makeFollowerLag(cluster, 40);
     const leader = await cluster.untilLeader();
-    await cluster.sim.runUntil(() => callLog.of(id, 'session.durable').length > 2, 10_000);
+    await cluster.sim.runUntil(() => callLog.callsOn(id, 'session.durable').length > 2, 10_000);
     const [context] = callLog.sessions;
     expect(context?.leader()).toBe(leader.id);
     const { index } = callLog.last<{ readonly index: number }>(id, 'session.durable');
@@ -232,14 +239,14 @@ describe('a context', () => {
     expect(index).toBeLessThan(leader.group.status().committed.index);
     await cluster.sim.runUntil(() => group.status().applied.index >= index, 100);
     expect(group.status().applied.index).toBeGreaterThanOrEqual(index);
-    expect(cluster.sync(id).session).not.toBeNull();
+    expect(cluster.syncStatus(id).session).not.toBeNull();
     await cluster.converge();
   });
 
   it('CX3: of a provider knows the leader, and feeds commands only on the leader', async () => {
-    const [cluster, callLog] = await recorded();
+    const [cluster, callLog] = await recordingCluster();
     const leader = await cluster.untilLeader();
-    expect(callLog.of('n1', 'createProvider')[0]?.details).toEqual({ leader: null });
+    expect(callLog.callsOn('n1', 'createProvider')[0]?.details).toEqual({ leader: null });
     for (const { id } of cluster.running) {
       const context = callLog.providers.get(id);
       expect(context?.leader()).toBe(leader.id);
@@ -256,18 +263,18 @@ describe('a context', () => {
   });
 
   it('MSG: carries only the strategy’s messages, to the named peers, over the group’s bonds', async () => {
-    const [cluster, callLog] = await recorded();
+    const [cluster, callLog] = await recordingCluster();
     expect(callLog.providers.get('n1')?.sendTo('n2' as never, { type: 'hello', text: 'grüezi' })).toBe(true);
     expect(callLog.providers.get('n1')?.sendTo('n9' as never, { type: 'hello', text: 'nobody' })).toBe(false);
     await cluster.sim.runFor(100);
-    const [got, ...more] = callLog.of('n2', 'provider.receive');
+    const [got, ...more] = callLog.callsOn('n2', 'provider.receive');
     expect(got?.details).toEqual({
       message: { type: 'hello', text: 'grüezi' },
       sender: 'n1',
       taken: true,
     });
     expect(more).toEqual([]);
-    expect(callLog.of('n3', 'provider.receive')).toEqual([]);
+    expect(callLog.callsOn('n3', 'provider.receive')).toEqual([]);
     expect(cluster.tap.counts.get('bulk sync')).toBe(1);
     expect(cluster.tap.counts.get('control sync')).toBeUndefined();
   });

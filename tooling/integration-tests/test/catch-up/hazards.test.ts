@@ -3,7 +3,7 @@ import { logReplay } from '@smalti/log-replay';
 import type { Lie } from '@smalti/simulation/faulty-provider';
 import { describe, expect, it } from 'vitest';
 import { CallLog } from '../../src/copy-strategy.ts';
-import { catchUpCluster, expectEqual, grow, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, catchUpCluster, expectEqual, grow } from '../../src/counter-cluster.ts';
 import { LedgerCluster } from '../../src/ledger-cluster.ts';
 
 describe('the end of the log', () => {
@@ -14,9 +14,7 @@ describe('the end of the log', () => {
       const { sim } = cluster;
       const old = await cluster.untilLeader();
       cluster.isolate(old.id);
-      const lost = [100, 200, 300, 400, 500].map((n) =>
-        outcomeOf(old.group.execute(n, { timeoutMs: 30_000 })),
-      );
+      const lost = [100, 200, 300, 400, 500].map((n) => capture(old.group.execute(n, { timeoutMs: 30_000 })));
       await sim.runUntil(() => cluster.leader !== null && cluster.leader.id !== old.id, 10_000);
       const phantoms = old.group.status().log.last;
       const leader = await cluster.untilLeader();
@@ -31,7 +29,7 @@ describe('the end of the log', () => {
       // The commands that no other node had are resent, and are applied last.
       expect(old.machine.applied.map(({ command }) => command).slice(-5)).toEqual([100, 200, 300, 400, 500]);
       expect(old.machine.value).toBe(1543);
-      expect(cluster.sync(old.id).totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });
+      expect(cluster.syncStatus(old.id).totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });
       for (const { error } of await sim.complete(Promise.all(lost))) expect(error).toBeNull();
       expect(cluster.tap.violations).toEqual([]);
     },
@@ -62,7 +60,7 @@ describe('the end of the log', () => {
     await cluster.converge();
     expectEqual(cluster);
     expect(leader.group.status()).toMatchObject({ role: 'leader', term });
-    expect(cluster.sync(one.id).totals).toMatchObject({ done: 1, failed: 0 });
+    expect(cluster.syncStatus(one.id).totals).toMatchObject({ done: 1, failed: 0 });
     expect(cluster.tap.violations).toEqual([]);
   });
 });
@@ -78,16 +76,17 @@ describe('elections', () => {
     for (const id of [late, later]) cluster.kill(id);
     await cluster.grow(1000);
     for (const id of [late, later]) await cluster.boot(id);
-    await sim.runUntil(() => [late, later].every((id) => cluster.sync(id).totals.entries > 50), 10_000);
+    await sim.runUntil(() => [late, later].every((id) => cluster.syncStatus(id).totals.entries > 50), 10_000);
     for (const id of [leader.id, spare]) cluster.kill(id);
     const elected = await sim.runUntil(
       () =>
         cluster.leader?.id === successor && cluster.leader.group.status().term > leader.group.status().term,
       5000,
     );
-    expect(elected, cluster.show()).toBe(true);
+    expect(elected, cluster.describe()).toBe(true);
     // Both lagging nodes have voted, and are still catching up.
-    for (const id of [late, later]) expect(cluster.sync(id).totals).toMatchObject({ sessions: 1, done: 0 });
+    for (const id of [late, later])
+      expect(cluster.syncStatus(id).totals).toMatchObject({ sessions: 1, done: 0 });
     const done = await sim.complete(
       cluster.member(successor).group.execute(1_000_000, { timeoutMs: 20_000 }),
     );
@@ -111,7 +110,7 @@ describe('elections', () => {
     const elections = cluster.tap.countOf('pre-vote');
     await cluster.boot(joiner.id);
     const from = sim.now;
-    expect(await sim.runUntil(() => cluster.sync(joiner.id).totals.done > 0, 60_000)).toBe(true);
+    expect(await sim.runUntil(() => cluster.syncStatus(joiner.id).totals.done > 0, 60_000)).toBe(true);
     // The catch-up lasts more than six maximum election timeouts, and a single reply takes longer than one such timeout.
     expect(sim.now - from).toBeGreaterThan(3000);
     await cluster.converge();
@@ -132,11 +131,11 @@ describe('requests and responses', () => {
     await cluster.grow(300);
     const before = cluster.leader?.group.status().committed.index ?? 0;
     await cluster.boot(joiner.id);
-    await sim.runUntil(() => cluster.sync(joiner.id).totals.entries > 20, 10_000);
+    await sim.runUntil(() => cluster.syncStatus(joiner.id).totals.entries > 20, 10_000);
     const late = cluster.grow(600);
     await late;
     await cluster.converge();
-    const totals = cluster.sync(joiner.id).totals;
+    const totals = cluster.syncStatus(joiner.id).totals;
     expect(totals.failed).toBe(0);
     expect(totals.entries).toBeGreaterThan(before);
     expect(cluster.problems()).toEqual([]);
@@ -161,19 +160,19 @@ describe('requests and responses', () => {
     const leader = await cluster.untilLeader();
     expect(leader.id).not.toBe(provider);
     await cluster.grow(300);
-    const liar = cluster.liar(provider);
+    const faultyPeer = cluster.faultyPeer(provider);
     if (lie === 'old session') {
       // Start a first sync session and kill it, so that stale replies exist.
       await cluster.boot(joiner);
-      await sim.runUntil(() => cluster.sync(joiner).totals.entries > 30, 10_000);
+      await sim.runUntil(() => cluster.syncStatus(joiner).totals.entries > 30, 10_000);
       cluster.kill(joiner);
     }
-    liar.lie = lie;
+    faultyPeer.lie = lie;
     await cluster.boot(joiner);
     await cluster.converge();
-    expect(liar.lieCount).toBeGreaterThan(0);
+    expect(faultyPeer.lieCount).toBeGreaterThan(0);
     expect(cluster.problems()).toEqual([]);
-    const totals = cluster.sync(joiner).totals;
+    const totals = cluster.syncStatus(joiner).totals;
     expect(totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });
     const { log } = cluster.member(joiner).group.status();
     expect(log.last).toBe(leader.group.status().log.last);
@@ -201,17 +200,17 @@ describe('memory', () => {
     await cluster.grow(4000);
     const behind = leader.group.status().log.last - slow.group.status().log.last;
     expect(behind).toBeGreaterThan(500);
-    const { most } = cluster.tap;
+    const { peakQueued } = cluster.tap;
     // The bound is the bytes in flight to one follower, one more message, and other consensus traffic.
-    expect(most.control).toBeLessThanOrEqual(limits.maxInflightBytes + limits.maxAppendBytes + 4000);
-    expect(most.bulk).toBeLessThanOrEqual(bulkQueueBytes);
+    expect(peakQueued.control).toBeLessThanOrEqual(limits.maxInflightBytes + limits.maxAppendBytes + 4000);
+    expect(peakQueued.bulk).toBeLessThanOrEqual(bulkQueueBytes);
     await cluster.converge(60_000);
-    expect(cluster.sync(slow.id).totals.sessions).toBeGreaterThan(0);
-    expect(cluster.sync(slow.id).totals.failed).toBe(0);
-    expect(cluster.tap.most.control).toBeLessThanOrEqual(
+    expect(cluster.syncStatus(slow.id).totals.sessions).toBeGreaterThan(0);
+    expect(cluster.syncStatus(slow.id).totals.failed).toBe(0);
+    expect(cluster.tap.peakQueued.control).toBeLessThanOrEqual(
       limits.maxInflightBytes + limits.maxAppendBytes + 4000,
     );
-    expect(cluster.tap.most.bulk).toBeLessThanOrEqual(bulkQueueBytes);
+    expect(cluster.tap.peakQueued.bulk).toBeLessThanOrEqual(bulkQueueBytes);
     expect(cluster.problems()).toEqual([]);
     expect(cluster.tap.violations).toEqual([]);
   });
@@ -221,7 +220,7 @@ describe('memory', () => {
     // The per-entry overhead that the limit counts in addition to the entry's bytes.
     const objectBytes = 256;
     const callLog = new CallLog();
-    callLog.pace = 1;
+    callLog.batchEntries = 1;
     const cluster = await catchUpCluster({
       sync: (id) => [callLog.strategy(id), logReplay()],
       windowBytes: 100_000,
@@ -234,24 +233,24 @@ describe('memory', () => {
     for (let i = 0; i < 3; i++) await grow(cluster, leader, 600);
     // Give this node a smaller buffer than the amount that the leader would send.
     await cluster.boot(slow.id, { limits: { maxInflightBytes } });
-    await sim.runUntil(() => cluster.sync(slow.id).session !== null, 5000);
+    await sim.runUntil(() => cluster.syncStatus(slow.id).session !== null, 5000);
     for (let i = 0; i < 5; i++) await grow(cluster, leader, 30);
     // An append comes with each heartbeat.
     await sim.runFor(500);
-    expect(cluster.sync(slow.id).session, 'it goes on').not.toBeNull();
+    expect(cluster.syncStatus(slow.id).session, 'it goes on').not.toBeNull();
     type Progress = { readonly position: Cursor; readonly count: number; readonly bytes: number };
     let kept = 0;
     let next = 0;
-    let most = 0;
-    for (const { details } of callLog.of(slow.id, 'session.buffer')) {
+    let peak = 0;
+    for (const { details } of callLog.callsOn(slow.id, 'session.buffer')) {
       const { position, count, bytes } = details as Progress;
       // An append that does not continue the previous one makes the node discard its buffered entries and start again.
       kept = (position.index === next ? kept : 0) + bytes + count * objectBytes;
       next = position.index + count;
-      most = Math.max(most, kept);
+      peak = Math.max(peak, kept);
     }
-    expect(most).toBeGreaterThan(maxInflightBytes / 2);
-    expect(most).toBeLessThanOrEqual(maxInflightBytes);
+    expect(peak).toBeGreaterThan(maxInflightBytes / 2);
+    expect(peak).toBeLessThanOrEqual(maxInflightBytes);
     await cluster.converge(60_000);
     expectEqual(cluster);
   });

@@ -22,14 +22,14 @@ describe('a joiner catches up', () => {
       cluster.wipe(late.id);
       await write(cluster, leader, [3, 4, -2, 1]);
       const joiner = await cluster.boot(late.id);
-      expect(await sim.runUntil(() => joiner.machine.value === 6, 10_000), cluster.show()).toBe(true);
+      expect(await sim.runUntil(() => joiner.machine.value === 6, 10_000), cluster.describe()).toBe(true);
       await cluster.converge();
       const { index } = joiner.group.status().applied;
       await write(cluster, leader, [5, -3]);
       expect(await sim.runUntil(() => joiner.machine.value === 8, 10_000)).toBe(true);
       expect(joiner.group.status().applied.index).toBe(index + 2);
       await cluster.converge();
-      const { totals } = cluster.sync(late.id);
+      const { totals } = cluster.syncStatus(late.id);
       expect(totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });
       expect(sum(Object.values(totals.bySource))).toBe(totals.entries);
       expect(totals.entries).toBeGreaterThanOrEqual(4);
@@ -56,11 +56,11 @@ describe('a joiner catches up', () => {
     await cluster.converge();
     expect(leader.machine.value).toBe(19_900);
     const joiner = await cluster.boot(second.id);
-    expect(await sim.runUntil(() => joiner.machine.value === 19_900, 20_000), cluster.show()).toBe(true);
+    expect(await sim.runUntil(() => joiner.machine.value === 19_900, 20_000), cluster.describe()).toBe(true);
     await cluster.converge();
     await sim.complete(Promise.all(numbers(0, 200).map((n) => follower.group.feed(n))));
     const last = await cluster.boot(third.id);
-    expect(await sim.runUntil(() => last.machine.value === 39_800, 20_000), cluster.show()).toBe(true);
+    expect(await sim.runUntil(() => last.machine.value === 39_800, 20_000), cluster.describe()).toBe(true);
     await cluster.converge();
     expectEqual(cluster);
     // The first peer to connect may get up to four requests, so only a gap of more than four batches is certain to be served by several
@@ -77,7 +77,7 @@ describe('a joiner catches up', () => {
     await grow(cluster, await cluster.untilLeader(), 20);
     await cluster.boot(late.id);
     await cluster.converge();
-    expect(cluster.sync(late.id).totals.sessions).toBe(0);
+    expect(cluster.syncStatus(late.id).totals.sessions).toBe(0);
     expect(cluster.tap.violations.length).toBeGreaterThanOrEqual(19);
     expect(cluster.tap.pushedCommitted.get(late.id)).toBeGreaterThanOrEqual(19);
   });
@@ -85,7 +85,7 @@ describe('a joiner catches up', () => {
 
 /** Checks that at least `least` peers served the node, and that their shares add up. */
 function expectShared(cluster: CounterCluster, id: string, least: number): void {
-  const { totals } = cluster.sync(id);
+  const { totals } = cluster.syncStatus(id);
   const served = Object.entries(totals.bySource).filter(([, count]) => count > 0);
   const shown = `${id} ${JSON.stringify(totals.bySource)}`;
   expect(totals, id).toMatchObject({ done: totals.sessions, failed: 0 });

@@ -5,7 +5,7 @@ import { randomRun } from '../../src/random-run.ts';
 const env: { readonly SIM_SEEDS?: string; readonly SIM_FIRST?: string; readonly SIM_SHOW?: string } =
   process.env;
 const SEEDS = Number(env.SIM_SEEDS ?? often(4, 10));
-const FIRST = 1000 + Number(env.SIM_FIRST ?? 1);
+const FIRST_SEED = 1000 + Number(env.SIM_FIRST ?? 1);
 
 /** The leader's in-memory log window holds only the newest entry, so a node that missed a committed entry must fetch it. */
 const windowBytes = 1;
@@ -13,7 +13,7 @@ const windowBytes = 1;
 describe('acknowledged writes survive random faults while nodes catch up', () => {
   let done = 0;
   let entries = 0;
-  for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const size = seed % 3 === 0 ? 5 : 3;
     const storage = seed % 2 === 0 ? 'wal' : 'memory';
     it(`seed ${seed}: ${size} nodes, ${storage}`, { timeout: 20_000 }, async () => {

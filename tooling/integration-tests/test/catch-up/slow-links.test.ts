@@ -1,12 +1,12 @@
 import { logReplay } from '@smalti/log-replay';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
-import { items, KvCluster, singles } from '../../src/kv-cluster.ts';
+import { items, KvCluster, singleWrites } from '../../src/kv-cluster.ts';
 
 const VALUE_BYTES = 400_000;
 /** The value never repeats itself, so that a checkpoint cannot deduplicate its chunks. */
 const VALUE = Array.from({ length: VALUE_BYTES / 8 }, (_, i) => `${i}`.padStart(8)).join('');
-const LARGE_WRITE = singles([['large', VALUE]]);
+const LARGE_WRITE = singleWrites([['large', VALUE]]);
 
 /** Limits all links of a node, so that the large value takes `transitMs`. */
 function slowDown({ sim, ids }: KvCluster, id: string, transitMs: number): void {
@@ -36,11 +36,11 @@ describe.each([
   async function join(transitMs: number, size = 3) {
     const options = { size, sync: () => [strategy()], join: { limits: { windowBytes: 1 } }, tap: {} };
     const cluster = await new KvCluster(options).ready();
-    await cluster.each(LARGE_WRITE);
-    await cluster.each(singles(items(1, 1)));
-    if (strategy === snapshotSync) await cluster.freeze();
+    await cluster.writeEach(LARGE_WRITE);
+    await cluster.writeEach(singleWrites(items(1, 1)));
+    if (strategy === snapshotSync) await cluster.compactLogs();
     slowDown(cluster, 'r1', transitMs);
-    return { cluster, copies: recordCopies(cluster, 'r1'), reader: await cluster.reader('r1') };
+    return { cluster, copies: recordCopies(cluster, 'r1'), reader: await cluster.addReader('r1') };
   }
 
   it('fetches a large value once', async () => {
@@ -55,12 +55,12 @@ describe.each([
     // Only the lease keeps the checkpoint that is being fetched, and the log after it.
     const { checkpoints } = cluster.member('n1').group;
     for (let i = 0; strategy === snapshotSync && i < 3; i++) {
-      await cluster.each(singles(items(1, 2 + i)));
+      await cluster.writeEach(singleWrites(items(1, 2 + i)));
       await cluster.sim.complete(checkpoints.take());
     }
     await cluster.untilEqual(reader, 60_000);
     expect(copies.count).toBeCloseTo(1, 1);
-    expect(cluster.sync('r1').totals).toMatchObject({ sessions: 1, failed: 0 });
+    expect(cluster.syncStatus('r1').totals).toMatchObject({ sessions: 1, failed: 0 });
   });
 
   it('asks another peer within an election timeout when the bytes stop', async () => {
@@ -76,11 +76,11 @@ describe.each([
 describe('a large entry', () => {
   it.each(['follower', 'observer'])('reaches a slow %s in one attempt', async (role) => {
     const cluster = await new KvCluster({ tap: {} }).ready();
-    const slow = role === 'observer' ? await cluster.reader('r1') : (await cluster.followers())[0];
+    const slow = role === 'observer' ? await cluster.addReader('r1') : (await cluster.followers())[0];
     await cluster.converge();
     slowDown(cluster, slow.id, 20_000);
     const copies = recordCopies(cluster, slow.id);
-    await cluster.each(LARGE_WRITE, await cluster.untilLeader());
+    await cluster.writeEach(LARGE_WRITE, await cluster.untilLeader());
     await cluster.untilEqual(slow, 21_000);
     expect(copies.count).toBeCloseTo(1, 1);
   });
@@ -102,7 +102,7 @@ describe('a large entry', () => {
     const cluster = await new KvCluster({ size }).ready();
     const leader = await cluster.untilLeader();
     for (const id of cluster.ids) slowDown(cluster, id, 10_000);
-    await cluster.each(LARGE_WRITE, role === 'leader' ? leader : cluster.others(leader)[0]);
+    await cluster.writeEach(LARGE_WRITE, role === 'leader' ? leader : cluster.others(leader)[0]);
     await cluster.expectEqual(1);
   });
 });

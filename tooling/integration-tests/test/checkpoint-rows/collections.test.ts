@@ -1,11 +1,11 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import { fourOf, frozenCollections } from '../../src/collection-rows.ts';
+import { compactedCollections, openCollections } from '../../src/collection-rows.ts';
 import {
+  expectedTexts,
   type FourCollections,
   type Item,
-  itemsOf,
-  textsOf,
+  makeItems,
   type WriteMode,
 } from '../../src/four-collections.ts';
 import type { KvCluster, KvMember } from '../../src/kv-cluster.ts';
@@ -14,17 +14,17 @@ import { batchBytesFor, expectInstalled, untilFetching } from '../../src/kv-rows
 /** The two ways to write items. The slow test cases run only in thorough mode. */
 const WRITE_MODES: readonly WriteMode[] = ['single calls', 'one call'];
 /** Round trips of 20 ms, so that a fetch takes a while. */
-const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
-const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
+const HIGH_LATENCY = { simulation: { network: { delay: [8, 12] } } } as const;
+const SMALL_REPLIES = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
 
 /** The initial items, the items added while a reader joins, and the approximate items per reply. */
 type Row = readonly [count: number, more: number, batch: number];
 
 /** Thorough mode runs every test case in both write modes. A default run uses only the first case, in one write mode. */
-function eachWay(everyDay: Row, ...thorough: readonly Row[]) {
-  const ways = THOROUGH ? WRITE_MODES : WRITE_MODES.slice(-1);
+function withWriteModes(everyDay: Row, ...thorough: readonly Row[]) {
+  const modes = THOROUGH ? WRITE_MODES : WRITE_MODES.slice(-1);
   return [everyDay, ...(THOROUGH ? thorough : [])].flatMap(([count, more, batch]) =>
-    ways.map((way) => ({ count, more, batch, way })),
+    modes.map((mode) => ({ count, more, batch, mode })),
   );
 }
 
@@ -42,20 +42,20 @@ async function expectItems(
     await cluster.untilEqual(reader, limitMs);
     expectInstalled(cluster, reader);
     // Virtual time passes while items are read one by one.
-    const texts = await cluster.sim.complete(fourOf(reader).texts(), 3_600_000);
+    const texts = await cluster.sim.complete(openCollections(reader).texts(), 3_600_000);
     // Compare without a diff, which would be unreadable for long strings.
-    expect(texts.every((text, i) => text === textsOf(items)[i])).toBe(true);
+    expect(texts.every((text, i) => text === expectedTexts(items)[i])).toBe(true);
   }
   await cluster.expectEqual(items.length === 0 ? 0 : 4);
 }
 
 function writer(cluster: KvCluster): FourCollections {
-  return fourOf(cluster.member('n1'));
+  return openCollections(cluster.member('n1'));
 }
 
 describe('a late reader gets complete maps, sets, vecs and queues', () => {
   it.each(
-    eachWay(
+    withWriteModes(
       [100, 0, 30],
       [1, 0, 100],
       [1_000, 0, 100],
@@ -64,13 +64,13 @@ describe('a late reader gets complete maps, sets, vecs and queues', () => {
       [100_000, 0, 100],
     ),
   )(
-    '$count items, about $batch per response, written by $way: online and equal in time',
-    async ({ count, batch, way }) => {
-      const items = itemsOf(count);
+    '$count items, about $batch per response, written by $mode: online and equal in time',
+    async ({ count, batch, mode }) => {
+      const items = makeItems(count);
       const answers = { batchBytes: batchBytesFor(batch) };
-      const cluster = await frozenCollections((four) => four.add(items, way), answers);
+      const cluster = await compactedCollections((four) => four.add(items, mode), answers);
       const began = cluster.sim.now;
-      const reader = await cluster.reader('r1');
+      const reader = await cluster.addReader('r1');
       await cluster.sim.complete(reader.group.when.online({ timeoutMs: 60_000 }));
       expect(cluster.sim.now - began).toBeLessThanOrEqual(5_000);
       await expectItems(cluster, [reader], items, 2_000 + 40 * count - (cluster.sim.now - began));
@@ -78,26 +78,30 @@ describe('a late reader gets complete maps, sets, vecs and queues', () => {
     600_000,
   );
 
-  it.each(eachWay([100, 0, 1], [10, 0, 10_000], [100, 0, 100_000], [1_000, 0, 1]))(
-    '$count items with an extreme of $batch per response, written by $way',
-    async ({ count, batch, way }) => {
-      const items = itemsOf(count);
+  it.each(withWriteModes([100, 0, 1], [10, 0, 10_000], [100, 0, 100_000], [1_000, 0, 1]))(
+    '$count items with an extreme of $batch per response, written by $mode',
+    async ({ count, batch, mode }) => {
+      const items = makeItems(count);
       const answers = { batchBytes: batchBytesFor(batch) };
-      const cluster = await frozenCollections((four) => four.add(items, way), answers);
-      await expectItems(cluster, [await cluster.reader('r1')], items);
+      const cluster = await compactedCollections((four) => four.add(items, mode), answers);
+      await expectItems(cluster, [await cluster.addReader('r1')], items);
     },
     600_000,
   );
 
-  it.each(eachWay([300, 100, 100], [1_000, 500, 100], [100_000, 5_000, 100], [100_000, 5_000, 1_000]))(
-    '$count items and $more written meanwhile, about $batch per response, by $way',
-    async ({ count, more, batch, way }) => {
-      const all = itemsOf(count + more);
+  it.each(withWriteModes([300, 100, 100], [1_000, 500, 100], [100_000, 5_000, 100], [100_000, 5_000, 1_000]))(
+    '$count items and $more written meanwhile, about $batch per response, by $mode',
+    async ({ count, more, batch, mode }) => {
+      const all = makeItems(count + more);
       const answers = { batchBytes: batchBytesFor(batch), busyBytesPerSecond: 0 };
-      const cluster = await frozenCollections((four) => four.add(all.slice(0, count), way), answers, FAR);
-      const reader = await cluster.reader('r1');
+      const cluster = await compactedCollections(
+        (four) => four.add(all.slice(0, count), mode),
+        answers,
+        HIGH_LATENCY,
+      );
+      const reader = await cluster.addReader('r1');
       await untilFetching(cluster, reader);
-      await cluster.sim.complete(writer(cluster).add(all.slice(count), way), 600_000);
+      await cluster.sim.complete(writer(cluster).add(all.slice(count), mode), 600_000);
       await expectItems(cluster, [reader], all, 2_000 + 40 * all.length);
     },
     600_000,
@@ -106,51 +110,59 @@ describe('a late reader gets complete maps, sets, vecs and queues', () => {
 
 describe('a reader of maps, sets, vecs and queues', () => {
   it('joins before anything is written, and gets one item and then many', async () => {
-    const cluster = await frozenCollections(async () => {});
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCollections(async () => {});
+    const reader = await cluster.addReader('r1');
     await expectItems(cluster, [reader], []);
     for (const [count, first] of [
       [1, 0],
       [499, 1],
       [500, 500],
     ] as const) {
-      await cluster.sim.complete(writer(cluster).add(itemsOf(count, first)));
-      await expectItems(cluster, [reader], itemsOf(first + count));
+      await cluster.sim.complete(writer(cluster).add(makeItems(count, first)));
+      await expectItems(cluster, [reader], makeItems(first + count));
     }
   });
 
   it('is one of five', async () => {
-    const cluster = await frozenCollections((four) => four.add(itemsOf(100)));
+    const cluster = await compactedCollections((four) => four.add(makeItems(100)));
     const readers: KvMember[] = [];
-    for (const id of ['r1', 'r2', 'r3', 'r4', 'r5']) readers.push(await cluster.reader(id));
-    await expectItems(cluster, readers, itemsOf(100));
+    for (const id of ['r1', 'r2', 'r3', 'r4', 'r5']) readers.push(await cluster.addReader(id));
+    await expectItems(cluster, readers, makeItems(100));
   });
 
   it('joins while everything is removed and 200 items are written', async () => {
-    const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCollections(
+      (four) => four.add(makeItems(500)),
+      SMALL_REPLIES,
+      HIGH_LATENCY,
+    );
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
     const four = writer(cluster);
-    await cluster.sim.complete(four.clear().then(() => four.add(itemsOf(200, 50_000))));
-    await expectItems(cluster, [reader], itemsOf(200, 50_000));
+    await cluster.sim.complete(four.clear().then(() => four.add(makeItems(200, 50_000))));
+    await expectItems(cluster, [reader], makeItems(200, 50_000));
   });
 
   it('gets values that are larger than any chunk', async () => {
-    const large = itemsOf(2).map((item) => ({ ...item, value: item.value.repeat(20_000) }));
-    const cluster = await frozenCollections((four) => four.add(large));
-    await expectItems(cluster, [await cluster.reader('r1')], large);
+    const large = makeItems(2).map((item) => ({ ...item, value: item.value.repeat(20_000) }));
+    const cluster = await compactedCollections((four) => four.add(large));
+    await expectItems(cluster, [await cluster.addReader('r1')], large);
   });
 
   it('is killed midway, and returns with no data', async () => {
-    const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
-    await untilFetching(cluster, await cluster.reader('r1'));
+    const cluster = await compactedCollections(
+      (four) => four.add(makeItems(500)),
+      SMALL_REPLIES,
+      HIGH_LATENCY,
+    );
+    await untilFetching(cluster, await cluster.addReader('r1'));
     cluster.kill('r1');
     cluster.wipe('r1');
-    await expectItems(cluster, [await cluster.reader('r1')], itemsOf(500));
+    await expectItems(cluster, [await cluster.addReader('r1')], makeItems(500));
   });
 
   it('has the last value of items overwritten before and during its catch-up', async () => {
-    const items = itemsOf(200);
+    const items = makeItems(200);
     const over = async ({ map, set, vec, queue }: FourCollections, value: string): Promise<void> => {
       await map.extend(items.map(({ key }) => [key, value]));
       await set.add(items.map(({ key }) => key));
@@ -158,15 +170,15 @@ describe('a reader of maps, sets, vecs and queues', () => {
       await vec.extend(items.map(() => value));
       await queue.extend(items.map((item) => ({ ...item, value })));
     };
-    const cluster = await frozenCollections(
+    const cluster = await compactedCollections(
       async (four) => {
         await four.add(items);
         await over(four, 'again');
       },
-      SMALL_ANSWERS,
-      FAR,
+      SMALL_REPLIES,
+      HIGH_LATENCY,
     );
-    const reader = await cluster.reader('r1');
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
     await cluster.sim.complete(over(writer(cluster), 'meanwhile'));
     await expectItems(
@@ -181,37 +193,41 @@ describe('a reader of maps, sets, vecs and queues', () => {
       const done = [await map.delete('none'), await set.delete('none'), await queue.delete('none')];
       expect(done.map(({ changed }) => changed)).toEqual([false, false, false]);
     };
-    const cluster = await frozenCollections(async (four) => {
+    const cluster = await compactedCollections(async (four) => {
       await remove(four);
-      await four.add(itemsOf(100));
+      await four.add(makeItems(100));
     });
-    const reader = await cluster.reader('r1');
+    const reader = await cluster.addReader('r1');
     await cluster.sim.complete(remove(writer(cluster)));
-    await expectItems(cluster, [reader], itemsOf(100));
+    await expectItems(cluster, [reader], makeItems(100));
   });
 
   it('has a queue without the removed priorities, and knows both ends', async () => {
-    const cluster = await frozenCollections(async ({ queue }) => {
-      await queue.extend(itemsOf(100));
+    const cluster = await compactedCollections(async ({ queue }) => {
+      await queue.extend(makeItems(100));
       await queue.deleteRange(20, 49);
     });
-    const { queue } = fourOf(await cluster.reader('r1'));
+    const { queue } = openCollections(await cluster.addReader('r1'));
     expect(await cluster.sim.complete(queue.size())).toBe(70);
     await cluster.sim.complete(writer(cluster).queue.clear());
-    await cluster.sim.complete(writer(cluster).queue.extend(itemsOf(999, 1)));
+    await cluster.sim.complete(writer(cluster).queue.extend(makeItems(999, 1)));
     const ends = await cluster.sim.complete(Promise.all([queue.min(), queue.max()]));
     expect(ends.map((each) => each?.priority)).toEqual([1, 999]);
   });
 
   it('sees each call atomically, also while a checkpoint is installed', async () => {
-    const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCollections(
+      (four) => four.add(makeItems(500)),
+      SMALL_REPLIES,
+      HIGH_LATENCY,
+    );
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
-    const [written, seen] = [writer(cluster), fourOf(reader)];
+    const [written, seen] = [writer(cluster), openCollections(reader)];
     const sizes = new Set<number>();
     let isOpen = true;
     const write = async (): Promise<void> => {
-      for (let first = 500; isOpen; first += 50) await written.add(itemsOf(50, first));
+      for (let first = 500; isOpen; first += 50) await written.add(makeItems(50, first));
     };
     const look = async (): Promise<void> => {
       while (isOpen) {

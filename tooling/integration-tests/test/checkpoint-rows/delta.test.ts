@@ -1,6 +1,6 @@
 import type { SyncProgress } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { bulk, items, KvCluster } from '../../src/kv-cluster.ts';
+import { bulkWrite, items, KvCluster } from '../../src/kv-cluster.ts';
 import { expectInstalled } from '../../src/kv-rows.ts';
 
 const ITEMS = 5_000;
@@ -15,15 +15,17 @@ describe('a follower that was away for a while', () => {
       if (to === 'n3' && body.type === 'sync') received += body.bytes.length;
     });
     await cluster.ready();
-    await cluster.each(bulk(items(ITEMS, 0, ITEM_BYTES)));
-    await cluster.freeze();
+    await cluster.writeEach(bulkWrite(items(ITEMS, 0, ITEM_BYTES)));
+    await cluster.compactLogs();
     const older = cluster.store('n3').manifests().at(-1);
     cluster.crash('n3');
 
     await cluster.untilLeader();
     const changed = items(ITEMS, 0, ITEM_BYTES).filter((_, i) => i % 1_000 === 500);
-    await cluster.each(bulk(changed.map(([key, value]) => [key, value.toUpperCase().replaceAll(' ', '-')])));
-    await cluster.freeze();
+    await cluster.writeEach(
+      bulkWrite(changed.map(([key, value]) => [key, value.toUpperCase().replaceAll(' ', '-')])),
+    );
+    await cluster.compactLogs();
     const newer = cluster.store('n1').manifests().at(-1);
     expect(newer?.root).not.toBe(older?.root);
 
@@ -35,7 +37,7 @@ describe('a follower that was away for a while', () => {
       last = sync?.session?.progress ?? last;
       return log.first > (newer?.anchor.index ?? 0) && applied.index === log.last;
     };
-    expect(await cluster.sim.runUntil(equal, 20_000), cluster.show()).toBe(true);
+    expect(await cluster.sim.runUntil(equal, 20_000), cluster.describe()).toBe(true);
     expectInstalled(cluster, late);
     await cluster.expectEqual(ITEMS);
 

@@ -2,12 +2,12 @@ import { THOROUGH } from '@smalti/config/thorough';
 import type { KvCommand } from '@smalti/node-cluster';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { bulk, items, type KvCluster, type KvMember, singles } from '../../src/kv-cluster.ts';
-import { expectInstalled, frozen, untilFetching } from '../../src/kv-rows.ts';
+import { bulkWrite, items, type KvCluster, type KvMember, singleWrites } from '../../src/kv-cluster.ts';
+import { compactedCluster, expectInstalled, untilFetching } from '../../src/kv-rows.ts';
 
 /** Round trips of 20 ms, so that a fetch takes a while. */
-const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
-const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
+const HIGH_LATENCY = { simulation: { network: { delay: [8, 12] } } } as const;
+const SMALL_REPLIES = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
 const MIB = 1024 * 1024;
 
 /** Checks that the read-only nodes installed a checkpoint and have the same keys as all other nodes. */
@@ -21,53 +21,53 @@ async function expectWhole(cluster: KvCluster, readers: readonly KvMember[], siz
 
 describe('a reader that installs a checkpoint', () => {
   it('of an empty state', async () => {
-    const cluster = await frozen([]);
-    await expectWhole(cluster, [await cluster.reader('r1')], 0);
+    const cluster = await compactedCluster([]);
+    await expectWhole(cluster, [await cluster.addReader('r1')], 0);
   });
 
   it('before any write, and then follows', async () => {
-    const cluster = await frozen([]);
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCluster([]);
+    const reader = await cluster.addReader('r1');
     await expectWhole(cluster, [reader], 0);
-    await cluster.each(singles(items(300)));
+    await cluster.writeEach(singleWrites(items(300)));
     await expectWhole(cluster, [reader], 300);
   });
 
   it('is one of five', async () => {
-    const cluster = await frozen(singles(items(1_000)));
+    const cluster = await compactedCluster(singleWrites(items(1_000)));
     const readers: KvMember[] = [];
-    for (const id of ['r1', 'r2', 'r3', 'r4', 'r5']) readers.push(await cluster.reader(id));
+    for (const id of ['r1', 'r2', 'r3', 'r4', 'r5']) readers.push(await cluster.addReader(id));
     await expectWhole(cluster, readers, 1_000);
   });
 
   it('follows 500 more items after 500, and takes part in the next checkpoint', async () => {
-    const cluster = await frozen(singles(items(500)));
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCluster(singleWrites(items(500)));
+    const reader = await cluster.addReader('r1');
     await expectWhole(cluster, [reader], 500);
-    await cluster.each(singles(items(500, 500)));
+    await cluster.writeEach(singleWrites(items(500, 500)));
     await expectWhole(cluster, [reader], 1_000);
-    await cluster.freeze();
+    await cluster.compactLogs();
     const newest = (): string | undefined => reader.group.checkpoints.list().at(-1)?.root;
     const root = cluster.member('n1').group.checkpoints.list().at(-1)?.root;
-    expect(await cluster.sim.runUntil(() => newest() === root, 20_000), cluster.show()).toBe(true);
+    expect(await cluster.sim.runUntil(() => newest() === root, 20_000), cluster.describe()).toBe(true);
   });
 
   it('while one command adds 5,000 items to 10,000', async () => {
-    const cluster = await frozen(bulk(items(10_000)), SMALL_ANSWERS, FAR);
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCluster(bulkWrite(items(10_000)), SMALL_REPLIES, HIGH_LATENCY);
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
-    await cluster.each(bulk(items(5_000, 10_000)));
+    await cluster.writeEach(bulkWrite(items(5_000, 10_000)));
     await expectWhole(cluster, [reader], 15_000);
   });
 
   it('while everything is removed and 200 items are added, followed by a second reader', async () => {
-    const cluster = await frozen(bulk(items(2_000)), SMALL_ANSWERS, FAR);
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCluster(bulkWrite(items(2_000)), SMALL_REPLIES, HIGH_LATENCY);
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
-    await cluster.each([{ op: 'flushall' }, ...singles(items(200, 50_000))]);
+    await cluster.writeEach([{ op: 'flushall' }, ...singleWrites(items(200, 50_000))]);
     await expectWhole(cluster, [reader], 200);
-    await cluster.freeze();
-    const late = await cluster.reader('r2');
+    await cluster.compactLogs();
+    const late = await cluster.addReader('r2');
     await expectWhole(cluster, [late], 200);
   });
 
@@ -79,9 +79,9 @@ describe('a reader that installs a checkpoint', () => {
         `large ${i}`,
         Buffer.from(random.bytes(3 * MIB + i)).toString('latin1'),
       ]);
-      const cluster = await frozen(singles([...large, ...items(100)]));
+      const cluster = await compactedCluster(singleWrites([...large, ...items(100)]));
       expect(cluster.member('n1').group.checkpoints.list().at(-1)?.bytes).toBeGreaterThan(6 * MIB);
-      const reader = await cluster.reader('r1');
+      const reader = await cluster.addReader('r1');
       await expectWhole(cluster, [reader], 102);
       for (const [key, value] of large) {
         const { result } = await cluster.sim.complete(reader.group.query({ op: 'get', key }, 'weak'));
@@ -92,30 +92,30 @@ describe('a reader that installs a checkpoint', () => {
   );
 
   it('loses its disk midway, and starts over', async () => {
-    const cluster = await frozen(bulk(items(5_000)), SMALL_ANSWERS, FAR);
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCluster(bulkWrite(items(5_000)), SMALL_REPLIES, HIGH_LATENCY);
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
     await cluster.sim.runFor(50);
     expect(reader.group.status().log.first).toBe(1);
     expect(cluster.store('r1').data.parts.size).toBeGreaterThan(0);
     cluster.kill('r1');
     cluster.wipe('r1');
-    const again = await cluster.reader('r1');
+    const again = await cluster.addReader('r1');
     await expectWhole(cluster, [again], 5_000);
     // Kill the reader once more after it has everything.
     cluster.kill('r1');
     cluster.wipe('r1');
-    await cluster.each(singles(items(100, 5_000)));
-    await expectWhole(cluster, [await cluster.reader('r1')], 5_100);
+    await cluster.writeEach(singleWrites(items(100, 5_000)));
+    await expectWhole(cluster, [await cluster.addReader('r1')], 5_100);
   });
 
   it('with keys that were overwritten before and meanwhile', async () => {
-    const over = (value: string): KvCommand[] => singles(items(500).map(([key]) => [key, value]));
-    const before = [...singles(items(500)), ...over('again'), ...over('and again')];
-    const cluster = await frozen(before, SMALL_ANSWERS, FAR);
-    const reader = await cluster.reader('r1');
+    const over = (value: string): KvCommand[] => singleWrites(items(500).map(([key]) => [key, value]));
+    const before = [...singleWrites(items(500)), ...over('again'), ...over('and again')];
+    const cluster = await compactedCluster(before, SMALL_REPLIES, HIGH_LATENCY);
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
-    await cluster.each(over('meanwhile').slice(0, 250));
+    await cluster.writeEach(over('meanwhile').slice(0, 250));
     await expectWhole(cluster, [reader], 500);
     const values = [...reader.machine.capture().entries()].map(([, value]) => value);
     expect(values).toEqual([...Array(250).fill('meanwhile'), ...Array(250).fill('and again')]);
@@ -123,8 +123,12 @@ describe('a reader that installs a checkpoint', () => {
 
   it('with removals of keys that never existed, before and meanwhile', async () => {
     const absent = (name: string): KvCommand => ({ op: 'del', keys: [`never ${name}`, `nor ${name}`] });
-    const cluster = await frozen([absent('a'), ...singles(items(300)), absent('b')], SMALL_ANSWERS, FAR);
-    const reader = await cluster.reader('r1');
+    const cluster = await compactedCluster(
+      [absent('a'), ...singleWrites(items(300)), absent('b')],
+      SMALL_REPLIES,
+      HIGH_LATENCY,
+    );
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
     const { group } = cluster.member('n1');
     const { result } = await cluster.sim.complete(group.execute(absent('c')));
@@ -137,9 +141,9 @@ describe('a read while a checkpoint is fetched and installed', () => {
   it('sees one state or the other, and never a mix', async () => {
     const keys = Array.from({ length: 200 }, (_, i) => `same ${i}`);
     const all = (value: number): KvCommand => ({ op: 'mset', items: keys.map((key) => [key, `${value}`]) });
-    const cluster = await frozen([all(1), ...bulk(items(3_000))], SMALL_ANSWERS, FAR);
+    const cluster = await compactedCluster([all(1), ...bulkWrite(items(3_000))], SMALL_REPLIES, HIGH_LATENCY);
     const { sim } = cluster;
-    const reader = await cluster.reader('r1');
+    const reader = await cluster.addReader('r1');
     await untilFetching(cluster, reader);
     const seen = new Map<string, number>();
     let open = true;

@@ -7,7 +7,7 @@ import type { TakenCheckpoint } from '@smalti/raft';
 import { SimRandom } from '@smalti/simulator';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
-import { bulk, items, KvCluster, singles } from '../../src/kv-cluster.ts';
+import { bulkWrite, items, KvCluster, singleWrites } from '../../src/kv-cluster.ts';
 import { expectInstalled } from '../../src/kv-rows.ts';
 
 const KIB = 1024;
@@ -15,7 +15,7 @@ const KIB = 1024;
 /** Returns the root hashes that were computed at each checkpoint marker entry, and the nodes that computed them. */
 function rootsOf(cluster: KvCluster): Map<number, { roots: Set<string>; nodes: Set<string> }> {
   const found = new Map<number, { roots: Set<string>; nodes: Set<string> }>();
-  for (const { id, index, root } of cluster.committed) {
+  for (const { id, index, root } of cluster.committedCheckpoints) {
     const at = found.get(index) ?? { roots: new Set(), nodes: new Set() };
     found.set(index, at);
     at.roots.add(root);
@@ -60,7 +60,7 @@ describe('roots', () => {
         join: { limits: { windowBytes: 4_096 } },
       });
       await cluster.ready();
-      await cluster.reader('r1');
+      await cluster.addReader('r1');
       const random = new SimRandom(`roots ${seed}`);
       for (let round = 0; round < 12; round++) {
         const victims = ['n1', 'n2', 'n3', 'r1'] as const;
@@ -69,12 +69,12 @@ describe('roots', () => {
         else cluster.kill(victim);
         await cluster.untilLeader();
         const by = cluster.running.find(({ id }) => id !== 'r1');
-        await cluster.each(
+        await cluster.writeEach(
           Array.from({ length: 60 }, () => anyCommand(random)),
           by,
         );
         await cluster.sim.runFor(random.below(8_000));
-        if (victim === 'r1') await cluster.reader(victim);
+        if (victim === 'r1') await cluster.addReader(victim);
         else await cluster.boot(victim);
       }
       await cluster.sim.runFor(20_000);
@@ -91,8 +91,8 @@ describe('roots', () => {
   );
 
   it('H16: are equal and match replay, although each node chunks at a different time, after 10,000 more commands', async () => {
-    const { cluster, read, taken } = await capturedWorld();
-    await cluster.each(singles(items(10_000, 5_000).map(([key]) => [key, 'later'])));
+    const { cluster, read, taken } = await snapshottedCluster();
+    await cluster.writeEach(singleWrites(items(10_000, 5_000).map(([key]) => [key, 'later'])));
     await cluster.converge();
     const [partly = 0, atLeader, atSlow] = read();
     // One node is still chunking its state snapshot, the leader has finished, and the slow node is still busy with the previous
@@ -102,37 +102,37 @@ describe('roots', () => {
     expect(partly).toBeLessThan(20_000);
 
     const { marker, root } = await cluster.sim.complete(taken, 60_000);
-    const late = await cluster.reader('r1');
+    const late = await cluster.addReader('r1');
     const all = (): boolean => rootsOf(cluster).get(marker.index)?.nodes.size === 4;
-    expect(await cluster.sim.runUntil(all, 60_000), cluster.show()).toBe(true);
+    expect(await cluster.sim.runUntil(all, 60_000), cluster.describe()).toBe(true);
     expect(rootsOf(cluster).get(marker.index)?.roots).toEqual(new Set([root]));
     expect(late.group.status().log.first).toBe(1);
     await cluster.expectEqual(20_000);
 
     // Build the same cluster again, but write no entry after the checkpoint marker entry.
-    const quiet = await capturedWorld();
+    const quiet = await snapshottedCluster();
     expect(await quiet.cluster.sim.complete(quiet.taken, 60_000)).toEqual({ marker, root });
   }, 60_000);
 
   it('are the same after an install and after a replay, as is all later state', async () => {
-    const ways = { install: [snapshotSync(), logReplay()], replay: [logReplay(), snapshotSync()] };
+    const strategies = { install: [snapshotSync(), logReplay()], replay: [logReplay(), snapshotSync()] };
     const cluster = new KvCluster({
       checkpoints: {},
-      sync: (id) => [autoSync(id === 'r1' ? ways.install : ways.replay, { choose: 'first' })],
+      sync: (id) => [autoSync(id === 'r1' ? strategies.install : strategies.replay, { choose: 'first' })],
       // The leader's in-memory log window is tiny, so all committed entries have to be fetched.
       join: { limits: { windowBytes: 4_096 } },
     });
     await cluster.ready();
     const random = new SimRandom('ways');
     const some = (): KvCommand[] => Array.from({ length: 500 }, () => anyCommand(random));
-    await cluster.each(some());
+    await cluster.writeEach(some());
     const { root } = await cluster.sim.complete(cluster.member('n1').group.checkpoints.take());
-    await cluster.each(some());
-    const [installs, replays] = [await cluster.reader('r1'), await cluster.reader('r2')];
+    await cluster.writeEach(some());
+    const [installs, replays] = [await cluster.addReader('r1'), await cluster.addReader('r2')];
     for (const reader of [installs, replays]) await cluster.untilEqual(reader, 20_000);
     expectInstalled(cluster, installs);
     expect(replays.group.status().log.first).toBe(1);
-    await cluster.each(some());
+    await cluster.writeEach(some());
     await cluster.sim.runFor(5_000);
     await cluster.expectEqual(cluster.member('n1').machine.size);
     expect(replays.group.checkpoints.list()[0]?.root).toBe(root);
@@ -148,7 +148,7 @@ describe('roots', () => {
  * snapshot at once, and one follower needs a few seconds. The third node is slowest, and must finish the first checkpoint before it
  * starts the second.
  */
-async function capturedWorld(): Promise<{
+async function snapshottedCluster(): Promise<{
   readonly cluster: KvCluster;
   /** The number of items that each node has read from its second state snapshot. */
   readonly read: () => (number | undefined)[];
@@ -168,11 +168,11 @@ async function capturedWorld(): Promise<{
   let cluster = begin(seed);
   for (await cluster.ready(); (await cluster.untilLeader()).id !== 'n2'; await cluster.ready())
     cluster = begin(++seed);
-  await cluster.each(bulk(items(20_000)));
+  await cluster.writeEach(bulkWrite(items(20_000)));
   const { id, group } = await cluster.untilLeader();
   expect(id).toBe('n2');
   await cluster.sim.complete(group.checkpoints.take());
-  await cluster.each(bulk(items(1)));
+  await cluster.writeEach(bulkWrite(items(1)));
   const taken = group.checkpoints.take();
   const read = (): (number | undefined)[] =>
     cluster.ids.map((each) => reads.get(cluster.member(each).machine)?.[1]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { bulk, items, KvCluster } from '../../src/kv-cluster.ts';
+import { bulkWrite, items, KvCluster } from '../../src/kv-cluster.ts';
 
 const VALUE_BYTES = 10_000;
 
@@ -19,7 +19,7 @@ async function quietGroup(write: (cluster: KvCluster) => Promise<void>): Promise
 }
 
 async function joinerInstalls(cluster: KvCluster): Promise<boolean> {
-  const joiner = await cluster.reader('r1');
+  const joiner = await cluster.addReader('r1');
   await cluster.untilEqual(joiner, 20_000);
   return joiner.group.status().log.first > 1;
 }
@@ -27,7 +27,7 @@ async function joinerInstalls(cluster: KvCluster): Promise<boolean> {
 describe('a new member of a quiet group', () => {
   it('installs the checkpoint if a few large entries have overwritten the same keys', async () => {
     const cluster = await quietGroup(async (each) => {
-      for (let round = 0; round < 10; round++) await each.each(bulk(items(5, 0, VALUE_BYTES)));
+      for (let round = 0; round < 10; round++) await each.writeEach(bulkWrite(items(5, 0, VALUE_BYTES)));
     });
     expect(await joinerInstalls(cluster)).toBe(true);
   });
@@ -35,7 +35,7 @@ describe('a new member of a quiet group', () => {
   it('replays the log if many small entries have built a larger state', async () => {
     const cluster = await quietGroup(async (each) => {
       for (let at = 0; at < 200; at++) {
-        await each.each([{ op: 'setrange', key: `key ${at}`, offset: 150, value: 'v' }]);
+        await each.writeEach([{ op: 'setrange', key: `key ${at}`, offset: 150, value: 'v' }]);
       }
     });
     expect(await joinerInstalls(cluster)).toBe(false);

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { items, KvCluster, type KvMember, singles } from '../../src/kv-cluster.ts';
+import { items, KvCluster, type KvMember, singleWrites } from '../../src/kv-cluster.ts';
 import { expectInstalled } from '../../src/kv-rows.ts';
 
 const KIB = 1024;
 const VALUE_BYTES = KIB;
 /** The maximum overhead of an entry: its key, session and frame. */
-const AROUND_BYTES = 256;
+const ENTRY_OVERHEAD_BYTES = 256;
 /** The interval between writes, in milliseconds. */
-const EVERY_MS = 20;
-const RATE = (VALUE_BYTES + AROUND_BYTES) / EVERY_MS;
+const WRITE_INTERVAL_MS = 20;
+const BYTES_PER_MS = (VALUE_BYTES + ENTRY_OVERHEAD_BYTES) / WRITE_INTERVAL_MS;
 
 const EVERY_BYTES = 128 * KIB;
 const KEEP_BYTES = 32 * KIB;
@@ -16,7 +16,7 @@ const KEEP_BYTES = 32 * KIB;
  * The maximum time from a checkpoint marker entry until that checkpoint's outcome is known. The state is small, and a leader waits at
  * least this long for a node that has not finished chunking the state.
  */
-const OPEN_MS = 5_000;
+const MAX_CHECKPOINT_MS = 5_000;
 /**
  * A joiner is online within this time. Until then, the joiner's lease on a checkpoint may prevent compaction of the log after that
  * checkpoint.
@@ -26,7 +26,8 @@ const JOIN_MS = 2_000;
  * A log reaches back to the second-newest agreed checkpoint, or to `KEEP_BYTES` before the newest. It grows until the next checkpoint is
  * begun, and then until that checkpoint is agreed and no node needs the earlier log.
  */
-const BOUND = Math.max(KEEP_BYTES, EVERY_BYTES) + EVERY_BYTES + (OPEN_MS + JOIN_MS) * RATE;
+const MAX_LOG_BYTES =
+  Math.max(KEEP_BYTES, EVERY_BYTES) + EVERY_BYTES + (MAX_CHECKPOINT_MS + JOIN_MS) * BYTES_PER_MS;
 
 const WRITES = 1_800;
 /** The number of keys that are overwritten repeatedly. */
@@ -39,17 +40,17 @@ describe('a group under steady writes', () => {
       join: { limits: { windowBytes: 16 * KIB } },
     });
     await cluster.ready();
-    for (const id of ['r1', 'r2']) await cluster.reader(id);
+    for (const id of ['r1', 'r2']) await cluster.addReader(id);
     const { sim } = cluster;
     const writer = cluster.member('n1').group;
 
-    const most = new Map<string, number>();
+    const peak = new Map<string, number>();
     const failed: unknown[] = [];
     let acknowledged = 0;
-    const commands = singles(items(KEYS, 0, VALUE_BYTES));
+    const commands = singleWrites(items(KEYS, 0, VALUE_BYTES));
     const write = (number: number): void => {
       for (const { id, group } of number % 5 === 0 ? cluster.running : []) {
-        most.set(id, Math.max(most.get(id) ?? 0, group.status().log.bytes));
+        peak.set(id, Math.max(peak.get(id) ?? 0, group.status().log.bytes));
       }
       if (number === WRITES) return;
       writer.execute(commands[number % KEYS] as never).then(
@@ -58,7 +59,7 @@ describe('a group under steady writes', () => {
         },
         (error: unknown) => failed.push(error),
       );
-      sim.schedule(EVERY_MS, 'write', () => write(number + 1));
+      sim.schedule(WRITE_INTERVAL_MS, 'write', () => write(number + 1));
     };
     write(0);
 
@@ -69,12 +70,12 @@ describe('a group under steady writes', () => {
     for (const id of ['n4', 'n5']) {
       const joiner = await cluster.boot(id, { peers: {}, join: ['n1', 'n2', 'n3'] });
       const online = (): boolean => (joiner.group.status().sync?.totals.done ?? 0) > 0;
-      expect(await sim.runUntil(online, JOIN_MS), cluster.show()).toBe(true);
+      expect(await sim.runUntil(online, JOIN_MS), cluster.describe()).toBe(true);
       expectInstalled(cluster, joiner);
       joiners.push(joiner);
     }
     const voting = (): boolean => joiners.every(({ group }) => group.status().voter);
-    expect(await sim.runUntil(voting, 30_000), cluster.show()).toBe(true);
+    expect(await sim.runUntil(voting, 30_000), cluster.describe()).toBe(true);
     // The load began before the nodes joined, and continues after they become voters.
     const before = acknowledged;
     await sim.runFor(1_000);
@@ -93,7 +94,7 @@ describe('a group under steady writes', () => {
       'r2 learner',
     ]);
 
-    expect(WRITES * VALUE_BYTES).toBeGreaterThan(2 * BOUND);
-    for (const [id, bytes] of most) expect(bytes, id).toBeLessThan(BOUND);
+    expect(WRITES * VALUE_BYTES).toBeGreaterThan(2 * MAX_LOG_BYTES);
+    for (const [id, bytes] of peak) expect(bytes, id).toBeLessThan(MAX_LOG_BYTES);
   }, 60_000);
 });

@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Manifest, manifests, statefulSet } from '../../processes/deploy/manifests.ts';
 
 const TOKEN = 'the-token-of-this-test';
-const START_MS = 240_000;
+const START_TIMEOUT_MS = 240_000;
 const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
 
 describe.runIf(isInstalled('kube-apiserver') && isInstalled('etcd'))('a Kubernetes API server', () => {
@@ -61,12 +61,16 @@ describe.runIf(isInstalled('kube-apiserver') && isInstalled('etcd'))('a Kubernet
     ];
     for (const [program = '', ...args] of commands.map((command) => command.split(/\s+/)))
       children.push(spawn(program, args, { cwd: home, stdio: 'ignore' }));
-    await until('the API server is ready', async () => (await call('/readyz')).status === 200, START_MS);
+    await until(
+      'the API server is ready',
+      async () => (await call('/readyz')).status === 200,
+      START_TIMEOUT_MS,
+    );
     const labels = { 'pod-security.kubernetes.io/warn': 'restricted' };
     expect(await call('/api/v1/namespaces', { metadata: { name: 'test', labels } })).toMatchObject({
       status: 201,
     });
-  }, START_MS);
+  }, START_TIMEOUT_MS);
 
   afterAll(async () => {
     await Promise.all(children.filter((child) => child.kill('SIGKILL')).map((child) => once(child, 'exit')));

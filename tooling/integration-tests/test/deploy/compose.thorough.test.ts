@@ -7,7 +7,7 @@ import { composePath, needs } from '@smalti/config/requirements';
 import { RespClient } from '@smalti/config/resp-client';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
-import { buildImage, DEPLOY } from '../../processes/deploy/image.ts';
+import { buildImage, DEPLOY_DIRECTORY } from '../../processes/deploy/image.ts';
 import { run } from '../../processes/deploy/podman.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
@@ -25,7 +25,9 @@ describe('the Docker Compose file', NEEDS, () => {
     const ports = await freePorts(NODES.length);
     const own = NODES.map((name, i) => `  ${name}: { ports: !override ["127.0.0.1:${ports[i]}:7001"] }`);
     writeFileSync(join(place, 'ports.yaml'), ['services:', ...own].join('\n'));
-    const files = [join(DEPLOY, 'compose.yaml'), join(place, 'ports.yaml')].map((file) => `--file=${file}`);
+    const files = [join(DEPLOY_DIRECTORY, 'compose.yaml'), join(place, 'ports.yaml')].map(
+      (file) => `--file=${file}`,
+    );
     const env = { ...process.env, DOCKER_HOST: `unix://${socket}` };
     const compose = (...args: string[]): Promise<string> =>
       run(

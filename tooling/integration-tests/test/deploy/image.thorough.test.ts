@@ -1,11 +1,11 @@
 import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
-import { buildImage, DEBIAN, IMAGE } from '../../processes/deploy/image.ts';
+import { buildImage, DEBIAN_IMAGE, IMAGE } from '../../processes/deploy/image.ts';
 import { podman } from '../../processes/deploy/podman.ts';
 
 const MIB = 1024 * 1024;
-const ALONE = [
+const SINGLE_NODE_ARGS = [
   'node',
   '--id=n1',
   '--bootstrap',
@@ -24,13 +24,13 @@ describe('the image', needs('podman', 'runc', 'mmdebstrap', 'namespaces'), () =>
     const sizeOf = async (image: string): Promise<number> =>
       Number(await podman('image', 'inspect', '--format={{.Size}}', image));
     // Most of the size is the Node.js binary.
-    expect((await sizeOf(IMAGE)) - (await sizeOf(DEBIAN))).toBeLessThan(150 * MIB);
+    expect((await sizeOf(IMAGE)) - (await sizeOf(DEBIAN_IMAGE))).toBeLessThan(150 * MIB);
     expect(await podman('run', '--rm', '--network=none', IMAGE, '--version')).toMatch(
       /^\d+\.\d+\.\d+(-dev)?$/,
     );
 
     const name = `smalti-image-${process.pid}`;
-    const script = `umask 077; head -c 32 /dev/urandom | base64 > /tmp/key; exec smalti ${ALONE.join(' ')}`;
+    const script = `umask 077; head -c 32 /dev/urandom | base64 > /tmp/key; exec smalti ${SINGLE_NODE_ARGS.join(' ')}`;
     await podman(
       'run',
       '--detach',

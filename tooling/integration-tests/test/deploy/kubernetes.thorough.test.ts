@@ -8,10 +8,10 @@ import { http } from '../../processes/http.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
 
 const SECRETS = { 'group.key': 'k'.repeat(64), 'admin.token': 't'.repeat(64) };
-const SOME = 200;
+const WRITES_PER_PHASE = 200;
 
 /** Returns the members as this pod reports them. */
-async function membersOf(pods: Pods, id: string): Promise<string> {
+async function fetchMembers(pods: Pods, id: string): Promise<string> {
   const address = pods.nodes.find((pod) => pod.id === id)?.address;
   const { body } = await http(`${address}:8001`, '/status');
   const { members } = JSON.parse(body) as { readonly members: readonly { id: string; role: string }[] };
@@ -27,25 +27,25 @@ describe('the StatefulSet', needs('podman', 'runc', 'mmdebstrap', 'namespaces'),
     const ids = pods.ids();
     await pods.start(ids);
     await using load = new SteadyWrites(pods);
-    await load.more(SOME);
-    load.takeLongest();
-    expect(await pods.roll()).toEqual([0, 0, 0]);
-    await load.more(SOME);
-    const { gapMs, waitMs } = load.takeLongest();
+    await load.untilMore(WRITES_PER_PHASE);
+    load.takeLongestDelays();
+    expect(await pods.restartAll()).toEqual([0, 0, 0]);
+    await load.untilMore(WRITES_PER_PHASE);
+    const { gapMs, waitMs } = load.takeLongestDelays();
     console.log(`a rolling update: at most ${gapMs} ms without a write, and ${waitMs} ms for one`);
     expect(load.failed).toEqual([]);
 
     expect(await pods.stop(ids)).toEqual([0, 0, 0]);
     await pods.start(ids);
-    await load.more(SOME);
+    await load.untilMore(WRITES_PER_PHASE);
 
     await pods.start(['smalti-3']);
     await until('it is a member', async () =>
-      (await membersOf(pods, 'smalti-0')).includes('smalti-3 learner'),
+      (await fetchMembers(pods, 'smalti-0')).includes('smalti-3 learner'),
     );
     await load.stop();
     for (const pod of pods.nodes) expect(await load.audit(pod)).toEqual([]);
     // The pod's output has no warning about the permissions of its mounted volumes.
-    expect(await pods.said('smalti-0')).not.toMatch(/other users on this machine can read/);
+    expect(await pods.logs('smalti-0')).not.toMatch(/other users on this machine can read/);
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
-import { build, buildImage, DEPLOY, IMAGE } from '../../processes/deploy/image.ts';
+import { build, buildImage, DEPLOY_DIRECTORY, IMAGE } from '../../processes/deploy/image.ts';
 import { podman } from '../../processes/deploy/podman.ts';
 
 const MACHINE = 'localhost/smalti-machine';
@@ -18,7 +18,7 @@ const CONFIG = {
 async function buildMachine(): Promise<void> {
   await buildImage();
   const place = mkdtempSync(join(tmpdir(), 'smalti-machine-'));
-  cpSync(join(DEPLOY, 'smalti.service'), join(place, 'smalti.service'));
+  cpSync(join(DEPLOY_DIRECTORY, 'smalti.service'), join(place, 'smalti.service'));
   writeFileSync(join(place, 'node.json'), JSON.stringify(CONFIG));
   const lines = [
     `FROM ${IMAGE}`,

@@ -19,11 +19,15 @@ async function untilRoles(cluster: CounterCluster, roles: string, limitMs = 30_0
     () => cluster.leader !== null && rolesOf(cluster) === roles,
     limitMs,
   );
-  expect(found, `${roles}\n${cluster.leader === null ? '' : rolesOf(cluster)}\n${cluster.show()}`).toBe(true);
+  expect(found, `${roles}\n${cluster.leader === null ? '' : rolesOf(cluster)}\n${cluster.describe()}`).toBe(
+    true,
+  );
 }
 
 /** A cluster of one, which others join. */
-async function alone(options: Parameters<typeof counterCluster>[0] = {}): Promise<CounterCluster> {
+async function singleNodeCluster(
+  options: Parameters<typeof counterCluster>[0] = {},
+): Promise<CounterCluster> {
   return counterCluster({ size: 1, ...options }).ready();
 }
 
@@ -32,7 +36,7 @@ const JOIN = { peers: {}, join: ['n1'] };
 describe('nodes that join automatically', () => {
   it('become learners, and voters when that gives an odd number of voters', async () => {
     const orders: AdminOperation[] = [];
-    const cluster = await alone({ join: { ordered: (order) => orders.push(order) } });
+    const cluster = await singleNodeCluster({ join: { ordered: (order) => orders.push(order) } });
     await cluster.sim.complete(cluster.member('n1').group.execute(5));
     await cluster.boot('n2', JOIN);
     await untilRoles(cluster, 'n1 voter, n2 learner');
@@ -58,7 +62,7 @@ describe('nodes that join automatically', () => {
     await cluster.sim.runUntil(() => group.status().cluster !== null, 5_000);
     cluster.sim.network.partition([[leader.id, 'n4']]);
     const isNamed = (): boolean => group.status().members.some(({ id }) => id === 'n4');
-    expect(await cluster.sim.runUntil(isNamed, 900), cluster.show()).toBe(true);
+    expect(await cluster.sim.runUntil(isNamed, 900), cluster.describe()).toBe(true);
     await cluster.sim.runFor(20);
     for (const id of [leader.id, 'n4']) cluster.kill(id);
     cluster.heal();
@@ -66,14 +70,14 @@ describe('nodes that join automatically', () => {
     await cluster.sim.runUntil(() => others.some((other) => other.group.status().role === 'leader'), 10_000);
     const again = await cluster.boot('n4', { peers: {}, join: others.map(({ id }) => id) });
     const believes = (): boolean => again.group.status().members.some(({ id }) => id === 'n4');
-    expect(await cluster.sim.runUntil(believes, 100), cluster.show()).toBe(true);
+    expect(await cluster.sim.runUntil(believes, 100), cluster.describe()).toBe(true);
     await untilRoles(cluster, 'n1 voter, n2 voter, n3 voter, n4 learner');
     await cluster.converge();
     expectEqual(cluster);
   });
 
   it('become at most five voters, and the others wait in reserve', async () => {
-    const cluster = await alone();
+    const cluster = await singleNodeCluster();
     for (const id of ['n2', 'n3', 'n4', 'n5', 'n6', 'n7']) await cluster.boot(id, JOIN);
     await untilRoles(
       cluster,
@@ -95,7 +99,7 @@ describe('nodes that join automatically', () => {
   });
 
   it('keep their role across a restart, and no longer need a join address', async () => {
-    const cluster = await alone();
+    const cluster = await singleNodeCluster();
     await cluster.boot('n2', JOIN);
     await untilRoles(cluster, 'n1 voter, n2 learner');
     cluster.kill('n2');
@@ -113,14 +117,14 @@ describe('nodes that join automatically', () => {
     cluster.wipe('n3');
     const { group } = await cluster.boot('n3');
     const isTold = (): boolean => group.status().trouble?.includes('has no member n3') === true;
-    expect(await cluster.sim.runUntil(isTold, 20_000), cluster.show()).toBe(true);
+    expect(await cluster.sim.runUntil(isTold, 20_000), cluster.describe()).toBe(true);
     cluster.kill('n3');
     await cluster.boot('n3', JOIN);
     await untilRoles(cluster, 'n1 voter, n2 voter, n3 voter');
   });
 
   it('stay observers if that is their preference', async () => {
-    const cluster = await alone();
+    const cluster = await singleNodeCluster();
     for (const id of ['n2', 'n3', 'n4']) await cluster.boot(id, { ...JOIN, preference: 'observer' });
     await untilRoles(cluster, 'n1 voter, n2 learner, n3 learner, n4 learner');
     await cluster.sim.runFor(20_000);
@@ -179,7 +183,7 @@ describe('voters that are gone', () => {
     await untilRoles(cluster, 'n1 voter, n2 voter, n3 voter', 60_000);
     expect(fresh.group.status().incarnation).not.toBe(before);
     const found = await cluster.sim.runUntil(() => fresh.group.status().voter, 60_000);
-    expect(found, cluster.show()).toBe(true);
+    expect(found, cluster.describe()).toBe(true);
     await cluster.converge();
     expectEqual(cluster);
   });

@@ -2,25 +2,25 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { type CounterCluster, counterCluster, expectEqual } from '../../src/counter-cluster.ts';
 
-const NOBODY = { peers: {} };
+const NO_PEERS = { peers: {} };
 
 /** Returns each member's address as this node reports it. */
-function placesOf(cluster: CounterCluster, id: string): Readonly<Record<string, string>> {
+function addressesOf(cluster: CounterCluster, id: string): Readonly<Record<string, string>> {
   const { members } = cluster.member(id).group.status();
   return Object.fromEntries(members.map((member) => [member.id, member.address]));
 }
 
 async function untilListed(cluster: CounterCluster, places: Readonly<Record<string, string>>): Promise<void> {
   const isListed = (): boolean =>
-    cluster.running.every(({ id }) => isDeepStrictEqual(placesOf(cluster, id), places));
+    cluster.running.every(({ id }) => isDeepStrictEqual(addressesOf(cluster, id), places));
   const found = await cluster.sim.runUntil(isListed, 20_000);
-  expect(found, `${JSON.stringify(placesOf(cluster, 'n1'))}\n${cluster.show()}`).toBe(true);
+  expect(found, `${JSON.stringify(addressesOf(cluster, 'n1'))}\n${cluster.describe()}`).toBe(true);
 }
 
 /** Restarts the node at another address, with the same directory. */
 async function move(cluster: CounterCluster, id: string, address: string): Promise<void> {
   cluster.kill(id);
-  await cluster.boot(id, NOBODY, address);
+  await cluster.boot(id, NO_PEERS, address);
 }
 
 describe('members that move to other addresses', () => {
@@ -42,7 +42,7 @@ describe('members that move to other addresses', () => {
     await cluster.boot('n3', { peers: {}, join: ['n1'], preference: 'observer' });
     await untilListed(cluster, { n1: 'n1', n2: 'n2', n3: 'n3' });
     for (const id of ['n1', 'n2']) cluster.kill(id);
-    for (const id of ['n1', 'n2']) await cluster.boot(id, NOBODY, `new-${id}`);
+    for (const id of ['n1', 'n2']) await cluster.boot(id, NO_PEERS, `new-${id}`);
     await untilListed(cluster, { n1: 'new-n1', n2: 'new-n2', n3: 'n3' });
     expect((await cluster.sim.complete(cluster.member('n3').group.execute(7))).result).toBe(7);
   });
@@ -62,8 +62,8 @@ describe('members that move to other addresses', () => {
     const cluster = await counterCluster({ size: 3 }).ready();
     cluster.kill('n3');
     await cluster.sim.complete((await cluster.untilLeader()).group.members.remove('n3'));
-    await cluster.boot('n3', NOBODY, 'new-n3');
+    await cluster.boot('n3', NO_PEERS, 'new-n3');
     await cluster.sim.runFor(30_000);
-    expect(placesOf(cluster, cluster.leader?.id ?? '')).toEqual({ n1: 'n1', n2: 'n2' });
+    expect(addressesOf(cluster, cluster.leader?.id ?? '')).toEqual({ n1: 'n1', n2: 'n2' });
   });
 });

@@ -28,7 +28,7 @@ class Ledgers extends SimCluster<number, void, number, LedgerMachine> {
 
   async untilLearners(count: number, limitMs = 60_000): Promise<void> {
     const found = await this.sim.runUntil(() => this.learners.length === count, limitMs);
-    expect(found, `${this.learners.length} of ${count}\n${this.show()}`).toBe(true);
+    expect(found, `${this.learners.length} of ${count}\n${this.describe()}`).toBe(true);
   }
 }
 
@@ -85,7 +85,7 @@ describe('read-only nodes', () => {
       () => again.group.status().trouble?.includes('removed') === true,
       20_000,
     );
-    expect(reported, cluster.show()).toBe(true);
+    expect(reported, cluster.describe()).toBe(true);
     cluster.kill('r1');
     cluster.wipe('r1');
     await cluster.boot('r1', READER);

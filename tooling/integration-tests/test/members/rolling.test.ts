@@ -19,7 +19,7 @@ async function cluster(): Promise<Ledger> {
 }
 
 /** Restarts all nodes, including the leader, one after the other with new options, while clients write and read. */
-async function roll(of: Ledger, clients: Clients, options: JoinExtras): Promise<void> {
+async function restartAll(of: Ledger, clients: Clients, options: JoinExtras): Promise<void> {
   const { sim } = of;
   const { group } = of.member('n1').group.status();
   for (const id of of.ids) {
@@ -30,9 +30,9 @@ async function roll(of: Ledger, clients: Clients, options: JoinExtras): Promise<
     const end = sim.now + 4_500;
     while (sim.now < end) {
       await sim.runFor(50);
-      longest = Math.max(longest, sim.now - clients.lastAt);
+      longest = Math.max(longest, sim.now - clients.lastAckAt);
     }
-    expect(longest, `${id} restarts\n${of.show()}`).toBeLessThan(LONGEST_GAP_MS);
+    expect(longest, `${id} restarts\n${of.describe()}`).toBeLessThan(LONGEST_GAP_MS);
     for (const member of of.running) {
       const status = member.group.status();
       expect(status.group, member.id).toBe(group);
@@ -64,8 +64,8 @@ describe('a rolling restart', () => {
       const timing = { heartbeatMs: 40, electionMinMs: 400, electionMaxMs: 700, diskStallMs: 900 };
       const limits = { maxAppendBytes: 4_000, windowBytes: 100_000, maxInflightBytes: 20_000 };
       await underLoad(of, async (clients) => {
-        await roll(of, clients, { timing, limits });
-        await roll(of, clients, { timing: { ...timing, electionMinMs: 800, electionMaxMs: 1_900 } });
+        await restartAll(of, clients, { timing, limits });
+        await restartAll(of, clients, { timing: { ...timing, electionMinMs: 800, electionMaxMs: 1_900 } });
       });
     },
   );
@@ -74,8 +74,8 @@ describe('a rolling restart', () => {
     const of = await cluster();
     const { group } = of.member('n1').group.status();
     await underLoad(of, async (clients) => {
-      await roll(of, clients, { keys: [NEW_KEY, KEY] });
-      await roll(of, clients, { keys: [NEW_KEY], group });
+      await restartAll(of, clients, { keys: [NEW_KEY, KEY] });
+      await restartAll(of, clients, { keys: [NEW_KEY], group });
     });
   });
 });

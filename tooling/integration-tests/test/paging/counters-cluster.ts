@@ -77,7 +77,7 @@ export class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, D
     );
   }
 
-  lose(id: string, chunk: ChunkName | undefined): void {
+  loseChunk(id: string, chunk: ChunkName | undefined): void {
     expect(this.store(id).data.parts.delete(chunk as ChunkName)).toBe(true);
   }
 
@@ -107,7 +107,7 @@ export class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, D
 }
 
 /** Returns a cluster with two checkpoints and a compacted log, with the leaves that both share and those of the second alone. */
-export async function grown(
+export async function setUp(
   size = 3,
   options: (id: string) => Options = () => ({ paging: PAGING }),
   machine?: () => DefinedMachine,

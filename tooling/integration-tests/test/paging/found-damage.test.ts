@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Cluster, type Options, PAGING } from './counters-cluster.ts';
 
 /** Returns an idle group with two checkpoints that share no leaf, and the store of a follower, or of the sole voter. */
-async function idle(size: number, options: Options = {}) {
+async function idleCluster(size: number, options: Options = {}) {
   const cluster = await new Cluster(size, () => options).ready();
   await cluster.add(0, 300);
   const older = await cluster.checkpoint();
@@ -25,7 +25,10 @@ describe('damage that a reader of the store finds', () => {
     { size: 3, isPaged: false },
     { size: 3, isPaged: true },
   ])('is repaired in an idle group with %o', async ({ size, isPaged }) => {
-    const { cluster, store, newest, rot, warnings } = await idle(size, isPaged ? { paging: PAGING } : {});
+    const { cluster, store, newest, rot, warnings } = await idleCluster(
+      size,
+      isPaged ? { paging: PAGING } : {},
+    );
     rot(newest.slice(0, 2));
     await cluster.sim.runFor(4_000);
     expect(newest.filter((name) => store.getNow(name) === null)).toEqual([]);
@@ -35,7 +38,7 @@ describe('damage that a reader of the store finds', () => {
   });
 
   it('keeps the last whole checkpoint until the replacement is verified', async () => {
-    const { cluster, store, newest, rot } = await idle(1);
+    const { cluster, store, newest, rot } = await idleCluster(1);
     const [whole, damaged] = store.manifests();
     const reused = newest[1] as ChunkName;
     // The lost root hides the damaged leaf from the first check.
@@ -50,7 +53,7 @@ describe('damage that a reader of the store finds', () => {
   });
 
   it('leaves a paged voter without a connected peer serving, although all its checkpoints have lost the chunk', async () => {
-    const { cluster, newest, rot } = await idle(1, { paging: PAGING });
+    const { cluster, newest, rot } = await idleCluster(1, { paging: PAGING });
     await cluster.boot('n2', { peers: undefined as never, join: ['n1'], preference: 'observer' });
     await cluster.untilServing('n2');
     cluster.kill('n2');
@@ -64,7 +67,7 @@ describe('damage that a reader of the store finds', () => {
   });
 
   it('causes no checkpoint if the newest has only an I/O error', async () => {
-    const { cluster, store, older, newest, rot, warnings } = await idle(1);
+    const { cluster, store, older, newest, rot, warnings } = await idleCluster(1);
     const [before, get] = [store.manifests(), store.get.bind(store)];
     store.get = (name, done) => get(name, (error, bytes) => done(error, name === newest[0] ? null : bytes));
     rot(older);
@@ -73,7 +76,7 @@ describe('damage that a reader of the store finds', () => {
   });
 
   it('causes few checkpoints if it keeps coming back', async () => {
-    const { cluster, newest, rot, warnings } = await idle(1);
+    const { cluster, newest, rot, warnings } = await idleCluster(1);
     for (let second = 0; second < 60; second++) {
       rot(newest.slice(0, 1));
       await cluster.sim.runFor(1_000);

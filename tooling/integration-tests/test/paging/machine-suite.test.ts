@@ -4,7 +4,7 @@ import type { CheckpointView, Snapshot } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { type Addition, type Bug, Database, DatabaseMachine } from './database-machine.ts';
 
-function suiteOf(create: () => DatabaseMachine, seeds: number) {
+function createSuite(create: () => DatabaseMachine, seeds: number) {
   return stateMachineSuite<Addition, null, number>(
     {
       abilities: ['snapshot'],
@@ -23,7 +23,7 @@ if (THOROUGH)
   registerCases(
     { describe, it },
     'a machine with a database',
-    suiteOf(() => new DatabaseMachine(), 10),
+    createSuite(() => new DatabaseMachine(), 10),
   );
 
 const withBug = (bug: Bug) => () => new DatabaseMachine(new Database(), bug);
@@ -146,7 +146,7 @@ describe('the state machine suite', () => {
     ],
   ])('detects a machine that %s', async (_, id, create, text) => {
     const failuresWith = (each: () => DatabaseMachine) =>
-      failuresOf(suiteOf(each, 1).filter((one) => one.id === `state-machine/${id}`));
+      failuresOf(createSuite(each, 1).filter((one) => one.id === `state-machine/${id}`));
     expect((await failuresWith(create)).map(({ error }) => String(error))).toEqual([
       expect.stringContaining(text),
     ]);

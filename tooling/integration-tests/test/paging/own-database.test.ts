@@ -36,7 +36,7 @@ class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
   }
 
   /** Returns a node's database, with its counts set to zero. */
-  watch(id: string): Database {
+  resetCounts(id: string): Database {
     return Object.assign(this.member(id).machine.db, { installedRows: 0, rebuilds: 0 });
   }
 
@@ -59,7 +59,7 @@ class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
   }
 
   /** Deletes the leaves that hold this row from a node's store. */
-  lose(id: string, i: number, count = 1): void {
+  loseRow(id: string, i: number, count = 1): void {
     const { parts: chunks } = this.store(id).data;
     const lost = [...chunks].filter(([, bytes]) =>
       new RegExp(`${keyOf(i)}.${rowOf(count)}`, 's').test(Buffer.from(bytes).toString('latin1')),
@@ -84,19 +84,19 @@ class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
 }
 
 /** Returns a cluster with 301 in 300 counters, two checkpoints and a compacted log, and one of its nodes, which follows if there are several. */
-async function grown(size = 3, options: Omit<CheckpointOptions, 'store'> = {}) {
+async function setUp(size = 3, options: Omit<CheckpointOptions, 'store'> = {}) {
   const cluster = await new Cluster(size, options).ready();
   await cluster.add(0, 300);
   await cluster.checkpoint();
   await cluster.add(299, 300);
   await cluster.checkpoint();
   const { id } = size === 1 ? cluster.member('n1') : (await cluster.followers())[0];
-  return { cluster, id, db: cluster.watch(id) };
+  return { cluster, id, db: cluster.resetCounts(id) };
 }
 
 describe('a machine with its own database', () => {
   it('writes only the rows that differ, at a restart and in a catch-up', async () => {
-    const { cluster, id, db } = await grown();
+    const { cluster, id, db } = await setUp();
     await cluster.add(10, 15);
     await cluster.restart(id);
     await cluster.converge();
@@ -104,15 +104,15 @@ describe('a machine with its own database', () => {
     cluster.isolate(id);
     await cluster.add(100, 102, 0);
     await cluster.advance();
-    cluster.watch(id);
+    cluster.resetCounts(id);
     cluster.heal();
     await cluster.expectHealthy(307);
     // The five rows that it had written are reset, and are also among the eight changes.
-    expect([db.installedRows, db.rebuilds, cluster.sync(id).totals.done]).toEqual([13, 0, 1]);
+    expect([db.installedRows, db.rebuilds, cluster.syncStatus(id).totals.done]).toEqual([13, 0, 1]);
   });
 
   it('has its items appended if it declines the view, and takes the next one', async () => {
-    const { cluster, id, db } = await grown();
+    const { cluster, id, db } = await setUp();
     db.root = 'ab'.repeat(32) as ChunkName;
     db.rows.set(keyOf(999), rowOf(7));
     for (let restarts = 0; restarts < 2; restarts++) await cluster.restart(id);
@@ -127,8 +127,8 @@ describe('a machine with its own database', () => {
   });
 
   it.each(SIZES)('is rebuilt in a repair, in a group of %d', async (size) => {
-    const { cluster, id, db } = await grown(size);
-    cluster.lose(id, 299, 2);
+    const { cluster, id, db } = await setUp(size);
+    cluster.loseRow(id, 299, 2);
     db.rows.set(keyOf(5), rowOf(9));
     cluster
       .member(id)
@@ -141,10 +141,10 @@ describe('a machine with its own database', () => {
   it.runIf(THOROUGH)(
     'is rebuilt if changesSince meets a lost chunk of the earlier checkpoint in an install',
     async () => {
-      const { cluster, id, db } = await grown();
+      const { cluster, id, db } = await setUp();
       cluster.isolate(id);
       await cluster.advance();
-      cluster.lose(id, 200);
+      cluster.loseRow(id, 200);
       cluster.heal();
       await cluster.expectHealthy(304);
       expect(db.rebuilds).toBe(1);
@@ -154,13 +154,13 @@ describe('a machine with its own database', () => {
   it.each(['openSnapshot', 'installSnapshot'])(
     'starts as a sole voter, although %s meets a lost chunk of the checkpoint at which its database is',
     async (method) => {
-      const { cluster, id, db } = await grown(1);
+      const { cluster, id, db } = await setUp(1);
       const earlier = structuredClone(db);
       await cluster.add(200, 201);
       await cluster.checkpoint();
       cluster.crash(id);
       Object.assign(db, earlier);
-      cluster.lose(id, 200);
+      cluster.loseRow(id, 200);
       const machine = new DatabaseMachine(db);
       const open = machine.openSnapshot.bind(machine);
       machine.openSnapshot = (view) => {
@@ -176,7 +176,7 @@ describe('a machine with its own database', () => {
 
 describe('the full pass', () => {
   it('reads all rows once in each period, and otherwise only those near a change', async () => {
-    const { cluster, id } = await grown(1, { fullEveryMs: PERIOD_MS });
+    const { cluster, id } = await setUp(1, { fullEveryMs: PERIOD_MS });
     const { machine } = cluster.member(id);
     const create = machine.createSnapshot.bind(machine);
     const reads: number[] = [];
@@ -199,7 +199,7 @@ describe('the full pass', () => {
   it.each(SIZES.flatMap((size) => ['wrong', 'missing'].map((kind) => ({ kind, size }))))(
     'finds a $kind row in a group of $size, and has the database rebuilt',
     async ({ kind, size }) => {
-      const { cluster, db } = await grown(size, { fullEveryMs: PERIOD_MS });
+      const { cluster, db } = await setUp(size, { fullEveryMs: PERIOD_MS });
       if (kind === 'wrong') db.rows.set(keyOf(100), rowOf(9));
       else db.rows.delete(keyOf(100));
       await cluster.sim.runFor(2 * PERIOD_MS);
@@ -209,7 +209,7 @@ describe('the full pass', () => {
   );
 
   it('stops a machine whose commands write past its PagedStore', async () => {
-    const { cluster, id, db } = await grown(1, { fullEveryMs: PERIOD_MS });
+    const { cluster, id, db } = await setUp(1, { fullEveryMs: PERIOD_MS });
     const { machine, group } = cluster.member(id);
     const apply = machine.apply.bind(machine);
     machine.apply = (command) => {
@@ -224,7 +224,7 @@ describe('the full pass', () => {
 
 describe.runIf(THOROUGH)('a failed install', () => {
   it('that the store refuses releases the view, and applying resumes for the next attempt', async () => {
-    const { cluster, id, db } = await grown();
+    const { cluster, id, db } = await setUp();
     cluster.isolate(id);
     await cluster.advance();
     const open = vi.spyOn(cluster.member(id).machine, 'openSnapshot');
@@ -238,7 +238,7 @@ describe.runIf(THOROUGH)('a failed install', () => {
   });
 
   it('by an error of the machine stops the node, and a restart completes it', async () => {
-    const { cluster, id, db } = await grown();
+    const { cluster, id, db } = await setUp();
     cluster.isolate(id);
     await cluster.advance();
     const { machine, group } = cluster.member(id);
@@ -267,7 +267,7 @@ describe('a lost chunk in a batch hook', () => {
       ['endBatch', 'catches'],
     ].slice(0, THOROUGH ? undefined : 1),
   )('is repaired, and every batch is whole, if %s %s the error', async (hook, reaction) => {
-    const { cluster, id, db } = await grown();
+    const { cluster, id, db } = await setUp();
     const machine = new DatabaseMachine(db);
     const calls: string[] = [];
     const read = (name: string) => {
@@ -287,7 +287,7 @@ describe('a lost chunk in a batch hook', () => {
     cluster.crash(id);
     await cluster.boot(id, { machine } as JoinExtras);
     await cluster.converge();
-    cluster.lose(id, 100);
+    cluster.loseRow(id, 100);
     await cluster.add(0, 1);
     await cluster.expectHealthy(302);
     expect(db.rebuilds).toBe(1);

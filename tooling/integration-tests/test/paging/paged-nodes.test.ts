@@ -2,13 +2,13 @@ import { type ChunkName, SmaltiError } from '@smalti/core';
 import type { DefinedMachine } from '@smalti/machine';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it, vi } from 'vitest';
-import { Cluster, counters, grown, type Options, PAGING, slowDown, TOTAL } from './counters-cluster.ts';
+import { Cluster, counters, type Options, PAGING, setUp, slowDown, TOTAL } from './counters-cluster.ts';
 
 const LEARNER = { peers: undefined as never, join: ['n1'], preference: 'observer' } as const;
 
-/** Like {@link grown}, with the voter n1 and the learner n2. */
+/** Like {@link setUp}, with the voter n1 and the learner n2. */
 async function withLearner() {
-  const all = await grown(1);
+  const all = await setUp(1);
   await all.cluster.boot('n2', LEARNER);
   await all.cluster.untilServing('n2');
   return all;
@@ -17,7 +17,7 @@ async function withLearner() {
 describe('paged nodes', () => {
   it('agree with an unpaged one, and can switch at a restart', async () => {
     let unpaged = 'n1';
-    const { cluster } = await grown(3, (id) => (id === unpaged ? {} : { paging: PAGING }));
+    const { cluster } = await setUp(3, (id) => (id === unpaged ? {} : { paging: PAGING }));
     unpaged = 'n2';
     for (const id of ['n1', 'n2']) await cluster.restart(id);
     await cluster.expectHealthy(401);
@@ -26,7 +26,7 @@ describe('paged nodes', () => {
 
   it('restart and catch up without appending an item', async () => {
     const emptySnapshot = vi.fn();
-    const { cluster } = await grown(3, undefined, () => Object.assign(counters(), { emptySnapshot }));
+    const { cluster } = await setUp(3, undefined, () => Object.assign(counters(), { emptySnapshot }));
     const [{ id }] = await cluster.followers();
     cluster.crash(id);
     for (let round = 0; round < 3; round++) {
@@ -35,18 +35,18 @@ describe('paged nodes', () => {
     }
     await cluster.boot(id);
     await cluster.untilServing(id);
-    expect(cluster.sync(id).totals.done).toBe(1);
+    expect(cluster.syncStatus(id).totals.done).toBe(1);
     await cluster.expectHealthy(404);
     expect(emptySnapshot).not.toHaveBeenCalled();
   });
 
   it('never hold much more than twice the limit of the overlay, also in a replay', async () => {
-    let most = 0;
+    let peak = 0;
     const watched = () => {
       const machine = counters();
       const apply = machine.apply.bind(machine);
       machine.apply = (command, context) => {
-        most = Math.max(most, machine.overlayBytes ?? 0);
+        peak = Math.max(peak, machine.overlayBytes ?? 0);
         return apply(command, context);
       };
       return machine;
@@ -55,12 +55,12 @@ describe('paged nodes', () => {
     const cluster = await new Cluster(3, () => ({ paging: { overlayBytes } }), watched).ready();
     for (let i = 0; i < 30; i++) await cluster.add(10 * i, 10 * i + 10);
     for (const id of cluster.ids) cluster.crash(id);
-    [overlayBytes, most] = [4_096, 0];
+    [overlayBytes, peak] = [4_096, 0];
     for (const id of cluster.ids) await cluster.boot(id);
     for (let i = 30; i < 60; i++) await cluster.add(10 * i, 10 * i + 10);
     await cluster.sim.runFor(3_000);
-    expect(most).toBeGreaterThan(overlayBytes);
-    expect(most).toBeLessThanOrEqual(2 * overlayBytes);
+    expect(peak).toBeGreaterThan(overlayBytes);
+    expect(peak).toBeLessThanOrEqual(2 * overlayBytes);
     for (const id of cluster.ids) expect(cluster.paging(id)?.overlayBytes).toBeLessThanOrEqual(overlayBytes);
     await cluster.expectHealthy(600);
   });
@@ -90,9 +90,9 @@ describe('a lost chunk', () => {
   it.each(['leader', 'follower'])(
     'fails a query on a %s with a retryable error, and is fetched from a peer',
     async (role) => {
-      const { cluster, shared } = await grown();
+      const { cluster, shared } = await setUp();
       const { id } = role === 'leader' ? await cluster.untilLeader() : (await cluster.followers())[0];
-      cluster.lose(id, shared);
+      cluster.loseChunk(id, shared);
       await expect(cluster.total(id)).rejects.toMatchObject({ code: 'OFFLINE', retryable: true });
       await cluster.sim.runFor(1);
       await cluster.untilServing(id);
@@ -102,9 +102,9 @@ describe('a lost chunk', () => {
   );
 
   it('never becomes the result of a command that catches the error, nor makes it skippable', async () => {
-    const { cluster, shared } = await grown();
+    const { cluster, shared } = await setUp();
     const [{ id, group }] = await cluster.followers();
-    cluster.lose(id, shared);
+    cluster.loseChunk(id, shared);
     const sum = group.execute(counters.command('sum', undefined));
     await expect(cluster.sim.complete(sum)).rejects.toMatchObject({ code: 'OFFLINE', outcome: 'unknown' });
     expect(group.status().machineFailure).toBeNull();
@@ -113,7 +113,7 @@ describe('a lost chunk', () => {
   });
 
   it('is refused to a strategy that reads the state machine itself, even if the handler catches the error', async () => {
-    const { cluster, shared } = await grown();
+    const { cluster, shared } = await setUp();
     const [{ id }] = await cluster.followers();
     const strategy = snapshotSync();
     const createProvider = vi.spyOn(strategy, 'createProvider');
@@ -123,7 +123,7 @@ describe('a lost chunk', () => {
     const machine = createProvider.mock.calls[0]?.[0].machine as DefinedMachine;
     const snapshot = machine.createSnapshot(1);
     expect(machine.query(TOTAL)).toBe(401);
-    cluster.lose(id, shared);
+    cluster.loseChunk(id, shared);
     for (const read of [
       () => machine.query(TOTAL),
       () => machine.createSnapshot(1),
@@ -139,7 +139,7 @@ describe('a lost chunk', () => {
   it('of a sole voter is fetched from a learner that returns later', async () => {
     const { cluster, shared } = await withLearner();
     cluster.kill('n2');
-    cluster.lose('n1', shared);
+    cluster.loseChunk('n1', shared);
     await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.sim.runFor(30_000);
     await cluster.boot('n2', LEARNER);
@@ -155,9 +155,9 @@ describe('a lost chunk', () => {
     async (_, method, ms) => {
       const { cluster, shared } = await withLearner();
       const { group } = cluster.member('n1');
-      cluster.lose('n1', shared);
+      cluster.loseChunk('n1', shared);
       await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
-      await cluster.until('the repair begins', () => cluster.sync('n1').session !== null);
+      await cluster.until('the repair begins', () => cluster.syncStatus('n1').session !== null);
       const [began, { term }] = [cluster.sim.now, group.status()];
       slowDown(cluster, 'n1', method, ms);
       await cluster.sim.runUntil(() => group.status().checkpoints?.diverged === null, 120_000);
@@ -170,9 +170,9 @@ describe('a lost chunk', () => {
 
   it('of a sole voter does not keep it from leading if the install hangs', async () => {
     const { cluster, shared } = await withLearner();
-    cluster.lose('n1', shared);
+    cluster.loseChunk('n1', shared);
     await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
-    await cluster.until('the repair begins', () => cluster.sync('n1').session !== null);
+    await cluster.until('the repair begins', () => cluster.syncStatus('n1').session !== null);
     slowDown(cluster, 'n1', 'commit', 86_400_000);
     const { group } = cluster.member('n1');
     expect(await cluster.sim.runUntil(() => group.status().role === 'leader', 660_000)).toBe(true);
@@ -180,11 +180,11 @@ describe('a lost chunk', () => {
 
   it('of a sole voter does not keep it from leading once its learner is gone', async () => {
     const { cluster, shared } = await withLearner();
-    cluster.lose('n1', shared);
+    cluster.loseChunk('n1', shared);
     slowDown(cluster, 'n2', 'get', 1_000);
     await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.until('the repair advances', () =>
-      Boolean(cluster.sync('n1').session?.progress?.bytesDone),
+      Boolean(cluster.syncStatus('n1').session?.progress?.bytesDone),
     );
     cluster.kill('n2');
     await cluster.sim.runFor(15_000);
@@ -195,7 +195,7 @@ describe('a lost chunk', () => {
   });
 
   it('of an installed checkpoint is fetched, although an older checkpoint from before the gap in the log is whole', async () => {
-    const { cluster } = await grown();
+    const { cluster } = await setUp();
     const [{ id }] = await cluster.followers();
     cluster.crash(id);
     await cluster.add(400, 450);
@@ -204,7 +204,7 @@ describe('a lost chunk', () => {
     const leaves = await cluster.checkpoint();
     await cluster.boot(id);
     await cluster.untilServing(id);
-    cluster.lose(id, leaves.at(-1));
+    cluster.loseChunk(id, leaves.at(-1));
     // With slow peers, the node searches its own disk first.
     for (const peer of cluster.ids) if (peer !== id) slowDown(cluster, peer, 'get', 6_000);
     await expect(cluster.total(id)).rejects.toMatchObject({ code: 'OFFLINE' });
@@ -219,11 +219,11 @@ describe('a lost chunk', () => {
       giveUp = resolve;
     });
     const saver = { interrupted: [], alarm: null, save: vi.fn(() => saving) };
-    const { cluster, shared } = await grown(3, () => ({ paging: PAGING, saver }));
+    const { cluster, shared } = await setUp(3, () => ({ paging: PAGING, saver }));
     const [{ id, group, machine }] = await cluster.followers();
     machine.apply(counters.command('add', [399, 400]), { at: {}, version: 1 } as never);
     await cluster.checkpoint();
-    cluster.lose(id, shared);
+    cluster.loseChunk(id, shared);
     const leader = await cluster.untilLeader();
     await cluster.sim.complete(leader.group.execute(counters.command('sum', undefined)));
     await cluster.sim.runFor(10_000);
@@ -241,7 +241,7 @@ describe('a lost chunk', () => {
     const leaves = await cluster.checkpoint();
     await cluster.add(300, 301);
     await cluster.checkpoint();
-    for (const [i, id] of cluster.ids.entries()) cluster.lose(id, leaves[i]);
+    for (const [i, id] of cluster.ids.entries()) cluster.loseChunk(id, leaves[i]);
     for (const id of cluster.ids)
       await expect(cluster.total(id, 'weak')).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.sim.runFor(1);
@@ -250,7 +250,7 @@ describe('a lost chunk', () => {
   });
 
   it('that no call reads is found by the check of each period', async () => {
-    const { cluster, shared } = await grown(3, () => ({ paging: PAGING, fullEveryMs: 60_000 }));
+    const { cluster, shared } = await setUp(3, () => ({ paging: PAGING, fullEveryMs: 60_000 }));
     const [{ id }] = await cluster.followers();
     const { parts: chunks } = cluster.store(id).data;
     chunks.set(shared as ChunkName, new Uint8Array(9));
@@ -260,8 +260,8 @@ describe('a lost chunk', () => {
   });
 
   it('of the newest checkpoint of a sole voter is written again by a replay', async () => {
-    const { cluster, newest } = await grown(1);
-    cluster.lose('n1', newest);
+    const { cluster, newest } = await setUp(1);
+    cluster.loseChunk('n1', newest);
     await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
     const { group } = cluster.member('n1');
     const { index } = group.status().applied;
@@ -279,7 +279,7 @@ describe('a lost chunk', () => {
   it('of a sole voter with a whole log is replaced by a replay from the first entry', async () => {
     const cluster = await new Cluster(1, () => ({ paging: PAGING })).ready();
     await cluster.add(0, 300);
-    cluster.lose('n1', (await cluster.checkpoint())[2]);
+    cluster.loseChunk('n1', (await cluster.checkpoint())[2]);
     await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.sim.runFor(1);
     await cluster.untilServing('n1');
@@ -287,8 +287,8 @@ describe('a lost chunk', () => {
   });
 
   it('of both checkpoints keeps a sole voter in quarantine, which names the chunk and the restore command', async () => {
-    const { cluster, shared } = await grown(1);
-    cluster.lose('n1', shared);
+    const { cluster, shared } = await setUp(1);
+    cluster.loseChunk('n1', shared);
     await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.sim.runFor(60_000);
     const { group } = cluster.member('n1');

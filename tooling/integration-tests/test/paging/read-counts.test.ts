@@ -17,7 +17,7 @@ const texts = defineMachine({
 });
 
 /** Returns a snapshot with a million copies of a snapshot's only item, numbered in the end of their keys. That is faster than commands. */
-function multiplied(snapshot: Snapshot): Snapshot {
+function repeatItem(snapshot: Snapshot): Snapshot {
   const { key, value } = snapshot.items(0, 1)[0] as SnapshotItem;
   expect(key.length + value.length).toBe(120);
   snapshot.release();
@@ -41,7 +41,7 @@ it('a paged node opens a million items and answers a read with at most 50 chunk 
   const machine = (): DefinedMachine => {
     const plain = texts();
     const capture = plain.createSnapshot.bind(plain);
-    const createSnapshot = (version: number) => multiplied(capture(version));
+    const createSnapshot = (version: number) => repeatItem(capture(version));
     return Object.assign(plain, isPaged ? { emptySnapshot } : { createSnapshot });
   };
   const checkpoints = () => (isPaged ? { paging: {} } : {});

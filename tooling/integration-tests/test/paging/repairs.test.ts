@@ -1,9 +1,9 @@
 import { type ChunkName, SmaltiError } from '@smalti/core';
 import { describe, expect, it, vi } from 'vitest';
-import { Cluster, counters, grown, type Options, PAGING, slowDown } from './counters-cluster.ts';
+import { Cluster, counters, type Options, PAGING, setUp, slowDown } from './counters-cluster.ts';
 
 /** Returns nodes with two checkpoints that share no leaf, and by default a compacted log. The total is 600. */
-async function rewritten(options: Options = { paging: PAGING }, size = 3) {
+async function rewrittenCluster(options: Options = { paging: PAGING }, size = 3) {
   const cluster = await new Cluster(size, () => options).ready();
   await cluster.add(0, 300);
   const older = await cluster.checkpoint();
@@ -47,7 +47,7 @@ function badSectors(cluster: Cluster, id: string, chunks: readonly (ChunkName | 
 
 describe('bad sectors', () => {
   it('in both checkpoints of a sole voter are repaired from its log', async () => {
-    const { cluster, older, newest } = await rewritten({ paging: PAGING, keepBytes: 1 << 20 }, 1);
+    const { cluster, older, newest } = await rewrittenCluster({ paging: PAGING, keepBytes: 1 << 20 }, 1);
     badSectors(cluster, 'n1', [older[1], newest[1]]);
     expect(await totalsOnceRepaired(cluster, 10)).toEqual([600]);
     await cluster.expectHealthy(600);
@@ -75,11 +75,11 @@ describe('different damage in both checkpoints of all nodes is repaired', () => 
     { isPaged: true, restarts: true },
     { isPaged: false, restarts: true },
   ])('with %o', async ({ isPaged, restarts }) => {
-    const { cluster, older, newest } = await rewritten(isPaged ? { paging: PAGING } : {});
+    const { cluster, older, newest } = await rewrittenCluster(isPaged ? { paging: PAGING } : {});
     for (const [i, id] of cluster.ids.entries())
       for (const leaves of [older, newest])
         cluster.store(id).data.parts.set(leaves[i] as ChunkName, new Uint8Array(9));
-    cluster.lose('n1', cluster.store('n1').manifests().at(-1)?.root);
+    cluster.loseChunk('n1', cluster.store('n1').manifests().at(-1)?.root);
     if (restarts) for (const id of cluster.ids) cluster.crash(id);
     if (restarts) for (const id of cluster.ids) await cluster.boot(id);
     expect(await totalsOnceRepaired(cluster)).toEqual([600, 600, 600]);
@@ -87,10 +87,10 @@ describe('different damage in both checkpoints of all nodes is repaired', () => 
   });
 
   it('from the older checkpoint, if all nodes lack the same chunk of the newest', async () => {
-    const { cluster, older, newest } = await rewritten();
+    const { cluster, older, newest } = await rewrittenCluster();
     for (const [i, id] of cluster.ids.entries()) {
-      cluster.lose(id, older[i]);
-      cluster.lose(id, newest[1]);
+      cluster.loseChunk(id, older[i]);
+      cluster.loseChunk(id, newest[1]);
     }
     expect(await totalsOnceRepaired(cluster)).toEqual([600, 600, 600]);
     await cluster.expectHealthy(600);
@@ -99,21 +99,21 @@ describe('different damage in both checkpoints of all nodes is repaired', () => 
 
 describe('a repair', () => {
   it('keeps the log and both checkpoints, and reads no other leaf before the node serves', async () => {
-    const { cluster, newest } = await rewritten();
+    const { cluster, newest } = await rewrittenCluster();
     const [{ id, group }] = await cluster.followers();
     const [{ first }, kept, store] = [group.status().log, group.checkpoints.list(), cluster.store(id)];
     const get = store.get.bind(store);
     // A read of another leaf never returns.
     store.get = (name, done) => void ((name !== newest[1] && newest.includes(name)) || get(name, done));
-    cluster.lose(id, newest[1]);
+    cluster.loseChunk(id, newest[1]);
     expect(await totalsOnceRepaired(cluster, 2)).toEqual([600, 600, 600]);
     expect([group.status().log.first, group.checkpoints.list()]).toEqual([first, kept]);
   });
 
   it('keeps the earlier checkpoints until it has verified all leaves', async () => {
-    const { cluster, newest } = await rewritten();
+    const { cluster, newest } = await rewrittenCluster();
     const [{ id, group }] = await cluster.followers();
-    cluster.lose(id, newest[1]);
+    cluster.loseChunk(id, newest[1]);
     await expect(cluster.total(id)).rejects.toMatchObject({ code: 'OFFLINE' });
     slowDown(cluster, id, 'get', 2_000);
     await cluster.sim.runFor(1);
@@ -129,11 +129,11 @@ describe('a repair', () => {
     { before: 'intact', kept: 2 },
     { before: 'damaged', kept: 1 },
   ])('leaves $kept checkpoints on a full disk if the older is $before', async ({ before, kept }) => {
-    const { cluster, newest } = await rewritten();
+    const { cluster, newest } = await rewrittenCluster();
     const [{ id, group }] = await cluster.followers();
     const store = cluster.store(id);
-    cluster.lose(id, newest[1]);
-    if (before === 'damaged') cluster.lose(id, store.manifests()[0]?.root);
+    cluster.loseChunk(id, newest[1]);
+    if (before === 'damaged') cluster.loseChunk(id, store.manifests()[0]?.root);
     expect(await totalsOnceRepaired(cluster)).toEqual([600, 600, 600]);
     const full = new SmaltiError('STORAGE_FULL', 'no space is left', { retryable: true });
     store.put = (_, done) => cluster.sim.node(id).ports.scheduler.endOfTurn(() => done(full));
@@ -143,9 +143,9 @@ describe('a repair', () => {
   });
 
   it('that keeps failing stays stalled, however long each attempt reads', async () => {
-    const { cluster, shared } = await grown();
+    const { cluster, shared } = await setUp();
     const [{ id, group }] = await cluster.followers();
-    for (const each of cluster.ids) cluster.lose(each, shared);
+    for (const each of cluster.ids) cluster.loseChunk(each, shared);
     slowDown(cluster, id, 'get', 1_000);
     await expect(cluster.total(id)).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.add(399, 400);
@@ -154,32 +154,32 @@ describe('a repair', () => {
   });
 
   it('takes a chunk from a peer that has it only in another checkpoint', async () => {
-    const { cluster, shared } = await grown();
+    const { cluster, shared } = await setUp();
     const [lagging] = await cluster.followers();
     slowDown(cluster, lagging.id, 'commit', 86_400_000);
     for (let round = 0; round < 2; round++) {
       await cluster.add(0, 1);
       await cluster.checkpoint();
     }
-    for (const id of cluster.ids) if (id !== lagging.id) cluster.lose(id, shared);
+    for (const id of cluster.ids) if (id !== lagging.id) cluster.loseChunk(id, shared);
     expect(await totalsOnceRepaired(cluster)).toEqual([403, 403, 403]);
   });
 
   it('is local if no peer answers, and mends the damaged checkpoint without dropping it', async () => {
-    const { cluster, newest } = await rewritten();
+    const { cluster, newest } = await rewrittenCluster();
     const [{ id }] = await cluster.followers();
     for (const peer of cluster.ids) if (peer !== id) slowDown(cluster, peer, 'get', 86_400_000);
     const drop = vi.spyOn(cluster.store(id), 'drop');
-    cluster.lose(id, newest[1]);
+    cluster.loseChunk(id, newest[1]);
     expect(await totalsOnceRepaired(cluster, 15)).toEqual([600, 600, 600]);
     await cluster.sim.runFor(1_000);
     expect(drop).not.toHaveBeenCalled();
     expect(cluster.store(id).has(newest[1] as ChunkName)).toBe(true);
-    expect(cluster.sync(id).session).toBeNull();
+    expect(cluster.syncStatus(id).session).toBeNull();
   });
 
   it.each([1, 3])('of %i nodes whose reads all fail succeeds once the reads work again', async (size) => {
-    const { cluster } = await grown(size);
+    const { cluster } = await setUp(size);
     const ends = cluster.ids.map((id) => failReads(cluster, id));
     for (const total of await totalsOnceRepaired(cluster, 90)) expect(total).toContain('has no state');
     for (const end of ends) end();
@@ -207,7 +207,7 @@ describe('a repair', () => {
       for (const id of cluster.ids) await cluster.restart(id);
       await cluster.sim.runFor(5_000);
       await cluster.add(0, 300);
-      cluster.lose('n1', (await cluster.checkpoint())[1]);
+      cluster.loseChunk('n1', (await cluster.checkpoint())[1]);
       const store = cluster.store('n1');
       for (const { anchor } of store.manifests().toReversed().slice(0, lostManifests))
         store.drop(anchor, () => {});

@@ -17,7 +17,7 @@ const otherMachine = () => Object.assign(new KvMachine(), { signature: 'example.
 type Options = Pick<Partial<GroupNames>, 'group' | 'namedBy'> & { machine?: KvMachine };
 
 /** A node whose store outlives it. */
-class Restarted {
+class RestartableNode {
   readonly warnings: string[] = [];
   data: MemoryData | undefined;
 
@@ -37,7 +37,7 @@ class Restarted {
   }
 
   /** Starts the node with these sync strategies, and returns the incremented counter. */
-  count(sync: readonly AnyStateSync[], options: Options = {}): Promise<unknown> {
+  startAndIncrement(sync: readonly AnyStateSync[], options: Options = {}): Promise<unknown> {
     return this.run((node) => increment(node, sync, options));
   }
 
@@ -74,31 +74,33 @@ describe('a program that changes its strategies', () => {
     ['adds one to data of an earlier release', [relay], [replay, relay], true],
     ['removes one from data of an earlier release', [autoSync([replay, snapshotSync()])], [replay], true],
   ])('is refused if it %s, and continues with namedBy', async (_, before, after, isReleased) => {
-    const node = new Restarted();
-    expect(await node.count(before)).toBe(1);
+    const node = new RestartableNode();
+    expect(await node.startAndIncrement(before)).toBe(1);
     if (isReleased) node.forgetRecord();
     const refusal = {
       code: 'STORAGE_FOREIGN',
       message: expect.stringContaining(`namedBy: [{ signature: '${before[0]?.signature}' }`),
     };
-    await expect(node.count(after)).rejects.toMatchObject(refusal);
-    await expect(node.count(after)).rejects.toMatchObject(refusal);
+    await expect(node.startAndIncrement(after)).rejects.toMatchObject(refusal);
+    await expect(node.startAndIncrement(after)).rejects.toMatchObject(refusal);
     expect(node.groups).toHaveLength(1);
-    expect(await node.count(after, { namedBy: before })).toBe(2);
-    expect(await node.count(before)).toBe(3);
+    expect(await node.startAndIncrement(after, { namedBy: before })).toBe(2);
+    expect(await node.startAndIncrement(before)).toBe(3);
   });
 
   it('gets a second group if it names that group', async () => {
-    const node = new Restarted();
-    await node.count([replay]);
-    const { message } = (await node.count([relay]).catch((error: Error) => error)) as Error;
+    const node = new RestartableNode();
+    await node.startAndIncrement([replay]);
+    const { message } = (await node.startAndIncrement([relay]).catch((error: Error) => error)) as Error;
     const group = /group: '(\w+)'/.exec(message)?.[1] as GroupId;
-    expect([await node.count([relay], { group }), await node.count([relay])]).toEqual([1, 2]);
-    expect(await node.count([replay])).toBe(2);
+    expect([await node.startAndIncrement([relay], { group }), await node.startAndIncrement([relay])]).toEqual(
+      [1, 2],
+    );
+    expect(await node.startAndIncrement([replay])).toBe(2);
   });
 
   it('may run two groups that differ only in their strategies', async () => {
-    const node = new Restarted();
+    const node = new RestartableNode();
     const both = (first: AnyStateSync, second: AnyStateSync) =>
       node.run(async (each) => [await increment(each, [first]), await increment(each, [second])]);
     expect(await both(replay, relay)).toEqual([1, 1]);
@@ -108,20 +110,20 @@ describe('a program that changes its strategies', () => {
 
 describe('a program that changes its state machine', () => {
   it('gets a new group, with a warning', async () => {
-    const node = new Restarted();
-    await node.count([replay]);
-    expect(await node.count([replay], { machine: otherMachine() })).toBe(1);
+    const node = new RestartableNode();
+    await node.startAndIncrement([replay]);
+    expect(await node.startAndIncrement([replay], { machine: otherMachine() })).toBe(1);
     // On a busy machine, the leader also warns of its event loop.
     const warnings = node.warnings.filter((text) => text.includes('the store holds group'));
     expect(warnings).toEqual([expect.stringContaining(`the store holds group ${node.groups[0]}`)]);
   });
 
   it('cannot replay the old log by naming its group', async () => {
-    const node = new Restarted();
-    await node.count([replay]);
+    const node = new RestartableNode();
+    await node.startAndIncrement([replay]);
     await expect(
-      node.count([replay], { machine: otherMachine(), group: node.groups[0] as GroupId }),
+      node.startAndIncrement([replay], { machine: otherMachine(), group: node.groups[0] as GroupId }),
     ).rejects.toThrow(/written by the state machine .*, but this program has example.com\/other\/1/);
-    expect(await node.count([replay])).toBe(2);
+    expect(await node.startAndIncrement([replay])).toBe(2);
   });
 });

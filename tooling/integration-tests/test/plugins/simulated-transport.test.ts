@@ -4,7 +4,7 @@ import { Simulation } from '@smalti/simulator';
 import { memoryHub } from '@smalti/transport-memory';
 import { describe, expect, it, test } from 'vitest';
 
-function world(seed: number): { sim: Simulation; factory: TransportFactory } {
+function setUp(seed: number): { sim: Simulation; factory: TransportFactory } {
   const sim = new Simulation({ seed, network: { delay: [0.2, 3], bytesPerMs: 500_000 } });
   const rest = sim.node('the test').ports;
   const hub = memoryHub({ ...rest, medium: sim.network });
@@ -41,14 +41,14 @@ function world(seed: number): { sim: Simulation; factory: TransportFactory } {
 
 const factory: TransportFactory = {
   abilities: ['kill', 'break'],
-  create: () => world(1).factory.create(),
+  create: () => setUp(1).factory.create(),
 };
 
 registerCases({ describe, it }, 'memory transport in a simulation', transportSuite(factory));
 
 test('is the same in every run with one seed', async () => {
   const run = async (seed: number): Promise<string> => {
-    const { sim, factory: seeded } = world(seed);
+    const { sim, factory: seeded } = setUp(seed);
     const cases = transportSuite(seeded).filter(({ id }) => /mesh|restart$/.test(id));
     await cases[0]?.run();
     return String(sim.digest);

@@ -11,11 +11,11 @@ async function start(options: TestClusterOptions) {
   return cluster;
 }
 
-const descriptorOf = <Contract extends string>(contract: Contract) =>
+const testDescriptor = <Contract extends string>(contract: Contract) =>
   ({ name: 'example', version: '1.0.0', contract, contractVersion: 1 }) as const;
 
 /** Returns log replay under another name, which counts its sessions. */
-function counted(sessions: { count: number }): AnyStateSync {
+function countingStrategy(sessions: { count: number }): AnyStateSync {
   const inner: AnyStateSync = logReplay();
   return {
     ...inner,
@@ -32,7 +32,7 @@ it('catches a node up with a strategy of the test', async () => {
   const sessions = { count: 0 };
   const cluster = await start({
     limits: { windowBytes: 1024 * 1024 },
-    plugins: { strategies: [() => counted(sessions)] },
+    plugins: { strategies: [() => countingStrategy(sessions)] },
   });
   const leader = await cluster.leader();
   const lagging = cluster.ids.find((id) => id !== leader) as string;
@@ -48,7 +48,7 @@ it('gives each process of explore an instance of its own', async () => {
   let instances = 0;
   const create = () => {
     instances += 1;
-    return counted({ count: 0 });
+    return countingStrategy({ count: 0 });
   };
   await explore({ seeds: 1, plugins: { strategies: [create] } }, async ({ cluster, injectFaults }) => {
     expect(instances).toBe(3);
@@ -74,7 +74,7 @@ it.each([1, 2, 5])('bootstraps and rejoins %d nodes through discovery', async (n
   };
   const cluster = await start({
     nodes,
-    plugins: { discovery: { descriptor: descriptorOf('discovery'), lookup } },
+    plugins: { discovery: { descriptor: testDescriptor('discovery'), lookup } },
   });
   await cluster.node('n1').cell('a').set(1);
   expect(await (await cluster.restart('n1')).cell('a').get()).toBe(1);
@@ -87,7 +87,7 @@ it('asks a ticket validator about the ticket of a client', async () => {
     if (ticket !== 'ada') throw new SmaltiError('DENIED', 'unknown holder');
     return { subject: ticket, expiresAt: now + 60_000, grants: { read: ['news'] } };
   };
-  const ticketValidator = { descriptor: descriptorOf('ticket-validator'), validate };
+  const ticketValidator = { descriptor: testDescriptor('ticket-validator'), validate };
   const cluster = await start({ nodes: 1, plugins: { ticketValidator } });
   await (await cluster.connect()).cell('news').set('yes');
   const news = (await cluster.connect({ ticket: 'ada' })).cell('news');

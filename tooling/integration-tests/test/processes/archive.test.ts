@@ -6,7 +6,7 @@ import { RespClient } from '@smalti/config/resp-client';
 import { until } from '@smalti/config/until';
 import type { ArchiveStatus } from '@smalti/node/internal';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { fill } from '../../processes/fill.ts';
 import { http } from '../../processes/http.ts';
@@ -23,7 +23,7 @@ beforeAll(async () => {
   server = await S3Server.start();
 }, 70_000);
 afterEach(() => {
-  server.judge = () => 'pass';
+  server.chooseAction = () => 'pass';
 });
 afterAll(() => server?.[Symbol.asyncDispose]());
 
@@ -36,7 +36,7 @@ describe('SeaweedFS', needs('seaweedfs'), () => {
       archive: server.open(`env=test/${prefixes++}`, { pageKeys: 10 }),
       pageKeys: 10,
       async interrupt() {
-        server.judge = () => 'reset';
+        server.chooseAction = () => 'reset';
       },
       dispose: async () => {},
     })),
@@ -57,7 +57,7 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
   beforeAll(async () => {
     cluster = await Cluster.plan({
       joining: true,
-      timing: QUICK,
+      timing: FAST_ELECTIONS,
       // Shrink the in-memory log window, or the leader would send this short log from its memory.
       limits: { windowBytes: 64 * 1024 },
       flags: ['--archive', server.urlOf('orders'), '--archive-every', '1s', '--sync', 'snapshot'],
@@ -101,7 +101,7 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     const node = cluster.node(id);
     node.launch(['--join', leader.listen, '--preference', 'observer']);
     await node.ready();
-    await cluster.agree([leader, node]);
+    await cluster.converge([leader, node]);
     return (await archiveOf(node)).receivedBytes / bytes;
   }
 
@@ -137,7 +137,7 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
   it('completes a scheduled backup although requests are throttled and connections are reset', async () => {
     const faults = ['throttle', 'reset', 'pass', 'throttle', 'reset'] as const;
     let puts = 0;
-    server.judge = ({ method }) => (method === 'PUT' && faults[puts++]) || 'pass';
+    server.chooseAction = ({ method }) => (method === 'PUT' && faults[puts++]) || 'pass';
     await fill(leader, KEYS, VALUE);
     await backedUp();
     expect(puts).toBeGreaterThan(faults.length);
@@ -160,12 +160,12 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     await backedUp();
     // The leader reads whole packs, so a range request that does not start at byte 0 comes from the new member.
     let reads = 0;
-    server.judge = ({ url, headers: { range } }) =>
+    server.chooseAction = ({ url, headers: { range } }) =>
       url?.includes('/packs/') && !range?.startsWith('bytes=0-') && reads++ >= 3 ? 'reset' : 'pass';
     const share = await joinAs('n3');
     expect(share).toBeGreaterThan(0);
     expect(share).toBeLessThan(0.9);
-    expect(cluster.node('n3').said).toMatch(/archive.*from peers/);
+    expect(cluster.node('n3').output).toMatch(/archive.*from peers/);
   });
 
   describe('that has lost all disks', () => {
@@ -173,37 +173,37 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     let oldCluster: string | null | undefined;
     beforeAll(async () => {
       await backedUp();
-      const [status] = await cluster.agree([leader]);
+      const [status] = await cluster.converge([leader]);
       [digest, oldCluster] = [status?.digest?.sha256, status?.cluster];
       await Promise.all(cluster.nodes.map((node) => node.kill()));
-      for (const node of cluster.nodes) if (existsSync(node.place.data)) node.wipe();
+      for (const node of cluster.nodes) if (existsSync(node.location.data)) node.wipe();
     }, 60_000);
 
     it('reports wrong credentials, without showing them', async () => {
       const env = { ...server.environment, AWS_SECRET_ACCESS_KEY: 'wrong-secret' };
-      const { code, said } = await restore(leader.place.data, env);
-      expect(said).toMatch(/ARCHIVE_FAILED .*HTTP 403 SignatureDoesNotMatch; check the credentials/);
-      expect(said).not.toMatch(/wrong-secret|test-key/);
+      const { code, output } = await restore(leader.location.data, env);
+      expect(output).toMatch(/ARCHIVE_FAILED .*HTTP 403 SignatureDoesNotMatch; check the credentials/);
+      expect(output).not.toMatch(/wrong-secret|test-key/);
       expect(code).toBe(1);
     });
 
     it('reports a corrupt chunk', async () => {
       const repair = await corrupt(CHANGED_VALUE);
-      const { code, said } = await restore(leader.place.data);
+      const { code, output } = await restore(leader.location.data);
       await repair();
-      expect(said).toMatch(/STORAGE_CORRUPT .*is damaged: chunk \w+ in pack \w+ is corrupt/);
+      expect(output).toMatch(/STORAGE_CORRUPT .*is damaged: chunk \w+ in pack \w+ is corrupt/);
       expect(code).toBe(1);
     });
 
     it('is restored as a new cluster with the same state, across a short outage', async () => {
       let requests = 0;
-      server.judge = () => (++requests % 4 === 0 && requests < 20 ? 'reset' : 'pass');
-      const { code, said } = await restore(leader.place.data);
-      expect(said).toMatch(/stop the old cluster and its lock holders/);
+      server.chooseAction = () => (++requests % 4 === 0 && requests < 20 ? 'reset' : 'pass');
+      const { code, output } = await restore(leader.location.data);
+      expect(output).toMatch(/stop the old cluster and its lock holders/);
       expect(code).toBe(0);
       leader.launch(['--bootstrap']);
       await leader.ready();
-      const [status] = await cluster.agree([leader]);
+      const [status] = await cluster.converge([leader]);
       expect(status?.digest?.sha256).toBe(digest);
       expect(status?.cluster).not.toBe(oldCluster);
     });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
 
@@ -12,7 +12,7 @@ interface Summary {
 
 describe('a group that is backed up from a follower', () => {
   it('under load, and restored, is another group with the same state', async () => {
-    await using old = await Cluster.plan({ timing: QUICK });
+    await using old = await Cluster.plan({ timing: FAST_ELECTIONS });
     for (const node of old.nodes) {
       node.launch([...(node.id === 'n1' ? ['--bootstrap'] : []), ...tokenFlags(old.directory)]);
     }
@@ -30,52 +30,58 @@ describe('a group that is backed up from a follower', () => {
     };
 
     const load = new SteadyWrites(old);
-    await load.more(300);
+    await load.untilMore(300);
     const early = await backUp('under-load.backup');
-    await load.more(100);
+    await load.untilMore(100);
     await load.stop();
     const last = await backUp('last.backup');
     expect(last.index).toBeGreaterThan(early.index);
-    const [before] = await old.agree();
+    const [before] = await old.converge();
     expect(last).toMatchObject({ cluster: before?.cluster, group: before?.group });
 
-    await using fresh = await Cluster.plan({ timing: QUICK, joining: true });
+    await using fresh = await Cluster.plan({ timing: FAST_ELECTIONS, joining: true });
     const first = fresh.node('n1');
-    const { data } = first.place;
+    const { data } = first.location;
     const places = ['--data', data, '--id', 'n1', '--listen', first.listen, '--key-file', fresh.keyFile];
     const restored = await operator.run(
       ['restore', join(old.directory, 'last.backup'), ...places, '--json'],
       [],
     );
     expect({ code: restored.code, error: restored.error }).toEqual({ code: 0, error: '' });
-    const founded = JSON.parse(restored.out) as Summary;
-    expect(founded.group).toBe(last.group);
-    expect(founded.cluster).not.toBe(last.cluster);
+    const bootstrapped = JSON.parse(restored.out) as Summary;
+    expect(bootstrapped.group).toBe(last.group);
+    expect(bootstrapped.cluster).not.toBe(last.cluster);
 
     // The restored node has the old group's key, and is given the address of one of the old nodes. As a sole voter, it would grant the
     // same locks as the old cluster does.
     const stranger = old.node('n3');
     first.launch(['--bootstrap', '--peers', `n1=${first.listen},${stranger.id}=${stranger.listen}`]);
     expect((await first.ended).code).toBe(1);
-    expect(first.said).toMatch(/WRONG_CLUSTER .*belongs to another cluster/);
+    expect(first.output).toMatch(/WRONG_CLUSTER .*belongs to another cluster/);
 
     first.launch(['--bootstrap']);
     await first.ready();
-    const [alone] = await fresh.agree([first]);
-    expect(alone).toMatchObject({ cluster: founded.cluster, digest: { sha256: before?.digest?.sha256 } });
-    expect(alone?.committed).toBeGreaterThan(founded.index);
+    const [alone] = await fresh.converge([first]);
+    expect(alone).toMatchObject({
+      cluster: bootstrapped.cluster,
+      digest: { sha256: before?.digest?.sha256 },
+    });
+    expect(alone?.committed).toBeGreaterThan(bootstrapped.index);
 
     await first.kill();
     first.launch(['--bootstrap']);
     await first.ready();
-    const [again] = await fresh.agree([first]);
-    expect(again).toMatchObject({ cluster: founded.cluster, digest: { sha256: before?.digest?.sha256 } });
+    const [again] = await fresh.converge([first]);
+    expect(again).toMatchObject({
+      cluster: bootstrapped.cluster,
+      digest: { sha256: before?.digest?.sha256 },
+    });
 
     const second = fresh.node('n2');
     second.launch(['--join', first.listen]);
     await second.ready();
-    const [, joined] = await fresh.agree([first, second]);
+    const [, joined] = await fresh.converge([first, second]);
     expect(joined?.digest?.sha256).toBe(before?.digest?.sha256);
-    await old.agree();
+    await old.converge();
   }, 90_000);
 });

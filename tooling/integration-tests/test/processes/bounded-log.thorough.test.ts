@@ -26,7 +26,7 @@ it('five nodes whose logs are compacted under steady writes bring an empty joine
   for (const voter of [n2, n3]) voter.launch(join);
   for (const reader of [n4, n5]) reader.launch([...join, '--preference', 'observer']);
   const operator = new Operator(cluster);
-  await operator.sees('n1 voter, n2 voter, n3 voter, n4 learner, n5 learner');
+  await operator.untilRoles('n1 voter, n2 voter, n3 voter, n4 learner, n5 learner');
 
   await using load = new SteadyWrites(cluster, 8);
   const cutOn = (nodes: Cluster['nodes'], from: number): Promise<unknown> =>
@@ -37,14 +37,14 @@ it('five nodes whose logs are compacted under steady writes bring an empty joine
   await cutOn([n1, n2, n3, n4, n5], 1);
 
   // Remove one voter, so that the next node to join takes its place.
-  await operator.does('remove', 'n3');
+  await operator.mustRun('remove', 'n3');
   await n3.ended;
   n6.launch(join);
-  await operator.sees('n1 voter, n2 voter, n4 learner, n5 learner, n6 voter');
+  await operator.untilRoles('n1 voter, n2 voter, n4 learner, n5 learner, n6 voter');
   const joined = await n6.status();
   expect(joined.log.first).toBeGreaterThan(1);
   expect(joined.sync?.totals.done).toBeGreaterThan(0);
-  await load.more(500);
+  await load.untilMore(500);
   const five = [n1, n2, n4, n5, n6];
   await cutOn(five, joined.log.last);
   await load.stop();
@@ -62,6 +62,6 @@ it('five nodes whose logs are compacted under steady writes bring an empty joine
     if (Math.max(...lengths) > (2 * CHECKPOINT_BYTES) / FRAME_HEADER_BYTES) throw new Error(lengths.join());
     return true;
   });
-  await cluster.agree(five);
+  await cluster.converge(five);
   expect(await load.audit(n6)).toEqual([]);
 });

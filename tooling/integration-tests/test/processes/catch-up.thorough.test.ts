@@ -5,7 +5,7 @@ import { Cluster } from '../../processes/cluster.ts';
 import { fill } from '../../processes/fill.ts';
 import { PacedWrites } from '../../processes/paced-writes.ts';
 
-const MISSING = 100_000;
+const MISSED_WRITES = 100_000;
 /** Keep so little of the log in memory that missing entries must be fetched. */
 const LIMITS = { windowBytes: 1024 * 1024, maxInflightBytes: 512 * 1024 };
 
@@ -18,7 +18,7 @@ it('a node that lacks 100,000 writes fetches them from two peers while writes co
   if (behind === undefined) throw new Error('there are three');
   await behind.kill();
   const before = await leader.status();
-  await fill(leader, MISSING, 'x'.repeat(100));
+  await fill(leader, MISSED_WRITES, 'x'.repeat(100));
   const { committed } = await leader.status();
   const writes = new PacedWrites(leader, 1_000);
   behind.launch();
@@ -43,7 +43,7 @@ it('a node that lacks 100,000 writes fetches them from two peers while writes co
   await writes.stop();
   expect(writes.faults).toEqual([]);
   expect(writes.acknowledged.length).toBeGreaterThan(100);
-  await cluster.agree();
+  await cluster.converge();
   const client = await RespClient.connect(behind.resp);
   const values = await client.call('MGET', ...writes.acknowledged);
   expect(values).toEqual(writes.acknowledged);

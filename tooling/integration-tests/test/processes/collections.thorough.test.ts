@@ -7,7 +7,7 @@ import { createInterface, type Interface } from 'node:readline';
 import { freePorts } from '@smalti/config/free-port';
 import { describe, expect, it } from 'vitest';
 import type { MemberCall } from '../../processes/collections-member.ts';
-import { hashOf, itemsOf, textsOf, type WriteMode } from '../../src/four-collections.ts';
+import { expectedTexts, hashTexts, makeItems, type WriteMode } from '../../src/four-collections.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../processes/collections-member.ts');
 
@@ -48,7 +48,7 @@ class CollectionsMember {
 }
 
 /** The number of items before a process joins, and while it does. These take minutes, so they run only on request. */
-const ROWS: readonly (readonly [before: number, during: number, way: WriteMode])[] = [
+const ROWS: readonly (readonly [before: number, during: number, mode: WriteMode])[] = [
   [1, 0, 'one call'],
   [1_000, 500, 'single calls'],
   [10_000, 0, 'single calls'],
@@ -59,7 +59,7 @@ const ROWS: readonly (readonly [before: number, during: number, way: WriteMode])
 describe('maps, sets, vecs and queues of real processes', () => {
   it.each(ROWS)(
     '%i items and %i more by %s reach a process that joins',
-    async (before, during, way) => {
+    async (before, during, mode) => {
       const folder = mkdtempSync(join(tmpdir(), 'smalti-collections-'));
       const all: CollectionsMember[] = [];
       const open = (listen: string, how: object): CollectionsMember => {
@@ -71,21 +71,21 @@ describe('maps, sets, vecs and queues of real processes', () => {
       try {
         const places = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
         const [first = '', second = '', third = '', late = ''] = places;
-        const founders = [first, second, third];
-        const [writer] = founders.map((listen) =>
-          open(listen, { peers: founders.filter((each) => each !== listen) }),
+        const initialMembers = [first, second, third];
+        const [writer] = initialMembers.map((listen) =>
+          open(listen, { peers: initialMembers.filter((each) => each !== listen) }),
         );
         if (writer === undefined) throw new Error('there are three');
         for (const member of all) expect(await member.answer()).toBe('open');
-        await writer.call({ do: 'add', count: before, first: 0, way });
+        await writer.call({ do: 'add', count: before, first: 0, mode });
         await writer.call({ do: 'freeze' });
         const began = performance.now();
         const reader = open(late, { join: [first], preference: 'observer' });
-        const more = writer.call({ do: 'add', count: during, first: before, way });
+        const more = writer.call({ do: 'add', count: during, first: before, mode });
         expect(await reader.answer()).toBe('open');
         const online = performance.now() - began;
         await more;
-        const hash = hashOf(textsOf(itemsOf(before + during)));
+        const hash = hashTexts(expectedTexts(makeItems(before + during)));
         expect(await reader.call({ do: 'hash' })).toBe(hash);
         const equal = performance.now() - began;
         console.log(

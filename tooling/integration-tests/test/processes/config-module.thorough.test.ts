@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Cluster, type ClusterNode, QUICK, tokenFlags } from '../../processes/index.ts';
+import { Cluster, type ClusterNode, FAST_ELECTIONS, tokenFlags } from '../../processes/index.ts';
 import { runToEnd } from '../../processes/program.ts';
 
 it('a node and the offline commands use the store of a config module', async () => {
@@ -11,17 +11,17 @@ it('a node and the offline commands use the store of a config module', async () 
   let runs = 0;
   const smalti = (...args: string[]) => runToEnd(args, { log: at(`command-${runs++}.log`) });
   const succeeds = async (...args: string[]): Promise<string> => {
-    const { code, said } = await smalti(...args);
-    expect(code, said).toBe(0);
-    return said;
+    const { code, output } = await smalti(...args);
+    expect(code, output).toBe(0);
+    return output;
   };
   const settings = {
     id: node.id,
-    data: node.place.data,
+    data: node.location.data,
     listen: node.listen,
     http: node.http,
     keyFile: cluster.keyFile,
-    timing: QUICK,
+    timing: FAST_ELECTIONS,
   };
   writeFileSync(
     at('smalti.config.mjs'),
@@ -44,11 +44,11 @@ it('a node and the offline commands use the store of a config module', async () 
   await node.stop();
 
   const [without, , restored] = await Promise.all([
-    smalti('doctor', node.place.data),
-    succeeds('doctor', node.place.data, ...config),
+    smalti('doctor', node.location.data),
+    succeeds('doctor', node.location.data, ...config),
     succeeds('restore', at('backup'), ...config, '--data', at('restored')),
   ]);
-  expect(without.said).toMatch(/STORAGE_FOREIGN .* was written by @smalti\/storage-sqlite.*--config/);
+  expect(without.output).toMatch(/STORAGE_FOREIGN .* was written by @smalti\/storage-sqlite.*--config/);
   expect(restored).toContain(`--config ${config[1]}`);
   const { words } = JSON.parse(await succeeds('recover', at('restored'), ...config, '--dry-run', '--json'));
   await succeeds('recover', at('restored'), ...config, '--data', at('recovered'), '--yes', words);

@@ -15,7 +15,7 @@ function ignoreZero(error: { readonly code?: string }): void {
 }
 
 /** Checks that the node has applied the leader's log, and fetched the missing entries from both peers. */
-async function caughtUp(
+async function expectCaughtUp(
   node: LocalNode,
   cluster: LocalCluster,
   value: number,
@@ -48,10 +48,10 @@ describe('catching up on real sockets and disks', () => {
       if (joiner === undefined || other === undefined) throw new Error('two follow');
       await cluster.stop(joiner.id);
       await addAll(await cluster.leader());
-      await caughtUp(await cluster.boot(joiner.id), cluster, 19_900, batchEntries);
+      await expectCaughtUp(await cluster.boot(joiner.id), cluster, 19_900, batchEntries);
       await cluster.stop(other.id);
       await addAll(cluster.nodes.get(joiner.id) as LocalNode);
-      await caughtUp(await cluster.boot(other.id), cluster, 39_800, batchEntries);
+      await expectCaughtUp(await cluster.boot(other.id), cluster, 39_800, batchEntries);
     },
   );
 });

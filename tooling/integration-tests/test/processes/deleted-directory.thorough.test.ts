@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { openSqlite } from '@smalti/storage-sqlite';
 import { openSmalti } from 'smalti';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Cluster, http, Operator, QUICK, tokenFlags, until } from '../../processes/index.ts';
+import { Cluster, FAST_ELECTIONS, http, Operator, tokenFlags, until } from '../../processes/index.ts';
 
 const GUIDE = readFileSync(new URL('../../../../docs/operating/troubleshooting.md', import.meta.url), 'utf8');
 const [RESCUE = '', COPY_LOOP = ''] = /^kill -STOP.*?\n(.*?^done)$/ms.exec(GUIDE) ?? [];
@@ -15,17 +15,17 @@ function shell(script: string, pid: number, data: string): void {
 }
 
 it('nodes that have all lost their directories outlast a backup, and are rescued as the guide describes', async () => {
-  await using cluster = await Cluster.plan({ timing: QUICK, checkpoints: { keepBytes: 0 } });
+  await using cluster = await Cluster.plan({ timing: FAST_ELECTIONS, checkpoints: { keepBytes: 0 } });
   for (const node of cluster.nodes) node.launch(['--bootstrap', ...tokenFlags(cluster.directory)]);
   await cluster.ready();
   const operator = new Operator(cluster);
   const put = (key: string) => http(cluster.node('n1').http, `/kv/${key}`, { method: 'PUT', body: key });
   const keys = ['first', 'second', 'logged'];
   for (const key of keys) {
-    await operator.does('backup', join(cluster.directory, `${key}.backup`));
+    await operator.mustRun('backup', join(cluster.directory, `${key}.backup`));
     expect((await put(key)).status).toBeLessThan(300);
   }
-  const paths = cluster.nodes.map(({ place }) => realpathSync(place.data));
+  const paths = cluster.nodes.map(({ location }) => realpathSync(location.data));
   for (const path of paths) rmSync(path, { recursive: true, maxRetries: 3 });
   const late = await operator.run(['backup', join(cluster.directory, 'late.backup'), '--timeout', '2s']);
   expect(late.out).toContain('stale backup');
@@ -36,7 +36,7 @@ it('nodes that have all lost their directories outlast a backup, and are rescued
 
   for (const [i, node] of cluster.nodes.entries()) {
     shell(RESCUE, node.pid, paths[i] as string);
-    expect(await operator.run(['doctor', node.place.data], [])).toMatchObject({ code: 0 });
+    expect(await operator.run(['doctor', node.location.data], [])).toMatchObject({ code: 0 });
     await node.kill();
   }
   cluster.launch();

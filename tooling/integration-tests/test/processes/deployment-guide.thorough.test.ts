@@ -52,19 +52,19 @@ function run(program: string, env: Record<string, string>) {
 it('one process keeps its data across a restart', async () => {
   for (const starts of ['1', '2']) {
     const program = run(example('One process'), { DATA: join(home, 'one') });
-    expect([await program.line(), await program.exited]).toEqual([starts, 0]);
+    expect([await program.readLine(), await program.exited]).toEqual([starts, 0]);
   }
 });
 
 it('the workers of node:cluster are clients of the primary', async () => {
   const env = { DATA: join(home, 'primary'), HTTP: `127.0.0.1:${await freePort()}` };
   const program = run(example('Worker processes'), env);
-  expect([await program.line(), await program.exited]).toEqual(['2', 0]);
+  expect([await program.readLine(), await program.exited]).toEqual(['2', 0]);
 });
 
 it('three members get ready, and exit on SIGTERM', async () => {
   await withPrograms(example('Three VMs'), 3, async (programs) => {
-    expect(await Promise.all(programs.map((each) => each.line()))).toEqual(['ready', 'ready', 'ready']);
+    expect(await Promise.all(programs.map((each) => each.readLine()))).toEqual(['ready', 'ready', 'ready']);
     for (const each of programs) each.signal('SIGTERM');
     expect(await Promise.all(programs.map((each) => each.end()))).toEqual([0, 0, 0]);
   });
@@ -111,10 +111,10 @@ it('a serverless function puts a job', async () => {
     console.log('ready');
     console.log((await smalti.queue('mails').take()).value.to);`;
   const node = run(worker, { HTTP, SMALTI_PASSWORD });
-  await node.line();
+  await node.readLine();
   const call = `${example('Serverless functions')}\nawait handler({ to: 'ada' });`;
   expect(await run(call, { SMALTI_URLS: `ws://${HTTP}`, SMALTI_PASSWORD }).exited).toBe(0);
-  expect(await node.line()).toBe('ada');
+  expect(await node.readLine()).toBe('ada');
 });
 
 it(
@@ -141,14 +141,14 @@ it(
         async () => (await http(httpOf(i), '/status?digest=none')).status === 200,
       );
     const init = await runToEnd(['init', '--http', httpOf(0)], { log: join(home, 'init.log'), env: SECRETS });
-    expect(init.code, init.said).toBe(0);
-    expect((await Promise.all(first.map((each) => each.line()))).sort()).toEqual(['1', '2', '3']);
+    expect(init.code, init.output).toBe(0);
+    expect((await Promise.all(first.map((each) => each.readLine()))).sort()).toEqual(['1', '2', '3']);
 
     first[0]?.signal('SIGKILL');
     await dns.servePorts(service, ports.slice(0, 4));
-    expect(await start(3).line()).toBe('4');
+    expect(await start(3).readLine()).toBe('4');
     await until('the killed replica is removed', async () => (await members()) === 3, 60_000);
-    expect(await start(0).line()).toBe('5');
+    expect(await start(0).readLine()).toBe('5');
     expect(await members()).toBe(4);
   },
 );

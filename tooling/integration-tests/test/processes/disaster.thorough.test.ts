@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { until } from '@smalti/config/until';
 import type { ArchiveStatus } from '@smalti/node/internal';
 import { expect, it } from 'vitest';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { http } from '../../processes/http.ts';
 import { Operator } from '../../processes/operator.ts';
@@ -28,7 +28,7 @@ async function writeAndBackUp(cluster: Cluster, key: string): Promise<void> {
 
 async function loseAllDisks({ nodes }: Cluster): Promise<void> {
   await Promise.all(nodes.map((node) => node.kill()));
-  for (const node of nodes) if (existsSync(node.place.data)) node.wipe();
+  for (const node of nodes) if (existsSync(node.location.data)) node.wipe();
 }
 
 it('an operator who follows the printed commands gets the data back, on three voters that back up again', {
@@ -37,13 +37,13 @@ it('an operator who follows the printed commands gets the data back, on three vo
   await using cluster = await Cluster.plan();
   const operator = new Operator(cluster);
   const archive = join(cluster.directory, 'archive');
-  writeFileSync(cluster.config, JSON.stringify({ timing: QUICK, archive, 'archive-every': '1s' }));
+  writeFileSync(cluster.config, JSON.stringify({ timing: FAST_ELECTIONS, archive, 'archive-every': '1s' }));
   const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   // The old cluster comes from a backup file, which saves the seconds for which a bootstrap listens.
   const file = join(cluster.directory, 'old.backup');
   await writeSampleBackup(file, 10);
-  const place = ['--id', 'n1', '--data', first.place.data, '--listen', first.listen];
-  await operator.does('restore', file, ...place, '--key-file', cluster.keyFile);
+  const place = ['--id', 'n1', '--data', first.location.data, '--listen', first.listen];
+  await operator.mustRun('restore', file, ...place, '--key-file', cluster.keyFile);
   first.launch();
   await writeAndBackUp(cluster, 'order');
   const { cluster: lost } = await first.status();
@@ -52,7 +52,7 @@ it('an operator who follows the printed commands gets the data back, on three vo
   await loseAllDisks(cluster);
   for (const node of cluster.nodes) node.launch();
   const [, restore = ''] = await until('a node warns', () =>
-    /has started empty.*: smalti (restore [^"\n]*)/.exec(second.said),
+    /has started empty.*: smalti (restore [^"\n]*)/.exec(second.output),
   );
   expect(restore).toContain(`--cluster ${lost}`);
   await writeAndBackUp(cluster, 'mistake');
@@ -71,7 +71,7 @@ it('an operator who follows the printed commands gets the data back, on three vo
   await cluster.ready();
   expect(await http(third.http, '/kv/order')).toMatchObject({ status: 200, body: 'paid' });
   expect(await http(third.http, '/kv/mistake')).toMatchObject({ status: 404 });
-  expect(existsSync(join(second.place.data, 'restored'))).toBe(false);
+  expect(existsSync(join(second.location.data, 'restored'))).toBe(false);
 
   await second.kill();
   await writeAndBackUp(cluster, 'next');

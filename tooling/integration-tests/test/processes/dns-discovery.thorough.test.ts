@@ -7,13 +7,13 @@ import { DnsServer } from '../../processes/dns-server.ts';
 
 const SERVICE = '_smalti._tcp.app.test';
 const dns = new DnsServer(await freePort());
-const discoveryOf = (name: string) => dnsDiscovery(`dns://127.0.0.1:${dns.port}/${name}`);
+const createDiscovery = (name: string) => dnsDiscovery(`dns://127.0.0.1:${dns.port}/${name}`);
 
 afterAll(() => dns.stop());
 
 describe('DNS discovery against dnsmasq', needs('dnsmasq'), () => {
   const suite = discoverySuite(async () => ({
-    discovery: discoveryOf(SERVICE),
+    discovery: createDiscovery(SERVICE),
     publish: (addresses) =>
       dns.servePorts(
         SERVICE,
@@ -27,11 +27,11 @@ describe('DNS discovery against dnsmasq', needs('dnsmasq'), () => {
   it('adds the port to A and AAAA records, and finds nothing under an unknown name', async () => {
     await dns.serve(['--host-record=app.test,127.0.0.2,::1', '--host-record=app.test,127.0.0.3']);
     const { signal } = new AbortController();
-    expect((await discoveryOf('app.test:9001').lookup(signal)).toSorted()).toEqual([
+    expect((await createDiscovery('app.test:9001').lookup(signal)).toSorted()).toEqual([
       '127.0.0.2:9001',
       '127.0.0.3:9001',
       '[::1]:9001',
     ]);
-    expect(await discoveryOf('other.test:9001').lookup(signal)).toEqual([]);
+    expect(await createDiscovery('other.test:9001').lookup(signal)).toEqual([]);
   });
 });

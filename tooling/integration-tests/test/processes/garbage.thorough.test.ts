@@ -3,7 +3,15 @@ import { RespClient } from '@smalti/config/resp-client';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import type { NodeStatus } from '../../processes/cluster-node.ts';
-import { dribble, FOREIGN, open, send, TO_GROUP, TO_HTTP, TO_RESP } from '../../processes/garbage.ts';
+import {
+  COMMON_GARBAGE,
+  HTTP_GARBAGE,
+  open,
+  PEER_GARBAGE,
+  RESP_GARBAGE,
+  send,
+  sendSlowly,
+} from '../../processes/garbage.ts';
 
 /**
  * Within this many milliseconds, a node answers a malformed request or disconnects an unknown client on the group port. A slow request
@@ -17,7 +25,7 @@ const sockets: Socket[] = [];
 
 beforeAll(async () => {
   cluster = await Cluster.start({ timing: SLOW_ELECTIONS });
-  before = await cluster.agree();
+  before = await cluster.converge();
 }, 30_000);
 
 afterEach(() => {
@@ -29,7 +37,7 @@ afterAll(async () => {
 });
 
 /** No process has ended, the leader is the same in the same term, and every node takes writes and reads. */
-async function nothingHappened(): Promise<void> {
+async function expectUnharmed(): Promise<void> {
   for (const [i, node] of cluster.nodes.entries()) {
     const { pid, term, leader, online } = await node.status();
     const { pid: was, term: inTerm, leader: led } = before[i] as NodeStatus;
@@ -38,16 +46,16 @@ async function nothingHappened(): Promise<void> {
     expect(await client.call('SET', 'after', `garbage ${i}`)).toBe('OK');
     expect(await client.call('GET', 'after')).toBe(`garbage ${i}`);
     client.close();
-    const faults = node.said.split('\n').filter((line) => /"level":[56]0|INTERNAL|^\s+at /.test(line));
+    const faults = node.output.split('\n').filter((line) => /"level":[56]0|INTERNAL|^\s+at /.test(line));
     expect(faults).toEqual([]);
   }
 }
 
 describe('garbage', () => {
   it.each([
-    ['Redis', 'resp', { ...FOREIGN, ...TO_RESP }, /^-(?:ERR|TRYAGAIN)/],
-    ['HTTP', 'http', { ...FOREIGN, ...TO_HTTP }, /^HTTP\/1.1 4\d\d /],
-    ['group', 'listen', { ...FOREIGN, ...TO_GROUP }, /^HTTP\/1.1 (?:101|4\d\d) /],
+    ['Redis', 'resp', { ...COMMON_GARBAGE, ...RESP_GARBAGE }, /^-(?:ERR|TRYAGAIN)/],
+    ['HTTP', 'http', { ...COMMON_GARBAGE, ...HTTP_GARBAGE }, /^HTTP\/1.1 4\d\d /],
+    ['group', 'listen', { ...COMMON_GARBAGE, ...PEER_GARBAGE }, /^HTTP\/1.1 (?:101|4\d\d) /],
   ] as const)(
     'on the %s port: gets an error, or is disconnected',
     { timeout: 40_000 },
@@ -66,7 +74,7 @@ describe('garbage', () => {
         // Only a Redis connection may stay open after a malformed request.
         if (port !== 'resp') expect(each.closed, JSON.stringify(each)).toBe(true);
       }
-      await nothingHappened();
+      await expectUnharmed();
     },
   );
 
@@ -79,14 +87,16 @@ describe('garbage', () => {
     for (let i = 0; i < 40; i++) sockets.push(open(node.listen));
     for (const socket of sockets) socket.write('*2\r\n$3\r\nGE');
     const group = [
-      dribble(node.listen, 'GET / HTTP/1.1\r\nx-a: b\r\n', 2 * WAIT_TIMEOUT_MS),
-      dribble(node.listen, '', 2 * WAIT_TIMEOUT_MS),
+      sendSlowly(node.listen, 'GET / HTTP/1.1\r\nx-a: b\r\n', 2 * WAIT_TIMEOUT_MS),
+      sendSlowly(node.listen, '', 2 * WAIT_TIMEOUT_MS),
     ];
-    const http = [dribble(node.http, 'GET / HTTP/1.1\r\nx-a: b\r\n'.padEnd(5_000, 'y'), 2 * WAIT_TIMEOUT_MS)];
-    await nothingHappened();
+    const http = [
+      sendSlowly(node.http, 'GET / HTTP/1.1\r\nx-a: b\r\n'.padEnd(5_000, 'y'), 2 * WAIT_TIMEOUT_MS),
+    ];
+    await expectUnharmed();
     for (const after of await Promise.all(group)) expect(after).toBeLessThan(WAIT_TIMEOUT_MS);
     for (const after of await Promise.all(http)) expect(after).toBeLessThan(2 * WAIT_TIMEOUT_MS);
-    await nothingHappened();
+    await expectUnharmed();
   });
 
   it('queued ahead of a member: does not keep that member out', { timeout: 60_000 }, async () => {
@@ -98,6 +108,6 @@ describe('garbage', () => {
     await follower?.kill();
     follower?.launch();
     await follower?.ready();
-    await cluster.agree();
+    await cluster.converge();
   });
 });

@@ -11,13 +11,13 @@ it('a leader that is stopped transfers leadership, so writes pause for less than
   await using load = new SteadyWrites(cluster);
   const gaps: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
-    await load.more(200);
+    await load.untilMore(200);
     const leader = await cluster.leader();
     const { term } = await leader.status();
-    load.takeLongest();
+    load.takeLongestDelays();
     expect(await leader.stop()).toEqual({ code: 0, signal: null });
-    await load.more(200);
-    const { gapMs } = load.takeLongest();
+    await load.untilMore(200);
+    const { gapMs } = load.takeLongestDelays();
     // Without a leadership transfer, the gap in writes would be longer.
     expect(gapMs).toBeLessThan(SLOW_ELECTIONS.electionMinMs);
     gaps.push(gapMs);
@@ -32,6 +32,6 @@ it('a leader that is stopped transfers leadership, so writes pause for less than
   const { acknowledged, refused, unknown } = load.writes;
   console.log(
     `leader stopped: at most ${gaps.join(', ')} ms without a write; ` +
-      `${acknowledged} acknowledged, ${refused} refused, ${unknown} unknown: ${[...new Set(load.told)].join(' | ')}`,
+      `${acknowledged} acknowledged, ${refused} refused, ${unknown} unknown: ${[...new Set(load.clientErrors)].join(' | ')}`,
   );
 });

@@ -53,10 +53,10 @@ it('a greedy ticket holder fails no call of the backend, causes no election and 
   }
 
   console.log(
-    `${rounds} rounds of the backend, the slowest ${Math.round(slowestMs)} ms; the holder's calls: ${holder.said.replaceAll('\n', ', ')}`,
+    `${rounds} rounds of the backend, the slowest ${Math.round(slowestMs)} ms; the holder's calls: ${holder.output.replaceAll('\n', ', ')}`,
   );
   expect(holder.exit).toBeNull();
-  expect(holder.said.split('\n')).toEqual(
+  expect(holder.output.split('\n')).toEqual(
     expect.arrayContaining(['abandoned loop', 'large read', 'large write', 'HTTP write']),
   );
   expect(held.signal.aborted).toBe(false);

@@ -5,11 +5,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
 import { Cluster } from '../../processes/cluster.ts';
 import { Namespaces } from '../../processes/namespaces.ts';
-import { doneOf, Prober } from '../../processes/prober.ts';
+import { Prober, successfulAnswers } from '../../processes/prober.ts';
 import { Load } from '../../processes/writers.ts';
 
 /** The minimum number of writes and reads that a client sends to the isolated leader, before and after the leader notices its isolation. */
-const ASKED = 15;
+const MIN_PROBES = 15;
 
 /** These tests require Linux and root. */
 describe('a leader whose links are cut', needs('namespaces'), () => {
@@ -33,7 +33,7 @@ describe('a leader whose links are cut', needs('namespaces'), () => {
   ] as const)(
     'H2, H9: serves neither writes nor strong reads, cut %s',
     { timeout: 60_000 },
-    async (way, out, back) => {
+    async (direction, out, back) => {
       await using load = new Load(cluster.nodes, 6);
       await load.writes.acknowledgedSince(0, 200);
       const old = await cluster.leader();
@@ -45,27 +45,27 @@ describe('a leader whose links are cut', needs('namespaces'), () => {
         if (back) namespaces.cut(other, at);
       }
       const cut = performance.now();
-      await using prober = new Prober(old, `isolated ${way}`, 'of the isolated');
+      await using prober = new Prober(old, `isolated ${direction}`, 'of the isolated');
       const next = await cluster.leader(rest);
       const elected = performance.now() - cut;
       const client = await RespClient.connect(next.resp);
-      expect(await client.call('SET', 'committed meanwhile', way)).toBe('OK');
+      expect(await client.call('SET', 'committed meanwhile', direction)).toBe('OK');
       client.close();
       await load.writes.acknowledgedSince(performance.now(), 300);
-      await until('the isolated one was asked often', () => prober.writes.length >= ASKED);
+      await until('the isolated one was asked often', () => prober.writes.length >= MIN_PROBES);
       await prober.stop();
-      expect(doneOf(prober.writes)).toEqual([]);
-      expect(doneOf(prober.reads)).toEqual([]);
+      expect(successfulAnswers(prober.writes)).toEqual([]);
+      expect(successfulAnswers(prober.reads)).toEqual([]);
 
       namespaces.heal();
       await cluster.ready();
       const healed = await RespClient.connect(old.resp);
-      expect(await healed.call('GET', 'committed meanwhile')).toBe(way);
+      expect(await healed.call('GET', 'committed meanwhile')).toBe(direction);
       healed.close();
       const writes = await load.stop();
       expect(await auditCluster(cluster, writes)).toEqual([]);
       console.log(
-        `cut ${way}: another led after ${Math.round(elected)} ms; the isolated one left ` +
+        `cut ${direction}: another led after ${Math.round(elected)} ms; the isolated one left ` +
           `${prober.writes.length} writes and ${prober.reads.length} reads undone; ` +
           `${writes.acknowledged} acknowledged, ${writes.refused} refused, ${writes.unknown} unknown`,
       );

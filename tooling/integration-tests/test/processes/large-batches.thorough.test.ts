@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 
 const [JOBS, JOBS_PER_PUT] = [100_000, 10_000];
-const PATIENT = { timeout: 120_000, interval: 200 };
+const LONG_POLL = { timeout: 120_000, interval: 200 };
 
 async function putMany(smalti: Collections, queue: string, options: PutOptions): Promise<void> {
   for (let put = 0; put < JOBS; put += JOBS_PER_PUT)
@@ -22,7 +22,7 @@ it('100,000 members, and 100,000 held jobs, cause no election and no refusal', {
     ((await (await fetch(`http://${address}/status`)).json()) as { term: number }).term;
   const term = async () => Math.max(...(await Promise.all(addresses.map(termOf))));
   await wholes.size();
-  await expect.poll(term, PATIENT).toBeGreaterThan(0);
+  await expect.poll(term, LONG_POLL).toBeGreaterThan(0);
   const before = await term();
 
   await putMany(smalti, 'parts', { batch: 'wide' });
@@ -36,8 +36,8 @@ it('100,000 members, and 100,000 held jobs, cause no election and no refusal', {
   await parts.put('only', { batch: 'narrow' });
   await putMany(smalti, 'wholes', { after: 'narrow', batch: 'released' });
   await parts.resume();
-  await expect.poll(() => wholes.stats(), PATIENT).toMatchObject({ waiting: JOBS, delayed: 0 });
+  await expect.poll(() => wholes.stats(), LONG_POLL).toMatchObject({ waiting: JOBS, delayed: 0 });
   await wholes.destroy();
-  await expect.poll(() => smalti.batch('released').status(), PATIENT).toMatchObject({ failed: JOBS });
+  await expect.poll(() => smalti.batch('released').status(), LONG_POLL).toMatchObject({ failed: JOBS });
   expect(await term()).toBe(before);
 });

@@ -16,12 +16,12 @@ import { blobs } from '../../src/blob-machine.ts';
 
 const MIB = 1024 * 1024;
 const [PAGES, ROWS, VALUE_BYTES] = [4_096, 64, 4_096];
-const LONG_MS = 600_000;
+const LONG_TIMEOUT_MS = 600_000;
 const env = { NODE_OPTIONS: '--max-old-space-size=256' };
 
 const prefixOf = (page: number) => `${String(page).padStart(4, '0')}/`;
 /** Returns the values of one command. They do not compress, and no two are equal. */
-const bytesOf = (page: number) =>
+const generateValues = (page: number) =>
   createCipheriv('aes-128-ctr', prefixOf(page).padEnd(16), Buffer.alloc(16)).update(
     Buffer.alloc(ROWS * VALUE_BYTES),
   );
@@ -29,7 +29,7 @@ const bytesOf = (page: number) =>
 const peakMib = (pid: number) =>
   Number(/^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
 
-async function machineSectionOf(path: string) {
+async function readMachineSection(path: string) {
   await using file = await open(path);
   const read = async (offset: number, length: number) => {
     const { buffer, bytesRead } = await file.read(new Uint8Array(length), 0, length, offset);
@@ -41,7 +41,7 @@ async function machineSectionOf(path: string) {
 }
 
 it('a paged state of 1 GiB is written, restarted, joined, backed up, restored and cleared with heaps of 256 MiB', {
-  timeout: 3 * LONG_MS,
+  timeout: 3 * LONG_TIMEOUT_MS,
 }, async ({ annotate }) => {
   await using cluster = await Cluster.plan({ nodes: 5, joining: true, redis: false, env: () => env });
   const at = (name: string) => join(cluster.directory, name);
@@ -63,7 +63,7 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
   };
   const start = async (nodes: readonly ClusterNode[], flags: readonly string[]) => {
     for (const node of nodes) node.launch([...config, ...token, ...flags]);
-    await Promise.all(nodes.map((node) => node.ready(LONG_MS)));
+    await Promise.all(nodes.map((node) => node.ready(LONG_TIMEOUT_MS)));
   };
   const kill = async (nodes: readonly ClusterNode[]) => {
     for (const node of nodes) {
@@ -79,7 +79,7 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
       if (program.exit === null) mib = peakMib(program.pid) || mib;
       return program.exit;
     };
-    expect((await until(`${args[0]} has ended`, hasEnded, LONG_MS)).code, program.said).toBe(0);
+    expect((await until(`${args[0]} has ended`, hasEnded, LONG_TIMEOUT_MS)).code, program.output).toBe(0);
     await expectSmall(`${args[0]}`, mib);
   };
   const operate = (node: ClusterNode, ...args: string[]) =>
@@ -104,7 +104,7 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
         const isDone = newest.every((each) => each?.agreed && each.marker > committed);
         return isDone && new Set(newest.map((each) => each?.root)).size === 1 && newest[0]?.bytes;
       },
-      LONG_MS,
+      LONG_TIMEOUT_MS,
     );
   };
 
@@ -114,12 +114,12 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
     let next = 0;
     const write = async () => {
       for (let page = next++; page < PAGES; page = next++) {
-        const bytes = bytesOf(page);
+        const bytes = generateValues(page);
         const rows = Array.from({ length: ROWS }, (_, row): [string, Uint8Array] => [
           `${prefixOf(page)}${String(row).padStart(2, '0')}`,
           new Uint8Array(bytes.subarray(row * VALUE_BYTES, (row + 1) * VALUE_BYTES)),
         ]);
-        await client.commands.put(rows, { timeoutMs: LONG_MS });
+        await client.commands.put(rows, { timeoutMs: LONG_TIMEOUT_MS });
       }
     };
     await Promise.all(Array.from({ length: 8 }, write));
@@ -133,17 +133,17 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
   await operate(fourth, 'backup', at('before.backup'));
   await kill([...three, fourth]);
 
-  const place = ['--data', restored.place.data, '--id', restored.id, '--listen', restored.listen];
+  const place = ['--data', restored.location.data, '--id', restored.id, '--listen', restored.listen];
   await smalti('restore', at('before.backup'), ...config, ...place, '--key-file', cluster.keyFile);
   await start([restored], ['--bootstrap']);
   await operate(restored, 'backup', at('after.backup'), '--fresh');
-  const section = await machineSectionOf(at('after.backup'));
-  expect(section).toEqual(await machineSectionOf(at('before.backup')));
+  const section = await readMachineSection(at('after.backup'));
+  expect(section).toEqual(await readMachineSection(at('before.backup')));
   expect(section?.items).toBe(PAGES * ROWS);
 
   await using client = await connect([restored]);
   for (let page = 0; page < PAGES; page++)
-    expect(await client.queries.checksum(prefixOf(page))).toBe(crc32(bytesOf(page)));
+    expect(await client.queries.checksum(prefixOf(page))).toBe(crc32(generateValues(page)));
   await client.commands.clear();
   expect(await client.queries.size()).toBe(0);
   expect(await checkpoint([restored])).toBeLessThan(MIB);

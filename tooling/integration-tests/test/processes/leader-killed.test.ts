@@ -4,7 +4,7 @@ import { Cluster } from '../../processes/cluster.ts';
 import { Load } from '../../processes/writers.ts';
 
 /** Writes must resume within this many milliseconds after the leader is killed. */
-const WRITES_GO_ON_MS = 10_000;
+const MAX_WRITE_OUTAGE_MS = 10_000;
 
 it('kill -9 of the leader under load: writes continue, and it returns to the same state', {
   timeout: 60_000,
@@ -18,12 +18,12 @@ it('kill -9 of the leader under load: writes continue, and it returns to the sam
     await leader.kill();
     const killed = performance.now();
     const again = (await load.writes.acknowledgedSince(killed)) - killed;
-    expect(again).toBeLessThan(WRITES_GO_ON_MS);
+    expect(again).toBeLessThan(MAX_WRITE_OUTAGE_MS);
     figures.push(Math.round(again));
     await load.writes.acknowledgedSince(killed, 300);
     leader.launch();
     await leader.ready();
-    await cluster.agreeUnderLoad();
+    await cluster.convergeUnderLoad();
   }
   const writes = await load.stop();
   expect(await auditCluster(cluster, writes)).toEqual([]);

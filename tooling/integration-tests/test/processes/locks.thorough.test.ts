@@ -42,7 +42,7 @@ interface Reporter {
   readonly lines: AsyncIterator<string>;
 }
 
-async function lineOf({ lines }: Reporter): Promise<string> {
+async function readLine({ lines }: Reporter): Promise<string> {
   const { value, done } = await lines.next();
   return done === true ? 'ended' : value;
 }
@@ -77,7 +77,7 @@ it('a process that was paused while it held a lock writes nothing when it resume
       const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
       reporters.push({ place, child, lines });
     }
-    const output = new Map(reporters.map((each) => [each, lineOf(each)]));
+    const output = new Map(reporters.map((each) => [each, readLine(each)]));
     const next = async (): Promise<Reporter> => {
       const holder = await Promise.race([...output].map(([each, line]) => line.then(() => each)));
       expect(await output.get(holder)).toBe('has the lock');
@@ -88,13 +88,13 @@ it('a process that was paused while it held a lock writes nothing when it resume
     first.child.kill('SIGSTOP');
     const second = await next();
     second.child.stdin?.end();
-    expect(await lineOf(second)).toBe('has written');
+    expect(await readLine(second)).toBe('has written');
     first.child.kill('SIGCONT');
     first.child.stdin?.end();
-    expect(await lineOf(first)).toBe('a newer holder has the lock');
+    expect(await readLine(first)).toBe('a newer holder has the lock');
     const third = await next();
     third.child.stdin?.end();
-    expect(await lineOf(third)).toBe('has written');
+    expect(await readLine(third)).toBe('has written');
     const written = database.prepare('SELECT place FROM reports').all();
     expect(written.map(({ place }) => place)).toEqual([second.place, third.place]);
   } finally {

@@ -20,7 +20,7 @@ const ROOT = resolve(import.meta.dirname, '../../../..');
 const CONFIGURATION = readFileSync(join(ROOT, 'apps/node-cluster/deploy/nginx.conf'), 'utf8');
 const PASSWORD = 'a password for this test';
 const AUTHORIZED = { authorization: `Bearer ${PASSWORD}` };
-const PAGE = 'https://app.example.com';
+const PAGE_ORIGIN = 'https://app.example.com';
 const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
 
 /** Writes the shipped file with this test's addresses, and a main configuration that includes it. Returns the flags that select them. */
@@ -41,7 +41,7 @@ function configure({ directory, nodes }: Cluster, port: number): string[] {
   return ['-p', directory, '-c', 'nginx.conf'];
 }
 
-async function connectionsOf(node: ClusterNode): Promise<number> {
+async function countConnections(node: ClusterNode): Promise<number> {
   const metrics = await fetch(`http://${node.http}/metrics`, {
     headers: { ...AUTHORIZED, connection: 'close' },
   });
@@ -83,7 +83,7 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
   beforeAll(async () => {
     setDefaultCACertificates([FIRST.cert]);
     const env = () => ({ SMALTI_PASSWORD: PASSWORD });
-    cluster = await Cluster.start({ flags: ['--allowed-origins', PAGE], env });
+    cluster = await Cluster.start({ flags: ['--allowed-origins', PAGE_ORIGIN], env });
     port = await freePort();
     flags = configure(cluster, port);
     nginx = spawn(program, flags, { stdio: ['ignore', 'ignore', 'inherit'] });
@@ -123,7 +123,7 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
       'sec-websocket-version': '13',
       'sec-websocket-key': Buffer.alloc(16).toString('base64'),
     };
-    expect(await statusOf('/client', 'GET', { ...upgrade, origin: PAGE })).toBe(101);
+    expect(await statusOf('/client', 'GET', { ...upgrade, origin: PAGE_ORIGIN })).toBe(101);
     expect(await statusOf('/client', 'GET', { ...upgrade, origin: 'https://other.example.com' })).toBe(403);
   });
 
@@ -162,7 +162,7 @@ describe('three nodes behind the nginx configuration', needs('nginx'), () => {
 
     // The old workers took their idle connections along. Each node also counts the connection that asks it.
     const node = await until('only the client is connected', async () => {
-      const counts = await Promise.all(cluster.nodes.map(connectionsOf));
+      const counts = await Promise.all(cluster.nodes.map(countConnections));
       return counts.toSorted().join() === '1,1,2' && cluster.nodes[counts.indexOf(2)];
     });
     await node.kill();

@@ -18,7 +18,7 @@ function program(): string {
 
 it('the program of the README runs as three processes, with one import', { timeout: 60_000 }, async () => {
   await withPrograms(program(), 3, async (programs) => {
-    const output = await Promise.all(programs.map((each) => each.line()));
+    const output = await Promise.all(programs.map((each) => each.readLine()));
     expect(output).toEqual(programs.map(() => '{"name":"Ada"}'));
     expect(await Promise.all(programs.map((each) => each.end()))).toEqual([0, 0, 0]);
   });

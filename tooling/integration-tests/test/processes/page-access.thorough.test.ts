@@ -5,7 +5,7 @@ import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestBrowser } from '../../processes/browser.ts';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { PrefixProxy } from '../../processes/prefix-proxy.ts';
@@ -19,7 +19,7 @@ describe('the dashboard of a node with TLS and a password', needs('chromium'), (
   let browser: TestBrowser;
 
   beforeAll(async () => {
-    cluster = await Cluster.plan({ nodes: 1, timing: QUICK });
+    cluster = await Cluster.plan({ nodes: 1, timing: FAST_ELECTIONS });
     const file = (name: string, text: string): string => {
       const path = join(cluster.directory, name);
       writeFileSync(path, text, { mode: 0o600 });
@@ -45,32 +45,32 @@ describe('the dashboard of a node with TLS and a password', needs('chromium'), (
   /** Exercises all of the dashboard's requests and actions, as a user who opens it at `url`. */
   async function works(url: string): Promise<void> {
     const page = await until('it is served', () => browser.page(url, known));
-    const hand = new DashboardDriver(page);
-    await hand.says('The only node is healthy');
-    await hand.press('Unlock changes');
-    expect(await hand.refused('Unlock', { Token: 'another-token' })).toMatch(/ is wrong/);
-    await hand.press('Unlock changes');
-    await hand.answer('Unlock', { Token: TOKEN });
-    await hand.press('Take a checkpoint');
-    await hand.answer('Take checkpoint');
+    const dashboard = new DashboardDriver(page);
+    await dashboard.waitForText('The only node is healthy');
+    await dashboard.press('Unlock changes');
+    expect(await dashboard.submitRefused('Unlock', { Token: 'another-token' })).toMatch(/ is wrong/);
+    await dashboard.press('Unlock changes');
+    await dashboard.submitDialog('Unlock', { Token: TOKEN });
+    await dashboard.press('Take a checkpoint');
+    await dashboard.submitDialog('Take checkpoint');
 
     await page.request.put(new URL('kv/greeting', url).href, { data: 'hello' });
     await page.getByRole('link', { name: 'Data' }).click();
     await page.getByRole('button', { name: /^greeting/ }).click();
-    await hand.press('Change greeting');
-    await hand.answer('Save', { Value: 'good day' });
+    await dashboard.press('Change greeting');
+    await dashboard.submitDialog('Save', { Value: 'good day' });
     await until('it is changed', async () => (await textOf(page.locator('pre'))) === 'good day');
     await page.close();
   }
 
   it('works at its own address', { timeout: 30_000 }, async () => {
     await works(`https://${node.http}/`);
-    expect(browser.complaints).toEqual([]);
+    expect(browser.pageErrors).toEqual([]);
   });
 
   it('works through a proxy that serves it under another path', { timeout: 30_000 }, async () => {
     await using proxy = await PrefixProxy.start(node.http, '/clusters/one/');
     await works(proxy.url);
-    expect(browser.complaints).toEqual([]);
+    expect(browser.pageErrors).toEqual([]);
   });
 });

@@ -9,8 +9,8 @@ import { type CheckpointArchive, SmaltiError, silentLogger } from '@smalti/core'
 import { directoryArchive } from '@smalti/platform-node';
 import { openSmalti } from 'smalti';
 import { expect, it, onTestFinished } from 'vitest';
-import { barriersIn, TestBrowser } from '../../processes/browser.ts';
-import { DashboardDriver, picture, textOf } from '../../processes/dashboard-driver.ts';
+import { axeViolations, TestBrowser } from '../../processes/browser.ts';
+import { DashboardDriver, saveScreenshot, textOf } from '../../processes/dashboard-driver.ts';
 
 const REFUSAL = '403 InvalidAccessKeyId <img src=x onerror=alert(1)>';
 const COMMAND = join(import.meta.dirname, '../../../../packages/smalti/bin/smalti.js');
@@ -53,13 +53,13 @@ it("a follower's dashboard and status show that backups fail", {
 
   await using browser = await TestBrowser.open();
   const page = await browser.page(`http://${http}/`);
-  await new DashboardDriver(page).says('Backups fail');
+  await new DashboardDriver(page).waitForText('Backups fail');
   expect(await textOf(page.locator('#backup-age'))).toBe('No backup is known in s3://backups/shop.');
   expect(await textOf(page.locator('#backup-problems'))).toContain(REFUSAL);
   expect(await page.locator('main img').count()).toBe(0);
-  expect(await barriersIn(page)).toEqual([]);
-  await picture(page, 'failing-backups');
-  expect(browser.complaints).toEqual([]);
+  expect(await axeViolations(page)).toEqual([]);
+  await saveScreenshot(page, 'failing-backups');
+  expect(browser.pageErrors).toEqual([]);
 
   expect(await smalti('status', '--http', http)).toContain(REFUSAL);
 });

@@ -92,8 +92,8 @@ it('a page with a read-only ticket shows a live map through a leader kill, and a
   await shows('#prices', '3 4');
   expect(before[0]).toContain(leader.http);
   expect((await page.evaluate<string[]>('dialled')).at(-1)).not.toContain(leader.http);
-  expect(browser.complaints).toEqual([]);
+  expect(browser.pageErrors).toEqual([]);
 
   await shows('output', 'OFFLINE', await browser.page(`${foreign}/?nodes=${nodes.slice(1)}&timeout=1000`));
-  await expect.poll(() => browser.complaints.join()).toMatch(/Unexpected response code: 403/);
+  await expect.poll(() => browser.pageErrors.join()).toMatch(/Unexpected response code: 403/);
 });

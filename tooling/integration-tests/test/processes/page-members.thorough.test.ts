@@ -4,7 +4,7 @@ import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { TestBrowser } from '../../processes/browser.ts';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
@@ -14,7 +14,7 @@ describe('an operator using the dashboard', needs('chromium'), () => {
   afterAll(killAll);
 
   it('changes the leader and the members, and takes a checkpoint', { timeout: 60_000 }, async () => {
-    await using cluster = await Cluster.plan({ nodes: 4, joining: true, timing: QUICK });
+    await using cluster = await Cluster.plan({ nodes: 4, joining: true, timing: FAST_ELECTIONS });
     const [first, second, third, fourth] = cluster.nodes as [
       ClusterNode,
       ClusterNode,
@@ -25,21 +25,21 @@ describe('an operator using the dashboard', needs('chromium'), () => {
     first.launch(['--bootstrap', ...flags]);
     await using browser = await TestBrowser.open();
     for (const node of [second, third]) node.launch(['--join', first.listen, ...flags]);
-    await new Operator(cluster).sees('n1 voter, n2 voter, n3 voter');
+    await new Operator(cluster).untilRoles('n1 voter, n2 voter, n3 voter');
     const token = readFileSync(join(cluster.directory, 'admin.token'), 'utf8').trim();
     const page = await browser.page(`http://${first.http}/#token=${token}`);
-    const hand = new DashboardDriver(page);
-    await hand.says('All 3 nodes are healthy');
+    const dashboard = new DashboardDriver(page);
+    await dashboard.waitForText('All 3 nodes are healthy');
 
     const isLeader = async (id: string): Promise<boolean> =>
-      (await hand.node(id).getAttribute('data-condition')) === 'leader';
+      (await dashboard.node(id).getAttribute('data-condition')) === 'leader';
     const next = (await isLeader('n2')) ? 'n3' : 'n2';
-    await hand.press(`Make leader ${next}`);
-    await hand.answer('Transfer');
+    await dashboard.press(`Make leader ${next}`);
+    await dashboard.submitDialog('Transfer');
     await until(`${next} leads`, () => isLeader(next));
 
-    await hand.press('Take a checkpoint');
-    await hand.answer('Take checkpoint');
+    await dashboard.press('Take a checkpoint');
+    await dashboard.submitDialog('Take checkpoint');
     await until('there is one', async () => {
       return (await textOf(page.locator('#checkpoints'))).startsWith('The newest is at entry');
     });
@@ -48,23 +48,26 @@ describe('an operator using the dashboard', needs('chromium'), () => {
     const { cluster: name } = await first.status();
     fourth.launch(['--cluster', name ?? '', ...flags]);
     const { incarnation } = await until('it answers', () => fourth.status());
-    await hand.press('Add a node');
+    await dashboard.press('Add a node');
     const place = { 'Node id': 'n4', 'Address for peers': fourth.listen };
-    expect(await hand.refused('Add', place)).toMatch(/^Cannot identify n4.* the incarnation/);
-    await hand.press('Add a node');
-    await hand.answer('Add', { ...place, 'Incarnation, if the node is not connected': incarnation });
-    await hand.says('All 4 nodes are healthy');
-    await hand.press('Remove n4');
-    await hand.answer('Remove n4');
-    await hand.says('All 3 nodes are healthy');
+    expect(await dashboard.submitRefused('Add', place)).toMatch(/^Cannot identify n4.* the incarnation/);
+    await dashboard.press('Add a node');
+    await dashboard.submitDialog('Add', {
+      ...place,
+      'Incarnation, if the node is not connected': incarnation,
+    });
+    await dashboard.waitForText('All 4 nodes are healthy');
+    await dashboard.press('Remove n4');
+    await dashboard.submitDialog('Remove n4');
+    await dashboard.waitForText('All 3 nodes are healthy');
     expect(await fourth.ended).toEqual({ code: 0, signal: null });
 
     // The node that serves the dashboard can be removed too. The other nodes show the remaining members.
-    await hand.press('Remove n1');
-    await hand.answer('Remove n1');
+    await dashboard.press('Remove n1');
+    await dashboard.submitDialog('Remove n1');
     await page.getByRole('alert').getByRole('link', { name: 'n3' }).click();
-    await hand.says('All 2 nodes are healthy');
+    await dashboard.waitForText('All 2 nodes are healthy');
     expect(page.url()).toBe(`http://${third.http}/`);
-    expect(browser.complaints).toEqual([]);
+    expect(browser.pageErrors).toEqual([]);
   });
 });

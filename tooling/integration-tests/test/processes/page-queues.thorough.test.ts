@@ -5,10 +5,15 @@ import { until } from '@smalti/config/until';
 import type { Page } from 'playwright-core';
 import { connectSmalti } from 'smalti/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { barriersIn, TestBrowser } from '../../processes/browser.ts';
-import { DashboardDriver, forPictures, picture, textOf } from '../../processes/dashboard-driver.ts';
+import { axeViolations, TestBrowser } from '../../processes/browser.ts';
+import {
+  DashboardDriver,
+  pauseForScreenshots,
+  saveScreenshot,
+  textOf,
+} from '../../processes/dashboard-driver.ts';
 import { killAll } from '../../processes/program.ts';
-import { StartPlace } from '../../processes/start-process.ts';
+import { StartFixture } from '../../processes/start-process.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 const PHONE = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, hasTouch: true } as const;
@@ -17,7 +22,7 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
   const stop = new AbortController();
   const { signal } = stop;
   const tasks: Promise<unknown>[] = [];
-  let place: StartPlace;
+  let place: StartFixture;
   let browser: TestBrowser;
   let smalti: Awaited<ReturnType<typeof connectSmalti>>;
   let address: string;
@@ -57,7 +62,7 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
   }
 
   beforeAll(async () => {
-    place = await StartPlace.find(1);
+    place = await StartFixture.create(1);
     const start = place.launch(['--nodes', '1']);
     browser = await TestBrowser.open();
     await place.ready(start);
@@ -117,8 +122,8 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
         PHONE.viewport.width,
       );
       expect(await page.locator('img').count()).toBe(0);
-      expect(await barriersIn(page)).toEqual([]);
-      await picture(page, `phone-${name}`, { fullPage: true });
+      expect(await axeViolations(page)).toEqual([]);
+      await saveScreenshot(page, `phone-${name}`, { fullPage: true });
     });
     await page.close();
   });
@@ -126,62 +131,62 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
   it('are accessible on a desktop', async () => {
     const page = await browser.page(address);
     await tour(page, async (name) => {
-      expect(await barriersIn(page)).toEqual([]);
-      await picture(page, name, { fullPage: name === 'queue' });
+      expect(await axeViolations(page)).toEqual([]);
+      await saveScreenshot(page, name, { fullPage: name === 'queue' });
     });
     await page.close();
   });
 
   it('can be cancelled, paused for a time, drained and deleted, and schedules can be run', async () => {
     const page = await browser.page(address);
-    const hand = new DashboardDriver(page);
+    const dashboard = new DashboardDriver(page);
     const digests = smalti.queue('digests');
     await follow(page, 'Schedules');
     await follow(page, 'cleanup');
-    await hand.press('Run now schedule cleanup');
-    await hand.answer('Run now');
+    await dashboard.press('Run now schedule cleanup');
+    await dashboard.submitDialog('Run now');
     await page.locator('#queue-schedule td', { hasText: 'completed' }).first().waitFor();
-    expect(await barriersIn(page)).toEqual([]);
-    await picture(page, 'schedule', { fullPage: true });
+    expect(await axeViolations(page)).toEqual([]);
+    await saveScreenshot(page, 'schedule', { fullPage: true });
 
     await page.goto(`${address.split('#')[0]}#schedules/digests`);
     await page.getByLabel('Schedule id').fill(MARKUP);
-    await hand.press('Find');
+    await dashboard.press('Find');
     for (const action of ['Pause', 'Run now', 'Resume', 'Run now', 'Delete']) {
-      await hand.press(`${action} schedule ${MARKUP}`);
-      await hand.answer(action);
+      await dashboard.press(`${action} schedule ${MARKUP}`);
+      await dashboard.submitDialog(action);
     }
     await page.getByText('No stored schedule has this id.').waitFor();
 
     const job = await digests.take();
     await follow(page, 'digests');
     await follow(page, 'Running 1');
-    await hand.press('Cancel all');
-    await hand.answer('Cancel the jobs');
+    await dashboard.press('Cancel all');
+    await dashboard.submitDialog('Cancel the jobs');
     await page.getByText('being cancelled').waitFor();
-    await hand.press('Pause queue');
-    expect(await hand.refused('Pause', { Duration: '15' })).toContain('must be a duration');
-    await hand.press('Pause queue');
-    await hand.answer('Pause', { Duration: '15 min' });
+    await dashboard.press('Pause queue');
+    expect(await dashboard.submitRefused('Pause', { Duration: '15' })).toContain('must be a duration');
+    await dashboard.press('Pause queue');
+    await dashboard.submitDialog('Pause', { Duration: '15 min' });
     await page.getByText(/paused until/).waitFor();
-    await picture(page, 'cancelling', { fullPage: true });
+    await saveScreenshot(page, 'cancelling', { fullPage: true });
     await job?.retry(0);
-    await hand.press('Drain queue');
-    await hand.answer('Drain');
+    await dashboard.press('Drain queue');
+    await dashboard.submitDialog('Drain');
     expect(await digests.stats()).toMatchObject({ paused: true, waiting: 0, running: 0 });
-    await hand.press('Delete queue');
-    await hand.answer('Delete');
+    await dashboard.press('Delete queue');
+    await dashboard.submitDialog('Delete');
     await page.locator('#queues-view tr', { hasText: 'digests' }).waitFor({ state: 'detached' });
     await page.close();
   });
 
   it('can be paged, paused, retried and deleted while changes are unlocked', async () => {
     const page = await browser.page(address);
-    const hand = new DashboardDriver(page);
+    const dashboard = new DashboardDriver(page);
     await follow(page, 'Queues');
     await follow(page, `${MARKUP} ü/..`);
-    await hand.press('Delete all');
-    await hand.answer('Delete all');
+    await dashboard.press('Delete all');
+    await dashboard.submitDialog('Delete all');
     await page.getByText('There are no waiting jobs.').waitFor();
 
     await follow(page, 'Queues');
@@ -191,11 +196,11 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
       ['Next', 40],
       ['Previous', 20],
     ] as const) {
-      await hand.press(turn);
+      await dashboard.press(turn);
       await page.locator('#jobs li:first-child summary', { hasText: `photo-${first}.jpg` }).waitFor();
     }
     await page.getByLabel('Job id').fill(await textOf(page.locator('#jobs li:last-child .key')));
-    await hand.press('Find');
+    await dashboard.press('Find');
     await page.locator('details[open] pre', { hasText: 'photo-39.jpg' }).waitFor();
 
     await follow(page, 'Queues');
@@ -203,23 +208,23 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     await follow(page, 'Dead 3');
     await page.locator('summary', { hasText: MARKUP }).click();
     await page.getByRole('button', { name: /^Delete job/ }).click();
-    await hand.answer('Delete');
-    await forPictures(page, 60_000);
-    await picture(page, 'dead-jobs');
-    await hand.press('Pause queue');
-    await hand.answer('Pause');
+    await dashboard.submitDialog('Delete');
+    await pauseForScreenshots(page, 60_000);
+    await saveScreenshot(page, 'dead-jobs');
+    await dashboard.press('Pause queue');
+    await dashboard.submitDialog('Pause');
     await page.locator('summary', { hasText: 'grace@' }).click();
     await page.getByRole('button', { name: /^Retry job/ }).click();
     await page.getByRole('link', { name: 'Dead 1' }).waitFor();
     expect(await smalti.queue('mails').stats()).toMatchObject({ paused: true, dead: 1 });
-    await hand.press('Resume queue');
+    await dashboard.press('Resume queue');
     await page.getByRole('link', { name: 'Dead 2' }).waitFor();
 
-    await hand.press('Lock changes');
+    await dashboard.press('Lock changes');
     await page.getByRole('button', { name: 'Retry all' }).waitFor({ state: 'detached' });
     await follow(page, 'Cluster');
     await page.getByText(/^pause queue mails: requested on n1 by 127.0.0.1/).waitFor();
-    expect(browser.complaints).toEqual([]);
+    expect(browser.pageErrors).toEqual([]);
   });
 
   it('show the progress of a batch, and what a job waits for', async () => {
@@ -235,20 +240,20 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     await page.locator('#jobs summary', { hasText: 'waits for a batch' }).click();
     expect(await textOf(page.locator('#jobs .job'))).toMatch(/must start by .*Member of the batch night/);
     expect(await page.locator('#jobs button').allTextContents()).toEqual(['Delete']);
-    await picture(page, 'held-job');
+    await saveScreenshot(page, 'held-job');
     await follow(page, batch);
     const progress = cell(page, MARKUP, 'Progress');
     expect(await textOf(progress)).toBe('1 of 3 completedopen');
     await follow(page, 'Batches');
     await cell(page, 'night', 'Progress').waitFor();
     expect(await progress.allTextContents()).toEqual(['1 of 3 completedopen', '0 of 1 completedcancelled']);
-    expect(await barriersIn(page)).toEqual([]);
-    await picture(page, 'batches');
+    expect(await axeViolations(page)).toEqual([]);
+    await saveScreenshot(page, 'batches');
     await page.setViewportSize(PHONE.viewport);
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(
       PHONE.viewport.width,
     );
-    await picture(page, 'phone-batches');
+    await saveScreenshot(page, 'phone-batches');
     await page.close();
   });
 });

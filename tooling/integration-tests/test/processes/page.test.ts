@@ -5,19 +5,24 @@ import { RespClient } from '@smalti/config/resp-client';
 import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
-import { barriersIn, TestBrowser } from '../../processes/browser.ts';
-import { DashboardDriver, forPictures, picture, textOf } from '../../processes/dashboard-driver.ts';
+import { axeViolations, TestBrowser } from '../../processes/browser.ts';
+import {
+  DashboardDriver,
+  pauseForScreenshots,
+  saveScreenshot,
+  textOf,
+} from '../../processes/dashboard-driver.ts';
 import { killAll } from '../../processes/program.ts';
-import { StartPlace } from '../../processes/start-process.ts';
+import { StartFixture } from '../../processes/start-process.ts';
 
 const MIB = 1024 * 1024;
 /** More log data than a leader keeps in memory for returning followers. */
 const MISSED_BYTES = 40 * MIB;
 
 /** Presses a node's button, and confirms the action. */
-async function strike(hand: DashboardDriver, action: string, id: string): Promise<void> {
-  await hand.press(`${action} ${id}`);
-  await hand.answer(`${action} ${id}`);
+async function injectFault(dashboard: DashboardDriver, action: string, id: string): Promise<void> {
+  await dashboard.press(`${action} ${id}`);
+  await dashboard.submitDialog(`${action} ${id}`);
 }
 
 async function write(address: string, bytes: number): Promise<void> {
@@ -31,54 +36,54 @@ describe('the dashboard of a node', needs('chromium'), () => {
   afterAll(killAll);
 
   it('shows the leader, kills a node, and shows it coming back', { timeout: 300_000 }, async () => {
-    await using place = await StartPlace.find();
+    await using place = await StartFixture.create();
     const start = place.launch();
     await using browser = await TestBrowser.open();
     await place.ready(start);
     const token = readFileSync(join(place.data, 'admin.token'), 'utf8').trim();
     const page = await browser.page(`http://${place.http(1)}/#token=${token}`);
-    const hand = new DashboardDriver(page);
-    await hand.says('All 3 nodes are healthy');
+    const dashboard = new DashboardDriver(page);
+    await dashboard.waitForText('All 3 nodes are healthy');
     expect(page.url()).not.toContain(token);
     const leader = await textOf(page.locator('[data-condition="leader"] h3'));
-    const struck = leader === 'n1' ? 'n3' : leader;
-    await hand
+    const victim = leader === 'n1' ? 'n3' : leader;
+    await dashboard
       .node('n1')
       .getByText(/^Memory[\d.]+ MiB of [\d.]+ [MG]iB$/)
       .waitFor();
-    await hand
+    await dashboard
       .node('n1')
       .getByText(/^Disk.+, .+ free$/)
       .waitFor();
-    expect(await barriersIn(page)).toEqual([]);
-    await editValues(hand, place.http(1));
-    if (THOROUGH) await underLoad(hand);
+    expect(await axeViolations(page)).toEqual([]);
+    await editValues(dashboard, place.http(1));
+    if (THOROUGH) await underLoad(dashboard);
 
-    await strike(hand, 'Kill', struck);
-    await hand.says(`${struck} is down; the cluster is still available`);
-    expect(await textOf(page.locator('[data-condition="leader"] h3'))).not.toBe(struck);
-    expect(await barriersIn(page)).toEqual([]);
-    await picture(page, 'killed');
+    await injectFault(dashboard, 'Kill', victim);
+    await dashboard.waitForText(`${victim} is down; the cluster is still available`);
+    expect(await textOf(page.locator('[data-condition="leader"] h3'))).not.toBe(victim);
+    expect(await axeViolations(page)).toEqual([]);
+    await saveScreenshot(page, 'killed');
     await write(place.resp(1), MISSED_BYTES);
     // Let the pause of the election leave the latency figures.
-    await forPictures(page, 15_000);
-    await hand.press(`Heal ${struck}`);
-    const bar = hand.node(struck).getByRole('progressbar');
+    await pauseForScreenshots(page, 15_000);
+    await dashboard.press(`Heal ${victim}`);
+    const bar = dashboard.node(victim).getByRole('progressbar');
     await bar.waitFor();
-    await forPictures(page, 1_500);
-    await picture(page, 'catches-up');
+    await pauseForScreenshots(page, 1_500);
+    await saveScreenshot(page, 'catches-up');
     // Stop the writes: they take priority over state sync, and would slow the node that is catching up.
-    if (THOROUGH) await hand.press('Stop writing');
+    if (THOROUGH) await dashboard.press('Stop writing');
     await until('it has caught up', async () => (await bar.getAttribute('value')) === '1');
-    await hand.says('All 3 nodes are healthy');
-    if (THOROUGH) await everythingElse(hand, browser, place, token);
-    expect(browser.complaints).toEqual([]);
+    await dashboard.waitForText('All 3 nodes are healthy');
+    if (THOROUGH) await everythingElse(dashboard, browser, place, token);
+    expect(browser.pageErrors).toEqual([]);
   });
 });
 
 /** Appends a line to two values in turn, and expects all existing bytes to stay unchanged. */
-async function editValues(hand: DashboardDriver, address: string): Promise<void> {
-  const { page } = hand;
+async function editValues(dashboard: DashboardDriver, address: string): Promise<void> {
+  const { page } = dashboard;
   const values = [
     ['windows', 'a\r\nb', '\r\n!'],
     ['mixed', '\ufeffa\r\nb\nc\r', '\n!'],
@@ -87,10 +92,10 @@ async function editValues(hand: DashboardDriver, address: string): Promise<void>
   await page.getByRole('link', { name: 'Data' }).click();
   for (const [key, value, added] of values) {
     await page.getByRole('button', { name: new RegExp(`^${key}`) }).click();
-    await hand.press(`Change ${key}`);
+    await dashboard.press(`Change ${key}`);
     await page.locator('textarea').press('Control+End');
     await page.keyboard.type('\n!');
-    await hand.answer('Save');
+    await dashboard.submitDialog('Save');
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
     const stored = await (await fetch(`http://${address}/kv/${key}`)).arrayBuffer();
     expect(Buffer.from(stored).toString()).toBe(value + added);
@@ -98,54 +103,54 @@ async function editValues(hand: DashboardDriver, address: string): Promise<void>
   await page.getByRole('link', { name: 'Cluster' }).click();
 }
 
-async function underLoad(hand: DashboardDriver): Promise<void> {
-  const { page } = hand;
+async function underLoad(dashboard: DashboardDriver): Promise<void> {
+  const { page } = dashboard;
   // Take the checkpoint while the state is small.
-  await hand.press('Take a checkpoint');
-  await hand.answer('Take checkpoint');
+  await dashboard.press('Take a checkpoint');
+  await dashboard.submitDialog('Take checkpoint');
   await until('there is one', async () => {
     return (await textOf(page.locator('#checkpoints'))).startsWith('The newest is at entry');
   });
 
-  await hand.press('Write continuously');
+  await dashboard.press('Write continuously');
   await until('it says how long that takes', async () => {
     return /^Latency: median [\d.]+ ms/.test(await textOf(page.locator('#latency')));
   });
-  await forPictures(page, 30_000);
-  await picture(page, 'light');
+  await pauseForScreenshots(page, 30_000);
+  await saveScreenshot(page, 'light');
   await page.emulateMedia({ colorScheme: 'dark' });
-  expect(await barriersIn(page)).toEqual([]);
-  await picture(page, 'dark');
+  expect(await axeViolations(page)).toEqual([]);
+  await saveScreenshot(page, 'dark');
   await page.emulateMedia({ colorScheme: 'light' });
 }
 
 async function everythingElse(
-  hand: DashboardDriver,
+  dashboard: DashboardDriver,
   browser: TestBrowser,
-  place: StartPlace,
+  place: StartFixture,
   token: string,
 ): Promise<void> {
-  const { page } = hand;
-  await strike(hand, 'Pause', 'n2');
-  await hand.says('n2 is down; the cluster is still available');
-  await hand.press('Heal n2');
-  await hand.says('All 3 nodes are healthy');
-  await strike(hand, 'Cut off', 'n3');
-  await hand.says('n3 is down; the cluster is still available');
-  await hand.press('Heal n3');
-  await hand.says('All 3 nodes are healthy');
+  const { page } = dashboard;
+  await injectFault(dashboard, 'Pause', 'n2');
+  await dashboard.waitForText('n2 is down; the cluster is still available');
+  await dashboard.press('Heal n2');
+  await dashboard.waitForText('All 3 nodes are healthy');
+  await injectFault(dashboard, 'Cut off', 'n3');
+  await dashboard.waitForText('n3 is down; the cluster is still available');
+  await dashboard.press('Heal n3');
+  await dashboard.waitForText('All 3 nodes are healthy');
 
   await page.getByRole('link', { name: 'Data' }).click();
   await page.getByLabel('Key prefix').fill('smalti-demo:');
-  await hand.press('Show');
+  await dashboard.press('Show');
   await page
     .getByRole('button', { name: /:session:1\d/ })
     .first()
     .click();
   await page.getByRole('button', { name: 'JSON' }).waitFor();
   expect(await textOf(page.locator('pre'))).toContain('"user": "user:');
-  expect(await barriersIn(page)).toEqual([]);
-  await picture(page, 'data');
+  expect(await axeViolations(page)).toEqual([]);
+  await saveScreenshot(page, 'data');
 
   const small = {
     viewport: { width: 390, height: 844 },
@@ -154,15 +159,15 @@ async function everythingElse(
     hasTouch: true,
   } as const;
   const phone = await browser.page(`http://${place.http(3)}/#token=${token}`, small);
-  await new DashboardDriver(phone).says('All 3 nodes are healthy');
-  expect(await barriersIn(phone)).toEqual([]);
+  await new DashboardDriver(phone).waitForText('All 3 nodes are healthy');
+  expect(await axeViolations(phone)).toEqual([]);
   expect(await phone.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
-  await forPictures(phone, 15_000);
-  await picture(phone, 'phone');
+  await pauseForScreenshots(phone, 15_000);
+  await saveScreenshot(phone, 'phone');
 
   // Use the dashboard to kill the very node that serves it. Another node takes over.
   await page.getByRole('link', { name: 'Cluster' }).click();
-  await strike(hand, 'Kill', 'n1');
-  await hand.says('n1 is down; the cluster is still available');
+  await injectFault(dashboard, 'Kill', 'n1');
+  await dashboard.waitForText('n1 is down; the cluster is still available');
   expect(page.url()).not.toContain(place.http(1));
 }

@@ -35,18 +35,18 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-interface Ended {
+interface ProgramResult {
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Runs a program and returns its result, even if the program fails. */
-async function run(name: string, ...args: readonly string[]): Promise<Ended> {
-  return await promisify(execFile)(name, args).catch((error: Ended) => error);
+async function run(name: string, ...args: readonly string[]): Promise<ProgramResult> {
+  return await promisify(execFile)(name, args).catch((error: ProgramResult) => error);
 }
 
 const cli = async (...args: readonly string[]): Promise<string> => {
-  const { stdout, stderr } = await run('redis-cli', '-p', String(node.place.ports.resp), ...args);
+  const { stdout, stderr } = await run('redis-cli', '-p', String(node.location.ports.resp), ...args);
   return (stdout + stderr).trim();
 };
 
@@ -78,7 +78,7 @@ describe('a node with a password', () => {
   it.each([2, 3] as const)('authenticates ioredis, RESP%i', async (protocol) => {
     const clients = [
       new Redis(`redis://${LOGIN}@${node.resp}`, { protocol }),
-      new Redis({ host: node.place.host, port: node.place.ports.resp, password: PASSWORD, protocol }),
+      new Redis({ host: node.location.host, port: node.location.ports.resp, password: PASSWORD, protocol }),
     ];
     try {
       for (const client of clients) expect(await client.incr('ioredis')).toBeGreaterThan(0);
@@ -163,25 +163,25 @@ describe('a node without a password, reached from another machine', needs('names
   });
 
   it('serves it, and logs a warning', async () => {
-    const [{ place, resp, http, said }] = open.nodes as [ClusterNode];
+    const [{ location, resp, http, output }] = open.nodes as [ClusterNode];
     const warning = `anyone who can reach --resp ${resp} or --http ${http} can read and change all data`;
-    expect(said).toContain(warning);
+    expect(output).toContain(warning);
     const status = await (await fetch(`http://${http}/status`)).json();
     expect(status).toMatchObject({ exposed: expect.stringContaining(warning) });
-    const client = new Redis({ host: place.host, port: place.ports.resp });
+    const client = new Redis({ host: location.host, port: location.ports.resp });
     expect(await client.set('a', '1')).toBe('OK');
     client.disconnect();
   });
 
   it('refuses it in protected mode, with the reason', async () => {
-    const [{ place, http, said }] = shut.nodes as [ClusterNode];
-    expect(said).not.toContain('anyone who can reach');
+    const [{ location, http, output }] = shut.nodes as [ClusterNode];
+    expect(output).not.toContain('anyone who can reach');
     const { stdout, stderr } = await run(
       'redis-cli',
       '-h',
-      place.host,
+      location.host,
       '-p',
-      `${place.ports.resp}`,
+      `${location.ports.resp}`,
       'get',
       'a',
     );

@@ -2,15 +2,15 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
 import { expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import { Load } from '../../processes/writers.ts';
 
-const PAUSED_MS = 3 * QUICK.electionMaxMs + 200;
+const PAUSED_MS = 3 * FAST_ELECTIONS.electionMaxMs + 200;
 
 it('H34: a leader that was paused for three election timeouts returns fresh data or none', {
   timeout: 60_000,
 }, async () => {
-  await using cluster = await Cluster.start({ timing: QUICK });
+  await using cluster = await Cluster.start({ timing: FAST_ELECTIONS });
   await using load = new Load(cluster.nodes, 4);
   const seen: Record<string, number> = {};
   for (let round = 1; round <= 3; round++) {

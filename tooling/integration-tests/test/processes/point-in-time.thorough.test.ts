@@ -52,15 +52,15 @@ it('three nodes that lose their disks are restored from a bucket, also to the se
 
   /** Restores the archive, and returns the reply of the new node to a command. */
   const restored = async (flags: string[], ...command: string[]): Promise<unknown> => {
-    const place = ['--data', leader.place.data, '--id', leader.id, '--listen', leader.listen];
-    const { code, said } = await runToEnd(
+    const place = ['--data', leader.location.data, '--id', leader.id, '--listen', leader.listen];
+    const { code, output } = await runToEnd(
       ['restore', url, ...place, '--key-file', cluster.keyFile, ...flags],
       {
         log: join(cluster.directory, `${command[0]}.log`),
         env: server.environment,
       },
     );
-    expect(code, said).toBe(0);
+    expect(code, output).toBe(0);
     leader.launch();
     await leader.ready();
     const reader = await RespClient.connect(leader.resp);
@@ -121,8 +121,8 @@ it('a custom state machine is restored to a log index, and to its last write bef
       cluster.keyFile,
     ];
     const args = ['restore', at('archive'), '--config', at('bank.mjs'), ...place, ...flags];
-    const { code, said } = await runToEnd(args, { log: at(`${balance}.log`) });
-    expect(code, said).toBe(0);
+    const { code, output } = await runToEnd(args, { log: at(`${balance}.log`) });
+    expect(code, output).toBe(0);
     const restored = await open(`new-${balance}`);
     expect(await restored.queries.balance()).toBe(balance);
     await restored.close();
@@ -134,9 +134,9 @@ it('a program without a key is restored to the state before a FLUSHALL that the 
   const at = (name: string): string => join(cluster.directory, name);
   let runs = 0;
   const smalti = async (command: string, ...flags: string[]): Promise<string> => {
-    const { code, said } = await runToEnd([command, at('archive'), ...flags], { log: at(`${++runs}.log`) });
-    expect(code, said).toBe(0);
-    return said;
+    const { code, output } = await runToEnd([command, at('archive'), ...flags], { log: at(`${++runs}.log`) });
+    expect(code, output).toBe(0);
+    return output;
   };
   const program = await openSmalti({ data: at('old'), archive: at('archive'), redis: '127.0.0.1:0' });
   await program.group.checkpoints.take();

@@ -19,7 +19,7 @@ let nodes: readonly [RespClient, RespClient];
 beforeAll(async () => {
   redis = await RedisServer.start();
   cluster = await Cluster.start();
-  await cluster.upgraded();
+  await cluster.untilUpgraded();
   const leader = await cluster.leader();
   const [follower = leader] = cluster.others(leader);
   expect(follower).not.toBe(leader);
@@ -34,22 +34,22 @@ afterAll(async () => {
 });
 
 /** Converts a reply to a form for comparison and display. Sets are unordered. */
-function plain(reply: Reply, isSet = false): unknown {
+function normalize(reply: Reply, isSet = false): unknown {
   if (reply instanceof ErrorReply) return `error: ${reply.message}`;
   if (typeof reply === 'bigint') return `${reply}n`;
   if (!Array.isArray(reply)) return reply;
-  const all = reply.map((each) => plain(each));
+  const all = reply.map((each) => normalize(each));
   return isSet ? all.sort() : all;
 }
 
 /** For a command that reports a key's lifetime, returns the unit of its reply in milliseconds. Returns null for other commands. */
-function unitOf([name = '']: Words): number | null {
+function ttlUnitMs([name = '']: Words): number | null {
   const unit = { ttl: 1_000, pttl: 1 }[name.toLowerCase()];
   return unit ?? null;
 }
 
 /** Returns Redis's reply if the two agree within the tolerance, and ours otherwise. */
-function sameTime(ours: Reply, theirs: Reply, unit: number, tookMs: number): Reply {
+function alignTtl(ours: Reply, theirs: Reply, unit: number, tookMs: number): Reply {
   if (typeof ours === 'string' || ours === null || theirs === null) return ours;
   if (typeof ours === 'object' || typeof theirs === 'object' || typeof theirs === 'string') return ours;
   // Negative replies are not times.
@@ -68,7 +68,7 @@ async function scanAll(client: RespClient, options: Words): Promise<unknown> {
   let cursor = '0';
   do {
     const reply = await client.call('SCAN', cursor, ...options);
-    if (!Array.isArray(reply)) return plain(reply);
+    if (!Array.isArray(reply)) return normalize(reply);
     const [next, keys] = reply;
     for (const each of keys as readonly string[]) seen.add(each);
     cursor = String(next);
@@ -87,10 +87,10 @@ async function compare(step: Step, began: number): Promise<void> {
   const tookMs = performance.now() - began;
   for (const [i, words] of step.commands.entries()) {
     const wanted = theirs[i] ?? null;
-    const unit = unitOf(words);
-    const got = unit === null ? (ours[i] ?? null) : sameTime(ours[i] ?? null, wanted, unit, tookMs);
+    const unit = ttlUnitMs(words);
+    const got = unit === null ? (ours[i] ?? null) : alignTtl(ours[i] ?? null, wanted, unit, tookMs);
     const isSet = words[0]?.toLowerCase() === 'keys';
-    expect(plain(got, isSet), JSON.stringify(words)).toEqual(plain(wanted, isSet));
+    expect(normalize(got, isSet), JSON.stringify(words)).toEqual(normalize(wanted, isSet));
   }
 }
 
@@ -115,7 +115,7 @@ describe('a real Redis and the cluster', needs('redisServer'), () => {
       { numRuns: SEQUENCES, seed: 20_240_711 },
     );
     expect(commands).toBeGreaterThan(10 * SEQUENCES);
-    await cluster.agree();
+    await cluster.converge();
   });
 
   it('agree on the names, arities and keys of the supported commands', async () => {

@@ -11,7 +11,7 @@ import {
 } from '../../processes/libraries/coordination.ts';
 import { bull, bullmq } from '../../processes/libraries/queues.ts';
 import { bullmqWithSentinel, redisPy, sentinelClients } from '../../processes/libraries/sentinel.ts';
-import { type Round, Setup } from '../../processes/libraries/workload.ts';
+import { LibraryClients, type Round } from '../../processes/libraries/workload.ts';
 
 const NODE_WORKLOADS = {
   bullmq,
@@ -30,7 +30,7 @@ const WORKLOADS = { ...NODE_WORKLOADS, ...(unmet('redisPy').length === 0 ? { red
 const PACE_MS = 20;
 
 let cluster: Cluster;
-let setup: Setup;
+let setup: LibraryClients;
 /** For each workload, the errors of its rounds. */
 const failures = new Map<string, string[]>();
 
@@ -40,9 +40,9 @@ const failures = new Map<string, string[]>();
  */
 beforeAll(async () => {
   cluster = await Cluster.start();
-  await cluster.upgraded();
+  await cluster.untilUpgraded();
   const leader = await cluster.leader();
-  setup = new Setup(leader, cluster.others(leader));
+  setup = new LibraryClients(leader, cluster.others(leader));
   const rounds: { name: string; round: Round; errors: string[] }[] = [];
   for (const [workload, open] of Object.entries(WORKLOADS)) {
     const errors: string[] = [];

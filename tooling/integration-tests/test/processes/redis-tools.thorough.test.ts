@@ -13,7 +13,7 @@ let followers: ClusterNode[];
 
 beforeAll(async () => {
   cluster = await Cluster.start();
-  await cluster.upgraded();
+  await cluster.untilUpgraded();
   leader = await cluster.leader();
   followers = cluster.others(leader);
 }, 30_000);
@@ -24,7 +24,7 @@ afterAll(async () => {
 
 /** Runs one of Redis's command-line tools, which Debian ships in the redis-tools package. */
 async function tool(name: string, node: ClusterNode, ...args: readonly string[]): Promise<string> {
-  const place = ['-h', node.place.host, '-p', String(node.place.ports.resp)];
+  const place = ['-h', node.location.host, '-p', String(node.location.ports.resp)];
   const { stdout, stderr } = await promisify(execFile)(name, [...place, ...args]);
   expect(stderr).toBe('');
   return stdout.trim();
@@ -59,14 +59,14 @@ describe('the Redis tools', needs('redisTools'), () => {
     expect(output).not.toMatch(/error/i);
     const shown = rows.map((row) => row.replaceAll('"', '').split(',').slice(0, 2).join(' '));
     console.log(`redis-benchmark on a follower, ${what}: ${shown.join(', ')} a second`);
-    await cluster.agree();
+    await cluster.converge();
   });
 });
 
 describe('ioredis', () => {
   it.each([2, 3] as const)('RESP%i: reads on one node what another acknowledged', async (protocol) => {
     const clients = cluster.nodes.map(
-      ({ place }) => new Redis({ host: place.host, port: place.ports.resp, protocol }),
+      ({ location }) => new Redis({ host: location.host, port: location.ports.resp, protocol }),
     );
     try {
       for (let i = 0; i < 150; i++) {
@@ -85,8 +85,8 @@ describe('ioredis', () => {
   });
 
   it.each([2, 3] as const)('RESP%i: a pipeline on a follower sees its own writes', async (protocol) => {
-    const { place } = followers[0] ?? leader;
-    const client = new Redis({ host: place.host, port: place.ports.resp, protocol });
+    const { location } = followers[0] ?? leader;
+    const client = new Redis({ host: location.host, port: location.ports.resp, protocol });
     try {
       for (let i = 0; i < 20; i++) {
         const pipeline = client.pipeline();
@@ -103,8 +103,8 @@ describe('ioredis', () => {
   it.each([2, 3] as const)('RESP%i: supports all the basic commands', async (protocol) => {
     const [follower = leader] = followers;
     const [writer, reader] = [leader, follower].map(
-      ({ place }) =>
-        new Redis({ host: place.host, port: place.ports.resp, protocol, keyPrefix: `${protocol}:` }),
+      ({ location }) =>
+        new Redis({ host: location.host, port: location.ports.resp, protocol, keyPrefix: `${protocol}:` }),
     );
     if (writer === undefined || reader === undefined) throw new Error('no clients');
     try {
@@ -141,8 +141,8 @@ describe('ioredis', () => {
   });
 
   it('aborts EXEC on a follower after another node has changed a watched key and changed it back', async () => {
-    const [{ place } = leader] = followers;
-    const client = new Redis({ host: place.host, port: place.ports.resp });
+    const [{ location } = leader] = followers;
+    const client = new Redis({ host: location.host, port: location.ports.resp });
     try {
       await client.watch('jobs');
       await cli(leader, 'rpush', 'jobs', 'a');
@@ -159,7 +159,7 @@ describe('ioredis', () => {
     'RESP%i: moves money in transactions across all nodes, and none is lost',
     async (protocol) => {
       const clients = cluster.nodes.map(
-        ({ place }) => new Redis({ host: place.host, port: place.ports.resp, protocol }),
+        ({ location }) => new Redis({ host: location.host, port: location.ports.resp, protocol }),
       );
       const accounts = ['x', 'y', 'z'].map((name) => `account ${protocol} ${name}`);
       const balances = async (): Promise<number[]> => (await clients[0]?.mget(accounts))?.map(Number) ?? [];
@@ -202,9 +202,9 @@ describe('ioredis', () => {
   );
 
   it('sees its own writes in weak reads on a follower, and soon those of others', async () => {
-    const { place } = followers[0] ?? leader;
-    const weak = new Redis({ host: place.host, port: place.ports.resp });
-    const other = new Redis({ host: leader.place.host, port: leader.place.ports.resp });
+    const { location } = followers[0] ?? leader;
+    const weak = new Redis({ host: location.host, port: location.ports.resp });
+    const other = new Redis({ host: leader.location.host, port: leader.location.ports.resp });
     try {
       expect(await weak.readonly()).toBe('OK');
       const pipeline = weak.pipeline();
@@ -225,12 +225,14 @@ describe('ioredis', () => {
   });
 
   it('sees a key expire consistently on all nodes, soon after its TTL', async () => {
-    const clients = cluster.nodes.map(({ place }) => new Redis({ host: place.host, port: place.ports.resp }));
+    const clients = cluster.nodes.map(
+      ({ location }) => new Redis({ host: location.host, port: location.ports.resp }),
+    );
     try {
       await clients[0]?.set('short', 'v', 'PX', 200);
       await until('it is gone', async () => (await clients[1]?.exists('short')) === 0);
       for (const client of clients) expect(await client.get('short')).toBeNull();
-      await cluster.agree();
+      await cluster.converge();
     } finally {
       for (const client of clients) client.disconnect();
     }

@@ -58,19 +58,22 @@ async function stopOldest(signal: NodeJS.Signals): Promise<void> {
 const ready = (address: string) =>
   until(`${address} is ready`, async () => (await http(address, '/readyz')).status === 200, 60_000);
 const newest = (): string => replicas.at(-1)?.http ?? '';
-const statusOf = async (
+const fetchStatus = async (
   address: string,
 ): Promise<{ cluster: string; members: { id: string; role: string }[] }> =>
   JSON.parse((await http(address, '/status?digest=none')).body);
 
-async function operate(...words: string[]): Promise<void> {
-  const { code, said } = await runToEnd([...words, '--http', newest()], { log: join(home, 'cli.log'), env });
-  expect(code, said).toBe(0);
+async function runCli(...words: string[]): Promise<void> {
+  const { code, output } = await runToEnd([...words, '--http', newest()], {
+    log: join(home, 'cli.log'),
+    env,
+  });
+  expect(code, output).toBe(0);
 }
 
 const onlyRunningVoters = () =>
   until('the members are the running replicas, and all vote', async () => {
-    const members = (await statusOf(newest())).members.map(({ id, role }) => `${id} ${role}`);
+    const members = (await fetchStatus(newest())).members.map(({ id, role }) => `${id} ${role}`);
     return (
       members.sort().join() ===
       replicas
@@ -86,9 +89,9 @@ it('replicas that find each other in DNS are replaced under load, and lose no wr
 }, async () => {
   writeFileSync(join(home, 'key'), 'a group key for this test\n', { mode: 0o600 });
   const first = [await start(), await start(), await start()];
-  await operate('init');
+  await runCli('init');
   await Promise.all(first.map(ready));
-  const { cluster } = await statusOf(newest());
+  const { cluster } = await fetchStatus(newest());
   const acknowledged: number[] = [];
   let isWriting = true;
   const load = (async () => {
@@ -102,14 +105,14 @@ it('replicas that find each other in DNS are replaced under load, and lose no wr
   try {
     for (let step = 0; step < REPLACEMENTS; step++) {
       await ready(await start());
-      expect((await statusOf(newest())).cluster).toBe(cluster);
+      expect((await fetchStatus(newest())).cluster).toBe(cluster);
       await stopOldest(step % 4 === 1 ? 'SIGKILL' : 'SIGTERM');
     }
     await onlyRunningVoters();
-    await operate('voters', '5');
+    await runCli('voters', '5');
     for (const _ of [4, 5]) await ready(await start());
     await onlyRunningVoters();
-    await operate('voters', '3');
+    await runCli('voters', '3');
     for (const _ of [5, 4]) await stopOldest('SIGTERM');
     await onlyRunningVoters();
   } finally {
@@ -118,5 +121,5 @@ it('replicas that find each other in DNS are replaced under load, and lose no wr
   }
   expect(acknowledged.length).toBeGreaterThan(REPLACEMENTS);
   for (const n of acknowledged) expect((await http(newest(), `/kv/k${n}`)).body).toBe(String(n));
-  for (const replica of replicas) expect((await statusOf(replica.http)).cluster).toBe(cluster);
+  for (const replica of replicas) expect((await fetchStatus(replica.http)).cluster).toBe(cluster);
 });

@@ -39,21 +39,21 @@ function restoreArgs(data: string): string[] {
 }
 
 /** Runs a node in the directory until it exits by itself, and returns its output. */
-async function refusal(data: string): Promise<string> {
+async function runUntilExit(data: string): Promise<string> {
   const [listen, resp, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const places = ['--listen', `${listen}`, '--resp', `${resp}`, '--http', `${http}`];
   const args = ['node', '--bootstrap', '--id', 'n1', '--data', data, '--key-file', keyFile, ...places];
-  const { said } = await runToEnd(args, { log: join(directory, `${basename(data)}.node.log`) });
-  return said.split('\n').find((line) => line.startsWith('smalti: ')) ?? '';
+  const { output } = await runToEnd(args, { log: join(directory, `${basename(data)}.node.log`) });
+  return output.split('\n').find((line) => line.startsWith('smalti: ')) ?? '';
 }
 
 describe('smalti verify', () => {
   it('describes the contents of a file', async () => {
-    const { code, said } = await runToEnd(['verify', backup, '--json'], {
+    const { code, output } = await runToEnd(['verify', backup, '--json'], {
       log: join(directory, 'verify.log'),
     });
     expect(code).toBe(0);
-    expect(JSON.parse(said)).toMatchObject({
+    expect(JSON.parse(output)).toMatchObject({
       index: 1_000,
       term: 5,
       sections: { machine: { items: 10_000 } },
@@ -74,15 +74,15 @@ describe('a restore that is killed', () => {
       await killed.kill();
       // The restore may have finished anyway, just before the process exited.
       if (!isUnfinished()) continue;
-      refused.push(await refusal(data));
+      refused.push(await runUntilExit(data));
 
       const again = await runToEnd(restoreArgs(data), { log: `${log}.again` });
-      expect(again.said).toContain('"index": 1000');
+      expect(again.output).toContain('"index": 1000');
       expect(again.code).toBe(0);
       expect(readdirSync(data)).toEqual(expect.arrayContaining(['checkpoints', 'identity']));
       expect(readdirSync(data)).not.toContain('restore-unfinished');
       const thrice = await runToEnd(restoreArgs(data), { log: `${log}.thrice` });
-      expect([thrice.code, thrice.said]).toEqual([1, expect.stringContaining('STORAGE_FOREIGN')]);
+      expect([thrice.code, thrice.output]).toEqual([1, expect.stringContaining('STORAGE_FOREIGN')]);
     }
     expect(refused.length).toBeGreaterThan(0);
     for (const line of refused)

@@ -36,7 +36,7 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     namespace: places.name(place),
     log: join(directory, `${name}.log`),
   });
-  const refusal = (said: string) => said.split('\n').filter((line) => line.startsWith('smalti: '));
+  const refusal = (output: string) => output.split('\n').filter((line) => line.startsWith('smalti: '));
 
   it('is locked by one node until that is killed', { timeout: 60_000 }, async () => {
     const data = join(directory, 'n1');
@@ -44,22 +44,22 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     const at = ['--listen', '127.0.0.1:9001', '--resp', '127.0.0.1:7001', '--http', '127.0.0.1:8001'];
     const args = [...node, ...at, '--peers', 'n1=127.0.0.1:9001'];
     const first = new Program(args, run(0, 'first'));
-    await until('the first is ready', () => first.said.includes('"online"'));
+    await until('the first is ready', () => first.output.includes('"online"'));
 
     const inUse = new RegExp(`^smalti: STORAGE_LOCKED .*${data}.*process ${first.pid} on `);
     const second = await runToEnd(args, run(1, 'second'));
-    expect([second.code, refusal(second.said)]).toEqual([1, [expect.stringMatching(inUse)]]);
+    expect([second.code, refusal(second.output)]).toEqual([1, [expect.stringMatching(inUse)]]);
 
     const backup = join(directory, 'a.backup');
     await writeSampleBackup(backup, 10);
     const into = ['--data', data, '--id', 'n1', '--listen', '127.0.0.1:9', '--key-file', keyFile];
     const restore = await runToEnd(['restore', backup, ...into], run(1, 'restore'));
-    expect([restore.code, refusal(restore.said)]).toEqual([1, [expect.stringMatching(inUse)]]);
+    expect([restore.code, refusal(restore.output)]).toEqual([1, [expect.stringMatching(inUse)]]);
 
     expect(first.exit).toBe(null);
     await first.kill();
     const third = new Program(args, run(1, 'third'));
-    await until('another has it', () => third.said.includes('"online"'));
+    await until('another has it', () => third.output.includes('"online"'));
     await third.kill();
   });
 
@@ -69,10 +69,10 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     const data = join(directory, 'started');
     const args = ['start', '--nodes', '1', '--data', data, '--base-port', String(await freeBase(1))];
     const first = new Program(args, run(0, 'start'));
-    await until('the first is ready', () => first.said.includes('ready'));
+    await until('the first is ready', () => first.output.includes('ready'));
     const second = await runToEnd([...args, '--fresh'], run(1, 'start again'));
     const inUse = new RegExp(`^smalti: STORAGE_LOCKED --data ${data}: .*process ${first.pid} on `);
-    expect([second.code, refusal(second.said)]).toEqual([1, [expect.stringMatching(inUse)]]);
+    expect([second.code, refusal(second.output)]).toEqual([1, [expect.stringMatching(inUse)]]);
     first.signal('SIGINT');
     await first.ended;
   });
@@ -87,13 +87,13 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     const lockBy = (node: string, place: number) => {
       const command = ['netns', 'exec', places.name(place), node, '--input-type=module', '-e', program];
       const child = spawn('ip', command, { stdio: ['pipe', 'pipe', 'pipe'] });
-      let said = '';
+      let output = '';
       for (const stream of [child.stdout, child.stderr]) {
         stream.on('data', (data) => {
-          said += data;
+          output += data;
         });
       }
-      return { child, said: () => said };
+      return { child, output: () => output };
     };
     const old = lockBy(NODE_22, 0);
     await once(old.child.stdout, 'data');
@@ -104,6 +104,6 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
       child.stdin.end();
       await closed;
     }
-    expect([old.said(), recent.said()]).toEqual(['held\n', 'locked\n']);
+    expect([old.output(), recent.output()]).toEqual(['held\n', 'locked\n']);
   });
 });

@@ -8,10 +8,10 @@ import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { http } from '../../processes/http.ts';
 import { killAll, runToEnd } from '../../processes/program.ts';
-import { runs, StartPlace } from '../../processes/start-process.ts';
+import { isRunning, StartFixture } from '../../processes/start-process.ts';
 import { treeHash } from '../../processes/tree-hash.ts';
 
-const SLOW = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 
 async function call(address: string, ...words: string[]) {
   const client = await RespClient.connect(address);
@@ -26,33 +26,39 @@ describe('smalti start', () => {
   // Unlike a node, `smalti start` does not exit when its IPC channel to this process closes.
   afterAll(killAll);
 
-  it.runIf(THOROUGH)('continues without a node that was removed, and reports that', SLOW, async () => {
-    await using place = await StartPlace.find();
-    const start = place.launch();
-    await place.ready(start);
-    const operator = ['--http', place.http(1), '--token-file', `${place.data}/admin.token`];
-    const removed = await runToEnd(['remove', 'n3', ...operator], { log: `${place.directory}/remove.log` });
-    expect(removed).toMatchObject({ code: 0, said: expect.stringMatching(/^n3: removed\n/) });
-    await until('start says so', () => start.said.includes('n3 was removed from the group and has exited'));
-    expect(await call(place.resp(2), 'SET', 'a', '1')).toBe('OK');
-    expect((await place.interrupt(start)).code).toBe(0);
-  });
+  it.runIf(THOROUGH)(
+    'continues without a node that was removed, and reports that',
+    LONG_TIMEOUT,
+    async () => {
+      await using place = await StartFixture.create();
+      const start = place.launch();
+      await place.ready(start);
+      const operator = ['--http', place.http(1), '--token-file', `${place.data}/admin.token`];
+      const removed = await runToEnd(['remove', 'n3', ...operator], { log: `${place.directory}/remove.log` });
+      expect(removed).toMatchObject({ code: 0, output: expect.stringMatching(/^n3: removed\n/) });
+      await until('start says so', () =>
+        start.output.includes('n3 was removed from the group and has exited'),
+      );
+      expect(await call(place.resp(2), 'SET', 'a', '1')).toBe('OK');
+      expect((await place.interrupt(start)).code).toBe(0);
+    },
+  );
 
-  it('prints ready, stops on Ctrl-C, and resumes with its data', SLOW, async () => {
-    await using place = await StartPlace.find();
+  it('prints ready, stops on Ctrl-C, and resumes with its data', LONG_TIMEOUT, async () => {
+    await using place = await StartFixture.create();
     const first = place.launch();
     const ready = await place.ready(first);
     for (const i of [1, 2, 3]) {
       expect(ready).toContain(place.resp(i));
       expect(ready).toContain(place.http(i));
     }
-    expect(ready).toContain(`try: redis-cli -p ${place.base + 1} set greeting hello`);
-    expect(first.said.trimEnd().endsWith(ready)).toBe(true);
+    expect(ready).toContain(`try: redis-cli -p ${place.basePort + 1} set greeting hello`);
+    expect(first.output.trimEnd().endsWith(ready)).toBe(true);
     expect(await call(place.resp(1), 'SET', 'greeting', 'hello')).toBe('OK');
     expect(await call(place.resp(3), 'GET', 'greeting')).toBe('hello');
     const before = await place.statuses();
     expect(await place.interrupt(first)).toEqual({ code: 0, signal: null });
-    for (const { pid } of before) expect(runs(pid)).toBe(false);
+    for (const { pid } of before) expect(isRunning(pid)).toBe(false);
 
     const second = place.launch();
     await place.ready(second);
@@ -72,56 +78,58 @@ describe('smalti start', () => {
     expect((await place.interrupt(fresh)).code).toBe(0);
   });
 
-  it('changes nothing when a port is in use', SLOW, async () => {
-    await using place = await StartPlace.find();
+  it('changes nothing when a port is in use', LONG_TIMEOUT, async () => {
+    await using place = await StartFixture.create();
     const server = createServer();
-    await new Promise<void>((resolve) => server.listen(place.base + 2_002, '127.0.0.1', resolve));
+    await new Promise<void>((resolve) => server.listen(place.basePort + 2_002, '127.0.0.1', resolve));
     const refused = place.launch();
     expect((await refused.ended).code).toBe(1);
-    expect(refused.said).toMatch(
-      new RegExp(`^smalti: ADDRESS_IN_USE --base-port ${place.base}: port ${place.base + 2_002}, for .* n2`),
+    expect(refused.output).toMatch(
+      new RegExp(
+        `^smalti: ADDRESS_IN_USE --base-port ${place.basePort}: port ${place.basePort + 2_002}, for .* n2`,
+      ),
     );
     expect(existsSync(place.data)).toBe(false);
     await new Promise<void>((resolve) => server.close(() => resolve()));
   });
 
-  it('refuses a second start on the same directory, which disturbs nothing', SLOW, async () => {
-    await using place = await StartPlace.find(1);
+  it('refuses a second start on the same directory, which disturbs nothing', LONG_TIMEOUT, async () => {
+    await using place = await StartFixture.create(1);
     const first = place.launch(['--nodes', '1']);
     await place.ready(first);
-    await using other = await StartPlace.find(1);
+    await using other = await StartFixture.create(1);
     // Wait for the cluster id to be recorded, because that replaces `cluster.json` with a new file.
     await until('the cluster is noted', () =>
       /"cluster": "/.test(readFileSync(`${place.data}/cluster.json`, 'utf8')),
     );
     const before = treeHash(place.data);
-    const refused = place.launch(['--base-port', String(other.base)]);
+    const refused = place.launch(['--base-port', String(other.basePort)]);
     expect((await refused.ended).code).toBe(1);
-    expect(refused.said).toMatch(/smalti: STORAGE_LOCKED .*another smalti start is using it/);
+    expect(refused.output).toMatch(/smalti: STORAGE_LOCKED .*another smalti start is using it/);
     expect(treeHash(place.data)).toEqual(before);
     expect(await call(place.resp(1), 'PING')).toBe('PONG');
   });
 
-  it.runIf(THOROUGH)('leaves no child when it is killed itself', SLOW, async () => {
-    await using place = await StartPlace.find();
+  it.runIf(THOROUGH)('leaves no child when it is killed itself', LONG_TIMEOUT, async () => {
+    await using place = await StartFixture.create();
     const program = place.launch();
     await place.ready(program);
     const pids = await place.pids();
     expect(await call(place.resp(2), 'SET', 'kept', 'yes')).toBe('OK');
     process.kill(program.pid, 'SIGKILL');
     await program.ended;
-    await until('its children have ended', () => pids.every((pid) => !runs(pid)));
-    for (const i of [1, 2, 3]) expect(await isFree(place.base + i)).toBe(true);
+    await until('its children have ended', () => pids.every((pid) => !isRunning(pid)));
+    for (const i of [1, 2, 3]) expect(await isFree(place.basePort + i)).toBe(true);
     const again = place.launch();
     await place.ready(again);
     expect(await call(place.resp(3), 'GET', 'kept')).toBe('yes');
   });
 
-  it.runIf(THOROUGH)('recovers after everything was killed during bootstrap', SLOW, async () => {
+  it.runIf(THOROUGH)('recovers after everything was killed during bootstrap', LONG_TIMEOUT, async () => {
     const moments = [150, 500, 900, 1_400];
     await Promise.all(
       moments.map(async (moment) => {
-        await using place = await StartPlace.find();
+        await using place = await StartFixture.create();
         const born = place.launch();
         // This pause picks a moment during bootstrap. It does not wait for a condition.
         await pause(moment + Math.random() * 400);

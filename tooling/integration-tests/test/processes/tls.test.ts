@@ -11,13 +11,13 @@ import { until } from '@smalti/config/until';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { PROGRAM } from '../../processes/program.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
 
 const PASSWORD = 'a pässword';
-const WRITES_BETWEEN = 100;
+const WRITES_PER_PHASE = 100;
 
 let directory: string;
 
@@ -44,7 +44,7 @@ function mount(pair: { readonly cert: string; readonly key: string }, version: s
 }
 
 /** Returns the identity in the certificate served at an address. */
-async function shown(address: string): Promise<string> {
+async function servedIdentity(address: string): Promise<string> {
   const [host, port] = address.split(':');
   const socket = connect({ host: host ?? '', port: Number(port), rejectUnauthorized: false });
   await new Promise((resolve, reject) => socket.once('secureConnect', resolve).once('error', reject));
@@ -87,7 +87,7 @@ describe('a node with TLS and a password', () => {
 
   it('serves redis-cli, by its options and by a URL', needs('redisTools'), async () => {
     const how = ['--no-auth-warning', '--tls', '--cacert', authority];
-    const port = ['-p', String(node.place.ports.resp)];
+    const port = ['-p', String(node.location.ports.resp)];
     expect(await run('redis-cli', ...port, ...how, '-a', PASSWORD, 'set', 'a', '1')).toBe('OK');
     const url = `rediss://default:${encodeURIComponent(PASSWORD)}@${node.resp}`;
     expect(await run('redis-cli', ...how, '-u', url, 'get', 'a')).toBe('1');
@@ -116,12 +116,12 @@ describe('a node with TLS and a password', () => {
 
   it('reloads its certificate on all ports without a restart, and ignores an invalid one', async () => {
     const { resp, http, listen } = node;
-    const all = async (): Promise<string[]> => Promise.all([resp, http, listen].map(shown));
+    const all = async (): Promise<string[]> => Promise.all([resp, http, listen].map(servedIdentity));
     mount({ cert: SECOND.cert, key: FIRST.key }, 'odd');
-    await until('it says so', () => Promise.resolve(node.said.includes('does not match the first')));
+    await until('it says so', () => Promise.resolve(node.output.includes('does not match the first')));
     expect(await all()).toEqual(Array(3).fill('smalti test'));
     mount(SECOND, '2');
-    await until('it is shown', async () => (await shown(resp)) === 'smalti test 2');
+    await until('it is shown', async () => (await servedIdentity(resp)) === 'smalti test 2');
     expect(await all()).toEqual(Array(3).fill('smalti test 2'));
     expect(await status()).toMatch(/online/);
   });
@@ -131,7 +131,7 @@ describe.runIf(THOROUGH)('a group that enables TLS', () => {
   it('keeps running while its nodes change one by one', {
     timeout: 120_000,
   }, async () => {
-    await using cluster = await Cluster.start({ timing: QUICK });
+    await using cluster = await Cluster.start({ timing: FAST_ELECTIONS });
     await using load = new SteadyWrites(cluster);
     // Finally, the nodes may turn TLS off again.
     for (const flags of [[...mount(FIRST, 'group'), '--tls-optional'], []]) {
@@ -140,12 +140,12 @@ describe.runIf(THOROUGH)('a group that enables TLS', () => {
         node.launch(flags);
         await node.ready();
         await until('it is bonded with both', async () => (await node.status()).bonds.length === 2);
-        await load.more(WRITES_BETWEEN);
+        await load.untilMore(WRITES_PER_PHASE);
       }
     }
     await load.stop();
     expect(load.failed).toEqual([]);
     for (const node of cluster.nodes) expect(await load.audit(node)).toEqual([]);
-    await cluster.agree();
+    await cluster.converge();
   });
 });

@@ -2,7 +2,7 @@ import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
 import { Cluster } from '../../processes/cluster.ts';
-import { doneOf, Prober } from '../../processes/prober.ts';
+import { Prober, successfulAnswers } from '../../processes/prober.ts';
 import { Load } from '../../processes/writers.ts';
 
 it('H5: a node that lost its disk returns as a new incarnation, catches up, and does not count for the quorum', {
@@ -44,7 +44,7 @@ it('H5: a node that lost its disk returns as a new incarnation, catches up, and 
   await alone.stop();
   await uncounted.stop();
   const answers = [...alone.writes, ...alone.reads, ...uncounted.writes, ...uncounted.reads];
-  expect(doneOf(answers)).toEqual([]);
+  expect(successfulAnswers(answers)).toEqual([]);
   expect((await leader.status()).committed).toBe(committed);
 
   other.launch();

@@ -31,16 +31,16 @@ function program(): string {
 it('jobs continue in other processes when their worker is killed', { timeout: 60_000 }, async () => {
   await withPrograms(program(), 3, async ([first, ...others]) => {
     if (first === undefined) throw new Error('there are three');
-    for (const each of [first, ...others]) expect(await each.line()).toBe('open');
-    first.say('hang');
-    expect(await first.line()).toBe('hang ada');
+    for (const each of [first, ...others]) expect(await each.readLine()).toBe('open');
+    first.writeLine('hang');
+    expect(await first.readLine()).toBe('hang ada');
     first.signal('SIGKILL');
-    for (const each of others) each.say('send');
+    for (const each of others) each.writeLine('send');
     // Each process has queued one mail, and none is lost.
     const sent: string[] = [];
     const ends: Promise<number | null>[] = [];
     const listening = others.map(async (each) => {
-      for (let line = await each.line(); line !== 'ended'; line = await each.line()) {
+      for (let line = await each.readLine(); line !== 'ended'; line = await each.readLine()) {
         if (sent.push(line) === 3) ends.push(...others.map((other) => other.end()));
       }
     });

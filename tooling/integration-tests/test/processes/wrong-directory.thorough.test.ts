@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import { freePorts } from '@smalti/config/free-port';
 import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Cluster, QUICK } from '../../processes/cluster.ts';
+import { Cluster, FAST_ELECTIONS } from '../../processes/cluster.ts';
 import { runToEnd } from '../../processes/program.ts';
 import { treeHash } from '../../processes/tree-hash.ts';
 
@@ -15,13 +15,13 @@ let data: string;
 let log: string;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ timing: QUICK });
+  cluster = await Cluster.start({ timing: FAST_ELECTIONS });
   const [first, second] = cluster.nodes;
   await first?.stop();
   await second?.stop();
   data = join(cluster.directory, 'copy');
   log = join(cluster.directory, 'refused.log');
-  if (first !== undefined) cpSync(first.place.data, data, { recursive: true });
+  if (first !== undefined) cpSync(first.location.data, data, { recursive: true });
 }, 30_000);
 
 afterAll(async () => {
@@ -29,13 +29,13 @@ afterAll(async () => {
 });
 
 /** Runs a node on the directory, and returns its exit status and output. */
-async function refusal(id: string, directory: string, more: readonly string[] = []) {
+async function runUntilExit(id: string, directory: string, more: readonly string[] = []) {
   const [listen, resp, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const places = ['--listen', `${listen}`, '--resp', `${resp}`, '--http', `${http}`];
   const args = ['--peers', `${id}=${listen}`, '--key-file', cluster.keyFile, '--data', directory];
   writeFileSync(log, '');
-  const { code, said } = await runToEnd(['node', '--id', id, ...places, ...args, ...more], { log });
-  const lines = said.split('\n').filter((line) => line.startsWith('smalti: '));
+  const { code, output } = await runToEnd(['node', '--id', id, ...places, ...args, ...more], { log });
+  const lines = output.split('\n').filter((line) => line.startsWith('smalti: '));
   return { code, lines };
 }
 
@@ -50,7 +50,7 @@ describe('H35: a data directory that is not this node’s', () => {
     ],
   ])('%s: is refused, both are named, and nothing is changed', async (_, id, more, line) => {
     const before = treeHash(data);
-    const { code, lines } = await refusal(id, data, more);
+    const { code, lines } = await runUntilExit(id, data, more);
     expect(lines).toEqual([expect.stringMatching(line)]);
     expect(lines[0]).toContain(data);
     expect(code).toBe(1);
@@ -61,7 +61,7 @@ describe('H35: a data directory that is not this node’s', () => {
     const key = join(cluster.directory, 'other.key');
     writeFileSync(key, `${'o'.repeat(32)}\n`, { mode: 0o600 });
     const before = treeHash(data);
-    const { code, lines } = await refusal('n1', data, ['--key-file', key]);
+    const { code, lines } = await runUntilExit('n1', data, ['--key-file', key]);
     expect(lines).toEqual([
       expect.stringMatching(/STORAGE_FOREIGN .* use the key that the group was bootstrapped/),
     ]);
@@ -71,12 +71,12 @@ describe('H35: a data directory that is not this node’s', () => {
   });
 
   it('of another cluster with the same key: its members refuse it, and report that', async () => {
-    await using other = await Cluster.start({ timing: QUICK });
+    await using other = await Cluster.start({ timing: FAST_ELECTIONS });
     const [first, second] = other.nodes;
     await first?.stop();
     if (first === undefined || second === undefined) throw new Error('there are three');
     first.wipe();
-    cpSync(data, first.place.data, { recursive: true });
+    cpSync(data, first.location.data, { recursive: true });
     const before = treeHash(data);
     first.launch();
     const refused = await until('the stranger is refused', async () =>
@@ -88,7 +88,7 @@ describe('H35: a data directory that is not this node’s', () => {
     );
     expect(reported.detail).toContain((await second.status()).cluster?.slice(0, 8) ?? 'a cluster');
     await until('their logs tell it, too', () =>
-      [first, second].every(({ said }) => said.includes('WRONG_CLUSTER')),
+      [first, second].every(({ output }) => output.includes('WRONG_CLUSTER')),
     );
     expect((await second.status()).online).toBe(true);
     expect((await first.status()).online).toBe(false);
@@ -97,25 +97,25 @@ describe('H35: a data directory that is not this node’s', () => {
     // members is still running.
     const identity = (tree: Record<string, string>) =>
       Object.entries(tree).filter(([name]) => /identity/.test(name));
-    expect(identity(treeHash(first.place.data))).toEqual(identity(before));
+    expect(identity(treeHash(first.location.data))).toEqual(identity(before));
   });
 
   it('in use by another process: is refused, and nothing is changed', async () => {
     const third = cluster.node('n3');
-    const before = treeHash(third.place.data);
-    const { code, lines } = await refusal('n3', third.place.data);
+    const before = treeHash(third.location.data);
+    const { code, lines } = await runUntilExit('n3', third.location.data);
     expect(lines).toEqual([expect.stringMatching(/^smalti: STORAGE_LOCKED /)]);
-    expect(lines[0]).toContain(third.place.data);
+    expect(lines[0]).toContain(third.location.data);
     expect(lines[0]).toContain(String(third.pid));
     expect(code).toBe(1);
-    expect(treeHash(third.place.data)).toEqual(before);
+    expect(treeHash(third.location.data)).toEqual(before);
     expect(third.alive).toBe(true);
   });
 
   it('a file, or below a file: is refused', async () => {
     const before = readFileSync(cluster.keyFile, 'utf8');
     for (const path of [cluster.keyFile, join(cluster.keyFile, 'data')]) {
-      const { code, lines } = await refusal('n1', path);
+      const { code, lines } = await runUntilExit('n1', path);
       expect(lines).toEqual([expect.stringMatching(/^smalti: STORAGE_ACCESS --data .*not a directory/)]);
       expect(code).toBe(1);
     }
@@ -124,7 +124,7 @@ describe('H35: a data directory that is not this node’s', () => {
 
   it('with unrelated files: is refused, and nothing is changed', async () => {
     const before = treeHash(cluster.directory);
-    const { code, lines } = await refusal('n1', cluster.directory);
+    const { code, lines } = await runUntilExit('n1', cluster.directory);
     expect(lines).toEqual([expect.stringMatching(/^smalti: STORAGE_FOREIGN /)]);
     expect(code).toBe(1);
     const after = treeHash(cluster.directory);
@@ -139,7 +139,7 @@ describe('H35: a data directory that is not this node’s', () => {
     const text = right.replace(/^smalti wal \d+/, 'smalti wal 99').replace(/crc .*\n$/, '');
     writeFileSync(identity, `${text}crc ${crc32(text).toString(16).padStart(8, '0')}\n`);
     const before = treeHash(data);
-    const { code, lines } = await refusal('n1', data);
+    const { code, lines } = await runUntilExit('n1', data);
     expect(lines).toEqual([expect.stringMatching(/^smalti: STORAGE_VERSION .*version 99.*\b1\b/)]);
     expect(code).toBe(1);
     expect(treeHash(data)).toEqual(before);

@@ -25,7 +25,7 @@ it('a node with another key is refused with the reason, and disturbs nothing', {
     );
     expect(code).toBe('UNKNOWN_GROUP');
     // Poll, because the node's log output is written asynchronously.
-    await until('its log tells it, too', () => node.said.includes(detail));
+    await until('its log tells it, too', () => node.output.includes(detail));
   }
   expect((await place.status()).role).toBe('blank');
   expect((await place.status()).trouble).toMatch(/blank/);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { type CounterCluster, counterCluster, outcomeOf } from '../../src/counter-cluster.ts';
+import { type CounterCluster, capture, counterCluster } from '../../src/counter-cluster.ts';
 
 /** Keeps the group busy, because an idle group becomes quiescent and its staleness grows. */
-async function busy(cluster: CounterCluster, ms: number): Promise<void> {
+async function keepBusy(cluster: CounterCluster, ms: number): Promise<void> {
   for (let gone = 0; gone < ms; gone += 50) {
     void cluster.leader?.group.feed(0).catch(() => {});
     await cluster.sim.runFor(50);
@@ -15,7 +15,7 @@ describe('a query with bounded staleness', () => {
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     await sim.complete(leader.group.execute(8));
-    await busy(cluster, 2000);
+    await keepBusy(cluster, 2000);
     for (const { group } of cluster.running) {
       const before = sim.now;
       const { result, ageMs } = await sim.complete(group.query(undefined, { maxAgeMs: 1000 }));
@@ -50,11 +50,11 @@ describe('a query with bounded staleness', () => {
     const [follower] = cluster.others(leader);
     if (follower === undefined) throw new Error('no follower');
     await sim.complete(leader.group.execute(8));
-    await busy(cluster, 1000);
+    await keepBusy(cluster, 1000);
     cluster.isolate(follower.id);
     await sim.complete(leader.group.execute(1));
     await sim.runUntil(() => false, 5000);
-    const bounded = await outcomeOf(
+    const bounded = await capture(
       sim.complete(follower.group.query(undefined, { maxAgeMs: 4000 }, { timeoutMs: 500 })),
     );
     expect(bounded.error).toMatchObject({ code: 'TIMEOUT', outcome: 'none' });
@@ -71,7 +71,7 @@ describe('a query with bounded staleness', () => {
         const leader = await cluster.untilLeader();
         const paused = which === 'leader' ? leader : (cluster.others(leader)[0] ?? leader);
         await sim.complete(leader.group.execute(8));
-        await busy(cluster, 1000);
+        await keepBusy(cluster, 1000);
         paused.sim.pause();
         const other = cluster.others(paused).find(({ group }) => group.status().role === 'leader');
         await sim.runUntil(
@@ -86,10 +86,10 @@ describe('a query with bounded staleness', () => {
         await sim.runUntil(() => false, age);
         // The node handles these reads first, before any message that arrived meanwhile.
         const asked = [
-          outcomeOf(paused.group.query(undefined, { maxAgeMs: age / 2 })),
-          outcomeOf(paused.group.query(undefined, 'strong')),
+          capture(paused.group.query(undefined, { maxAgeMs: age / 2 })),
+          capture(paused.group.query(undefined, 'strong')),
         ];
-        const weak = outcomeOf(paused.group.query(undefined, 'weak'));
+        const weak = capture(paused.group.query(undefined, 'weak'));
         paused.sim.resume();
         const answers = await sim.complete(Promise.all(asked));
         for (const { value, error } of answers) {
@@ -121,7 +121,7 @@ describe('a query with bounded staleness', () => {
   it('is refused if its bound is invalid', async () => {
     const cluster = await counterCluster().ready();
     for (const maxAgeMs of [-1, Number.NaN, '5' as unknown as number]) {
-      const { error } = await outcomeOf(
+      const { error } = await capture(
         cluster.sim.complete(
           cluster.running[0]?.group.query(undefined, { maxAgeMs }) ?? Promise.resolve(null),
         ),

@@ -8,11 +8,11 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 /** A cluster whose clocks were two hours ahead when it wrote its first key. */
-async function wasAhead(size: number, machine = () => new KvMachine()): Promise<KvCluster> {
+async function clusterWithClockLead(size: number, machine = () => new KvMachine()): Promise<KvCluster> {
   const cluster = new KvCluster({ size, machine });
   setClocks(cluster, 2 * HOUR_MS);
   await cluster.ready();
-  await cluster.each([{ op: 'del', keys: ['k'] }]);
+  await cluster.writeEach([{ op: 'del', keys: ['k'] }]);
   return cluster;
 }
 
@@ -37,7 +37,7 @@ describe.each([1, 3])('calendar time with %i voters', (size) => {
   const all = (value: number): number[] => Array.from({ length: size }, () => value);
 
   it('follows corrected clocks while the group is idle, and group time does not go back', async () => {
-    const cluster = await wasAhead(size);
+    const cluster = await clusterWithClockLead(size);
     await cluster.sim.runFor(5_000);
     const before = cluster.member('n1').group.time ?? Number.NaN;
     setClocks(cluster, 0);
@@ -50,7 +50,7 @@ describe.each([1, 3])('calendar time with %i voters', (size) => {
   });
 
   it('is right for a write that waits for the election after each restart', async () => {
-    const cluster = await wasAhead(size);
+    const cluster = await clusterWithClockLead(size);
     for (const [downMs, minutes] of [
       [0, 120],
       [HOUR_MS, 60],
@@ -71,7 +71,7 @@ describe('a read that waits for an election', () => {
   it('does not see a key that has expired meanwhile, although a write follows it', async () => {
     const cluster = await new KvCluster().ready();
     const leader = await cluster.untilLeader();
-    await cluster.each(
+    await cluster.writeEach(
       [{ op: 'set', key: 'k', value: 'v', when: 'always', expiry: 500, get: false }],
       leader,
     );
@@ -97,7 +97,7 @@ describe('calendar time', () => {
   });
 
   it('is the same on a node that has started long before the leader', async () => {
-    const cluster = await wasAhead(3);
+    const cluster = await clusterWithClockLead(3);
     for (const id of cluster.ids) cluster.kill(id);
     setClocks(cluster, 0);
     cluster.isolate('n1');
@@ -112,7 +112,7 @@ describe('calendar time', () => {
   });
 
   it('logs each lead with the one that it replaces, across leaders', async () => {
-    const cluster = await wasAhead(3);
+    const cluster = await clusterWithClockLead(3);
     for (const aheadMs of [HOUR_MS, 0, 2 * HOUR_MS]) {
       const { id } = await cluster.untilLeader();
       cluster.kill(id);
@@ -135,14 +135,14 @@ describe('calendar time', () => {
     const changes = vi.spyOn(leader.machine, 'setCalendarLead');
     for (const { id } of [leader, ...cluster.others(leader)]) {
       setClocks(cluster, 5 * HOUR_MS, [id]);
-      await cluster.each([{ op: 'del', keys: ['k'] }], leader);
+      await cluster.writeEach([{ op: 'del', keys: ['k'] }], leader);
       await cluster.sim.runFor(2_000);
     }
     expect(changes.mock.calls.map(([ms]) => ms)).toEqual([]);
   });
 
   it('stays within a quarter of a second of the clocks, although group time runs slow, with few entries', async () => {
-    const cluster = await wasAhead(1);
+    const cluster = await clusterWithClockLead(1);
     setClocks(cluster, 0);
     await cluster.sim.runFor(2_000);
     const { group, machine } = cluster.member('n1');
@@ -154,7 +154,7 @@ describe('calendar time', () => {
 
   it('begins when the last member supports machine version 5', async () => {
     let version = 4;
-    const cluster = await wasAhead(3, () => Object.assign(new KvMachine(), { version }));
+    const cluster = await clusterWithClockLead(3, () => Object.assign(new KvMachine(), { version }));
     setClocks(cluster, 0);
     version = 5;
     for (const id of cluster.ids) {

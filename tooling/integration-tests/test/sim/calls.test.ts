@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { counterCluster, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, counterCluster } from '../../src/counter-cluster.ts';
 import type { CounterMachine } from '../../src/number-machines.ts';
 
 describe('a call fails with a reason for', () => {
@@ -14,7 +14,7 @@ describe('a call fails with a reason for', () => {
         group.executeMany(many),
         group.feedMany(many),
       ];
-      const ends = await sim.complete(Promise.all(calls.map((call) => outcomeOf<unknown>(call))));
+      const ends = await sim.complete(Promise.all(calls.map((call) => capture<unknown>(call))));
       expect(ends.map(({ error }) => error?.code)).toEqual([
         'NO_COMMANDS',
         'NO_COMMANDS',
@@ -30,7 +30,7 @@ describe('a call fails with a reason for', () => {
   it('a command that the codec refuses', async () => {
     const cluster = await counterCluster().ready();
     const { group } = await cluster.untilLeader();
-    const { error } = await cluster.sim.complete(outcomeOf(group.execute(Number.NaN)));
+    const { error } = await cluster.sim.complete(capture(group.execute(Number.NaN)));
     expect(error).toMatchObject({ code: 'ENCODING', outcome: 'not-applied' });
   });
 
@@ -84,7 +84,7 @@ describe('a call fails with a reason for', () => {
       };
       for (const [outcome, calls] of Object.entries(of)) {
         for (const call of calls) {
-          const { error } = await cluster.sim.complete(outcomeOf(call()));
+          const { error } = await cluster.sim.complete(capture(call()));
           expect(error, String(call)).toMatchObject({
             code: 'BAD_OPTION',
             outcome,
@@ -103,10 +103,10 @@ describe('a call fails with a reason for', () => {
     const cluster = await counterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
-    const early = await sim.complete(outcomeOf(leader.group.execute(1, { signal: AbortSignal.abort() })));
+    const early = await sim.complete(capture(leader.group.execute(1, { signal: AbortSignal.abort() })));
     expect(early.error).toMatchObject({ code: 'ABORTED', outcome: 'not-applied' });
     const stop = new AbortController();
-    const late = outcomeOf(leader.group.execute(2, { signal: stop.signal }));
+    const late = capture(leader.group.execute(2, { signal: stop.signal }));
     await sim.runUntil(() => leader.group.status().log.last > 2, 100);
     stop.abort();
     expect((await sim.complete(late)).error).toMatchObject({ code: 'ABORTED', outcome: 'unknown' });
@@ -120,7 +120,7 @@ describe('a call fails with a reason for', () => {
       const { sim } = cluster;
       const leader = await cluster.untilLeader();
       const ends = await sim.complete(
-        Promise.all([1, 1, 1, 1, 1, 1].map((n) => outcomeOf(leader.group.execute(n)))),
+        Promise.all([1, 1, 1, 1, 1, 1].map((n) => capture(leader.group.execute(n)))),
       );
       const refused = ends.filter(({ error }) => error !== null);
       expect(refused.length).toBeGreaterThan(0);
@@ -139,11 +139,9 @@ describe('a call fails with a reason for', () => {
     await sim.runFor(5000);
     expect(leader.group.status().leader).toBeNull();
     for (let round = 0; round < 5; round++) {
-      const writes = Array.from({ length: 2000 }, () =>
-        outcomeOf(leader.group.execute(1, { timeoutMs: 500 })),
-      );
+      const writes = Array.from({ length: 2000 }, () => capture(leader.group.execute(1, { timeoutMs: 500 })));
       const reads = Array.from({ length: 10 }, () =>
-        outcomeOf(leader.group.query(undefined, 'strong', { timeoutMs: 500 })),
+        capture(leader.group.query(undefined, 'strong', { timeoutMs: 500 })),
       );
       for (const { error } of await sim.complete(Promise.all(writes))) {
         expect(error).toMatchObject({ code: 'OFFLINE', outcome: 'not-applied', retryable: true });
@@ -178,7 +176,7 @@ describe('a caller can wait for', () => {
     const offline = leader.group.when.offline();
     const reverted = leader.group.when.reverted();
     cluster.isolate(leader.id);
-    void outcomeOf(leader.group.execute(50));
+    void capture(leader.group.execute(50));
     expect(await sim.complete(changed)).not.toBe(leader.id);
     await sim.complete(offline);
     const successor = await sim.complete(follower.group.when.leaderElected());
@@ -189,7 +187,7 @@ describe('a caller can wait for', () => {
     expect(back.index).toBe(second.at.index);
     await sim.complete(leader.group.when.leaderIs(successor));
     await sim.complete(leader.group.when.online());
-    const never = await outcomeOf(sim.complete(leader.group.when.reaches('log', 9999, { timeoutMs: 100 })));
+    const never = await capture(sim.complete(leader.group.when.reaches('log', 9999, { timeoutMs: 100 })));
     expect(never.error?.code).toBe('TIMEOUT');
   });
 
@@ -219,14 +217,12 @@ describe('a caller can wait for', () => {
     const { index } = leader.group.status().applied;
     const value = (machine: unknown): number => (machine as CounterMachine).value;
     const looks = cluster.running.map(({ group }) => group.at(index + 2, value));
-    const writes = [1, 10, 100].map((command) => outcomeOf(leader.group.execute(command)));
+    const writes = [1, 10, 100].map((command) => capture(leader.group.execute(command)));
     expect(await sim.complete(Promise.all(looks))).toEqual([11, 11, 11]);
     await sim.complete(Promise.all(writes));
     expect(await sim.complete(leader.group.at(index + 3, value))).toBe(111);
-    expect((await sim.complete(outcomeOf(leader.group.at(index + 1, value)))).error?.code).toBe(
-      'INDEX_PASSED',
-    );
-    const late = await sim.complete(outcomeOf(leader.group.at(index + 9, value, { timeoutMs: 50 })));
+    expect((await sim.complete(capture(leader.group.at(index + 1, value)))).error?.code).toBe('INDEX_PASSED');
+    const late = await sim.complete(capture(leader.group.at(index + 9, value, { timeoutMs: 50 })));
     expect(late.error?.code).toBe('TIMEOUT');
   });
 });

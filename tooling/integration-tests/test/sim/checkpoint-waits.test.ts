@@ -2,12 +2,16 @@ import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
 import { type TallyMember, tallyCluster } from '../../src/tally-cluster.ts';
 
-const OFTEN = { everyEntries: 20, keepBytes: 0 };
-const SMALL = { limits: { windowBytes: 4_096 } };
+const FREQUENT_CHECKPOINTS = { everyEntries: 20, keepBytes: 0 };
+const SMALL_WINDOW = { limits: { windowBytes: 4_096 } };
 
 /** One of three voters is down, and another lacks entries that the third has already pruned. */
 async function catchesUp(restarted: boolean): Promise<void> {
-  const world = tallyCluster({ checkpoints: OFTEN, join: SMALL, sync: () => [snapshotSync()] });
+  const world = tallyCluster({
+    checkpoints: FREQUENT_CHECKPOINTS,
+    join: SMALL_WINDOW,
+    sync: () => [snapshotSync()],
+  });
   await world.ready();
   const { sim } = world;
   const say = async (by: TallyMember, count: number): Promise<void> => {

@@ -2,7 +2,7 @@ import type { GroupEvent } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { type TallyCluster, type TallyMember, tallyCluster } from '../../src/tally-cluster.ts';
 
-async function grown(options = {}): Promise<TallyCluster> {
+async function setUp(options = {}): Promise<TallyCluster> {
   const cluster = await tallyCluster({ checkpoints: options }).ready();
   for (let i = 0; i < 50; i++)
     await cluster.sim.complete(cluster.member('n1').group.execute(`word ${i % 7}`));
@@ -21,7 +21,7 @@ function listen({ group }: TallyMember): GroupEvent[] {
 
 describe('checkpoints of a group', () => {
   it('are taken on request from any node, and are the same on all', async () => {
-    const cluster = await grown();
+    const cluster = await setUp();
     const asked = [...cluster.running, ...cluster.running].map(({ group }) => group.checkpoints.take());
     const taken = await cluster.sim.complete(Promise.all(asked));
     expect(new Set(taken.map(({ marker, root }) => `${marker.index} ${root}`)).size).toBe(1);
@@ -35,7 +35,7 @@ describe('checkpoints of a group', () => {
   });
 
   it('are taken automatically while clients write, and continue across leader changes', async () => {
-    const cluster = await grown({ everyEntries: 20 });
+    const cluster = await setUp({ everyEntries: 20 });
     await cluster.sim.runFor(10_000);
     const before = cluster.member('n2').group.checkpoints.list().at(-1)?.anchor.index ?? 0;
     expect(before).toBeGreaterThan(0);
@@ -54,7 +54,7 @@ describe('checkpoints of a group', () => {
 
   it('cost nothing in an idle group', async () => {
     const rest = async (everyEntries: number): Promise<number> => {
-      const cluster = await grown({ everyEntries });
+      const cluster = await setUp({ everyEntries });
       await cluster.sim.runFor(60_000);
       const { events } = cluster.sim;
       await cluster.sim.runFor(600_000);
@@ -64,7 +64,7 @@ describe('checkpoints of a group', () => {
   });
 
   it('H40: reveal a leader whose state differs from the majority’s: it answers nothing, and another node leads', async () => {
-    const cluster = await grown();
+    const cluster = await setUp();
     const odd = await cluster.untilLeader();
     const events = listen(odd);
     odd.machine.counts = new Map([...odd.machine.counts, ['rot', 1]]);
@@ -101,7 +101,7 @@ describe('checkpoints of a group', () => {
   });
 
   it('end with the group: the store is closed, and waiting calls fail', async () => {
-    const cluster = await grown();
+    const cluster = await setUp();
     const { group } = cluster.member('n2');
     cluster.isolate('n2');
     await cluster.sim.runFor(5_000);

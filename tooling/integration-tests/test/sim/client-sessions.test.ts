@@ -5,18 +5,18 @@ import { describe, expect, it } from 'vitest';
 import {
   type CounterCluster,
   type CounterMember,
+  capture,
   counterCluster,
   expectEqual,
-  outcomeOf,
 } from '../../src/counter-cluster.ts';
 
-interface Scene {
+interface Scenario {
   readonly cluster: CounterCluster;
   readonly leader: CounterMember;
   readonly follower: CounterMember;
 }
 
-async function scene(seed = 1): Promise<Scene> {
+async function setUp(seed = 1): Promise<Scenario> {
   const cluster = await counterCluster({ seed }).ready();
   const leader = await cluster.untilLeader();
   const [follower] = cluster.others(leader);
@@ -61,7 +61,7 @@ describe('H7: commands are applied exactly once', () => {
     'one after the other, while leaders fail (seed %i)',
     { timeout: 60_000 },
     async (seed) => {
-      const { cluster, follower } = await scene(seed);
+      const { cluster, follower } = await setUp(seed);
       const { sim } = cluster;
       const stop = killLeaders(cluster, follower.id);
       const handle = follower.group.handle();
@@ -85,7 +85,7 @@ describe('H7: commands are applied exactly once', () => {
     'all at once, while leaders fail (seed %i)',
     { timeout: 60_000 },
     async (seed) => {
-      const { cluster, follower } = await scene(seed);
+      const { cluster, follower } = await setUp(seed);
       const { sim } = cluster;
       const stop = killLeaders(cluster, follower.id);
       const handle = follower.group.handle();
@@ -101,10 +101,10 @@ describe('H7: commands are applied exactly once', () => {
   );
 
   it('a command that waits on an isolated leader is applied only by the next leader', async () => {
-    const { cluster, leader } = await scene();
+    const { cluster, leader } = await setUp();
     const { sim } = cluster;
     cluster.isolate(leader.id);
-    const call = outcomeOf(leader.group.execute(5, { timeoutMs: 60_000 }));
+    const call = capture(leader.group.execute(5, { timeoutMs: 60_000 }));
     await sim.runFor(6000);
     cluster.heal();
     expect((await sim.complete(call)).value?.result).toBe(5);
@@ -115,12 +115,12 @@ describe('H7: commands are applied exactly once', () => {
 
 describe('an abandoned call', () => {
   it('has its sequence number filled, so that later commands of its handle are applied', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     const handle = follower.group.handle();
     await sim.complete(handle.execute(1));
     cluster.isolate(leader.id);
-    const lost = outcomeOf(handle.execute(10, { timeoutMs: 300 }));
+    const lost = capture(handle.execute(10, { timeoutMs: 300 }));
     expect((await sim.complete(lost)).error).toMatchObject({ code: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
     expect((await sim.complete(handle.execute(100, { timeoutMs: 60_000 }))).result).toBe(101);
     const { error } = await lost;
@@ -131,12 +131,12 @@ describe('an abandoned call', () => {
   });
 
   it('H6: can get its outcome from any node', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     const handle = follower.group.handle();
     await sim.complete(handle.execute(1));
     const stop = new AbortController();
-    const lost = outcomeOf(handle.executeMany([10, 20, 30], { signal: stop.signal }));
+    const lost = capture(handle.executeMany([10, 20, 30], { signal: stop.signal }));
     await sim.runUntil(() => leader.group.status().log.last > follower.group.status().log.last, 1000);
     stop.abort();
     const { error } = await sim.complete(lost);
@@ -148,37 +148,37 @@ describe('an abandoned call', () => {
   });
 
   it('can get its rejection, too', async () => {
-    const { cluster, leader } = await scene();
+    const { cluster, leader } = await setUp();
     const { sim } = cluster;
     await sim.complete(leader.group.execute(1));
     const stop = new AbortController();
-    const lost = outcomeOf(leader.group.execute(0, { signal: stop.signal }));
+    const lost = capture(leader.group.execute(0, { signal: stop.signal }));
     await sim.runUntil(() => leader.group.status().log.last > leader.group.status().applied.index, 1000);
     stop.abort();
     const id = idIn((await sim.complete(lost)).error);
-    const { error } = await outcomeOf(sim.complete(leader.group.outcome(id)));
+    const { error } = await capture(sim.complete(leader.group.outcome(id)));
     expect(error).toMatchObject({ code: 'REJECTED', message: 'adding nothing is refused' });
   });
 
   it('gets an unknown outcome once its reply is no longer kept', async () => {
-    const { cluster, leader } = await scene();
+    const { cluster, leader } = await setUp();
     const { sim } = cluster;
     const stop = new AbortController();
-    const lost = outcomeOf(leader.group.execute(5, { signal: stop.signal }));
+    const lost = capture(leader.group.execute(5, { signal: stop.signal }));
     await sim.runUntil(() => leader.group.status().log.last > leader.group.status().applied.index, 1000);
     stop.abort();
     const id = idIn((await sim.complete(lost)).error);
     for (let n = 0; n < 1100; n++) await sim.complete(leader.group.execute(1));
-    const { error } = await outcomeOf(sim.complete(leader.group.outcome(id)));
+    const { error } = await capture(sim.complete(leader.group.outcome(id)));
     expect(error).toMatchObject({ code: 'REPLY_GONE', outcome: 'unknown' });
   });
 
   it('that was never sent is certainly not applied, and uses no sequence number', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     cluster.isolate(follower.id);
     await sim.runFor(5000);
-    const { error } = await sim.complete(outcomeOf(follower.group.execute(7, { timeoutMs: 100 })));
+    const { error } = await sim.complete(capture(follower.group.execute(7, { timeoutMs: 100 })));
     expect(error).toMatchObject({ code: 'OFFLINE', outcome: 'not-applied' });
     cluster.heal();
     expect((await sim.complete(follower.group.execute(1, { timeoutMs: 30_000 }))).result).toBe(1);
@@ -188,7 +188,7 @@ describe('an abandoned call', () => {
 
 describe('a session that a client manages itself', () => {
   it('gives the same answer to the same sequence number, on every node and after a restart', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     const session = await sim.complete(leader.group.openSession());
     const as = { session, sequence: 1 };
@@ -209,7 +209,7 @@ describe('a session that a client manages itself', () => {
   });
 
   it('applies two concurrent calls with one sequence number once, and answers both', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     const session = await sim.complete(leader.group.openSession());
     const as = { session, sequence: 1 };
@@ -219,11 +219,11 @@ describe('a session that a client manages itself', () => {
   });
 
   it('refuses calls that are out of order, of an unknown session, or whose number was dropped or filled', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     const session = await sim.complete(leader.group.openSession());
     const call = async (sequence: number, through = 0, group = follower.group) =>
-      (await sim.complete(outcomeOf(group.execute(1, { as: { session, sequence }, through })))).error;
+      (await sim.complete(capture(group.execute(1, { as: { session, sequence }, through })))).error;
     expect(await call(2)).toMatchObject({ code: 'OUT_OF_ORDER', outcome: 'not-applied' });
     expect(await call(1)).toBeNull();
     expect(await call(2, 1, leader.group)).toBeNull();
@@ -232,15 +232,15 @@ describe('a session that a client manages itself', () => {
     expect(await call(3)).toMatchObject({ code: 'OVERTAKEN', outcome: 'not-applied' });
     expect(leader.machine.value).toBe(2);
     const as = { session: 'ab'.repeat(16) as typeof session, sequence: 1 };
-    const unknown = await sim.complete(outcomeOf(follower.group.execute(1, { as })));
+    const unknown = await sim.complete(capture(follower.group.execute(1, { as })));
     expect(unknown.error).toMatchObject({ code: 'SESSION_UNKNOWN', outcome: 'unknown' });
-    const asked = await sim.complete(outcomeOf(follower.group.outcome(as)));
+    const asked = await sim.complete(capture(follower.group.outcome(as)));
     expect(asked.error).toMatchObject({ code: 'SESSION_UNKNOWN' });
     expect(leader.machine.value).toBe(2);
   });
 
   it('refuses an invalid sequence number immediately', async () => {
-    const { cluster, leader } = await scene();
+    const { cluster, leader } = await setUp();
     const session = await cluster.sim.complete(leader.group.openSession());
     for (const [id, sequence, through] of [
       ['no session', 1, 0],
@@ -249,7 +249,7 @@ describe('a session that a client manages itself', () => {
       [session, 2, 2],
     ] as const) {
       const as = { session: id as typeof session, sequence };
-      const { error } = await cluster.sim.complete(outcomeOf(leader.group.execute(1, { as, through })));
+      const { error } = await cluster.sim.complete(capture(leader.group.execute(1, { as, through })));
       expect(error).toMatchObject({ code: 'BAD_OPTION', outcome: 'not-applied' });
     }
   });
@@ -257,32 +257,32 @@ describe('a session that a client manages itself', () => {
 
 describe('a handle', () => {
   it('that is closed ends its session after the calls in flight, and accepts no more calls', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     const handle: GroupHandle<number, void, number> = follower.group.handle();
     const stop = new AbortController();
-    const lost = outcomeOf(handle.execute(1, { signal: stop.signal }));
+    const lost = capture(handle.execute(1, { signal: stop.signal }));
     const last = handle.execute(2);
     await sim.runUntil(() => leader.group.status().log.last > follower.group.status().log.last, 1000);
     stop.abort();
     const id = idIn((await sim.complete(lost)).error);
     await sim.complete(handle.close());
     expect((await last).result).toBe(3);
-    const { error } = await sim.complete(outcomeOf(handle.execute(1)));
+    const { error } = await sim.complete(capture(handle.execute(1)));
     expect(error).toMatchObject({ code: 'GROUP_CLOSED', outcome: 'not-applied' });
     await sim.complete(leader.group.execute(1));
     await cluster.converge();
-    const asked = await sim.complete(outcomeOf(leader.group.outcome(id)));
+    const asked = await sim.complete(capture(leader.group.outcome(id)));
     expect(asked.error).toMatchObject({ code: 'SESSION_UNKNOWN' });
     await sim.complete(handle.close());
   });
 
   it('opens a new session after it was idle for half of the session timeout', async () => {
-    const { cluster, leader } = await scene();
+    const { cluster, leader } = await setUp();
     const { sim } = cluster;
     const sessionOf = async (): Promise<string> => {
       const stop = new AbortController();
-      const call = outcomeOf(leader.group.execute(1, { signal: stop.signal }));
+      const call = capture(leader.group.execute(1, { signal: stop.signal }));
       await sim.runUntil(() => leader.group.status().log.last > leader.group.status().applied.index, 1000);
       stop.abort();
       const { error } = await sim.complete(call);
@@ -298,16 +298,16 @@ describe('a handle', () => {
 
 describe('an unused sequence number', () => {
   it('is answered immediately by the node that owns the session, and is not consumed', async () => {
-    const { cluster, follower } = await scene();
+    const { cluster, follower } = await setUp();
     const { sim } = cluster;
     const handle = follower.group.handle();
     await sim.complete(handle.execute(1));
     cluster.isolate(follower.id);
-    const lost = outcomeOf(handle.execute(10, { timeoutMs: 300 }));
+    const lost = capture(handle.execute(10, { timeoutMs: 300 }));
     const id = idIn((await sim.complete(lost)).error);
     for (const more of [1, 2, 1_000]) {
       const next = { ...id, sequence: id.sequence + more };
-      const [asked, began] = [outcomeOf(follower.group.outcome(next)), sim.now];
+      const [asked, began] = [capture(follower.group.outcome(next)), sim.now];
       expect((await sim.complete(asked)).error).toMatchObject({ code: 'OUT_OF_ORDER', outcome: 'unknown' });
       expect(sim.now).toBe(began);
     }
@@ -325,7 +325,7 @@ describe('H6: an outcome request that fails', () => {
     const { group } = await cluster.untilLeader();
     const session = await sim.complete(group.openSession());
     const ask = async (options = {}) =>
-      (await sim.complete(outcomeOf(group.outcome({ session, sequence: 2 }, options)))).error;
+      (await sim.complete(capture(group.outcome({ session, sequence: 2 }, options)))).error;
     expect(await ask()).toMatchObject({ code: 'OUT_OF_ORDER', outcome: 'unknown' });
     expect(await ask({ signal: AbortSignal.abort() })).toMatchObject({
       code: 'ABORTED',
@@ -341,15 +341,15 @@ describe('H6: an outcome request that fails', () => {
 
 describe('H6: an outcome request before the session has begun', () => {
   it('implies nothing about the waiting commands', async () => {
-    const { cluster, leader, follower } = await scene();
+    const { cluster, leader, follower } = await setUp();
     const { sim } = cluster;
     const handle = follower.group.handle();
     // Drop the follower's messages. Its first command times out, and the error gives that command's id.
     sim.network.cutOneWay(follower.id, leader.id);
-    const lost = outcomeOf(handle.execute(1, { timeoutMs: 200 }));
-    const next = outcomeOf(handle.execute(2, { timeoutMs: 60_000 }));
+    const lost = capture(handle.execute(1, { timeoutMs: 200 }));
+    const next = capture(handle.execute(2, { timeoutMs: 60_000 }));
     const id = idIn((await sim.complete(lost)).error);
-    const asked = await sim.complete(outcomeOf(leader.group.outcome(id)));
+    const asked = await sim.complete(capture(leader.group.outcome(id)));
     expect(asked.error).toMatchObject({ code: 'SESSION_UNKNOWN', outcome: 'unknown' });
     cluster.heal();
     expect((await sim.complete(next)).value?.result).toBe(2);

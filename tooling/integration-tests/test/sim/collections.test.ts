@@ -9,7 +9,7 @@ function hset(all: readonly (readonly [string, string])[]): KvCommand {
 it('collections become available through a rolling upgrade, and are in the checkpoints that new members get', async () => {
   const machine = (isUpgraded: boolean) => Object.assign(new KvMachine(), isUpgraded ? {} : { version: 2 });
   const cluster = await new KvCluster({ machine }).ready();
-  await cluster.each([{ op: 'set', key: 'a', value: '1', when: 'always', expiry: 'never', get: false }]);
+  await cluster.writeEach([{ op: 'set', key: 'a', value: '1', when: 'always', expiry: 'never', get: false }]);
   for (const id of cluster.ids) {
     // As long as one node cannot decode the new commands, no node applies them.
     const early = cluster.member('n1').group.execute(hset([['ada', '1']]));
@@ -19,10 +19,10 @@ it('collections become available through a rolling upgrade, and are in the check
   }
   await cluster.sim.runFor(20_000);
   expect(cluster.member('n1').group.status().machineVersion).toEqual({ inForce: 7, newest: 7 });
-  await cluster.each([hset(items(3_000))]);
-  await cluster.freeze();
+  await cluster.writeEach([hset(items(3_000))]);
+  await cluster.compactLogs();
   cluster.upgraded.add('n4');
-  const reader = await cluster.reader('n4');
+  const reader = await cluster.addReader('n4');
   await cluster.untilEqual(reader, 60_000);
   const found = reader.machine.query({ op: 'hget', key: 'users', fields: ['key 00000007', 'none'] });
   expect(found).toEqual({ kind: 'values', values: [items(8)[7]?.[1], null] });

@@ -1,6 +1,6 @@
 import type { GroupEvent } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
-import { catchUpCluster, counterCluster, grow, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, catchUpCluster, counterCluster, grow } from '../../src/counter-cluster.ts';
 import { CounterMachine } from '../../src/number-machines.ts';
 
 /** Reads events from now on. */
@@ -71,10 +71,10 @@ describe('the events of a group', () => {
     const leader = await cluster.untilLeader();
     const { seen } = listen(leader.group.events());
     await sim.runFor(200);
-    cluster.memory(leader.id).capacity = 400;
-    const end = outcomeOf(leader.group.executeMany(Array.from({ length: 20 }, () => 1)));
+    cluster.memoryLog(leader.id).capacity = 400;
+    const end = capture(leader.group.executeMany(Array.from({ length: 20 }, () => 1)));
     await sim.runUntil(() => types(seen).includes('disk'), 10_000);
-    cluster.memory(leader.id).capacity = 1e9;
+    cluster.memoryLog(leader.id).capacity = 1e9;
     await sim.complete(end);
     await cluster.converge();
     const disk = seen.flatMap((event) => (event.type === 'disk' ? [event.full] : []));
@@ -109,12 +109,12 @@ describe('the events of a group', () => {
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     const { seen, over } = listen(leader.group.events());
-    await sim.complete(outcomeOf(leader.group.execute(666)));
+    await sim.complete(capture(leader.group.execute(666)));
     await sim.runFor(10);
     expect(seen.find(({ type }) => type === 'machine-failed')).toMatchObject({
       error: { code: 'MACHINE_FAILED' },
     });
-    cluster.memory(leader.id).fail('the fsync failed');
+    cluster.memoryLog(leader.id).fail('the fsync failed');
     await sim.complete(leader.node.failed);
     await sim.complete(over);
     expect(seen.at(-1)).toMatchObject({

@@ -21,9 +21,9 @@ async function failover(seed: number): Promise<{ outage: number; terms: number }
   const { term } = leader.group.status();
   cluster.kill(leader.id);
   const died = sim.now;
-  const back = await sim.runUntil(() => clients.lastAt > died + 20, 20_000);
-  expect(back, cluster.show()).toBe(true);
-  const outage = clients.lastAt - died;
+  const back = await sim.runUntil(() => clients.lastAckAt > died + 20, 20_000);
+  expect(back, cluster.describe()).toBe(true);
+  const outage = clients.lastAckAt - died;
   const terms = (cluster.leader?.group.status().term ?? 0) - term;
   await sim.runFor(200);
   await cluster.boot(leader.id);

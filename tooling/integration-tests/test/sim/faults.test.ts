@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { counterCluster, expectEqual, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, counterCluster, expectEqual } from '../../src/counter-cluster.ts';
 import { CounterMachine } from '../../src/number-machines.ts';
 
 /** A state machine that fails on the command 666. */
@@ -18,17 +18,17 @@ describe('the disk of the leader', () => {
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     await sim.complete(leader.group.execute(1));
-    cluster.memory(leader.id).capacity = 400;
-    const end = outcomeOf(leader.group.executeMany(Array.from({ length: 20 }, () => 1)));
+    cluster.memoryLog(leader.id).capacity = 400;
+    const end = capture(leader.group.executeMany(Array.from({ length: 20 }, () => 1)));
     expect(await sim.runUntil(() => leader.group.status().role !== 'leader', 10_000)).toBe(true);
     expect(leader.group.status().trouble).toBe('the disk is full');
     const other = await cluster.untilLeader();
     expect(other.id).not.toBe(leader.id);
     await sim.complete(other.group.execute(100));
     // A node with a full disk still forwards commands, because the other disks may have space.
-    const forwarded = outcomeOf(leader.group.execute(1000, { timeoutMs: 2000 }));
+    const forwarded = capture(leader.group.execute(1000, { timeoutMs: 2000 }));
     expect((await sim.complete(forwarded)).error?.outcome ?? 'unknown').toBe('unknown');
-    cluster.memory(leader.id).capacity = 1e9;
+    cluster.memoryLog(leader.id).capacity = 1e9;
     await cluster.converge();
     expect(leader.group.status().trouble).toBeNull();
     expectEqual(cluster);
@@ -45,18 +45,18 @@ describe('the disk of the leader', () => {
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     const waits = [
-      outcomeOf<unknown>(leader.group.when.reaches('log', 1000)),
-      outcomeOf<unknown>(leader.group.at(1000, () => {})),
+      capture<unknown>(leader.group.when.reaches('log', 1000)),
+      capture<unknown>(leader.group.at(1000, () => {})),
     ];
-    const end = outcomeOf(leader.group.execute(1));
+    const end = capture(leader.group.execute(1));
     await sim.runUntil(() => leader.group.status().log.last > 2, 100);
-    cluster.memory(leader.id).fail('the fsync failed');
+    cluster.memoryLog(leader.id).fail('the fsync failed');
     const failed = await sim.complete(leader.node.failed);
     expect(failed.message).toContain('fsync');
     expect((await sim.complete(end)).error).toMatchObject({ code: 'STOPPED', outcome: 'unknown' });
     for (const wait of waits) expect((await sim.complete(wait)).error?.code).toBe('STOPPED');
     const refused = [leader.group.execute(1), leader.group.query(undefined, 'strong')].map((call) =>
-      outcomeOf<unknown>(call),
+      capture<unknown>(call),
     );
     const [write, read] = await sim.complete(Promise.all(refused));
     expect(write?.error).toMatchObject({ code: 'STOPPED', outcome: 'not-applied' });
@@ -75,7 +75,7 @@ describe('the disk of the leader', () => {
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     leader.sim.disk.fail({ kind: 'sync' });
-    const end = outcomeOf(leader.group.execute(1));
+    const end = capture(leader.group.execute(1));
     await sim.complete(leader.node.failed);
     expect((await sim.complete(end)).error).toMatchObject({ code: 'STOPPED', outcome: 'unknown' });
     await cluster.untilLeader();
@@ -87,7 +87,7 @@ describe('the disk of the leader', () => {
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     leader.sim.disk.hangSyncs();
-    const stuck = outcomeOf(leader.group.execute(5, { timeoutMs: 30_000 }));
+    const stuck = capture(leader.group.execute(5, { timeoutMs: 30_000 }));
     const others = cluster.others(leader);
     const led = (): boolean => others.some(({ group }) => group.status().role === 'leader');
     expect(await sim.runUntil(led, 10_000)).toBe(true);
@@ -108,13 +108,11 @@ describe('a machine that fails', () => {
     (leader.machine as FailingMachine).broken = true;
     const { last } = leader.group.status().log;
     const waits = [
-      outcomeOf<unknown>(leader.group.at(last + 5, () => {})),
-      outcomeOf<unknown>(leader.group.when.reaches('applied', last + 5)),
+      capture<unknown>(leader.group.at(last + 5, () => {})),
+      capture<unknown>(leader.group.when.reaches('applied', last + 5)),
     ];
-    const calls = [leader.group.execute(1), leader.group.execute(666), leader.group.execute(2)].map(
-      outcomeOf,
-    );
-    const read = outcomeOf(leader.group.query(undefined, 'strong'));
+    const calls = [leader.group.execute(1), leader.group.execute(666), leader.group.execute(2)].map(capture);
+    const read = capture(leader.group.query(undefined, 'strong'));
     const ends = await sim.complete(Promise.all(calls));
     expect(ends[0]?.value?.result).toBe(1);
     for (const { error } of ends.slice(1)) {
@@ -145,7 +143,7 @@ describe('a machine that fails', () => {
     }).ready();
     const { sim } = cluster;
     const first = await cluster.untilLeader();
-    const end = await sim.complete(outcomeOf(first.group.execute(666)));
+    const end = await sim.complete(capture(first.group.execute(666)));
     expect(end.error).toMatchObject({ code: 'MACHINE_FAILED', outcome: 'unknown' });
     const failed = (): boolean =>
       cluster.running.every(({ group }) => group.status().trouble?.includes('state machine failed'));
@@ -202,7 +200,7 @@ describe('a machine that fails', () => {
       const run = await sim.complete(leader.group.executeMany([1, 2, 3]));
       expect(run.results).toEqual([1, 3, 6]);
       expect(leader.machine.applied.map(({ index }) => index - run.first)).toEqual([0, 1, 2]);
-      const { error } = await sim.complete(outcomeOf(leader.group.execute(7)));
+      const { error } = await sim.complete(capture(leader.group.execute(7)));
       expect(error).toMatchObject({ code: 'MACHINE_FAILED', outcome: 'unknown' });
       expect(leader.group.status().applied.index).toBe(run.last);
     }

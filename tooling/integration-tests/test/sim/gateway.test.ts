@@ -22,7 +22,7 @@ function times<T>(count: number, make: (index: number) => T): T[] {
 }
 
 /** Resolves to `done`, or to the code and outcome of the error. */
-function endOf(call: Promise<unknown>): Promise<string> {
+function capture(call: Promise<unknown>): Promise<string> {
   return call.then(
     () => 'done',
     ({ code, outcome }: SmaltiError) => `${code} ${outcome}`,
@@ -45,7 +45,7 @@ async function start({ join = SMALL_WINDOW, version = 4, maxWaitingBytes = 64 * 
   await cluster.until('the version', () => member.group.status().machineVersion.inForce === version);
   const gateway = gatewayOf(member);
   const calls = new TypedCalls(member.group, gateway, member.sim.ports.clock, maxWaitingBytes);
-  const ends = (all: Promise<unknown>[]) => cluster.sim.complete(Promise.all(all.map(endOf)), 120_000);
+  const ends = (all: Promise<unknown>[]) => cluster.sim.complete(Promise.all(all.map(capture)), 120_000);
   return { cluster, sim: cluster.sim, leader, member, gateway, calls, ends };
 }
 
@@ -118,7 +118,7 @@ describe('a burst of typed calls', () => {
     expect(order.indexOf('renewal')).toBeLessThan(10);
   });
 
-  it('is refused beyond its byte bound, where releases still find room', async () => {
+  it('is refused beyond its byte bound, where releases still find capacity', async () => {
     const { calls, ends } = await start({ maxWaitingBytes: 10_000 });
     const burst = times(40, () => calls.execute(set('key')));
     const all = await ends([...burst, calls.execute({ op: 'release', name: 'lock', holder: 'me' })]);
@@ -141,7 +141,7 @@ describe('a burst of typed calls', () => {
     expect(member.machine.size).toBe(100);
 
     cluster.isolate(member.id);
-    const stuck = times(20, () => endOf(calls.execute(set('key'))));
+    const stuck = times(20, () => capture(calls.execute(set('key'))));
     const began = sim.now;
     await sim.complete(calls.flush());
     expect(sim.now - began).toBeCloseTo(2_500);

@@ -6,7 +6,7 @@ import type { JoinExtras } from '../../src/sim-cluster.ts';
 
 const key = (text: string): Uint8Array => new TextEncoder().encode(`the key of group ${text}`);
 
-class Other extends Machine {
+class OtherMachine extends Machine {
   override readonly signature = 'test/other/1' as 'test/counter/1';
 }
 
@@ -35,7 +35,7 @@ describe('the identity of a group', () => {
       a,
       await id({ keys: [key('two')] }),
       await id({ keys: [key('one')], validators: ['a'] }),
-      await id({ keys: [key('one')] }, () => new Other()),
+      await id({ keys: [key('one')] }, () => new OtherMachine()),
     ];
     expect(new Set(others).size).toBe(others.length);
   });

@@ -8,16 +8,16 @@ const IDS = ['n1', 'n2', 'n3'];
 const HEARTBEAT_MS = 100;
 const ELECTION_MAX_MS = 2_000;
 
-interface Part {
+interface Membership {
   readonly group: Group<number, void, number>;
   readonly machine: CounterMachine;
 }
 
 /** Three nodes, each a member of many groups. */
-class Idle {
+class IdleCluster {
   readonly cluster: CounterCluster;
   /** Each node's group memberships, by node id and then by group index. */
-  readonly parts = new Map<string, Part[]>();
+  readonly memberships = new Map<string, Membership[]>();
   /** Frames that were sent. */
   frames = 0;
 
@@ -34,7 +34,7 @@ class Idle {
   /** Starts a process with all groups. */
   async boot(id: string): Promise<void> {
     const { cluster } = this;
-    const parts: Part[] = [];
+    const parts: Membership[] = [];
     for (let i = 0; i < GROUPS; i++) {
       const keys = [new TextEncoder().encode(`the key of group ${i}`)];
       const bootstrap = id === IDS[i % 3];
@@ -48,34 +48,34 @@ class Idle {
         parts.push({ group, machine });
       }
     }
-    this.parts.set(id, parts);
+    this.memberships.set(id, parts);
   }
 
-  of(group: number, ids: readonly string[] = IDS): Part[] {
-    return ids.flatMap((id) => this.parts.get(id)?.[group] ?? []);
+  membersOf(group: number, ids: readonly string[] = IDS): Membership[] {
+    return ids.flatMap((id) => this.memberships.get(id)?.[group] ?? []);
   }
 
   /** True if every group has exactly one leader among these nodes, and all of them follow it. */
-  led(ids: readonly string[] = IDS): boolean {
-    return Array.from({ length: GROUPS }, (_, i) => this.of(i, ids)).every((parts) => {
+  allHaveLeaders(ids: readonly string[] = IDS): boolean {
+    return Array.from({ length: GROUPS }, (_, i) => this.membersOf(i, ids)).every((parts) => {
       const all = parts.map(({ group }) => group.status());
       const leaders = all.filter(({ role }) => role === 'leader');
       return leaders.length === 1 && all.every(({ leader }) => leader === leaders[0]?.id);
     });
   }
 
-  async untilLed(ids: readonly string[] = IDS, limitMs = 4 * ELECTION_MAX_MS): Promise<void> {
-    expect(await this.cluster.sim.runUntil(() => this.led(ids), limitMs)).toBe(true);
+  async untilLeaders(ids: readonly string[] = IDS, limitMs = 4 * ELECTION_MAX_MS): Promise<void> {
+    expect(await this.cluster.sim.runUntil(() => this.allHaveLeaders(ids), limitMs)).toBe(true);
   }
 
   terms(ids: readonly string[] = IDS): number[] {
     return Array.from({ length: GROUPS }, (_, i) =>
-      Math.max(...this.of(i, ids).map(({ group }) => group.status().term)),
+      Math.max(...this.membersOf(i, ids).map(({ group }) => group.status().term)),
     );
   }
 
   /** Returns the number of frames sent in one second. */
-  async perSecond(): Promise<number> {
+  async framesPerSecond(): Promise<number> {
     const before = this.frames;
     await this.cluster.sim.runFor(10_000);
     return (this.frames - before) / 10;
@@ -85,33 +85,33 @@ class Idle {
   async write(ids: readonly string[] = IDS): Promise<void> {
     const { sim } = this.cluster;
     const calls = Array.from({ length: GROUPS }, (_, i) =>
-      this.of(i, ids).map(({ group }) => group.execute(1)),
+      this.membersOf(i, ids).map(({ group }) => group.execute(1)),
     );
     await sim.complete(Promise.all(calls.flat()));
   }
 
   async expectEqual(): Promise<void> {
     const same = (): boolean =>
-      Array.from({ length: GROUPS }, (_, i) => this.of(i)).every(
+      Array.from({ length: GROUPS }, (_, i) => this.membersOf(i)).every(
         ([first, ...others]) =>
           first !== undefined &&
           others.every(({ machine }) => machine.applied.length === first.machine.applied.length),
       );
     expect(await this.cluster.sim.runUntil(same, 20_000)).toBe(true);
     for (let i = 0; i < GROUPS; i++) {
-      const [first, ...others] = this.of(i);
+      const [first, ...others] = this.membersOf(i);
       for (const other of others) expect(other.machine.applied).toEqual(first?.machine.applied);
     }
   }
 }
 
 describe('twenty idle groups on three nodes', () => {
-  let idle: Idle;
+  let idle: IdleCluster;
 
   beforeAll(async () => {
-    idle = new Idle(1);
+    idle = new IdleCluster(1);
     for (const id of IDS) await idle.boot(id);
-    await idle.untilLed();
+    await idle.untilLeaders();
     await idle.cluster.sim.runFor(5_000);
   });
 
@@ -119,30 +119,31 @@ describe('twenty idle groups on three nodes', () => {
     const before = idle.terms();
     // In each heartbeat interval, allow one coalesced heartbeat and its reply for each direction, pair of nodes and link. Add a margin
     // for transport keepalives.
-    const most = (1_000 / HEARTBEAT_MS) * 3 * 2 * 2 * 2 + 10;
-    expect(await idle.perSecond()).toBeLessThan(most);
+    const max = (1_000 / HEARTBEAT_MS) * 3 * 2 * 2 * 2 + 10;
+    expect(await idle.framesPerSecond()).toBeLessThan(max);
     await idle.cluster.sim.runFor(60_000);
     expect(idle.terms()).toEqual(before);
-    expect(idle.led()).toBe(true);
+    expect(idle.allHaveLeaders()).toBe(true);
   });
 
   it('accept commands and strong reads immediately, on every node', async () => {
     const { sim } = idle.cluster;
-    const before = idle.of(0)[0]?.machine.value ?? 0;
+    const before = idle.membersOf(0)[0]?.machine.value ?? 0;
     await idle.write();
     const reads = Array.from({ length: GROUPS }, (_, i) =>
-      idle.of(i).map(({ group }) => group.query(undefined, 'strong')),
+      idle.membersOf(i).map(({ group }) => group.query(undefined, 'strong')),
     );
     for (const { result } of await sim.complete(Promise.all(reads.flat()))) expect(result).toBe(before + 3);
     await idle.expectEqual();
   });
 
-  it('H9: read the writes of a new leader, whatever pulses the old one received', async () => {
+  it('H9: read the writes of a new leader, whatever keepalives the old one received', async () => {
     const { sim } = idle.cluster;
     await sim.runFor(5_000);
-    const leads = idle.parts.get('n1')?.findIndex(({ group }) => group.status().role === 'leader') ?? -1;
+    const leads =
+      idle.memberships.get('n1')?.findIndex(({ group }) => group.status().role === 'leader') ?? -1;
     expect(leads).toBeGreaterThanOrEqual(0);
-    const [old] = idle.of(leads, ['n1']);
+    const [old] = idle.membersOf(leads, ['n1']);
     const before = old?.machine.value ?? 0;
     idle.cluster.isolate('n1');
     const stale = old?.group.query(undefined, 'strong', { timeoutMs: 1_500 }).then(
@@ -150,11 +151,11 @@ describe('twenty idle groups on three nodes', () => {
       (error: { code: string }) => error.code,
     );
     expect(await sim.complete(stale ?? Promise.reject())).toBe('TIMEOUT');
-    await idle.untilLed(['n2', 'n3']);
+    await idle.untilLeaders(['n2', 'n3']);
     await idle.write(['n2', 'n3']);
     idle.cluster.heal();
-    await idle.untilLed();
-    const reads = idle.of(leads).map(({ group }) => group.query(undefined, 'strong'));
+    await idle.untilLeaders();
+    const reads = idle.membersOf(leads).map(({ group }) => group.query(undefined, 'strong'));
     for (const { result } of await sim.complete(Promise.all(reads))) expect(result).toBe(before + 2);
     await idle.expectEqual();
   });
@@ -166,12 +167,12 @@ describe('twenty idle groups on three nodes', () => {
       const others = ['n1', 'n3'];
       if (how === 'cut') idle.cluster.isolate('n2');
       else idle.cluster.member('n2').sim.pause();
-      await idle.untilLed(others);
+      await idle.untilLeaders(others);
       await idle.write(others);
       const before = idle.terms(others);
       if (how === 'cut') idle.cluster.heal();
       else idle.cluster.member('n2').sim.resume();
-      await idle.untilLed();
+      await idle.untilLeaders();
       await sim.runFor(5_000);
       expect(idle.terms()).toEqual(before);
       await idle.expectEqual();
@@ -181,11 +182,11 @@ describe('twenty idle groups on three nodes', () => {
   it('elect new leaders when a process is killed, and quiesce again when it is back', async () => {
     const { sim } = idle.cluster;
     idle.cluster.kill('n3');
-    await idle.untilLed(['n1', 'n2']);
+    await idle.untilLeaders(['n1', 'n2']);
     await idle.boot('n3');
-    await idle.untilLed();
+    await idle.untilLeaders();
     await sim.runFor(10_000);
-    expect(await idle.perSecond()).toBeLessThan(300);
+    expect(await idle.framesPerSecond()).toBeLessThan(300);
     await idle.write();
     await idle.expectEqual();
   });
@@ -194,11 +195,11 @@ describe('twenty idle groups on three nodes', () => {
     const { sim } = idle.cluster;
     await sim.runFor(5_000);
     const group = 7;
-    const led = IDS.find((id) => idle.of(group, [id])[0]?.group.status().role === 'leader') ?? '';
+    const led = IDS.find((id) => idle.membersOf(group, [id])[0]?.group.status().role === 'leader') ?? '';
     const others = IDS.filter((id) => id !== led);
-    await sim.complete(idle.of(group, [led])[0]?.group.close() ?? Promise.reject());
+    await sim.complete(idle.membersOf(group, [led])[0]?.group.close() ?? Promise.reject());
     const elected = (): boolean =>
-      idle.of(group, others).some((part) => part.group.status().role === 'leader');
+      idle.membersOf(group, others).some((part) => part.group.status().role === 'leader');
     expect(await sim.runUntil(elected, 4 * ELECTION_MAX_MS)).toBe(true);
   });
 });

@@ -1,10 +1,10 @@
 import type { ReadOptions } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
-import { type CounterCluster, counterCluster, outcomeOf } from '../../src/counter-cluster.ts';
+import { type CounterCluster, capture, counterCluster } from '../../src/counter-cluster.ts';
 
 const LEASE = { lease: {} } as const;
 
-async function settled(reads?: ReadOptions): Promise<CounterCluster> {
+async function settledCluster(reads?: ReadOptions): Promise<CounterCluster> {
   const cluster = await counterCluster(reads === undefined ? {} : { join: { reads } }).ready();
   const leader = await cluster.untilLeader();
   await cluster.sim.complete(leader.group.execute(8));
@@ -18,7 +18,7 @@ describe('lease-based strong reads', () => {
       [LEASE, true],
       [undefined, false],
     ] as const) {
-      const cluster = await settled(reads);
+      const cluster = await settledCluster(reads);
       const leader = await cluster.untilLeader();
       const asked = cluster.sim.now;
       expect((await cluster.sim.complete(leader.group.query(undefined, 'strong'))).result).toBe(8);
@@ -28,7 +28,7 @@ describe('lease-based strong reads', () => {
 
   it('H9, H34: are never answered by a leader that was stopped or cut off, once another may lead', async () => {
     for (const trouble of ['pause', 'cut'] as const) {
-      const cluster = await settled(LEASE);
+      const cluster = await settledCluster(LEASE);
       const { sim } = cluster;
       const old = await cluster.untilLeader();
       const [other] = cluster.others(old);
@@ -41,7 +41,7 @@ describe('lease-based strong reads', () => {
       );
       await sim.complete(other.group.execute(1, { timeoutMs: 30_000 }));
       if (trouble === 'pause') await sim.runFor(60_000);
-      const read = outcomeOf(old.group.query(undefined, 'strong', { timeoutMs: 3000 }));
+      const read = capture(old.group.query(undefined, 'strong', { timeoutMs: 3000 }));
       if (trouble === 'pause') old.sim.resume();
       const { value, error } = await sim.complete(read);
       if (error === null) expect(value?.result).toBe(9);
@@ -52,7 +52,7 @@ describe('lease-based strong reads', () => {
   it('require a ratio that leaves a margin within the election timeout', async () => {
     for (const maxDriftRatio of [-0.1, 1, Number.NaN]) {
       const cluster = counterCluster({ join: { reads: { lease: { maxDriftRatio } } } });
-      const { error } = await outcomeOf(cluster.sim.complete(cluster.start()));
+      const { error } = await capture(cluster.sim.complete(cluster.start()));
       expect(error).toMatchObject({ code: 'BAD_OPTION', message: expect.stringContaining('maxDriftRatio') });
     }
   });

@@ -21,10 +21,10 @@ async function write(of: Cluster, id: string, ...numbers: readonly number[]): Pr
 }
 
 /**
- * Restarts a node, so that its directory has a new rollback-detection mark. All peers remember that mark, and older copies of the
+ * Restarts a node, so that its directory has a new generation. All peers remember that generation, and older copies of the
  * directory lack it.
  */
-async function again(of: Cluster, id: string): Promise<void> {
+async function restart(of: Cluster, id: string): Promise<void> {
   of.kill(id);
   await of.boot(id);
   await of.sim.runFor(3_000);
@@ -35,18 +35,18 @@ describe('a directory that was rolled back from a copy', () => {
     const all = await cluster();
     await write(all, 'n1', 1);
     await all.converge();
-    const copy = all.copy('n2');
-    await again(all, 'n2');
+    const copy = all.copyDisk('n2');
+    await restart(all, 'n2');
     all.kill('n3');
     await all.untilLeader();
     await write(all, 'n2', 2, 3, 4);
     all.kill('n1');
     all.kill('n2');
-    all.putBack('n2', copy);
+    all.restoreDisk('n2', copy);
     await all.boot('n2');
     await all.boot('n3');
     await all.sim.runFor(30_000);
-    expect(all.leader?.id, all.show()).toBeUndefined();
+    expect(all.leader?.id, all.describe()).toBeUndefined();
     const { doubt, trouble } = all.member('n2').group.status();
     expect(doubt).toBe(true);
     expect(trouble).toContain('this directory was rolled back (n3 saw a later generation of it)');
@@ -63,18 +63,18 @@ describe('a directory that was rolled back from a copy', () => {
 
   it('catches up, and is a normal member from then on', async () => {
     const all = await cluster();
-    const copy = all.copy('n2');
-    await again(all, 'n2');
+    const copy = all.copyDisk('n2');
+    await restart(all, 'n2');
     await write(all, 'n1', 1, 2, 3);
     all.kill('n2');
-    all.putBack('n2', copy);
+    all.restoreDisk('n2', copy);
     await all.boot('n2');
     await all.sim.runFor(5_000);
     await all.converge();
     expect(all.member('n2').machine.entries).toEqual([1, 2, 3]);
     expect(all.member('n2').group.status()).toMatchObject({ doubt: false, trouble: null });
-    // The node has started a new series of rollback-detection marks, so peers that remember older marks do not report a rollback again.
-    await again(all, 'n2');
+    // The node has started a new series of generations, so peers that remember older generations do not report a rollback again.
+    await restart(all, 'n2');
     all.kill('n1');
     all.kill('n3');
     await all.boot('n3');
@@ -83,24 +83,24 @@ describe('a directory that was rolled back from a copy', () => {
 
   it('is detected a second time, and also as a copy from in between', async () => {
     const all = await cluster();
-    const copies = [all.copy('n2')];
-    await again(all, 'n2');
+    const copies = [all.copyDisk('n2')];
+    await restart(all, 'n2');
     all.kill('n2');
-    all.putBack('n2', copies[0] as never);
+    all.restoreDisk('n2', copies[0] as never);
     await all.boot('n2');
     await all.sim.runFor(5_000);
-    copies.push(all.copy('n2'));
-    await again(all, 'n2');
+    copies.push(all.copyDisk('n2'));
+    await restart(all, 'n2');
     for (const copy of copies) {
       all.kill('n2');
       all.kill('n1');
-      all.putBack('n2', copy);
+      all.restoreDisk('n2', copy);
       await all.boot('n2');
       await all.sim.runFor(3_000);
-      expect(all.member('n2').group.status().doubt, all.show()).toBe(true);
+      expect(all.member('n2').group.status().doubt, all.describe()).toBe(true);
       await all.boot('n1');
       await all.sim.runFor(8_000);
-      expect(all.member('n2').group.status().doubt, all.show()).toBe(false);
+      expect(all.member('n2').group.status().doubt, all.describe()).toBe(false);
     }
   });
 
@@ -108,14 +108,14 @@ describe('a directory that was rolled back from a copy', () => {
     const all = await cluster();
     const copies = new Map<string, SimDisk>();
     for (const id of all.ids) {
-      await again(all, id);
+      await restart(all, id);
       await write(all, id, copies.size + 1);
       await all.converge();
-      copies.set(id, all.copy(id));
+      copies.set(id, all.copyDisk(id));
     }
     await write(all, 'n1', 4);
     for (const id of all.ids) all.kill(id);
-    for (const [id, copy] of copies) all.putBack(id, copy);
+    for (const [id, copy] of copies) all.restoreDisk(id, copy);
     for (const id of all.ids) await all.boot(id);
     await all.untilLeader();
     await all.sim.runFor(5_000);
@@ -129,7 +129,7 @@ describe('a directory that was rolled back from a copy', () => {
   it('and served while the original was down: the original detects that when it returns', async () => {
     const all = await cluster();
     all.kill('n1');
-    const original = all.copy('n1');
+    const original = all.copyDisk('n1');
     await all.boot('n1');
     await all.sim.runFor(3_000);
     // The peers cannot tell whether the running n1 uses the original directory or the copy. Kill n3, so that it misses the write that n1
@@ -138,7 +138,7 @@ describe('a directory that was rolled back from a copy', () => {
     await all.untilLeader();
     await write(all, 'n1', 1);
     all.kill('n1');
-    all.putBack('n1', original);
+    all.restoreDisk('n1', original);
     await all.boot('n1');
     await all.sim.runFor(3_000);
     await all.boot('n3');
@@ -151,13 +151,13 @@ describe('a directory that was rolled back from a copy', () => {
 describe('a node with newer data than its group continued from', () => {
   it('reports that, advises keeping its directory, and leaves it unchanged', async () => {
     const all = await cluster();
-    const [n2, n3] = [all.copy('n2'), all.copy('n3')];
+    const [n2, n3] = [all.copyDisk('n2'), all.copyDisk('n3')];
     await write(all, 'n1', 1, 2);
     await all.converge();
     for (const id of all.ids) all.kill(id);
-    // No running node has received a rollback-detection mark since the directories were copied.
-    all.putBack('n2', n2);
-    all.putBack('n3', n3);
+    // No running node has received a generation since the directories were copied.
+    all.restoreDisk('n2', n2);
+    all.restoreDisk('n3', n3);
     await all.boot('n2');
     await all.boot('n3');
     await all.untilLeader();

@@ -1,17 +1,17 @@
 import { jsonCodec } from '@smalti/core';
 import type { GroupHandle } from '@smalti/raft';
 import { describe, expect, it, vi } from 'vitest';
-import { counterCluster, expectEqual, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, counterCluster, expectEqual } from '../../src/counter-cluster.ts';
 import { RegisterMachine } from '../../src/number-machines.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 
 /** Sends a write and returns its outcome. Nothing is awaited between calls. */
 function set(handle: GroupHandle<number, void, number>, value: number, timeoutMs = 10_000) {
-  return outcomeOf(handle.execute(value, { timeoutMs }));
+  return capture(handle.execute(value, { timeoutMs }));
 }
 
 function get(handle: GroupHandle<number, void, number>) {
-  return outcomeOf(handle.query(undefined, 'strong'));
+  return capture(handle.query(undefined, 'strong'));
 }
 
 async function registers(join = {}): Promise<SimCluster<number, void, number, RegisterMachine>> {
@@ -44,7 +44,7 @@ describe('the calls of one handle', () => {
     for (const { id } of followers) sim.network.cutOneWay(id, leader.id);
     const stuck = set(slow, 2);
     const behind = get(slow);
-    const free = outcomeOf(other.query(undefined, 'weak'));
+    const free = capture(other.query(undefined, 'weak'));
     expect((await sim.complete(free)).value?.result).toBe(1);
     cluster.heal();
     const ends = await sim.complete(Promise.all([stuck, behind]));
@@ -61,9 +61,9 @@ describe('the calls of one handle', () => {
     // The first request and its reply are lost. Only later requests are answered immediately.
     sim.network.cutOneWay(leader.id, follower.id);
     const stop = new AbortController();
-    const first = outcomeOf(handle.query(undefined, 'strong', { signal: stop.signal, timeoutMs: 60_000 }));
+    const first = capture(handle.query(undefined, 'strong', { signal: stop.signal, timeoutMs: 60_000 }));
     await sim.runFor(10);
-    const second = outcomeOf(handle.query(undefined, 'strong', { timeoutMs: 60_000 }));
+    const second = capture(handle.query(undefined, 'strong', { timeoutMs: 60_000 }));
     await sim.runFor(10);
     stop.abort();
     cluster.heal();
@@ -83,9 +83,9 @@ describe('the calls of one handle', () => {
     const handle = one.group.handle();
     const wrote: Promise<{ value: { at: { index: number } } | null }>[] = [];
     for (let i = 1; i <= 60; i++) {
-      ends.push(outcomeOf(noise.executeMany(Array.from({ length: 30 }, () => -1))));
+      ends.push(capture(noise.executeMany(Array.from({ length: 30 }, () => -1))));
       wrote.push(set(handle, i));
-      wrote.push(outcomeOf(handle.executeMany(Array.from({ length: 20 }, () => i))) as never);
+      wrote.push(capture(handle.executeMany(Array.from({ length: 20 }, () => i))) as never);
       if (i % 3 === 0) await sim.runFor(sim.random.between(0, 1));
     }
     await sim.complete(Promise.all([...ends, ...wrote]));
@@ -109,7 +109,7 @@ describe('the calls of one handle', () => {
       },
     }).ready();
     for (const { group } of cluster.running) {
-      const { error } = await outcomeOf(cluster.sim.complete(group.execute(13)));
+      const { error } = await capture(cluster.sim.complete(group.execute(13)));
       expect(error).toMatchObject({ code: 'ENCODING', outcome: 'not-applied' });
       expect((await cluster.sim.complete(group.execute(1))).result).toBe(1);
       expect(group.status().trouble).toBeNull();
@@ -122,7 +122,7 @@ describe('the calls of one handle', () => {
       machine: () => Object.assign(new RegisterMachine(), { commands: jsonCodec<number>() }),
     }).ready();
     for (const { group } of cluster.running) {
-      const { error } = await outcomeOf(cluster.sim.complete(group.execute(undefined as never)));
+      const { error } = await capture(cluster.sim.complete(group.execute(undefined as never)));
       expect(error).toMatchObject({ code: 'ENCODING', outcome: 'not-applied' });
       expect((await cluster.sim.complete(group.execute(1))).result).toBe(1);
     }
@@ -140,7 +140,7 @@ describe('a run of commands', () => {
       }).ready();
       const { sim } = cluster;
       const leader = await cluster.untilLeader();
-      const end = outcomeOf(leader.group.executeMany(Array.from({ length: 40 }, () => 1)));
+      const end = capture(leader.group.executeMany(Array.from({ length: 40 }, () => 1)));
       const before = leader.group.status().log.last;
       await sim.runFor(2 + seed);
       cluster.crash(leader.id);
@@ -173,7 +173,7 @@ describe('a run of commands', () => {
       const [follower] = cluster.others(leader);
       if (follower === undefined) throw new Error('no follower');
       const before = follower.group.status().log.last;
-      const end = outcomeOf(follower.group.executeMany(Array.from({ length: 40 }, () => 1)));
+      const end = capture(follower.group.executeMany(Array.from({ length: 40 }, () => 1)));
       await sim.runFor(4 + seed);
       cluster.crash(leader.id);
       const { value, error } = await sim.complete(end);

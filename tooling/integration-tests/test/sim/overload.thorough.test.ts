@@ -16,18 +16,18 @@ const LIMITS = {
 
 /** A caller and its results. Each command is a different number, so that applied commands can be distinguished. */
 class Client {
-  readonly at: CounterMember;
+  readonly member: CounterMember;
   readonly handle: GroupHandle<number, void, number>;
   readonly acknowledged: number[] = [];
   readonly failures: SmaltiError[] = [];
   offered = 0;
   refused = 0;
   waiting = 0;
-  slowest = 0;
-  readonly hints = { least: Number.POSITIVE_INFINITY, most: 0 };
+  slowestMs = 0;
+  readonly retryHints = { min: Number.POSITIVE_INFINITY, max: 0 };
 
   constructor(at: CounterMember) {
-    this.at = at;
+    this.member = at;
     this.handle = at.group.handle();
   }
 
@@ -41,11 +41,11 @@ class Client {
         this.waiting -= 1;
         if (error === null) {
           this.acknowledged.push(number);
-          this.slowest = Math.max(this.slowest, now() - sent);
+          this.slowestMs = Math.max(this.slowestMs, now() - sent);
         } else if (error instanceof Overloaded) {
           this.refused += 1;
-          this.hints.least = Math.min(this.hints.least, error.retryAfterMs);
-          this.hints.most = Math.max(this.hints.most, error.retryAfterMs);
+          this.retryHints.min = Math.min(this.retryHints.min, error.retryAfterMs);
+          this.retryHints.max = Math.max(this.retryHints.max, error.retryAfterMs);
         } else this.failures.push(error);
         then();
       },
@@ -74,13 +74,15 @@ it('H20: at ten times the capacity of a cluster the excess is refused, nothing i
     numbers += 1;
     return numbers;
   };
-  const most = { handle: 0, node: 0 };
+  const peak = { handle: 0, node: 0 };
   const flood = (): void => {
     // Refused calls have been reported by now, so the calls that are still waiting are held in memory.
-    for (const { waiting } of all) most.handle = Math.max(most.handle, waiting);
+    for (const { waiting } of all) peak.handle = Math.max(peak.handle, waiting);
     for (const member of [leader, follower]) {
-      const here = all.filter(({ at }) => at === member).reduce((sum, { waiting }) => sum + waiting, 0);
-      most.node = Math.max(most.node, here);
+      const here = all
+        .filter(({ member: at }) => at === member)
+        .reduce((sum, { waiting }) => sum + waiting, 0);
+      peak.node = Math.max(peak.node, here);
     }
     for (const client of greedy) client.send(next(), now);
     if (sim.now < end) clock.setTimer(1, flood);
@@ -108,12 +110,12 @@ it('H20: at ten times the capacity of a cluster the excess is refused, nothing i
   const applied = leader.machine.applied.map(({ command }) => command);
   expect(acknowledged.sort((a, b) => a - b)).toEqual(applied.sort((a, b) => a - b));
 
-  expect(most.handle).toBe(LIMITS.maxHandlePending);
-  expect(most.node).toBeGreaterThan(LIMITS.maxPending * 0.8);
-  expect(most.node).toBeLessThanOrEqual(LIMITS.maxPending);
-  for (const { hints } of greedy) {
-    expect(hints.least).toBeGreaterThanOrEqual(10);
-    expect(hints.most).toBeLessThanOrEqual(5_000);
+  expect(peak.handle).toBe(LIMITS.maxHandlePending);
+  expect(peak.node).toBeGreaterThan(LIMITS.maxPending * 0.8);
+  expect(peak.node).toBeLessThanOrEqual(LIMITS.maxPending);
+  for (const { retryHints } of greedy) {
+    expect(retryHints.min).toBeGreaterThanOrEqual(10);
+    expect(retryHints.max).toBeLessThanOrEqual(5_000);
   }
 
   const shares = [...greedy, patient].map((client) => client.acknowledged.length);
@@ -121,8 +123,8 @@ it('H20: at ten times the capacity of a cluster the excess is refused, nothing i
   expect(patient.refused).toBe(0);
   // Well-behaved clients are never refused. They wait at most for the queues of both nodes, not for the whole offered load.
   const perMs = acknowledged.length / FLOOD_MS;
-  for (const { refused, slowest } of polite) {
+  for (const { refused, slowestMs } of polite) {
     expect(refused).toBe(0);
-    expect(slowest).toBeLessThan((2 * LIMITS.maxPending) / perMs);
+    expect(slowestMs).toBeLessThan((2 * LIMITS.maxPending) / perMs);
   }
 });

@@ -1,6 +1,6 @@
 import { RejectCommand } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { counterCluster, expectEqual, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, counterCluster, expectEqual } from '../../src/counter-cluster.ts';
 import { CounterMachine } from '../../src/number-machines.ts';
 
 describe('a group follows the rows of the contract', () => {
@@ -68,7 +68,7 @@ describe('a group follows the rows of the contract', () => {
     const cluster = await counterCluster().ready();
     const { sim } = cluster;
     for (const { group } of cluster.running) {
-      const { error } = await outcomeOf(sim.complete(group.execute(0)));
+      const { error } = await capture(sim.complete(group.execute(0)));
       expect(error).toMatchObject({
         code: 'REJECTED',
         outcome: 'not-applied',
@@ -84,14 +84,14 @@ describe('a group follows the rows of the contract', () => {
     const cluster = await counterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
-    const part = await outcomeOf(sim.complete(leader.group.executeMany([1, 0, 2])));
+    const part = await capture(sim.complete(leader.group.executeMany([1, 0, 2])));
     expect(part.error).toMatchObject({
       code: 'REJECTED',
       outcome: 'unknown',
       details: { refused: [1], of: 3 },
     });
     expect(leader.machine.value).toBe(3);
-    const whole = await outcomeOf(sim.complete(leader.group.executeMany([0, 0])));
+    const whole = await capture(sim.complete(leader.group.executeMany([0, 0])));
     expect(whole.error).toMatchObject({ code: 'REJECTED', outcome: 'not-applied' });
   });
 
@@ -145,10 +145,10 @@ describe('a group follows the rows of the contract', () => {
     cluster.isolate(first.id);
     await sim.runFor(5000);
     const waits = [other.execute(1), other.query(undefined, 'strong'), first.group.when.leaderElected()];
-    const ends = waits.map((wait) => outcomeOf(wait as Promise<unknown>));
+    const ends = waits.map((wait) => capture(wait as Promise<unknown>));
     await sim.complete(Promise.resolve(first.group[Symbol.asyncDispose]()));
     for (const end of ends) expect((await sim.complete(end)).error?.code).toBe('GROUP_CLOSED');
-    expect((await outcomeOf(sim.complete(other.execute(1)))).error?.code).toBe('GROUP_CLOSED');
+    expect((await capture(sim.complete(other.execute(1)))).error?.code).toBe('GROUP_CLOSED');
     cluster.heal();
     for (const { group } of cluster.others(first)) {
       await sim.runUntil(() => group.status().bonds.length === 1, 10_000);

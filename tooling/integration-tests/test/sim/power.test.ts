@@ -28,7 +28,7 @@ describe('on write-ahead logs', () => {
         for (const id of cluster.ids) await cluster.boot(id, { bootstrap: id === 'n1' });
         await cluster.untilLeader();
         for (const { group } of cluster.running) await sim.complete(group.query(undefined, 'strong'));
-        expect(clients.check(reported), cluster.show()).toEqual([]);
+        expect(clients.check(reported), cluster.describe()).toEqual([]);
       }
       clients.stop();
       await sim.complete(over);

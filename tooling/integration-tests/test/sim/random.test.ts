@@ -5,13 +5,13 @@ import { randomRun as run } from '../../src/random-run.ts';
 const env: { readonly SIM_SEEDS?: string; readonly SIM_FIRST?: string; readonly SIM_SHOW?: string } =
   process.env;
 const SEEDS = Number(env.SIM_SEEDS ?? often(8, 30));
-const FIRST = Number(env.SIM_FIRST ?? 1);
+const FIRST_SEED = Number(env.SIM_FIRST ?? 1);
 
 describe('under random faults, acknowledged writes survive and are applied once, and reads are fresh', () => {
   let acknowledged = 0;
   let reads = 0;
   let sessions = 0;
-  for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const size = seed % 3 === 0 ? 5 : 3;
     const storage = seed % 2 === 0 ? 'wal' : 'memory';
     it(`seed ${seed}: ${size} nodes, ${storage}`, { timeout: 20_000 }, async () => {

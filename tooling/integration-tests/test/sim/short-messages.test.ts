@@ -7,13 +7,13 @@ const set = (key: string, bytes: number) =>
   ({ op: 'set', key, value: 'v'.repeat(bytes), when: 'always', expiry: 'never', get: false }) as const;
 
 /** Returns three nodes whose transport limits messages to `maxMessageBytes`. */
-async function clusterOf(maxMessageBytes: number, limits = {}): Promise<KvCluster> {
+async function startCluster(maxMessageBytes: number, limits = {}): Promise<KvCluster> {
   const bonds = { maxMessageBytes, controlQueueBytes: 4 * maxMessageBytes };
   return await new KvCluster({ size: 3, bonds, join: { limits }, sync: () => [logReplay()] }).ready();
 }
 
 it('a command that fits into no message is refused, so that it cannot block the log', async () => {
-  const cluster = await clusterOf(1_024 * KIB);
+  const cluster = await startCluster(1_024 * KIB);
   const { sim } = cluster;
   const leader = await cluster.untilLeader();
   const refused = leader.group.execute(set('large', 2_048 * KIB)).then(
@@ -29,7 +29,7 @@ it('a command that fits into no message is refused, so that it cannot block the 
 });
 
 it('forwarded commands and missing entries are sent in messages that fit the transport', async () => {
-  const cluster = await clusterOf(64 * KIB, { maxAppendBytes: 1_024 * KIB, maxHandlePending: 10_000 });
+  const cluster = await startCluster(64 * KIB, { maxAppendBytes: 1_024 * KIB, maxHandlePending: 10_000 });
   const { sim } = cluster;
   const leader = await cluster.untilLeader();
   const [follower, other] = cluster.others(leader);
@@ -45,7 +45,7 @@ it('forwarded commands and missing entries are sent in messages that fit the tra
 });
 
 it('a run of more parts than a message can carry is refused', async () => {
-  const cluster = await clusterOf(64 * KIB);
+  const cluster = await startCluster(64 * KIB);
   const leader = await cluster.untilLeader();
   const run = Array.from({ length: 5_000 }, (_, i) => set(`k${i}`, 1));
   const [follower] = cluster.others(leader);
@@ -55,7 +55,7 @@ it('a run of more parts than a message can carry is refused', async () => {
 
 it('a limit that exceeds that of the transport is refused when a node joins', async () => {
   const limits = { maxCommandBytes: 2_048 * KIB };
-  await expect(clusterOf(1_024 * KIB, limits)).rejects.toMatchObject({
+  await expect(startCluster(1_024 * KIB, limits)).rejects.toMatchObject({
     code: 'BAD_OPTION',
     message: expect.stringMatching(/maxCommandBytes is 2097152, but must be at most 983040.*1048576 bytes/),
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { outcomeOf } from '../../src/counter-cluster.ts';
+import { capture } from '../../src/counter-cluster.ts';
 import { POISON, poisonCluster, untilFailed } from '../../src/poison-cluster.ts';
 import { statesOf } from '../../src/tally-cluster.ts';
 
@@ -17,14 +17,14 @@ describe('a marker between a command and its skip', () => {
     const { sim } = cluster;
     const first = await cluster.untilLeader();
     await sim.complete(first.group.execute('before'));
-    void outcomeOf(first.group.execute(POISON));
+    void capture(first.group.execute(POISON));
     void first.group.checkpoints.take().catch(() => {});
     const at = await untilFailed(cluster);
     const leader = await cluster.untilLeader();
     const others = cluster.others(leader).map(({ id }) => id);
     // Only the leader's log has the skip entry when the other nodes restart with a program that can apply the command.
     for (const id of others) cluster.kill(id);
-    const skip = outcomeOf(leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 }));
+    const skip = capture(leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 }));
     for (const id of others) {
       cluster.upgraded.add(id);
       await cluster.boot(id);

@@ -2,20 +2,20 @@ import type { SmaltiError } from '@smalti/core';
 import type { CommandId } from '@smalti/core/client-session';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
-import { outcomeOf } from '../../src/counter-cluster.ts';
+import { capture } from '../../src/counter-cluster.ts';
 import { failedAt, POISON, poisonCluster, untilFailed } from '../../src/poison-cluster.ts';
 import { statesOf, type TallyCluster, type TallyMember } from '../../src/tally-cluster.ts';
 
 const REASON = 'ticket 17: a word that the machine chokes on';
 
 /** Returns a cluster in which every state machine has failed on a command sent through one node. */
-async function poisoned(
+async function poisonedCluster(
   cluster: TallyCluster,
 ): Promise<{ leader: TallyMember; at: number; error: SmaltiError }> {
   await cluster.ready();
   const { sim } = cluster;
   await sim.complete((await cluster.untilLeader()).group.execute('before'));
-  const end = await sim.complete(outcomeOf(cluster.member('n2').group.execute(POISON)));
+  const end = await sim.complete(capture(cluster.member('n2').group.execute(POISON)));
   const at = await untilFailed(cluster);
   return { leader: await cluster.untilLeader(), at, error: end.error as SmaltiError };
 }
@@ -30,7 +30,7 @@ describe('a command that no replica can apply', () => {
     'H47: is skipped on all replicas, and they continue (%s)',
     async (storage) => {
       const cluster = poisonCluster({ storage });
-      const { leader, at, error } = await poisoned(cluster);
+      const { leader, at, error } = await poisonedCluster(cluster);
       const { sim } = cluster;
       expect(error).toMatchObject({ code: 'MACHINE_FAILED', outcome: 'unknown' });
       const reported: unknown[] = [];
@@ -66,7 +66,7 @@ describe('a command that no replica can apply', () => {
       expect(cluster.running.map(({ group }) => group.status().machineFailure)).toEqual([null, null, null]);
       // The sender can look up the command's outcome on any node.
       const { id } = error.details as { id: CommandId };
-      const asked = await sim.complete(outcomeOf(next.group.outcome(id)));
+      const asked = await sim.complete(capture(next.group.outcome(id)));
       expect(asked.error).toMatchObject({ code: 'COMMAND_SKIPPED', outcome: 'not-applied' });
       expect(asked.error?.message).toContain(REASON);
     },
@@ -77,11 +77,11 @@ describe('a command that no replica can apply', () => {
     await cluster.ready();
     const { sim } = cluster;
     const { error } = await sim.complete(
-      outcomeOf(cluster.member('n1').group.executeMany(['one', POISON, 'two'])),
+      capture(cluster.member('n1').group.executeMany(['one', POISON, 'two'])),
     );
     const at = await untilFailed(cluster);
     const leader = await cluster.untilLeader();
-    const early = await sim.complete(outcomeOf(leader.group.skip(at - 1, { reason: REASON })));
+    const early = await sim.complete(capture(leader.group.skip(at - 1, { reason: REASON })));
     expect(reasonOf(early.error)).toBe('not-failed');
     await sim.complete(leader.group.skip(at, { reason: REASON }));
     // Wait until the skip entry is in every log. A node restarted earlier would fail on the command again.
@@ -91,7 +91,7 @@ describe('a command that no replica can apply', () => {
     await cluster.converge();
     expect(new Set(statesOf(cluster))).toEqual(new Set(['[]']));
     const { id } = (error as SmaltiError).details as { id: CommandId };
-    const asked = await sim.complete(outcomeOf(cluster.member('n3').group.outcome(id)));
+    const asked = await sim.complete(capture(cluster.member('n3').group.outcome(id)));
     expect(asked.error).toMatchObject({
       code: 'COMMAND_SKIPPED',
       outcome: 'not-applied',
@@ -101,7 +101,7 @@ describe('a command that no replica can apply', () => {
 
   it('is not applied even by a node that could, once its log has the skip', async () => {
     const cluster = poisonCluster();
-    const { leader, at } = await poisoned(cluster);
+    const { leader, at } = await poisonedCluster(cluster);
     await cluster.sim.complete(leader.group.skip(at, { reason: REASON }));
     await cluster.sim.runFor(1_000);
     for (const id of cluster.ids) cluster.upgraded.add(id);
@@ -116,7 +116,7 @@ describe('a command that no replica can apply', () => {
       checkpoints: { everyEntries: 20, keepBytes: 0 },
       join: { limits: { windowBytes: 4_096 } },
     });
-    const { leader, at } = await poisoned(cluster);
+    const { leader, at } = await poisonedCluster(cluster);
     const { sim } = cluster;
     await sim.complete(leader.group.skip(at, { reason: REASON }));
     for (const id of cluster.ids) await cluster.restart(id);
@@ -148,11 +148,11 @@ describe('a node that has failed at a command, and was away when the others skip
       checkpoints: { everyEntries: 20, keepBytes: 0 },
       join: { limits: { windowBytes: 4_096 }, sync: [snapshotSync()] },
     });
-    const { leader, at } = await poisoned(cluster);
+    const { leader, at } = await poisonedCluster(cluster);
     const { sim } = cluster;
     const [away, other] = cluster.others(leader).map(({ id }) => id) as [string, string];
     const end = leader.group.status().log.last;
-    const skip = outcomeOf(leader.group.skip(at, { reason: REASON }));
+    const skip = capture(leader.group.skip(at, { reason: REASON }));
     await sim.runUntil(() => leader.group.status().log.last > end, 1_000);
     cluster.isolate(away);
     expect((await sim.complete(skip)).error).toBeNull();
@@ -163,7 +163,7 @@ describe('a node that has failed at a command, and was away when the others skip
       await sim.complete(next.group.execute(`word ${i % 3}`, { timeoutMs: 60_000 }), 90_000);
     cluster.heal();
     const { group } = cluster.member(away);
-    expect(await sim.runUntil(() => group.status().log.first > at, 60_000), cluster.show()).toBe(true);
+    expect(await sim.runUntil(() => group.status().log.first > at, 60_000), cluster.describe()).toBe(true);
     expect(group.status().skipped).toEqual([]);
     expect(group.status().trouble).toContain('start this node again');
     await cluster.restart(away);
@@ -176,9 +176,9 @@ describe('a leader that fails while it skips a command', () => {
   it('H47: leaves the skip to the next leader, whenever it fails', async () => {
     for (const afterMs of [0, 1, 2, 3, 4, 6, 8, 12, 20]) {
       const cluster = poisonCluster({ simulation: { seed: 40 + afterMs } });
-      const { leader, at } = await poisoned(cluster);
+      const { leader, at } = await poisonedCluster(cluster);
       const { sim } = cluster;
-      void outcomeOf(leader.group.skip(at, { reason: REASON }));
+      void capture(leader.group.skip(at, { reason: REASON }));
       await sim.runFor(afterMs);
       cluster.crash(leader.id);
       await cluster.untilLeader();
@@ -186,10 +186,7 @@ describe('a leader that fails while it skips a command', () => {
       await sim.runFor(5_000);
       const isDone = (): boolean => cluster.running.every(({ group }) => group.status().skipped.length === 1);
       for (let tries = 0; tries < 20 && !isDone(); tries++) {
-        await sim.complete(
-          outcomeOf((await cluster.untilLeader()).group.skip(at, { reason: REASON })),
-          30_000,
-        );
+        await sim.complete(capture((await cluster.untilLeader()).group.skip(at, { reason: REASON })), 30_000);
         await sim.runFor(1_000);
       }
       for (const id of cluster.ids) if (failedAt(cluster, id) > 0) await cluster.restart(id);
@@ -203,11 +200,11 @@ describe('a leader that fails while it skips a command', () => {
 
   it('does not apply it afterwards either, as long as its log has a skip that may yet be committed', async () => {
     const cluster = poisonCluster();
-    const { leader, at } = await poisoned(cluster);
+    const { leader, at } = await poisonedCluster(cluster);
     const { sim } = cluster;
     // Only this node has the skip entry, and the node restarts with a program that could apply the command.
     cluster.isolate(leader.id);
-    void outcomeOf(leader.group.skip(at, { reason: REASON }));
+    void capture(leader.group.skip(at, { reason: REASON }));
     await sim.runFor(20);
     cluster.upgraded.add(leader.id);
     const back = await cluster.restart(leader.id);
@@ -230,10 +227,10 @@ describe('a leader that fails while it skips a command', () => {
 describe('a skip is refused', () => {
   it('by a node that does not lead, where the machine has not failed, and without a reason', async () => {
     const cluster = poisonCluster();
-    const { leader, at } = await poisoned(cluster);
+    const { leader, at } = await poisonedCluster(cluster);
     const { sim } = cluster;
     const ask = async (member: TallyMember, index: number, reason = REASON): Promise<unknown> => {
-      const { error } = await sim.complete(outcomeOf(member.group.skip(index, { reason })));
+      const { error } = await sim.complete(capture(member.group.skip(index, { reason })));
       return reasonOf(error);
     };
     const [other] = cluster.others(leader);
@@ -264,7 +261,7 @@ describe('a skip is refused', () => {
     cluster.kill('n3');
     const at = await untilFailed(cluster, ['n1', 'n2']);
     const leader = await cluster.untilLeader();
-    const ask = () => sim.complete(outcomeOf(leader.group.skip(at, { reason: REASON })));
+    const ask = () => sim.complete(capture(leader.group.skip(at, { reason: REASON })));
     const { error } = await ask();
     expect(error).toMatchObject({
       code: 'SKIP_REFUSED',
@@ -275,7 +272,7 @@ describe('a skip is refused', () => {
     await sim.runUntil(() => cluster.leader?.id === 'n3', 60_000);
     await sim.runFor(1_000);
     const now = await cluster.untilLeader();
-    const again = await sim.complete(outcomeOf(now.group.skip(at, { reason: REASON })));
+    const again = await sim.complete(capture(now.group.skip(at, { reason: REASON })));
     expect(['not-failed', 'not-all-failed']).toContain(reasonOf(again.error));
     // The operator removes n3, which discards the effect of the command that only n3 applied.
     cluster.kill('n3');
@@ -292,14 +289,14 @@ describe('a skip is refused', () => {
 
   it('if a member has restarted since its report, with code that can apply the command', async () => {
     const cluster = poisonCluster();
-    const { leader, at } = await poisoned(cluster);
+    const { leader, at } = await poisonedCluster(cluster);
     const { sim } = cluster;
     const [other] = cluster.others(leader) as [TallyMember];
     cluster.upgraded.add(other.id);
     await cluster.restart(other.id);
     await sim.runFor(2_000);
     const now = await cluster.untilLeader();
-    const { error } = await sim.complete(outcomeOf(now.group.skip(at, { reason: REASON })));
+    const { error } = await sim.complete(capture(now.group.skip(at, { reason: REASON })));
     expect(['not-failed', 'not-all-failed']).toContain(reasonOf(error));
     expect(cluster.running.map(({ group }) => group.status().skipped)).toEqual([[], [], []]);
   });
@@ -311,7 +308,7 @@ describe('a member that restarts with code that can apply the command, before it
     ['much later, when disks work again', true],
   ])('answers no strong read from that state: the skip is committed %s', async (_, hangs) => {
     const cluster = poisonCluster({ storage: 'wal' });
-    const { leader, at } = await poisoned(cluster);
+    const { leader, at } = await poisonedCluster(cluster);
     const { sim } = cluster;
     const [one, two] = cluster.others(leader) as [TallyMember, TallyMember];
     cluster.upgraded.add(one.id);
@@ -323,7 +320,7 @@ describe('a member that restarts with code that can apply the command, before it
     // Both nodes receive and confirm the leader's requests long before the skip entry is durable on their disks.
     if (hangs) for (const { sim: node } of [back, two]) node.disk.hangSyncs();
     const skip = leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 });
-    const ask = () => outcomeOf(back.group.query(POISON, 'strong', { timeoutMs: 20_000 }));
+    const ask = () => capture(back.group.query(POISON, 'strong', { timeoutMs: 20_000 }));
     const asked = Promise.all([ask(), sim.runFor(2_500).then(ask), skip]);
     await sim.runFor(5_000);
     expect(back.group.status().leader).toBe(leader.id);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { counterCluster, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, counterCluster } from '../../src/counter-cluster.ts';
 
 describe('the status of a group', () => {
   it('shows on the leader the progress and last contact of each member', async () => {
@@ -55,9 +55,9 @@ describe('the status of a group', () => {
     expect(leader.group.status().pending).toEqual(none);
     cluster.isolate(leader.id);
     const waits = [
-      outcomeOf<unknown>(leader.group.execute(1, { timeoutMs: 300 })),
-      outcomeOf<unknown>(leader.group.query(undefined, 'strong', { timeoutMs: 300 })),
-      outcomeOf<unknown>(leader.group.query(undefined, 'strong', { timeoutMs: 300 })),
+      capture<unknown>(leader.group.execute(1, { timeoutMs: 300 })),
+      capture<unknown>(leader.group.query(undefined, 'strong', { timeoutMs: 300 })),
+      capture<unknown>(leader.group.query(undefined, 'strong', { timeoutMs: 300 })),
     ];
     await sim.runFor(100);
     const { commandBytes, ...counts } = leader.group.status().pending;

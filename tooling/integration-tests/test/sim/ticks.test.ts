@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { counterCluster, outcomeOf } from '../../src/counter-cluster.ts';
+import { capture, counterCluster } from '../../src/counter-cluster.ts';
 import { type Lease, LeaseMachine } from '../../src/leases.ts';
 import { type Member, SimCluster } from '../../src/sim-cluster.ts';
 
@@ -9,18 +9,18 @@ class LeaseCluster extends SimCluster<Lease, string, boolean, LeaseMachine> {
   }
 
   /** Returns the leader and one of its followers. */
-  async pair(): Promise<readonly [leader: LeaseMember, follower: LeaseMember]> {
+  async leaderAndFollower(): Promise<readonly [leader: LeaseMember, follower: LeaseMember]> {
     const leader = await this.untilLeader();
     const [follower] = this.others(leader);
     if (follower === undefined) throw new Error('no follower');
     return [leader, follower];
   }
 
-  take(member: LeaseMember, name: string, ms: number): Promise<unknown> {
+  takeLease(member: LeaseMember, name: string, ms: number): Promise<unknown> {
     return this.sim.complete(member.group.execute({ name, ms }));
   }
 
-  async holds(member: LeaseMember, name: string): Promise<boolean> {
+  async isHeld(member: LeaseMember, name: string): Promise<boolean> {
     return (await this.sim.complete(member.group.query(name, 'strong'))).result;
   }
 
@@ -37,7 +37,7 @@ const PROPAGATION_MS = 1_000;
 type LeaseMember = Member<Lease, string, boolean, LeaseMachine>;
 
 /** Makes the node's clock jump, without any notification. */
-function jump(member: LeaseMember, ms: number): void {
+function jumpClock(member: LeaseMember, ms: number): void {
   member.sim.wall.offset += ms;
 }
 
@@ -47,7 +47,7 @@ function groupTime({ group }: LeaseMember): number {
 
 /** Makes all clocks jump, as after the hosts were suspended, and waits until the leader has learned the new readings. */
 async function jumpAll(cluster: LeaseCluster, ms: number): Promise<void> {
-  for (const member of cluster.running) jump(member, ms);
+  for (const member of cluster.running) jumpClock(member, ms);
   await cluster.sim.runFor(PROPAGATION_MS);
 }
 
@@ -61,15 +61,15 @@ describe('group time', () => {
     'H18: is the same on all nodes, with a follower %i ms off and its leader %i ms',
     async (ofOne, ofLeader) => {
       const cluster = await new LeaseCluster().ready();
-      const [leader, follower] = await cluster.pair();
-      jump(follower, ofOne);
-      jump(leader, ofLeader);
-      await cluster.take(follower, 'a', 5_000);
+      const [leader, follower] = await cluster.leaderAndFollower();
+      jumpClock(follower, ofOne);
+      jumpClock(leader, ofLeader);
+      await cluster.takeLease(follower, 'a', 5_000);
       await cluster.sim.runFor(4_900);
-      for (const member of cluster.running) expect(await cluster.holds(member, 'a'), member.id).toBe(true);
+      for (const member of cluster.running) expect(await cluster.isHeld(member, 'a'), member.id).toBe(true);
       await cluster.sim.runFor(200);
-      for (const member of cluster.running) expect(await cluster.holds(member, 'a'), member.id).toBe(false);
-      await cluster.take(follower, 'b', 5_000);
+      for (const member of cluster.running) expect(await cluster.isHeld(member, 'a'), member.id).toBe(false);
+      await cluster.takeLease(follower, 'b', 5_000);
       await cluster.converge();
       cluster.expectEqual();
       const times = leader.machine.history.map(({ time }) => time);
@@ -81,15 +81,15 @@ describe('group time', () => {
     const cluster = await new LeaseCluster().ready();
     for (const id of cluster.ids) {
       const leader = await cluster.untilLeader();
-      await cluster.take(leader, id, 600_000);
-      jump(leader, off);
-      await cluster.take(leader, 'short', 1_000);
+      await cluster.takeLease(leader, id, 600_000);
+      jumpClock(leader, off);
+      await cluster.takeLease(leader, 'short', 1_000);
       await cluster.sim.runFor(1_100);
-      expect(await cluster.holds(leader, 'short')).toBe(false);
-      expect(await cluster.holds(leader, id)).toBe(true);
+      expect(await cluster.isHeld(leader, 'short')).toBe(false);
+      expect(await cluster.isHeld(leader, id)).toBe(true);
       const { aheadMs } = leader.group.status().clock;
       expect(Math.abs((aheadMs ?? 0) - off)).toBeLessThan(100);
-      jump(leader, -off);
+      jumpClock(leader, -off);
       expect(Math.abs(leader.group.status().clock.aheadMs ?? 1_000)).toBeLessThan(100);
       cluster.crash(leader.id);
       await cluster.untilLeader();
@@ -99,59 +99,59 @@ describe('group time', () => {
 
   it('H18: advances while all clocks are behind it', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader, follower] = await cluster.pair();
-    for (const member of cluster.running) jump(member, -6 * HOUR_MS);
-    await cluster.take(follower, 'a', 1_000);
-    expect(await cluster.holds(follower, 'a')).toBe(true);
+    const [leader, follower] = await cluster.leaderAndFollower();
+    for (const member of cluster.running) jumpClock(member, -6 * HOUR_MS);
+    await cluster.takeLease(follower, 'a', 1_000);
+    expect(await cluster.isHeld(follower, 'a')).toBe(true);
     await cluster.sim.runFor(1_100);
-    expect(await cluster.holds(follower, 'a')).toBe(false);
+    expect(await cluster.isHeld(follower, 'a')).toBe(false);
     for (const { group } of [leader, follower])
       expect(Math.round((group.status().clock.aheadMs ?? 0) / HOUR_MS)).toBe(-6);
   });
 
   it('H18: includes the time for which all machines slept, under the same leader and under a new one', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
-    await cluster.take(leader, 'a', HOUR_MS);
+    const [leader] = await cluster.leaderAndFollower();
+    await cluster.takeLease(leader, 'a', HOUR_MS);
     await jumpAll(cluster, 2 * HOUR_MS);
-    expect(await cluster.holds(leader, 'a')).toBe(false);
-    await cluster.take(leader, 'b', HOUR_MS);
+    expect(await cluster.isHeld(leader, 'a')).toBe(false);
+    await cluster.takeLease(leader, 'b', HOUR_MS);
     cluster.crash(leader.id);
-    for (const member of cluster.running) jump(member, 2 * HOUR_MS);
+    for (const member of cluster.running) jumpClock(member, 2 * HOUR_MS);
     const successor = await cluster.untilLeader();
-    expect(await cluster.holds(successor, 'b')).toBe(false);
+    expect(await cluster.isHeld(successor, 'b')).toBe(false);
   });
 
   it('H18: follows clocks that are set one after the other while the group is idle', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
-    await cluster.take(leader, 'a', HOUR_MS);
+    const [leader] = await cluster.leaderAndFollower();
+    await cluster.takeLease(leader, 'a', HOUR_MS);
     await cluster.sim.runFor(5_000);
     for (const member of [leader, ...cluster.others(leader)]) {
-      jump(member, 8 * HOUR_MS);
+      jumpClock(member, 8 * HOUR_MS);
       await cluster.sim.runFor(5_000);
     }
     await cluster.sim.runFor(10_000);
     expect(leader.group.status().clock.aheadMs).toBeLessThan(100);
-    expect(await cluster.holds(leader, 'a')).toBe(false);
+    expect(await cluster.isHeld(leader, 'a')).toBe(false);
   });
 
   it('H18: does not go back with a new leader whose clock is behind', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
-    for (const other of cluster.others(leader)) jump(other, -11_000);
-    await cluster.take(leader, 'a', 1_000);
+    const [leader] = await cluster.leaderAndFollower();
+    for (const other of cluster.others(leader)) jumpClock(other, -11_000);
+    await cluster.takeLease(leader, 'a', 1_000);
     await cluster.sim.runFor(1_100);
-    expect(await cluster.holds(leader, 'a')).toBe(false);
-    await cluster.take(leader, 'b', 10_000);
+    expect(await cluster.isHeld(leader, 'a')).toBe(false);
+    await cluster.takeLease(leader, 'b', 10_000);
     cluster.crash(leader.id);
     const successor = await cluster.untilLeader();
-    expect(await cluster.holds(successor, 'a')).toBe(false);
-    expect(await cluster.holds(successor, 'b')).toBe(true);
-    await cluster.take(successor, 'c', 1);
+    expect(await cluster.isHeld(successor, 'a')).toBe(false);
+    expect(await cluster.isHeld(successor, 'b')).toBe(true);
+    await cluster.takeLease(successor, 'c', 1);
     // Every node's clock is still behind group time, but group time keeps advancing.
     await cluster.sim.runFor(10_100);
-    expect(await cluster.holds(successor, 'b')).toBe(false);
+    expect(await cluster.isHeld(successor, 'b')).toBe(false);
     await cluster.boot(leader.id);
     await cluster.converge();
     cluster.expectEqual();
@@ -164,9 +164,9 @@ describe('group time', () => {
 describe('ticks', () => {
   it('are written once per deadline, when the leader’s clock has passed it', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader, follower] = await cluster.pair();
-    await cluster.take(follower, 'a', 1_000);
-    await cluster.take(follower, 'b', 30_000);
+    const [leader, follower] = await cluster.leaderAndFollower();
+    await cluster.takeLease(follower, 'a', 1_000);
+    await cluster.takeLease(follower, 'b', 30_000);
     const { last } = leader.group.status().log;
     await cluster.sim.runFor(900);
     expect(leader.group.status().log.last).toBe(last);
@@ -191,25 +191,25 @@ describe('ticks', () => {
       await cluster.sim.runFor(60_000);
       expect(group.status().log.last).toBe(last);
     }
-    for (const member of leases.running) expect(await leases.holds(member, 'a')).toBe(false);
+    for (const member of leases.running) expect(await leases.isHeld(member, 'a')).toBe(false);
     expect((await leases.untilLeader()).group.status().log.last).toBe(2);
   });
 
   it('come before a strong read past the deadline, on any node', async () => {
     for (const at of ['leader', 'follower'] as const) {
       const cluster = await new LeaseCluster().ready();
-      const [leader, follower] = await cluster.pair();
+      const [leader, follower] = await cluster.leaderAndFollower();
       const asked = at === 'leader' ? leader : follower;
-      await cluster.take(leader, 'a', 100_000);
-      await cluster.take(leader, 'b', 200_000);
-      expect(await cluster.holds(asked, 'a')).toBe(true);
+      await cluster.takeLease(leader, 'a', 100_000);
+      await cluster.takeLease(leader, 'b', 200_000);
+      expect(await cluster.isHeld(asked, 'a')).toBe(true);
       // The leader's timer is not due yet, so only the reads can trigger the expiry check.
       await jumpAll(cluster, 150_000);
       const answers = ['a', 'b', 'a'].map((name) => asked.group.query(name, 'strong'));
       const results = (await cluster.sim.complete(Promise.all(answers))).map(({ result }) => result);
       expect(results).toEqual([false, true, false]);
       await jumpAll(cluster, 100_000);
-      expect(await cluster.holds(asked, 'b')).toBe(false);
+      expect(await cluster.isHeld(asked, 'b')).toBe(false);
       await cluster.converge();
       for (const { machine } of cluster.running) expect(machine.ticks).toBe(2);
       cluster.expectEqual();
@@ -218,10 +218,10 @@ describe('ticks', () => {
 
   it('cover a read that arrives while the tick for an earlier deadline is in flight', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
-    await cluster.take(leader, 'a', 1_000);
+    const [leader] = await cluster.leaderAndFollower();
+    await cluster.takeLease(leader, 'a', 1_000);
     const [{ time } = { time: 0 }] = leader.machine.history;
-    await cluster.take(leader, 'b', time + 1_010 - groupTime(leader));
+    await cluster.takeLease(leader, 'b', time + 1_010 - groupTime(leader));
     for (const { id } of cluster.others(leader))
       cluster.sim.network.setDirection(id, leader.id, { delay: [30, 30] });
     const { last } = leader.group.status().log;
@@ -235,8 +235,8 @@ describe('ticks', () => {
 
   it('come between a read and the next command of the same handle', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
-    await cluster.take(leader, 'a', 100_000);
+    const [leader] = await cluster.leaderAndFollower();
+    await cluster.takeLease(leader, 'a', 100_000);
     await jumpAll(cluster, 150_000);
     const handle = leader.group.handle();
     const read = handle.query('a', 'strong');
@@ -248,8 +248,8 @@ describe('ticks', () => {
 
   it('come before the first read of a new leader, if the deadline passed without a leader', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader, follower] = await cluster.pair();
-    await cluster.take(leader, 'a', 100);
+    const [leader, follower] = await cluster.leaderAndFollower();
+    await cluster.takeLease(leader, 'a', 100);
     cluster.crash(leader.id);
     const answer = follower.group.query('a', 'strong');
     await cluster.untilLeader();
@@ -260,8 +260,8 @@ describe('ticks', () => {
 
   it('come between a read and the next command of the same handle, if both waited for an election', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
-    await cluster.take(leader, 'a', 500);
+    const [leader] = await cluster.leaderAndFollower();
+    await cluster.takeLease(leader, 'a', 500);
     cluster.kill(leader.id);
     await cluster.sim.runFor(700);
     const calls = cluster.running.map(({ group }) =>
@@ -273,10 +273,10 @@ describe('ticks', () => {
 
   it('are awaited only while the leader leads', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
-    await cluster.take(leader, 'a', 100_000);
+    const [leader] = await cluster.leaderAndFollower();
+    await cluster.takeLease(leader, 'a', 100_000);
     cluster.isolate(leader.id);
-    jump(leader, 150_000);
+    jumpClock(leader, 150_000);
     const lost = leader.group.query('a', 'strong');
     const successor = await cluster.sim.complete(
       cluster.others(leader)[0]?.group.when.leaderChanged() ?? Promise.reject(new Error('nobody')),
@@ -292,36 +292,36 @@ describe('ticks', () => {
 
   it('are few for a machine whose deadline stays in the past', async () => {
     const cluster = await new LeaseCluster().ready();
-    const [leader] = await cluster.pair();
+    const [leader] = await cluster.leaderAndFollower();
     for (const { machine } of cluster.running) machine.sabotage = { method: 'nextDeadline', run: () => 0 };
-    await cluster.take(leader, 'a', 1);
+    await cluster.takeLease(leader, 'a', 1);
     const before = leader.machine.ticks;
     await cluster.sim.runFor(10_000);
     expect(leader.machine.ticks - before).toBeGreaterThan(100);
     expect(leader.machine.ticks - before).toBeLessThanOrEqual(401);
-    expect(await cluster.holds(leader, 'a')).toBe(false);
+    expect(await cluster.isHeld(leader, 'a')).toBe(false);
   });
 
   it.each(['tick', 'nextDeadline'] as const)(
     'stop applying only on the node where %s throws',
     async (method) => {
       const cluster = await new LeaseCluster().ready();
-      const [leader] = await cluster.pair();
-      await cluster.take(leader, 'a', 1_000);
+      const [leader] = await cluster.leaderAndFollower();
+      await cluster.takeLease(leader, 'a', 1_000);
       await cluster.converge();
       const run = (): never => {
         throw new Error('a bug');
       };
       leader.machine.sabotage = { method, run };
       await jumpAll(cluster, 2_000);
-      const { error } = await cluster.sim.complete(outcomeOf(leader.group.query('a', 'strong')));
+      const { error } = await cluster.sim.complete(capture(leader.group.query('a', 'strong')));
       expect(error).toMatchObject({ code: 'MACHINE_FAILED' });
       expect(
         await cluster.sim.runUntil(() => cluster.leader !== null && cluster.leader !== leader, 20_000),
       ).toBe(true);
       const successor = await cluster.untilLeader();
       await cluster.sim.runFor(2_000);
-      expect(await cluster.holds(successor, 'a')).toBe(false);
+      expect(await cluster.isHeld(successor, 'a')).toBe(false);
       expect(leader.faults).toEqual([]);
     },
   );

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { type Account, NewTally, OldTally, upgradeCluster, versionsOf } from '../../src/double-tally.ts';
+import { NewTally, OldTally, type Results, upgradeCluster, versionsOf } from '../../src/double-tally.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 import type { TallyCluster } from '../../src/tally-cluster.ts';
 
-async function say(cluster: TallyCluster, word: string, times: number): Promise<number[]> {
+async function writeWord(cluster: TallyCluster, word: string, times: number): Promise<number[]> {
   const output: number[] = [];
   for (let i = 0; i < times; i++) {
     const { group } = cluster.running[i % cluster.running.length] ?? cluster.member('n1');
@@ -15,25 +15,25 @@ async function say(cluster: TallyCluster, word: string, times: number): Promise<
 describe('a machine that is upgraded in place', () => {
   it('keeps its old behaviour until the last node supports the new version, and then switches everywhere at once', async () => {
     const cluster = await upgradeCluster().ready();
-    expect(await say(cluster, 'a', 3)).toEqual([1, 2, 3]);
+    expect(await writeWord(cluster, 'a', 3)).toEqual([1, 2, 3]);
     await cluster.upgrade('n2');
     await cluster.untilLeader();
     await cluster.upgrade('n1');
     await cluster.untilLeader();
     await cluster.sim.runFor(20_000);
     expect(versionsOf(cluster).sort()).toEqual(['1/1', '1/2', '1/2']);
-    expect(await say(cluster, 'a', 3)).toEqual([4, 5, 6]);
+    expect(await writeWord(cluster, 'a', 3)).toEqual([4, 5, 6]);
     await cluster.upgrade('n3');
     await cluster.sim.runFor(20_000);
     expect(versionsOf(cluster)).toEqual(['2/2', '2/2', '2/2']);
-    expect(await say(cluster, 'a', 3)).toEqual([8, 10, 12]);
+    expect(await writeWord(cluster, 'a', 3)).toEqual([8, 10, 12]);
     await cluster.converge();
     for (const { machine } of cluster.running) expect(machine.counts.get('a')).toBe(12);
   });
 
   it('H43: has checkpoints on which old and new nodes agree, and resumes from them', async () => {
     const cluster = await upgradeCluster().ready();
-    await say(cluster, 'a', 11);
+    await writeWord(cluster, 'a', 11);
     const versionOf = async (): Promise<void> => {
       const taken = await cluster.sim.complete(
         Promise.all(cluster.running.map(({ group }) => group.checkpoints.take())),
@@ -44,10 +44,10 @@ describe('a machine that is upgraded in place', () => {
       await versionOf();
       await cluster.upgrade(id);
       await cluster.untilLeader();
-      await say(cluster, 'a', 2);
+      await writeWord(cluster, 'a', 2);
     }
     await cluster.sim.runFor(20_000);
-    await say(cluster, 'a', 4);
+    await writeWord(cluster, 'a', 4);
     await versionOf();
     const count = cluster.running[0]?.machine.counts.get('a');
     for (const id of cluster.ids) cluster.kill(id);
@@ -56,11 +56,11 @@ describe('a machine that is upgraded in place', () => {
     await cluster.converge();
     expect(versionsOf(cluster)).toEqual(['2/2', '2/2', '2/2']);
     for (const { machine } of cluster.running) expect(machine.counts.get('a')).toBe(count);
-    expect(await say(cluster, 'a', 1)).toEqual([(count ?? 0) + 2]);
+    expect(await writeWord(cluster, 'a', 1)).toEqual([(count ?? 0) + 2]);
   });
 
   it('also switches in groups without checkpoints, and across leader changes', async () => {
-    const account: Account = new Map();
+    const account: Results = new Map();
     let isNew = false;
     const machine = (): OldTally => (isNew ? new NewTally(account) : new OldTally(account));
     const cluster = await new SimCluster<string, string, number, OldTally>({ size: 3, machine }).ready();
@@ -95,7 +95,7 @@ describe('a machine that is upgraded in place', () => {
 
   it('stops an old node that arrives later, with the reason, and the others continue', async () => {
     const cluster = await upgradeCluster().ready();
-    await say(cluster, 'a', 3);
+    await writeWord(cluster, 'a', 3);
     for (const id of cluster.ids) {
       await cluster.upgrade(id);
       await cluster.untilLeader();
@@ -128,7 +128,7 @@ describe('a machine that is upgraded in place', () => {
       await cluster.untilLeader();
     }
     await cluster.sim.runFor(20_000);
-    await say(cluster, 'a', 3);
+    await writeWord(cluster, 'a', 3);
     await cluster.sim.complete(cluster.member('n3').group.checkpoints.take());
     cluster.kill('n3');
     cluster.upgraded.delete('n3');

@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import {
   type CounterCluster,
   type CounterMember,
+  capture,
   counterCluster,
-  outcomeOf,
 } from '../../src/counter-cluster.ts';
 
 /** Reads a stream to its end, into an array that grows meanwhile. */
-function gather<T>(stream: AsyncIterable<T>): { readonly seen: T[]; readonly over: Promise<void> } {
+function collect<T>(stream: AsyncIterable<T>): { readonly seen: T[]; readonly over: Promise<void> } {
   const seen: T[] = [];
   const over = (async () => {
     for await (const value of stream) seen.push(value);
@@ -16,7 +16,11 @@ function gather<T>(stream: AsyncIterable<T>): { readonly seen: T[]; readonly ove
   return { seen, over };
 }
 
-async function led(): Promise<{ cluster: CounterCluster; leader: CounterMember; follower: CounterMember }> {
+async function clusterWithLeader(): Promise<{
+  cluster: CounterCluster;
+  leader: CounterMember;
+  follower: CounterMember;
+}> {
   const cluster = await counterCluster().ready();
   const leader = await cluster.untilLeader();
   const [follower] = cluster.others(leader);
@@ -27,10 +31,10 @@ async function led(): Promise<{ cluster: CounterCluster; leader: CounterMember; 
 
 describe('streams of group changes', () => {
   it('begin with the current value: leader, role, and whether the node is online', async () => {
-    const { cluster, leader, follower } = await led();
+    const { cluster, leader, follower } = await clusterWithLeader();
     const { sim } = cluster;
     const { when } = leader.group;
-    const all = [gather(when.leaders()), gather(when.roles()), gather(when.onlineChanges())] as const;
+    const all = [collect(when.leaders()), collect(when.roles()), collect(when.onlineChanges())] as const;
     const [leaders, roles, online] = all;
     await sim.runFor(10);
     expect([leaders.seen, roles.seen, online.seen]).toEqual([[leader.id], ['leader'], [true]]);
@@ -57,19 +61,19 @@ describe('streams of group changes', () => {
   });
 
   it('distinguish changes, advances and reverts of the log position', async () => {
-    const { cluster, leader, follower } = await led();
+    const { cluster, leader, follower } = await clusterWithLeader();
     const { sim } = cluster;
     const { when } = leader.group;
     const [changes, advances, reverts] = [
-      gather(when.changes('log')),
-      gather(when.advances('log')),
-      gather(when.reverts()),
+      collect(when.changes('log')),
+      collect(when.advances('log')),
+      collect(when.reverts()),
     ];
     const changed = when.changed('committed');
     const committed = await sim.complete(leader.group.execute(1));
     expect((await sim.complete(changed)).index).toBe(committed.at.index);
     cluster.isolate(leader.id);
-    const lost = outcomeOf(leader.group.execute(10, { timeoutMs: 60_000 }));
+    const lost = capture(leader.group.execute(10, { timeoutMs: 60_000 }));
     await sim.complete(follower.group.when.leaderChanged());
     await sim.complete(follower.group.when.leaderElected());
     await sim.complete(follower.group.execute(7, { timeoutMs: 60_000 }));
@@ -86,7 +90,7 @@ describe('streams of group changes', () => {
   });
 
   it('give a busy reader only the newest value', async () => {
-    const { cluster, leader } = await led();
+    const { cluster, leader } = await clusterWithLeader();
     const { sim } = cluster;
     const stream = leader.group.when.changes('applied')[Symbol.asyncIterator]();
     const first = stream.next();
@@ -98,10 +102,10 @@ describe('streams of group changes', () => {
   });
 
   it('can be closed while they wait, and respect their timeout', async () => {
-    const { cluster, leader } = await led();
+    const { cluster, leader } = await clusterWithLeader();
     const { sim } = cluster;
     const stream = leader.group.when.reverts({ timeoutMs: 50 })[Symbol.asyncIterator]();
-    const { error } = await sim.complete(outcomeOf(stream.next()));
+    const { error } = await sim.complete(capture(stream.next()));
     expect(error?.code).toBe('TIMEOUT');
     const waits = stream.next();
     await stream.return?.();
@@ -111,7 +115,7 @@ describe('streams of group changes', () => {
   });
 
   it('and promises all end with the group', async () => {
-    const { cluster, follower } = await led();
+    const { cluster, follower } = await clusterWithLeader();
     const { sim } = cluster;
     const { when } = follower.group;
     const waits = [
@@ -124,7 +128,7 @@ describe('streams of group changes', () => {
       when.changed('applied'),
       when.advanced('committed'),
       when.reverted(),
-    ].map((wait) => outcomeOf<unknown>(wait));
+    ].map((wait) => capture<unknown>(wait));
     await sim.complete(follower.group.close());
     for (const wait of waits) expect((await sim.complete(wait)).error?.code).toBe('GROUP_CLOSED');
     for (const stream of [when.leaders(), when.changes('log')]) {
@@ -133,7 +137,7 @@ describe('streams of group changes', () => {
   });
 
   it('count a run as reached at its last entry', async () => {
-    const { cluster, leader, follower } = await led();
+    const { cluster, leader, follower } = await clusterWithLeader();
     const { sim } = cluster;
     const run = await sim.complete(leader.group.feedMany([1, 2, 3]));
     const at = await sim.complete(follower.group.when.reaches('applied', run));
@@ -144,7 +148,7 @@ describe('streams of group changes', () => {
     expect((await sim.complete(follower.group.query(undefined, 'weak'))).result).toBe(6);
     const far = { first: run.first, last: run.last + 100 };
     const { error } = await sim.complete(
-      outcomeOf(follower.group.when.reaches('applied', far, { timeoutMs: 50 })),
+      capture(follower.group.when.reaches('applied', far, { timeoutMs: 50 })),
     );
     expect(error?.code).toBe('TIMEOUT');
   });

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { Collections } from '@smalti/collections';
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe } from 'vitest';
-import { clientOn } from '../../src/client/bench-client.ts';
+import { connectClient } from '../../src/client/harness-client.ts';
 
 const SUITE = new URL('../../../../packages/collections/test/', import.meta.url);
 /** A round trip through the in-memory socket runs on microtasks. */
@@ -14,7 +14,7 @@ const { backend } = await import(new URL('backend.ts', SUITE).href);
 Object.assign(backend, {
   isClient: true,
   Collections,
-  of: clientOn,
+  of: connectClient,
   putOp: 'enqueue',
   microtaskTurns: MICROTASK_TURNS,
 });

@@ -17,14 +17,14 @@ export interface Links {
  *
  * @param shipped returns whether a path in the package is published.
  */
-export function documentsOf(
+export function collectDocuments(
   folder: string,
   shipped: (path: string) => boolean,
   links: Links,
 ): ReadonlyMap<string, string> {
   const readme = `${folder}/README.md`;
   const linkedFrom = (page: string, pattern: RegExp): string[] =>
-    targetsOf(links.read(page) ?? '', posix.dirname(page)).filter((path) => pattern.test(path));
+    linkTargets(links.read(page) ?? '', posix.dirname(page)).filter((path) => pattern.test(path));
   const guides = linkedFrom(readme, PAGE).flatMap((guide) => [
     guide,
     ...linkedFrom(guide, guide === 'docs/README.md' ? PAGE : REFERENCE_PAGE),
@@ -37,9 +37,11 @@ export function documentsOf(
     if (text === null) return [];
     const relink = (all: string, label: string, link: string): string => {
       if (!isRelative(link) || link.startsWith('#')) return all;
-      const [path = '', anchor = ''] = split(posix.join(posix.dirname(source), link));
+      const [path = '', anchor = ''] = splitAnchor(posix.join(posix.dirname(source), link));
       if (/^docs\/.+\.(svg|yml)$/.test(path)) attachments.add(path);
-      const inside = attachments.has(path) ? path : (places.get(path) ?? insideOf(folder, path, shipped));
+      const inside = attachments.has(path)
+        ? path
+        : (places.get(path) ?? pathInPackage(folder, path, shipped));
       if (inside !== null) {
         const relative = posix.relative(posix.dirname(place), inside);
         return `[${label}](${relative}${anchor})`;
@@ -60,11 +62,11 @@ const REFERENCE_PAGE = /^docs\/reference\/.+\.md$/;
 const LINK = /\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 
 /** Returns the repository paths that a document links to. */
-function targetsOf(text: string, folder: string): string[] {
+function linkTargets(text: string, folder: string): string[] {
   const targets: string[] = [];
   outsideOfCode(text, (prose) => {
     for (const [, , link = ''] of prose.matchAll(LINK)) {
-      if (isRelative(link)) targets.push(split(posix.join(folder, link))[0] ?? '');
+      if (isRelative(link)) targets.push(splitAnchor(posix.join(folder, link))[0] ?? '');
     }
     return prose;
   });
@@ -72,7 +74,7 @@ function targetsOf(text: string, folder: string): string[] {
 }
 
 /** Returns a file's path within a package, or null if the file is not published with that package. */
-function insideOf(folder: string, path: string, shipped: (path: string) => boolean): string | null {
+function pathInPackage(folder: string, path: string, shipped: (path: string) => boolean): string | null {
   const inside = path.startsWith(`${folder}/`) ? path.slice(folder.length + 1) : null;
   return inside !== null && shipped(inside) ? inside : null;
 }
@@ -81,7 +83,7 @@ function isRelative(link: string): boolean {
   return !/^[a-z][a-z+.-]*:/i.test(link);
 }
 
-function split(link: string): readonly string[] {
+function splitAnchor(link: string): readonly string[] {
   const at = link.indexOf('#');
   return at === -1 ? [link] : [link.slice(0, at), link.slice(at)];
 }

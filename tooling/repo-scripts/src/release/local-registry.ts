@@ -15,16 +15,18 @@ interface Published {
  */
 export class LocalRegistry implements AsyncDisposable {
   readonly #server: Server;
-  readonly #elsewhere: string;
+  readonly #upstreamUrl: string;
   readonly #isOwn: (name: string) => boolean;
   readonly #packages = new Map<string, Pick<Published, 'name' | 'dist-tags' | 'versions'>>();
   readonly #tarballs = new Map<string, Buffer>();
 
   private constructor(elsewhere: string, isOwn: (name: string) => boolean) {
-    this.#elsewhere = elsewhere.replace(/\/$/, '');
+    this.#upstreamUrl = elsewhere.replace(/\/$/, '');
     this.#isOwn = isOwn;
     this.#server = createServer((request, response) => {
-      this.#answer(request, response).catch((error: Error) => end(response, 500, { error: error.message }));
+      this.#handleRequest(request, response).catch((error: Error) =>
+        sendJson(response, 500, { error: error.message }),
+      );
     });
   }
 
@@ -47,21 +49,21 @@ export class LocalRegistry implements AsyncDisposable {
     await new Promise((resolve) => this.#server.close(resolve));
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = decodeURIComponent(new URL(request.url ?? '/', this.url).pathname);
     const name = /^\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? '';
     if (request.method === 'PUT' && this.#isOwn(name)) {
-      this.#publish(JSON.parse(await textOf(request)) as Published);
-      end(response, 201, { ok: true });
+      this.#publish(JSON.parse(await readBody(request)) as Published);
+      sendJson(response, 201, { ok: true });
       return;
     }
     const tarball = this.#tarballs.get(path);
     if (tarball !== undefined)
       response.writeHead(200, { 'content-type': 'application/octet-stream' }).end(tarball);
-    else if (this.#packages.has(path.slice(1))) end(response, 200, this.#packages.get(path.slice(1)));
+    else if (this.#packages.has(path.slice(1))) sendJson(response, 200, this.#packages.get(path.slice(1)));
     else if (request.method !== 'GET' || this.#isOwn(name))
-      end(response, 404, { error: `there is no ${path}` });
-    else response.writeHead(302, { location: this.#elsewhere + request.url }).end();
+      sendJson(response, 404, { error: `there is no ${path}` });
+    else response.writeHead(302, { location: this.#upstreamUrl + request.url }).end();
   }
 
   #publish({ name, versions, 'dist-tags': tags, _attachments: attachments }: Published): void {
@@ -78,11 +80,11 @@ export class LocalRegistry implements AsyncDisposable {
   }
 }
 
-function end(response: ServerResponse, status: number, body: unknown): void {
+function sendJson(response: ServerResponse, status: number, body: unknown): void {
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 }
 
-async function textOf(request: IncomingMessage): Promise<string> {
+async function readBody(request: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks).toString('utf8');

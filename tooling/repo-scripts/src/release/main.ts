@@ -8,10 +8,10 @@
 import { dirname, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { publishedPackages, readRepository } from '@smalti/repo-checks';
-import { Machine, withPath } from '../machine.ts';
+import { FreshMachine, withPath } from '../machine.ts';
 import { root, run, turbo } from '../turbo.ts';
 import { LocalRegistry } from './local-registry.ts';
-import { nameIn, packFolders, publishTo } from './pack.ts';
+import { packFolders, publishTo, readPackageName } from './pack.ts';
 import { ADD, installIn, installManagers, type PackageManager } from './package-managers.ts';
 import { findProvenanceProblem, findUnpublished, publish, withWorkflowUrl } from './publish.ts';
 import { stagePackages } from './stage.ts';
@@ -38,13 +38,13 @@ if (problem !== null) {
 
 if (turbo(['run', 'build', '--output-logs=errors-only'], { output: 'inherit' }).status !== 0) process.exit(1);
 
-using machine = new Machine('release');
-const packages = join(machine.place, 'packages');
+using machine = new FreshMachine('release');
+const packages = join(machine.directory, 'packages');
 const folders = stagePackages(root, repository, packages);
 const tarballs = await packFolders(machine, folders, join(root, '.release'));
 console.log(`${tarballs.length} packages are in .release`);
 
-const names = new Set(folders.map(nameIn));
+const names = new Set(folders.map(readPackageName));
 const managers = withPath(installManagers(machine, ['pnpm@10', 'yarn@1']), dirname(process.execPath));
 await using registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', (name) =>
   names.has(name),
@@ -60,8 +60,8 @@ try {
   if (flags.publish) await publishAndTag();
   else printHowToPublish();
 } catch (error) {
-  machine.keep = true;
-  console.log(`FAILED: ${(error as Error).message}\nthe files are in ${machine.place}`);
+  machine.keepDirectory = true;
+  console.log(`FAILED: ${(error as Error).message}\nthe files are in ${machine.directory}`);
   process.exitCode = 1;
 }
 

@@ -1,11 +1,11 @@
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Machine } from '../machine.ts';
+import type { FreshMachine } from '../machine.ts';
 import type { LocalRegistry } from './local-registry.ts';
 
 /** Packs folders as npm publishes them, into an otherwise empty folder, and returns the tarballs. */
 export async function packFolders(
-  machine: Machine,
+  machine: FreshMachine,
   folders: readonly string[],
   to: string,
 ): Promise<readonly string[]> {
@@ -22,11 +22,11 @@ export async function packFolders(
  */
 export async function publishTo(
   registry: LocalRegistry,
-  machine: Machine,
+  machine: FreshMachine,
   folder: string,
   env: NodeJS.ProcessEnv,
 ): Promise<NodeJS.ProcessEnv> {
-  const settings = join(machine.place, `npmrc-${new URL(registry.url).port}`);
+  const settings = join(machine.directory, `npmrc-${new URL(registry.url).port}`);
   // The registry accepts any token, but npm does not publish without one.
   writeFileSync(
     settings,
@@ -41,6 +41,6 @@ export async function publishTo(
 }
 
 /** The name in the manifest of a folder. */
-export function nameIn(folder: string): string {
+export function readPackageName(folder: string): string {
   return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).name;
 }

@@ -2,11 +2,11 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Manifest, type Package, publishedPackages, type Repository } from '@smalti/repo-checks';
-import { documentsOf, type Links } from './documents.ts';
+import { collectDocuments, type Links } from './documents.ts';
 
 /** The manifest fields that are irrelevant to users of a package. */
-const OWN = ['scripts', 'devDependencies'];
-const RANGES = ['dependencies', 'peerDependencies', 'optionalDependencies'] as const;
+const DEV_ONLY_FIELDS = ['scripts', 'devDependencies'];
+const DEPENDENCY_FIELDS = ['dependencies', 'peerDependencies', 'optionalDependencies'] as const;
 
 /** Stages each published package in a subfolder of `to`, and returns those folders. */
 export function stagePackages(root: string, repository: Repository, to: string): readonly string[] {
@@ -19,7 +19,11 @@ export function stagePackages(root: string, repository: Repository, to: string):
     cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
     const changes = join(root, each.folder, 'CHANGELOG.md');
     if (existsSync(changes)) cpSync(changes, join(folder, 'CHANGELOG.md'));
-    for (const [path, text] of documentsOf(each.folder, isShipped(root, each), linksOf(root, repository))) {
+    for (const [path, text] of collectDocuments(
+      each.folder,
+      isShipped(root, each),
+      linksOf(root, repository),
+    )) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
@@ -39,25 +43,25 @@ export function publicManifest(
 ): object {
   const versions = new Map(packages.map((each) => [each.manifest.name, each.manifest.version]));
   const rangeOf = (name: string, range: string): string => {
-    if (range.startsWith('catalog:')) return found(name, catalogs.get(range)?.get(name));
-    if (range === 'workspace:*') return found(name, versions.get(name));
-    return range.startsWith('workspace:') ? `^${found(name, versions.get(name))}` : range;
+    if (range.startsWith('catalog:')) return requireVersion(name, catalogs.get(range)?.get(name));
+    if (range === 'workspace:*') return requireVersion(name, versions.get(name));
+    return range.startsWith('workspace:') ? `^${requireVersion(name, versions.get(name))}` : range;
   };
-  const resolved = RANGES.flatMap((field) => {
+  const resolved = DEPENDENCY_FIELDS.flatMap((field) => {
     const ranges = Object.entries((manifest[field] ?? {}) as Record<string, string>);
     if (ranges.length === 0) return [];
     return [[field, Object.fromEntries(ranges.map(([name, range]) => [name, rangeOf(name, range)]))]];
   });
-  const own = Object.entries(manifest).filter(([field]) => !OWN.includes(field));
-  return { ...Object.fromEntries([...own, ...resolved]), ...addressesOf(root, folder) };
+  const own = Object.entries(manifest).filter(([field]) => !DEV_ONLY_FIELDS.includes(field));
+  return { ...Object.fromEntries([...own, ...resolved]), ...urlFields(root, folder) };
 }
 
 /** Returns the package's URL fields, if the repository has a URL. */
-function addressesOf(root: Manifest, folder: string): object {
+function urlFields(root: Manifest, folder: string): object {
   const { repository, homepage, bugs } = root;
   if (repository === undefined) return {};
   const at = typeof repository === 'string' ? { type: 'git', url: repository } : repository;
-  const web = webOf(root);
+  const web = sourceBaseUrl(root);
   return {
     repository: { ...at, directory: folder },
     homepage: homepage ?? `${web}${folder}#readme`,
@@ -66,7 +70,7 @@ function addressesOf(root: Manifest, folder: string): object {
 }
 
 /** Returns the base URL of the repository's files, e.g. `https://example.com/owner/name/blob/HEAD/`. */
-function webOf({ repository }: Manifest): string | null {
+function sourceBaseUrl({ repository }: Manifest): string | null {
   const url = typeof repository === 'string' ? repository : (repository as { url?: string } | undefined)?.url;
   return url === undefined ? null : `${url.replace(/^git\+/, '').replace(/\.git$/, '')}/blob/HEAD/`;
 }
@@ -76,7 +80,7 @@ export function linksOf(root: string, repository: Repository): Links {
   return {
     read: (path) => (existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : null),
     packageIn: (folder) => (folder === '' ? repository.root.name : names.get(folder)) ?? null,
-    web: webOf(repository.root),
+    web: sourceBaseUrl(repository.root),
   };
 }
 
@@ -91,7 +95,7 @@ function filesOf({ manifest }: Package): readonly string[] {
   return manifest.files as readonly string[];
 }
 
-function found<T>(name: string, value: T | undefined): T {
+function requireVersion<T>(name: string, value: T | undefined): T {
   if (value === undefined) throw new Error(`no version of ${name} is known: pnpm-workspace.yaml has none`);
   return value;
 }

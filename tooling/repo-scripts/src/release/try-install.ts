@@ -9,7 +9,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Machine, withPath } from '../machine.ts';
+import { FreshMachine, withPath } from '../machine.ts';
 import { tryStart } from '../try-start.ts';
 import { root } from '../turbo.ts';
 import { installManagers, type PackageManager } from './package-managers.ts';
@@ -44,9 +44,9 @@ const { values } = parseArgs({
   },
 });
 
-using machine = new Machine('try-install');
-const repository = join(machine.place, 'smalti.git');
-machine.must('git', ['clone', '--quiet', '--bare', root, repository]);
+using machine = new FreshMachine('try-install');
+const repository = join(machine.directory, 'smalti.git');
+machine.runSync('git', ['clone', '--quiet', '--bare', root, repository]);
 const gitUrl = `git+${pathToFileURL(repository)}`;
 let tarball: string | undefined;
 
@@ -55,25 +55,25 @@ let tarball: string | undefined;
  * repository's.
  */
 function documentedArgs(document: string, verb: string): string[] {
-  const text = machine.must('git', ['-C', repository, 'show', `HEAD:${document}`]);
+  const text = machine.runSync('git', ['-C', repository, 'show', `HEAD:${document}`]);
   const args = new RegExp(`^npm (${verb} .*)git\\+file:\\S+$`, 'm').exec(text)?.[1];
   if (args === undefined) throw new Error(`${document} shows no "npm ${verb}" of a git URL`);
   return [...args.trim().split(' '), gitUrl];
 }
 
-function environmentOf({ provider, node }: Pick<Installation, 'provider' | 'node'>): NodeJS.ProcessEnv {
+function buildEnv({ provider, node }: Pick<Installation, 'provider' | 'node'>): NodeJS.ProcessEnv {
   const program = join(root, 'tooling', `node-${node}`, 'node_modules', '.bin', 'node');
   const env = withPath(
     installManagers(machine, [provider]),
-    dirname(machine.must(program, ['-p', 'process.execPath'])),
+    dirname(machine.runSync(program, ['-p', 'process.execPath'])),
   );
   // Yarn 4 ignores npm's settings, and by default creates no node_modules for plain `node` to search.
   return { ...env, YARN_NPM_REGISTRY_SERVER: env.npm_config_registry, YARN_NODE_LINKER: 'node-modules' };
 }
 
 function buildTarball(): string {
-  const env = environmentOf({ provider: 'npm@12', node: 24 });
-  const output = machine.must('npm', documentedArgs('docs/start/manual.md', 'pack'), env);
+  const env = buildEnv({ provider: 'npm@12', node: 24 });
+  const output = machine.runSync('npm', documentedArgs('docs/start/manual.md', 'pack'), env);
   return output.split('\n').at(-1) ?? '';
 }
 
@@ -84,13 +84,13 @@ function installArgs({ manager, from }: Installation): string[] {
   }
   if (manager === 'npm') return documentedArgs('README.md', 'install');
   // pnpm builds a git dependency only if the project explicitly allows the build.
-  const commit = machine.must('git', ['-C', repository, 'rev-parse', 'HEAD']);
+  const commit = machine.runSync('git', ['-C', repository, 'rev-parse', 'HEAD']);
   return ['add', `--allow-build=smalti@${gitUrl}#${commit}`, gitUrl];
 }
 
 async function tryInstallation(installation: Installation, cwd: string): Promise<string> {
   const { manager } = installation;
-  const env = environmentOf(installation);
+  const env = buildEnv(installation);
   mkdirSync(cwd);
   writeFileSync(join(cwd, 'package.json'), '{ "private": true }\n');
   await machine.run(manager, installArgs(installation), env, cwd);
@@ -99,7 +99,7 @@ async function tryInstallation(installation: Installation, cwd: string): Promise
   const command = join(cwd, 'node_modules', '.bin', 'smalti');
   const args = ['start', '--base-port', `${basePort}`];
   const started = await tryStart({ command, args, cwd, env, basePort, log: join(cwd, 'start.log') });
-  return `version ${machine.must(manager, ['--version'], env, cwd)} installs; the README's program runs; smalti ${started}`;
+  return `version ${machine.runSync(manager, ['--version'], env, cwd)} installs; the README's program runs; smalti ${started}`;
 }
 
 for (const [index, installation] of INSTALLATIONS.entries()) {
@@ -107,11 +107,13 @@ for (const [index, installation] of INSTALLATIONS.entries()) {
   const name = `${provider}, from ${from}, on Node.js ${node}`;
   if (!new RegExp(values.only).test(name)) continue;
   try {
-    console.log(`${name}: ${await tryInstallation(installation, join(machine.place, `project-${index}`))}`);
+    console.log(
+      `${name}: ${await tryInstallation(installation, join(machine.directory, `project-${index}`))}`,
+    );
   } catch (error) {
-    machine.keep = true;
+    machine.keepDirectory = true;
     console.log(`${name}: FAILED, ${(error as Error).message}`);
   }
 }
-if (machine.keep) console.log(`the files are in ${machine.place}`);
-process.exitCode = machine.keep ? 1 : 0;
+if (machine.keepDirectory) console.log(`the files are in ${machine.directory}`);
+process.exitCode = machine.keepDirectory ? 1 : 0;

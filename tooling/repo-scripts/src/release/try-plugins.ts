@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Machine } from '../machine.ts';
+import type { FreshMachine } from '../machine.ts';
 
 /** The kinds of plugin that releases 0.1.0 and 0.2.0 have a conformance suite for. */
 const FIRST_KINDS = ['storage', 'transport', 'state-sync', 'state-machine'];
@@ -20,7 +20,7 @@ interface EarlierRelease {
  * @param release makes the new plugins depend on the packages of this earlier release.
  */
 export async function tryPlugins(
-  machine: Machine,
+  machine: FreshMachine,
   env: NodeJS.ProcessEnv,
   release?: EarlierRelease,
 ): Promise<void> {
@@ -32,7 +32,7 @@ export async function tryPlugins(
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);
   await Promise.all(
     kinds.map(async (kind) => {
-      const folder = join(machine.place, nameOf(kind));
+      const folder = join(machine.directory, nameOf(kind));
       if (release !== undefined) targetRelease(release, folder);
       console.log(`a new ${kind} passes ${await tryPlugin(machine, env, folder)} cases${withWhat}`);
     }),
@@ -40,7 +40,7 @@ export async function tryPlugins(
 }
 
 /** Returns the number of cases in the plugin's suite. */
-async function tryPlugin(machine: Machine, env: NodeJS.ProcessEnv, folder: string): Promise<string> {
+async function tryPlugin(machine: FreshMachine, env: NodeJS.ProcessEnv, folder: string): Promise<string> {
   await machine.run('npm', ['install', '--silent'], env, folder);
   const output = await machine.run('npm', ['test'], env, folder);
   await machine.run('npm', ['run', 'build'], env, folder);

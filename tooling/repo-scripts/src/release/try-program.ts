@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { freePorts } from '@smalti/config/free-port';
 
 /** At the lowest priority on a busy machine, three processes take minutes to start. */
-const LIMIT_MS = 900_000;
+const TIMEOUT_MS = 900_000;
 const CLOSE = 'await smalti.close();';
 const ADDRESS = /\d+(?:\.\d+){3}:\d+/g;
 
@@ -27,7 +27,7 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
     mkdirSync(cwd, { recursive: true });
     const turned = [...ports.slice(i), ...ports.slice(0, i)];
     const here = program.replace(ADDRESS, (address) => `127.0.0.1:${turned[addresses.indexOf(address)]}`);
-    writeFileSync(join(cwd, 'main.mjs'), thatStays(here));
+    writeFileSync(join(cwd, 'main.mjs'), withWaitBeforeClose(here));
     return start(cwd, { ...env, SMALTI_KEY: 'k'.repeat(32) });
   });
   const output = await Promise.all(processes.map(({ answer }) => answer));
@@ -41,7 +41,7 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
 }
 
 /** Changes the program to print its final result and wait for a signal before it closes. */
-function thatStays(program: string): string {
+function withWaitBeforeClose(program: string): string {
   const [work = ''] = program.split(CLOSE);
   const look =
     "console.log('seen', JSON.stringify(await users.get('ada')));\nfor await (const _ of process.stdin);";
@@ -56,7 +56,7 @@ interface Started {
 }
 
 function start(cwd: string, env: NodeJS.ProcessEnv): Started {
-  const child = spawn('node', ['main.mjs'], { cwd, env, timeout: LIMIT_MS });
+  const child = spawn('node', ['main.mjs'], { cwd, env, timeout: TIMEOUT_MS });
   const exited = once(child, 'close').then(([code]) => code as number | null);
   let output = '';
   const line = new Promise<string>((resolve) => {

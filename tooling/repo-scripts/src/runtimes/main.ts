@@ -87,7 +87,7 @@ export async function GET() {
   );
 }
 
-async function next(mode: 'dev' | 'start', ...flags: readonly string[]): Promise<void> {
+async function tryNextJs(mode: 'dev' | 'start', ...flags: readonly string[]): Promise<void> {
   const [address, listen] = [await freeAddress(), await freeAddress()];
   for (const old of ['data-next', '.next']) rmSync(join(project, old), { recursive: true, force: true });
   writeRoute('first', listen);
@@ -134,7 +134,7 @@ async function next(mode: 'dev' | 'start', ...flags: readonly string[]): Promise
   }
 }
 
-const works = (output: string): void => assert.equal(output, 'works\n');
+const assertWorks = (output: string): void => assert.equal(output, 'works\n');
 
 /** Runs a node that restarts once, when a client asks for it. */
 const RESTARTING_NODE = `import { openSmalti } from 'smalti';
@@ -146,7 +146,7 @@ await first.close();
 await (await openSmalti(options)).once('restarted').set(true);`;
 
 /** Runs the program `client.js` under the given JavaScript runtime, against a Smalti node that runs on Node.js. */
-async function client(program: string, ...args: readonly string[]): Promise<void> {
+async function tryClient(program: string, ...args: readonly string[]): Promise<void> {
   const [address, dead] = [await freeAddress(), await freeAddress()];
   rmSync(join(project, 'data-client'), { recursive: true, force: true });
   cpSync(join(import.meta.dirname, '../../programs/client.js'), join(project, 'client.mjs'));
@@ -157,7 +157,7 @@ async function client(program: string, ...args: readonly string[]): Promise<void
   const exited = once(server, 'exit');
   try {
     await Promise.race([once(server.stdout, 'data'), exited]);
-    works(run(program, ...args, 'client.mjs', `${dead},${address}`));
+    assertWorks(run(program, ...args, 'client.mjs', `${dead},${address}`));
   } finally {
     server.kill('SIGKILL');
     await exited;
@@ -165,10 +165,10 @@ async function client(program: string, ...args: readonly string[]): Promise<void
 }
 
 const CASES: Readonly<Record<string, () => unknown>> = {
-  bun: () => works(run('node_modules/.bin/bun', 'app.mjs')),
-  deno: () => works(run('node_modules/.bin/deno', 'run', '-A', 'app.mjs')),
-  'bun client': () => client('node_modules/.bin/bun'),
-  'deno client': () => client('node_modules/.bin/deno', 'run', '--allow-net'),
+  bun: () => assertWorks(run('node_modules/.bin/bun', 'app.mjs')),
+  deno: () => assertWorks(run('node_modules/.bin/deno', 'run', '-A', 'app.mjs')),
+  'bun client': () => tryClient('node_modules/.bin/bun'),
+  'deno client': () => tryClient('node_modules/.bin/deno', 'run', '--allow-net'),
   'node:test': () =>
     run(
       node,
@@ -192,9 +192,9 @@ const CASES: Readonly<Record<string, () => unknown>> = {
     const text = testFile(`import { test, vi } from 'vitest'; ${IMPORTS}`, 'vi.useFakeTimers()');
     run(node, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', write('vite.test.mjs', text));
   },
-  'next build': () => next('start'),
-  'next dev': () => next('dev'),
-  'next webpack': () => next('start', '--webpack'),
+  'next build': () => tryNextJs('start'),
+  'next dev': () => tryNextJs('dev'),
+  'next webpack': () => tryNextJs('start', '--webpack'),
 };
 
 try {

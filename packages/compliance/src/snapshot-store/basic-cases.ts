@@ -1,0 +1,232 @@
+import type { ChunkName } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
+import { checkDescriptor } from '@smalti/core/internal';
+import { simHasher } from '@smalti/simulator';
+import { check, failsWith, same } from '../suite/expect.ts';
+import type { SnapshotStoreCase } from './case-list.ts';
+import { checkpoint } from './checkpoints.ts';
+
+const unknownChunk = '00'.repeat(32) as ChunkName;
+
+/** Cases for storing and retaining chunks and manifests. */
+export const basicCases: readonly SnapshotStoreCase[] = [
+  {
+    id: 'put-get',
+    title: 'returns the chunks that were put, and null for others',
+    async run(fixture) {
+      const store = await fixture.open();
+      checkDescriptor(store.descriptor, 'snapshot-store');
+      const { chunks } = checkpoint(1);
+      await fixture.put(store, new Map());
+      await fixture.put(store, chunks);
+      for (const [name, bytes] of chunks) {
+        check(store.has(name), `chunk ${name} was put, but \`has\` is false`);
+        same([...((await fixture.get(store, name)) ?? [])], [...bytes], `chunk ${name}`);
+      }
+      same(
+        [store.has(unknownChunk), await fixture.get(store, unknownChunk)],
+        [false, null],
+        'a chunk that was never put',
+      );
+    },
+  },
+  {
+    id: 'put-misnamed',
+    title: 'rejects chunks whose name is not the hash of their bytes, and stores nothing',
+    async run(fixture) {
+      const store = await fixture.open();
+      const [good] = checkpoint(1).chunks;
+      const chunks = new Map([good as [ChunkName, Uint8Array], [unknownChunk, new Uint8Array(20)]]);
+      await failsWith(fixture.put(store, chunks), 'STORAGE_CORRUPT', 'a put under a wrong name');
+      for (const name of chunks.keys())
+        same(store.has(name), false, 'a chunk that was put under a wrong name');
+    },
+  },
+  {
+    id: 'put-reused',
+    title: 'keeps the bytes that were put, even if the caller reuses its buffer afterwards',
+    async run(fixture) {
+      const store = await fixture.open();
+      const { chunks } = checkpoint(1);
+      const memory = new Uint8Array(Math.max(...[...chunks.values()].map(({ length }) => length)));
+      for (const [name, bytes] of chunks) {
+        memory.set(bytes);
+        await fixture.put(store, new Map([[name, memory.subarray(0, bytes.length)]]));
+      }
+      for (const [name, bytes] of chunks) {
+        same([...((await fixture.get(store, name)) ?? [])], [...bytes], `chunk ${name}`);
+      }
+    },
+  },
+  {
+    id: 'put-overlapping',
+    title: 'accepts the same chunks from concurrent callers, and again later',
+    async run(fixture) {
+      const store = await fixture.open();
+      const { manifest, chunks } = checkpoint(1);
+      const all = [...chunks];
+      const puts = [all, all.slice(10), all.slice(0, 20), all].map((some) =>
+        fixture.put(store, new Map(some)),
+      );
+      await Promise.all(puts);
+      await fixture.put(store, chunks);
+      await fixture.commit(store, manifest);
+      await fixture.expectComplete(store, { manifest, chunks });
+    },
+  },
+  {
+    id: 'commit',
+    title: 'lists committed checkpoints, oldest first, with the latest manifest of each',
+    async run(fixture) {
+      const store = await fixture.open();
+      const [first, second] = [checkpoint(10), checkpoint(20)];
+      fixture.expectManifests(store, []);
+      await fixture.save(store, second);
+      await fixture.save(store, first);
+      fixture.expectManifests(store, [first.manifest, second.manifest]);
+      const agreed = { ...first.manifest, agreed: true };
+      await fixture.commit(store, agreed);
+      fixture.expectManifests(store, [agreed, second.manifest]);
+      const { manifest } = checkpoint(20, 99);
+      await fixture.save(store, checkpoint(20, 99));
+      fixture.expectManifests(store, [agreed, manifest]);
+    },
+  },
+  {
+    id: 'commit-whole',
+    title: 'rejects a checkpoint with a missing chunk, and accepts it once the chunk is put',
+    async run(fixture) {
+      const { manifest, chunks } = checkpoint(1);
+      for (const missing of chunks.keys()) {
+        const store = await fixture.open();
+        const lease = store.lease(null, Number.POSITIVE_INFINITY);
+        if (!store.has(missing)) {
+          await fixture.put(store, new Map([...chunks].filter(([name]) => name !== missing)));
+          const error = await failsWith(
+            fixture.commit(store, manifest),
+            'STORAGE_RANGE',
+            'a commit that lacks a chunk',
+          );
+          same(error.details.part, missing, 'the chunk that is missing');
+          fixture.expectManifests(store, []);
+          await fixture.put(store, chunks);
+          await fixture.commit(store, manifest);
+          await fixture.expectComplete(store, { manifest, chunks });
+        }
+        lease.release();
+        await fixture.drop(store, { manifest, chunks });
+        await fixture.waitForGc();
+        check(!store.has(missing), `chunk ${missing} was not collected`);
+        await fixture.close(store);
+      }
+    },
+  },
+  {
+    id: 'drop',
+    title: 'forgets a dropped checkpoint, and later collects its unreferenced chunks',
+    async run(fixture) {
+      const store = await fixture.open();
+      const [first, second] = [checkpoint(10), checkpoint(20)];
+      await fixture.save(store, first);
+      await fixture.save(store, second);
+      await fixture.drop(store, checkpoint(15));
+      await fixture.drop(store, first);
+      fixture.expectManifests(store, [second.manifest]);
+      await fixture.waitForGc();
+      for (const name of first.chunks.keys()) {
+        same(
+          store.has(name),
+          second.chunks.has(name),
+          `\`has\` of ${name}, which only a dropped checkpoint has`,
+        );
+      }
+      await fixture.expectComplete(store, second);
+    },
+  },
+  {
+    id: 'lease',
+    title: 'keeps the chunks under a leased root until the lease is released or expires',
+    async run(fixture) {
+      const store = await fixture.open();
+      for (const how of ['release', 'end'] as const) {
+        const kept = checkpoint(10, how === 'end' ? 5 : 6);
+        await fixture.save(store, kept);
+        const lease = store.lease(kept.manifest.root, fixture.harness.now() + 1000);
+        same(lease.root, kept.manifest.root, 'the root of a lease');
+        lease.renew(fixture.harness.now() + 400_000);
+        await fixture.drop(store, kept);
+        await fixture.waitForGc();
+        for (const name of kept.chunks.keys())
+          check(store.has(name), `chunk ${name} was collected despite a lease`);
+        if (how === 'release') lease.release();
+        else await fixture.harness.wait(400_000);
+        lease.renew(fixture.harness.now() + 400_000);
+        await fixture.waitForGc();
+        for (const name of kept.chunks.keys())
+          check(!store.has(name), `chunk ${name} was not collected after its lease ended`);
+        lease.release();
+      }
+    },
+  },
+  {
+    id: 'lease-of-puts',
+    title:
+      'keeps chunks that are put during a lease without a root, including existing chunks that are put again',
+    async run(fixture) {
+      const store = await fixture.open();
+      const { manifest, chunks } = checkpoint(10);
+      await fixture.save(store, { manifest, chunks });
+      const lease = store.lease(null, fixture.harness.now() + 600_000);
+      await fixture.drop(store, { manifest, chunks });
+      const { manifest: next, chunks: all } = checkpoint(20);
+      for (const chunk of all) {
+        await fixture.put(store, new Map([chunk]));
+        await fixture.harness.wait(1000);
+      }
+      await fixture.waitForGc();
+      await fixture.commit(store, next);
+      lease.release();
+      await fixture.waitForGc();
+      await fixture.expectComplete(store, { manifest: next, chunks: all });
+    },
+  },
+  {
+    id: 'closed',
+    title: 'fails with STORAGE_CLOSED after close, and completes operations in flight',
+    async run(fixture) {
+      const store = await fixture.open();
+      const { manifest, chunks } = checkpoint(1);
+      const underWay = Promise.all([fixture.put(store, chunks), fixture.commit(store, manifest)]);
+      await Promise.all([underWay, fixture.close(store)]);
+      const [name] = chunks.keys();
+      await failsWith(fixture.get(store, name as ChunkName), 'STORAGE_CLOSED', 'a get after close');
+      await failsWith(fixture.put(store, chunks), 'STORAGE_CLOSED', 'a put after close');
+      await failsWith(fixture.commit(store, manifest), 'STORAGE_CLOSED', 'a commit after close');
+      store.lease(null, 1).release();
+      store.has(name as ChunkName);
+      store.manifests();
+    },
+  },
+  {
+    id: 'own-copies',
+    title: 'copies the bytes that it receives and returns',
+    async run(fixture) {
+      const store = await fixture.open();
+      const bytes = Uint8Array.of(3, 1, 2, 3);
+      const name = nameOfChunk(bytes, simHasher);
+      const chunks = new Map([[name, bytes]]);
+      const lease = store.lease(null, Number.POSITIVE_INFINITY);
+      const put = fixture.put(store, chunks);
+      chunks.clear();
+      await put;
+      bytes.fill(9);
+      (await fixture.get(store, name))?.fill(7);
+      same(
+        [...((await fixture.get(store, name)) ?? [])],
+        [3, 1, 2, 3],
+        'a chunk whose bytes were changed elsewhere',
+      );
+      lease.release();
+    },
+  },
+];

@@ -1,0 +1,89 @@
+import type { ChunkName, Manifest, SnapshotStore, StoreCallback } from '@smalti/core';
+import { ComplianceError, check, same } from '../suite/expect.ts';
+import type { Checkpoint } from './checkpoints.ts';
+import type { SnapshotStoreHarness } from './harness.ts';
+
+/** A wait that is longer than any store may take to garbage-collect a few chunks. */
+const GC_WAIT_MS = 120_000;
+
+/** Wraps a snapshot store's calls in promises, for the cases. */
+export class SnapshotStoreFixture {
+  readonly harness: SnapshotStoreHarness;
+
+  constructor(harness: SnapshotStoreHarness) {
+    this.harness = harness;
+  }
+
+  open(): Promise<SnapshotStore> {
+    return this.harness.drive(this.harness.open());
+  }
+
+  close(store: SnapshotStore): Promise<void> {
+    return this.call((done) => store.close(done));
+  }
+
+  get(store: SnapshotStore, name: ChunkName): Promise<Uint8Array | null> {
+    return this.call<Uint8Array | null>((done) => store.get(name, done));
+  }
+
+  put(store: SnapshotStore, chunks: ReadonlyMap<ChunkName, Uint8Array>): Promise<void> {
+    return this.call((done) => store.put(chunks, done));
+  }
+
+  commit(store: SnapshotStore, manifest: Manifest): Promise<void> {
+    return this.call((done) => store.commit(manifest, done));
+  }
+
+  /** Stores all chunks of a checkpoint, and commits the checkpoint. */
+  async save(store: SnapshotStore, { manifest, chunks }: Checkpoint): Promise<void> {
+    const lease = store.lease(null, Number.POSITIVE_INFINITY);
+    await this.put(store, chunks);
+    await this.commit(store, manifest);
+    lease.release();
+  }
+
+  drop(store: SnapshotStore, { manifest }: Checkpoint): Promise<void> {
+    return this.call((done) => store.drop(manifest.anchor, done));
+  }
+
+  waitForGc(): Promise<void> {
+    return this.harness.wait(GC_WAIT_MS);
+  }
+
+  /** Asserts that a checkpoint is stored completely and unchanged. */
+  async expectComplete(store: SnapshotStore, { manifest, chunks }: Checkpoint): Promise<void> {
+    const shown = store.manifests().find(({ root }) => root === manifest.root);
+    check(shown !== undefined, `the checkpoint at ${manifest.anchor.index} is missing`);
+    for (const [name, bytes] of chunks) {
+      check(store.has(name), `chunk ${name} of the checkpoint at ${manifest.anchor.index} is missing`);
+      const got = await this.get(store, name);
+      check(got !== null, `chunk ${name} of the checkpoint at ${manifest.anchor.index} cannot be read`);
+      check(Buffer.from(got).equals(bytes), `chunk ${name} differs from the bytes that were put`);
+    }
+  }
+
+  /** Asserts that the store has exactly these manifests. */
+  expectManifests(store: SnapshotStore, manifests: readonly Manifest[]): void {
+    same(store.manifests().map(showManifest), manifests.map(showManifest), 'the manifests, oldest first');
+  }
+
+  /** Submits an operation and runs until it calls back. The callback must run once, and not synchronously. */
+  call<T = void>(submitted: (done: StoreCallback<T>) => void): Promise<T> {
+    const answer = new Promise<T>((resolve, reject) => {
+      let within = true;
+      let wasCalled = false;
+      submitted((error, value) => {
+        if (within || wasCalled) throw new ComplianceError('a callback was called synchronously, or twice');
+        wasCalled = true;
+        if (error !== null) reject(error);
+        else resolve(value);
+      });
+      within = false;
+    });
+    return this.harness.drive(answer);
+  }
+}
+
+function showManifest({ anchor, root, format, bytes, agreed }: Manifest): unknown[] {
+  return [anchor.index, anchor.term, root, format, bytes, agreed];
+}

@@ -1,0 +1,136 @@
+import type { BondLimits, Transport } from '@smalti/core';
+import { ComplianceError, check } from '../suite/expect.ts';
+import type { TransportAbility, TransportHarness } from './harness.ts';
+import { Member, type MemberOptions } from './member.ts';
+
+const DEADLINE_MS = 10_000;
+
+/** Provides the cases with nodes, group members and waits with timeouts. */
+export class TransportFixture {
+  readonly harness: TransportHarness;
+  readonly abilities: readonly TransportAbility[];
+  readonly members: Member[] = [];
+  readonly #transports = new Map<string, Transport>();
+  readonly #waiting = new Set<() => void>();
+
+  constructor(harness: TransportHarness, abilities: readonly TransportAbility[]) {
+    this.harness = harness;
+    this.abilities = abilities;
+  }
+
+  /** Starts a node. */
+  async start(name: string, limits?: Partial<BondLimits>): Promise<Transport> {
+    const transport = await this.harness.drive(this.harness.start(name, limits));
+    this.#transports.set(name, transport);
+    return transport;
+  }
+
+  /** Returns the address of a running node. */
+  addressOf(name: string): string {
+    return this.#node(name).address;
+  }
+
+  /** Opens a group on a node. */
+  join(name: string, options: MemberOptions = {}): Member {
+    return this.joinAs(name, name, options);
+  }
+
+  /** Opens a group on a node, with a member name that differs from the node's. */
+  joinAs(node: string, name: string, options: MemberOptions): Member {
+    const changed = (): void => {
+      for (const recheck of [...this.#waiting]) recheck();
+    };
+    const member = new Member(this.#node(node), name, options, changed);
+    this.members.push(member);
+    return member;
+  }
+
+  /** Starts a node with one member. */
+  async member(name: string, options: MemberOptions = {}, limits?: Partial<BondLimits>): Promise<Member> {
+    await this.start(name, limits);
+    return this.join(name, options);
+  }
+
+  /** Starts two members, and waits until `a` has dialled `b` and they have a bond (peer connection). */
+  async pair(limits?: Partial<BondLimits>): Promise<[a: Member, b: Member]> {
+    const a = await this.member('a', {}, limits);
+    const b = await this.member('b', {}, limits);
+    a.dial(this.addressOf('b'));
+    await this.until('a and b have a bond', () => a.peers.length === 1 && b.peers.length === 1);
+    return [a, b];
+  }
+
+  /** Breaks every connection. @throws ComplianceError if `break` is not declared. */
+  breakLinks(): void {
+    this.#requireAbility('break');
+    this.harness.breakLinks();
+  }
+
+  /** Stops a node abruptly. @throws ComplianceError if `kill` is not declared. */
+  async kill(name: string): Promise<void> {
+    this.#requireAbility('kill');
+    this.#transports.delete(name);
+    await this.harness.drive(this.harness.kill(name));
+  }
+
+  /** Waits until the condition holds, checking it after each event. @throws ComplianceError on timeout. */
+  async until(what: string, holds: () => boolean, deadlineMs: number = DEADLINE_MS): Promise<void> {
+    const wait = new Promise<void>((resolve, reject) => {
+      const end = (settle: () => void): void => {
+        timer.cancel();
+        this.#waiting.delete(recheck);
+        settle();
+      };
+      const recheck = (): void => {
+        if (this.members.some(({ violation }) => violation !== null) || holds()) end(resolve);
+      };
+      const timer = this.harness.clock.setTimer(deadlineMs, () => {
+        end(() =>
+          reject(
+            new ComplianceError(
+              `timed out after ${deadlineMs} ms waiting for: ${what}; ${this.#describeState()}`,
+            ),
+          ),
+        );
+      });
+      this.#waiting.add(recheck);
+      recheck();
+    });
+    await this.harness.drive(wait);
+    this.checkInvariants();
+  }
+
+  /** Lets time pass, to check that nothing happens. */
+  async sleep(ms: number): Promise<void> {
+    await this.harness.drive(new Promise<void>((resolve) => void this.harness.clock.setTimer(ms, resolve)));
+    this.checkInvariants();
+  }
+
+  /** @throws ComplianceError if an event has violated the contract. */
+  checkInvariants(): void {
+    for (const { violation } of this.members) check(violation === null, violation ?? '');
+  }
+
+  #requireAbility(ability: TransportAbility): void {
+    check(this.abilities.includes(ability), `this needs the ability ${ability}: declare it`);
+  }
+
+  #node(name: string): Transport {
+    const transport = this.#transports.get(name);
+    check(transport !== undefined, `node ${name} runs`);
+    return transport;
+  }
+
+  #describeState(): string {
+    const lines = this.members.map(({ name, peers, refusals, closedBonds, unsent }) => {
+      const [refusal, end] = [refusals.at(-1), closedBonds.at(-1)?.reason];
+      return [
+        `${name} has [${peers.join(' ')}]`,
+        ...(refusal ? [`was refused with ${refusal.code}: ${refusal.detail}`] : []),
+        ...(end ? [`lost a bond with ${end.code}: ${end.detail}`] : []),
+        ...(unsent > 0 ? [`had ${unsent} messages refused by send`] : []),
+      ].join(' and ');
+    });
+    return lines.join('; ');
+  }
+}
