@@ -32,7 +32,7 @@ export class SmaltiRateLimitStore {
   readonly #name: string;
   readonly #calls: StoreCalls;
   #windowMs: number | undefined;
-  #initialized: SmaltiRateLimiter | undefined;
+  #cachedLimiter: SmaltiRateLimiter | undefined;
 
   /** @throws TypeError for an invalid argument. */
   constructor(smalti: SmaltiRateLimiters, options: RateLimitStoreOptions) {
@@ -59,7 +59,7 @@ export class SmaltiRateLimitStore {
     const windowMs = Number(options.windowMs);
     const earlierMs = this.#windowMs ?? windowMs;
     const longerMs = Math.max(earlierMs, windowMs);
-    this.#initialized = this.#smalti.rateLimiter(this.#name, { limit: MAX_HITS, windowMs: longerMs });
+    this.#cachedLimiter = this.#smalti.rateLimiter(this.#name, { limit: MAX_HITS, windowMs: longerMs });
     this.#windowMs = longerMs;
     if (earlierMs === windowMs) return;
     throw new TypeError(
@@ -68,7 +68,7 @@ export class SmaltiRateLimitStore {
   }
 
   async increment(key: string): Promise<Hits> {
-    return hitsOf(await this.#limiter.consume(limiterKey(key), this.#calls.options));
+    return toHits(await this.#limiter.consume(limiterKey(key), this.#calls.options));
   }
 
   async decrement(key: string): Promise<void> {
@@ -81,18 +81,18 @@ export class SmaltiRateLimitStore {
 
   async get(key: string): Promise<Hits | undefined> {
     const state = await this.#calls.read((options) => this.#limiter.get(limiterKey(key), options));
-    return state.used === 0 ? undefined : hitsOf(state);
+    return state.used === 0 ? undefined : toHits(state);
   }
 
   get #limiter(): SmaltiRateLimiter {
-    if (this.#initialized !== undefined) return this.#initialized;
+    if (this.#cachedLimiter !== undefined) return this.#cachedLimiter;
     throw new Error(
       `SmaltiRateLimitStore ${this.#name} has no window: pass it to rateLimit() with a valid windowMs`,
     );
   }
 }
 
-function hitsOf({ used, resetAfterMs }: RateLimitState): Hits {
+function toHits({ used, resetAfterMs }: RateLimitState): Hits {
   return { totalHits: used, resetTime: new Date(Date.now() + resetAfterMs) };
 }
 

@@ -27,9 +27,9 @@ abstract class KeyvStore extends EventEmitter {
   readonly #calls: StoreCalls;
   #namespace: string | undefined;
   /** The namespace that the program has assigned itself. A Keyv 6 without a namespace may use it. */
-  #preset: string | undefined;
+  #presetNamespace: string | undefined;
   /** The number of Keyv instances that use this store. Each has added a listener for `error` just before it set the namespace. */
-  #keyvs = 0;
+  #keyvCount = 0;
   #errorListeners = 0;
   /** True while Keyv 6 adopts this store. If that Keyv has no namespace, it only reads the store's. */
   protected isBeingAdopted = false;
@@ -56,13 +56,13 @@ abstract class KeyvStore extends EventEmitter {
    */
   get namespace(): string | undefined {
     if (this.isBeingAdopted && this.listenerCount('error') > this.#errorListeners)
-      this.namespace = this.#preset;
+      this.namespace = this.#presetNamespace;
     return this.#namespace;
   }
 
   set namespace(namespace: string | undefined) {
-    const keyvs = this.#keyvs + Number(this.listenerCount('error') > this.#errorListeners);
-    if (!this.isBeingAdopted) this.#preset = namespace;
+    const keyvs = this.#keyvCount + Number(this.listenerCount('error') > this.#errorListeners);
+    if (!this.isBeingAdopted) this.#presetNamespace = namespace;
     this.#errorListeners = this.listenerCount('error');
     this.isBeingAdopted = false;
     if (keyvs > 1 && (namespace || '') !== (this.#namespace || '')) {
@@ -70,7 +70,7 @@ abstract class KeyvStore extends EventEmitter {
       if (!this.hasPrefixedKeys || this.#hasWritten) throw this.#sharingError([this.#namespace, namespace]);
       this.#sharedBy.add(this.#namespace).add(namespace);
     }
-    this.#keyvs = keyvs;
+    this.#keyvCount = keyvs;
     this.#namespace = namespace;
   }
 

@@ -131,7 +131,7 @@ function reporter({ onError }: Context, subject: string): Report {
 }
 
 /** Resolves when the promise does, or after `ms` at the latest. */
-function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
+function waitAtMost(ms: number, promise: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms).unref();
     void promise.then(() => {
@@ -153,7 +153,7 @@ class Discovery {
   isOver = false;
   finish = (): void => {};
   /** A subscriber need not be a server, so the wait is bounded. */
-  readonly over = atMost(
+  readonly over = waitAtMost(
     MAX_DISCOVERY_MS,
     new Promise<void>((resolve) => {
       this.finish = resolve;
@@ -201,7 +201,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
       this.#context.withOwnTopics.delete(this);
       this.#subscription.remove(this.nsp.name, this);
     }
-    await atMost(MAX_CLOSE_MS, this.#published);
+    await waitAtMost(MAX_CLOSE_MS, this.#published);
   }
 
   /** Asks all servers for a heartbeat. Requests wait for the answers, or they would miss servers. */
@@ -236,25 +236,25 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
 
   override async broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
     if (!opts.flags?.local)
-      this.publish({ type: MessageType.BROADCAST, data: { packet, opts: encoded(opts) } });
+      this.publish({ type: MessageType.BROADCAST, data: { packet, opts: encodeOptions(opts) } });
     Adapter.prototype.broadcast.call(this, packet, opts);
   }
 
   override async addSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
     if (!opts.flags?.local)
-      this.publish({ type: MessageType.SOCKETS_JOIN, data: { rooms, opts: encoded(opts) } });
+      this.publish({ type: MessageType.SOCKETS_JOIN, data: { rooms, opts: encodeOptions(opts) } });
     Adapter.prototype.addSockets.call(this, opts, rooms);
   }
 
   override async delSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
     if (!opts.flags?.local)
-      this.publish({ type: MessageType.SOCKETS_LEAVE, data: { rooms, opts: encoded(opts) } });
+      this.publish({ type: MessageType.SOCKETS_LEAVE, data: { rooms, opts: encodeOptions(opts) } });
     Adapter.prototype.delSockets.call(this, opts, rooms);
   }
 
   override async disconnectSockets(opts: BroadcastOptions, close: boolean): Promise<void> {
     if (!opts.flags?.local)
-      this.publish({ type: MessageType.DISCONNECT_SOCKETS, data: { close, opts: encoded(opts) } });
+      this.publish({ type: MessageType.DISCONNECT_SOCKETS, data: { close, opts: encodeOptions(opts) } });
     Adapter.prototype.disconnectSockets.call(this, opts, close);
   }
 
@@ -394,6 +394,6 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
 }
 
 /** Converts the options of an operation to the form that socket.io-adapter sends. */
-function encoded({ rooms, except = new Set(), flags = {} }: BroadcastOptions) {
+function encodeOptions({ rooms, except = new Set(), flags = {} }: BroadcastOptions) {
   return { rooms: [...rooms], except: [...except], flags };
 }

@@ -3,13 +3,13 @@ import { prependHeader } from '@smalti/core/internal';
 import type { ChildMessage, Machine } from './child.ts';
 
 /** The context members that sync sessions and sync providers have in common. The outer context is the one that auto-sync itself receives. */
-type Outer = Pick<
+type ParentContext = Pick<
   SyncContext<Machine, ChildMessage>,
   'sendTo' | 'broadcast' | 'start' | 'log' | 'snapshots' | 'maxMessageBytes'
 >;
 
 /** The lifecycle state of a child session or provider. */
-export interface Life {
+export interface Lifecycle {
   over: boolean;
   /** True once the strategy has requested an install. */
   installing: boolean;
@@ -21,7 +21,7 @@ type Callback = (...args: readonly unknown[]) => void;
  * Derives a child strategy's context from the context of auto-sync itself. The derived context tags messages with the child's index. It
  * is revoked when the child's session or provider ends, even if auto-sync continues.
  */
-export function childContext<Cx extends Outer>(outer: Cx, child: number, life: Life): never {
+export function childContext<Cx extends ParentContext>(outer: Cx, child: number, life: Lifecycle): never {
   const alive = (): void => {
     if (life.over) throw new SmaltiError('CONTEXT_REVOKED', 'this strategy has been abandoned');
   };
@@ -89,7 +89,7 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
 }
 
 /** Splits a task's tag into the child's index and the child's own tag. */
-export function tagOf(tag: string): { readonly child: number; readonly own: string } {
+export function parseTag(tag: string): { readonly child: number; readonly own: string } {
   const at = tag.indexOf('/');
   return { child: Number(tag.slice(0, at)), own: tag.slice(at + 1) };
 }

@@ -13,7 +13,7 @@ export interface ChildMessage {
 }
 
 /** Returns the result of a child's method. @throws PluginMismatch if it is a promise. */
-export function atOnce<T>(strategy: AnyStrategy | undefined, method: string, result: T): T {
+export function requireSync<T>(strategy: AnyStrategy | undefined, method: string, result: T): T {
   return isThenable(result) ? synchronous(result, `${method} of ${strategy?.name}`) : result;
 }
 
@@ -24,10 +24,10 @@ export function warnOfFailure(
   outcome: Settled,
   logger: Logger,
 ): void {
-  if (!outcome.ok) logger.warn(`${strategy?.name}: the task ${tag} failed: ${reasonOf(outcome.error)}`);
+  if (!outcome.ok) logger.warn(`${strategy?.name}: the task ${tag} failed: ${errorMessage(outcome.error)}`);
 }
 
-export function reasonOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
@@ -36,7 +36,7 @@ export function childCodec(strategies: readonly AnyStrategy[], version: number):
   const codecs = strategies.map((strategy) => {
     const { min, max } = strategy.wireVersions;
     const own = Math.min(max, Math.max(min, version));
-    const codec = atOnce<Codec<unknown>>(strategy, 'messages', strategy.messages(own));
+    const codec = requireSync<Codec<unknown>>(strategy, 'messages', strategy.messages(own));
     return checkedCodec(codec, `messages(${own})`, strategy.name);
   });
   const codecOf = (child: number | undefined): Codec<unknown> => {

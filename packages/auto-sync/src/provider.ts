@@ -10,8 +10,8 @@ import type {
   SyncProviderContext,
 } from '@smalti/core';
 import { wrongResult } from '@smalti/core/internal';
-import { type AnyStrategy, atOnce, type ChildMessage, type Machine, warnOfFailure } from './child.ts';
-import { childContext, tagOf } from './child-context.ts';
+import { type AnyStrategy, type ChildMessage, type Machine, requireSync, warnOfFailure } from './child.ts';
+import { childContext, parseTag } from './child-context.ts';
 
 type Context = SyncProviderContext<Machine, ChildMessage>;
 type AnyProvider = SyncProvider<Machine, unknown>;
@@ -22,25 +22,25 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   readonly #providers: readonly AnyProvider[];
   /** This hook is defined only if a child provider defines it, because the runtime calls the hook for every batch of commands. */
   readonly committed?: (at: Cursor, outer: Context) => void;
-  readonly #life = { over: false, installing: false };
-  #known: { readonly outer: Context; readonly contexts: readonly never[] } | null = null;
+  readonly #lifecycle = { over: false, installing: false };
+  #cachedContexts: { readonly outer: Context; readonly contexts: readonly never[] } | null = null;
 
   constructor(strategies: readonly AnyStrategy[], outer: SyncContext<Machine, ChildMessage>) {
     this.#strategies = strategies;
     this.#providers = strategies.map((strategy, i) => {
       const cx = this.#contexts(outer as Context)[i] as never;
-      const provider = atOnce(strategy, 'createProvider', strategy.createProvider(cx));
+      const provider = requireSync(strategy, 'createProvider', strategy.createProvider(cx));
       if (typeof provider === 'object' && provider !== null) return provider;
       throw wrongResult(`createProvider of ${strategy.name}`, provider, 'a provider');
     });
     if (this.#providers.some((provider) => provider.committed !== undefined)) {
       this.committed = (at, outer) =>
-        void this.#each(outer, 'committed', (provider, cx) => provider.committed?.(at, cx));
+        void this.#callEach(outer, 'committed', (provider, cx) => provider.committed?.(at, cx));
     }
   }
 
   poll(outer: Context): ProviderPoll {
-    const answers = this.#each(outer, 'poll', (provider, cx) => provider.poll?.(cx) ?? 'pending');
+    const answers = this.#callEach(outer, 'poll', (provider, cx) => provider.poll?.(cx) ?? 'pending');
     if (answers.includes('again')) return 'again';
     this.#check('poll', answers, "'pending' or 'again'", (answer) => answer === 'pending');
     return 'pending';
@@ -49,14 +49,14 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   receive({ child, message }: ChildMessage, sender: PeerId, outer: Context): boolean {
     const cx = this.#contexts(outer)[child] as never;
     return (
-      atOnce(this.#strategies[child], 'receive', this.#providers[child]?.receive(message, sender, cx)) ??
+      requireSync(this.#strategies[child], 'receive', this.#providers[child]?.receive(message, sender, cx)) ??
       false
     );
   }
 
   /** Returns the lowest of the children's log compaction limits, or null if no child sets a limit. */
   safeToPrunePrefix(outer: Context): Index | null {
-    const words = this.#each(
+    const words = this.#callEach(
       outer,
       'safeToPrunePrefix',
       (provider, cx) => provider.safeToPrunePrefix?.(cx) ?? null,
@@ -74,7 +74,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   marker(bytes: Uint8Array, at: Cursor, snapshot: Snapshot | null, outer: Context): void {
     const child = bytes[0] ?? -1;
     const cx = this.#contexts(outer)[child] as never;
-    atOnce(
+    requireSync(
       this.#strategies[child],
       'marker',
       this.#providers[child]?.marker?.(bytes.subarray(1), at, snapshot, cx),
@@ -82,16 +82,16 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   }
 
   completed(tag: string, outcome: Settled, outer: Context): void {
-    const { child, own } = tagOf(tag);
+    const { child, own } = parseTag(tag);
     const cx = this.#contexts(outer)[child] as never;
     const [strategy, provider] = [this.#strategies[child], this.#providers[child]];
     if (provider?.completed === undefined) warnOfFailure(strategy, own, outcome, outer.logger);
-    else atOnce(strategy, 'completed', provider.completed(own, outcome, cx));
+    else requireSync(strategy, 'completed', provider.completed(own, outcome, cx));
   }
 
   close(): void {
-    this.#life.over = true;
-    this.#each(null, 'close', (provider) => provider.close?.());
+    this.#lifecycle.over = true;
+    this.#callEach(null, 'close', (provider) => provider.close?.());
   }
 
   /** @throws PluginMismatch naming the first child whose answer is invalid. */
@@ -101,13 +101,13 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   }
 
   /** @param outer is null for a method that takes no context. */
-  #each<T>(outer: Context | null, method: string, work: (provider: AnyProvider, cx: never) => T): T[] {
+  #callEach<T>(outer: Context | null, method: string, work: (provider: AnyProvider, cx: never) => T): T[] {
     const answers: T[] = [];
     const faults: unknown[] = [];
     for (const [i, provider] of this.#providers.entries()) {
       try {
         const cx = (outer && this.#contexts(outer)[i]) as never;
-        answers.push(atOnce(this.#strategies[i], method, work(provider, cx)));
+        answers.push(requireSync(this.#strategies[i], method, work(provider, cx)));
       } catch (error) {
         faults.push(error);
       }
@@ -117,10 +117,10 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   }
 
   #contexts(outer: Context): readonly never[] {
-    if (this.#known?.outer !== outer) {
-      const contexts = this.#strategies.map((_, i) => childContext(outer, i, this.#life));
-      this.#known = { outer, contexts };
+    if (this.#cachedContexts?.outer !== outer) {
+      const contexts = this.#strategies.map((_, i) => childContext(outer, i, this.#lifecycle));
+      this.#cachedContexts = { outer, contexts };
     }
-    return this.#known.contexts;
+    return this.#cachedContexts.contexts;
   }
 }

@@ -20,7 +20,7 @@ import { type AnyStrategy, type AutoSyncOptions, autoSync, type ChildMessage } f
 type Cx = SyncSessionContext<never, string>;
 
 /** A strategy that the test controls. */
-class Scripted {
+class ScriptedStrategy {
   readonly descriptor = { name: 'test', version: '1.0.0', contract: 'state-sync', contractVersion: 1 };
   readonly name: string;
   readonly signature: string;
@@ -37,7 +37,7 @@ class Scripted {
   last: string | null = null;
   throws = false;
   cannotBegin = false;
-  farewell: SyncCloseContext<string> | null = null;
+  closeContext: SyncCloseContext<string> | null = null;
 
   constructor(name: string, wireVersions = { min: 1, max: 1 }) {
     this.name = name;
@@ -85,16 +85,16 @@ class Scripted {
       },
       receive: (message) => void this.got.push(message),
       completed: (tag) => void this.got.push(`completed ${tag}`),
-      close: (farewell) => {
+      close: (closeContext) => {
         this.closed += 1;
-        this.farewell = farewell;
-        if (this.last !== null) farewell.sendTo(toPeerId('n2'), this.last);
+        this.closeContext = closeContext;
+        if (this.last !== null) closeContext.sendTo(toPeerId('n2'), this.last);
       },
     };
   }
 }
 
-function world(strategies: readonly Scripted[], options: AutoSyncOptions = {}) {
+function setUp(strategies: readonly ScriptedStrategy[], options: AutoSyncOptions = {}) {
   const sent: ChildMessage[] = [];
   const lines: string[] = [];
   const started: string[] = [];
@@ -122,12 +122,12 @@ function world(strategies: readonly Scripted[], options: AutoSyncOptions = {}) {
   return { sync, cx, clock, sent, lines, started, fed, pending };
 }
 
-function session(...strategies: readonly Scripted[]) {
-  return sessionOf(strategies);
+function session(...strategies: readonly ScriptedStrategy[]) {
+  return startSession(strategies);
 }
 
-function sessionOf(strategies: readonly Scripted[], options: AutoSyncOptions = {}) {
-  const all = world(strategies, options);
+function startSession(strategies: readonly ScriptedStrategy[], options: AutoSyncOptions = {}) {
+  const all = setUp(strategies, options);
   const made = all.sync.createSession(all.cx as never, cursor(1, 10), 10 as Index, []);
   return { ...all, poll: () => made.poll(all.cx as never), made };
 }
@@ -138,7 +138,7 @@ const failed = (why: string): SessionPoll => ({ failed: new SmaltiError('CANNOT_
 
 describe('a session', () => {
   it('chooses the cheapest strategy once all have estimated their cost, and logs why', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     const { poll, lines } = session(log, snapshot);
     log.cost = costs(900);
     expect(poll()).toBe('pending');
@@ -150,19 +150,19 @@ describe('a session', () => {
   });
 
   it('chooses the first possible strategy, whatever its cost, with choose: first', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     log.cost = costs(900);
     snapshot.cost = costs(300);
-    sessionOf([log, snapshot], { choose: 'first' }).poll();
+    startSession([log, snapshot], { choose: 'first' }).poll();
     expect([log.polls, snapshot.polls]).toEqual([1, 0]);
     log.cost = cannot('it was pruned');
-    sessionOf([log, snapshot], { choose: 'first' }).poll();
+    startSession([log, snapshot], { choose: 'first' }).poll();
     expect([log.polls, snapshot.polls]).toEqual([1, 1]);
     expect(() => autoSync([log as never], { choose: 'last' as never })).toThrow(/must be cheapest or first/);
   });
 
   it('breaks ties by order, and prefers possible strategies to impossible ones', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     log.cost = costs(300);
     snapshot.cost = costs(300);
     session(snapshot, log).poll();
@@ -175,7 +175,7 @@ describe('a session', () => {
   });
 
   it('waits an election timeout for missing estimates', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     const { poll, clock } = session(log, snapshot);
     snapshot.cost = costs(1e9);
     clock.at = 499;
@@ -187,7 +187,7 @@ describe('a session', () => {
   });
 
   it('falls back when a strategy fails before its install, and finally fails with all reasons', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     log.cost = costs(1);
     snapshot.cost = costs(2);
     const { poll } = session(log, snapshot);
@@ -203,7 +203,7 @@ describe('a session', () => {
   });
 
   it('falls back when a strategy throws, but not after it has requested an install', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     log.cost = costs(1);
     snapshot.cost = costs(2);
     log.throws = true;
@@ -221,7 +221,7 @@ describe('a session', () => {
   it('falls back when a strategy returns an invalid poll result', () => {
     // A rejected promise must not end the process either.
     for (const nonsense of ['maybe', undefined, {}, Promise.reject(new Error('late'))]) {
-      const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+      const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
       [log.cost, snapshot.cost] = [costs(1), costs(2)];
       const { poll } = session(log, snapshot);
       log.answer = nonsense as never;
@@ -231,7 +231,7 @@ describe('a session', () => {
   });
 
   it('falls back when a strategy cannot start, and fails if none can', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     [log.cost, snapshot.cost] = [costs(1), costs(2)];
     log.cannotBegin = true;
     const { poll } = session(log, snapshot);
@@ -251,7 +251,7 @@ describe('a session', () => {
   });
 
   it('stops calling an abandoned strategy, and revokes its context', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     const { poll, pending } = session(log, snapshot);
     const reported: string[] = [];
     log.cx?.log.read(1 as Index, 2 as Index, 10, () => reported.push('read'));
@@ -267,7 +267,7 @@ describe('a session', () => {
   });
 
   it('is done when the chosen strategy is done', () => {
-    const log = new Scripted('log');
+    const log = new ScriptedStrategy('log');
     log.cost = costs(1);
     log.answer = { done: cursor(1, 10) };
     const { poll, made } = session(log);
@@ -277,21 +277,21 @@ describe('a session', () => {
   });
 
   it('H27: lets each strategy send messages from close, whether it is abandoned or the whole session ends', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     [log.cost, snapshot.cost] = [costs(1), costs(2)];
     [log.last, snapshot.last] = ['bye', 'farewell'];
     const { poll, made, sent } = session(log, snapshot);
     expect(poll()).toBe('pending');
     expect(sent).toEqual([{ child: 1, message: 'farewell' }]);
     const revoked = expect.objectContaining({ code: 'CONTEXT_REVOKED' });
-    expect(() => snapshot.farewell?.sendTo(toPeerId('n2'), 'one word more')).toThrow(revoked);
+    expect(() => snapshot.closeContext?.sendTo(toPeerId('n2'), 'one word more')).toThrow(revoked);
     made.close?.({ sendTo: (_, message) => sent.push(message) > 0 });
     made.close?.({ sendTo: (_, message) => sent.push(message) > 0 });
     expect(sent.slice(1)).toEqual([{ child: 0, message: 'bye' }]);
   });
 
   it('routes each event to the right strategy', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
     const { made, cx, sent, started } = session(snapshot, log);
     log.cx?.sendTo(toPeerId('n2'), 'hi');
     snapshot.cx?.sendTo(toPeerId('n2'), 'ho');
@@ -310,8 +310,8 @@ describe('a session', () => {
 
 describe('a provider', () => {
   it('routes messages, markers and task results to the right child', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
-    const { sync, cx, fed } = world([snapshot, log]);
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
+    const { sync, cx, fed } = setUp([snapshot, log]);
     const provider = sync.createProvider(cx as never);
     expect(provider.receive({ child: 1, message: 'for the provider' }, toPeerId('n2'), cx as never)).toBe(
       true,
@@ -327,9 +327,9 @@ describe('a provider', () => {
   });
 
   it('prefixes fed bytes with the child index, and leaves invalid values for the runtime to reject', () => {
-    const { cx, fed } = world([new Scripted('log')]);
+    const { cx, fed } = setUp([new ScriptedStrategy('log')]);
     const contexts: SyncProviderContext<never, string>[] = [];
-    const strategies = [new Scripted('log'), new Scripted('snapshot')].map((each) => ({
+    const strategies = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')].map((each) => ({
       ...each,
       messages: each.messages,
       createProvider: (context: SyncProviderContext<never, string>) => {
@@ -344,8 +344,8 @@ describe('a provider', () => {
   });
 
   it('allows the compaction that all children allow, and abstains if all do', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
-    const { sync, cx } = world([log, snapshot]);
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
+    const { sync, cx } = setUp([log, snapshot]);
     const provider = sync.createProvider(cx as never);
     expect(provider.safeToPrunePrefix?.(cx as never)).toBeNull();
     snapshot.word = 7 as Index;
@@ -355,8 +355,8 @@ describe('a provider', () => {
   });
 
   it('calls all children even if one throws', () => {
-    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
-    const { sync, cx } = world([log, snapshot]);
+    const [log, snapshot] = [new ScriptedStrategy('log'), new ScriptedStrategy('snapshot')];
+    const { sync, cx } = setUp([log, snapshot]);
     const provider = sync.createProvider(cx as never);
     log.throws = true;
     expect(() => provider.poll?.(cx as never)).toThrow('planted in log');
@@ -366,7 +366,11 @@ describe('a provider', () => {
 
 describe('the combined strategy', () => {
   it('has a signature that depends on its children but not on their order', () => {
-    const [a, b, c] = [new Scripted('a'), new Scripted('b'), new Scripted('c')] as unknown as AnyStrategy[];
+    const [a, b, c] = [
+      new ScriptedStrategy('a'),
+      new ScriptedStrategy('b'),
+      new ScriptedStrategy('c'),
+    ] as unknown as AnyStrategy[];
     const of = (...strategies: (AnyStrategy | undefined)[]) =>
       autoSync(strategies as AnyStrategy[]).signature;
     expect(of(a, b)).toBe(of(b, a));
@@ -376,7 +380,10 @@ describe('the combined strategy', () => {
   });
 
   it('uses a wire version that all children support', () => {
-    const strategies = [new Scripted('a', { min: 1, max: 3 }), new Scripted('b')] as unknown as AnyStrategy[];
+    const strategies = [
+      new ScriptedStrategy('a', { min: 1, max: 3 }),
+      new ScriptedStrategy('b'),
+    ] as unknown as AnyStrategy[];
     const sync = autoSync(strategies);
     expect(sync.wireVersions).toEqual({ min: 1, max: 3 });
     const text = (version: number, child: number) =>
@@ -390,17 +397,17 @@ describe('the combined strategy', () => {
 });
 
 describe('a child that breaks its contract', () => {
-  const broken = (members: object) => Object.assign(new Scripted('odd'), members);
+  const broken = (members: object) => Object.assign(new ScriptedStrategy('odd'), members);
   const rejecting = () => Promise.reject(new Error('planted'));
   const providerWith = (members: object) => {
-    const { sync, cx } = world([broken({ createProvider: () => members })]);
+    const { sync, cx } = setUp([broken({ createProvider: () => members })]);
     return { provider: sync.createProvider(cx as never), cx: cx as never };
   };
 
   it.each([rejecting, () => ({ bytes: 1n, impossible: null }), () => 5])(
     'is passed over, with one warning, if its estimate is wrong (%#)',
     (estimate) => {
-      const log = new Scripted('log');
+      const log = new ScriptedStrategy('log');
       const { poll, cx } = session(
         broken({ createSession: () => ({ estimate, poll: () => 'pending' }) }),
         log,
@@ -446,12 +453,12 @@ describe('a child that breaks its contract', () => {
   });
 
   it('is named if its codec is wrong', () => {
-    const codec = world([broken({ messages: () => ({ encode: String, decode: rejecting }) })]).sync.messages(
+    const codec = setUp([broken({ messages: () => ({ encode: String, decode: rejecting }) })]).sync.messages(
       1,
     );
     expect(() => codec.encode({ child: 0, message: 'text' })).toThrow('encode of odd returned a string');
     expect(() => codec.decode(Uint8Array.of(0))).toThrow('decode of odd returned a promise');
-    expect(() => world([broken({ messages: rejecting })]).sync.messages(1)).toThrow('messages of odd');
+    expect(() => setUp([broken({ messages: rejecting })]).sync.messages(1)).toThrow('messages of odd');
     expect(() => autoSync([(() => {}) as never])).toThrow('item 0 is not a sync strategy');
   });
 });

@@ -4,7 +4,7 @@ import { SESSION_IDLE_MS } from '@smalti/core/client-session';
 import { abortedError, DEFAULT_CALL_TIMEOUT_MS, InFlightMap } from '@smalti/core/internal';
 import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
 import type { Link } from './link.ts';
-import { type Answer, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
+import { type Answer, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';
 import { FRAME_BYTES, MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
 
 /** Slow frames postpone the default timeout, but by no more than this. */
@@ -127,15 +127,15 @@ export class Calls {
   /** The calls in flight, in the order in which they were first sent. */
   readonly #sent = new InFlightMap<number, Call>();
   /** The calls whose callers are waiting. */
-  readonly #open = new InFlightMap<number, Call>();
+  readonly #pending = new InFlightMap<number, Call>();
   /**
    * Answers that are held back until a `mirror()` copy has caught up, or until the outcomes of the call's `rivals` (later writes that a
    * resent read must not see) are known.
    */
-  #held: { readonly call: Call; readonly answer: Answer }[] = [];
+  #heldAnswers: { readonly call: Call; readonly answer: Answer }[] = [];
   #session: Session | null = null;
   /** The id of the request that opens a client session on this connection; 0 if there is none. */
-  #opening = 0;
+  #sessionRequestId = 0;
   #openWrites = 0;
   readonly #writeEnded = new Notifier();
 
@@ -145,7 +145,7 @@ export class Calls {
 
   /** A call whose caller has given up counts until the node answers, or short timeouts would hide a silent node. */
   get isBusy(): boolean {
-    return this.#open.size > 0 || this.#sent.size > 0;
+    return this.#pending.size > 0 || this.#sent.size > 0;
   }
 
   /** True while a query of a custom state machine is in flight. */
@@ -219,7 +219,7 @@ export class Calls {
       if (timeoutMs !== undefined)
         call.timer = continuous(clock).setTimer(timeoutMs, () => this.#expire(call));
       if (signal !== undefined) call.unlisten = onAbort([signal], () => this.#fail(call, abortError(call)));
-      this.#open.set(call.id, call);
+      this.#pending.set(call.id, call);
       if (kind === 'write' || kind === 'publish') this.#openWrites++;
       lane.waiting.add(call);
       lane.waitingBytes += bytesOf(spec) + CALL_BYTES;
@@ -250,34 +250,34 @@ export class Calls {
   }
 
   disconnected(): void {
-    this.#opening = 0;
+    this.#sessionRequestId = 0;
     for (const call of [...this.#sent.values()].reverse()) {
       const { kind } = call.spec;
-      if (kind === 'write') this.#addRival(call);
+      if (kind === 'write') this.#addConflictingWrite(call);
       else if (call.isSettled || kind === 'page' || kind === 'publish') {
         this.#fail(call, kind === 'publish' ? lostMessage() : lostPages());
         this.#settle(call);
       }
     }
-    for (const call of this.#open.values()) if (call.spec.kind === 'page') this.#fail(call, lostPages());
+    for (const call of this.#pending.values()) if (call.spec.kind === 'page') this.#fail(call, lostPages());
   }
 
   /** Returns false if the reply is not for a call. */
   receive({ id, answer, failure }: Reply): boolean {
-    if (id === this.#opening && id !== 0) {
-      if (failure?.code === 'DENIED') this.#denyWaitingWrite(errorOf(failure));
-      else this.#begin(answer?.results[0]);
+    if (id === this.#sessionRequestId && id !== 0) {
+      if (failure?.code === 'DENIED') this.#denyWaitingWrite(toError(failure));
+      else this.#beginSession(answer?.results[0]);
       return true;
     }
     const call = this.#sent.get(id);
     if (call === undefined) return false;
     if (failure?.code === 'SESSION_UNKNOWN') this.#loseSession(failure.message);
     if (failure != null) {
-      this.#failByNode(call, errorOf(failure));
+      this.#failByNode(call, toError(failure));
     } else if (answer != null) {
       call.appliedAt = answer.index;
       if (call.isSettled) call.spec.orphaned?.(id, answer);
-      else this.#held.push({ call, answer });
+      else this.#heldAnswers.push({ call, answer });
     }
     this.#settle(call);
     return true;
@@ -285,10 +285,12 @@ export class Calls {
 
   /** Delivers the answers that need not wait any longer, and sends as many waiting calls as the in-flight limits allow. */
   pump(): void {
-    if (this.#held.length > 0) {
+    if (this.#heldAnswers.length > 0) {
       const now = this.#deps.clock.now();
-      this.#held = this.#held.filter(({ call, answer }) => !this.#deliver(call, answer, now, false));
-      if (this.#sent.size === 0) this.#deps.link.keepsUp();
+      this.#heldAnswers = this.#heldAnswers.filter(
+        ({ call, answer }) => !this.#deliver(call, answer, now, false),
+      );
+      if (this.#sent.size === 0) this.#deps.link.recordResponsive();
     }
     this.#pump(this.#renewals);
     this.#pump(this.#ordered);
@@ -299,7 +301,7 @@ export class Calls {
   /** Ends the calls whose default timeout has passed. */
   tick(): void {
     const now = this.#deps.clock.now();
-    for (const call of this.#open.values()) {
+    for (const call of this.#pending.values()) {
       if (now < call.calledAt + DEFAULT_CALL_TIMEOUT_MS) break;
       const since = Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
@@ -307,8 +309,8 @@ export class Calls {
   }
 
   end(reason: SmaltiError): void {
-    for (const { call, answer } of this.#held.splice(0)) this.#deliver(call, answer, 0, true);
-    for (const call of this.#open.values()) this.#fail(call, endError(reason, call));
+    for (const { call, answer } of this.#heldAnswers.splice(0)) this.#deliver(call, answer, 0, true);
+    for (const call of this.#pending.values()) this.#fail(call, endError(reason, call));
   }
 
   #pump(lane: Lane): void {
@@ -320,7 +322,7 @@ export class Calls {
         if (lane.inFlight >= lane.maxInFlight || lane.inFlightBytes >= MAX_LANE_BYTES) return;
         const { maxCommandBytes } = link.welcome;
         if (payload.length > maxCommandBytes) this.#fail(call, tooLarge(call, maxCommandBytes));
-        else if (kind === 'write' && !this.#number(call)) return;
+        else if (kind === 'write' && !this.#assignSequence(call)) return;
       }
       lane.waiting.shift();
       lane.waitingBytes -= bytesOf(call.spec) + CALL_BYTES;
@@ -334,7 +336,7 @@ export class Calls {
   }
 
   /** Assigns the next sequence number of the client session. Returns false if a session must be opened first. */
-  #number(call: Call): boolean {
+  #assignSequence(call: Call): boolean {
     const { clock, link, nextId } = this.#deps;
     const now = continuous(clock).now();
     // Drop an idle client session well before it expires. The first write in an expired session would have an unknown outcome.
@@ -342,9 +344,9 @@ export class Calls {
       this.#session = null;
     const session = this.#session;
     if (session === null) {
-      if (this.#opening !== 0) return false;
-      this.#opening = nextId();
-      link.send({ id: this.#opening, openSession: true });
+      if (this.#sessionRequestId !== 0) return false;
+      this.#sessionRequestId = nextId();
+      link.send({ id: this.#sessionRequestId, openSession: true });
       return false;
     }
     session.usedAt = now;
@@ -353,9 +355,9 @@ export class Calls {
     return true;
   }
 
-  #begin(secret: Uint8Array | undefined): void {
+  #beginSession(secret: Uint8Array | undefined): void {
     if (secret === undefined) throw new Error('the node could not open a session');
-    this.#opening = 0;
+    this.#sessionRequestId = 0;
     const usedAt = continuous(this.#deps.clock).now();
     this.#session = { secret: secret.slice(), last: 0, usedAt, writes: new Fifo() };
   }
@@ -363,7 +365,7 @@ export class Calls {
   /** Fails the write that asked for a client session. A client whose ticket allows no writes gets no session. */
   #denyWaitingWrite({ message }: SmaltiError): void {
     const call = this.#ordered.waiting.at(0);
-    this.#opening = 0;
+    this.#sessionRequestId = 0;
     if (call?.spec.kind === 'write')
       this.#fail(call, new SmaltiError('DENIED', message, { outcome: 'not-applied' }));
   }
@@ -439,9 +441,9 @@ export class Calls {
 
   #expire(call: Call): void {
     const { link, clock } = this.#deps;
-    const held = this.#held.find((each) => each.call === call);
+    const held = this.#heldAnswers.find((each) => each.call === call);
     if (held !== undefined) {
-      this.#held = this.#held.filter((each) => each !== held);
+      this.#heldAnswers = this.#heldAnswers.filter((each) => each !== held);
       this.#deliver(call, held.answer, clock.now(), true);
       return;
     }
@@ -450,7 +452,7 @@ export class Calls {
     const hint = link.isServed
       ? ''
       : ', which has no leader, is catching up or is stalled: check that a majority of the nodes is running, and see smalti status';
-    const cause = link.isUp ? `waiting for ${link.url}${hint}` : `without a connection (${link.trouble})`;
+    const cause = link.isUp ? `waiting for ${link.url}${hint}` : `without a connection (${link.downReason})`;
     const code = outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : link.isUp ? 'TIMEOUT' : 'OFFLINE';
     const text = `${after} ${cause}${outcome === 'unknown' ? '; the write may still be applied' : ''}`;
     const details = code === 'TIMEOUT' ? { reason: 'unanswered' } : {};
@@ -458,7 +460,7 @@ export class Calls {
   }
 
   /** Makes a write a rival of the earlier reads that are still unanswered and that it may change. */
-  #addRival(write: Call): void {
+  #addConflictingWrite(write: Call): void {
     for (const read of this.#sent.values()) {
       if (read === write) return;
       const { kind, operation } = read.spec;
@@ -474,7 +476,7 @@ export class Calls {
   #failByNode(call: Call, error: SmaltiError): void {
     if (error.outcome === 'unknown' && call.spec.kind === 'write') {
       call.appliedAt = 0;
-      this.#addRival(call);
+      this.#addConflictingWrite(call);
     }
     this.#fail(call, error);
   }
@@ -491,7 +493,7 @@ export class Calls {
     call.isSettled = true;
     call.timer?.cancel();
     call.unlisten?.();
-    this.#open.delete(call.id);
+    this.#pending.delete(call.id);
     const { kind } = call.spec;
     if ((kind === 'write' || kind === 'publish') && --this.#openWrites === 0) this.#writeEnded.notify();
   }

@@ -70,7 +70,7 @@ export async function connectSmalti(
   options: ConnectOptions & { readonly machine?: AnyMachine } = {},
 ): Promise<AsyncDisposable> {
   const { password, ticket, ca, logger, machine, ...call } = readOptions(WHERE, options, OPTIONS);
-  const urls = urlsOf(addresses);
+  const urls = parseAddresses(addresses);
   if (password !== undefined && typeof password !== 'string') throw secretError('password', 'a string');
   if (ticket !== undefined && typeof ticket !== 'string' && typeof ticket !== 'function')
     throw secretError('ticket', 'a string, or a function that returns one');
@@ -86,7 +86,7 @@ export async function connectSmalti(
       "the result of defineMachine, or a function that returns the state machine's signature, commands, queries and results",
     );
   const custom = machine === undefined || isDefinition(machine) ? machine : codecsFrom(machine);
-  const connection = new Connection(await hostPlatform(logger, authoritiesOf(ca, urls)), {
+  const connection = new Connection(await hostPlatform(logger, parseCaOption(ca, urls)), {
     urls,
     // A node ignores the whitespace around a password, such as the newline at the end of a file.
     password: password?.trim(),
@@ -113,7 +113,7 @@ function isDefinition(machine: AnyMachine): machine is MachineDefinition {
   return 'codecs' in machine;
 }
 
-function urlsOf(addresses: string | readonly string[]): string[] {
+function parseAddresses(addresses: string | readonly string[]): string[] {
   const list: unknown = typeof addresses === 'string' ? addresses.split(',') : addresses;
   if (!Array.isArray(list) || list.length === 0)
     throw badOption(WHERE, 'addresses', addresses, 'a list of at least one address, such as ws://a:8001');
@@ -131,7 +131,7 @@ function urlsOf(addresses: string | readonly string[]): string[] {
 }
 
 /** @throws SmaltiError `BAD_OPTION`. Its message does not show the value, which may be a private key. */
-function authoritiesOf(
+function parseCaOption(
   ca: ConnectOptions['ca'],
   urls: readonly string[],
 ): (string | Uint8Array)[] | undefined {

@@ -51,7 +51,7 @@ export class StatusReporter {
     const { clock, logger } = this.#platform;
     // `connectSmalti` itself reports the errors of the first connection.
     if (this.#link.cluster === '') return;
-    const status = statusOf(this.#link);
+    const status = deriveStatus(this.#link);
     const { state, reason } = status;
     if (state !== this.current.state || reason !== this.current.reason) {
       this.current = Object.freeze(status);
@@ -67,7 +67,9 @@ export class StatusReporter {
     if (now < this.#outage.warnAt) return;
     this.#outage.warnAt = now + REPEAT_WARNING_MS;
     const why =
-      state === 'no-leader' ? `${this.#link.url}: the node has no leader or is stalled` : this.#link.trouble;
+      state === 'no-leader'
+        ? `${this.#link.url}: the node has no leader or is stalled`
+        : this.#link.downReason;
     logger.warn(
       `the client has been cut off from the cluster for ${Math.round(now - this.#outage.since)} ms, and keeps trying; its watches and mirrors may be stale (${why})`,
       {},
@@ -82,11 +84,11 @@ export class StatusReporter {
   }
 }
 
-function statusOf(link: Link): ConnectionStatus {
+function deriveStatus(link: Link): ConnectionStatus {
   if (link.ended.aborted) {
     const { code, message } = link.ended.reason as SmaltiError;
     return code === 'GROUP_CLOSED' ? { state: 'closed', reason: null } : { state: 'failed', reason: message };
   }
-  if (!link.isUp) return { state: 'reconnecting', reason: link.trouble };
+  if (!link.isUp) return { state: 'reconnecting', reason: link.downReason };
   return { state: link.isServed ? 'connected' : 'no-leader', reason: null };
 }

@@ -9,12 +9,12 @@ import type { ClientPlatform } from './platform.ts';
 import type { NodeFrame, Read, Welcome } from './protocol/frames.ts';
 import { Subscriptions } from './subscriptions.ts';
 
-const WHILE_CALLING: LivenessTimeouts = { pingMs: 250, failoverMs: 1_500 };
+const CALL_LIVENESS: LivenessTimeouts = { pingMs: 250, failoverMs: 1_500 };
 /** A custom query can silence its node until the node ends it, by default after 2 s. Leaving earlier would block the next node too. */
-const WHILE_QUERYING: LivenessTimeouts = { pingMs: 250, failoverMs: 2_500 };
-const WHILE_SUBSCRIBED: LivenessTimeouts = { pingMs: 3_000, failoverMs: 2_000 };
+const QUERY_LIVENESS: LivenessTimeouts = { pingMs: 250, failoverMs: 2_500 };
+const SUBSCRIBED_LIVENESS: LivenessTimeouts = { pingMs: 3_000, failoverMs: 2_000 };
 /** Proxies close a connection that is idle for 30 to 60 seconds. */
-const WHILE_IDLE: LivenessTimeouts = { pingMs: 20_000, failoverMs: 5_000 };
+const IDLE_LIVENESS: LivenessTimeouts = { pingMs: 20_000, failoverMs: 5_000 };
 const MIN_FAILOVER_MS = 100;
 
 /** A client's connection to a cluster. It outlives the failure of any node. */
@@ -47,7 +47,7 @@ export class Connection {
         this.#calls.tick();
         this.status.update();
       },
-      vigilance: () => this.#vigilance(),
+      livenessTimeouts: () => this.#livenessTimeouts(),
       isRenewalOverdue: () => this.#calls.isRenewalOverdue,
     });
     this.platform = platform;
@@ -59,7 +59,7 @@ export class Connection {
       link,
       clock,
       nextId,
-      isMirrored: (index) => /* mark: is-mirrored */ this.mirrors.include(index),
+      isMirrored: (index) => /* mark: is-mirrored */ this.mirrors.haveApplied(index),
     });
     onAbort([link.ended], (reason) => {
       this.#calls.end(reason as SmaltiError);
@@ -76,7 +76,7 @@ export class Connection {
     if (signal?.aborted !== true) link.start();
     await this.#until(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
       (error: SmaltiError) => {
-        const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.trouble})`;
+        const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.downReason})`;
         const offline = new SmaltiError('OFFLINE', text, { retryable: true, cause: link.lastError?.cause });
         link.close(error.code === 'TIMEOUT' ? (link.refusal ?? offline) : error);
         link.ended.throwIfAborted();
@@ -87,7 +87,9 @@ export class Connection {
 
   call(spec: CallSpec, options?: CallOptions): Promise<Answered> {
     const answered = this.#calls.call(spec, options);
-    this.link.hurry(spec.kind === 'renewal' ? this.#vigilance().pingMs : WHILE_CALLING.pingMs);
+    this.link.rescheduleTick(
+      spec.kind === 'renewal' ? this.#livenessTimeouts().pingMs : CALL_LIVENESS.pingMs,
+    );
     return answered;
   }
 
@@ -98,14 +100,14 @@ export class Connection {
     spec: Pick<CallSpec, 'operation' | 'orphaned' | 'given'>,
     options?: CallOptions,
   ): Promise<Answered> {
-    const maxAgeMs = consistency === 'strong' || consistency === 'weak' ? null : maxAgeOf(consistency);
+    const maxAgeMs = consistency === 'strong' || consistency === 'weak' ? null : parseMaxAge(consistency);
     const weak = consistency === 'weak';
     const request = { read: { ...read, weak, maxAgeMs } };
     return this.call({ ...spec, kind: weak ? 'weak' : 'strong', payload: read.query, request }, options);
   }
 
   /** Resolves when the connected node and all `mirror()` copies have applied the log up to `index`. */
-  async reaches(index: number, options: CallOptions = {}): Promise<void> {
+  async untilApplied(index: number, options: CallOptions = {}): Promise<void> {
     const { link, subscriptions, mirrors } = this;
     let failure: SmaltiError | null = null;
     const fail = (error: SmaltiError): void => {
@@ -116,7 +118,10 @@ export class Connection {
     const isNeeded = index > link.seen && index < Number.MAX_SAFE_INTEGER;
     const id = isNeeded ? subscriptions.add({ request: () => ({ reach: index }), receive() {}, fail }) : 0;
     try {
-      await this.#until(() => failure !== null || (link.seen >= index && mirrors.include(index)), options);
+      await this.#until(
+        () => failure !== null || (link.seen >= index && mirrors.haveApplied(index)),
+        options,
+      );
       if (failure !== null) throw failure;
     } finally {
       subscriptions.remove(id);
@@ -175,7 +180,7 @@ export class Connection {
     this.subscriptions.caughtUp(caughtUp, applied);
     this.mirrors.update();
     this.#calls.pump();
-    if (isPong && !this.#calls.isBusy) this.link.keepsUp();
+    if (isPong && !this.#calls.isBusy) this.link.recordResponsive();
     this.status.update();
     this.#changed.notify();
   }
@@ -187,17 +192,17 @@ export class Connection {
     credentials.fetcher?.planRenewal(lifeMs, (ticket) => this.renew(ticket));
   }
 
-  #vigilance(): LivenessTimeouts {
+  #livenessTimeouts(): LivenessTimeouts {
     const isFollowed = this.subscriptions.size > 0 || this.status.hasListeners;
-    if (!this.#calls.isBusy) return isFollowed ? WHILE_SUBSCRIBED : WHILE_IDLE;
-    if (this.#calls.hasCustomQuery) return WHILE_QUERYING;
+    if (!this.#calls.isBusy) return isFollowed ? SUBSCRIBED_LIVENESS : IDLE_LIVENESS;
+    if (this.#calls.hasCustomQuery) return QUERY_LIVENESS;
     const failoverMs = Math.max(MIN_FAILOVER_MS, this.#calls.renewalFailoverMs);
-    if (failoverMs >= WHILE_CALLING.failoverMs) return WHILE_CALLING;
-    return { pingMs: Math.min(WHILE_CALLING.pingMs, failoverMs / 2), failoverMs };
+    if (failoverMs >= CALL_LIVENESS.failoverMs) return CALL_LIVENESS;
+    return { pingMs: Math.min(CALL_LIVENESS.pingMs, failoverMs / 2), failoverMs };
   }
 }
 
-function maxAgeOf(consistency: { readonly maxAgeMs: number }): number {
+function parseMaxAge(consistency: { readonly maxAgeMs: number }): number {
   const maxAgeMs: unknown = consistency?.maxAgeMs;
   if (typeof maxAgeMs === 'number' && maxAgeMs >= 0) return maxAgeMs;
   const text = `the consistency of a query is ${JSON.stringify(consistency)}, but must be strong, weak, or { maxAgeMs } with a value of at least 0`;

@@ -9,6 +9,6 @@ export type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
 export * from './protocol/frames.ts';
 export * from './protocol/limits.ts';
 export { decodePlain, encodePlain } from './protocol/plain-value.ts';
-export { placedOf, remoteBackend } from './remote-backend.ts';
+export { decodePlaced, remoteBackend } from './remote-backend.ts';
 export { DefinedClient, MachineClient, SmaltiClient } from './smalti-client.ts';
 export { tooManySubscriptions } from './subscriptions.ts';

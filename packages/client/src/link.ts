@@ -6,9 +6,9 @@ import {
   canServe,
   decodeNodeFrame,
   encodeClientFrame,
-  errorOf,
   type NodeFrame,
   type OutgoingRequest,
+  toError,
   type Welcome,
 } from './protocol/frames.ts';
 import { FRAME_BYTES, PROTOCOL_VERSION } from './protocol/limits.ts';
@@ -44,7 +44,7 @@ export interface LinkEvents {
   distrusted(): void;
   /** Is called at intervals of at most `pingMs`, also while the link is down. */
   tick(): void;
-  vigilance(): LivenessTimeouts;
+  livenessTimeouts(): LivenessTimeouts;
   /** Returns true if a lease renewal should be tried on another node, because it has had no answer for too long. */
   isRenewalOverdue(): boolean;
 }
@@ -57,7 +57,7 @@ const MAX_BACKOFF_MS = 2_000;
 const MAX_TICKET_BACKOFF_MS = 10_000;
 const MAX_TICK_MS = 1_000;
 /** Each time the link leaves a silent node, the next node's timeout doubles, up to this factor. A slow network needs the longer timeouts. */
-const MAX_SLOWNESS = 16;
+const MAX_TIMEOUT_FACTOR = 16;
 /** The timeouts suit a round trip of up to this long, and grow in proportion to a longer one. */
 const USUAL_ROUND_TRIP_MS = 750;
 /** A frame counts as slow if its parts have been arriving for this long. */
@@ -108,7 +108,7 @@ export class Link {
   #socket: ClientSocket | null = null;
   /** Counts the connections, so that the events of an earlier connection are ignored. */
   #epoch = 0;
-  #urlAt: number;
+  #urlIndex: number;
   /** The group time at local time 0; null while it is unknown. */
   #timeOffset: number | null = null;
   #outbox: OutgoingRequest[] = [];
@@ -130,12 +130,12 @@ export class Link {
   /** When the first part of the incoming frame arrived; null between frames. */
   #frameSince: number | null = null;
   #isPinged = false;
-  #slowness = 1;
+  #timeoutFactor = 1;
   /** The slowness that the round trip of the last handshake calls for. */
-  #minSlowness = 1;
+  #minTimeoutFactor = 1;
   /** How long the socket took to open, and when the hello message was sent. */
   #openingMs = 0;
-  #greetedAt = 0;
+  #helloSentAt = 0;
 
   constructor(platform: ClientPlatform, options: LinkOptions, events: LinkEvents) {
     this.#platform = platform;
@@ -144,7 +144,7 @@ export class Link {
     this.credentials = new Credentials(platform, options.ticket);
     this.#refusals = new Refusals(options.urls.length);
     this.#search = new NodeSearch(platform, options.urls);
-    this.#urlAt = Math.floor(platform.random.next() * options.urls.length);
+    this.#urlIndex = Math.floor(platform.random.next() * options.urls.length);
   }
 
   /** Aborts, with the reason, when the client is closed or the nodes have refused it. */
@@ -161,7 +161,7 @@ export class Link {
   }
 
   /** Describes why the link is down, for each address that it has tried. */
-  get trouble(): string {
+  get downReason(): string {
     const troubles = [...this.#errors].map(([url, { message }]) => `${url}: ${message}`);
     if (troubles.length > 0) return troubles.join('; ');
     return this.credentials.isWaiting ? NO_TICKET : 'no node has answered yet';
@@ -173,7 +173,7 @@ export class Link {
   }
 
   get url(): string {
-    return this.#options.urls[this.#urlAt] as string;
+    return this.#options.urls[this.#urlIndex] as string;
   }
 
   /** Returns the group time, estimated from the time in the last frame plus the local time that has passed since. */
@@ -199,7 +199,7 @@ export class Link {
   }
 
   /** Must be called when the ping interval (`pingMs`) has been shortened. */
-  hurry(pingMs: number): void {
+  rescheduleTick(pingMs: number): void {
     if (pingMs >= this.#tickMs || this.ended.aborted) return;
     this.#silentMs = 0;
     this.#scheduleTick();
@@ -232,7 +232,7 @@ export class Link {
       return;
     }
     // A node that has not seen a ticket keeps its turn.
-    if (!lacksTicket && !stays) this.#urlAt = (this.#urlAt + 1) % urls.length;
+    if (!lacksTicket && !stays) this.#urlIndex = (this.#urlIndex + 1) % urls.length;
     const rounds = Math.floor(this.#failures++ / urls.length);
     const isFirstRound = this.cluster === '' && rounds === 0;
     const delayMs =
@@ -304,7 +304,7 @@ export class Link {
         isOpen = true;
         this.#openingMs = this.#platform.clock.now() - dialledAt;
         this.credentials.present(
-          (ticket) => this.#greet(ticket),
+          (ticket) => this.#sendHello(ticket),
           // This never ends the client, because an issuer that is down cannot be told from a user who is signed out.
           (cause) => this.drop(new Error(`the ticket could not be fetched: ${cause}`, { cause })),
         );
@@ -322,18 +322,18 @@ export class Link {
   }
 
   /** Starts the time limit for one step of the handshake: opening the socket, getting a ticket, or receiving the welcome message. */
-  #limitHandshake(ms = HELLO_MS * this.#slowness): void {
+  #limitHandshake(ms = HELLO_MS * this.#timeoutFactor): void {
     this.#timer?.cancel();
     this.#timer = this.#platform.clock.setTimer(ms, () => this.#dropSilent());
   }
 
-  #greet(ticket: string): void {
-    this.#greetedAt = this.#platform.clock.now();
+  #sendHello(ticket: string): void {
+    this.#helloSentAt = this.#platform.clock.now();
     this.#limitHandshake();
-    this.#socket?.send(this.#hello(ticket));
+    this.#socket?.send(this.#encodeHello(ticket));
   }
 
-  #hello(ticket: string): Uint8Array {
+  #encodeHello(ticket: string): Uint8Array {
     const { password = '', machine = '' } = this.#options;
     const versions = { minVersion: PROTOCOL_VERSION, maxVersion: PROTOCOL_VERSION };
     const hello = { ...versions, password, ticket, machine, cluster: this.cluster, seen: this.seen };
@@ -360,7 +360,7 @@ export class Link {
     this.#frameSince = null;
     // A slow line delays both steps. One step alone is also delayed by a blocked event loop, or by a node that is catching up.
     if (!this.isUp)
-      this.roundTripMs = Math.min(this.#openingMs, this.#platform.clock.now() - this.#greetedAt);
+      this.roundTripMs = Math.min(this.#openingMs, this.#platform.clock.now() - this.#helloSentAt);
     try {
       this.#handle(decodeNodeFrame(bytes));
     } catch (error) {
@@ -376,7 +376,7 @@ export class Link {
     const closing = frame.replies.at(-1)?.closing;
     if (!wasUp && welcome == null) {
       if (closing == null) throw new Error('the node did not complete the handshake');
-      this.#turnedAway(errorOf(closing));
+      this.#handleCloseReason(toError(closing));
       return;
     }
     // A node's applied index goes back only when its state is repaired from a checkpoint.
@@ -395,13 +395,13 @@ export class Link {
     this.#silentMs = 0;
     this.#isPinged = false;
     if (wasUp) this.#events.received(frame, isPong);
-    else if (welcome != null) this.#begin(welcome);
+    else if (welcome != null) this.#handleWelcome(welcome);
     if (frame.diverged) this.#events.distrusted();
-    if (closing != null && epoch === this.#epoch) this.#turnedAway(errorOf(closing));
+    if (closing != null && epoch === this.#epoch) this.#handleCloseReason(toError(closing));
   }
 
   /** Handles the reason with which a node has closed the connection. */
-  #turnedAway(error: SmaltiError): void {
+  #handleCloseReason(error: SmaltiError): void {
     const { credentials } = this;
     if (error.code === 'DENIED') credentials.denied();
     else if (error.code === 'OFFLINE' && !this.isUp) credentials.postponed();
@@ -409,13 +409,16 @@ export class Link {
     else this.drop(new SmaltiError('DENIED', `${error.message} (${ERROR_TEXT})`));
   }
 
-  #begin(welcome: Welcome): void {
+  #handleWelcome(welcome: Welcome): void {
     this.#timer?.cancel();
     this.welcome = welcome;
     this.credentials.accepted();
     this.cluster = welcome.cluster;
-    this.#minSlowness = Math.min(MAX_SLOWNESS, Math.max(1, this.roundTripMs / USUAL_ROUND_TRIP_MS));
-    this.#slowness = Math.max(this.#slowness, this.#minSlowness);
+    this.#minTimeoutFactor = Math.min(
+      MAX_TIMEOUT_FACTOR,
+      Math.max(1, this.roundTripMs / USUAL_ROUND_TRIP_MS),
+    );
+    this.#timeoutFactor = Math.max(this.#timeoutFactor, this.#minTimeoutFactor);
     this.#ticketFailures = 0;
     this.lastError = null;
     this.#errors.clear();
@@ -424,15 +427,18 @@ export class Link {
   }
 
   /** Must be called when a call or a ping was answered with nothing left in flight, which shows that the network keeps up. */
-  keepsUp(): void {
-    this.#slowness = this.#minSlowness;
+  recordResponsive(): void {
+    this.#timeoutFactor = this.#minTimeoutFactor;
   }
 
   #dropSilent(): void {
     const { isWaiting } = this.credentials;
     // One silent node does not prove that the network is slow, so the timeouts double only once per round of all addresses.
     if (!isWaiting)
-      this.#slowness = Math.min(MAX_SLOWNESS, this.#slowness * 2 ** (1 / this.#options.urls.length));
+      this.#timeoutFactor = Math.min(
+        MAX_TIMEOUT_FACTOR,
+        this.#timeoutFactor * 2 ** (1 / this.#options.urls.length),
+      );
     this.drop(isWaiting ? NO_TICKET : 'the node does not answer');
   }
 
@@ -440,9 +446,9 @@ export class Link {
     const { clock } = this.#platform;
     const scheduledAt = clock.now();
     this.#ticker?.cancel();
-    this.#tickMs = Math.min(MAX_TICK_MS, this.#events.vigilance().pingMs);
+    this.#tickMs = Math.min(MAX_TICK_MS, this.#events.livenessTimeouts().pingMs);
     this.#ticker = clock.setTimer(this.#tickMs, () => {
-      if (this.isUp) this.#watch(Math.max(this.#tickMs, clock.now() - scheduledAt));
+      if (this.isUp) this.#checkLiveness(Math.max(this.#tickMs, clock.now() - scheduledAt));
       if (this.isUp) this.#searchIfNeeded();
       this.#events.tick();
       if (!this.ended.aborted) this.#scheduleTick();
@@ -450,14 +456,15 @@ export class Link {
   }
 
   /** @param gapMs the time since the last tick, which can be a minute in a hidden tab. */
-  #watch(gapMs: number): void {
-    const { pingMs, failoverMs } = this.#events.vigilance();
+  #checkLiveness(gapMs: number): void {
+    const { pingMs, failoverMs } = this.#events.livenessTimeouts();
     // After one late tick, the answer may be waiting to be read, because the event loop was blocked. So a delay counts against the node
     // only if the previous tick had it too.
     this.#silentMs += this.#isPinged ? Math.max(this.#tickMs, Math.min(gapMs, this.#lastGapMs)) : gapMs;
     this.#lastGapMs = this.#isPinged ? gapMs : 0;
     if (this.#isPinged) {
-      if (this.#silentMs >= failoverMs * this.#slowness) /* mark: drops-silent-node */ this.#dropSilent();
+      if (this.#silentMs >= failoverMs * this.#timeoutFactor)
+        /* mark: drops-silent-node */ this.#dropSilent();
     } else if (this.#silentMs >= (this.#offlineSince === null ? pingMs : 0)) {
       this.#isPinged = true;
       this.#silentMs = 0;
@@ -467,7 +474,7 @@ export class Link {
 
   /** Returns true if the node has been unable to serve for longer than an election takes, or if a lease is at risk. */
   #shouldLeave(): boolean {
-    const { pingMs, failoverMs } = this.#events.vigilance();
+    const { pingMs, failoverMs } = this.#events.livenessTimeouts();
     const offlineMs = this.#offlineSince === null ? 0 : this.#platform.clock.now() - this.#offlineSince;
     const staysOffline = offlineMs >= failoverMs + pingMs;
     return this.#events.isRenewalOverdue() || /* mark: drops-leaderless-node */ staysOffline;
@@ -479,12 +486,12 @@ export class Link {
       if (this.isServed) this.#search.stop();
       return;
     }
-    const { pingMs, failoverMs } = this.#events.vigilance();
+    const { pingMs, failoverMs } = this.#events.livenessTimeouts();
     const ticket = this.credentials.current;
     this.#search.advance({
-      urlAt: this.#urlAt,
-      hello: this.#hello(ticket),
-      timeoutMs: 2 * HELLO_MS * this.#slowness,
+      urlAt: this.#urlIndex,
+      hello: this.#encodeHello(ticket),
+      timeoutMs: 2 * HELLO_MS * this.#timeoutFactor,
       intervalMs: failoverMs + pingMs,
       adopt: (candidate) =>
         ticket === this.credentials.current && this.#isBetter(candidate) ? this.#moveTo(candidate) : null,
@@ -499,12 +506,12 @@ export class Link {
   #isBetter({ urlAt, frame }: Candidate): boolean {
     if (!this.isServed) return true;
     // The same address may lead to the same node, which has not noticed yet that it is stalled.
-    return this.#events.isRenewalOverdue() && (urlAt !== this.#urlAt || frame.applied > this.seen);
+    return this.#events.isRenewalOverdue() && (urlAt !== this.#urlIndex || frame.applied > this.seen);
   }
 
   #moveTo({ urlAt, socket, frame, roundTripMs }: Candidate): SocketEvents | null {
     this.#hangUp();
-    this.#urlAt = urlAt;
+    this.#urlIndex = urlAt;
     // The old node has advanced during the probe. A new hello message makes the next node wait for that index.
     if (frame.applied < this.seen) {
       this.#dial();

@@ -216,7 +216,7 @@ export class Mirrors {
   }
 
   /** Returns true if every readable `mirror()` copy has applied the log up to this index. */
-  include(index: number): boolean {
+  haveApplied(index: number): boolean {
     for (const { at, failure } of this.#copies.values())
       if (at >= 0 && at < index && failure === null) return false;
     return true;

@@ -42,21 +42,26 @@ export function remoteBackend(connection: Connection): RemoteBackend {
       const { answer } = await connection
         .call({ kind, payload: encode(command), operation: command }, options)
         .catch(explain);
-      return placedOf(answer);
+      return decodePlaced(answer);
     },
     downgrades: true,
-    query: async (query, consistency, options) => placedOf(await read(query, consistency, false, options)),
+    query: async (query, consistency, options) =>
+      decodePlaced(await read(query, consistency, false, options)),
     async *pages(query, consistency, options) {
-      for await (const { result } of pagesOf(connection, query, consistency, false, options)) yield result;
+      for await (const { result } of fetchPages(connection, query, consistency, false, options)) yield result;
     },
     peek: (query) => mirrors.peek(query),
     view: {
       async look(query, options) {
         const consistency = options === undefined ? 'weak' : (options.consistency ?? 'strong');
         const answer = await read(query, consistency, true, options);
-        return { result: placedOf(answer).result, conditions: conditionsOf(answer), at: answer.index };
+        return {
+          result: decodePlaced(answer).result,
+          conditions: decodeConditions(answer),
+          at: answer.index,
+        };
       },
-      lookPages: (query) => pagesOf(connection, query, 'weak', true),
+      lookPages: (query) => fetchPages(connection, query, 'weak', true),
       async holds(conditions) {
         const payload = encode(conditions);
         const { answer } = await connection.call({
@@ -82,7 +87,7 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     cluster: () => link.cluster || null,
     machineVersion: () => link.machineVersion,
     applied: () => link.seen,
-    reaches: (index, options) => connection.reaches(index, options),
+    reaches: (index, options) => connection.untilApplied(index, options),
   };
 }
 
@@ -102,11 +107,11 @@ function encode(value: unknown): Uint8Array {
   }
 }
 
-export function placedOf({ results, index, term }: Answer): Placed {
+export function decodePlaced({ results, index, term }: Answer): Placed {
   return { result: kvResults.decode(results[0] ?? NOTHING), at: { index, term } as Placed['at'] };
 }
 
-function conditionsOf({ conditions }: Answer): readonly KvCondition[] {
+function decodeConditions({ conditions }: Answer): readonly KvCondition[] {
   return conditions.length === 0 ? [] : (decodePlain(conditions) as KvCondition[]);
 }
 
@@ -114,7 +119,7 @@ function conditionsOf({ conditions }: Answer): readonly KvCondition[] {
  * Fetches the pages of a result as the loop advances. The node holds the result's snapshot until the last page is fetched or the caller
  * leaves the loop.
  */
-async function* pagesOf(
+async function* fetchPages(
   connection: Connection,
   query: KvQuery,
   consistency: ReadConsistency,
@@ -131,7 +136,7 @@ async function* pagesOf(
   try {
     for (;;) {
       for (const [at, page] of answer.results.entries())
-        yield { result: kvResults.decode(page), conditions: at === 0 ? conditionsOf(answer) : [] };
+        yield { result: kvResults.decode(page), conditions: at === 0 ? decodeConditions(answer) : [] };
       if (!answer.more) return;
       if (epoch !== connection.epoch) throw lostPages();
       const request = { nextPages: first.id };
@@ -152,7 +157,7 @@ function observe({ subscriptions }: Connection, query: ObservedQuery): Observati
   const id = subscriptions.add({
     request: () => ({ observe: encode(query) }),
     receive({ answer }) {
-      if (answer != null) current = placedOf(answer).result;
+      if (answer != null) current = decodePlaced(answer).result;
       changed.notify();
     },
     fail(error) {

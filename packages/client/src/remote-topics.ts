@@ -53,7 +53,7 @@ export function remoteTopics(connection: Connection): TopicPort {
   };
 }
 
-/** Recognizes the messages that an earlier node has delivered. The next node repeats those that were still on their way to it. */
+/** Recognizes the messages that an earlier node has delivered. The next node repeats those that were still in flight to it. */
 class ReceivedMessages {
   /** The newest number of each origin, with the origin of the newest message last. */
   readonly #newest = new Map<number, number>();

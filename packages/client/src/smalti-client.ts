@@ -28,7 +28,7 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
   constructor(connection: object) {
     super(remoteBackend(connection as Connection));
     this.#connection = connection as Connection;
-    this.failed = failureOf(this.#connection);
+    this.failed = waitForFailure(this.#connection);
   }
 
   /** The current state of the connection, for a health check or a banner. */
@@ -81,7 +81,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
       queries: checkedCodec(codecs.queries, 'queries', signature),
       results: checkedCodec(codecs.results, 'results', signature),
     };
-    this.failed = failureOf(this.#connection);
+    this.failed = waitForFailure(this.#connection);
   }
 
   /**
@@ -92,7 +92,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     const call = readOptions('a command', options, CALL_OPTIONS);
     const payload = encode(this.#codecs.commands, command);
     const spec = { kind: 'write', payload, given: givenInputOf(command), operation: null } as const;
-    return this.#resultOf(await this.#connection.call(spec, call));
+    return this.#decodeResult(await this.#connection.call(spec, call));
   }
 
   /**
@@ -103,7 +103,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     const { consistency = 'strong', ...call } = readOptions('a query', options, READ_OPTIONS);
     const read = { query: encode(this.#codecs.queries, query) };
     const spec = { given: givenInputOf(query), operation: null };
-    return this.#resultOf(await this.#connection.read(read, consistency, spec, call));
+    return this.#decodeResult(await this.#connection.read(read, consistency, spec, call));
   }
 
   /** The current state of the connection, for a health check or a banner. */
@@ -129,7 +129,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     await this.close();
   }
 
-  #resultOf({ answer }: { readonly answer: Answer }): Result {
+  #decodeResult({ answer }: { readonly answer: Answer }): Result {
     return this.#codecs.results.decode(answer.results[0]?.slice() ?? new Uint8Array(0));
   }
 }
@@ -179,7 +179,7 @@ function listen({ status }: Connection, listener: ConnectionListener): () => voi
   return status.listen(listener);
 }
 
-function failureOf({ link }: Connection): Promise<SmaltiError> {
+function waitForFailure({ link }: Connection): Promise<SmaltiError> {
   return new Promise((resolve) => {
     onAbort([link.ended], (reason) => {
       if ((reason as SmaltiError).code !== 'GROUP_CLOSED') resolve(reason as SmaltiError);

@@ -10,7 +10,7 @@ import {
 import { onAbort, SmaltiError } from '@smalti/core';
 import { Fifo, type KvResult, kvResults, latin1Of } from '@smalti/keyspace/wire';
 import type { Link } from './link.ts';
-import { type Answer, type Change, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
+import { type Answer, type Change, type OutgoingRequest, type Reply, toError } from './protocol/frames.ts';
 import { changeBytes, END_OF_ENTRY, FEED_WINDOW_BYTES, MAX_SUBSCRIPTIONS } from './protocol/limits.ts';
 import { encodePlain } from './protocol/plain-value.ts';
 
@@ -65,7 +65,7 @@ export class Subscriptions {
   receive(reply: Reply): void {
     const subscription = this.#all.get(reply.id);
     if (reply.failure == null) subscription?.receive(reply);
-    else if (this.#all.delete(reply.id)) subscription?.fail(errorOf(reply.failure));
+    else if (this.#all.delete(reply.id)) subscription?.fail(toError(reply.failure));
   }
 
   caughtUp(ids: readonly number[], index: number): void {
@@ -211,7 +211,7 @@ export class RemoteFeed implements Feed, Subscription {
   }
 
   #receiveChange({ index, ordinal, member, value }: Change): void {
-    const change = { index, ordinal, type: this.#request.type, member: textOf(member), item: textOf(value) };
+    const change = { index, ordinal, type: this.#request.type, member: toText(member), item: toText(value) };
     this.position = { index, ordinal };
     this.#add(change, feedChangeBytes(change));
   }
@@ -252,7 +252,7 @@ export class RemoteFeed implements Feed, Subscription {
   }
 }
 
-function textOf(bytes: Uint8Array | null | undefined): string | null {
+function toText(bytes: Uint8Array | null | undefined): string | null {
   return bytes == null ? null : latin1Of(bytes, 0);
 }
 

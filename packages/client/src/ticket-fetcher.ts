@@ -19,7 +19,7 @@ export class TicketFetcher {
   readonly #source: () => string | Promise<string>;
   #timer: Timer | null = null;
   /** Counts the scheduled renewals, so that the failure of an obsolete attempt is ignored. */
-  #plans = 0;
+  #renewalEpoch = 0;
   /** The last call of the ticket function, until it settles. */
   #pending: { readonly ticket: Promise<string>; readonly hungAt: number } | null = null;
 
@@ -40,17 +40,17 @@ export class TicketFetcher {
       // Schedule the next renewal attempt first, because the current attempt may never settle. A successful renewal replaces the
       // scheduled attempt.
       this.planRenewal(lifeMs - delayMs, renew);
-      const plan = this.#plans;
+      const plan = this.#renewalEpoch;
       this.#call()
         .then(renew)
         .catch((error: unknown) => {
-          if (plan === this.#plans) logger.warn(`the ticket could not be renewed: ${error}`, {});
+          if (plan === this.#renewalEpoch) logger.warn(`the ticket could not be renewed: ${error}`, {});
         });
     });
   }
 
   cancelRenewal(): void {
-    this.#plans++;
+    this.#renewalEpoch++;
     this.#timer?.cancel();
     this.#timer = null;
   }

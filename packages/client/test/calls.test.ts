@@ -2,7 +2,7 @@ import { SmaltiError } from '@smalti/core';
 import { kvResults } from '@smalti/keyspace/wire';
 import { expect, it } from 'vitest';
 import type { CallKind } from '../src/calls.ts';
-import { failureOf, type OutgoingRequest } from '../src/protocol/frames.ts';
+import { type OutgoingRequest, toWireFailure } from '../src/protocol/frames.ts';
 import { remoteBackend } from '../src/remote-backend.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
@@ -45,7 +45,7 @@ it.each(Object.keys(KINDS) as CallKind[])(
 );
 
 /** Resolves with the code and the outcome of a call's error, or with `done`. */
-function endOf(call: Promise<unknown>): Promise<string> {
+function awaitOutcome(call: Promise<unknown>): Promise<string> {
   return call.then(
     () => 'done',
     ({ code, outcome }: SmaltiError) => `${code} ${outcome}`,
@@ -56,7 +56,7 @@ it('resends writes in order under their numbers, and one that was given up witho
   const nodes = new ScriptedNodes();
   await nodes.open();
   const write = (timeoutMs: number) =>
-    endOf(nodes.connection.call({ kind: 'write', payload: PAYLOAD, operation: null }, { timeoutMs }));
+    awaitOutcome(nodes.connection.call({ kind: 'write', payload: PAYLOAD, operation: null }, { timeoutMs }));
   nodes.respond = (request) => (request.write?.sequence === 1 ? { answer: {} } : grantSession(request));
   const ends = [write(1_000), write(20), write(1_000)];
   await advance(50);
@@ -83,7 +83,7 @@ it.each([
     const nodes = new ScriptedNodes();
     await nodes.open();
     const { client } = nodes;
-    const read = endOf(client.cell('read').get({ timeoutMs: 90 }));
+    const read = awaitOutcome(client.cell('read').get({ timeoutMs: 90 }));
     const writes = [client.cell(key).set(1), client.cell(key).set(2)];
     await advance(10);
     nodes.disconnect();
@@ -102,7 +102,7 @@ it('a read is overtaken by a write that was answered on an earlier connection', 
   const nodes = new ScriptedNodes();
   await nodes.open();
   const cell = nodes.client.cell('c');
-  const ends = Promise.all([endOf(cell.get()), endOf(cell.set(1))]);
+  const ends = Promise.all([awaitOutcome(cell.get()), awaitOutcome(cell.set(1))]);
   const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
   await advance(10);
   for (const kind of ['write', 'read'] as const) {
@@ -117,11 +117,11 @@ it('fails a repeated read if a later write to its key has an unknown outcome', a
   const nodes = new ScriptedNodes();
   await nodes.open();
   const cell = nodes.client.cell('read');
-  const ends = Promise.all([endOf(cell.get({ timeoutMs: 90 })), endOf(cell.set(1))]);
+  const ends = Promise.all([awaitOutcome(cell.get({ timeoutMs: 90 })), awaitOutcome(cell.set(1))]);
   await advance(10);
   nodes.disconnect();
   const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
-  const failure = failureOf(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
+  const failure = toWireFailure(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
   nodes.respond = ({ read, write }) => (write != null ? { failure } : read != null ? { answer } : undefined);
   await advance(100);
   expect(await ends).toEqual(['OVERTAKEN none', 'SESSION_UNKNOWN unknown']);
@@ -131,7 +131,7 @@ it('fails a repeated read if the client session ends before the connection does'
   const nodes = new ScriptedNodes();
   await nodes.open();
   const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
-  const failure = failureOf(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
+  const failure = toWireFailure(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
   let reads = 0;
   const { respond } = nodes;
   nodes.respond = (request, url) => {
@@ -139,7 +139,7 @@ it('fails a repeated read if the client session ends before the connection does'
     return request.write != null ? { failure } : respond(request, url);
   };
   const cell = nodes.client.cell('read');
-  const ends = Promise.all([endOf(cell.get()), endOf(cell.set(1))]);
+  const ends = Promise.all([awaitOutcome(cell.get()), awaitOutcome(cell.set(1))]);
   await advance(5_000);
   expect(await ends).toEqual(['OVERTAKEN none', 'SESSION_UNKNOWN unknown']);
 });
@@ -148,11 +148,11 @@ it('answers a repeated read if a later write has timed out, and was never applie
   const nodes = new ScriptedNodes();
   await nodes.open();
   const cell = nodes.client.cell('read');
-  const ends = Promise.all([endOf(cell.get()), endOf(cell.set(1, { timeoutMs: 5 }))]);
+  const ends = Promise.all([awaitOutcome(cell.get()), awaitOutcome(cell.set(1, { timeoutMs: 5 }))]);
   await advance(10);
   nodes.disconnect();
   const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
-  const failure = failureOf(new SmaltiError('OVERTAKEN', 'filled', { outcome: 'not-applied' }));
+  const failure = toWireFailure(new SmaltiError('OVERTAKEN', 'filled', { outcome: 'not-applied' }));
   nodes.respond = ({ read, write }) => (write != null ? { failure } : read != null ? { answer } : undefined);
   await advance(5_000);
   expect(await ends).toEqual(['done', 'UNKNOWN_OUTCOME unknown']);
@@ -160,10 +160,12 @@ it('answers a repeated read if a later write has timed out, and was never applie
 
 it('fails each write of a client that is denied a client session', async () => {
   const nodes = new ScriptedNodes();
-  nodes.respond = () => ({ failure: failureOf(new SmaltiError('DENIED', 'the ticket grants no writes')) });
+  nodes.respond = () => ({
+    failure: toWireFailure(new SmaltiError('DENIED', 'the ticket grants no writes')),
+  });
   await nodes.open();
   const ends = Promise.all(
-    [1, 2].map((value) => endOf(nodes.client.cell('c').set(value, { timeoutMs: 50 }))),
+    [1, 2].map((value) => awaitOutcome(nodes.client.cell('c').set(value, { timeoutMs: 50 }))),
   );
   await advance(100);
   expect(await ends).toEqual(['DENIED not-applied', 'DENIED not-applied']);

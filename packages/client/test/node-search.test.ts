@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import { describe, expect, it, vi } from 'vitest';
 import type { LinkOptions } from '../src/link.ts';
-import { failureOf } from '../src/protocol/frames.ts';
+import { toWireFailure } from '../src/protocol/frames.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
 const [FIRST, NEXT, LAST] = ['ws://first', 'ws://next', 'ws://last'];
@@ -105,7 +105,7 @@ describe('a client whose node cannot serve', () => {
     const nodes = await watching();
     nodes.isStalled = () => true;
     await advance(60_000);
-    const closing = failureOf(new SmaltiError('TIMEOUT', 'timed out'));
+    const closing = toWireFailure(new SmaltiError('TIMEOUT', 'timed out'));
     nodes.respond = vi.fn().mockReturnValueOnce({ id: 0, closing });
     void call(nodes, 'write', 10_000);
     await advance(100);
@@ -117,7 +117,7 @@ describe('a client whose node cannot serve', () => {
   it('backs off if the node ends each connection at the first call', async () => {
     const nodes = await watching({ urls: [FIRST] });
     nodes.hasLeader = () => false;
-    nodes.respond = () => ({ closing: failureOf(new SmaltiError('OFFLINE', 'quarantined')) });
+    nodes.respond = () => ({ closing: toWireFailure(new SmaltiError('OFFLINE', 'quarantined')) });
     void call(nodes, 'write', 10_000);
     await advance(10_000);
     expect(nodes.sockets.length).toBeLessThan(20);

@@ -57,7 +57,7 @@ it('writes the bytes that protobufjs writes, and reads them', () => {
   // The sizes cover message length prefixes of one, two and three bytes.
   const result = fc
     .constantFrom(0, 100, 120, 16_360, 16_400)
-    .chain((least) => fc.nat(30).map((more) => Buffer.alloc(least + more, 'result')));
+    .chain((min) => fc.nat(30).map((more) => Buffer.alloc(min + more, 'result')));
   const reply = fc.oneof(
     fc.record({
       id: uint64,

@@ -6,10 +6,10 @@ import type { ClientPlatform, SocketEvents } from '../src/platform.ts';
 import {
   decodeClientFrame,
   encodeNodeFrame,
-  failureOf,
   type Hello,
   type OutgoingReply,
   type Request,
+  toWireFailure,
 } from '../src/protocol/frames.ts';
 import { SmaltiClient } from '../src/smalti-client.ts';
 
@@ -112,7 +112,7 @@ export class ScriptedNodes {
         reply(welcome(), { id, answer: {} });
       };
       if (isValidating)
-        reply({ id, failure: failureOf(new SmaltiError('OVERLOADED', 'busy', { retryable: true })) });
+        reply({ id, failure: toWireFailure(new SmaltiError('OVERLOADED', 'busy', { retryable: true })) });
       else if (this.validationMs === 0) accept();
       else {
         isValidating = true;
@@ -125,7 +125,7 @@ export class ScriptedNodes {
       if (hello != null) {
         this.hellos.push(hello);
         const code = this.judge(hello, url);
-        reply(code ? { closing: failureOf(new SmaltiError(code, `refused with ${code}`)) } : welcome());
+        reply(code ? { closing: toWireFailure(new SmaltiError(code, `refused with ${code}`)) } : welcome());
       } else if (ping != null) {
         this.pingedAt.push(Date.now());
         reply();

@@ -3,7 +3,7 @@ import type { Backend } from '../src/backend/state-view.ts';
 import { Collections, type KeyspaceClient, type KvMachine } from '../src/index.ts';
 
 /** A member of a test's group, and the simulated process that it runs in. */
-export interface BenchMember {
+export interface HarnessMember {
   readonly client: KeyspaceClient;
   readonly machine: KvMachine;
   readonly process: SimNode['process'];
@@ -18,7 +18,7 @@ export interface BenchMember {
 export const backend = {
   isClient: false,
   Collections,
-  of: ({ client }: BenchMember): Backend => client,
+  of: ({ client }: HarnessMember): Backend => client,
   /** The operation that reaches the log for a plain `put`. A client's commands pass a gateway, which gives the jobs random ids. */
   putOp: 'putjobs',
   /** The number of microtask turns that a simulation allows between two events. */

@@ -9,7 +9,7 @@ export const CLUSTER = 'c1'.repeat(16);
  * Returns a one-node group that applies commands immediately, and the keyspace as a Redis client sees it.
  * @param overrides replaces members of the group's client.
  */
-export function bench(overrides: Partial<KeyspaceClient> = {}): {
+export function setUp(overrides: Partial<KeyspaceClient> = {}): {
   readonly collections: Collections;
   readonly machine: KvMachine;
   readonly log: unknown[];
@@ -92,6 +92,6 @@ export async function take<T>(from: AsyncIterable<T>, count: number): Promise<T[
   return found;
 }
 
-export function allOf<T>(from: AsyncIterable<T>): Promise<T[]> {
+export function collectAll<T>(from: AsyncIterable<T>): Promise<T[]> {
   return take(from, Number.POSITIVE_INFINITY);
 }

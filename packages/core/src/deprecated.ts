@@ -129,7 +129,7 @@ export {
 } from './building-blocks/transport/index.ts';
 export {
   /** @deprecated Use `allocateWithHeadroom`. */ allocateWithHeadroom as roomyBytes,
-} from './codec/head-room.ts';
+} from './codec/headroom.ts';
 export type {
   /** @deprecated Use `ArchivedChunks`. */ ArchivedChunks as ArchivedParts,
   /** @deprecated Use `ChunkArchive`. */ ChunkArchive as PartArchive,

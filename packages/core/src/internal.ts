@@ -15,7 +15,7 @@ export {
   wrongResult,
 } from './building-blocks/validation/returned-values.ts';
 export { decodeTrusted } from './codec/codec.ts';
-export { hasHeadroom, prependHeader } from './codec/head-room.ts';
+export { hasHeadroom, prependHeader } from './codec/headroom.ts';
 export { ownPieces } from './codec/own-bytes.ts';
 export { checkDescriptor } from './contracts/descriptor.ts';
 export { itemCursor } from './contracts/machine/item-cursor.ts';

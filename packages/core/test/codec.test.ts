@@ -14,14 +14,14 @@ import {
 } from '../src/index.ts';
 import { decodeTrusted, ownPieces, prependHeader } from '../src/internal.ts';
 
-const safe = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
+const safeInteger = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 describe('bytes', () => {
   it('round-trip', () => {
     fc.assert(
       fc.property(
-        safe,
-        safe,
+        safeInteger,
+        safeInteger,
         fc.uint8Array(),
         fc.string({ unit: 'grapheme' }),
         (fixed, small, bytes, text) => {
@@ -39,7 +39,7 @@ describe('bytes', () => {
   });
 
   it('returned by cut are unaffected by later writes', () => {
-    const pieces = fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), safe), {
+    const pieces = fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), safeInteger), {
       minLength: 1,
       maxLength: 30,
     });
@@ -66,7 +66,7 @@ describe('bytes', () => {
 
   it('are rejected if truncated, for every type', () => {
     fc.assert(
-      fc.property(safe, fc.uint8Array({ minLength: 1 }), fc.nat(), (number, bytes, cut) => {
+      fc.property(safeInteger, fc.uint8Array({ minLength: 1 }), fc.nat(), (number, bytes, cut) => {
         const whole = new ByteWriter().varint(number).bytes(bytes).u64(number).finish();
         const reader = new ByteReader(whole.subarray(0, cut % whole.length));
         expect(() => {
@@ -85,8 +85,8 @@ describe('bytes', () => {
     const tooLarge = new Uint8Array(8).fill(0xff);
     expect(() => new ByteReader(tooLarge).u64()).toThrow('2^53');
     expect(() => new ByteReader(new Uint8Array(9).fill(0xff)).varint()).toThrow('2^53');
-    const most = new ByteWriter().varint(Number.MAX_SAFE_INTEGER).u64(Number.MAX_SAFE_INTEGER).finish();
-    const reader = new ByteReader(most);
+    const large = new ByteWriter().varint(Number.MAX_SAFE_INTEGER).u64(Number.MAX_SAFE_INTEGER).finish();
+    const reader = new ByteReader(large);
     expect([reader.varint(), reader.u64()]).toEqual([Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER]);
   });
 
@@ -217,8 +217,8 @@ describe('bytes copied for long retention', () => {
   });
 
   it('are copied together, or not at all', () => {
-    const most = [memory.subarray(0, 400), memory.subarray(600)];
-    expect(ownPieces(most)).toBe(most);
+    const large = [memory.subarray(0, 400), memory.subarray(600)];
+    expect(ownPieces(large)).toBe(large);
     const some = [memory.subarray(3, 5), memory.subarray(0, 0), memory.subarray(100, 200)];
     const kept = ownPieces(some);
     expect(kept).toEqual(some);

@@ -26,7 +26,7 @@ function keyOf(n: number): SessionKey {
 }
 
 /** A session table driven by entries 1, 2, 3, …, with replies of a chosen size. */
-class Driven {
+class TableDriver {
   table = new SessionTable();
   index = 0;
   stamp = 1_000_000;
@@ -63,7 +63,7 @@ class Driven {
   }
 
   /** Advances group time in steps that are small enough for the session expiry clock to follow each step in full. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     for (let left = ms; left > 0; left -= SESSION_STEP_MS) {
       this.stamp += Math.min(left, SESSION_STEP_MS);
       this.take(0, 0);
@@ -73,7 +73,7 @@ class Driven {
 
 describe('the table of client sessions', () => {
   it('H7: accepts the next number once, and answers duplicates with the cached reply', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     expect(driven.open(1)).toEqual({ type: 'next' });
     const at = driven.index;
     expect(driven.take(1, 2)).toEqual({ type: 'next' });
@@ -83,7 +83,7 @@ describe('the table of client sessions', () => {
   });
 
   it('rejects an out-of-order number without recording it', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     driven.open(1);
     expect(driven.take(1, 3)).toEqual({ type: 'out-of-order', next: 2 });
     expect(driven.take(1, 2)).toEqual({ type: 'next' });
@@ -91,7 +91,7 @@ describe('the table of client sessions', () => {
   });
 
   it('drops acknowledged replies, and reports them as gone', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     driven.open(1);
     driven.take(1, 2);
     driven.take(1, 3, { through: 1 });
@@ -104,7 +104,7 @@ describe('the table of client sessions', () => {
   });
 
   it('rejects unknown and closed sessions', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     expect(driven.take(1, 1)).toEqual({ type: 'unknown' });
     driven.open(1);
     driven.close(1);
@@ -114,19 +114,19 @@ describe('the table of client sessions', () => {
   });
 
   it('opens a session without a command, once', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     expect(driven.take(1, 0, { opening: 0 })).toEqual({ type: 'open' });
     expect(driven.take(1, 0, { opening: 0 })).toEqual({ type: 'open' });
     expect(driven.take(1, 1)).toEqual({ type: 'next' });
   });
 
   it('expires an idle session, and never reopens it for a late duplicate', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     driven.open(1);
     driven.open(2);
-    driven.pass(SESSION_IDLE_MS - 1);
+    driven.advance(SESSION_IDLE_MS - 1);
     expect(driven.take(2, 2)).toEqual({ type: 'next' });
-    driven.pass(2);
+    driven.advance(2);
     expect(driven.take(1, 2)).toEqual({ type: 'unknown' });
     expect(driven.take(1, 1, { opening: 0 })).toEqual({ type: 'unknown' });
     expect(driven.take(2, 3)).toEqual({ type: 'next' });
@@ -134,14 +134,14 @@ describe('the table of client sessions', () => {
   });
 
   it('caps each time step, so that a clock jump expires no session', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     driven.open(1);
     driven.stamp += 10 * SESSION_IDLE_MS;
     expect(driven.take(1, 2)).toEqual({ type: 'next' });
   });
 
   it('evicts the least recently used session when there are too many', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     for (let n = 1; n <= MAX_SESSIONS; n++) driven.open(n);
     driven.take(1, 2);
     expect(driven.table.size).toBe(MAX_SESSIONS);
@@ -153,7 +153,7 @@ describe('the table of client sessions', () => {
   });
 
   it('drops the oldest replies of a session that keeps too many bytes', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     const bytes = MAX_SESSION_REPLY_BYTES / 4 - REPLY_OVERHEAD;
     driven.open(1);
     for (let n = 2; n <= 6; n++) driven.take(1, n, { bytes });
@@ -167,7 +167,7 @@ describe('the table of client sessions', () => {
   });
 
   it('drops the replies of idle sessions first when the total exceeds its limit', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     const bytes = MAX_SESSION_REPLY_BYTES - REPLY_OVERHEAD;
     const sessions = MAX_REPLY_BYTES / MAX_SESSION_REPLY_BYTES;
     // This session will be the least recently used, and has no replies that could be dropped.
@@ -195,7 +195,7 @@ const steps = fc.array(
 );
 
 function run(
-  driven: Driven,
+  driven: TableDriver,
   list: readonly { kind: string; session: number; n: number }[],
 ): SessionVerdict[] {
   return list.map(({ kind, session, n }) => {
@@ -216,14 +216,14 @@ function run(
   });
 }
 
-function itemsOf(table: SessionTable): readonly SnapshotItem[] {
+function captureItems(table: SessionTable): readonly SnapshotItem[] {
   const capture = table.capture();
   const items = capture.items(0, capture.length);
   capture.release();
   return items;
 }
 
-function tableOf(items: readonly SnapshotItem[]): SessionTable {
+function restoreTable(items: readonly SnapshotItem[]): SessionTable {
   const reader = new SessionTableReader();
   reader.add(items);
   return reader.finish();
@@ -233,17 +233,17 @@ describe('a table as checkpoint items', () => {
   it('round-trips, and then behaves like the original', () => {
     fc.assert(
       fc.property(steps, steps, (first, second) => {
-        const one = new Driven();
+        const one = new TableDriver();
         run(one, first);
-        const items = itemsOf(one.table);
-        const other = new Driven();
-        other.table = tableOf(items);
+        const items = captureItems(one.table);
+        const other = new TableDriver();
+        other.table = restoreTable(items);
         other.index = one.index;
         other.stamp = one.stamp;
-        expect(itemsOf(other.table)).toEqual(items);
+        expect(captureItems(other.table)).toEqual(items);
         expect(other.table.replyBytes).toBe(one.table.replyBytes);
         expect(run(other, second)).toEqual(run(one, second));
-        expect(itemsOf(other.table)).toEqual(itemsOf(one.table));
+        expect(captureItems(other.table)).toEqual(captureItems(one.table));
       }),
     );
   });
@@ -251,7 +251,7 @@ describe('a table as checkpoint items', () => {
   it('is equal for equal entries, and H7: never accepts a number twice', () => {
     fc.assert(
       fc.property(steps, (list) => {
-        const [one, other] = [new Driven(), new Driven()];
+        const [one, other] = [new TableDriver(), new TableDriver()];
         run(one, list);
         const given = new Map<string, number>();
         for (const step of list) {
@@ -264,7 +264,7 @@ describe('a table as checkpoint items', () => {
           expect(now.next - 1).toBe(began ? 1 : (given.get(name) ?? 0) + 1);
           given.set(name, now.next - 1);
         }
-        expect(itemsOf(other.table)).toEqual(itemsOf(one.table));
+        expect(captureItems(other.table)).toEqual(captureItems(one.table));
       }),
     );
   });
@@ -272,13 +272,13 @@ describe('a table as checkpoint items', () => {
   it('stays unchanged in each of several captures while the table changes', () => {
     fc.assert(
       fc.property(steps, steps, steps, (first, second, third) => {
-        const driven = new Driven();
+        const driven = new TableDriver();
         run(driven, first);
-        const then = itemsOf(driven.table);
+        const then = captureItems(driven.table);
         const capture = driven.table.capture();
         run(driven, second);
         const later = driven.table.capture();
-        const lateItems = itemsOf(driven.table);
+        const lateItems = captureItems(driven.table);
         run(driven, third);
         expect(capture.length).toBe(then.length);
         expect(capture.items(0, capture.length)).toEqual(then);
@@ -291,7 +291,7 @@ describe('a table as checkpoint items', () => {
   });
 
   it('returns any range of its items in key order', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     // The first bytes of the session names cover the whole byte range, in no particular order.
     const names = Array.from(
       { length: 300 },
@@ -317,7 +317,7 @@ describe('a table as checkpoint items', () => {
   });
 
   it('is captured without visiting its sessions, and copies a session once, when it changes', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     for (let n = 1; n <= 1_000; n++) driven.open(n);
     const copies = vi.spyOn(OpenSession.prototype, 'copy');
     const capture = driven.table.capture();
@@ -336,21 +336,23 @@ describe('a table as checkpoint items', () => {
   });
 
   it('is rejected if it is corrupt or has another format', () => {
-    const driven = new Driven();
+    const driven = new TableDriver();
     driven.open(1);
     driven.open(2);
-    const [head, first, second] = itemsOf(driven.table) as [SnapshotItem, SnapshotItem, SnapshotItem];
+    const [head, first, second] = captureItems(driven.table) as [SnapshotItem, SnapshotItem, SnapshotItem];
     const value = first.value;
     const cut = { key: first.key, value: value.subarray(0, value.length - 1) };
-    expect(() => tableOf([head, cut])).toThrow('at byte');
-    expect(() => tableOf([first, second])).toThrow('has no header');
-    expect(() => tableOf([])).toThrow('has no header');
-    expect(() => tableOf([head, { key: first.key.subarray(1), value }])).toThrow('a session of 15 bytes');
-    expect(() => tableOf([head, first, { key: second.key, value }])).toThrow('same last entry, 1');
+    expect(() => restoreTable([head, cut])).toThrow('at byte');
+    expect(() => restoreTable([first, second])).toThrow('has no header');
+    expect(() => restoreTable([])).toThrow('has no header');
+    expect(() => restoreTable([head, { key: first.key.subarray(1), value }])).toThrow(
+      'a session of 15 bytes',
+    );
+    expect(() => restoreTable([head, first, { key: second.key, value }])).toThrow('same last entry, 1');
     const other = new Uint8Array([2, ...head.value.subarray(1)]);
-    expect(() => tableOf([{ key: head.key, value: other }])).toThrow('format 2');
+    expect(() => restoreTable([{ key: head.key, value: other }])).toThrow('format 2');
     const more = new Uint8Array([...head.value, 0]);
-    expect(() => tableOf([{ key: head.key, value: more }])).toThrow('trailing bytes');
+    expect(() => restoreTable([{ key: head.key, value: more }])).toThrow('trailing bytes');
   });
 });
 

@@ -84,14 +84,14 @@ async function openHeld(): Promise<{ medium: HeldMedium; store: LogStore; log: G
     random: { bytes: (length) => new Uint8Array(length) } as Random,
     plugin: { name: 'held', version: '0.0.0' },
   });
-  const log = await reported<GroupLog>((done) => store.openGroup(GROUP, done));
-  await reported<void>((done) => log.write({ entries: commands(1, 3) }, done));
+  const log = await promisify<GroupLog>((done) => store.openGroup(GROUP, done));
+  await promisify<void>((done) => log.write({ entries: commands(1, 3) }, done));
   medium.isHeld = true;
   medium.commits.length = 0;
   return { medium, store, log };
 }
 
-function reported<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+function promisify<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });
@@ -139,7 +139,7 @@ describe('a store over a medium', () => {
     expect(codes).toEqual(['STORAGE_FULL', 'STORAGE_FULL', 'STORAGE_FULL']);
     expect([log.base, log.last, log.terms, log.bytes, log.hardState]).toEqual(before);
     medium.isHeld = false;
-    await reported<void>((done) => log.write({ entries: commands(4, 4) }, done));
+    await promisify<void>((done) => log.write({ entries: commands(4, 4) }, done));
     expect(medium.commits.at(-1)).toBe('+4');
   });
 
@@ -147,14 +147,14 @@ describe('a store over a medium', () => {
     const { medium, log } = await openHeld();
     log.write({ entries: commands(4, 6) }, () => {});
     await settle();
-    const read = reported<readonly Entry[]>((done) => log.read(4 as Index, 9 as Index, 1000, done));
+    const read = promisify<readonly Entry[]>((done) => log.read(4 as Index, 9 as Index, 1000, done));
     expect((await read).map(({ index }) => index)).toEqual([4, 5, 6]);
     expect(medium.commits).toEqual(['+4 5 6']);
   });
 
   it('completes a read before a later removal of its entries', async () => {
     const { medium, log } = await openHeld();
-    const read = reported<readonly Entry[]>((done) => log.read(1 as Index, 2 as Index, 1000, done));
+    const read = promisify<readonly Entry[]>((done) => log.read(1 as Index, 2 as Index, 1000, done));
     log.prunePrefix(3 as Index, () => {});
     await settle();
     expect(medium.commits).toEqual([]);
@@ -167,13 +167,13 @@ describe('a store over a medium', () => {
 
   it('reports corruption if the medium lacks entries, and fails every later call', async () => {
     const { medium, log } = await openHeld();
-    const read = reported<readonly Entry[]>((done) => log.read(1 as Index, 3 as Index, 1000, done));
+    const read = promisify<readonly Entry[]>((done) => log.read(1 as Index, 3 as Index, 1000, done));
     await settle();
     medium.entries = commands(1, 2);
     medium.end();
     const damage = { code: 'STORAGE_CORRUPT', message: expect.stringContaining('the medium is corrupt') };
     await expect(read).rejects.toMatchObject(damage);
-    await expect(reported<void>((done) => log.write({}, done))).rejects.toMatchObject(damage);
+    await expect(promisify<void>((done) => log.write({}, done))).rejects.toMatchObject(damage);
     expect(medium.commits).toEqual([]);
   });
 });
@@ -229,9 +229,9 @@ describe('a medium that breaks its contract', () => {
     [() => Promise.reject(new Error('planted')), 'read failed: planted'],
   ])('is named if read fails (%#)', async (read, text) => {
     const store = await open({ read, close() {} });
-    const log = await reported<GroupLog>((done) => store.openGroup(GROUP, done));
-    await reported<void>((done) => log.write({ entries: commands(1, 3) }, done));
-    await expect(reported((done) => log.read(1 as Index, 3 as Index, 1_000, done))).rejects.toThrow(text);
-    await reported<void>((done) => store.close(done));
+    const log = await promisify<GroupLog>((done) => store.openGroup(GROUP, done));
+    await promisify<void>((done) => log.write({ entries: commands(1, 3) }, done));
+    await expect(promisify((done) => log.read(1 as Index, 3 as Index, 1_000, done))).rejects.toThrow(text);
+    await promisify<void>((done) => store.close(done));
   });
 });

@@ -2,6 +2,7 @@ export { ELEMENT_WORK, type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from './mac
 export { kvCommands, kvQueries } from './machine/codecs.ts';
 export { isDatabase } from './machine/databases.ts';
 export { type Demands, demandsOf, isBatchable, priorityOf, sizeOf, touchesOf } from './machine/demands.ts';
+export { MAX_ANSWER_BYTES } from './machine/entry-budget.ts';
 export { completedJobs, mayFree } from './machine/freeing.ts';
 export { guardConditions, type KeyWatch } from './machine/key-watch.ts';
 export { type KvContext, KvMachine } from './machine/machine.ts';
@@ -21,7 +22,6 @@ export {
 } from './machine/scripts/engine.ts';
 export { ScriptPreparer, SLOW_SCRIPTS_SINCE } from './machine/scripts/preparer.ts';
 export { conditionBytes } from './machine/transaction-codec.ts';
-export { MAX_ANSWER_BYTES } from './machine/turn.ts';
 export type {
   KvCommand,
   KvCondition,

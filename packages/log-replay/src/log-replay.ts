@@ -1,7 +1,7 @@
 import { type AnyStateMachine, type Index, type StateSync, withoutCopies } from '@smalti/core';
 import { EntryServer, EntrySession, entryCodec } from '@smalti/sync-kit';
 import type { LogReplayMessage } from './messages.ts';
-import { type LogReplayOptions, settingsOf } from './options.ts';
+import { type LogReplayOptions, resolveSettings } from './options.ts';
 
 /**
  * Creates a sync strategy that fetches the missing committed entries and applies them in order. It fetches from all peers in parallel, and
@@ -20,7 +20,7 @@ import { type LogReplayOptions, settingsOf } from './options.ts';
  * ```
  */
 export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMachine, LogReplayMessage> {
-  const settings = settingsOf(options);
+  const settings = resolveSettings(options);
   return {
     descriptor: {
       name: '@smalti/log-replay',

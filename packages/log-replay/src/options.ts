@@ -46,6 +46,6 @@ const BOUNDS: OptionBounds<Settings> = {
 };
 
 /** @throws SmaltiError `BAD_OPTION` naming an option that is not an integer within its range. */
-export function settingsOf(options: LogReplayOptions): Settings {
+export function resolveSettings(options: LogReplayOptions): Settings {
   return checkIntegerOptions('logReplay', BOUNDS, options);
 }

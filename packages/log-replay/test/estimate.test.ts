@@ -1,15 +1,15 @@
 import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
-import { Bench, type BenchOptions } from './bench.ts';
+import { Harness, type HarnessOptions } from './harness.ts';
 
 const SOURCE = makeLog(1_000, { 1: 1 }, 900);
 const BYTES = SOURCE[500]?.frame.length ?? 0;
 
-function estimate(options: Partial<BenchOptions>, first = 1, ms = 100) {
-  const bench = new Bench({ source: SOURCE, ...options });
-  bench.add('a', { first });
-  const cost = bench.joiner.estimate(ms);
-  expect(bench.fetches('a')).toBe(0);
+function estimate(options: Partial<HarnessOptions>, first = 1, ms = 100) {
+  const harness = new Harness({ source: SOURCE, ...options });
+  harness.add('a', { first });
+  const cost = harness.joiner.estimate(ms);
+  expect(harness.fetches('a')).toBe(0);
   return cost;
 }
 
@@ -21,23 +21,23 @@ describe('an estimate', () => {
   });
 
   it('uses the entries that the leader sends meanwhile on a new member', () => {
-    const bench = new Bench({ source: SOURCE });
-    bench.add('a');
-    const cost = bench.joiner.estimate(100, { count: 4, bytes: 40_000 });
+    const harness = new Harness({ source: SOURCE });
+    harness.add('a');
+    const cost = harness.joiner.estimate(100, { count: 4, bytes: 40_000 });
     expect(cost).toEqual({ bytes: 1_000 * 10_000, impossible: null });
   });
 
   it('prefers the size that a peer reports', () => {
-    const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 400) });
-    bench.add('a').entryBytes = 50_000;
-    expect(bench.joiner.estimate(100)).toEqual({ bytes: 600 * 50_000, impossible: null });
+    const harness = new Harness({ source: SOURCE, held: SOURCE.slice(0, 400) });
+    harness.add('a').entryBytes = 50_000;
+    expect(harness.joiner.estimate(100)).toEqual({ bytes: 600 * 50_000, impossible: null });
   });
 
   it('assumes small entries if none can be read', () => {
-    const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 500) });
-    bench.add('a');
-    bench.joiner.log.read = (_first, _last, _maxBytes, done) => done(null, []);
-    expect(bench.joiner.estimate(100)).toEqual({ bytes: 500 * 256, impossible: null });
+    const harness = new Harness({ source: SOURCE, held: SOURCE.slice(0, 500) });
+    harness.add('a');
+    harness.joiner.log.read = (_first, _last, _maxBytes, done) => done(null, []);
+    expect(harness.joiner.estimate(100)).toEqual({ bytes: 500 * 256, impossible: null });
   });
 
   it('gives the reason if replay is impossible', () => {
@@ -47,9 +47,9 @@ describe('an estimate', () => {
   });
 
   it('reports replay as impossible if peers either lack the entries or have compacted them', () => {
-    const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 500) });
-    bench.add('a', { first: 700 });
-    bench.add('b', { last: 500 });
-    expect(bench.joiner.estimate(100)?.impossible).toContain("entry 501 is in no peer's log");
+    const harness = new Harness({ source: SOURCE, held: SOURCE.slice(0, 500) });
+    harness.add('a', { first: 700 });
+    harness.add('b', { last: 500 });
+    expect(harness.joiner.estimate(100)?.impossible).toContain("entry 501 is in no peer's log");
   });
 });

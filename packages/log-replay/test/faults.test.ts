@@ -2,12 +2,12 @@ import { SmaltiError } from '@smalti/core';
 import { type BenchProvider, damaged, makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { LogReplayMessage } from '../src/messages.ts';
-import { Bench } from './bench.ts';
+import { Harness } from './harness.ts';
 
 const LENGTH = 10_000;
 
-function bench() {
-  return new Bench({ source: makeLog(LENGTH, { 1: 1, 2500: 2, 7500: 4 }), options: { batchEntries: 100 } });
+function setUp() {
+  return new Harness({ source: makeLog(LENGTH, { 1: 1, 2500: 2, 7500: 4 }), options: { batchEntries: 100 } });
 }
 
 /** The faults that can be injected into a sync provider. Only a provider that sends false data keeps causing harm. */
@@ -30,7 +30,7 @@ const FAULTS: Readonly<Record<string, (provider: BenchProvider<LogReplayMessage>
 
 describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
   it.each([10, 50, 90])('at %i percent, the others finish soon', (percent) => {
-    const world = bench();
+    const world = setUp();
     const a = world.add('a');
     world.add('b');
     world.add('leader');
@@ -48,7 +48,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
   });
 
   it('finishes when the only such peer returns', () => {
-    const world = bench();
+    const world = setUp();
     const a = world.add('a');
     world.joiner.start();
     world.runTo(LENGTH / 2);
@@ -67,12 +67,12 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
 
 describe('entries that no peer has', () => {
   it.each([
-    ['that is as far behind', (world: Bench) => world.add('b', { last: 500 })],
-    ['that is further behind', (world: Bench) => world.add('b', { last: 300 })],
-    ['that has nothing', (world: Bench) => world.add('b').wipe()],
+    ['that is as far behind', (world: Harness) => world.add('b', { last: 500 })],
+    ['that is further behind', (world: Harness) => world.add('b', { last: 300 })],
+    ['that has nothing', (world: Harness) => world.add('b').wipe()],
   ])('end the session, and are not awaited from a node %s', (_, other) => {
     const source = makeLog(1_000);
-    const world = new Bench({ source, held: source.slice(0, 500) });
+    const world = new Harness({ source, held: source.slice(0, 500) });
     world.add('a', { first: 700 });
     other(world);
     world.joiner.start();
@@ -82,7 +82,7 @@ describe('entries that no peer has', () => {
 
   it('are awaited from a peer that may still get them, unless a peer has compacted them', () => {
     const source = makeLog(1_000);
-    const world = new Bench({ source, held: source.slice(0, 500) });
+    const world = new Harness({ source, held: source.slice(0, 500) });
     world.add('b', { last: 500 });
     world.joiner.start();
     world.run(10 * TIMING.electionMs);
@@ -92,7 +92,7 @@ describe('entries that no peer has', () => {
 
 describe('peer selection', () => {
   it('does not ask the leader while other peers have capacity', () => {
-    const world = new Bench({ source: makeLog(800), options: { batchEntries: 100 } });
+    const world = new Harness({ source: makeLog(800), options: { batchEntries: 100 } });
     for (const name of ['a', 'b', 'leader']) world.add(name);
     world.joiner.start();
     world.run();
@@ -100,7 +100,7 @@ describe('peer selection', () => {
   });
 
   it('sends the leader one request at a time while other peers serve', () => {
-    const world = bench();
+    const world = setUp();
     for (const name of ['a', 'leader']) world.add(name);
     world.joiner.start();
     world.run();
@@ -108,16 +108,16 @@ describe('peer selection', () => {
     expect(sources.leader).toBeGreaterThan(0);
     expect(sources.a).toBeGreaterThanOrEqual(3 * (sources.leader ?? 0));
     let open = 0;
-    let most = 0;
+    let max = 0;
     for (const { from, to, message } of world.delivered) {
-      if (to === 'leader' && message.type === 'fetch') most = Math.max(most, ++open);
+      if (to === 'leader' && message.type === 'fetch') max = Math.max(max, ++open);
       if (from === 'leader' && message.type === 'run') open--;
     }
-    expect(most).toBe(1);
+    expect(max).toBe(1);
   });
 
   it('sends the leader all requests if no other peer can serve', () => {
-    const world = bench();
+    const world = setUp();
     world.add('leader');
     world.add('a', { last: 0 });
     world.joiner.start();
@@ -127,7 +127,7 @@ describe('peer selection', () => {
   });
 
   it('divides the work evenly between two providers', () => {
-    const world = bench();
+    const world = setUp();
     for (const name of ['a', 'b']) world.add(name);
     world.joiner.start();
     world.run();
@@ -137,7 +137,7 @@ describe('peer selection', () => {
   });
 
   it('hedges to a second peer after two heartbeats, without blaming the slow one', () => {
-    const world = new Bench({ source: makeLog(300), options: { batchEntries: 100 } });
+    const world = new Harness({ source: makeLog(300), options: { batchEntries: 100 } });
     const a = world.add('a');
     world.add('b');
     world.joiner.start();
@@ -151,7 +151,7 @@ describe('peer selection', () => {
   });
 
   it('skips a peer with a full lane without blaming it, and retries it later', () => {
-    const world = new Bench({ source: makeLog(3_000, { 1: 1 }, 200), options: { batchBytes: 20_000 } });
+    const world = new Harness({ source: makeLog(3_000, { 1: 1 }, 200), options: { batchBytes: 20_000 } });
     for (const name of ['a', 'b']) world.add(name).lane = 25_000;
     world.joiner.start();
     world.run();
@@ -162,7 +162,7 @@ describe('peer selection', () => {
 
 describe('a session', () => {
   it('finishes under a steady write load', () => {
-    const world = new Bench({ source: makeLog(20_000), position: 10_000, ceiling: 10_000 });
+    const world = new Harness({ source: makeLog(20_000), position: 10_000, ceiling: 10_000 });
     for (const name of ['a', 'b']) world.add(name);
     world.joiner.start();
     const load = () => {
@@ -178,7 +178,7 @@ describe('a session', () => {
 
   it('does not wait for a silent peer once others have sent the same entries', () => {
     const source = makeLog(300);
-    const world = new Bench({ source, position: 200, ceiling: 200, options: { batchEntries: 100 } });
+    const world = new Harness({ source, position: 200, ceiling: 200, options: { batchEntries: 100 } });
     const a = world.add('a');
     world.add('b');
     world.joiner.start();
@@ -192,7 +192,7 @@ describe('a session', () => {
   });
 
   it('fails at once, blaming no peer, if only an install can fill the gap', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     world.joiner.toldFrom = 100;
     world.joiner.start();
@@ -210,7 +210,7 @@ describe('a session', () => {
 
   it('finishes at the durable position, even if the log extends further', () => {
     const source = makeLog(100);
-    const world = new Bench({
+    const world = new Harness({
       source,
       held: source.slice(0, 90),
       phantoms: source.slice(90),
@@ -225,7 +225,7 @@ describe('a session', () => {
   });
 
   it('does not succeed while a checkpoint must be installed', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     world.joiner.mustInstall = true;
     world.joiner.start();
@@ -235,7 +235,7 @@ describe('a session', () => {
   });
 
   it('fails if no leader announces the terms of the missing entries', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     world.joiner.toldFrom = LENGTH;
     world.joiner.start();
@@ -246,7 +246,7 @@ describe('a session', () => {
   });
 
   it('keeps entries up to the last announced term, even in the middle of a response', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     world.joiner.position = 150;
     world.joiner.toldTo = 150;
@@ -256,7 +256,7 @@ describe('a session', () => {
   });
 
   it('continues once a leader has announced the terms', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     world.joiner.toldFrom = 100;
     world.joiner.start();
@@ -267,7 +267,7 @@ describe('a session', () => {
   });
 
   it('fails with a reason if the log accepts no more entries', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     world.joiner.refuseNext = [new SmaltiError('STORAGE_FAILED', 'planted')];
     world.joiner.start();
@@ -276,7 +276,7 @@ describe('a session', () => {
   });
 
   it('finishes despite appends that the runtime rejected', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     const refused = () => new SmaltiError('SYNC_REFUSED', 'planted');
     world.joiner.refuseNext = [refused(), refused(), refused()];
@@ -286,7 +286,7 @@ describe('a session', () => {
   });
 
   it('reports its progress, its sources and the remaining work', () => {
-    const world = bench();
+    const world = setUp();
     for (const name of ['a', 'b']) world.add(name);
     world.joiner.start();
     world.run();

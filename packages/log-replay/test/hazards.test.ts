@@ -1,155 +1,162 @@
 import { SmaltiError } from '@smalti/core';
 import { damaged, framer, makeLog, sealed } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
-import { Bench } from './bench.ts';
+import { Harness } from './harness.ts';
 
 const MIB = 1024 * 1024;
 
 describe('availability', () => {
   it('H12: peers that had up to 90 are asked again, and the gap ends at 100', () => {
-    const bench = new Bench({ source: makeLog(100) });
-    const a = bench.add('a', { last: 90 });
-    bench.joiner.start();
-    bench.runTo(90);
-    bench.sim.schedule(3_000, 'the rest comes', () => {
-      a.log.write({ entries: bench.source.slice(90) }, () => {
+    const harness = new Harness({ source: makeLog(100) });
+    const a = harness.add('a', { last: 90 });
+    harness.joiner.start();
+    harness.runTo(90);
+    harness.sim.schedule(3_000, 'the rest comes', () => {
+      a.log.write({ entries: harness.source.slice(90) }, () => {
         a.committed = { ...a.log.last };
       });
     });
-    bench.run(5_000);
-    expect(bench.joiner.end).toEqual({ done: { index: 100, term: 1 } });
+    harness.run(5_000);
+    expect(harness.joiner.end).toEqual({ done: { index: 100, term: 1 } });
   });
 
   it('H12: peers are asked again when the ceiling rises beyond their reported range', () => {
-    const bench = new Bench({
+    const harness = new Harness({
       source: makeLog(9_000),
       position: 90,
       ceiling: 90,
       options: { batchEntries: 10 },
     });
-    const a = bench.add('a', { last: 90 });
-    bench.joiner.start();
-    bench.runTo(50);
-    bench.joiner.position = 9_000;
-    bench.joiner.raise(9_000);
-    a.log.write({ entries: bench.source.slice(90) }, () => {
+    const a = harness.add('a', { last: 90 });
+    harness.joiner.start();
+    harness.runTo(50);
+    harness.joiner.position = 9_000;
+    harness.joiner.raise(9_000);
+    a.log.write({ entries: harness.source.slice(90) }, () => {
       a.committed = { ...a.log.last };
     });
-    bench.run(30_000);
-    expect(bench.joiner.end).toEqual({ done: { index: 9_000, term: 1 } });
+    harness.run(30_000);
+    expect(harness.joiner.end).toEqual({ done: { index: 9_000, term: 1 } });
   });
 
   it('waits while there are no peers, and continues when one connects', () => {
-    const bench = new Bench({ source: makeLog(100) });
-    bench.joiner.start();
-    bench.run(20_000);
-    expect(bench.joiner.end).toBeNull();
-    bench.add('a');
-    bench.run(1_000);
-    expect(bench.joiner.end).not.toBeNull();
+    const harness = new Harness({ source: makeLog(100) });
+    harness.joiner.start();
+    harness.run(20_000);
+    expect(harness.joiner.end).toBeNull();
+    harness.add('a');
+    harness.run(1_000);
+    expect(harness.joiner.end).not.toBeNull();
   });
 });
 
 describe('responses', () => {
   it('H13: an empty run is discarded and its request reassigned', () => {
-    const bench = new Bench({ source: makeLog(5_000), options: { batchEntries: 100 } });
-    const a = bench.add('a');
-    bench.add('b');
+    const harness = new Harness({ source: makeLog(5_000), options: { batchEntries: 100 } });
+    const a = harness.add('a');
+    harness.add('b');
     a.lie = (m) => (m.type === 'run' ? { ...m, frames: new Uint8Array(0) } : m);
-    bench.joiner.start();
-    bench.run(5_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 5_000 } });
-    expect(bench.joiner.sources()).toEqual({ b: 5_000 });
+    harness.joiner.start();
+    harness.run(5_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 5_000 } });
+    expect(harness.joiner.sources()).toEqual({ b: 5_000 });
     // After three faults the peer gets no new requests, so the count includes only those three and the requests that were already in
     // flight.
-    expect(bench.fetches('a')).toBeLessThanOrEqual(6);
+    expect(harness.fetches('a')).toBeLessThanOrEqual(6);
   });
 
   it('H13: a run with the wrong start, or longer than requested, is rejected', () => {
     for (const shift of ['elsewhere', 'said elsewhere', 'inside', 'longer']) {
-      const bench = new Bench({ source: makeLog(1_000), options: { batchEntries: 100 } });
-      const a = bench.add('a');
-      bench.add('b');
+      const harness = new Harness({ source: makeLog(1_000), options: { batchEntries: 100 } });
+      const a = harness.add('a');
+      harness.add('b');
       a.lie = (m) => {
         if (m.type !== 'run') return m;
         if (shift === 'said elsewhere') return { ...m, first: m.first + 1 };
         const from = shift === 'longer' ? m.first - 1 : m.first;
         const to = shift === 'longer' ? m.first + 100 : m.first + 50;
         const first = shift === 'inside' ? m.first + 1 : m.first;
-        return { ...m, first, frames: Buffer.concat(bench.source.slice(from, to).map(({ frame }) => frame)) };
+        return {
+          ...m,
+          first,
+          frames: Buffer.concat(harness.source.slice(from, to).map(({ frame }) => frame)),
+        };
       };
-      bench.joiner.start();
-      bench.run(5_000);
-      expect(bench.joiner.end).toMatchObject({ done: { index: 1_000 } });
+      harness.joiner.start();
+      harness.run(5_000);
+      expect(harness.joiner.end).toMatchObject({ done: { index: 1_000 } });
       // At the end of the log, even a reply that is meant to be too long has only the requested number of entries.
-      expect(bench.joiner.sources().a ?? 0).toBeLessThanOrEqual(shift === 'longer' ? 100 : 0);
+      expect(harness.joiner.sources().a ?? 0).toBeLessThanOrEqual(shift === 'longer' ? 100 : 0);
     }
   });
 
   it('H13: a peer that answers the request to another peer is blamed', () => {
-    const bench = new Bench({ source: makeLog(2_000), options: { batchEntries: 100 } });
-    const a = bench.add('a');
-    const b = bench.add('b');
+    const harness = new Harness({ source: makeLog(2_000), options: { batchEntries: 100 } });
+    const a = harness.add('a');
+    const b = harness.add('b');
     b.lie = (m) => {
-      const other = bench.delivered.findLast(({ to, message }) => to === 'a' && message.type === 'fetch');
+      const other = harness.delivered.findLast(({ to, message }) => to === 'a' && message.type === 'fetch');
       return m.type === 'run' && other?.message.type === 'fetch' ? { ...m, id: other.message.id } : m;
     };
-    bench.joiner.start();
-    bench.pass(11);
+    harness.joiner.start();
+    harness.pass(11);
     a.extraMs = 30;
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 2_000 } });
-    expect(bench.joiner.sources()).toEqual({ a: 2_000 });
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 2_000 } });
+    expect(harness.joiner.sources()).toEqual({ a: 2_000 });
     // The other peer is not blamed, and continues.
-    expect(bench.sim.now).toBeLessThan(500);
+    expect(harness.sim.now).toBeLessThan(500);
   });
 
   it('H13: a peer that has just compacted its log reports it, and other peers are asked', () => {
-    const bench = new Bench({ source: makeLog(4_000), options: { batchEntries: 100 } });
-    const a = bench.add('a');
-    bench.add('b');
-    bench.joiner.start();
-    bench.runTo(500);
+    const harness = new Harness({ source: makeLog(4_000), options: { batchEntries: 100 } });
+    const a = harness.add('a');
+    harness.add('b');
+    harness.joiner.start();
+    harness.runTo(500);
     a.prune(3_900);
-    bench.run(5_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 4_000 } });
+    harness.run(5_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 4_000 } });
   });
 
   it('H14: a refetched run that overlaps entries received meanwhile is trimmed', () => {
-    const bench = new Bench({ source: makeLog(2_050), options: { batchEntries: 50, requestsPerPeer: 2 } });
-    const a = bench.add('a');
-    bench.add('b');
+    const harness = new Harness({
+      source: makeLog(2_050),
+      options: { batchEntries: 50, requestsPerPeer: 2 },
+    });
+    const a = harness.add('a');
+    harness.add('b');
     let late = 0;
     // One peer's first replies arrive after the entries were requested from another peer, in different ranges.
     a.extraMs = 700;
-    bench.joiner.start();
-    bench.sim.schedule(600, 'faster', () => {
+    harness.joiner.start();
+    harness.sim.schedule(600, 'faster', () => {
       a.extraMs = 0;
       late++;
     });
-    bench.run(10_000);
+    harness.run(10_000);
     expect(late).toBeLessThanOrEqual(1);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 2_050 } });
-    expect(bench.joiner.refusals).toEqual([]);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 2_050 } });
+    expect(harness.joiner.refusals).toEqual([]);
   });
 
   it('H14: a gap of 50 entries is requested as 50 entries, whatever the batch size', () => {
-    const bench = new Bench({ source: makeLog(6_000), options: { batchEntries: 2_000 } });
-    const a = bench.add('a');
-    bench.add('b');
-    const c = bench.add('c');
+    const harness = new Harness({ source: makeLog(6_000), options: { batchEntries: 2_000 } });
+    const a = harness.add('a');
+    harness.add('b');
+    const c = harness.add('c');
     // One reply (a run of log entries) lacks its last 50 entries.
     let shortened = false;
     a.lie = (m) => {
       if (m.type !== 'run' || shortened) return m;
       shortened = true;
-      const short = bench.source.slice(m.first - 1, m.first + 1_949);
+      const short = harness.source.slice(m.first - 1, m.first + 1_949);
       return { ...m, frames: Buffer.concat(short.map(({ frame }) => frame)) };
     };
-    bench.joiner.start();
-    bench.run(5_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 6_000 } });
-    const spans = bench.delivered.flatMap(({ message }) => (message.type === 'fetch' ? [message] : []));
+    harness.joiner.start();
+    harness.run(5_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 6_000 } });
+    const spans = harness.delivered.flatMap(({ message }) => (message.type === 'fetch' ? [message] : []));
     expect(spans.some(({ first, last }) => last - first + 1 === 50)).toBe(true);
     expect(c.reads).toBeGreaterThan(0);
     const total = spans.reduce((sum, { first, last }) => sum + last - first + 1, 0);
@@ -159,195 +166,195 @@ describe('responses', () => {
   it('H17: a response to an older session is never accepted', () => {
     // When the second session begins, the first session's replies, requests or batches of entries are still in flight.
     for (const at of [7, 12, 17]) {
-      const bench = new Bench({ source: makeLog(3_000), options: { batchEntries: 100 } });
-      bench.add('a');
-      bench.joiner.start();
-      bench.pass(at);
-      bench.joiner.stop();
-      bench.joiner.start();
-      const old = bench.delivered.find(({ message }) => message.type === 'ask')?.message.nonce ?? 0;
-      const before = bench.joiner.verifiedBytes;
-      bench.run(5_000);
-      expect(bench.joiner.end).toMatchObject({ done: { index: 3_000 } });
-      const late = bench.delivered.filter(({ to, message }) => to === 'joiner' && message.nonce === old);
+      const harness = new Harness({ source: makeLog(3_000), options: { batchEntries: 100 } });
+      harness.add('a');
+      harness.joiner.start();
+      harness.pass(at);
+      harness.joiner.stop();
+      harness.joiner.start();
+      const old = harness.delivered.find(({ message }) => message.type === 'ask')?.message.nonce ?? 0;
+      const before = harness.joiner.verifiedBytes;
+      harness.run(5_000);
+      expect(harness.joiner.end).toMatchObject({ done: { index: 3_000 } });
+      const late = harness.delivered.filter(({ to, message }) => to === 'joiner' && message.nonce === old);
       expect(late.length).toBeGreaterThan(0);
       expect(before).toBe(0);
-      const size = bench.source.reduce((sum, { frame }) => sum + frame.length, 0);
-      expect(bench.joiner.verifiedBytes).toBe(size);
+      const size = harness.source.reduce((sum, { frame }) => sum + frame.length, 0);
+      expect(harness.joiner.verifiedBytes).toBe(size);
     }
   });
 
   it('H17: a run with the nonce of another session is ignored without blame', () => {
-    const bench = new Bench({ source: makeLog(300), options: { batchEntries: 100 } });
-    const a = bench.add('a');
-    bench.joiner.start();
+    const harness = new Harness({ source: makeLog(300), options: { batchEntries: 100 } });
+    const a = harness.add('a');
+    harness.joiner.start();
     let stale = 0;
     a.lie = (m) =>
       m.type === 'run' && stale++ < 2 ? { ...m, nonce: m.nonce + 1, frames: damaged(m.frames) } : m;
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 300 } });
-    expect(bench.joiner.refusals).toEqual([]);
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 300 } });
+    expect(harness.joiner.refusals).toEqual([]);
   });
 });
 
 describe('memory', () => {
   it('H20: no more is fetched than the window holds, while the disk is slow', () => {
-    const bench = new Bench({
+    const harness = new Harness({
       source: makeLog(4_000, { 1: 1 }, 1_000),
       options: { windowBytes: MIB, batchBytes: 100_000 },
     });
-    for (const name of ['a', 'b', 'leader']) bench.add(name);
-    bench.joiner.stalled = true;
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.verifiedBytes).toBeGreaterThan(MIB / 3);
-    expect(bench.joiner.verifiedBytes).toBeLessThanOrEqual(MIB);
-    bench.joiner.release();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 4_000 } });
+    for (const name of ['a', 'b', 'leader']) harness.add(name);
+    harness.joiner.stalled = true;
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.verifiedBytes).toBeGreaterThan(MIB / 3);
+    expect(harness.joiner.verifiedBytes).toBeLessThanOrEqual(MIB);
+    harness.joiner.release();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 4_000 } });
   });
 
   it('H20: pending appends stay within the limit of the runtime, with a slow disk and short runs', () => {
-    const bench = new Bench({
+    const harness = new Harness({
       source: makeLog(6_000, { 1: 1 }),
       options: { batchEntries: 2, requestsPerPeer: 64 },
     });
-    for (const name of ['a', 'b', 'leader']) bench.add(name);
-    bench.joiner.stalled = true;
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.refusals).toEqual([]);
-    bench.joiner.release();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 6_000 } });
+    for (const name of ['a', 'b', 'leader']) harness.add(name);
+    harness.joiner.stalled = true;
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.refusals).toEqual([]);
+    harness.joiner.release();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 6_000 } });
   });
 
   it('H20: pending bytes stay within the limit of the runtime, however large the window', () => {
-    const bench = new Bench({
+    const harness = new Harness({
       source: makeLog(90, { 1: 1 }, 1_000_000),
       options: { windowBytes: 256 * MIB, batchBytes: 2 * MIB },
     });
-    for (const name of ['a', 'b', 'leader']) bench.add(name);
-    bench.joiner.stalled = true;
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.refusals).toEqual([]);
-    bench.joiner.release();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 90 } });
+    for (const name of ['a', 'b', 'leader']) harness.add(name);
+    harness.joiner.stalled = true;
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.refusals).toEqual([]);
+    harness.joiner.release();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 90 } });
   });
 
   it('H20: the window is respected while the first run is missing, and later runs do not wait forever', () => {
-    const bench = new Bench({
+    const harness = new Harness({
       source: makeLog(4_000, { 1: 1 }, 1_000),
       options: { windowBytes: MIB, batchBytes: 100_000 },
     });
-    const a = bench.add('a');
-    bench.add('b', { first: 300 });
+    const a = harness.add('a');
+    harness.add('b', { first: 300 });
     a.extraMs = 1_000;
-    bench.joiner.start();
-    bench.run(1_900);
-    expect(bench.joiner.appended).toHaveLength(0);
-    expect(bench.joiner.verifiedBytes).toBeLessThanOrEqual(MIB);
-    bench.run(20_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 4_000 } });
+    harness.joiner.start();
+    harness.run(1_900);
+    expect(harness.joiner.appended).toHaveLength(0);
+    expect(harness.joiner.verifiedBytes).toBeLessThanOrEqual(MIB);
+    harness.run(20_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 4_000 } });
   });
 
   it('H20: the read-ahead of a provider stays within its limit, however slow the peer', () => {
-    const bench = new Bench({
+    const harness = new Harness({
       source: makeLog(4_000, { 1: 1 }, 1_000),
       options: { batchBytes: 100_000, servedBytes: 200_000 },
     });
-    const a = bench.add('a');
+    const a = harness.add('a');
     a.lane = 150_000;
-    bench.joiner.start();
-    bench.run(60_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 4_000 } });
+    harness.joiner.start();
+    harness.run(60_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 4_000 } });
   });
 });
 
 describe('leaders', () => {
   it('H24: what was fetched survives changes of leader', () => {
-    const bench = new Bench({ source: makeLog(20_000), options: { batchEntries: 100 } });
-    for (const name of ['a', 'b', 'c']) bench.add(name);
-    bench.joiner.start();
+    const harness = new Harness({ source: makeLog(20_000), options: { batchEntries: 100 } });
+    for (const name of ['a', 'b', 'c']) harness.add(name);
+    harness.joiner.start();
     for (const [i, leader] of ['a', 'b', 'c', 'gone', 'a'].entries()) {
-      bench.runTo(3_000 * (i + 1));
-      bench.leader = leader as typeof bench.leader;
-      bench.joiner.wake();
+      harness.runTo(3_000 * (i + 1));
+      harness.leader = leader as typeof harness.leader;
+      harness.joiner.wake();
     }
-    bench.run(20_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 20_000 } });
-    const asked = bench.delivered.flatMap(({ message }) =>
+    harness.run(20_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 20_000 } });
+    const asked = harness.delivered.flatMap(({ message }) =>
       message.type === 'fetch' ? [message.last - message.first + 1] : [],
     );
     expect(asked.reduce((sum, count) => sum + count, 0)).toBe(20_000);
   });
 
   it('H24: a slow peer causes no head-of-line blocking', () => {
-    const bench = new Bench({ source: makeLog(5_000), options: { batchEntries: 100 } });
-    bench.add('a').extraMs = 450;
-    bench.add('b');
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 5_000 } });
+    const harness = new Harness({ source: makeLog(5_000), options: { batchEntries: 100 } });
+    harness.add('a').extraMs = 450;
+    harness.add('b');
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 5_000 } });
     // The request was also sent to another peer after two heartbeats, long before the slow peer has answered.
-    expect(bench.sim.now).toBeLessThan(400);
+    expect(harness.sim.now).toBeLessThan(400);
   });
 
   it('H44: genuine entries of a deposed leader are rejected, and their sender is not asked again', () => {
     const source = makeLog(1_000, { 1: 1, 501: 3 });
-    const bench = new Bench({ source, options: { batchEntries: 50 } });
-    bench.add('stale', { entries: [...source.slice(0, 500), ...sealed(501, 1_000, 2)] });
-    bench.add('b');
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 1_000, term: 3 } });
-    expect(bench.joiner.refusals.length).toBeGreaterThan(0);
-    expect(bench.joiner.appended).toHaveLength(1_000);
+    const harness = new Harness({ source, options: { batchEntries: 50 } });
+    harness.add('stale', { entries: [...source.slice(0, 500), ...sealed(501, 1_000, 2)] });
+    harness.add('b');
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 1_000, term: 3 } });
+    expect(harness.joiner.refusals.length).toBeGreaterThan(0);
+    expect(harness.joiner.appended).toHaveLength(1_000);
   });
 
   it('H44: the prevTerm of a run is checked when the preceding entry arrives', () => {
-    const bench = new Bench({ source: makeLog(1_000, { 1: 1, 101: 2 }), options: { batchEntries: 100 } });
-    const a = bench.add('a');
-    bench.add('b').extraMs = 20;
+    const harness = new Harness({ source: makeLog(1_000, { 1: 1, 101: 2 }), options: { batchEntries: 100 } });
+    const a = harness.add('a');
+    harness.add('b').extraMs = 20;
     a.lie = (m) => (m.type === 'run' && m.first > 1 ? { ...m, prevTerm: 7 } : m);
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 1_000, term: 2 } });
-    expect(bench.joiner.sources().a ?? 0).toBeLessThanOrEqual(100);
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 1_000, term: 2 } });
+    expect(harness.joiner.sources().a ?? 0).toBeLessThanOrEqual(100);
   });
 
   it('replaces the stale entries of a deposed leader on the first append', () => {
     const source = makeLog(20, { 1: 1, 11: 2 });
-    const bench = new Bench({ source, held: source.slice(0, 10), phantoms: sealed(11, 15, 1) });
-    bench.add('a');
-    bench.joiner.start();
-    bench.run(1_000);
-    expect(bench.joiner.end).toEqual({ done: { index: 20, term: 2 } });
-    expect(bench.joiner.log.termAt(bench.source[10]?.index ?? (0 as never))).toBe(2);
+    const harness = new Harness({ source, held: source.slice(0, 10), phantoms: sealed(11, 15, 1) });
+    harness.add('a');
+    harness.joiner.start();
+    harness.run(1_000);
+    expect(harness.joiner.end).toEqual({ done: { index: 20, term: 2 } });
+    expect(harness.joiner.log.termAt(harness.source[10]?.index ?? (0 as never))).toBe(2);
   });
 
   it('rejects corrupt frames from any peer', () => {
-    const bench = new Bench({ source: makeLog(1_000), options: { batchEntries: 100 } });
-    bench.add('a').lie = (m) => (m.type === 'run' ? { ...m, frames: damaged(m.frames) } : m);
-    bench.add('b').garbled = true;
-    bench.add('leader');
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ done: { index: 1_000 } });
-    expect(bench.joiner.sources()).toEqual({ leader: 1_000 });
-    expect(() => framer.open(damaged(bench.source[0]?.frame ?? new Uint8Array(0)))).toThrow();
+    const harness = new Harness({ source: makeLog(1_000), options: { batchEntries: 100 } });
+    harness.add('a').lie = (m) => (m.type === 'run' ? { ...m, frames: damaged(m.frames) } : m);
+    harness.add('b').garbled = true;
+    harness.add('leader');
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ done: { index: 1_000 } });
+    expect(harness.joiner.sources()).toEqual({ leader: 1_000 });
+    expect(() => framer.open(damaged(harness.source[0]?.frame ?? new Uint8Array(0)))).toThrow();
   });
 
   it('fails with the range of each peer if all have compacted the entries', () => {
-    const bench = new Bench({ source: makeLog(100) });
-    bench.add('a', { first: 40 });
-    bench.add('b', { first: 60 });
-    bench.joiner.start();
-    bench.run(10_000);
-    expect(bench.joiner.end).toMatchObject({ failed: { code: 'CANNOT_SYNC' } });
-    const { failed } = bench.joiner.end as { failed: SmaltiError };
+    const harness = new Harness({ source: makeLog(100) });
+    harness.add('a', { first: 40 });
+    harness.add('b', { first: 60 });
+    harness.joiner.start();
+    harness.run(10_000);
+    expect(harness.joiner.end).toMatchObject({ failed: { code: 'CANNOT_SYNC' } });
+    const { failed } = harness.joiner.end as { failed: SmaltiError };
     expect(failed).toBeInstanceOf(SmaltiError);
     expect(failed.message).toContain('a has 40 to 100, b has 60 to 100');
   });

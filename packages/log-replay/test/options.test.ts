@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { logReplay } from '../src/index.ts';
-import { settingsOf } from '../src/options.ts';
+import { resolveSettings } from '../src/options.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -18,13 +18,13 @@ describe('options', () => {
     ['busyBytesPerSecond', 0, 0, 1024 * MIB],
     ['fetchTimeoutMs', 25_000, 100, 600_000],
     ['servedBytes', 8 * MIB, 64 * KIB, 1024 * MIB],
-  ] as const)('of %s: %i, or from %i to %i', (name, byDefault, least, most) => {
-    expect(settingsOf({})[name]).toBe(byDefault);
-    for (const value of [least, most]) expect(settingsOf({ [name]: value })[name]).toBe(value);
-    for (const value of [least - 1, most + 1, least + 0.5]) {
+  ] as const)('of %s: %i, or from %i to %i', (name, byDefault, min, max) => {
+    expect(resolveSettings({})[name]).toBe(byDefault);
+    for (const value of [min, max]) expect(resolveSettings({ [name]: value })[name]).toBe(value);
+    for (const value of [min - 1, max + 1, min + 0.5]) {
       const refused = expect.objectContaining({
         code: 'BAD_OPTION',
-        message: expect.stringContaining(`${name} must be an integer from ${least} to ${most}`),
+        message: expect.stringContaining(`${name} must be an integer from ${min} to ${max}`),
       });
       expect(() => logReplay({ [name]: value })).toThrow(refused);
     }

@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import { damaged, makeLog, sealed } from '@smalti/sync-harness';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Bench } from './bench.ts';
+import { Harness } from './harness.ts';
 
 const event = fc.record({
   at: fc.integer({ min: 0, max: 2_000 }),
@@ -21,7 +21,7 @@ const event = fc.record({
   ),
 });
 
-const world = fc.record({
+const scenario = fc.record({
   seed: fc.integer(),
   length: fc.integer({ min: 1, max: 3_000 }),
   batch: fc.constantFrom(1, 37, 100, 2_000),
@@ -35,22 +35,22 @@ const world = fc.record({
 
 it('appends only the entries of the source under random faults, and all of them once the faults end', () => {
   fc.assert(
-    fc.property(world, ({ seed, length, batch, window, lane, events, ...conditions }) => {
+    fc.property(scenario, ({ seed, length, batch, window, lane, events, ...conditions }) => {
       const third = Math.ceil(length / 3);
       const source = makeLog(length, { 1: 1, [1 + third]: 3, [2 + 2 * third]: 4 });
       const options = { batchEntries: batch, batchBytes: 16 * 1024, windowBytes: window };
-      const bench = new Bench({ source, seed, conditions, options, leader: 'p0' });
-      const providers = ['p0', 'p1', 'p2', 'p3'].map((name) => bench.add(name));
+      const harness = new Harness({ source, seed, conditions, options, leader: 'p0' });
+      const providers = ['p0', 'p1', 'p2', 'p3'].map((name) => harness.add(name));
       for (const provider of providers) provider.lane = lane;
-      bench.joiner.start();
+      harness.joiner.start();
       for (const { at, who, what } of events) {
-        bench.sim.schedule(at, what, () => {
-          const provider = providers[who] ?? bench.add('p0');
+        harness.sim.schedule(at, what, () => {
+          const provider = providers[who] ?? harness.add('p0');
           if (what === 'leave') provider.leave();
           if (what === 'restart') provider.restart();
           if (what === 'pause') provider.pause();
           if (what === 'resume') provider.resume();
-          if (what === 'leader') bench.leader = provider.id;
+          if (what === 'leader') harness.leader = provider.id;
           // The leader keeps its log, so one peer always has all entries.
           if (what === 'prune' && who > 0) provider.prune(Math.ceil(length / 2));
           if (what === 'wipe' && who > 0) provider.wipe();
@@ -65,9 +65,9 @@ it('appends only the entries of the source under random faults, and all of them 
           if (what === 'garble') provider.garbled = true;
         });
       }
-      bench.run(2_001);
-      bench.conditions.lost = 0;
-      bench.conditions.jitterMs = 0;
+      harness.run(2_001);
+      harness.conditions.lost = 0;
+      harness.conditions.jitterMs = 0;
       for (const provider of providers) {
         provider.lie = null;
         provider.garbled = false;
@@ -75,9 +75,9 @@ it('appends only the entries of the source under random faults, and all of them 
         if (!provider.bonded) provider.restart();
       }
       // Peers that sent invalid data are avoided for a while.
-      bench.run(60_000);
-      expect(bench.joiner.end).toEqual({ done: { index: length, term: source.at(-1)?.term } });
-      expect(bench.joiner.appended.map(({ index }) => index)).toEqual(source.map(({ index }) => index));
+      harness.run(60_000);
+      expect(harness.joiner.end).toEqual({ done: { index: length, term: source.at(-1)?.term } });
+      expect(harness.joiner.appended.map(({ index }) => index)).toEqual(source.map(({ index }) => index));
     }),
     { numRuns: often(4, 40) },
   );

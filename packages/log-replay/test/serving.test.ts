@@ -3,12 +3,12 @@ import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { logReplay } from '../src/index.ts';
 import type { Fetch, LogReplayMessage } from '../src/messages.ts';
-import { Bench } from './bench.ts';
+import { Harness } from './harness.ts';
 
 /** Returns a sync provider. The test acts as the joining node that sends it requests. */
-function guest(source: readonly Entry[], options = {}, lane: number | null = null) {
-  const bench = new Bench({ source, options, maxMessageBytes: 100_000 });
-  const provider = bench.add('a');
+function manualJoiner(source: readonly Entry[], options = {}, lane: number | null = null) {
+  const harness = new Harness({ source, options, maxMessageBytes: 100_000 });
+  const provider = harness.add('a');
   provider.lane = lane;
   const fetch = (id: number, first: number, last: number, more: Partial<Fetch> = {}): Fetch => ({
     type: 'fetch',
@@ -20,20 +20,22 @@ function guest(source: readonly Entry[], options = {}, lane: number | null = nul
     ...more,
   });
   const ask = (...messages: LogReplayMessage[]) => {
-    for (const message of messages) provider.take(message, bench.joiner.id);
+    for (const message of messages) provider.take(message, harness.joiner.id);
   };
   const answers = () => {
-    bench.pass(1_000);
-    return bench.delivered.splice(0).flatMap(({ to, message }) => (to === bench.joiner.id ? [message] : []));
+    harness.pass(1_000);
+    return harness.delivered
+      .splice(0)
+      .flatMap(({ to, message }) => (to === harness.joiner.id ? [message] : []));
   };
   ask({ type: 'ask', nonce: 1 });
-  return { bench, provider, fetch, ask, answers };
+  return { harness, provider, fetch, ask, answers };
 }
 
 describe('a provider', () => {
   it('waits out one pause of its node’s pacer before a response, even if other work renews the pause', () => {
-    const { bench, provider, fetch, ask, answers } = guest(makeLog(100));
-    provider.pacedUntil = bench.sim.now + 1_500;
+    const { harness, provider, fetch, ask, answers } = manualJoiner(makeLog(100));
+    provider.pacedUntil = harness.sim.now + 1_500;
     ask(fetch(1, 1, 20));
     expect(answers().map(({ type }) => type)).toEqual(['available']);
     provider.pacedUntil += 10_000;
@@ -42,7 +44,7 @@ describe('a provider', () => {
 
   it('reports its readable committed range, and sends frames unchanged', () => {
     const source = makeLog(100, { 1: 1, 50: 2 });
-    const { provider, fetch, ask, answers } = guest(source);
+    const { provider, fetch, ask, answers } = manualJoiner(source);
     provider.committed = { index: source[79]?.index as never, term: 2 as never };
     provider.prune(10);
     ask({ type: 'ask', nonce: 1 }, fetch(1, 11, 20), fetch(2, 75, 90), fetch(3, 51, 51));
@@ -60,7 +62,7 @@ describe('a provider', () => {
 
   it('rejects requests for missing or uncommitted entries', () => {
     const source = makeLog(100);
-    const { provider, fetch, ask, answers } = guest(source);
+    const { provider, fetch, ask, answers } = manualJoiner(source);
     provider.committed = { index: 80 as never, term: 1 as never };
     provider.prune(10);
     ask(fetch(1, 81, 90), fetch(2, 10, 20), fetch(3, 101, 101));
@@ -77,7 +79,7 @@ describe('a provider', () => {
       [50_000, 3_000, 3],
       [1_000_000, 1_000_000, 99],
     ] as const) {
-      const { fetch, ask, answers } = guest(source, { batchBytes });
+      const { fetch, ask, answers } = manualJoiner(source, { batchBytes });
       ask(fetch(1, 1, 1_000, { maxBytes }));
       const run = answers()[1];
       expect(run?.type === 'run' && readFrames(run.frames)).toHaveLength(entries);
@@ -85,13 +87,13 @@ describe('a provider', () => {
   });
 
   it('reports an entry that is too large for any message', () => {
-    const { fetch, ask, answers } = guest(makeLog(3, { 1: 1 }, 200_000));
+    const { fetch, ask, answers } = manualJoiner(makeLog(3, { 1: 1 }, 200_000));
     ask(fetch(1, 1, 3));
     expect(answers()[1]).toEqual({ type: 'unavailable', nonce: 1, id: 1, first: 1, last: 3 });
   });
 
   it('queues a limited number of requests per peer, and rejects more', () => {
-    const { provider, fetch, ask, answers } = guest(makeLog(100));
+    const { provider, fetch, ask, answers } = manualJoiner(makeLog(100));
     answers();
     provider.pause();
     ask(...Array.from({ length: 40 }, (_, i) => fetch(i + 1, i + 1, i + 1)));
@@ -103,13 +105,13 @@ describe('a provider', () => {
   });
 
   it('stops reading at its memory limit while sends are blocked, and resumes afterwards', () => {
-    const { bench, provider, fetch, ask, answers } = guest(makeLog(1_000, { 1: 1 }, 964), {
+    const { harness, provider, fetch, ask, answers } = manualJoiner(makeLog(1_000, { 1: 1 }, 964), {
       batchBytes: 10_000,
     });
-    bench.pass(100);
+    harness.pass(100);
     provider.lane = 0;
     ask(...Array.from({ length: 10 }, (_, i) => fetch(i + 1, 1 + 10 * i, 10 + 10 * i)));
-    bench.pass(1_000);
+    harness.pass(1_000);
     expect(provider.reads).toBeLessThanOrEqual(3);
     provider.lane = null;
     provider.writable();
@@ -117,7 +119,7 @@ describe('a provider', () => {
   });
 
   it('drops requests from older or unannounced sessions', () => {
-    const { provider, fetch, ask, answers } = guest(makeLog(100));
+    const { provider, fetch, ask, answers } = manualJoiner(makeLog(100));
     answers();
     provider.lane = 0;
     ask(fetch(1, 1, 10), fetch(2, 11, 20), fetch(3, 21, 30));
@@ -131,21 +133,21 @@ describe('a provider', () => {
   });
 
   it('drops all state of a disconnected peer', () => {
-    const { bench, provider, fetch, ask } = guest(makeLog(100));
+    const { harness, provider, fetch, ask } = manualJoiner(makeLog(100));
     provider.lane = 0;
     ask(fetch(1, 1, 10));
-    bench.pass(10);
+    harness.pass(10);
     provider.leave();
     provider.bonded = true;
     provider.lane = null;
-    bench.delivered.splice(0);
+    harness.delivered.splice(0);
     provider.writable();
-    bench.pass(5_000);
-    expect(bench.delivered.filter(({ message }) => message.type === 'run')).toEqual([]);
+    harness.pass(5_000);
+    expect(harness.delivered.filter(({ message }) => message.type === 'run')).toEqual([]);
   });
 
   it('abstains on log compaction', () => {
-    const { provider } = guest(makeLog(10));
+    const { provider } = manualJoiner(makeLog(10));
     const own = logReplay().createProvider(provider.cx);
     expect(own.safeToPrunePrefix?.(provider.cx)).toBeNull();
     expect(own.receive({ type: 'available', nonce: 1, first: 1, last: 2 }, provider.id, provider.cx)).toBe(

@@ -5,11 +5,11 @@ const CHUNK_LENGTH = 4096;
 const NON_ASCII = /[\u0080-\uffff]/;
 
 /** Returns the bytes, or UTF-16 code units, as a string. */
-export function stringOf(units: Uint8Array | Uint16Array): string {
+export function fromCharCodes(units: Uint8Array | Uint16Array): string {
   if (units.length <= CHUNK_LENGTH) return Reflect.apply(String.fromCharCode, null, units);
   const chunks: string[] = [];
   for (let at = 0; at < units.length; at += CHUNK_LENGTH)
-    chunks.push(stringOf(units.subarray(at, at + CHUNK_LENGTH)));
+    chunks.push(fromCharCodes(units.subarray(at, at + CHUNK_LENGTH)));
   return chunks.join('');
 }
 
@@ -40,7 +40,7 @@ export function encodeText(text: string): string {
       bytes[length++] = 0x80 | ((point >> shift) & 0x3f);
     if (following === 3) i++;
   }
-  return stringOf(bytes.subarray(0, length));
+  return fromCharCodes(bytes.subarray(0, length));
 }
 
 /** Decodes the result of {@link encodeText}. @throws RangeError for any other binary string. */
@@ -59,7 +59,7 @@ export function decodeText(binary: string): string {
     }
     units[length++] = point;
   }
-  const text = stringOf(units.subarray(0, length));
+  const text = fromCharCodes(units.subarray(0, length));
   // Re-encoding and comparing detects truncated and overlong sequences, and surrogate pairs that were encoded separately.
   if (encodeText(text) !== binary) throw new RangeError('the text is not valid WTF-8');
   return text;

@@ -6,7 +6,7 @@ import type { MachineCommand, MachineDefinition } from './types.ts';
 import { inputCodec, valueCodec } from './value-codec.ts';
 
 /** Returns the codecs of a machine. A command is logged as its name, the version that introduced it, and its input. */
-export function codecsOf(table: HandlerTable): MachineDefinition['codecs'] {
+export function createCodecs(table: HandlerTable): MachineDefinition['codecs'] {
   const codecs: MachineDefinition['codecs'] = {
     commands: {
       encode(command) {

@@ -25,7 +25,7 @@ const MAX_ISSUE_LENGTH = 300;
 export function encodeInput(target: Target, value: unknown): Uint8Array {
   // This comes first, because a schema may change its argument.
   const given = target.schema === undefined ? UNCHANGED : encoded(target, value);
-  const input = outputOf(target, value, (issues) => issues);
+  const input = runSchema(target, value, (issues) => issues);
   if (input instanceof SmaltiError) throw input;
   if (given instanceof SmaltiError) return input;
   return Object.defineProperty(input, GIVEN_INPUT, { value: isSame(given, input) ? UNCHANGED : given });
@@ -39,13 +39,13 @@ export function inputCheck(kind: Kind, operations: ReadonlyMap<string, Operation
     if (target.schema === undefined) return { input };
     if (given === null) {
       // Even a rejection proves nothing: a schema that parses a string into a number rejects its own output.
-      const again = nodeOutputOf(target, input, input);
+      const again = runSchemaOnBytes(target, input, input);
       return isSame(again, input) ? { input } : { rejection: again instanceof SmaltiError ? again : null };
     }
-    const output = nodeOutputOf(target, given.length === 0 ? input : given, input);
+    const output = runSchemaOnBytes(target, given.length === 0 ? input : given, input);
     if (given.length > 0 && !isSame(output, input)) {
       // The schemas differ. The client's may convert a unit or add a default that this node's only validates.
-      const again = nodeOutputOf(target, input, input);
+      const again = runSchemaOnBytes(target, input, input);
       if (isSame(again, input)) return { input };
       if (again instanceof SmaltiError && isSame(output, given)) throw again;
     }
@@ -59,12 +59,12 @@ export function outcomeOf(kind: Kind) {
 }
 
 /** Runs the schema on encoded input. A caller's `Buffer` is decoded as a `Uint8Array`, so both are tried to get the `expected` output. */
-function nodeOutputOf(target: Target, bytes: Uint8Array, expected: Uint8Array): Output {
-  const plain = caughtOutputOf(target, decoded(target, bytes));
+function runSchemaOnBytes(target: Target, bytes: Uint8Array, expected: Uint8Array): Output {
+  const plain = tryRunSchema(target, decoded(target, bytes));
   if (isSame(plain, expected)) return plain;
   const holder = { value: decoded(target, bytes) };
   if (!convertToBuffers(holder)) return plain;
-  const buffered = caughtOutputOf(target, holder.value);
+  const buffered = tryRunSchema(target, holder.value);
   return plain instanceof SmaltiError || isSame(buffered, expected) ? buffered : plain;
 }
 
@@ -79,16 +79,16 @@ function convertToBuffers(parent: object): boolean {
   return hasBytes;
 }
 
-function caughtOutputOf(target: Target, value: unknown): Output {
+function tryRunSchema(target: Target, value: unknown): Output {
   try {
-    return outputOf(target, value, plainIssues);
+    return runSchema(target, value, plainIssues);
   } catch (cause) {
     return invalid(target, 'BAD_OPTION', "its schema threw an exception: see the node's log", { cause });
   }
 }
 
 /** @param shown selects what an error shows of the issues. @throws whatever the schema throws. */
-function outputOf(target: Target, value: unknown, shown: typeof plainIssues): Output {
+function runSchema(target: Target, value: unknown, shown: typeof plainIssues): Output {
   const { kind, name, schema } = target;
   const validation = schema?.['~standard'].validate(value) ?? { value };
   if ('then' in validation) {
@@ -99,7 +99,7 @@ function outputOf(target: Target, value: unknown, shown: typeof plainIssues): Ou
   if (validation.issues === undefined) return encoded(target, validation.value);
   const issues = shown(validation.issues);
   const texts = issues.map((issue) => {
-    const place = keysOf(issue).map(String).join('.');
+    const place = pathKeys(issue).map(String).join('.');
     return place === '' ? issue.message : `${place}: ${issue.message}`;
   });
   return invalid(target, 'BAD_OPTION', texts.join('; '), { details: { issues } });
@@ -110,11 +110,11 @@ function plainIssues(issues: readonly SchemaIssue[]): readonly SchemaIssue[] {
   const cut = (text: unknown): string => String(text).slice(0, MAX_ISSUE_LENGTH);
   return [...issues].slice(0, MAX_ISSUES).map((issue) => ({
     message: cut(issue.message),
-    path: keysOf(issue).map((key) => (typeof key === 'number' ? key : cut(key))),
+    path: pathKeys(issue).map((key) => (typeof key === 'number' ? key : cut(key))),
   }));
 }
 
-function keysOf({ path = [] }: SchemaIssue): PropertyKey[] {
+function pathKeys({ path = [] }: SchemaIssue): PropertyKey[] {
   return Array.from(path, (part) => (typeof part === 'object' ? part.key : part));
 }
 

@@ -1,4 +1,4 @@
-import { codecsOf, operationNamed } from './call-codecs.ts';
+import { createCodecs, operationNamed } from './call-codecs.ts';
 import { encodeInput } from './call-input.ts';
 import { HandlerMachine } from './handler-machine.ts';
 import { handlerTable } from './handler-table.ts';
@@ -45,7 +45,7 @@ export function defineMachine<State extends StateDeclaration, Commands, Queries 
   const table = handlerTable(declaration as MachineDeclaration<unknown, unknown, unknown>);
   // The signature is part of the group id, so it includes neither the version nor the handlers.
   const signature = `${table.name}/${FORMAT}`;
-  const codecs = codecsOf(table);
+  const codecs = createCodecs(table);
   return Object.assign(() => new HandlerMachine(table, signature, codecs), {
     signature,
     codecs,

@@ -1,6 +1,6 @@
 import type { Logger, Snapshot, SnapshotItem } from '@smalti/core';
 import type { MachineDiagnostics } from '@smalti/core/internal';
-import { decodeText, stringOf } from './binary-string.ts';
+import { decodeText, fromCharCodes } from './binary-string.ts';
 import type { HandlerTable } from './handler-table.ts';
 
 /** Reports the mistakes that one replica finds in its definition. */
@@ -51,7 +51,7 @@ function storedMaps(snapshot: Snapshot): Map<string, number> {
   const sizes = new Map<string, number>();
   const nameAt = (rank: number): string => {
     const { key } = snapshot.items(rank, rank + 1)[0] as SnapshotItem;
-    return decodeText(stringOf(key.subarray(0, key.indexOf(0))));
+    return decodeText(fromCharCodes(key.subarray(0, key.indexOf(0))));
   };
   try {
     for (let start = 0, end = 0; start < snapshot.length; start = end) {

@@ -65,7 +65,7 @@ export class HandlerMachine implements DefinedMachine {
   apply({ name, since, input }: MachineCommand, { time, at, version }: ApplyContext): unknown {
     // Check the version before looking up the handler, so that replicas give the same result whether or not their code has the command.
     if (/* mark: command-since */ since > version) throw new RejectCommand('version', NEEDS_VERSION);
-    const run = this.#handlerOf('command', name, /* mark: handler-version */ version);
+    const run = this.#findHandler('command', name, /* mark: handler-version */ version);
     const scope = new HandlerScope(this.#store, this.#diagnostics.warn);
     let rejection: RejectCommand | null = null;
     const reject = (reason: string, message: string = reason): never => {
@@ -74,7 +74,7 @@ export class HandlerMachine implements DefinedMachine {
     };
     try {
       const context = { time, at: { ...at }, version, reject };
-      const result = run(this.#stateOf(MapWriter, scope), inputCodec.decode(input), context);
+      const result = run(this.#createState(MapWriter, scope), inputCodec.decode(input), context);
       if (/* mark: caught-rejection */ rejection !== null) throw rejection;
       // The runtime refuses a promise.
       const isPromise = typeof (result as Partial<PromiseLike<unknown>> | null)?.then === 'function';
@@ -94,10 +94,10 @@ export class HandlerMachine implements DefinedMachine {
     input,
     [BEFORE_READ]: beforeRead,
   }: MachineQuery & { readonly [BEFORE_READ]?: () => void }): unknown {
-    const run = this.#handlerOf('query', name, this.version);
+    const run = this.#findHandler('query', name, this.version);
     const scope = new HandlerScope(this.#store, this.#diagnostics.warn, beforeRead);
     try {
-      return run(this.#stateOf(MapReader, scope), inputCodec.decode(input));
+      return run(this.#createState(MapReader, scope), inputCodec.decode(input));
     } finally {
       scope.close();
     }
@@ -130,13 +130,13 @@ export class HandlerMachine implements DefinedMachine {
     if (before instanceof PagedState) before.release();
   }
 
-  #handlerOf(kind: 'command' | 'query', name: string, version: number): Handler {
+  #findHandler(kind: 'command' | 'query', name: string, version: number): Handler {
     const handler = operationNamed(this.#table, kind, name).handlers.find((each) => each.since <= version);
     if (handler === undefined) throw new RangeError(`${name} has no handler at version ${version}`);
     return handler.run;
   }
 
-  #stateOf(View: typeof MapReader, scope: HandlerScope): object {
+  #createState(View: typeof MapReader, scope: HandlerScope): object {
     return Object.fromEntries(this.#table.maps.map((name) => [name, new View(scope, name)]));
   }
 }

@@ -41,13 +41,15 @@ export function handlerTable(declaration: MachineDeclaration<unknown, unknown, u
   if (typeof name !== 'string' || !MACHINE_NAME.test(name))
     throw invalid('name must be 1 to 128 ASCII characters without spaces, such as example.com/bank');
   const { newest: version, oldest: oldestVersion } = checkedVersions(declaration);
-  const maps = membersOf('state', state).map(([map, declared]) => {
+  const maps = parseMembers('state', state).map(([map, declared]) => {
     if (!isOptionsObject(declared) || declared.kind !== 'map')
       throw invalid(`state.${map} must be declared with mapOf(); a map always starts empty`);
     return map;
   });
   const operations = (kind: 'commands' | 'queries', declared: unknown) =>
-    new Map(membersOf(kind, declared).map(([key, each]) => [key, operationOf(kind, key, each, version)]));
+    new Map(
+      parseMembers(kind, declared).map(([key, each]) => [key, parseOperation(kind, key, each, version)]),
+    );
   return {
     name,
     version,
@@ -66,7 +68,7 @@ function checkedVersions(declaration: Parameters<typeof versionsOf>[0]) {
   }
 }
 
-function operationOf(
+function parseOperation(
   kind: 'commands' | 'queries',
   name: string,
   declared: unknown,
@@ -102,7 +104,7 @@ function checkedHandler(path: string, handler: unknown): Handler {
   return handler as Handler;
 }
 
-function membersOf(path: string, members: unknown): [string, unknown][] {
+function parseMembers(path: string, members: unknown): [string, unknown][] {
   if (!isOptionsObject(members)) throw invalid(`${path} must be an object`);
   const bad = Object.keys(members).find((name) => !MEMBER_NAME.test(name));
   if (bad !== undefined)

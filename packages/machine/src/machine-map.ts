@@ -1,5 +1,5 @@
 import { isOptionsObject } from '@smalti/core/internal';
-import { binaryToBytes, decodeText, encodeText, stringOf } from './binary-string.ts';
+import { binaryToBytes, decodeText, encodeText, fromCharCodes } from './binary-string.ts';
 import { PagedState } from './paged-state.ts';
 import type { Store } from './store.ts';
 import { valueCodec } from './value-codec.ts';
@@ -89,7 +89,7 @@ export class HandlerScope {
   /** Returns true if the key existed. */
   write(key: string, value: string | undefined): boolean {
     const { store } = this;
-    if (store instanceof PagedState) return this.#saved(store).put(key, value);
+    if (store instanceof PagedState) return this.#ensureSavepoint(store).put(key, value);
     const previous = store.put(key, value);
     /* mark: records-undo */ this.#undo.push([key, previous]);
     return previous !== undefined;
@@ -99,7 +99,7 @@ export class HandlerScope {
   clear(from: string, to: string): void {
     const { store } = this;
     if (store instanceof PagedState) {
-      this.#saved(store).clear(from, to);
+      this.#ensureSavepoint(store).clear(from, to);
       return;
     }
     for (const [key] of store.entries(from, false)) {
@@ -113,7 +113,7 @@ export class HandlerScope {
     for (const [key, previous] of this.#undo.reverse()) this.store.put(key, previous);
   }
 
-  #saved(state: PagedState): PagedState {
+  #ensureSavepoint(state: PagedState): PagedState {
     this.#restore ??= state.savepoint();
     return state;
   }
@@ -161,7 +161,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   *keys(range?: KeyRange): IterableIterator<string> {
-    for (const [key] of this.#keyRange('keys', range)) yield this.#keyOf(key);
+    for (const [key] of this.#keyRange('keys', range)) yield this.#decodeKey(key);
   }
 
   *values(range?: KeyRange): IterableIterator<unknown> {
@@ -169,11 +169,12 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   *entries(range?: KeyRange): IterableIterator<[key: string, value: unknown]> {
-    for (const [key, value] of this.#keyRange('entries', range)) yield [this.#keyOf(key), decodeValue(value)];
+    for (const [key, value] of this.#keyRange('entries', range))
+      yield [this.#decodeKey(key), decodeValue(value)];
   }
 
   scan(range: ScanRange = {}): IterableIterator<[key: string, value: unknown]> {
-    const mistake = mistakeOfScan(range);
+    const mistake = validateScan(range);
     if (mistake !== null) throw new TypeError(`invalid range for ${this.#name}.scan: ${mistake}`);
     return this.#scan(range);
   }
@@ -198,17 +199,17 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     if (limit === 0) return;
     const end = to === undefined ? null : this.storeKey(to);
     let count = 0;
-    for (const [key, value] of this.#stored({ prefix, from, reverse })) {
+    for (const [key, value] of this.#storedEntries({ prefix, from, reverse })) {
       if (end !== null && (reverse ? key <= end : key >= end)) return;
-      yield [this.#keyOf(key), decodeValue(value)];
+      yield [this.#decodeKey(key), decodeValue(value)];
       if (++count === limit) return;
     }
   }
 
   /** A mistake in the range causes only a warning, because logged commands must keep their results. */
   #keyRange(method: string, range: KeyRange = {}): Iterable<[string, string]> {
-    const entries = this.#stored(range);
-    const ignored = ignoredPartOf(range);
+    const entries = this.#storedEntries(range);
+    const ignored = describeIgnored(range);
     if (ignored !== null) {
       const call = `${this.#name}.${method}`;
       const text = `${call} ignores ${ignored}, and may select more keys than intended: it takes { prefix, from, reverse }. Use scan for to and limit, and change a command only in a new version`;
@@ -217,7 +218,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     return entries;
   }
 
-  *#stored({ prefix = '', from, reverse = false }: ScanRange): Iterable<[string, string]> {
+  *#storedEntries({ prefix = '', from, reverse = false }: ScanRange): Iterable<[string, string]> {
     const low = this.storeKey(prefix);
     const high = low + AFTER_ALL;
     const edge = reverse ? high : low;
@@ -232,7 +233,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     }
   }
 
-  #keyOf(storeKey: string): string {
+  #decodeKey(storeKey: string): string {
     return decodeText(storeKey.slice(this.#prefix.length));
   }
 }
@@ -240,7 +241,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
 /** Reads and writes one map. */
 export class MapWriter extends MapReader implements MachineMap<unknown> {
   set(key: string, value: unknown): void {
-    this.scope.write(this.#keptKey(key), stringOf(valueCodec.encode(value)));
+    this.scope.write(this.#copyStoreKey(key), fromCharCodes(valueCodec.encode(value)));
   }
 
   update(key: string, change: (value: unknown) => unknown): unknown {
@@ -250,7 +251,7 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
   }
 
   delete(key: string): boolean {
-    return this.scope.write(this.#keptKey(key), undefined);
+    return this.scope.write(this.#copyStoreKey(key), undefined);
   }
 
   clear(): void {
@@ -259,18 +260,18 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
   }
 
   /** The key is copied, because a concatenated or sliced string would keep its sources in memory. */
-  #keptKey(key: string): string {
-    return stringOf(binaryToBytes(this.storeKey(key)));
+  #copyStoreKey(key: string): string {
+    return fromCharCodes(binaryToBytes(this.storeKey(key)));
   }
 }
 
-function ignoredPartOf(range: unknown): string | null {
+function describeIgnored(range: unknown): string | null {
   if (!isOptionsObject(range)) return 'an argument that is not an object';
   const unknown = Object.keys(range).find((key) => !KEY_RANGE_OPTIONS.includes(key));
   return unknown === undefined ? null : `the option ${unknown}`;
 }
 
-function mistakeOfScan(range: unknown): string | null {
+function validateScan(range: unknown): string | null {
   if (!isOptionsObject(range)) return 'it must be an object, such as { prefix }';
   for (const [key, value] of Object.entries(range)) {
     const type = SCAN_OPTION_TYPES.get(key);

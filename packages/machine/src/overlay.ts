@@ -1,6 +1,6 @@
 import type { CheckpointView } from '@smalti/core';
 import { OrderedTree, textOrder } from '@smalti/keyspace/tree';
-import { binaryToBytes, stringOf } from './binary-string.ts';
+import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 
 /** The memory of a change besides its bytes: its record, two string headers and its slots in the trees. */
 const CHANGE_OVERHEAD_BYTES = 160;
@@ -76,12 +76,12 @@ export class Overlay {
     const change = this.#changes.get(key);
     if (change !== undefined) return change.value;
     const value = this.#isCleared(key) ? undefined : this.view?.seek(binaryToBytes(key)).value;
-    return value === undefined ? undefined : stringOf(value);
+    return value === undefined ? undefined : fromCharCodes(value);
   }
 
   /** Stores the value, or deletes the key if the value is undefined. Returns true if the key existed. */
   put(key: string, value: string | undefined): boolean {
-    const place = this.#changes.get(key) ?? this.place(key);
+    const place = this.#changes.get(key) ?? this.seekInView(key);
     const existed = this.#has(key, place);
     this.#record(key, { value, rank: place.rank, isInView: place.isInView, serial: ++this.serial });
     return existed;
@@ -90,7 +90,7 @@ export class Overlay {
   /** Deletes the keys `from`, inclusive, to `to`, exclusive. The cost does not grow with the view's items between them. */
   clear(from: string, to: string): void {
     if (from >= to) return;
-    const range = { from, to, fromRank: this.place(from).rank, toRank: this.place(to).rank };
+    const range = { from, to, fromRank: this.seekInView(from).rank, toRank: this.seekInView(to).rank };
     this.serial += 1;
     for (const [key] of this.#changes.entries(from)) {
       if (key >= to) break;
@@ -100,12 +100,12 @@ export class Overlay {
   }
 
   /** Returns the number of keys that sort before `key`. */
-  rankOf(key: string, viewRank = this.place(key).rank): number {
+  rankOf(key: string, viewRank = this.seekInView(key).rank): number {
     return viewRank - this.#clearedBefore(viewRank) + this.#added.rankOf(key) - this.#removed.rankOf(key);
   }
 
   /** Looks a key up in the view. */
-  place(key: string): Pick<Change, 'rank' | 'isInView'> {
+  seekInView(key: string): Pick<Change, 'rank' | 'isInView'> {
     const { rank = 0, value } = this.view?.seek(binaryToBytes(key)) ?? {};
     return { rank, isInView: value !== undefined };
   }
@@ -155,7 +155,7 @@ export class Overlay {
    * Returns the same state as an overlay of `view`, which has the items of `stored`. That must be this overlay at an earlier time, on the
    * same view.
    */
-  movedTo(view: CheckpointView, stored: Overlay): Overlay {
+  rebasedOn(view: CheckpointView, stored: Overlay): Overlay {
     const moved = new Overlay(view);
     const { serial } = this;
     moved.serial = serial;

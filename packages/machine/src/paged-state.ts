@@ -1,5 +1,5 @@
 import type { CheckpointView, Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
-import { binaryToBytes, stringOf } from './binary-string.ts';
+import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 import { Overlay, type Piece } from './overlay.ts';
 
 /** The number of states that read each view. The last one releases it. */
@@ -20,7 +20,7 @@ export class PagedState implements Snapshot {
 
   /** Takes over the view. */
   constructor(view: CheckpointView | null = null) {
-    this.#use(new Overlay(view));
+    this.#setOverlay(new Overlay(view));
   }
 
   get isPaged(): boolean {
@@ -86,7 +86,7 @@ export class PagedState implements Snapshot {
   capture(): PagedState {
     const snapshot = new PagedState();
     snapshot.#ordinal = ++captures;
-    snapshot.#join(this);
+    snapshot.#joinHistory(this);
     return snapshot;
   }
 
@@ -95,13 +95,13 @@ export class PagedState implements Snapshot {
     snapshot.#history.delete(snapshot);
     snapshot.#history = new Set([snapshot]);
     snapshot.#ordinal = 0;
-    this.#join(snapshot);
+    this.#joinHistory(snapshot);
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
     this.#pieces ??= this.#overlay.pieces();
     const items: SnapshotItem[] = [];
-    for (let i = indexOf(this.#pieces, from); i < this.#pieces.length && from + items.length < to; i++) {
+    for (let i = findPiece(this.#pieces, from); i < this.#pieces.length && from + items.length < to; i++) {
       const piece = this.#pieces[i] as Piece;
       if ('key' in piece) {
         items.push({ key: binaryToBytes(piece.key), value: binaryToBytes(piece.value) });
@@ -133,7 +133,7 @@ export class PagedState implements Snapshot {
 
   append(items: readonly SnapshotItem[]): void {
     this.#pieces = null;
-    for (const { key, value } of items) this.put(stringOf(key), stringOf(value));
+    for (const { key, value } of items) this.put(fromCharCodes(key), fromCharCodes(value));
   }
 
   stored(view: CheckpointView): void {
@@ -142,23 +142,23 @@ export class PagedState implements Snapshot {
     for (const state of this.#history) {
       const overlay = state.#overlay;
       if (overlay.view === stored.view && state.#ordinal >= this.#ordinal)
-        state.#use(overlay.movedTo(view, stored));
+        state.#setOverlay(overlay.rebasedOn(view, stored));
     }
   }
 
   release(): void {
     this.#history.delete(this);
     this.#history = new Set([this]);
-    this.#use(new Overlay(null));
+    this.#setOverlay(new Overlay(null));
   }
 
-  #join(other: PagedState): void {
+  #joinHistory(other: PagedState): void {
     this.#history.delete(this);
     this.#history = other.#history.add(this);
-    this.#use(other.#overlay.clone());
+    this.#setOverlay(other.#overlay.clone());
   }
 
-  #use(overlay: Overlay): void {
+  #setOverlay(overlay: Overlay): void {
     const [before, { view }] = [this.#overlay.view, overlay];
     this.#overlay = overlay;
     this.#pieces = null;
@@ -179,7 +179,7 @@ class ViewCursor {
 
   /** Starts at `key`, which need not exist. @param isPast true to exclude `key` itself. */
   constructor(overlay: Overlay, key: string, isPast: boolean, reverse: boolean) {
-    const { rank, isInView } = overlay.place(key);
+    const { rank, isInView } = overlay.seekInView(key);
     this.view = overlay.view;
     this.#step = reverse ? -1 : 1;
     if (isInView) this.#rank = isPast ? rank + this.#step : rank;
@@ -192,7 +192,7 @@ class ViewCursor {
     if (this.view === null || rank < 0 || rank >= this.view.length) return undefined;
     if (this.#item?.rank !== rank) {
       const { key, value } = this.view.items(rank, rank + 1)[0] as SnapshotItem;
-      this.#item = { rank, entry: [stringOf(key), stringOf(value)] };
+      this.#item = { rank, entry: [fromCharCodes(key), fromCharCodes(value)] };
     }
     return this.#item.entry;
   }
@@ -203,7 +203,7 @@ class ViewCursor {
 }
 
 /** Returns the index of the piece that holds the item `at`, or the number of pieces if there is none. */
-function indexOf(pieces: readonly Piece[], at: number): number {
+function findPiece(pieces: readonly Piece[], at: number): number {
   let low = 0;
   for (let high = pieces.length; low < high; ) {
     const middle = (low + high) >> 1;

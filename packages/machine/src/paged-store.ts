@@ -1,5 +1,5 @@
 import type { CheckpointView, Snapshot, SnapshotItem } from '@smalti/core';
-import { binaryToBytes, stringOf } from './binary-string.ts';
+import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 import { PagedState } from './paged-state.ts';
 
 /**
@@ -56,28 +56,28 @@ export class PagedStore {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    const value = this.#state.get(stringOf(key));
+    const value = this.#state.get(fromCharCodes(key));
     return value === undefined ? undefined : binaryToBytes(value);
   }
 
   /** Stores a copy of the value. The first write of a key since the last checkpoint looks the key up on disk. */
   set(key: Uint8Array, value: Uint8Array): void {
-    this.#state.put(stringOf(key), stringOf(value));
+    this.#state.put(fromCharCodes(key), fromCharCodes(value));
   }
 
   /** Returns true if the key existed. */
   delete(key: Uint8Array): boolean {
-    return this.#state.put(stringOf(key), undefined);
+    return this.#state.put(fromCharCodes(key), undefined);
   }
 
   /** Deletes the keys `from`, inclusive, to `to`, exclusive, without reading them. */
   clear(from: Uint8Array, to: Uint8Array): void {
-    this.#state.clear(stringOf(from), stringOf(to));
+    this.#state.clear(fromCharCodes(from), fromCharCodes(to));
   }
 
   /** Iterates in the order of the keys' bytes, starting at `from`, which need not exist. Writes during the iteration are allowed. */
   *entries(from: Uint8Array, reverse = false): IterableIterator<SnapshotItem> {
-    for (const [key, value] of this.#state.entries(stringOf(from), reverse))
+    for (const [key, value] of this.#state.entries(fromCharCodes(from), reverse))
       yield { key: binaryToBytes(key), value: binaryToBytes(value) };
   }
 

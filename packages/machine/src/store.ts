@@ -1,6 +1,6 @@
 import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/tree';
-import { binaryToBytes, stringOf } from './binary-string.ts';
+import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 
 /** The memory of an item besides its bytes: two string headers and a slot in the tree. */
 const ITEM_OVERHEAD_BYTES = 72;
@@ -66,7 +66,7 @@ export class Store implements Snapshot {
 
   append(items: readonly SnapshotItem[]): void {
     for (const item of items) {
-      const [key, value] = [stringOf(item.key), stringOf(item.value)];
+      const [key, value] = [fromCharCodes(item.key), fromCharCodes(item.value)];
       if (!this.#tree.append(key, value))
         throw new RangeError('the items of a snapshot are not sorted by key');
       this.#bytes += memoryOf(key, value);

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, type Codec, DecodeError } from '@smalti/core';
-import { binaryToBytes, decodeText, encodeText, stringOf } from './binary-string.ts';
+import { binaryToBytes, decodeText, encodeText, fromCharCodes } from './binary-string.ts';
 
 // This encoding is stored in logs, checkpoints and backups, and replicas compare its bytes. It must never change.
 
@@ -155,7 +155,7 @@ function readNumber(reader: ByteReader, tag: number): number {
 }
 
 function readText(reader: ByteReader): string {
-  const binary = stringOf(reader.bytes());
+  const binary = fromCharCodes(reader.bytes());
   try {
     return decodeText(binary);
   } catch {

@@ -317,7 +317,7 @@ const common = {
     ],
   },
 };
-const firstCommands = {
+const commandsV1 = {
   write: keyed(({ notes }, key, { time }) => notes.set(key, { text: `${time}`, by: key })),
   count: keyed(({ counts }, key) => counts.update(key, (count = 0) => count + 1)),
   tamper: keyed(({ notes }, key) => Object.keys(Object.assign(notes.get(key) ?? {}, { text: 'tampered' }))),
@@ -327,21 +327,22 @@ const firstCommands = {
     return count % 2 === 0 ? reject('EVEN') : [...notes.keys()];
   }),
 };
-const first = defineMachine({ ...common, commands: firstCommands });
+const machineV1 = defineMachine({ ...common, commands: commandsV1 });
 const doubled = keyed(({ counts }, key) => counts.update(key, (count = 0) => count + 2));
 const forget = { run: { 2: keyed(({ counts }, key) => counts.delete(key)) }, grows: false };
-const second = defineMachine({
+const machineV2 = defineMachine({
   ...common,
   version: 2,
-  commands: { ...firstCommands, count: { run: { 1: firstCommands.count, 2: doubled } }, forget },
+  commands: { ...commandsV1, count: { run: { 1: commandsV1.count, 2: doubled } }, forget },
 });
 const KEYS = ['a', 'b', '\ud83d', '\uff5e', '😀'];
-const drawSecond = (random: SimRandom) => second.command(random.pick(second.commandNames), random.pick(KEYS));
+const randomCommandV2 = (random: SimRandom) =>
+  machineV2.command(random.pick(machineV2.commandNames), random.pick(KEYS));
 
 describe('the versions of a defined machine', () => {
   it('run the handler of the version in force', () => {
-    const machine = second();
-    expect([1, 1, 2].map((version) => apply(machine, second.command('count', 'a'), 1, version))).toEqual([
+    const machine = machineV2();
+    expect([1, 1, 2].map((version) => apply(machine, machineV2.command('count', 'a'), 1, version))).toEqual([
       1, 2, 4,
     ]);
   });
@@ -349,27 +350,28 @@ describe('the versions of a defined machine', () => {
   it('reject an early call of a new command alike, with and without its handler', () => {
     const rejection =
       'version: the command needs a newer version of the state machine: upgrade all members first';
-    expect([first(), second()].map((machine) => apply(machine, second.command('forget', 'a')))).toEqual([
-      rejection,
-      rejection,
-    ]);
+    expect(
+      [machineV1(), machineV2()].map((machine) => apply(machine, machineV2.command('forget', 'a'))),
+    ).toEqual([rejection, rejection]);
   });
 
   it('stop a replica that lacks a handler which others may have run', () => {
-    const unversioned = defineMachine({ ...common, commands: { ...firstCommands, extra() {} } });
+    const unversioned = defineMachine({ ...common, commands: { ...commandsV1, extra() {} } });
     const logged = unversioned.codecs.commands.encode(unversioned.command('extra', undefined));
-    expect(() => first().commands.decode(logged)).toThrow('no handler for the command extra at version 1');
+    expect(() => machineV1().commands.decode(logged)).toThrow(
+      'no handler for the command extra at version 1',
+    );
     const dropped = { ...common, version: 2, commands: { count: { run: { 2: doubled } } } };
-    const count = first.codecs.commands.encode(first.command('count', 'a'));
+    const count = machineV1.codecs.commands.encode(machineV1.command('count', 'a'));
     expect(() => defineMachine(dropped)().commands.decode(count)).toThrow('count at version 1');
     const current = defineMachine({ ...dropped, oldestVersion: 2 })();
     expect(apply(current, current.commands.decode(count), 1, 2)).toBe(2);
   });
 
   it('report to the gateway what a command needs', () => {
-    const machine = second();
+    const machine = machineV2();
     const needs = (command: MachineCommand) => [machine.versionFor(command), machine.grows(command)];
-    expect([needs(second.command('count', 'a')), needs(second.command('forget', 'a'))]).toEqual([
+    expect([needs(machineV2.command('count', 'a')), needs(machineV2.command('forget', 'a'))]).toEqual([
       [1, true],
       [2, false],
     ]);
@@ -378,13 +380,13 @@ describe('the versions of a defined machine', () => {
 
 it('gives the same results and items after an install at any index as after a replay', () => {
   const random = new SimRandom(1);
-  const log = Array.from({ length: 80 }, () => drawSecond(random));
+  const log = Array.from({ length: 80 }, () => randomCommandV2(random));
   const play = (machine: DefinedMachine, at: number) =>
     apply(machine, log[at] as MachineCommand, at + 1, at < 40 ? 1 : 2);
-  const replayed = second();
+  const replayed = machineV2();
   const steps = log.map((_, at) => ({ before: replayed.createSnapshot(1), result: play(replayed, at) }));
   for (const [from, { before }] of steps.entries()) {
-    const installed = second();
+    const installed = machineV2();
     const copy = installed.emptySnapshot(1);
     copy.append(before.items(0, before.length));
     installed.installSnapshot(copy);
@@ -403,12 +405,12 @@ registerCases(
   stateMachineSuite(
     {
       abilities: ['rejects', 'snapshot', 'versions'],
-      create: second,
-      command: drawSecond,
-      query: () => second.query('all', undefined),
+      create: machineV2,
+      command: randomCommandV2,
+      query: () => machineV2.query('all', undefined),
       older: {
-        create: first,
-        command: (random) => first.command(random.pick(first.commandNames), random.pick(KEYS)),
+        create: machineV1,
+        command: (random) => machineV1.command(random.pick(machineV1.commandNames), random.pick(KEYS)),
       },
     },
     { seeds: THOROUGH ? 10 : 1 },

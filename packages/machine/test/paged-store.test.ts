@@ -58,7 +58,7 @@ class Disk {
   }
 
   /** Returns the number of chunks that `work` reads. */
-  readsOf(work: () => unknown): number {
+  countReads(work: () => unknown): number {
     const before = this.views.coldReads;
     work();
     return this.views.coldReads - before;
@@ -123,7 +123,7 @@ describe('a paged store', () => {
             const checkpoint = disk.cut(snapshot);
             expect(checkpoint.name).toBe(disk.cut(itemSource(itemsOf(then))).name);
             if (each[0] === 'store')
-              expect(disk.readsOf(() => snapshot.stored?.(disk.views.open(checkpoint)))).toBe(0);
+              expect(disk.countReads(() => snapshot.stored?.(disk.views.open(checkpoint)))).toBe(0);
             snapshot.release();
           }
         }
@@ -212,7 +212,7 @@ describe('a defined machine with paging', () => {
   it('clears a map, and rolls that back, without reading its items or holding them in memory', () => {
     const { disk, paged } = machines();
     const clear = (fails: boolean) => paged.apply(definition.command('clear', fails), context);
-    expect(disk.readsOf(() => expect(() => clear(true)).toThrow('no'))).toBeLessThan(80);
+    expect(disk.countReads(() => expect(() => clear(true)).toThrow('no'))).toBeLessThan(80);
     expect([paged.query(definition.query('sizes', undefined)), paged.overlayBytes]).toEqual([
       [2_000, 2_000],
       0,

@@ -83,7 +83,7 @@ describe('the value encoding', () => {
     expect(() => encode(value)).toThrow(`cannot encode a value of type ${type}`);
   });
 
-  it('limits nesting, and leaves a handler room to wrap any input', () => {
+  it('limits nesting, and lets a handler wrap any input', () => {
     expect(decode(encode(nested(64)))).toEqual(nested(64));
     expect(() => encode(nested(65))).toThrow('too deeply nested');
     expect(() => inputCodec.encode(nested(33))).toThrow('too deeply nested');

@@ -109,7 +109,7 @@ export class ArchiveFetcher {
     this.#openingProgressAt ??= now;
     const until = Math.min(this.#openingProgressAt + timeoutMs(cx), this.#opening.startedAt + MAX_HOLD_MS);
     if (now < until) {
-      this.#take(missingChunks, () => true);
+      this.#fillQueue(missingChunks, () => true);
       cx.wakeAfter(until - now);
     } else this.#releaseQueue(missingChunks);
   }
@@ -124,7 +124,7 @@ export class ArchiveFetcher {
   }
 
   #read(chunks: ArchivedChunks, missingChunks: MissingChunks, cx: SessionContext): void {
-    this.#take(missingChunks, (name) => !this.#failed.has(name) && chunks.has(name));
+    this.#fillQueue(missingChunks, (name) => !this.#failed.has(name) && chunks.has(name));
     const free = missingChunks.full ? 0 : MAX_READS - this.#reads.size;
     if (free > 0 && this.#queue.size > 0) {
       for (const read of chunks.plan(this.#queue, this.#readBytes).slice(0, free)) {
@@ -148,7 +148,7 @@ export class ArchiveFetcher {
         abort.abort();
         this.#fail(read.names, `timed out after ${timeoutMs(cx)} ms`, missingChunks, cx);
       } else if ('error' in outcome) this.#fail(read.names, outcome.error, missingChunks, cx);
-      else this.#keep(read, outcome.value, missingChunks, cx);
+      else this.#acceptChunks(read, outcome.value, missingChunks, cx);
     }
     if (this.#period.ms < RATE_PERIOD_MS) return;
     const rate = Math.round((1_000 * this.#period.bytes) / this.#period.ms);
@@ -156,7 +156,7 @@ export class ArchiveFetcher {
     if (rate < MIN_BYTES_PER_SECOND) this.#suspend(`it delivers only ${rate} bytes/s`, missingChunks, cx);
   }
 
-  #keep(
+  #acceptChunks(
     { names }: ChunkRead,
     chunks: readonly (Uint8Array | null)[],
     missingChunks: MissingChunks,
@@ -178,7 +178,7 @@ export class ArchiveFetcher {
   #fail(names: readonly ChunkName[], error: unknown, missingChunks: MissingChunks, cx: SessionContext): void {
     for (const name of names) {
       this.#failed.add(name);
-      missingChunks.back(name);
+      missingChunks.requeue(name);
     }
     const reason = messageOf(error);
     const isPermanent = error instanceof SmaltiError && !error.retryable;
@@ -189,19 +189,19 @@ export class ArchiveFetcher {
   #suspend(reason: string, missingChunks: MissingChunks, cx: SessionContext): void {
     const retryAfterMs = this.#backoff.suspend(cx.clock.now());
     cx.logger.warn('the archive is not usable: fetching from peers', { reason, retryAfterMs });
-    for (const { names } of this.#reads.keys()) for (const name of names) missingChunks.back(name);
+    for (const { names } of this.#reads.keys()) for (const name of names) missingChunks.requeue(name);
     this.#releaseQueue(missingChunks);
     this.#period = { ms: 0, bytes: 0 };
     this.close();
   }
 
-  #take(missingChunks: MissingChunks, may: (name: ChunkName) => boolean): void {
+  #fillQueue(missingChunks: MissingChunks, may: (name: ChunkName) => boolean): void {
     const all = Number.POSITIVE_INFINITY;
     for (const name of missingChunks.pick(all, all, may)) this.#queue.add(name);
   }
 
   #releaseQueue(missingChunks: MissingChunks): void {
-    for (const name of this.#queue) missingChunks.back(name);
+    for (const name of this.#queue) missingChunks.requeue(name);
     this.#queue.clear();
   }
 }

@@ -15,10 +15,10 @@ import { entrySettings, type Settings } from './options.ts';
  * The log range that every chunk request uses. A peer has either the whole checkpoint or none of it, so all chunks are modelled as one
  * log position.
  */
-const HERE = { first: 0, last: 0 };
+const PLACEHOLDER_SPAN = { first: 0, last: 0 };
 /** The smallest request to a slow peer, and the first request to any peer, as fractions of the maximum batch size. */
 const MIN_BATCH_SHARE = 1 / 32;
-const FIRST_SHARE = 1 / 8;
+const FIRST_BATCH_SHARE = 1 / 8;
 /** The remaining chunks are divided among all peers, but not into batches smaller than this. */
 const MIN_BATCH_CHUNKS = 16;
 
@@ -30,11 +30,11 @@ export class ChunkFetcher {
   readonly #requests: RequestTable;
   readonly #throttle: CatchUpThrottle;
   /** The chunks of each request that may still be answered, by request id. */
-  readonly #names = new Map<number, readonly ChunkName[]>();
+  readonly #namesByRequest = new Map<number, readonly ChunkName[]>();
   /** The number of live requests that include each chunk. */
-  readonly #asked = new Map<ChunkName, number>();
+  readonly #requestCounts = new Map<ChunkName, number>();
   /** The chunks that each peer reported missing, with the time until which they are not requested from it again. */
-  readonly #lacks = new Map<PeerId, Map<ChunkName, number>>();
+  readonly #missingByPeer = new Map<PeerId, Map<ChunkName, number>>();
   readonly #offers = new Map<PeerId, readonly Offered[]>();
   /** The number of chunks received from each peer. */
   readonly sources = new Map<PeerId, number>();
@@ -56,7 +56,7 @@ export class ChunkFetcher {
       maxRestMs: Math.min(capMs, 16 * electionMs),
       wrongLimit: 3,
       leastShare: MIN_BATCH_SHARE,
-      firstShare: FIRST_SHARE,
+      firstShare: FIRST_BATCH_SHARE,
     });
     this.#requests = new RequestTable({
       silenceMs: Math.min(capMs, electionMs),
@@ -104,22 +104,23 @@ export class ChunkFetcher {
       if (this.#requests.arriving(peer, cx.arrivingAt?.(peer), now)) this.#peers.slow(peer, now);
     for (const request of this.#requests.expire(now)) {
       this.#peers.slow(request.peer, now);
-      this.#giveBack(request, missingChunks);
+      this.#requeue(request, missingChunks);
     }
-    for (const id of this.#names.keys()) if (this.#requests.find(id) === undefined) this.#names.delete(id);
+    for (const id of this.#namesByRequest.keys())
+      if (this.#requests.find(id) === undefined) this.#namesByRequest.delete(id);
     this.#throttle.notice(cx.ceiling, now);
     this.#hedge(missingChunks, cx);
     this.#plan(missingChunks, cx);
-    this.#ask(cx);
-    this.#notice(missingChunks, now);
+    this.#askForOffers(cx);
+    this.#trackUnserved(missingChunks, now);
     this.#widenRepair(missingChunks, cx);
-    this.#wake(cx, now);
+    this.#scheduleWake(cx, now);
   }
 
   /** Resets the requests after the session has switched to another checkpoint. */
-  moved(missingChunks: MissingChunks, now: number): void {
-    this.#asked.clear();
-    this.#lacks.clear();
+  switchCheckpoint(missingChunks: MissingChunks, now: number): void {
+    this.#requestCounts.clear();
+    this.#missingByPeer.clear();
     this.#unservedSince = null;
     for (const peer of this.#peers.bonded) {
       this.#requests.giveUp(peer);
@@ -127,51 +128,61 @@ export class ChunkFetcher {
     }
   }
 
-  takeOffer(message: Offer, sender: PeerId, missingChunks: MissingChunks, cx: SessionContext): void {
+  handleOffer(message: Offer, sender: PeerId, missingChunks: MissingChunks, cx: SessionContext): void {
     if (message.nonce !== this.#nonce) return;
     this.#offers.set(sender, message.checkpoints);
     this.#recordOffer(sender, missingChunks, cx.clock.now());
   }
 
   /** Handles a `parts` response. Responses to other sessions or to unknown requests are ignored. */
-  takeChunks(message: ChunksMessage, sender: PeerId, missingChunks: MissingChunks, cx: SessionContext): void {
+  handleChunks(
+    message: ChunksMessage,
+    sender: PeerId,
+    missingChunks: MissingChunks,
+    cx: SessionContext,
+  ): void {
     const request = message.nonce === this.#nonce ? this.#requests.find(message.id) : undefined;
-    const names = this.#names.get(message.id);
+    const names = this.#namesByRequest.get(message.id);
     if (request === undefined || names === undefined) return;
     if (request.peer !== sender) {
-      this.blame(sender, `it answered request ${message.id}, which was not sent to it`, missingChunks, cx);
+      this.penalizePeer(
+        sender,
+        `it answered request ${message.id}, which was not sent to it`,
+        missingChunks,
+        cx,
+      );
       return;
     }
     const now = cx.clock.now();
     const inTime = this.#requests.live.includes(request);
     const bytes = message.parts.reduce((sum, { length }) => sum + length, 0);
     this.#requests.answered(request, now, bytes);
-    this.#names.delete(request.id);
-    if (inTime) for (const name of names) this.#uncover(name);
-    const wrong = this.#keep(names, message.parts, request, missingChunks, cx);
-    for (const name of names) if (!this.#asked.has(name)) missingChunks.back(name);
+    this.#namesByRequest.delete(request.id);
+    if (inTime) for (const name of names) this.#decrementRequests(name);
+    const wrong = this.#acceptChunks(names, message.parts, request, missingChunks, cx);
+    for (const name of names) if (!this.#requestCounts.has(name)) missingChunks.requeue(name);
     // Double the batch size only if the response time would stay well within the silence timeout. A small response says nothing about
     // speed.
     const quick = inTime && 2 * bytes >= request.bytes && now - request.sentAt <= cx.timing.electionMs / 4;
     if (wrong === null) this.#peers.good(sender, quick);
-    else this.blame(sender, wrong, missingChunks, cx);
+    else this.penalizePeer(sender, wrong, missingChunks, cx);
   }
 
   /** Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's requests are reassigned. */
-  blame(peer: PeerId, reason: string, missingChunks: MissingChunks, cx: SessionContext): void {
+  penalizePeer(peer: PeerId, reason: string, missingChunks: MissingChunks, cx: SessionContext): void {
     cx.logger.warn('a peer gave a wrong answer', { peer, reason });
     if (!this.#peers.wrong(peer, cx.clock.now())) return;
-    for (const request of this.#requests.giveUp(peer)) this.#giveBack(request, missingChunks);
+    for (const request of this.#requests.giveUp(peer)) this.#requeue(request, missingChunks);
   }
 
   /** Reassigns all of a peer's requests after an undecodable message, which could have answered any of them. */
   unreadable(peer: PeerId, missingChunks: MissingChunks, cx: SessionContext): void {
-    this.blame(peer, 'an undecodable message', missingChunks, cx);
-    for (const request of this.#requests.giveUp(peer)) this.#giveBack(request, missingChunks);
+    this.penalizePeer(peer, 'an undecodable message', missingChunks, cx);
+    for (const request of this.#requests.giveUp(peer)) this.#requeue(request, missingChunks);
   }
 
   /** Keeps the valid chunks of a response. Returns a description of what was invalid, or null. */
-  #keep(
+  #acceptChunks(
     names: readonly ChunkName[],
     chunks: readonly Uint8Array[],
     request: Request,
@@ -189,10 +200,10 @@ export class ChunkFetcher {
       const name = names[i] as ChunkName;
       if (bytes.length === 0) {
         // The peer may be honest, but this suggests disk corruption or interference. Warn once per peer.
-        if (!this.#lacks.has(peer)) {
+        if (!this.#missingByPeer.has(peer)) {
           cx.logger.warn('a peer lacks a chunk of a checkpoint that it offered', { peer, part: name });
         }
-        this.#lack(peer, name, now + 2 * cx.timing.electionMs);
+        this.#recordMissing(peer, name, now + 2 * cx.timing.electionMs);
         continue;
       }
       const arrival = missingChunks.arrived(name, bytes);
@@ -209,7 +220,7 @@ export class ChunkFetcher {
   #hedge(missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
     for (const request of this.#requests.worthHedging(now)) {
-      const names = (this.#names.get(request.id) ?? []).filter((name) => missingChunks.needs(name));
+      const names = (this.#namesByRequest.get(request.id) ?? []).filter((name) => missingChunks.needs(name));
       if (names.length === 0) continue;
       const peer = this.#choose(new Set([request.peer]), cx);
       if (peer !== null) this.#send(peer, names, request.id, cx);
@@ -224,15 +235,15 @@ export class ChunkFetcher {
       const peer = this.#choose(full, cx);
       if (peer === null) return;
       const each = Math.ceil(missingChunks.wanted / this.#peers.servers(0, now).length);
-      const most = Math.min(Math.max(MIN_BATCH_CHUNKS, each), MAX_NAMES);
-      const lacks = this.#lacks.get(peer);
+      const max = Math.min(Math.max(MIN_BATCH_CHUNKS, each), MAX_NAMES);
+      const lacks = this.#missingByPeer.get(peer);
       const names = missingChunks.pick(
-        most,
+        max,
         this.#batchBytes(peer, cx),
         (name) => (lacks?.get(name) ?? 0) <= now,
       );
       if (names.length > 0 && this.#send(peer, names, null, cx)) continue;
-      for (const name of names) missingChunks.back(name);
+      for (const name of names) missingChunks.requeue(name);
       full.add(peer);
     }
   }
@@ -254,8 +265,8 @@ export class ChunkFetcher {
   }
 
   #batchBytes(peer: PeerId, cx: SessionContext): number {
-    const most = Math.min(this.#settings.batchBytes, cx.maxMessageBytes - CHUNKS_OVERHEAD_BYTES);
-    const share = Math.floor(most * this.#peers.share(peer));
+    const max = Math.min(this.#settings.batchBytes, cx.maxMessageBytes - CHUNKS_OVERHEAD_BYTES);
+    const share = Math.floor(max * this.#peers.share(peer));
     return Math.max(1, Math.min(this.#throttle.batchBytes(cx.clock.now()), share));
   }
 
@@ -263,36 +274,36 @@ export class ChunkFetcher {
     const bytes = this.#batchBytes(peer, cx);
     const id = this.#requests.nextId;
     if (!cx.sendTo(peer, { type: 'fetch', nonce: this.#nonce, id, names, maxBytes: bytes })) return false;
-    this.#requests.add({ peer, span: HERE, bytes, sentAt: cx.clock.now() }, hedgeOf);
-    this.#names.set(id, names);
-    for (const name of names) this.#asked.set(name, (this.#asked.get(name) ?? 0) + 1);
+    this.#requests.add({ peer, span: PLACEHOLDER_SPAN, bytes, sentAt: cx.clock.now() }, hedgeOf);
+    this.#namesByRequest.set(id, names);
+    for (const name of names) this.#requestCounts.set(name, (this.#requestCounts.get(name) ?? 0) + 1);
     return true;
   }
 
   /** Asks peers which checkpoints they have. While no peer can serve chunks, repeats this with exponential backoff. */
-  #ask(cx: SessionContext): void {
+  #askForOffers(cx: SessionContext): void {
     const now = cx.clock.now();
     const { heartbeatMs, electionMs } = cx.timing;
     const urgent = this.#peers.servers(0, now).length === 0;
     if (!urgent) this.#rounds = 0;
-    const leastMs = backoffMs(heartbeatMs, this.#rounds, 2 * electionMs);
-    const peers = this.#peers.toAsk(now, 2 * electionMs, leastMs, urgent);
+    const minMs = backoffMs(heartbeatMs, this.#rounds, 2 * electionMs);
+    const peers = this.#peers.toAsk(now, 2 * electionMs, minMs, urgent);
     for (const peer of peers) {
       if (cx.sendTo(peer, { type: 'ask', nonce: this.#nonce })) this.#peers.asked(peer, now);
     }
     if (urgent && peers.length > 0) this.#rounds += 1;
   }
 
-  #notice(missingChunks: MissingChunks, now: number): void {
+  #trackUnserved(missingChunks: MissingChunks, now: number): void {
     const { bonded } = this.#peers;
     const answered = bonded.filter((peer) => this.#offers.has(peer));
     const able = answered.filter((peer) => this.#peers.available(peer) !== null);
     const { live } = this.#requests;
     const stuck =
-      able.every((peer) => this.#lacks.has(peer)) &&
+      able.every((peer) => this.#missingByPeer.has(peer)) &&
       (missingChunks.wanted > 0 || live.length > 0) &&
       !missingChunks.full &&
-      live.every((request) => this.#isVain(request));
+      live.every((request) => this.#isFutile(request));
     const unserved = answered.length > 0 && (able.length === 0 || stuck);
     this.#unservedSince = unserved ? (this.#unservedSince ?? now) : null;
   }
@@ -306,12 +317,12 @@ export class ChunkFetcher {
   }
 
   /** Returns true if the peer has already reported that it lacks every chunk of the request. */
-  #isVain({ id, peer }: Request): boolean {
-    const lacks = this.#lacks.get(peer);
-    return this.#names.get(id)?.every((name) => lacks?.has(name)) ?? true;
+  #isFutile({ id, peer }: Request): boolean {
+    const lacks = this.#missingByPeer.get(peer);
+    return this.#namesByRequest.get(id)?.every((name) => lacks?.has(name)) ?? true;
   }
 
-  #wake(cx: SessionContext, now: number): void {
+  #scheduleWake(cx: SessionContext, now: number): void {
     const { heartbeatMs, electionMs } = cx.timing;
     const soon = this.#requests.live.length > 0 || this.#peers.servers(0, now).length === 0;
     const usual = now + (soon ? heartbeatMs : electionMs);
@@ -325,33 +336,33 @@ export class ChunkFetcher {
     const has =
       this.#offers.get(peer)?.some(({ root }) => this.#asksAll || root === missingChunks.anchor.root) ??
       false;
-    this.#peers.says(peer, has ? HERE : null, now);
+    this.#peers.says(peer, has ? PLACEHOLDER_SPAN : null, now);
   }
 
-  #lack(peer: PeerId, name: ChunkName, until: number): void {
-    const lacks = this.#lacks.get(peer) ?? new Map<ChunkName, number>();
-    this.#lacks.set(peer, lacks.set(name, until));
+  #recordMissing(peer: PeerId, name: ChunkName, until: number): void {
+    const lacks = this.#missingByPeer.get(peer) ?? new Map<ChunkName, number>();
+    this.#missingByPeer.set(peer, lacks.set(name, until));
     this.#peers.corrects(peer, this.#peers.available(peer));
   }
 
   /** Requeues the requests of a peer that has disconnected. */
   #forget(peer: PeerId, missingChunks: MissingChunks): void {
-    for (const request of this.#requests.drop(peer)) this.#giveBack(request, missingChunks);
-    this.#lacks.delete(peer);
+    for (const request of this.#requests.drop(peer)) this.#requeue(request, missingChunks);
+    this.#missingByPeer.delete(peer);
     this.#offers.delete(peer);
   }
 
   /** Requeues a request's chunks, unless another live request includes them. */
-  #giveBack({ id }: Request, missingChunks: MissingChunks): void {
-    for (const name of this.#names.get(id) ?? []) {
-      this.#uncover(name);
-      if (!this.#asked.has(name)) missingChunks.back(name);
+  #requeue({ id }: Request, missingChunks: MissingChunks): void {
+    for (const name of this.#namesByRequest.get(id) ?? []) {
+      this.#decrementRequests(name);
+      if (!this.#requestCounts.has(name)) missingChunks.requeue(name);
     }
   }
 
-  #uncover(name: ChunkName): void {
-    const count = this.#asked.get(name) ?? 0;
-    if (count > 1) this.#asked.set(name, count - 1);
-    else this.#asked.delete(name);
+  #decrementRequests(name: ChunkName): void {
+    const count = this.#requestCounts.get(name) ?? 0;
+    if (count > 1) this.#requestCounts.set(name, count - 1);
+    else this.#requestCounts.delete(name);
   }
 }

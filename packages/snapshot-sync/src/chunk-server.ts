@@ -17,7 +17,7 @@ const MAX_OPEN = 2;
 /** The maximum number of concurrent reads for all peers, kept below the runtime's limit per sync provider. */
 const MAX_READS = 240;
 /** The maximum number of concurrent reads for one response. */
-const READS_EACH = 120;
+const MAX_READS_PER_REPLY = 120;
 const NOTHING = new Uint8Array(0);
 
 interface PeerState {
@@ -55,14 +55,14 @@ export class ChunkServer {
   }
 
   /** Registers a peer's session, and drops the requests of its previous one. */
-  meet(peer: PeerId, nonce: number): void {
+  registerSession(peer: PeerId, nonce: number): void {
     const state = this.#peers.get(peer);
     if (state?.nonce === nonce) return;
     if (state !== undefined) this.#drop(state);
     this.#peers.set(peer, { nonce, queue: [], reading: 0, kept: [] });
   }
 
-  take(fetch: Fetch, sender: PeerId, now: number): void {
+  enqueueFetch(fetch: Fetch, sender: PeerId, now: number): void {
     const state = this.#peers.get(sender);
     // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
     if (state?.nonce === fetch.nonce && state.queue.length < MAX_QUEUED)
@@ -80,7 +80,7 @@ export class ChunkServer {
     }
     const { snapshots } = cx;
     if (snapshots === null) return;
-    this.#begin(snapshots, cx);
+    this.#startReplies(snapshots, cx);
     for (const job of this.#jobs) this.#read(job, snapshots, cx);
     if ([...this.#peers.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
   }
@@ -106,7 +106,7 @@ export class ChunkServer {
   }
 
   /** Starts one response per peer, round-robin, while the limits allow. */
-  #begin(snapshots: SnapshotView, cx: Context): void {
+  #startReplies(snapshots: SnapshotView, cx: Context): void {
     for (let began = true; began; ) {
       began = false;
       for (const [peer, state] of [...this.#peers]) {
@@ -137,7 +137,7 @@ export class ChunkServer {
 
   #read(job: Job, snapshots: SnapshotView, cx: Context): void {
     const { names } = job.fetch;
-    while (job.at < names.length && job.reads < READS_EACH && this.#reads < MAX_READS) {
+    while (job.at < names.length && job.reads < MAX_READS_PER_REPLY && this.#reads < MAX_READS) {
       if (job.bytes >= job.bound) break;
       const place = job.at++;
       job.reads += 1;
@@ -167,7 +167,7 @@ export class ChunkServer {
     this.#bytes -= job.bound;
     const current = [...this.#peers.values()].includes(state) && state.nonce === fetch.nonce;
     if (!current) return;
-    const { chunks, bytes } = fitting(job, cx.maxMessageBytes - CHUNKS_OVERHEAD_BYTES);
+    const { chunks, bytes } = chunksThatFit(job, cx.maxMessageBytes - CHUNKS_OVERHEAD_BYTES);
     const { nonce, id } = fetch;
     this.#pace.spend(bytes, this.#settings.servedBytesPerSecond, cx.clock.now());
     this.#bytes += bytes;
@@ -177,7 +177,10 @@ export class ChunkServer {
 }
 
 /** Returns the leading chunks that fit in both the request's byte limit and one message, and always the first chunk. */
-function fitting({ chunks, bound }: Job, mostOfMessage: number): { chunks: Uint8Array[]; bytes: number } {
+function chunksThatFit(
+  { chunks, bound }: Job,
+  mostOfMessage: number,
+): { chunks: Uint8Array[]; bytes: number } {
   const fit: Uint8Array[] = [];
   let bytes = 0;
   let weight = 0;

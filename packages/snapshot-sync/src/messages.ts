@@ -16,7 +16,7 @@ import protobuf from 'protobufjs/minimal.js';
 import { smalti } from './generated/messages.js';
 
 const { SnapshotSyncMessage: Schema } = smalti.snapshotsync.v1;
-const encoded = reusedWriter(() => protobuf.Writer.create());
+const withWriter = reusedWriter(() => protobuf.Writer.create());
 type Decoded = InstanceType<typeof Schema>;
 
 /** Bytes of a chunk's name on the wire. */
@@ -91,7 +91,7 @@ export const messageCodec: Codec<SnapshotSyncMessage> = {
   encode: (message) =>
     message.type === 'parts'
       ? encodeChunks(message)
-      : encoded((writer) => Schema.encode(plain(message), writer)),
+      : withWriter((writer) => Schema.encode(toProto(message), writer)),
   decode(bytes) {
     let read: Decoded;
     try {
@@ -99,21 +99,21 @@ export const messageCodec: Codec<SnapshotSyncMessage> = {
     } catch (error) {
       throw new DecodeError(`invalid snapshot sync message: ${(error as Error).message}`, 0);
     }
-    return bodyOf(read);
+    return parseBody(read);
   },
 };
 
 /** Protobuf field tags, each combining a field number and a wire type. */
 const CHUNKS_TAG = 34;
-const NONCE = 8;
-const ID = 16;
+const NONCE_TAG = 8;
+const ID_TAG = 16;
 const CHUNK_TAG = 26;
 
 /** Encodes by hand, so that the chunks, which make up nearly all of the message, are copied only once. */
 function encodeChunks({ nonce, id, parts: chunks }: ChunksMessage): Uint8Array {
   const writer = new ByteWriter(40 + CHUNK_OVERHEAD_BYTES * chunks.length);
   const heads = chunks.map(({ length }) => writer.u8(CHUNK_TAG).varint(length).cut());
-  const ids = writer.u8(NONCE).varint(nonce).u8(ID).varint(id).cut();
+  const ids = writer.u8(NONCE_TAG).varint(nonce).u8(ID_TAG).varint(id).cut();
   const body = chunks.reduce(
     (sum, { length }, i) => sum + length + (heads[i] as Uint8Array).length,
     ids.length,
@@ -132,7 +132,7 @@ function encodeChunks({ nonce, id, parts: chunks }: ChunksMessage): Uint8Array {
   return bytes;
 }
 
-function plain(message: Exclude<SnapshotSyncMessage, ChunksMessage>): object {
+function toProto(message: Exclude<SnapshotSyncMessage, ChunksMessage>): object {
   switch (message.type) {
     case 'ask':
       return { ask: message };
@@ -161,25 +161,25 @@ function plain(message: Exclude<SnapshotSyncMessage, ChunksMessage>): object {
 }
 
 /** A decoded message has every field. Fields that were not sent have their zero values. */
-type Whole<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
+type WithAllFields<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
-function present<T extends object>(value: T | null | undefined): Whole<T> {
+function required<T extends object>(value: T | null | undefined): WithAllFields<T> {
   if (value === null || value === undefined) throw new DecodeError('a message without a body', 0);
-  return value as Whole<T>;
+  return value as WithAllFields<T>;
 }
 
-function bodyOf(message: Decoded): SnapshotSyncMessage {
+function parseBody(message: Decoded): SnapshotSyncMessage {
   switch (message.body) {
     case 'ask':
-      return { type: 'ask', nonce: positive(present(message.ask).nonce, 'nonce') };
+      return { type: 'ask', nonce: positive(required(message.ask).nonce, 'nonce') };
     case 'offer': {
-      const { nonce, checkpoints } = present(message.offer);
+      const { nonce, checkpoints } = required(message.offer);
       if (checkpoints.length > MAX_OFFERED) throw new DecodeError(`${checkpoints.length} checkpoints`, 0);
       const offered = checkpoints.map((each) => {
-        const { index, term, root, bytes, tailBytes } = present(each);
+        const { index, term, root, bytes, tailBytes } = required(each);
         return {
-          at: cursorOf(index, term),
-          root: nameOf(root),
+          at: parseCursor(index, term),
+          root: parseName(root),
           bytes,
           ...(tailBytes > 0 ? { tailBytes } : {}),
         };
@@ -187,31 +187,34 @@ function bodyOf(message: Decoded): SnapshotSyncMessage {
       return { type: 'offer', nonce: positive(nonce, 'nonce'), checkpoints: offered };
     }
     case 'fetch': {
-      const fetch = present(message.fetch);
+      const fetch = required(message.fetch);
       const maxBytes = positive(fetch.maxBytes, 'maxBytes');
-      return { type: 'fetch', ...ids(fetch), names: namesOf(fetch.names), maxBytes };
+      return { type: 'fetch', ...parseIds(fetch), names: parseNames(fetch.names), maxBytes };
     }
     case 'parts': {
-      const answer = present(message.parts);
+      const answer = required(message.parts);
       const { parts: chunks } = answer;
       if (chunks.length === 0 || chunks.length > MAX_NAMES)
         throw new DecodeError(`${chunks.length} chunks`, 0);
-      return { type: 'parts', ...ids(answer), parts: chunks };
+      return { type: 'parts', ...parseIds(answer), parts: chunks };
     }
     case 'lease': {
-      const { nonce, index, term, root, release } = present(message.lease);
-      const at = cursorOf(index, term);
-      return { type: 'lease', nonce: positive(nonce, 'nonce'), at, root: nameOf(root), release };
+      const { nonce, index, term, root, release } = required(message.lease);
+      const at = parseCursor(index, term);
+      return { type: 'lease', nonce: positive(nonce, 'nonce'), at, root: parseName(root), release };
     }
     case 'entries':
-      return { type: 'entries', message: entryCodec.decode(present(message.entries)) };
+      return { type: 'entries', message: entryCodec.decode(required(message.entries)) };
     default:
       throw new DecodeError('a message with an unknown body', 0);
   }
 }
 
 /** Pass the decoded message itself: fields that were not sent are zero on the message, but would be missing from a copy. */
-function ids({ nonce, id }: { readonly nonce: number; readonly id: number }): { nonce: number; id: number } {
+function parseIds({ nonce, id }: { readonly nonce: number; readonly id: number }): {
+  nonce: number;
+  id: number;
+} {
   return { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
 }
 
@@ -220,21 +223,21 @@ function positive(value: number, what: string): number {
   return value;
 }
 
-function cursorOf(index: number, term: number): Cursor {
+function parseCursor(index: number, term: number): Cursor {
   return { index: toIndex(positive(index, 'index')), term: toTerm(term) };
 }
 
-function nameOf(bytes: Uint8Array): ChunkName {
+function parseName(bytes: Uint8Array): ChunkName {
   if (bytes.length !== NAME_BYTES) throw new DecodeError(`a name of ${bytes.length} bytes`, 0);
   return toHex(bytes) as ChunkName;
 }
 
-function namesOf(bytes: Uint8Array): ChunkName[] {
+function parseNames(bytes: Uint8Array): ChunkName[] {
   const count = bytes.length / NAME_BYTES;
   if (!Number.isInteger(count) || count < 1 || count > MAX_NAMES) {
     throw new DecodeError(`a list of chunk names has the invalid length of ${bytes.length} bytes`, 0);
   }
   return Array.from({ length: count }, (_, i) =>
-    nameOf(bytes.subarray(i * NAME_BYTES, (i + 1) * NAME_BYTES)),
+    parseName(bytes.subarray(i * NAME_BYTES, (i + 1) * NAME_BYTES)),
   );
 }

@@ -50,7 +50,7 @@ export class MissingChunks {
   readonly #cx: SessionContext;
   /** Cached, because it is needed for every chunk and each access to the context runs a revocation check. */
   readonly #hasher: Hasher;
-  readonly #view: SnapshotWriter;
+  readonly #store: SnapshotWriter;
   /** The lease that protects every chunk that this session stores from garbage collection. */
   readonly #lease: SnapshotLease;
   /**
@@ -61,7 +61,7 @@ export class MissingChunks {
   #anchor: Anchor;
   #plan: ChunkPlan;
   /** True once stored leaves are no longer trusted. Every chunk is then read. */
-  #everything = false;
+  #readsAllChunks = false;
   /** The chunks that installs have reported missing. */
   readonly #repaired = new Set<ChunkName>();
   #repairs = 0;
@@ -74,14 +74,14 @@ export class MissingChunks {
   #localCandidates: ChunkName[] = [];
   #localReads = 0;
   /** The chunks that an install reported missing. They are verified only by their hash. */
-  readonly #missed = new Set<ChunkName>();
+  readonly #reportedMissing = new Set<ChunkName>();
   #batch = new Map<ChunkName, Uint8Array>();
   #batchBytes = 0;
   #puttingBytes = 0;
   /** The total bytes of valid chunks received from peers. It never decreases. */
   fetchedBytes = 0;
   /** The peak bytes of chunks that were fetched but not yet stored. */
-  mostHeldBytes = 0;
+  peakHeldBytes = 0;
   /** The number of chunks found locally. */
   reused = 0;
   /** The error that ends the session, or null. */
@@ -91,7 +91,7 @@ export class MissingChunks {
     this.#settings = settings;
     this.#cx = cx;
     this.#hasher = cx.hasher;
-    this.#view = view;
+    this.#store = view;
     this.#anchor = anchor;
     this.#lease = view.lease(null, cx.clock.now() + LEASE_MS);
     this.#rootLeases.push(view.lease(anchor.root, cx.clock.now() + LEASE_MS));
@@ -124,7 +124,10 @@ export class MissingChunks {
 
   /** True if a chunk is known to be missing from the local store, and no local read is in progress. */
   get needsPeers(): boolean {
-    return this.#localReads + this.#localCandidates.length === 0 && this.#needed.size + this.#missed.size > 0;
+    return (
+      this.#localReads + this.#localCandidates.length === 0 &&
+      this.#needed.size + this.#reportedMissing.size > 0
+    );
   }
 
   /** True if so much received data is not yet durable that requests must pause. */
@@ -135,22 +138,22 @@ export class MissingChunks {
   /** True when all chunks are in the store. */
   get done(): boolean {
     const idle = this.#localReads === 0 && this.#puttingBytes === 0 && this.#batch.size === 0;
-    return idle && this.#plan.done && this.#missed.size === 0;
+    return idle && this.#plan.done && this.#reportedMissing.size === 0;
   }
 
   needs(name: ChunkName): boolean {
-    return this.#needed.has(name) || this.#missed.has(name);
+    return this.#needed.has(name) || this.#reportedMissing.has(name);
   }
 
   /** Switches to another checkpoint. Chunks already stored are kept. */
   moveTo(anchor: Anchor): void {
     this.#anchor = anchor;
-    this.#everything = false;
+    this.#readsAllChunks = false;
     this.#repaired.clear();
     this.#repairs = 0;
     if (this.#rootLeases.length === MAX_ROOTS) this.#rootLeases.shift()?.release();
-    this.#rootLeases.push(this.#view.lease(anchor.root, this.#cx.clock.now() + LEASE_MS));
-    this.#begin();
+    this.#rootLeases.push(this.#store.lease(anchor.root, this.#cx.clock.now() + LEASE_MS));
+    this.#resetPlan();
   }
 
   /** Extends the local leases after progress. */
@@ -168,20 +171,20 @@ export class MissingChunks {
 
   /** Finds more missing chunks while the memory window has space. Called on each poll. */
   fill(): void {
-    while (this.#hasRoom) {
+    while (this.#hasCapacity) {
       const [name] = this.#plan.take(1);
       if (name === undefined) break;
       const cost = this.#costOf(name);
       this.#needed.set(name, cost);
       this.#neededBytes += cost;
-      if (this.#view.has(name)) this.#localCandidates.push(name);
+      if (this.#store.has(name)) this.#localCandidates.push(name);
       else this.#wanted.add(name);
     }
     while (this.#localReads < MAX_LOCAL_READS && this.#readNextLocal());
   }
 
   /** True if the memory window has space for any one chunk. An empty window always admits one, whatever its size. */
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     const held = this.#puttingBytes + this.#batchBytes + this.#neededBytes;
     return held === 0 || held + this.#maxCost <= this.#settings.windowBytes;
   }
@@ -196,15 +199,15 @@ export class MissingChunks {
   }
 
   /**
-   * Takes up to `most` unrequested chunks totalling about `bytes`, among those that `may` accepts. Takes at least one such chunk if
+   * Takes up to `max` unrequested chunks totalling about `bytes`, among those that `may` accepts. Takes at least one such chunk if
    * there is any, but none while `full` is true.
    */
-  pick(most: number, bytes: number, may: (name: ChunkName) => boolean): readonly ChunkName[] {
+  pick(max: number, bytes: number, may: (name: ChunkName) => boolean): readonly ChunkName[] {
     const names: ChunkName[] = [];
     if (this.full) return names;
     let left = bytes;
     for (const name of this.#wanted) {
-      if (names.length >= most) break;
+      if (names.length >= max) break;
       if (!may(name)) continue;
       left -= this.#plan.root === null ? MAX_ROOT_BYTES : this.#plan.likelyBytes(name);
       if (left < 0 && names.length > 0) break;
@@ -215,21 +218,21 @@ export class MissingChunks {
   }
 
   /** Requeues a chunk whose request failed. */
-  back(name: ChunkName): void {
-    if (this.needs(name)) this.#wanted.back(name);
+  requeue(name: ChunkName): void {
+    if (this.needs(name)) this.#wanted.requeue(name);
   }
 
   /** Verifies a received chunk and queues it for storing. */
   arrived(name: ChunkName, bytes: Uint8Array): Arrival {
     if (!this.needs(name)) return 'unneeded';
-    if (this.#missed.has(name) && !isNameOf(name, bytes, this.#hasher)) return 'damaged';
+    if (this.#reportedMissing.has(name) && !isNameOf(name, bytes, this.#hasher)) return 'damaged';
     if (this.#needed.has(name) && !this.#add(name, bytes)) return 'damaged';
-    this.#missed.delete(name);
+    this.#reportedMissing.delete(name);
     this.#wanted.delete(name);
     this.#batch.set(name, bytes);
     this.#batchBytes += bytes.length;
     this.fetchedBytes += bytes.length;
-    this.mostHeldBytes = Math.max(this.mostHeldBytes, this.#puttingBytes + this.#batchBytes);
+    this.peakHeldBytes = Math.max(this.peakHeldBytes, this.#puttingBytes + this.#batchBytes);
     return 'good';
   }
 
@@ -242,7 +245,7 @@ export class MissingChunks {
     this.#batch = new Map();
     this.#batchBytes = 0;
     this.#puttingBytes += bytes;
-    this.#view.put(batch, (error) => {
+    this.#store.put(batch, (error) => {
       this.#puttingBytes -= bytes;
       if (error !== null) this.#fail(`the store rejected a chunk: ${error.message}`, error);
     });
@@ -255,32 +258,32 @@ export class MissingChunks {
     for (const chunk of chunks) this.#repaired.add(chunk);
     if (repeated === undefined && ++this.#repairs <= MAX_REPAIRS) {
       for (const chunk of new Set(chunks)) {
-        this.#missed.add(chunk);
+        this.#reportedMissing.add(chunk);
         this.#wanted.add(chunk);
       }
       return;
     }
-    if (repeated !== undefined || this.#everything) {
+    if (repeated !== undefined || this.#readsAllChunks) {
       this.#fail(`chunk ${repeated ?? chunks[0]} of the checkpoint keeps disappearing after it is stored`);
       return;
     }
-    this.#everything = true;
-    this.#begin();
+    this.#readsAllChunks = true;
+    this.#resetPlan();
   }
 
-  #begin(): void {
+  #resetPlan(): void {
     this.#plan = this.#newPlan();
     this.#needed.clear();
     this.#neededBytes = 0;
     this.#wanted.clear();
     this.#localCandidates = [];
     this.#localReads = 0;
-    this.#missed.clear();
+    this.#reportedMissing.clear();
   }
 
   #newPlan(): ChunkPlan {
     const whole = (name: ChunkName, isChildless = false): boolean => {
-      if (this.#everything || !isChildless || !this.#view.has(name)) return false;
+      if (this.#readsAllChunks || !isChildless || !this.#store.has(name)) return false;
       this.reused += 1;
       return true;
     };
@@ -293,11 +296,11 @@ export class MissingChunks {
     if (name === undefined) return false;
     const plan = this.#plan;
     this.#localReads += 1;
-    this.#view.get(name, (_, bytes) => {
+    this.#store.get(name, (_, bytes) => {
       if (this.#plan !== plan) return;
       this.#localReads -= 1;
       if (bytes !== null && this.#add(name, bytes)) this.reused += 1;
-      else this.back(name);
+      else this.requeue(name);
     });
     return true;
   }

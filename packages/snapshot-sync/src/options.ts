@@ -68,7 +68,7 @@ const BOUNDS: OptionBounds<Required<SnapshotSyncOptions>> = {
 };
 
 /** @throws SmaltiError `BAD_OPTION` naming an option that is not an integer within its range. */
-export function settingsOf(options: SnapshotSyncOptions): Settings {
+export function resolveSettings(options: SnapshotSyncOptions): Settings {
   const checked = checkIntegerOptions('snapshotSync', BOUNDS, options);
   return { ...checked, scalesLeasedBytes: options.leasedBytes === undefined };
 }

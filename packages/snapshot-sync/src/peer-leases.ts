@@ -31,7 +31,7 @@ export class PeerLeases {
   readonly #settings: Settings;
   readonly #held = new Map<PeerId, Held>();
   /** When each peer's session took its first lease. This outlives the lease, so that `maxLeaseMs` cannot be reset. */
-  readonly #since = new Map<PeerId, { readonly nonce: number; readonly at: number }>();
+  readonly #firstLeases = new Map<PeerId, { readonly nonce: number; readonly at: number }>();
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -56,7 +56,7 @@ export class PeerLeases {
         this.#refuse(sender, held.offered, cx);
         return;
       }
-      held.until = Math.min(now + leaseMs, this.#sinceOf(sender, message.nonce, now) + maxLeaseMs);
+      held.until = Math.min(now + leaseMs, this.#firstLeasedAt(sender, message.nonce, now) + maxLeaseMs);
       held.lease.renew(held.until);
       return;
     }
@@ -70,7 +70,7 @@ export class PeerLeases {
       this.#refuse(sender, offered, cx);
       return;
     }
-    const until = Math.min(now + leaseMs, this.#sinceOf(sender, message.nonce, now) + maxLeaseMs);
+    const until = Math.min(now + leaseMs, this.#firstLeasedAt(sender, message.nonce, now) + maxLeaseMs);
     if (until <= now) return;
     const lease = cx.snapshots.lease(message.root, until);
     const { nonce } = message;
@@ -128,12 +128,13 @@ export class PeerLeases {
     );
   }
 
-  #sinceOf(peer: PeerId, nonce: number, now: number): number {
-    const known = this.#since.get(peer);
+  #firstLeasedAt(peer: PeerId, nonce: number, now: number): number {
+    const known = this.#firstLeases.get(peer);
     if (known?.nonce === nonce) return known.at;
-    this.#since.delete(peer);
-    this.#since.set(peer, { nonce, at: now });
-    if (this.#since.size > MAX_REMEMBERED) this.#since.delete(this.#since.keys().next().value as PeerId);
+    this.#firstLeases.delete(peer);
+    this.#firstLeases.set(peer, { nonce, at: now });
+    if (this.#firstLeases.size > MAX_REMEMBERED)
+      this.#firstLeases.delete(this.#firstLeases.keys().next().value as PeerId);
     return now;
   }
 

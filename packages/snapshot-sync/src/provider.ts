@@ -21,7 +21,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
   readonly #entries: EntryServer;
   readonly #leases: PeerLeases;
   /** The peers whose offer could not be sent yet, with their session nonces. */
-  readonly #owed = new Map<PeerId, number>();
+  readonly #unsentOffers = new Map<PeerId, number>();
 
   constructor(settings: Settings) {
     this.#chunkServer = new ChunkServer(settings);
@@ -32,11 +32,11 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
   receive(message: SnapshotSyncMessage, sender: PeerId, cx: Context): boolean {
     switch (message.type) {
       case 'ask':
-        this.#chunkServer.meet(sender, message.nonce);
+        this.#chunkServer.registerSession(sender, message.nonce);
         this.#offer(sender, message.nonce, cx);
         return true;
       case 'fetch':
-        this.#chunkServer.take(message, sender, cx.clock.now());
+        this.#chunkServer.enqueueFetch(message, sender, cx.clock.now());
         return true;
       case 'lease':
         this.#leases.take(message, sender, cx);
@@ -50,8 +50,8 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
 
   poll(cx: Context): ProviderPoll {
     const bonded = new Set(cx.bonds.map(({ id }) => id));
-    for (const [peer, nonce] of [...this.#owed]) {
-      this.#owed.delete(peer);
+    for (const [peer, nonce] of [...this.#unsentOffers]) {
+      this.#unsentOffers.delete(peer);
       if (bonded.has(peer)) this.#offer(peer, nonce, cx);
     }
     this.#chunkServer.poll(cx);
@@ -81,7 +81,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
       });
     const kept = this.#leases.keptFor(peer, cx.clock.now());
     if (kept !== null && !checkpoints.some(({ root }) => root === kept.root)) checkpoints.push(kept);
-    if (!cx.sendTo(peer, { type: 'offer', nonce, checkpoints })) this.#owed.set(peer, nonce);
+    if (!cx.sendTo(peer, { type: 'offer', nonce, checkpoints })) this.#unsentOffers.set(peer, nonce);
   }
 }
 

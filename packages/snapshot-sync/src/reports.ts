@@ -13,9 +13,9 @@ const WARM_UP_SHARE = 1 / 100;
 /** Reports a session's progress whenever it changes. */
 export class Reports {
   readonly #rate = new RateMeter();
-  #shown = '';
+  #lastReport = '';
   #chunksReused = 0;
-  #mostHeldBytes = 0;
+  #peakHeldBytes = 0;
   #chunksByPeer: ReadonlyMap<PeerId, number> = new Map();
 
   /** Reports progress on the checkpoint. */
@@ -31,14 +31,14 @@ export class Reports {
     if (total > 0 && missingChunks.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
       this.#rate.record(missingChunks.fetchedBytes, cx.clock.now());
     this.#chunksReused = missingChunks.reused;
-    this.#mostHeldBytes = missingChunks.mostHeldBytes;
+    this.#peakHeldBytes = missingChunks.peakHeldBytes;
     this.#chunksByPeer = new Map(fetcher.sources);
     if (tail !== null) return;
     const done = added + reused;
     const peers = phase === 'fetching' ? fetcher.busy : [];
     const shown = [phase, done, total, ...peers].join();
-    if (shown === this.#shown) return;
-    this.#shown = shown;
+    if (shown === this.#lastReport) return;
+    this.#lastReport = shown;
     const tailBytes = fetcher.offerOf(missingChunks.anchor.root)?.tailBytes ?? 0;
     cx.report({
       phase,
@@ -48,7 +48,7 @@ export class Reports {
       peers,
       sources: this.#chunksByPeer,
       remainingMs: total === 0 ? null : this.#rate.remainingMs(total - done + tailBytes),
-      mostHeldBytes: missingChunks.mostHeldBytes,
+      mostHeldBytes: missingChunks.peakHeldBytes,
     });
   }
 
@@ -63,7 +63,7 @@ export class Reports {
       bytesTotal: progress.bytesTotal === null ? null : before + progress.bytesTotal,
       partsReused: this.#chunksReused,
       sources,
-      mostHeldBytes: Math.max(this.#mostHeldBytes, progress.mostHeldBytes ?? 0),
+      mostHeldBytes: Math.max(this.#peakHeldBytes, progress.mostHeldBytes ?? 0),
     });
   }
 }

@@ -9,12 +9,12 @@ import {
   type SyncSession,
 } from '@smalti/core';
 import type { ArchiveFetcher } from './archive-fetcher.ts';
+import { CheckpointSwitches } from './checkpoint-switches.ts';
 import { ChunkFetcher } from './chunk-fetcher.ts';
 import type { SessionContext } from './context.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import type { SnapshotSyncMessage } from './messages.ts';
 import { MissingChunks } from './missing-chunks.ts';
-import { Moves } from './moves.ts';
 import type { Settings } from './options.ts';
 import { type Phase, Reports } from './reports.ts';
 import { Tail } from './tail.ts';
@@ -33,7 +33,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   readonly #fetcher: ChunkFetcher;
   readonly #archive: ArchiveFetcher | null;
   readonly #leases: LeaseKeeper;
-  readonly #moves: Moves;
+  readonly #switches: CheckpointSwitches;
   readonly #reports = new Reports();
   readonly #began: number;
   #phase: Phase = 'asking';
@@ -52,15 +52,15 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     this.#fetcher = new ChunkFetcher(settings, nonce, cx);
     this.#archive = archive;
     this.#leases = new LeaseKeeper(nonce, settings.leaseMs);
-    this.#moves = new Moves(this.#began);
+    this.#switches = new CheckpointSwitches(this.#began);
   }
 
   receive(message: SnapshotSyncMessage, sender: PeerId, cx: SessionContext): void {
     if (message.type === 'entries') this.#tail?.receive(message.message, sender, cx);
     const missingChunks = this.#missingChunks;
     if (missingChunks === null) return;
-    if (message.type === 'offer') this.#fetcher.takeOffer(message, sender, missingChunks, cx);
-    if (message.type === 'parts') this.#fetcher.takeChunks(message, sender, missingChunks, cx);
+    if (message.type === 'offer') this.#fetcher.handleOffer(message, sender, missingChunks, cx);
+    if (message.type === 'parts') this.#fetcher.handleChunks(message, sender, missingChunks, cx);
   }
 
   unreadable(sender: PeerId, cx: SessionContext): void {
@@ -97,9 +97,9 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   poll(cx: SessionContext): SessionPoll {
     if (this.#tail === null && this.#missingChunks === null) this.#begin(cx);
-    const end = this.#tail === null ? this.#fetch(cx) : this.#follow(this.#tail, cx);
+    const end = this.#tail === null ? this.#fetch(cx) : this.#pollTail(this.#tail, cx);
     if (this.#missingChunks !== null && end === 'pending') {
-      this.#keep(this.#missingChunks, cx);
+      this.#renewLeases(this.#missingChunks, cx);
       this.#reports.send(this.#phase, this.#missingChunks, this.#fetcher, this.#tail, cx);
     }
     return end;
@@ -130,8 +130,8 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   #fetch(cx: SessionContext): SessionPoll {
     const missingChunks = this.#missingChunks;
-    if (missingChunks === null || this.#failure !== null) return this.#ended();
-    this.#reconsider(missingChunks, cx);
+    if (missingChunks === null || this.#failure !== null) return this.#pendingOrFailed();
+    this.#switchIfStalled(missingChunks, cx);
     if (this.#phase !== 'installing') {
       missingChunks.fill();
       this.#archive?.poll(missingChunks, cx);
@@ -141,15 +141,15 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
       if (missingChunks.done && cx.clock.now() >= this.#retryAt) this.#install(missingChunks, cx);
     }
     this.#failure ??= missingChunks.failure;
-    return this.#ended();
+    return this.#pendingOrFailed();
   }
 
-  #ended(): SessionPoll {
+  #pendingOrFailed(): SessionPoll {
     return this.#failure === null ? 'pending' : { failed: this.#failure };
   }
 
   /** Switches to a newer checkpoint if no peer serves the current one, or if nothing has been fetched yet. */
-  #reconsider(missingChunks: MissingChunks, cx: SessionContext): void {
+  #switchIfStalled(missingChunks: MissingChunks, cx: SessionContext): void {
     if (this.#phase === 'installing') return;
     const { anchor, clock, timing } = cx;
     const now = clock.now();
@@ -159,21 +159,21 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     );
     const younger = anchor !== null && anchor.at.index > missingChunks.anchor.at.index;
     if (younger && (missingChunks.bytes.added === 0 || unserved >= 2 * timing.electionMs)) {
-      this.#move(missingChunks, anchor, cx);
+      this.#switchCheckpoint(missingChunks, anchor, cx);
     } else if (!younger && unserved >= Math.min(this.#settings.fetchTimeoutMs, 8 * timing.electionMs)) {
       // The local store may have the rest.
-      if (missingChunks.needsPeers) this.#fail(this.#nobodyHas(missingChunks));
+      if (missingChunks.needsPeers) this.#fail(this.#describeUnserved(missingChunks));
     }
   }
 
-  #move(missingChunks: MissingChunks, anchor: Anchor, cx: SessionContext): void {
+  #switchCheckpoint(missingChunks: MissingChunks, anchor: Anchor, cx: SessionContext): void {
     const from = missingChunks.anchor.at.index;
     cx.logger.info('switching to a newer checkpoint', { from, to: anchor.at.index });
-    if (missingChunks.bytes.added > 0) this.#moves.moved(missingChunks.missingBytes);
-    this.#failure = this.#moves.hopeless(missingChunks.fetchedBytes, cx.clock.now());
+    if (missingChunks.bytes.added > 0) this.#switches.record(missingChunks.missingBytes);
+    this.#failure = this.#switches.convergenceError(missingChunks.fetchedBytes, cx.clock.now());
     missingChunks.moveTo(anchor);
     this.#refusals = 0;
-    this.#fetcher.moved(missingChunks, cx.clock.now());
+    this.#fetcher.switchCheckpoint(missingChunks, cx.clock.now());
     cx.wakeAfter(0);
   }
 
@@ -196,15 +196,16 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
         const { parts } = error.details;
         missingChunks.repair(Array.isArray(parts) ? [chunk, ...parts] : [chunk as never]);
       } else {
-        this.#refused(missingChunks, error, cx);
+        this.#onInstallRefused(missingChunks, error, cx);
       }
     });
   }
 
-  #refused(missingChunks: MissingChunks, error: SmaltiError, cx: SessionContext): void {
+  #onInstallRefused(missingChunks: MissingChunks, error: SmaltiError, cx: SessionContext): void {
     const { anchor } = cx;
     this.#refusals += 1;
-    if (anchor !== null && anchor.root !== missingChunks.anchor.root) this.#move(missingChunks, anchor, cx);
+    if (anchor !== null && anchor.root !== missingChunks.anchor.root)
+      this.#switchCheckpoint(missingChunks, anchor, cx);
     else if (this.#refusals >= MAX_REFUSALS) this.#fail(`the install was refused: ${error.message}`, error);
     else {
       this.#retryAt = cx.clock.now() + cx.timing.electionMs;
@@ -213,7 +214,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   }
 
   /** Fetches entries until the session is done, or falls back to a checkpoint if that fails. */
-  #follow(tail: Tail, cx: SessionContext): SessionPoll {
+  #pollTail(tail: Tail, cx: SessionContext): SessionPoll {
     const end = tail.poll(cx);
     if (end === 'pending' || end === 'again') return end;
     if ('done' in end) return end;
@@ -227,13 +228,13 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     this.#phase = 'fetching';
     if (this.#missingChunks === null)
       this.#missingChunks = new MissingChunks(this.#settings, anchor, cx.snapshots, cx);
-    else this.#move(this.#missingChunks, anchor, cx);
+    else this.#switchCheckpoint(this.#missingChunks, anchor, cx);
     cx.wakeAfter(0);
-    return this.#ended();
+    return this.#pendingOrFailed();
   }
 
   /** Renews the local and remote leases while the session makes progress. */
-  #keep(missingChunks: MissingChunks, cx: SessionContext): void {
+  #renewLeases(missingChunks: MissingChunks, cx: SessionContext): void {
     const progress = missingChunks.fetchedBytes + missingChunks.reused + cx.verified.index;
     const recent = cx.clock.now() - cx.timing.electionMs;
     const isArriving = cx.bonds.some(({ id }) => (cx.arrivingAt?.(id) ?? recent) > recent);
@@ -244,7 +245,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     this.#leases.poll(missingChunks.anchor, this.#fetcher.servers(missingChunks.anchor.root), beat, cx);
   }
 
-  #nobodyHas(missingChunks: MissingChunks): string {
+  #describeUnserved(missingChunks: MissingChunks): string {
     const { index } = missingChunks.anchor.at;
     const have = [...this.#fetcher.offers].map(([peer, offered]) => {
       const indices = offered.map(({ at }) => at.index).join(' and ');

@@ -2,7 +2,7 @@ import { type AnyStateMachine, type ChunkArchive, type StateSync, withoutCopies 
 import { ArchiveBackoff } from './archive-backoff.ts';
 import { ArchiveFetcher } from './archive-fetcher.ts';
 import { messageCodec, type SnapshotSyncMessage } from './messages.ts';
-import { type Settings, type SnapshotSyncOptions, settingsOf } from './options.ts';
+import { resolveSettings, type Settings, type SnapshotSyncOptions } from './options.ts';
 import { SnapshotSyncProvider } from './provider.ts';
 import { SnapshotSyncSession } from './session.ts';
 
@@ -25,10 +25,10 @@ import { SnapshotSyncSession } from './session.ts';
 export function snapshotSync(
   options: SnapshotSyncOptions = {},
 ): StateSync<AnyStateMachine, SnapshotSyncMessage> {
-  return strategyOf(settingsOf(options), null);
+  return createStrategy(resolveSettings(options), null);
 }
 
-function strategyOf(
+function createStrategy(
   settings: Settings,
   archive: ChunkArchive | null,
 ): StateSync<AnyStateMachine, SnapshotSyncMessage> {
@@ -52,6 +52,6 @@ function strategyOf(
         context,
         archive && new ArchiveFetcher(archive, backoff, settings.windowBytes),
       ),
-    withArchive: (given) => strategyOf(settings, given),
+    withArchive: (given) => createStrategy(settings, given),
   };
 }

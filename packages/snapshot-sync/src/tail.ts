@@ -11,11 +11,11 @@ export class Tail {
   readonly #session: EntrySession;
   readonly #reports: Reports;
   /** The size of the checkpoint. Progress reports count these bytes as already fetched. */
-  readonly #before: number;
+  readonly #checkpointBytes: number;
 
   constructor(settings: Settings, cx: SessionContext, before: number, reports: Reports) {
     this.#reports = reports;
-    this.#before = before;
+    this.#checkpointBytes = before;
     this.#session = new EntrySession(entrySettings(settings), this.#context(cx));
   }
 
@@ -34,7 +34,7 @@ export class Tail {
   #context(cx: SessionContext): EntryContext {
     return overrideContext<EntryContext>(cx, {
       sendTo: (peer, message) => cx.sendTo(peer, { type: 'entries', message }),
-      report: (progress) => this.#reports.sendTail(progress, this.#before, cx),
+      report: (progress) => this.#reports.sendTail(progress, this.#checkpointBytes, cx),
     });
   }
 }

@@ -3,35 +3,35 @@ import type { ChunkName } from '@smalti/core';
 /** The queue of chunks that have not been requested yet. */
 export class WantedChunks {
   /** Retries go first, because a reader that streams the checkpoint is blocked on them. */
-  readonly #again = new Set<ChunkName>();
+  readonly #retries = new Set<ChunkName>();
   readonly #fresh = new Set<ChunkName>();
 
   get size(): number {
-    return this.#again.size + this.#fresh.size;
+    return this.#retries.size + this.#fresh.size;
   }
 
   add(name: ChunkName): void {
-    if (!this.#again.has(name)) this.#fresh.add(name);
+    if (!this.#retries.has(name)) this.#fresh.add(name);
   }
 
   /** Requeues a chunk whose request failed. */
-  back(name: ChunkName): void {
+  requeue(name: ChunkName): void {
     this.#fresh.delete(name);
-    this.#again.add(name);
+    this.#retries.add(name);
   }
 
   delete(name: ChunkName): void {
-    this.#again.delete(name);
+    this.#retries.delete(name);
     this.#fresh.delete(name);
   }
 
   clear(): void {
-    this.#again.clear();
+    this.#retries.clear();
     this.#fresh.clear();
   }
 
   *[Symbol.iterator](): IterableIterator<ChunkName> {
-    yield* this.#again;
+    yield* this.#retries;
     yield* this.#fresh;
   }
 }

@@ -1,8 +1,8 @@
 import { type ChunkArchive, type ChunkName, type ChunkRead, SmaltiError } from '@smalti/core';
 import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
-import { Bench } from './bench.ts';
 import { type Checkpoint, checkpointAt } from './checkpoint-at.ts';
+import { Harness } from './harness.ts';
 
 const SOURCE = makeLog(600);
 const OLDER = checkpointAt(SOURCE[399], 8_000, (item) => item < 2_000);
@@ -14,7 +14,7 @@ const DENIED = new SmaltiError('ARCHIVE_FAILED', 'access denied');
 type Chunks = readonly (Uint8Array | null)[];
 
 /** A joiner with two peers, and an archive that responds more slowly than they do. */
-class ArchiveBench extends Bench {
+class ArchiveHarness extends Harness {
   archived: Checkpoint = CHECKPOINT;
   latencyMs = 30;
   /** Replaces the response to the read with this number, counted from 0. */
@@ -79,81 +79,84 @@ class ArchiveBench extends Bench {
 
 describe('a joiner with an archive', () => {
   it('asks peers only for the root, although they respond sooner', async () => {
-    const bench = new ArchiveBench();
-    await bench.join();
-    expect(bench.chunkBytes()).toBe(CHECKPOINT.chunks.get(CHECKPOINT.root)?.length);
-    expect(bench.warnings).toEqual([]);
+    const harness = new ArchiveHarness();
+    await harness.join();
+    expect(harness.chunkBytes()).toBe(CHECKPOINT.chunks.get(CHECKPOINT.root)?.length);
+    expect(harness.warnings).toEqual([]);
   });
 
   it('takes the shared chunks from an older archived checkpoint, and the others from peers', async () => {
-    const bench = new ArchiveBench();
-    bench.archived = OLDER;
-    expect(await bench.join()).toBeCloseTo(0.25, 1);
-    expect(bench.joiner.installs).toEqual([bench.anchor]);
+    const harness = new ArchiveHarness();
+    harness.archived = OLDER;
+    expect(await harness.join()).toBeCloseTo(0.25, 1);
+    expect(harness.joiner.installs).toEqual([harness.anchor]);
   });
 
   it('renews its leases on peers while only the archive delivers', async () => {
-    const bench = new ArchiveBench();
-    bench.latencyMs = 300;
-    expect(await bench.join()).toBeLessThan(0.01);
-    const renewals = bench.delivered.filter(({ to, message }) => to === 'a' && message.type === 'lease');
+    const harness = new ArchiveHarness();
+    harness.latencyMs = 300;
+    expect(await harness.join()).toBeLessThan(0.01);
+    const renewals = harness.delivered.filter(({ to, message }) => to === 'a' && message.type === 'lease');
     expect(renewals.length).toBeGreaterThan(4);
   });
 
   it('fetches a corrupt chunk from a peer, without blaming one or asking the archive again', async () => {
-    const bench = new ArchiveBench();
-    bench.respond = (chunks, read) => (read === 10 ? chunks.with(0, Uint8Array.of(1, 2, 3)) : chunks);
-    expect(await bench.join()).toBeLessThan(0.02);
-    expect(new Set(bench.requested).size).toBe(bench.requested.length);
-    expect(bench.warnings).toEqual([
+    const harness = new ArchiveHarness();
+    harness.respond = (chunks, read) => (read === 10 ? chunks.with(0, Uint8Array.of(1, 2, 3)) : chunks);
+    expect(await harness.join()).toBeLessThan(0.02);
+    expect(new Set(harness.requested).size).toBe(harness.requested.length);
+    expect(harness.warnings).toEqual([
       { text: expect.stringMatching(/read from the archive failed/), peer: undefined },
     ]);
   });
 
   it('keeps using the archive after one read hangs', async () => {
-    const bench = new ArchiveBench();
-    bench.respond = (chunks, read) => (read === 10 ? NEVER : chunks);
-    expect(await bench.join()).toBeLessThan(0.1);
-    expect(bench.sim.now).toBeLessThan(3_000);
+    const harness = new ArchiveHarness();
+    harness.respond = (chunks, read) => (read === 10 ? NEVER : chunks);
+    expect(await harness.join()).toBeLessThan(0.1);
+    expect(harness.sim.now).toBeLessThan(3_000);
   });
 
-  it.each<[string, (bench: ArchiveBench) => void]>([
-    ['hangs while it opens', (bench) => Object.assign(bench, { beforeOpen: () => NEVER })],
+  it.each<[string, (harness: ArchiveHarness) => void]>([
+    ['hangs while it opens', (harness) => Object.assign(harness, { beforeOpen: () => NEVER })],
     [
       'rejects the credentials',
-      (bench) => Object.assign(bench, { beforeOpen: () => Promise.reject(DENIED) }),
+      (harness) => Object.assign(harness, { beforeOpen: () => Promise.reject(DENIED) }),
     ],
-    ['hangs halfway', (bench) => Object.assign(bench, { respond: failAfter(20, () => NEVER) })],
+    ['hangs halfway', (harness) => Object.assign(harness, { respond: failAfter(20, () => NEVER) })],
     [
       'fails halfway',
-      (bench) => Object.assign(bench, { respond: failAfter(20, () => Promise.reject(OUTAGE)) }),
+      (harness) => Object.assign(harness, { respond: failAfter(20, () => Promise.reject(OUTAGE)) }),
     ],
-    ['loses its packs halfway', (bench) => Object.assign(bench, { respond: failAfter(20, async () => []) })],
+    [
+      'loses its packs halfway',
+      (harness) => Object.assign(harness, { respond: failAfter(20, async () => []) }),
+    ],
   ])('finishes from peers within three seconds if the archive %s', async (_, harm) => {
-    const bench = new ArchiveBench();
-    harm(bench);
-    expect(await bench.join()).toBeGreaterThan(0.3);
-    expect(bench.sim.now).toBeLessThan(3_000);
+    const harness = new ArchiveHarness();
+    harm(harness);
+    expect(await harness.join()).toBeGreaterThan(0.3);
+    expect(harness.sim.now).toBeLessThan(3_000);
   });
 
   it('gives up on an archive that trickles', async () => {
-    const bench = new ArchiveBench();
-    bench.latencyMs = 1_500;
-    expect(await bench.join()).toBeGreaterThan(0.3);
-    expect(bench.warnings).toMatchObject([{ text: expect.stringMatching(/archive is not usable/) }]);
+    const harness = new ArchiveHarness();
+    harness.latencyMs = 1_500;
+    expect(await harness.join()).toBeGreaterThan(0.3);
+    expect(harness.warnings).toMatchObject([{ text: expect.stringMatching(/archive is not usable/) }]);
   });
 
   it('does not retry a suspended archive in the next session', async () => {
-    const bench = new ArchiveBench();
-    bench.beforeOpen = () => Promise.reject(DENIED);
-    bench.joiner.start();
-    await bench.sim.runUntil(() => bench.warnings.length > 0, 1_000);
-    bench.joiner.stop();
-    await bench.join();
-    expect(bench.opens).toBe(1);
+    const harness = new ArchiveHarness();
+    harness.beforeOpen = () => Promise.reject(DENIED);
+    harness.joiner.start();
+    await harness.sim.runUntil(() => harness.warnings.length > 0, 1_000);
+    harness.joiner.stop();
+    await harness.join();
+    expect(harness.opens).toBe(1);
   });
 });
 
-function failAfter(reads: number, fail: () => Promise<Chunks>): ArchiveBench['respond'] {
+function failAfter(reads: number, fail: () => Promise<Chunks>): ArchiveHarness['respond'] {
   return (chunks, read) => (read < reads ? chunks : fail());
 }

@@ -1,7 +1,7 @@
 import { makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
-import { Bench } from './bench.ts';
 import { checkpointAt } from './checkpoint-at.ts';
+import { Harness } from './harness.ts';
 
 const KIB = 1024;
 const RATE = 128 * KIB;
@@ -9,32 +9,32 @@ const SOURCE = makeLog(1_000);
 const CHECKPOINT = checkpointAt(SOURCE[499], 30_000);
 
 /** Returns a joiner that has fetched for two seconds, while the leader announces an entry every 20 ms. */
-function fetching(): Bench {
+function fetching(): Harness {
   const options = { busyBytesPerSecond: RATE };
-  const bench = new Bench({
+  const harness = new Harness({
     source: SOURCE,
     checkpoints: [CHECKPOINT],
     options,
     position: 600,
     ceiling: 600,
   });
-  for (const name of ['a', 'leader']) bench.add(name);
-  bench.joiner.start();
+  for (const name of ['a', 'leader']) harness.add(name);
+  harness.joiner.start();
   for (let i = 1; i <= 400; i++) {
-    bench.sim.schedule(20 * i, 'commit', () => {
-      bench.joiner.ceiling = 600 + i;
-      bench.joiner.wake();
+    harness.sim.schedule(20 * i, 'commit', () => {
+      harness.joiner.ceiling = 600 + i;
+      harness.joiner.wake();
     });
   }
-  bench.pass(2_000);
-  return bench;
+  harness.pass(2_000);
+  return harness;
 }
 
 /** Returns the chunk bytes received in the next two seconds, as a fraction of the rate limit. */
-function shareOfRate(bench: Bench): number {
-  const before = bench.chunkBytes();
-  bench.pass(2_000);
-  return (bench.chunkBytes() - before) / (2 * RATE);
+function shareOfRate(harness: Harness): number {
+  const before = harness.chunkBytes();
+  harness.pass(2_000);
+  return (harness.chunkBytes() - before) / (2 * RATE);
 }
 
 describe('while the group commits, chunks are fetched', () => {
@@ -45,11 +45,15 @@ describe('while the group commits, chunks are fetched', () => {
 
 it('in an idle group, the cap costs at most two heartbeats', () => {
   const took = (busyBytesPerSecond: number): number => {
-    const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], options: { busyBytesPerSecond } });
-    for (const name of ['a', 'leader']) bench.add(name);
-    bench.joiner.start();
-    bench.runTo(0.5);
-    return bench.sim.now;
+    const harness = new Harness({
+      source: SOURCE,
+      checkpoints: [CHECKPOINT],
+      options: { busyBytesPerSecond },
+    });
+    for (const name of ['a', 'leader']) harness.add(name);
+    harness.joiner.start();
+    harness.runTo(0.5);
+    return harness.sim.now;
   };
   expect(took(KIB) - took(0)).toBeLessThanOrEqual(2 * TIMING.heartbeatMs);
 });

@@ -1,32 +1,32 @@
 import type { SyncCost } from '@smalti/core';
 import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
-import { Bench, type BenchOptions } from './bench.ts';
 import { checkpointAt } from './checkpoint-at.ts';
+import { Harness, type HarnessOptions } from './harness.ts';
 
 const SOURCE = makeLog(1_000);
 const CHECKPOINT = checkpointAt(SOURCE[499], 5_000);
 
 /** Polls a session's estimate for `ms`, and returns the last result. */
-function estimate(options: Partial<BenchOptions>, ms = 100): { cost: SyncCost | null; bench: Bench } {
-  const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], ...options });
-  bench.add('a');
-  const cost = bench.joiner.estimate(ms);
-  return { cost, bench };
+function estimate(options: Partial<HarnessOptions>, ms = 100): { cost: SyncCost | null; harness: Harness } {
+  const harness = new Harness({ source: SOURCE, checkpoints: [CHECKPOINT], ...options });
+  harness.add('a');
+  const cost = harness.joiner.estimate(ms);
+  return { cost, harness };
 }
 
 describe('an estimate', () => {
   it('is unknown until a peer responds, and then is the offered size of the checkpoint', () => {
     expect(estimate({}, 5).cost).toBeNull();
-    const { cost, bench } = estimate({});
+    const { cost, harness } = estimate({});
     expect(cost).toEqual({ bytes: CHECKPOINT.manifest.bytes, impossible: null });
-    expect(bench.fetches('a')).toBe(0);
+    expect(harness.fetches('a')).toBe(0);
   });
 
   it('includes the entries after the checkpoint', () => {
-    const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
-    bench.add('a').entryBytes = 1_000;
-    expect(bench.joiner.estimate(100)?.bytes).toBe(CHECKPOINT.manifest.bytes + 500 * 1_000);
+    const harness = new Harness({ source: SOURCE, checkpoints: [CHECKPOINT] });
+    harness.add('a').entryBytes = 1_000;
+    expect(harness.joiner.estimate(100)?.bytes).toBe(CHECKPOINT.manifest.bytes + 500 * 1_000);
   });
 
   it('is capped by what can have changed since a local checkpoint', () => {
@@ -43,18 +43,18 @@ describe('an estimate', () => {
 });
 
 it('the reported time left is within a factor of two from its first value on', () => {
-  const bench = new Bench({ source: SOURCE.slice(0, 500), checkpoints: [CHECKPOINT] });
-  const peer = bench.add('a');
+  const harness = new Harness({ source: SOURCE.slice(0, 500), checkpoints: [CHECKPOINT] });
+  const peer = harness.add('a');
   peer.bytesPerMs = CHECKPOINT.manifest.bytes / 10_000;
   peer.extraMs = 100;
-  bench.joiner.start();
+  harness.joiner.start();
   const predictedEnds: number[] = [];
-  while (bench.joiner.end === null) {
-    bench.pass(50);
-    const remainingMs = bench.joiner.reports.at(-1)?.remainingMs ?? null;
-    if (remainingMs !== null) predictedEnds.push(bench.sim.now + remainingMs);
+  while (harness.joiner.end === null) {
+    harness.pass(50);
+    const remainingMs = harness.joiner.reports.at(-1)?.remainingMs ?? null;
+    if (remainingMs !== null) predictedEnds.push(harness.sim.now + remainingMs);
   }
   expect(predictedEnds.length).toBeGreaterThan(100);
-  expect(Math.min(...predictedEnds)).toBeGreaterThan(bench.sim.now / 2);
-  expect(Math.max(...predictedEnds)).toBeLessThan(bench.sim.now * 2);
+  expect(Math.min(...predictedEnds)).toBeGreaterThan(harness.sim.now / 2);
+  expect(Math.max(...predictedEnds)).toBeLessThan(harness.sim.now * 2);
 });

@@ -2,8 +2,8 @@ import { type ChunkName, SmaltiError, toPeerId } from '@smalti/core';
 import { makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSyncMessage } from '../src/index.ts';
-import { Bench, type BenchOptions } from './bench.ts';
 import { type Checkpoint, checkpointAt } from './checkpoint-at.ts';
+import { Harness, type HarnessOptions } from './harness.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -11,18 +11,18 @@ const SOURCE = makeLog(1_000);
 const CHECKPOINT = checkpointAt(SOURCE[499], 15_000);
 const DONE = { done: { index: 1_000, term: 1 } };
 
-function bench(options: Partial<BenchOptions> = {}): Bench {
-  return new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], ...options });
+function setUp(options: Partial<HarnessOptions> = {}): Harness {
+  return new Harness({ source: SOURCE, checkpoints: [CHECKPOINT], ...options });
 }
 
 /** Changes the chunks in each reply. */
-function chunks(change: (chunks: readonly Uint8Array[]) => readonly Uint8Array[]) {
+function alterChunks(change: (chunks: readonly Uint8Array[]) => readonly Uint8Array[]) {
   return (m: SnapshotSyncMessage): SnapshotSyncMessage =>
     m.type === 'parts' ? { ...m, parts: change(m.parts) } : m;
 }
 
 /** Checks that every chunk in the joiner's store matches its name. */
-function expectSound({ joiner }: Bench, ...checkpoints: readonly Checkpoint[]): void {
+function expectIntactChunks({ joiner }: Harness, ...checkpoints: readonly Checkpoint[]): void {
   const known = new Map(checkpoints.flatMap((each) => [...each.chunks]));
   for (const [name, bytes] of joiner.store.data.parts) {
     expect(Buffer.compare(bytes, known.get(name) ?? new Uint8Array(0))).toBe(0);
@@ -32,26 +32,26 @@ function expectSound({ joiner }: Bench, ...checkpoints: readonly Checkpoint[]): 
 describe('a joining node that crashes', () => {
   it('H24: loses what was in flight, and at most a quarter of its window of received data', () => {
     const options = { windowBytes: 256 * KIB, batchBytes: 8 * KIB, requestsPerPeer: 2 };
-    const world = bench({ options });
+    const world = setUp({ options });
     let sent = 0;
     for (const name of ['a', 'b', 'leader']) {
-      world.add(name).lie = chunks((some) => {
+      world.add(name).lie = alterChunks((some) => {
         sent += some.reduce((sum, { length }) => sum + length, 0);
         return some;
       });
     }
     world.joiner.putMs = 100;
     world.joiner.start();
-    let most = 0;
+    let max = 0;
     for (let i = 0; i < 100_000 && world.joiner.end === null; i++) {
       world.pass(1);
-      most = Math.max(most, sent - world.joiner.storedBytes);
+      max = Math.max(max, sent - world.joiner.storedBytes);
     }
     expect(world.joiner.end).toEqual(DONE);
     // A reply may exceed the batch size by one chunk, and the chunks that fill it arrive together.
     const inFlight = 3 * options.requestsPerPeer * (options.batchBytes + 4 * KIB);
-    expect(most).toBeLessThanOrEqual(options.windowBytes / 4 + inFlight);
-    expect(most).toBeGreaterThan(options.windowBytes / 8);
+    expect(max).toBeLessThanOrEqual(options.windowBytes / 4 + inFlight);
+    expect(max).toBeGreaterThan(options.windowBytes / 8);
   });
 });
 
@@ -60,7 +60,7 @@ describe('an older checkpoint', () => {
     const older = checkpointAt(SOURCE[299], 60_000);
     // Adjacent items have changed: ten ranges of ten items each.
     const newer = checkpointAt(SOURCE[499], 60_000, (i) => i % 6_000 < 10);
-    const world = bench({ checkpoints: [newer], own: [older], held: SOURCE.slice(0, 300) });
+    const world = setUp({ checkpoints: [newer], own: [older], held: SOURCE.slice(0, 300) });
     for (const name of ['a', 'b', 'leader']) world.add(name);
     world.joiner.start();
     world.run();
@@ -74,7 +74,7 @@ describe('an older checkpoint', () => {
   it('that lacks a chunk counts as incomplete, but its other chunks are reused', () => {
     const older = checkpointAt(SOURCE[299], 15_000);
     for (const kind of ['leaf', 'inner'] as const) {
-      const world = bench({ own: [older] });
+      const world = setUp({ own: [older] });
       const { parts: held } = world.joiner.store.data;
       const inner = [...held].filter(([name, bytes]) => CHECKPOINT.chunks.has(name) && bytes[0] === 2);
       const leaves = [...held].filter(([name, bytes]) => CHECKPOINT.chunks.has(name) && bytes[0] === 1);
@@ -89,7 +89,7 @@ describe('an older checkpoint', () => {
   });
 
   it('with corrupt chunks is repaired by fetching the chunks that an install reports missing', () => {
-    const world = bench({ own: [CHECKPOINT] });
+    const world = setUp({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
     const names = [...held.keys()];
     for (const place of [5, 50, 500]) {
@@ -99,12 +99,12 @@ describe('an older checkpoint', () => {
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
-    expectSound(world, CHECKPOINT);
+    expectIntactChunks(world, CHECKPOINT);
     expect(world.chunkBytes()).toBeLessThan(20_000);
   });
 
   it('H19: with a corrupt chunk is not repaired with another corrupt chunk', () => {
-    const world = bench({ own: [CHECKPOINT] });
+    const world = setUp({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
     held.set([...held.keys()][5] as ChunkName, new Uint8Array(7));
     const a = world.add('a');
@@ -116,26 +116,26 @@ describe('an older checkpoint', () => {
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
-    expectSound(world, CHECKPOINT);
+    expectIntactChunks(world, CHECKPOINT);
     expect(world.warnings).toContainEqual(expect.objectContaining({ peer: 'a' }));
   });
 
   it('that is mostly corrupt is checked again from the root', () => {
-    const world = bench({ own: [CHECKPOINT] });
+    const world = setUp({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
     for (const [i, name] of [...held.keys()].entries()) if (i % 4 === 0) held.set(name, new Uint8Array(7));
     world.add('a');
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
-    expectSound(world, CHECKPOINT);
+    expectIntactChunks(world, CHECKPOINT);
     expect(world.chunkBytes()).toBeLessThan(CHECKPOINT.bytes / 2);
   });
 });
 
 describe('peers', () => {
   it('H15: that all pause at once are asked again with backoff, until the session continues', () => {
-    const world = bench();
+    const world = setUp();
     const providers = ['a', 'b', 'leader'].map((name) => world.add(name));
     for (const provider of providers) provider.bytesPerMs = 1_000;
     world.joiner.start();
@@ -158,7 +158,7 @@ describe('peers', () => {
   });
 
   it('H15: are waited for if none is connected', () => {
-    const world = bench();
+    const world = setUp();
     world.joiner.start();
     world.run(20_000);
     expect(world.joiner.end).toBeNull();
@@ -168,7 +168,7 @@ describe('peers', () => {
   });
 
   it('H27: are waited for while several checkpoints are announced in their absence', () => {
-    const world = bench();
+    const world = setUp();
     const anchors = Array.from({ length: 40 }, (_, i) => checkpointAt(SOURCE[539 + i], 50, () => true));
     world.joiner.start();
     for (const { at, root } of anchors) {
@@ -185,7 +185,7 @@ describe('peers', () => {
 
   it('H17: have their offers and chunks for an older session ignored', () => {
     for (const at of [7, 12, 17, 22]) {
-      const world = bench();
+      const world = setUp();
       world.add('a');
       world.joiner.start();
       world.pass(at);
@@ -204,7 +204,7 @@ describe('peers', () => {
   });
 
   it('H17: that answer an older session late are not blamed by a session that asked another peer', () => {
-    const world = bench({ checkpoints: [checkpointAt(SOURCE[499], 100)] });
+    const world = setUp({ checkpoints: [checkpointAt(SOURCE[499], 100)] });
     world.add('slow').extraMs = 50;
     world.joiner.start();
     // The provider is asked for the root chunk at 110 ms, and replies at 220 ms.
@@ -223,32 +223,34 @@ describe('peers', () => {
   });
 
   it('H19: that send corrupt, wrong, extra or empty chunks are logged, and not asked again', () => {
-    const lies: Record<string, ReturnType<typeof chunks>> = {
-      damaged: chunks((all) => all.map((bytes) => Uint8Array.from(bytes, (byte) => byte ^ 1))),
-      'cut off': chunks((all) => all.map((bytes) => bytes.subarray(0, -1))),
-      'in another order': chunks((all) => (all.length > 1 ? [...all].reverse() : [new Uint8Array(9)])),
-      'more than asked for': chunks((all) => [...all, ...all]),
-      'one for all': chunks((all) => all.map(() => new Uint8Array(1000))),
-      'longer than asked for': chunks((all) => (all.length > 1 ? all.map(() => new Uint8Array(MIB)) : all)),
+    const lies: Record<string, ReturnType<typeof alterChunks>> = {
+      damaged: alterChunks((all) => all.map((bytes) => Uint8Array.from(bytes, (byte) => byte ^ 1))),
+      'cut off': alterChunks((all) => all.map((bytes) => bytes.subarray(0, -1))),
+      'in another order': alterChunks((all) => (all.length > 1 ? [...all].reverse() : [new Uint8Array(9)])),
+      'more than asked for': alterChunks((all) => [...all, ...all]),
+      'one for all': alterChunks((all) => all.map(() => new Uint8Array(1000))),
+      'longer than asked for': alterChunks((all) =>
+        all.length > 1 ? all.map(() => new Uint8Array(MIB)) : all,
+      ),
     };
     for (const lie of Object.values(lies)) {
-      const world = bench();
+      const world = setUp();
       world.add('a').lie = lie;
       world.add('b');
       world.add('leader');
       world.joiner.start();
       world.run();
       expect(world.joiner.end).toEqual(DONE);
-      expectSound(world, CHECKPOINT);
+      expectIntactChunks(world, CHECKPOINT);
       expect(new Set(world.warnings.map(({ peer }) => peer))).toEqual(new Set(['a']));
       expect(world.fetches('a')).toBeLessThan(12);
     }
   });
 
   it('H19: that lack the chunks they offered are logged once, retried later, and not blamed', () => {
-    const world = bench();
+    const world = setUp();
     const a = world.add('a');
-    a.lie = chunks((all) => all.map(() => new Uint8Array(0)));
+    a.lie = alterChunks((all) => all.map(() => new Uint8Array(0)));
     world.joiner.start();
     world.run(3_000);
     expect(world.joiner.end).toBeNull();
@@ -261,7 +263,7 @@ describe('peers', () => {
   });
 
   it('H19: are not asked for a checkpoint that no leader announced', () => {
-    const world = bench();
+    const world = setUp();
     const other = checkpointAt(SOURCE[499], 100);
     world.add('a', { checkpoints: [other] });
     world.add('b');
@@ -274,25 +276,25 @@ describe('peers', () => {
 
 describe('memory', () => {
   it('H20: no more is fetched than the window holds, while the disk is slow', () => {
-    const world = bench({ options: { windowBytes: MIB, batchBytes: 32 * KIB } });
+    const world = setUp({ options: { windowBytes: MIB, batchBytes: 32 * KIB } });
     for (const name of ['a', 'b', 'leader']) world.add(name);
     world.joiner.putMs = 2_000;
-    let most = 0;
+    let max = 0;
     world.joiner.onPut = () => {
-      most = Math.max(most, world.chunkBytes() - world.joiner.storedBytes);
+      max = Math.max(max, world.chunkBytes() - world.joiner.storedBytes);
     };
     world.joiner.start();
     world.run(600_000);
     expect(world.joiner.end).toEqual(DONE);
-    expect(most).toBeGreaterThan(32 * KIB);
-    expect(most).toBeLessThanOrEqual(MIB);
+    expect(max).toBeGreaterThan(32 * KIB);
+    expect(max).toBeLessThanOrEqual(MIB);
     expect(world.joiner.maxConcurrentPuts).toBeLessThanOrEqual(MIB);
   });
 
   it('H20: puts stay within the limit of the runtime, even if much was in flight when the disk slowed down', () => {
     const large = checkpointAt(SOURCE[499], 10, undefined, 30 * MIB);
     const options = { requestsPerPeer: 16 };
-    const world = bench({ checkpoints: [large], conditions: { latencyMs: 5 }, options });
+    const world = setUp({ checkpoints: [large], conditions: { latencyMs: 5 }, options });
     for (const name of ['a', 'b', 'c', 'd', 'leader']) world.add(name);
     world.joiner.putMs = 100;
     world.joiner.start();
@@ -303,7 +305,7 @@ describe('memory', () => {
   });
 
   it('H20: the data requested at once is bounded, however many peers there are', () => {
-    const world = bench({ options: { windowBytes: MIB }, conditions: { latencyMs: 50 } });
+    const world = setUp({ options: { windowBytes: MIB }, conditions: { latencyMs: 50 } });
     for (const name of ['a', 'b', 'c', 'd', 'e', 'leader']) world.add(name);
     world.joiner.start();
     world.run();
@@ -311,17 +313,17 @@ describe('memory', () => {
     const lengthOf = (names: readonly ChunkName[]): number =>
       names.reduce((sum, name) => sum + (CHECKPOINT.chunks.get(name)?.length ?? 0), 0);
     const open = new Map<number, number>();
-    let most = 0;
+    let max = 0;
     for (const { to, message } of world.delivered) {
       if (message.type === 'fetch') open.set(message.id, lengthOf(message.names));
       if (message.type === 'parts' && to === 'joiner') open.delete(message.id);
-      most = Math.max(
-        most,
+      max = Math.max(
+        max,
         [...open.values()].reduce((sum, bytes) => sum + bytes, 0),
       );
     }
-    expect(most).toBeLessThanOrEqual(MIB);
-    expect(most).toBeGreaterThan(MIB / 4);
+    expect(max).toBeLessThanOrEqual(MIB);
+    expect(max).toBeGreaterThan(MIB / 4);
   });
 });
 
@@ -329,7 +331,7 @@ describe('when checkpoints are superseded, a session', () => {
   const younger = checkpointAt(SOURCE[799], 15_000, (i) => i % 100 < 10);
 
   it('H24: switches to the newer one and keeps the shared chunks', () => {
-    const world = bench({ options: { batchBytes: 64 * KIB } });
+    const world = setUp({ options: { batchBytes: 64 * KIB } });
     const providers = ['a', 'b', 'leader'].map((name) => world.add(name));
     for (const provider of providers) provider.bytesPerMs = 1_000;
     world.joiner.start();
@@ -340,14 +342,14 @@ describe('when checkpoints are superseded, a session', () => {
     world.run();
     expect(world.joiner.end).toEqual(DONE);
     expect(world.joiner.installs.map(({ at }) => at.index)).toEqual([800]);
-    expectSound(world, CHECKPOINT, younger);
+    expectIntactChunks(world, CHECKPOINT, younger);
     const all = new Map([...CHECKPOINT.chunks, ...younger.chunks]);
     const different = [...all.values()].reduce((sum, { length }) => sum + length, 0);
     expect(world.chunkBytes()).toBeLessThan(different);
   });
 
   it('H24: leaks no space in a small window', () => {
-    const world = bench({ options: { windowBytes: 64 * KIB, batchBytes: 4 * KIB } });
+    const world = setUp({ options: { windowBytes: 64 * KIB, batchBytes: 4 * KIB } });
     const providers = ['a', 'leader'].map((name) => world.add(name));
     for (const provider of providers) provider.bytesPerMs = 100;
     world.joiner.start();
@@ -360,7 +362,7 @@ describe('when checkpoints are superseded, a session', () => {
   });
 
   it('H24: finishes the current one while a peer still has it', () => {
-    const world = bench();
+    const world = setUp();
     const [a] = ['a', 'leader'].map((name) => world.add(name));
     if (a !== undefined) a.bytesPerMs = 1_000;
     world.joiner.start();
@@ -373,7 +375,7 @@ describe('when checkpoints are superseded, a session', () => {
   });
 
   it('H24: abandons one that is too old to install, and keeps the shared chunks', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a').replace(younger, 1);
     world.joiner.oldestGood = 800;
     world.joiner.start();
@@ -385,7 +387,7 @@ describe('when checkpoints are superseded, a session', () => {
   });
 
   it('H24: fails with both rates if it cannot keep up', () => {
-    const world = bench({ options: { batchBytes: 16 * KIB } });
+    const world = setUp({ options: { batchBytes: 16 * KIB } });
     const a = world.add('a');
     a.bytesPerMs = 200;
     world.joiner.start();
@@ -409,7 +411,7 @@ describe('when checkpoints are superseded, a session', () => {
 
   it('H24: does not fail while a slow disk is still reporting the local chunks', () => {
     const older = checkpointAt(SOURCE[499], 500);
-    const world = bench({ checkpoints: [older], own: [older] });
+    const world = setUp({ checkpoints: [older], own: [older] });
     const { store } = world.joiner;
     const get = store.get.bind(store);
     store.get = (name, done) => void world.sim.schedule(1_000, 'slow read', () => get(name, done));
@@ -427,7 +429,7 @@ describe('when checkpoints are superseded, a session', () => {
   });
 
   it('H20: fails with the reason if a put fails', () => {
-    const world = bench();
+    const world = setUp();
     world.add('a');
     world.joiner.store.capacity = 100_000;
     world.joiner.start();
@@ -440,7 +442,7 @@ describe('when checkpoints are superseded, a session', () => {
   it('tries an install three times if the rejection names no chunk', () => {
     const refused = () => new SmaltiError('SYNC_REFUSED', 'planted');
     for (const times of [2, 3]) {
-      const world = bench();
+      const world = setUp();
       world.add('a');
       world.joiner.refuseInstalls = Array.from({ length: times }, refused);
       world.joiner.start();
@@ -454,7 +456,7 @@ describe('when checkpoints are superseded, a session', () => {
 
 describe('writers', () => {
   it('H28: responses are small, and paced by the provider', () => {
-    const world = bench({ options: { servedBytesPerSecond: 256 * KIB, batchBytes: 16 * KIB } });
+    const world = setUp({ options: { servedBytesPerSecond: 256 * KIB, batchBytes: 16 * KIB } });
     world.add('a');
     world.joiner.start();
     world.run();
@@ -473,7 +475,7 @@ describe('writers', () => {
   });
 
   it('H28: while the group commits, chunks are fetched at a bounded rate', () => {
-    const world = bench({ options: { busyBytesPerSecond: 512 * KIB }, position: 600, ceiling: 600 });
+    const world = setUp({ options: { busyBytesPerSecond: 512 * KIB }, position: 600, ceiling: 600 });
     for (const name of ['a', 'leader']) world.add(name);
     world.joiner.start();
     const commit = (): void => {
@@ -489,7 +491,7 @@ describe('writers', () => {
   });
 
   it('H26: joining nodes write no markers or other entries to the log', () => {
-    const world = bench();
+    const world = setUp();
     const a = world.add('a');
     let fed = 0;
     const cx = { ...a.cx, feedCommand: () => ++fed > 0, isLeader: () => true };

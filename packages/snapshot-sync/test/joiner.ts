@@ -13,7 +13,7 @@ import { simHasher } from '@smalti/simulator';
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
 import { BenchJoiner } from '@smalti/sync-harness';
 import type { SnapshotSyncMessage } from '../src/index.ts';
-import type { Bench, JoinerOptions } from './bench.ts';
+import type { Harness, JoinerOptions } from './harness.ts';
 
 /** The runtime's limit on one session's bytes in flight. */
 const MAX_PUT_BYTES = 16 * 1024 * 1024;
@@ -38,12 +38,12 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
   #putting = 0;
   /** The session's leases and their expiry times. */
   #leases = new Map<SnapshotLease, number>();
-  readonly #bench: Bench;
+  readonly #harness: Harness;
 
-  constructor(bench: Bench, options: JoinerOptions) {
-    super(bench, options);
-    this.#bench = bench;
-    this.store = bench.openStore(this.node, options.own ?? []);
+  constructor(harness: Harness, options: JoinerOptions) {
+    super(harness, options);
+    this.#harness = harness;
+    this.store = harness.openStore(this.node, options.own ?? []);
   }
 
   get storedBytes(): number {
@@ -59,7 +59,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
   override crash(): void {
     super.crash();
     this.store.crash();
-    this.store = this.#bench.openStore(this.node, [], this.store.data);
+    this.store = this.#harness.openStore(this.node, [], this.store.data);
     this.#putting = 0;
     this.#leases.clear();
   }
@@ -76,7 +76,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
   }
 
   #lease(root: ChunkName | null, until: number): SnapshotLease {
-    const { now } = this.#bench.sim;
+    const { now } = this.#harness.sim;
     for (const [lease, end] of this.#leases) if (end <= now) this.#leases.delete(lease);
     invariant(this.#leases.size < MAX_LEASES, 'a session has so many leases at most');
     const lease = this.store.lease(root, until);
@@ -107,12 +107,12 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
       this.#putting -= bytes;
       done(error);
     };
-    this.#bench.sim.schedule(this.putMs, 'put', () => store.put(chunks, reported));
+    this.#harness.sim.schedule(this.putMs, 'put', () => store.put(chunks, reported));
   }
 
   protected override install(anchor: Anchor, done: StoreCallback): void {
-    const fault = this.refuseInstalls.shift() ?? this.#faultOf(anchor);
-    this.#bench.sim.schedule(this.installMs, 'install', () => {
+    const fault = this.refuseInstalls.shift() ?? this.#checkInstall(anchor);
+    this.#harness.sim.schedule(this.installMs, 'install', () => {
       if (fault !== null) {
         done(fault);
         return;
@@ -127,7 +127,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
   }
 
   /** Checks all chunks, and returns the error that the runtime would report, or null. */
-  #faultOf(anchor: Anchor): SmaltiError | null {
+  #checkInstall(anchor: Anchor): SmaltiError | null {
     if (anchor.at.index < this.oldestGood) return new SmaltiError('SYNC_REFUSED', 'it is too old');
     const { parts: chunks } = this.store.data;
     const walk = verifyCheckpoint(anchor.root, simHasher);

@@ -133,12 +133,12 @@ describe('messages', () => {
   });
 
   it('with chunks stay within the declared overhead', () => {
-    const most = Number.MAX_SAFE_INTEGER;
+    const max = Number.MAX_SAFE_INTEGER;
     for (const lengths of [[0], [1, 2, 3], [100_000, 5], [300_000]]) {
       const chunks = lengths.map((length) => new Uint8Array(length));
       const all = lengths.reduce((sum, length) => sum + length + CHUNK_OVERHEAD_BYTES, CHUNKS_OVERHEAD_BYTES);
       expect(
-        messageCodec.encode({ type: 'parts', nonce: most, id: most, parts: chunks }).length,
+        messageCodec.encode({ type: 'parts', nonce: max, id: max, parts: chunks }).length,
       ).toBeLessThanOrEqual(all);
     }
   });

@@ -4,7 +4,7 @@ import { makeLog } from '@smalti/sync-harness';
 import { expect, it } from 'vitest';
 import type { SessionContext } from '../src/context.ts';
 import { MissingChunks } from '../src/missing-chunks.ts';
-import { settingsOf } from '../src/options.ts';
+import { resolveSettings } from '../src/options.ts';
 import { checkpointAt } from './checkpoint-at.ts';
 
 const { manifest, root, chunks } = checkpointAt(makeLog(10)[9], 500);
@@ -22,7 +22,7 @@ it('reads for a checkpoint that is no longer wanted are ignored', () => {
   const cx = { hasher: simHasher, clock: { now: () => 0 }, wakeAfter: () => {} };
   const anchor = { at: manifest.anchor, root };
   const missing = new MissingChunks(
-    settingsOf({}),
+    resolveSettings({}),
     anchor,
     view as SnapshotWriter,
     cx as never as SessionContext,

@@ -2,8 +2,8 @@ import type { ChunkName } from '@smalti/core';
 import { identityOf, makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSyncMessage, SnapshotSyncOptions } from '../src/index.ts';
-import { Bench } from './bench.ts';
 import { checkpointAt } from './checkpoint-at.ts';
+import { Harness } from './harness.ts';
 
 const SOURCE = makeLog(600);
 const OLD = checkpointAt(SOURCE[299], 500);
@@ -11,21 +11,23 @@ const NEW = checkpointAt(SOURCE[499], 500, (i) => i < 100);
 const NAMES = [...NEW.chunks.keys()];
 
 /** Returns a sync provider. The test itself plays the joining node. */
-function guest(options: SnapshotSyncOptions = {}, maxMessageBytes = 100_000) {
-  const bench = new Bench({ source: SOURCE, checkpoints: [OLD, NEW], options, maxMessageBytes });
-  const provider = bench.add('a');
+function manualJoiner(options: SnapshotSyncOptions = {}, maxMessageBytes = 100_000) {
+  const harness = new Harness({ source: SOURCE, checkpoints: [OLD, NEW], options, maxMessageBytes });
+  const provider = harness.add('a');
   const fetch = (id: number, names: readonly ChunkName[], maxBytes = 50_000): SnapshotSyncMessage => {
     return { type: 'fetch', nonce: 1, id, names, maxBytes };
   };
   const ask = (...all: SnapshotSyncMessage[]) => {
-    for (const message of all) provider.take(message, bench.joiner.id);
+    for (const message of all) provider.take(message, harness.joiner.id);
   };
   const answers = () => {
-    bench.pass(1_000);
-    return bench.delivered.splice(0).flatMap(({ to, message }) => (to === bench.joiner.id ? [message] : []));
+    harness.pass(1_000);
+    return harness.delivered
+      .splice(0)
+      .flatMap(({ to, message }) => (to === harness.joiner.id ? [message] : []));
   };
   ask({ type: 'ask', nonce: 1 });
-  return { bench, provider, fetch, ask, answers };
+  return { harness, provider, fetch, ask, answers };
 }
 
 function lengths(message: SnapshotSyncMessage | undefined): readonly number[] {
@@ -34,8 +36,8 @@ function lengths(message: SnapshotSyncMessage | undefined): readonly number[] {
 
 describe('a provider', () => {
   it('waits out one pause of its node’s pacer before a response, even if other work renews the pause', () => {
-    const { bench, provider, fetch, ask, answers } = guest();
-    provider.pacedUntil = bench.sim.now + 1_500;
+    const { harness, provider, fetch, ask, answers } = manualJoiner();
+    provider.pacedUntil = harness.sim.now + 1_500;
     ask(fetch(1, NAMES.slice(0, 2)));
     expect(answers().map(({ type }) => type)).toEqual(['offer']);
     provider.pacedUntil += 10_000;
@@ -43,8 +45,8 @@ describe('a provider', () => {
   });
 
   it('drops a request that has waited for half of the fetch timeout, and serves the newer one', () => {
-    const { bench, provider, fetch, ask, answers } = guest({ fetchTimeoutMs: 2_000 });
-    provider.pacedUntil = bench.sim.now + 1_500;
+    const { harness, provider, fetch, ask, answers } = manualJoiner({ fetchTimeoutMs: 2_000 });
+    provider.pacedUntil = harness.sim.now + 1_500;
     ask(fetch(1, NAMES.slice(0, 2)));
     answers();
     ask(fetch(2, NAMES.slice(0, 2)));
@@ -52,7 +54,7 @@ describe('a provider', () => {
   });
 
   it('offers its complete checkpoints, newest first', () => {
-    const { answers } = guest();
+    const { answers } = manualJoiner();
     expect(answers()).toEqual([
       {
         type: 'offer',
@@ -63,7 +65,7 @@ describe('a provider', () => {
   });
 
   it('sends chunks in request order, with an empty value for each missing one', () => {
-    const { fetch, ask, answers } = guest();
+    const { fetch, ask, answers } = manualJoiner();
     const missing = '0'.repeat(64) as ChunkName;
     ask(fetch(1, [NAMES[2] as ChunkName, missing, NAMES[0] as ChunkName]));
     const [, answer] = answers();
@@ -81,7 +83,7 @@ describe('a provider', () => {
       [50_000, 128_000, 9_000],
       [1, 128_000, 100_000],
     ] as const) {
-      const { fetch, ask, answers } = guest({ batchBytes }, maxMessageBytes);
+      const { fetch, ask, answers } = manualJoiner({ batchBytes }, maxMessageBytes);
       ask(fetch(1, NAMES.slice(0, 20), maxBytes));
       const sent = lengths(answers()[1]);
       const sum = sent.reduce((all, length) => all + length, 0);
@@ -93,7 +95,7 @@ describe('a provider', () => {
   });
 
   it('fills the requested byte limit exactly', () => {
-    const { fetch, ask, answers } = guest({ batchBytes: 128_000 });
+    const { fetch, ask, answers } = manualJoiner({ batchBytes: 128_000 });
     const names = NAMES.slice(0, 3);
     const all = names.map((name) => NEW.chunks.get(name)?.length ?? 0);
     const sum = all.reduce((total, length) => total + length, 0);
@@ -102,7 +104,7 @@ describe('a provider', () => {
   });
 
   it('H20: reads hardly more than it sends, however much is requested at once', () => {
-    const { provider, fetch, ask, answers } = guest();
+    const { provider, fetch, ask, answers } = manualJoiner();
     ask(
       fetch(
         1,
@@ -115,18 +117,21 @@ describe('a provider', () => {
   });
 
   it('reports a chunk as missing if it is too large for any message', () => {
-    const { fetch, ask, answers } = guest({}, 1_000);
+    const { fetch, ask, answers } = manualJoiner({}, 1_000);
     const long = NAMES.find((name) => (NEW.chunks.get(name)?.length ?? 0) > 2_000) as ChunkName;
     ask(fetch(1, [long]));
     expect(lengths(answers()[1])).toEqual([0]);
   });
 
   it('H20: limits queued requests per peer and buffered bytes while sends are blocked', () => {
-    const { bench, provider, fetch, ask, answers } = guest({ servedBytes: 65_536, batchBytes: 10_000 });
+    const { harness, provider, fetch, ask, answers } = manualJoiner({
+      servedBytes: 65_536,
+      batchBytes: 10_000,
+    });
     answers();
     provider.lane = 0;
     ask(...Array.from({ length: 40 }, (_, i) => fetch(i + 1, NAMES.slice(i % 10, (i % 10) + 5))));
-    bench.pass(1_000);
+    harness.pass(1_000);
     provider.lane = null;
     provider.writable();
     // Two responses had already been read, and sixteen requests were queued.
@@ -134,7 +139,7 @@ describe('a provider', () => {
   });
 
   it('H17: drops requests from older or unannounced sessions', () => {
-    const { provider, fetch, ask, answers } = guest();
+    const { provider, fetch, ask, answers } = manualJoiner();
     answers();
     provider.lane = 0;
     ask(fetch(1, NAMES.slice(0, 2)), fetch(2, NAMES.slice(0, 2)), fetch(3, NAMES.slice(0, 2)));
@@ -150,23 +155,23 @@ describe('a provider', () => {
   });
 
   it('drops all state of a disconnected peer', () => {
-    const { bench, provider, fetch, ask } = guest();
-    bench.pass(100);
+    const { harness, provider, fetch, ask } = manualJoiner();
+    harness.pass(100);
     provider.lane = 0;
     ask(fetch(1, NAMES.slice(0, 2)));
-    bench.pass(10);
+    harness.pass(10);
     provider.leave();
     provider.bonded = true;
     provider.lane = null;
-    bench.delivered.splice(0);
+    harness.delivered.splice(0);
     provider.writable();
-    bench.pass(5_000);
-    expect(bench.delivered.filter(({ message }) => message.type === 'parts')).toEqual([]);
+    harness.pass(5_000);
+    expect(harness.delivered.filter(({ message }) => message.type === 'parts')).toEqual([]);
   });
 
   it('H28: serves peers in turn if they request more than the rate limit allows', () => {
-    const { bench, provider, fetch } = guest({ servedBytesPerSecond: 200_000, batchBytes: 200_000 });
-    bench.pass(100);
+    const { harness, provider, fetch } = manualJoiner({ servedBytesPerSecond: 200_000, batchBytes: 200_000 });
+    harness.pass(100);
     const peers = Array.from({ length: 8 }, (_, i) => identityOf(`joiner-${i}`));
     let answers = 0;
     const cx: typeof provider.cx = {
@@ -176,7 +181,7 @@ describe('a provider', () => {
         if (type === 'parts') answers += 1;
         return true;
       },
-      wakeAfter: (ms) => void bench.sim.schedule(ms, 'wake', () => provider.provider.poll?.(cx)),
+      wakeAfter: (ms) => void harness.sim.schedule(ms, 'wake', () => provider.provider.poll?.(cx)),
     };
     const names = Array.from({ length: 300 }, (_, i) => NAMES[i % NAMES.length] as ChunkName);
     for (const { id } of peers) {
@@ -184,14 +189,14 @@ describe('a provider', () => {
       provider.provider.receive(fetch(1, names, 200_000), id, cx);
     }
     provider.provider.poll?.(cx);
-    bench.pass(900);
+    harness.pass(900);
     expect(answers).toBe(2);
-    bench.pass(10_000);
+    harness.pass(10_000);
     expect(answers).toBe(8);
   });
 
   it('passes on messages that are meant for sessions', () => {
-    const { provider } = guest();
+    const { provider } = manualJoiner();
     const offer: SnapshotSyncMessage = { type: 'offer', nonce: 1, checkpoints: [] };
     expect(provider.provider.receive(offer, provider.id, provider.cx)).toBe(false);
     const range: SnapshotSyncMessage = {

@@ -17,7 +17,7 @@ export interface Received<Message> {
 }
 
 /** The members of a session's context that an async session uses unchanged. */
-type Plain<Machine extends AnyStateMachine, Message> = Omit<
+type PassedThrough<Machine extends AnyStateMachine, Message> = Omit<
   SyncSessionContext<Machine, Message>,
   'append' | 'install' | 'start' | 'wakeAfter'
 >;
@@ -28,7 +28,7 @@ type Plain<Machine extends AnyStateMachine, Message> = Omit<
  * with that error.
  */
 export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
-  extends Readonly<Plain<Machine, Message>> {
+  extends Readonly<PassedThrough<Machine, Message>> {
   /** Resolves when the entries are durable. Rejects with `SYNC_REFUSED` or with a fault of the storage. */
   append(entries: readonly Entry[]): Promise<void>;
   /** Resolves when the checkpoint has replaced the state. */
@@ -50,7 +50,7 @@ interface Waiting {
 }
 
 /** Converts callbacks to promises, and rejects the pending ones when the session ends. */
-export class Promises {
+export class PendingPromises {
   readonly #waiting = new Set<Waiting>();
   #ended: SmaltiError | null = null;
 
@@ -94,7 +94,7 @@ export class Promises {
 /** The message queue of an async session. */
 export class Inbox<Message> {
   readonly #limit: number;
-  readonly #kept: Received<Message>[] = [];
+  readonly #queued: Received<Message>[] = [];
   readonly #takers: ((received: Received<Message> | null) => void)[] = [];
 
   constructor(limit: number) {
@@ -104,12 +104,12 @@ export class Inbox<Message> {
   put(received: Received<Message>): void {
     const taker = this.#takers.shift();
     if (taker !== undefined) taker(received);
-    else if (this.#kept.length < this.#limit) this.#kept.push(received);
+    else if (this.#queued.length < this.#limit) this.#queued.push(received);
   }
 
   /** Calls `taker` with the next message, immediately if one is queued. Returns a function that cancels the wait by passing null. */
   take(taker: (received: Received<Message> | null) => void): () => void {
-    const kept = this.#kept.shift();
+    const kept = this.#queued.shift();
     if (kept !== undefined) {
       taker(kept);
       return () => {};
@@ -130,7 +130,7 @@ export const lastReports = new WeakMap<object, SyncProgress>();
 /** Creates the context of an async session. */
 export function asyncContext<Machine extends AnyStateMachine, Message>(
   cx: SyncSessionContext<Machine, Message>,
-  promises: Promises,
+  promises: PendingPromises,
   inbox: Inbox<Message>,
   sleepers: Sleepers,
 ): AsyncSessionContext<Machine, Message> {

@@ -8,7 +8,7 @@ import {
   type SyncSession,
   type SyncSessionContext,
 } from '@smalti/core';
-import { type AsyncSessionContext, asyncContext, Inbox, Promises } from './async-context.ts';
+import { type AsyncSessionContext, asyncContext, Inbox, PendingPromises } from './async-context.ts';
 import { Sleepers } from './sleepers.ts';
 
 export interface AsyncSessionOptions {
@@ -39,7 +39,7 @@ export function asyncSession<Machine extends AnyStateMachine, Message>(
 
 class AsyncSession<Machine extends AnyStateMachine, Message> implements SyncSession<Machine, Message> {
   readonly #run: (cx: AsyncSessionContext<Machine, Message>, signal: AbortSignal) => Promise<Cursor>;
-  readonly #promises = new Promises();
+  readonly #promises = new PendingPromises();
   readonly #sleepers = new Sleepers();
   readonly #inbox: Inbox<Message>;
   readonly #stop = new AbortController();
@@ -55,7 +55,7 @@ class AsyncSession<Machine extends AnyStateMachine, Message> implements SyncSess
   }
 
   poll(context: SyncSessionContext<Machine, Message>): SessionPoll {
-    if (this.#outcome !== null) return ended(this.#outcome);
+    if (this.#outcome !== null) return toSessionPoll(this.#outcome);
     if (!this.#started) {
       this.#started = true;
       const cx = asyncContext(context, this.#promises, this.#inbox, this.#sleepers);
@@ -86,7 +86,7 @@ class AsyncSession<Machine extends AnyStateMachine, Message> implements SyncSess
   }
 }
 
-function ended(outcome: Settled): SessionPoll {
+function toSessionPoll(outcome: Settled): SessionPoll {
   if (outcome.ok) return { done: outcome.value as Cursor };
   const { error } = outcome;
   if (error instanceof SmaltiError && error.code === 'CANNOT_SYNC') return { failed: error };

@@ -19,12 +19,12 @@ export interface Choice {
  */
 export function choosePeer({ servers, lastResort, limit, inFlight, except }: Choice): PeerId | null {
   let chosen: PeerId | null = null;
-  let least = limit;
+  let min = limit;
   for (const peer of servers) {
     const load = inFlight(peer);
-    if (peer === lastResort || except?.has(peer) || load >= least) continue;
+    if (peer === lastResort || except?.has(peer) || load >= min) continue;
     chosen = peer;
-    least = load;
+    min = load;
   }
   if (chosen !== null || lastResort === null || !servers.includes(lastResort) || except?.has(lastResort)) {
     return chosen;

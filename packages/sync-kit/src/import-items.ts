@@ -16,7 +16,7 @@ import {
   type Section,
   TreeBuilder,
 } from '@smalti/core/checkpoint';
-import { type AsyncSessionContext, lastReports, Promises } from './async-context.ts';
+import { type AsyncSessionContext, lastReports, PendingPromises } from './async-context.ts';
 
 /** A section's name and its items, in ascending order of their keys' bytes. An item's bytes may be reused for the next item. */
 export type ImportedSection = readonly [
@@ -89,7 +89,7 @@ class CheckpointImport {
   readonly #rootChunk: Uint8Array;
   readonly #root: CheckpointRoot;
   /** The runtime drops the callbacks of a session that has ended, so a pending put must be rejected here. */
-  readonly #promises = new Promises();
+  readonly #promises = new PendingPromises();
   #batch = new Map<ChunkName, Uint8Array>();
   #batchBytes = 0;
   #writing: Promise<void> = Promise.resolve();
@@ -102,7 +102,7 @@ class CheckpointImport {
     this.#snapshots = snapshots;
     this.#anchor = anchor;
     this.#rootChunk = rootChunk;
-    this.#root = rootOf(anchor, rootChunk, context);
+    this.#root = verifyRoot(anchor, rootChunk, context);
     this.#remainingBytes = this.#root.sections.reduce((sum, { bytes }) => sum + bytes, rootChunk.length);
   }
 
@@ -208,7 +208,7 @@ class CheckpointImport {
   }
 }
 
-function rootOf(anchor: Anchor, rootChunk: Uint8Array, { hasher }: ImportContext): CheckpointRoot {
+function verifyRoot(anchor: Anchor, rootChunk: Uint8Array, { hasher }: ImportContext): CheckpointRoot {
   const mismatch = `the root chunk does not match the anchor at ${showCursor(anchor.at)}`;
   let root: CheckpointRoot;
   try {

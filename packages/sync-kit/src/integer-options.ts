@@ -16,10 +16,10 @@ export function checkIntegerOptions<Options extends { readonly [K in keyof Optio
 ): Options {
   const checked: Partial<Record<keyof Options, number>> = {};
   for (const name of Object.keys(bounds) as (keyof Options)[]) {
-    const [byDefault, least, most] = bounds[name];
+    const [byDefault, min, max] = bounds[name];
     const value = given[name] ?? byDefault;
-    if (!Number.isSafeInteger(value) || value < least || value > most) {
-      const message = `${owner}: ${String(name)} must be an integer from ${least} to ${most}, but got ${value}`;
+    if (!Number.isSafeInteger(value) || value < min || value > max) {
+      const message = `${owner}: ${String(name)} must be an integer from ${min} to ${max}, but got ${value}`;
       throw new SmaltiError('BAD_OPTION', message, { details: { option: name, value } });
     }
     checked[name] = value;

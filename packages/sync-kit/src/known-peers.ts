@@ -111,7 +111,7 @@ export class KnownPeers {
     const record = this.#records.get(id);
     if (record === undefined || now < record.restsUntil) return;
     record.share = Math.max(this.#policy.leastShare ?? 1 / 4, record.share / 2);
-    this.#rest(record, now, this.#policy.slowRestMs, false);
+    this.#backOff(record, now, this.#policy.slowRestMs, false);
   }
 
   /** Records an invalid response. Returns true if the peer is now barred, and used only if no other is available. */
@@ -119,7 +119,7 @@ export class KnownPeers {
     const record = this.#records.get(id);
     if (record === undefined) return false;
     record.wrong++;
-    this.#rest(record, now, this.#policy.wrongRestMs, true);
+    this.#backOff(record, now, this.#policy.wrongRestMs, true);
     return record.wrong >= this.#policy.wrongLimit;
   }
 
@@ -175,13 +175,13 @@ export class KnownPeers {
 
   /**
    * Returns the peers that are due to be asked for their range. A new peer is due at once, and the others every `everyMs`. The interval is
-   * `leastMs` for peers that have failed since they were last asked, and for all peers if `urgent` is set.
+   * `minMs` for peers that have failed since they were last asked, and for all peers if `urgent` is set.
    */
-  toAsk(now: number, everyMs: number, leastMs: number, urgent: boolean): readonly PeerId[] {
+  toAsk(now: number, everyMs: number, minMs: number, urgent: boolean): readonly PeerId[] {
     return this.bonded.filter((id) => {
       const { askedAt, askAgain } = this.#records.get(id) as PeerRecord;
       if (askedAt === null) return true;
-      return now - askedAt >= (urgent || askAgain ? leastMs : everyMs);
+      return now - askedAt >= (urgent || askAgain ? minMs : everyMs);
     });
   }
 
@@ -191,12 +191,12 @@ export class KnownPeers {
       .filter(({ bonded }) => bonded)
       .map(({ restsUntil }) => restsUntil);
     return ends.reduce<number | null>(
-      (least, end) => (end > now && (least === null || end < least) ? end : least),
+      (min, end) => (end > now && (min === null || end < min) ? end : min),
       null,
     );
   }
 
-  #rest(record: PeerRecord, now: number, firstMs: number, wrong: boolean): void {
+  #backOff(record: PeerRecord, now: number, firstMs: number, wrong: boolean): void {
     const ms = backoffMs(firstMs, record.failures++, this.#policy.maxRestMs);
     record.restsFrom = now;
     record.restsUntil = Math.max(record.restsUntil, now + ms);

@@ -1,6 +1,6 @@
 /** Measures how fast a total grows, as an exponential moving average with the time constant `memoryMs`. */
 export class RateMeter {
-  readonly #memoryMs: number;
+  readonly #decayMs: number;
   #total = 0;
   #at: number | null = null;
   #perMs = 0;
@@ -8,7 +8,7 @@ export class RateMeter {
 
   /** @param memoryMs default: 5,000. */
   constructor(memoryMs = 5_000) {
-    this.#memoryMs = memoryMs;
+    this.#decayMs = memoryMs;
   }
 
   /** Records the total at time `now`. A total that has decreased becomes the new baseline. */
@@ -20,7 +20,7 @@ export class RateMeter {
     }
     const passed = now - this.#at;
     if (passed <= 0) return;
-    const weight = 1 - Math.exp(-passed / this.#memoryMs);
+    const weight = 1 - Math.exp(-passed / this.#decayMs);
     this.#perMs += ((total - this.#total) / passed - this.#perMs) * weight;
     this.#seenMs += passed;
     this.#at = now;
@@ -31,7 +31,7 @@ export class RateMeter {
   remainingMs(left: number): number | null {
     if (left <= 0) return 0;
     // The average starts at zero, so correct its bias while the observed time is short.
-    const seen = 1 - Math.exp(-this.#seenMs / this.#memoryMs);
+    const seen = 1 - Math.exp(-this.#seenMs / this.#decayMs);
     return this.#perMs > 0 ? Math.round((left * seen) / this.#perMs) : null;
   }
 }

@@ -8,7 +8,7 @@ export interface Run<Item> {
   readonly source: PeerId;
 }
 
-interface Held<Item> extends Run<Item> {
+interface BufferedRun<Item> extends Run<Item> {
   readonly last: number;
   readonly bytes: number;
 }
@@ -25,11 +25,11 @@ export class RunAssembler<Item> {
   readonly #budget: number;
   readonly #sizeOf: (item: Item) => number;
   /** The buffered runs, in ascending order. */
-  #held: Held<Item>[] = [];
+  #held: BufferedRun<Item>[] = [];
   #next: number;
   #heldBytes = 0;
   #takenBytes = 0;
-  #mostBytes = 0;
+  #peakBytes = 0;
 
   /** @param budget in bytes, as `sizeOf` counts them. */
   constructor(next: number, budget: number, sizeOf: (item: Item) => number) {
@@ -50,7 +50,7 @@ export class RunAssembler<Item> {
 
   /** The peak value of `bytes`. */
   get mostBytes(): number {
-    return this.#mostBytes;
+    return this.#peakBytes;
   }
 
   /** Bytes taken and not yet released. */
@@ -128,7 +128,7 @@ export class RunAssembler<Item> {
       this.#insert({
         first: Math.max(run.first, next),
         items,
-        bytes: this.#weigh(items),
+        bytes: this.#totalBytes(items),
         source: run.source,
       });
     }
@@ -136,8 +136,8 @@ export class RunAssembler<Item> {
 
   /** Returns the longest prefix of the items that fits. */
   #fit(first: number, items: readonly Item[]): { readonly items: readonly Item[]; readonly bytes: number } {
-    const all = this.#weigh(items);
-    this.#makeRoom(first, all);
+    const all = this.#totalBytes(items);
+    this.#evictToFit(first, all);
     if (this.bytes + all <= this.#budget) return { items, bytes: all };
     let count = 0;
     let bytes = 0;
@@ -151,7 +151,7 @@ export class RunAssembler<Item> {
     return { items: items.slice(0, count), bytes };
   }
 
-  #makeRoom(first: number, bytes: number): void {
+  #evictToFit(first: number, bytes: number): void {
     for (let last = this.#held.at(-1); last !== undefined && last.first > first; last = this.#held.at(-1)) {
       if (this.bytes + bytes <= this.#budget) return;
       this.#held.pop();
@@ -159,15 +159,15 @@ export class RunAssembler<Item> {
     }
   }
 
-  #insert(run: Omit<Held<Item>, 'last'>): void {
+  #insert(run: Omit<BufferedRun<Item>, 'last'>): void {
     const after = this.#held.findIndex(({ first }) => first > run.first);
     const held = { ...run, last: run.first + run.items.length - 1 };
     this.#held.splice(after === -1 ? this.#held.length : after, 0, held);
     this.#heldBytes += run.bytes;
-    this.#mostBytes = Math.max(this.#mostBytes, this.bytes);
+    this.#peakBytes = Math.max(this.#peakBytes, this.bytes);
   }
 
-  #weigh(items: readonly Item[]): number {
+  #totalBytes(items: readonly Item[]): number {
     return items.reduce((sum, item) => sum + this.#sizeOf(item), 0);
   }
 }

@@ -46,14 +46,14 @@ describe('entry messages', () => {
   });
 
   it('add little overhead to their frames', () => {
-    const most = Number.MAX_SAFE_INTEGER;
+    const max = Number.MAX_SAFE_INTEGER;
     const frames = new Uint8Array(3 * 1024 * 1024);
     const bytes = entryCodec.encode({
       type: 'run',
-      nonce: most,
-      id: most,
-      first: most,
-      prevTerm: most,
+      nonce: max,
+      id: max,
+      first: max,
+      prevTerm: max,
       frames,
     });
     expect(bytes.length).toBeLessThanOrEqual(frames.length + RUN_OVERHEAD_BYTES);

@@ -15,7 +15,7 @@ import { SETTINGS } from './settings.ts';
 const ENTRY_BYTES = 600;
 
 /** A server with capacity for one entry at a time, whose send buffer for peer `a` is full. */
-class Serving {
+class ServerHarness {
   bonds = [identity(a), identity(b)];
   /** The peers that were sent entries. */
   readonly served: PeerId[] = [];
@@ -39,13 +39,13 @@ class Serving {
   }
 
   /** Starts a sync session of `peer`. */
-  greet(peer: PeerId, nonce: number): void {
+  startSession(peer: PeerId, nonce: number): void {
     this.#server.receive({ type: 'ask', nonce }, peer, this.#cx);
   }
 
   /** Starts a sync session of `peer`, and requests one entry. */
   ask(peer: PeerId): void {
-    this.greet(peer, 1);
+    this.startSession(peer, 1);
     this.fetch(peer, 1);
   }
 
@@ -96,9 +96,9 @@ class Serving {
 
 it('keeps answering in time when it is slower than a peer that times out and asks again', () => {
   const { fetchTimeoutMs, requestsPerPeer } = SETTINGS;
-  const serving = new Serving();
+  const serving = new ServerHarness();
   serving.pauseMs = 0.4 * fetchTimeoutMs;
-  serving.greet(b, 1);
+  serving.startSession(b, 1);
   /** When each request that the peer still waits for was sent. */
   const sentAt = new Map<number, number>();
   let [lastId, lastAnsweredAt] = [0, 0];
@@ -116,10 +116,10 @@ it('keeps answering in time when it is slower than a peer that times out and ask
 
 describe('entries that were read for a peer but cannot be sent', () => {
   it.each([
-    ['is gone', (serving: Serving) => void serving.bonds.shift()],
-    ['begins anew', (serving: Serving) => serving.greet(a, 2)],
+    ['is gone', (serving: ServerHarness) => void serving.bonds.shift()],
+    ['begins anew', (serving: ServerHarness) => serving.startSession(a, 2)],
   ])('H20: free their memory for other peers once it %s', (_, end) => {
-    const serving = new Serving();
+    const serving = new ServerHarness();
     serving.ask(a);
     serving.poll();
     serving.ask(b);
@@ -132,7 +132,7 @@ describe('entries that were read for a peer but cannot be sent', () => {
 });
 
 it('a request is rejected if its entries are gone by the time they are read', () => {
-  const serving = new Serving();
+  const serving = new ServerHarness();
   serving.isCut = true;
   serving.ask(b);
   serving.poll();
@@ -140,7 +140,7 @@ it('a request is rejected if its entries are gone by the time they are read', ()
 });
 
 it('a rejected read reserves no memory', () => {
-  const serving = new Serving();
+  const serving = new ServerHarness();
   serving.isRefused = true;
   serving.ask(b);
   expect(() => serving.poll()).toThrow('too many reads');
@@ -151,7 +151,7 @@ it('a rejected read reserves no memory', () => {
 });
 
 it('concurrent reads stay bounded, however often a peer reconnects before its entries are read', () => {
-  const serving = new Serving(1_000 * ENTRY_BYTES);
+  const serving = new ServerHarness(1_000 * ENTRY_BYTES);
   const slow: (() => void)[] = [];
   serving.slow = slow;
   for (let i = 0; i < 50; i++) {

@@ -30,10 +30,10 @@ const item = (number: number, bytes = 100): SnapshotItem => ({
   key: new TextEncoder().encode(String(number).padStart(6, '0')),
   value: new Uint8Array(bytes).fill(number),
 });
-const itemsOf = (count: number, bytes?: number) => Array.from({ length: count }, (_, i) => item(i, bytes));
+const makeItems = (count: number, bytes?: number) => Array.from({ length: count }, (_, i) => item(i, bytes));
 
 /** Cuts a checkpoint as a node does. */
-function checkpointOf(machine: readonly SnapshotItem[]) {
+function makeCheckpoint(machine: readonly SnapshotItem[]) {
   const sections = new Map([
     ['birth', [{ key: new Uint8Array(), value: Uint8Array.of(1) }]],
     ['machine', machine],
@@ -143,8 +143,8 @@ class Host {
   }
 }
 
-const small = checkpointOf(itemsOf(100));
-const large = checkpointOf([...itemsOf(1000, KIB), item(1000, 1024 * KIB)]);
+const small = makeCheckpoint(makeItems(100));
+const large = makeCheckpoint([...makeItems(1000, KIB), item(1000, 1024 * KIB)]);
 const largeItems = large.sections.get('machine') ?? [];
 
 function importing(
@@ -223,7 +223,7 @@ describe('importItems', () => {
       await new Promise<void>((resolve) => {
         resume = resolve;
       });
-      for (const each of itemsOf(100)) {
+      for (const each of makeItems(100)) {
         read += 1;
         yield each;
       }
@@ -241,7 +241,7 @@ describe('importItems', () => {
   it('reports the progress of a slow source, and keeps its lease until a slow install ends', async () => {
     const host = new Host(small.anchor);
     async function* slow() {
-      for (const each of itemsOf(100)) {
+      for (const each of makeItems(100)) {
         await host.advance(2);
         yield each;
       }
@@ -290,7 +290,7 @@ describe('importItems', () => {
 });
 
 describe('importItems installs nothing', () => {
-  const items = itemsOf(100);
+  const items = makeItems(100);
   const machine = (given: ImportedSection[1]) => ({ sections: small.withMachine(given) });
   const later = { ...small.anchor, at: cursor(2, 51) };
   function* endless() {

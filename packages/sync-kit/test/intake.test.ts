@@ -2,7 +2,7 @@ import { cursor } from '@smalti/core';
 import { expect, it } from 'vitest';
 import type { EntryRange, EntryRefusal, EntryRun } from '../src/entries/entry-messages.ts';
 import { newEpisode, type SessionContext } from '../src/entries/episode.ts';
-import { takeAnswer } from '../src/entries/intake.ts';
+import { handleResponse } from '../src/entries/intake.ts';
 import { a, b, identity } from './identities.ts';
 import { SETTINGS } from './settings.ts';
 
@@ -12,7 +12,7 @@ interface Deps {
 }
 
 /** Returns the context of a sync session that has 50 of 100 entries. */
-function contextOf({ warn, verify }: Deps): SessionContext {
+function createContext({ warn, verify }: Deps): SessionContext {
   return {
     clock: { now: () => 0 },
     random: { next: () => 0.5 },
@@ -26,7 +26,7 @@ function contextOf({ warn, verify }: Deps): SessionContext {
 
 it('H17: responses to an older session are ignored without blame', () => {
   const warnings: string[] = [];
-  const cx = contextOf({ warn: (text) => void warnings.push(text) });
+  const cx = createContext({ warn: (text) => void warnings.push(text) });
   const episode = newEpisode(SETTINGS, cx);
   const { peers, requests } = episode;
   peers.meet([identity(a), identity(b)]);
@@ -40,7 +40,7 @@ it('H17: responses to an older session are ignored without blame', () => {
     { type: 'run', ...older, first: 1, prevTerm: 0, frames: new Uint8Array(100) },
     { type: 'unavailable', ...older, first: 1, last: 40 },
   ];
-  for (const message of late) takeAnswer(episode, message, b, cx);
+  for (const message of late) handleResponse(episode, message, b, cx);
   expect(warnings).toEqual([]);
   expect(peers.available(b)).toEqual({ first: 1, last: 100 });
   expect(peers.servers(51, 0)).toEqual([a, b]);
@@ -49,7 +49,7 @@ it('H17: responses to an older session are ignored without blame', () => {
 
 it('entries that another peer has already sent are not verified again', () => {
   const warnings: string[] = [];
-  const cx = contextOf({
+  const cx = createContext({
     warn: (text) => void warnings.push(text),
     verify: () => warnings.push('it was verified'),
   });
@@ -57,25 +57,35 @@ it('entries that another peer has already sent are not verified again', () => {
   episode.peers.meet([identity(a)]);
   const { id } = episode.requests.add({ peer: a, span: { first: 41, last: 50 }, bytes: 1_000, sentAt: 0 });
   const { nonce } = episode;
-  takeAnswer(episode, { type: 'run', nonce, id, first: 41, prevTerm: 0, frames: new Uint8Array(9) }, a, cx);
+  handleResponse(
+    episode,
+    { type: 'run', nonce, id, first: 41, prevTerm: 0, frames: new Uint8Array(9) },
+    a,
+    cx,
+  );
   expect(warnings).toEqual([]);
 });
 
 it('H13: an empty run is blamed on its sender, with that reason', () => {
   const reasons: string[] = [];
-  const cx = contextOf({ warn: (_, { reason }) => void reasons.push(reason), verify: () => [] });
+  const cx = createContext({ warn: (_, { reason }) => void reasons.push(reason), verify: () => [] });
   const episode = newEpisode(SETTINGS, cx);
   episode.peers.meet([identity(a)]);
   const { id } = episode.requests.add({ peer: a, span: { first: 51, last: 60 }, bytes: 1_000, sentAt: 0 });
   const { nonce } = episode;
-  takeAnswer(episode, { type: 'run', nonce, id, first: 51, prevTerm: 1, frames: new Uint8Array(0) }, a, cx);
+  handleResponse(
+    episode,
+    { type: 'run', nonce, id, first: 51, prevTerm: 1, frames: new Uint8Array(0) },
+    a,
+    cx,
+  );
   expect(reasons).toEqual(['an empty run of entries']);
 });
 
 it('H13: a run that is larger than requested is blamed on its sender, unless it is a single entry', () => {
   const reasons: string[] = [];
   const entry = (index: number) => ({ index, term: 1, frame: new Uint8Array(600) });
-  const cx = contextOf({
+  const cx = createContext({
     warn: (_, { reason }) => void reasons.push(reason),
     verify: ({ length }: Uint8Array) => Array.from({ length: length / 600 }, (_, i) => entry(51 + i)),
   });
@@ -86,7 +96,7 @@ it('H13: a run that is larger than requested is blamed on its sender, unless it 
     const span = { first: 51, last: 60 };
     const { id } = episode.requests.add({ peer: a, span, bytes: 500, sentAt: 0 });
     const frames = new Uint8Array(600 * entries);
-    takeAnswer(episode, { type: 'run', nonce, id, first: 51, prevTerm: 1, frames }, a, cx);
+    handleResponse(episode, { type: 'run', nonce, id, first: 51, prevTerm: 1, frames }, a, cx);
   }
   expect(reasons).toEqual(['1200 bytes, more than requested']);
   expect(episode.runs.spans).toEqual([{ first: 51, last: 51 }]);

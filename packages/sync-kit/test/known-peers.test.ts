@@ -4,7 +4,7 @@ import { a, b, c, identity } from './identities.ts';
 
 const all = { first: 1, last: 100 };
 
-function peersOf(...ids: (typeof a)[]) {
+function createPeers(...ids: (typeof a)[]) {
   const peers = new KnownPeers({ slowRestMs: 100, wrongRestMs: 1_000, maxRestMs: 5_000, wrongLimit: 3 });
   peers.meet(ids.map((id) => identity(id)));
   for (const id of ids) peers.says(id, all, 0);
@@ -23,7 +23,7 @@ describe('KnownPeers', () => {
   });
 
   it('asks at the start and periodically, and sooner if it is urgent or a peer has failed', () => {
-    const peers = peersOf(a, b);
+    const peers = createPeers(a, b);
     expect(peers.toAsk(0, 500, 50, false)).toEqual([a, b]);
     peers.asked(a, 0);
     peers.asked(b, 0);
@@ -36,7 +36,7 @@ describe('KnownPeers', () => {
   });
 
   it('ignores reports about a peer that never connected', () => {
-    const peers = peersOf(a);
+    const peers = createPeers(a);
     peers.good(b, true);
     peers.slow(b, 0);
     expect(peers.wrong(b, 0)).toBe(false);
@@ -44,7 +44,7 @@ describe('KnownPeers', () => {
   });
 
   it('doubles the backoff, up to the maximum, until a good response', () => {
-    const peers = peersOf(a);
+    const peers = createPeers(a);
     const rest = (now: number) => {
       peers.slow(a, now);
       return (peers.nextRestEnd(now) ?? now) - now;
@@ -57,13 +57,13 @@ describe('KnownPeers', () => {
   });
 
   it('counts failures during a backoff as one', () => {
-    const peers = peersOf(a);
+    const peers = createPeers(a);
     for (let i = 0; i < 4; i++) peers.slow(a, 0);
     expect(peers.nextRestEnd(0)).toBe(100);
   });
 
   it('shrinks the batches of a slow peer, and grows them again', () => {
-    const peers = peersOf(a);
+    const peers = createPeers(a);
     const share = [0, 1_000, 2_000, 3_000].map((now) => {
       peers.slow(a, now);
       return peers.share(a);
@@ -89,7 +89,7 @@ describe('KnownPeers', () => {
   });
 
   it('bars a peer after too many invalid responses, even across reconnects, unless no other is left', () => {
-    const peers = peersOf(a, b);
+    const peers = createPeers(a, b);
     expect([0, 1, 2].map((now) => peers.wrong(a, now))).toEqual([false, false, true]);
     peers.good(a, true);
     expect(peers.servers(50, 100_000)).toEqual([b]);
@@ -102,7 +102,7 @@ describe('KnownPeers', () => {
   });
 
   it('falls back to slow peers in backoff that have reported their range since, but not to those that sent invalid data', () => {
-    const peers = peersOf(a, b);
+    const peers = createPeers(a, b);
     peers.slow(a, 10);
     peers.wrong(b, 10);
     expect(peers.servers(50, 20)).toEqual([]);

@@ -21,9 +21,9 @@ export type Decoded = smalti.group.v1.GroupMessage;
 /** The names of the messages in the schema. */
 export type Field = NonNullable<Decoded['body']>;
 /** A decoded message has every field, with zero values for those that were not sent. */
-type Filled<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
+type WithAllFields<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 type Checks = {
-  readonly [F in Field]?: (body: Filled<NonNullable<Decoded[F]>>) => void;
+  readonly [F in Field]?: (body: WithAllFields<NonNullable<Decoded[F]>>) => void;
 };
 
 function refuse(why: string): never {
@@ -34,7 +34,7 @@ function atMost(limit: number, list: readonly unknown[], what: string): void {
   if (list.length > limit) refuse(`${list.length} ${what}, at most ${limit} are allowed`);
 }
 
-function short({ bytes }: { readonly bytes: Uint8Array }): void {
+function checkQuestionSize({ bytes }: { readonly bytes: Uint8Array }): void {
   if (bytes.length > MAX_QUESTION_BYTES)
     refuse(`a question or an answer has ${bytes.length} bytes, at most ${MAX_QUESTION_BYTES} are allowed`);
 }
@@ -47,8 +47,8 @@ const CHECKS: Checks = {
 
   catchUp({ rowFirsts: { length }, rowTerms, anchorRoot }) {
     if (length !== rowTerms.length || length > MAX_TERM_ROWS) {
-      const most = `the counts must be equal, and at most ${MAX_TERM_ROWS}`;
-      refuse(`a table of ${length} indices and ${rowTerms.length} terms: ${most}`);
+      const max = `the counts must be equal, and at most ${MAX_TERM_ROWS}`;
+      refuse(`a table of ${length} indices and ${rowTerms.length} terms: ${max}`);
     }
     if (anchorRoot.length !== 0 && anchorRoot.length !== ROOT_BYTES)
       refuse(`a root of ${anchorRoot.length} bytes, but it must have ${ROOT_BYTES} or be empty`);
@@ -78,8 +78,8 @@ const CHECKS: Checks = {
       refuse(`${discovered.length} discovered nodes: too many, or one has an invalid key`);
   },
 
-  question: short,
-  questionReply: short,
+  question: checkQuestionSize,
+  questionReply: checkQuestionSize,
 
   memory({ limit, full }) {
     if (limit === 0) refuse('a memory report without a limit');

@@ -11,31 +11,31 @@ import {
 } from './generated/typed-messages.ts';
 
 const { GroupMessage: Schema, SyncMessage: SyncSchema } = smalti.group.v1;
-const encoded = reusedWriter(() => protobuf.Writer.create());
+const withWriter = reusedWriter(() => protobuf.Writer.create());
 
 /** Protobuf field tags, each of which combines a field number and a wire type. */
-const CLUSTER = 13;
-const SYNC = 130;
-const SYNC_BYTES = 26;
+const CLUSTER_TAG = 13;
+const SYNC_TAG = 130;
+const SYNC_PAYLOAD_TAG = 26;
 /** The maximum size of the header that precedes a sync message's payload. A strategy's name takes up to 64 bytes of it. */
 const MAX_SYNC_HEAD = 100;
 
 /** Encodes a group message. `cluster` is the CRC-32 of the sender's cluster id, or 0 if the sender belongs to no cluster. */
 export function encodeMessage(cluster: number, body: GroupMessage): Uint8Array {
   if (body.type === 'sync' && hasHeadroom(MAX_SYNC_HEAD, body.bytes))
-    return prependHeader(syncHead(cluster, body), body.bytes);
-  return encoded((writer) => writeGroupMessage(body, cluster, writer));
+    return prependHeader(encodeSyncHeader(cluster, body), body.bytes);
+  return withWriter((writer) => writeGroupMessage(body, cluster, writer));
 }
 
 /** Encodes the part of a sync message before its payload. The payload may be 1 MiB, so it comes last and is not copied. */
-function syncHead(cluster: number, message: SyncMessage): Uint8Array {
+function encodeSyncHeader(cluster: number, message: SyncMessage): Uint8Array {
   const { strategy, version, bytes, codec = null, plainLength = null, receipt = null } = message;
-  const length = new ByteWriter(16).u8(SYNC_BYTES).varint(bytes.length).finish();
+  const length = new ByteWriter(16).u8(SYNC_PAYLOAD_TAG).varint(bytes.length).finish();
   const fields = SyncSchema.encode({ strategy, version, codec, plainLength, receipt }).finish();
   const head = new ByteWriter(MAX_SYNC_HEAD);
-  if (cluster !== 0) head.u8(CLUSTER).u32(cluster);
+  if (cluster !== 0) head.u8(CLUSTER_TAG).u32(cluster);
   return head
-    .varint(SYNC)
+    .varint(SYNC_TAG)
     .varint(fields.length + length.length + bytes.length)
     .raw(fields)
     .raw(length)

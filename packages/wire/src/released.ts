@@ -6,7 +6,7 @@ import type { GroupMessage, MemberChange } from './generated/typed-messages.ts';
 import { decodeFields } from './group-message.ts';
 
 const { GroupMessage: Schema } = smalti.group.v1;
-const encoded = reusedWriter(() => protobuf.Writer.create());
+const withWriter = reusedWriter(() => protobuf.Writer.create());
 
 /** @deprecated Use {@link GroupMessage}, which groups related fields into objects. */
 // biome-ignore format: a message a line, as far as they are that short
@@ -63,7 +63,7 @@ export interface OpenedMessage {
 /** @deprecated Use `encodeMessage`. */
 export function encodeGroupMessage(cluster: number, body: GroupBody): Uint8Array {
   const field = body.type.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-  return encoded((writer) => Schema.encode({ cluster, [field]: body }, writer));
+  return withWriter((writer) => Schema.encode({ cluster, [field]: body }, writer));
 }
 
 /**

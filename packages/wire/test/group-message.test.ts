@@ -27,7 +27,7 @@ const encode = (cluster: number, body: Readonly<Record<string, unknown>>): Uint8
   encodeMessage(cluster, body as unknown as GroupMessage);
 
 /** Encodes any combination of schema fields, as another implementation might. */
-const written = (fields: object): Uint8Array => Schema.encode({ cluster: 1, ...fields }).finish();
+const encodeRaw = (fields: object): Uint8Array => Schema.encode({ cluster: 1, ...fields }).finish();
 
 /** One example of each message, with a distinct value in every field. */
 const EXAMPLES = {
@@ -183,17 +183,17 @@ const EXAMPLES = {
  * Converts byte fields to hex, so that a `Buffer` and a `Uint8Array` compare equal. A decoded field is a view with the class of the
  * input buffer.
  */
-const plain = (value: unknown): unknown => {
+const withHexBytes = (value: unknown): unknown => {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
-  if (Array.isArray(value)) return value.map(plain);
+  if (Array.isArray(value)) return value.map(withHexBytes);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, plain(inner)]));
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, withHexBytes(inner)]));
 };
 
 describe('group messages', () => {
   it.each(Object.values(EXAMPLES))('$type round-trips', (body) => {
     const bytes = encode(0xdeadbeef, body);
-    expect(plain(decodeMessage(bytes))).toEqual(plain({ cluster: 0xdeadbeef, body }));
+    expect(withHexBytes(decodeMessage(bytes))).toEqual(withHexBytes({ cluster: 0xdeadbeef, body }));
   });
 
   it('have these bytes, which peers of other versions read', () => {
@@ -244,7 +244,7 @@ describe('group messages', () => {
     const body = { ...EXAMPLES['topic-batch'], counts: [], lost: [], messages };
     const hex = '0defbeaddeca02160802180122100a016112010118808080808080402003';
     expect(Buffer.from(encode(0xdeadbeef, body)).toString('hex')).toBe(hex);
-    expect(plain(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(plain(body));
+    expect(withHexBytes(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(withHexBytes(body));
   });
 
   it('report a failed checkpoint in an optional field', () => {
@@ -285,8 +285,8 @@ describe('group messages', () => {
       [sync, '0d0100000082011d0a0a6c6f672d7265706c617910011a02040522047a73746428ac023007'],
       [offers, '0d010000008a011010011a0c7a737464206465666c617465'],
     ] as const) {
-      expect(plain(encode(1, body))).toBe(hex);
-      expect(plain(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(plain(body));
+      expect(withHexBytes(encode(1, body))).toBe(hex);
+      expect(withHexBytes(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(withHexBytes(body));
     }
     // Without copying, the payload follows the new fields.
     const uncopied = {
@@ -295,7 +295,7 @@ describe('group messages', () => {
       receipt: 0xffff_ffff,
       bytes: allocateWithHeadroom(20_000),
     };
-    expect(plain(decodeMessage(encode(1, uncopied)).body)).toEqual(plain(uncopied));
+    expect(withHexBytes(decodeMessage(encode(1, uncopied)).body)).toEqual(withHexBytes(uncopied));
   });
 
   it('with nothing but zeros keep their fields', () => {
@@ -328,7 +328,7 @@ describe('group messages', () => {
     const tail = `a001a202a80106b20120${'ab'.repeat(32)}`;
     expect(Buffer.from(bytes).toString('hex').endsWith(tail)).toBe(true);
     expect(decodeMessage(bytes)).toEqual({ cluster: 7, body });
-    const short = written({ catchUp: { anchorIndex: 290, anchorTerm: 6, anchorRoot: new Uint8Array(31) } });
+    const short = encodeRaw({ catchUp: { anchorIndex: 290, anchorTerm: 6, anchorRoot: new Uint8Array(31) } });
     expect(() => decodeMessage(short)).toThrow('a root of 31 bytes, but it must have 32 or be empty');
   });
 
@@ -381,9 +381,9 @@ describe('group messages', () => {
     const bytes = encode(1, { type: 'forward', term: 1, id: 1, envelopes });
     expect(() => decodeMessage(bytes)).toThrow(`at most ${MAX_FORWARDED}`);
     const rows = Array.from({ length: MAX_TERM_ROWS + 1 }, (_, i) => i);
-    const table = written({ catchUp: { rowFirsts: rows, rowTerms: rows } });
+    const table = encodeRaw({ catchUp: { rowFirsts: rows, rowTerms: rows } });
     expect(() => decodeMessage(table)).toThrow(`at most ${MAX_TERM_ROWS}`);
-    const uneven = written({ catchUp: { rowFirsts: [1, 2], rowTerms: [1] } });
+    const uneven = encodeRaw({ catchUp: { rowFirsts: [1, 2], rowTerms: [1] } });
     expect(() => decodeMessage(uneven)).toThrow('a table of 2 indices and 1 terms');
     const offers = rows.slice(0, MAX_OFFERS + 1).map((i) => ({ strategy: `s${i}`, min: 1, max: 1 }));
     expect(() => decodeMessage(encode(1, { type: 'sync-offers', offers, ask: false }))).toThrow(
@@ -392,7 +392,7 @@ describe('group messages', () => {
   });
 
   it('report a failure with the term of its entry', () => {
-    const report = written({ checkpointReport: { failedTerm: 3 } });
+    const report = encodeRaw({ checkpointReport: { failedTerm: 3 } });
     expect(() => decodeMessage(report)).toThrow('a failure at entry 0 of term 3');
   });
 
@@ -401,7 +401,7 @@ describe('group messages', () => {
     [7, 31],
     [0, 32],
   ])('report no root of marker %i with %i bytes', (marker, bytes) => {
-    const report = written({ checkpointReport: { marker, root: new Uint8Array(bytes) } });
+    const report = encodeRaw({ checkpointReport: { marker, root: new Uint8Array(bytes) } });
     expect(() => decodeMessage(report)).toThrow(`marker ${marker} with a root`);
   });
 });

@@ -44,13 +44,13 @@ export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefine
       socket.terminate();
     });
     socket.on('upgrade', (response) =>
-      socket.once('open', () => reportParts(socket, response.socket, events)),
+      socket.once('open', () => reportPartialFrames(socket, response.socket, events)),
     );
     socket.on('open', () => events.opened());
     socket.on('message', (frame: Buffer) =>
       events.received(new Uint8Array(frame.buffer, frame.byteOffset, frame.length)),
     );
-    socket.on('error', (error) => events.closed(explained(error)));
+    socket.on('error', (error) => events.closed(withAdvice(error)));
     socket.on('close', () => events.closed());
     return {
       send: (frame) => socket.send(frame),
@@ -63,7 +63,7 @@ export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefine
 }
 
 /** Reports the chunks that complete nothing. The pings of a proxy must not pass for signs of life from its node. */
-function reportParts(socket: WebSocket, raw: Socket, events: SocketEvents): void {
+function reportPartialFrames(socket: WebSocket, raw: Socket, events: SocketEvents): void {
   let hasCompleted = false;
   const completed = (): void => {
     hasCompleted = true;
@@ -87,7 +87,7 @@ function isGlobalCustomized(): boolean {
   return dispatcher.constructor.name !== 'Agent' || Reflect.get(dispatcher, options ?? '')?.connect != null;
 }
 
-function explained(cause: Error & { readonly code?: string }): Error {
+function withAdvice(cause: Error & { readonly code?: string }): Error {
   const { code = '', message } = cause;
   const advice = ADVICE.find(([pattern]) => pattern.test(code))?.[1];
   // The error for a host with several addresses has no message.

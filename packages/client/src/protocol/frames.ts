@@ -43,14 +43,14 @@ export type NodeFrame = Omit<smalti.client.v1.NodeFrame, 'replies'> & { readonly
 /** The tag of the field `requests` of a client's frame. */
 const REQUESTS_TAG = 10;
 
-const encoded = reusedWriter(() => Writer.create());
+const withWriter = reusedWriter(() => Writer.create());
 
 export function encodeClientFrame(requests: OutgoingRequest[]): Uint8Array {
-  return encoded((writer) => v1.ClientFrame.encode({ requests }, writer));
+  return withWriter((writer) => v1.ClientFrame.encode({ requests }, writer));
 }
 
 export function encodeNodeFrame(frame: OutgoingFrame): Uint8Array {
-  return encoded((writer) => v1.NodeFrame.encode(frame, writer));
+  return withWriter((writer) => v1.NodeFrame.encode(frame, writer));
 }
 
 /**
@@ -84,7 +84,10 @@ export function decodeNodeFrame(bytes: Uint8Array): NodeFrame {
 }
 
 /** Converts an error to the form that is sent to a client. The command id is left out, because a client must not act on that id. */
-export function failureOf(error: SmaltiError, outcome = error.outcome): smalti.client.v1.Failure.$Properties {
+export function toWireFailure(
+  error: SmaltiError,
+  outcome = error.outcome,
+): smalti.client.v1.Failure.$Properties {
   const { code, message, retryable, cause } = error;
   const details = JSON.stringify({ ...error.details, id: undefined }, (_, value: unknown) =>
     typeof value === 'bigint' ? String(value) : value,
@@ -99,7 +102,7 @@ export function failureOf(error: SmaltiError, outcome = error.outcome): smalti.c
   };
 }
 
-export function errorOf({ code, message, outcome, retryable, details, reason }: Failure): SmaltiError {
+export function toError({ code, message, outcome, retryable, details, reason }: Failure): SmaltiError {
   return new SmaltiError(code as ErrorCode, message, {
     outcome: outcome as Outcome,
     retryable,

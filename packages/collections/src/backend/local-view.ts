@@ -10,7 +10,7 @@ import {
   queueKey,
   waitersKey,
 } from '@smalti/keyspace/wire';
-import { callOf, type ReadOptions } from '../calls/call-options.ts';
+import { pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { type Listen, untilAnswered } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
 import type {
@@ -94,7 +94,7 @@ class LocalView implements StateView {
   async look(query: KvQuery, options?: ReadOptions): Promise<Looked> {
     const client = this.#client;
     const barrier =
-      options && (await client.query(BARRIER, options.consistency ?? 'strong', callOf(options)));
+      options && (await client.query(BARRIER, options.consistency ?? 'strong', pickCallOptions(options)));
     return {
       result: client.peek(query),
       conditions: conditionsOn(query, client),
@@ -139,7 +139,7 @@ class LocalView implements StateView {
   /** A member has the data already, so mirroring only waits until the member is up to date. */
   async mirror({ key, content }: FeedSubject, options: MirrorOptions): Promise<LocalCopy> {
     const client = this.#client;
-    await client.query(BARRIER, 'strong', callOf(options));
+    await client.query(BARRIER, 'strong', pickCallOptions(options));
     // The change feed drops what `stateOf` has recorded for a key when a follower of that key leaves.
     const close = (): void => client.changes.follow(key, () => {})();
     return {
@@ -172,7 +172,7 @@ export class LocalFeed implements Feed {
    * The cursor's position in the change feed. It is `lost` until the reader has fetched the collection's whole content, and `waiting`
    * until this process has applied the entry at which the feed starts, or knows that the log has no such entry.
    */
-  #place: number | 'lost' | 'waiting' = 'waiting';
+  #cursor: number | 'lost' | 'waiting' = 'waiting';
   #unfollow: (() => void) | null = null;
   #failure: { readonly error: unknown } | null = null;
   #wake = (): void => {};
@@ -182,8 +182,8 @@ export class LocalFeed implements Feed {
     this.#changes = source.changes;
     this.#request = request;
     const { from } = request;
-    if (from === null) this.#place = this.#changes.place;
-    else if (from.index === 0 && from.ordinal === undefined) this.#place = 'lost';
+    if (from === null) this.#cursor = this.#changes.place;
+    else if (from.index === 0 && from.ordinal === undefined) this.#cursor = 'lost';
     else if (/* mark: applied-at-resume */ source.applied() >= from.index) this.#resume(from);
     // This cannot wait for the first `next`: by then, new entries may have reached an index that is beyond the log now.
     else void this.#catchUp(from);
@@ -196,30 +196,30 @@ export class LocalFeed implements Feed {
 
   /** True until the feed has found its start in the log. */
   get isWaiting(): boolean {
-    return this.#place === 'waiting';
+    return this.#cursor === 'waiting';
   }
 
   next(): FeedChange | 'content' | null {
     const { key, type, merges } = this.#request;
     if (this.#unfollow === null) this.#start();
     if (this.#failure !== null) throw this.#failure.error;
-    while (typeof this.#place === 'number') {
-      const change = this.#changes.next(key, this.#place, merges);
+    while (typeof this.#cursor === 'number') {
+      const change = this.#changes.next(key, this.#cursor, merges);
       if (change === null) return null;
       if (change === 'lost') return 'content';
       // If changes are merged, the newest can hide the removal of the watched collection.
       if (change.type !== type && (change.member === null || merges)) return 'content';
-      this.#place = change.place;
+      this.#cursor = change.place;
       // A change with a different data type belongs to a collection that has replaced the watched collection under the same key.
       if (change.type === type) return change;
     }
-    return this.#place === 'lost' ? 'content' : null;
+    return this.#cursor === 'lost' ? 'content' : null;
   }
 
   content(): FeedContent {
     const source = this.#source;
     const { key, content } = this.#request;
-    this.#place = this.#changes.place;
+    this.#cursor = this.#changes.place;
     return {
       at: source.applied(),
       identity: this.#changes.stateOf(key),
@@ -236,7 +236,7 @@ export class LocalFeed implements Feed {
 
   #start(): void {
     this.#unfollow = this.#changes.follow(this.#request.key, () => this.#wake());
-    if (typeof this.#place === 'number' && !this.#changes.keepsAllAfter(this.#place)) this.#place = 'lost';
+    if (typeof this.#cursor === 'number' && !this.#changes.keepsAllAfter(this.#cursor)) this.#cursor = 'lost';
   }
 
   /**
@@ -253,7 +253,7 @@ export class LocalFeed implements Feed {
             : source.applied(),
         ),
       );
-      if (end < from.index) this.#place = 'lost';
+      if (end < from.index) this.#cursor = 'lost';
       else this.#resume(from);
     } catch (error) {
       this.#failure = { error };
@@ -268,6 +268,6 @@ export class LocalFeed implements Feed {
         ? /* mark: resumed-write */ changes.placeToResume(this.#request.key, index)
         : changes.placeAfter(index, ordinal);
     const isForeign = cluster !== undefined && cluster !== this.#source.cluster?.();
-    this.#place = place === null || /* mark: position-is-foreign */ isForeign ? 'lost' : place;
+    this.#cursor = place === null || /* mark: position-is-foreign */ isForeign ? 'lost' : place;
   }
 }

@@ -21,7 +21,7 @@ export interface ReadOptions extends CallOptions {
 export const READ_OPTIONS: OptionNames<ReadOptions> = { ...CALL_OPTIONS, consistency: true };
 
 /** Picks the options that are passed on to the group. */
-export function callOf({ signal, timeoutMs }: CallOptions): CallOptions {
+export function pickCallOptions({ signal, timeoutMs }: CallOptions): CallOptions {
   return {
     ...(signal === undefined ? {} : { signal }),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),

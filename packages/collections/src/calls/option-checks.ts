@@ -1,11 +1,11 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { checkOptions } from '@smalti/core/internal';
-import { kindOf } from './stored-text.ts';
+import { describeValue } from './stored-text.ts';
 
 /** Checks the value of an option, and returns it in the form that the code uses. */
 type Rule = (where: string, option: string, value: unknown) => unknown;
 
-const signal: Rule = (where, option, value) => {
+const checkSignal: Rule = (where, option, value) => {
   const given = value as Partial<AbortSignal> & { readonly signal?: unknown };
   if (typeof given.addEventListener === 'function' && typeof given.aborted === 'boolean') return value;
   throw badOption(
@@ -16,7 +16,7 @@ const signal: Rule = (where, option, value) => {
   );
 };
 
-const timeout: Rule = (where, option, value) => {
+const checkTimeout: Rule = (where, option, value) => {
   const ms = toNumber(where, option, value);
   if (Number.isFinite(ms) && ms >= 0) return ms;
   throw badOption(where, option, ms, 'a finite number of milliseconds, at least 0');
@@ -27,8 +27,8 @@ const timeout: Rule = (where, option, value) => {
  * checks its range.
  */
 const RULES: Readonly<Record<string, Rule>> = {
-  signal,
-  timeoutMs: timeout,
+  signal: checkSignal,
+  timeoutMs: checkTimeout,
   ttlMs: toNumber,
   delayMs: toNumber,
   leaseMs: toNumber,
@@ -39,7 +39,8 @@ const RULES: Readonly<Record<string, Rule>> = {
   capacity: toNumber,
   cost: toNumber,
   window: toNumber,
-  retryMs: (where, option, value) => (typeof value === 'function' ? value : timeout(where, option, value)),
+  retryMs: (where, option, value) =>
+    typeof value === 'function' ? value : checkTimeout(where, option, value),
   onError: checkFunction,
   onProgress: checkFunction,
 };
@@ -145,13 +146,13 @@ export function checkIterable<T>(
 }
 
 /** Returns the items of an argument that is one item or an array. The holes of a sparse array become undefined, so that they are checked too. */
-export function listOf<T>(given: T | readonly T[]): T[] {
+export function toList<T>(given: T | readonly T[]): T[] {
   return Array.isArray(given) ? Array.from(given) : [given as T];
 }
 
 /** @param expected the phrase that follows "must be" in the error message. */
 export function badOption(where: string, option: string, value: unknown, expected: string): SmaltiError {
-  const text = `${where}: ${option} is ${typeof value === 'number' ? value : kindOf(value)}, but must be ${expected}`;
+  const text = `${where}: ${option} is ${typeof value === 'number' ? value : describeValue(value)}, but must be ${expected}`;
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });
 }
 

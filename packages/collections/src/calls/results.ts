@@ -37,7 +37,7 @@ export interface Exchanged<V> {
 }
 
 /** @throws SmaltiError `REJECTED` if the result is an error. */
-export function checked(result: KvResult, where: string): KvResult {
+export function throwIfError(result: KvResult, where: string): KvResult {
   if (result.kind !== 'error') return result;
   if (result.message === OUT_OF_MEMORY.message) {
     const advice =

@@ -12,11 +12,11 @@ const NOT_ASCII = /[\u0080-\uffff]/;
 const MAX_UNENCODED_LENGTH = 64 * 1024;
 
 /** Encodes strings as UTF-8. Invalid bytes decode as U+FFFD. */
-export const texts: Codec<string> = {
+export const utf8Codec: Codec<string> = {
   encode: (value) => {
     // Reject values that are not strings. If a number were converted to text here, it would be read back as a string.
     if (typeof value !== 'string')
-      throw new TypeError(`${kindOf(value)} is not a string: use another codec for other types`);
+      throw new TypeError(`${describeValue(value)} is not a string: use another codec for other types`);
     return encoder.encode(value);
   },
   decode: (bytes) => decoder.decode(bytes),
@@ -34,7 +34,7 @@ export function toStored(name: Name, what: string): string {
       ? latin1Of(encoder.encode(name), 0)
       : name;
   if (isBytes(name)) return latin1Of(name, 0);
-  const text = `${what} is ${kindOf(name)}, but must be a string or bytes`;
+  const text = `${what} is ${describeValue(name)}, but must be a string or bytes`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }
 
@@ -44,7 +44,7 @@ export function isBytes(value: unknown): value is Uint8Array {
 }
 
 /** Describes a value for an error message. */
-export function kindOf(value: unknown): string {
+export function describeValue(value: unknown): string {
   if (value == null) return String(value);
   if (value === '') return 'an empty string';
   if (Array.isArray(value)) return 'an array';

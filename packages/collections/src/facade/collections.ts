@@ -5,10 +5,10 @@ import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-
 import { checkFunction, readOptions, wholeNumber } from '../calls/option-checks.ts';
 import type { Changed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
-import { Batch, type BatchOptions, runReferenceOf } from '../jobs/model/batch.ts';
+import { Batch, type BatchOptions, parseRunReference } from '../jobs/model/batch.ts';
 import { WORK_QUEUE_OPTIONS, type WorkQueueOptions } from '../jobs/model/job-options.ts';
 import type { PutResult } from '../jobs/model/put.ts';
-import { type QueueStats, queueViews, statsOf } from '../jobs/model/queue-stats.ts';
+import { type QueueStats, queueViews, toQueueStats } from '../jobs/model/queue-stats.ts';
 import { DeadJobs } from '../jobs/queue/dead-jobs.ts';
 import { WorkQueue } from '../jobs/queue/work-queue.ts';
 import type {
@@ -26,7 +26,7 @@ import { VALUE_OPTIONS, type ValueOptions } from '../keys/values.ts';
 import { ELECT_OPTIONS, type ElectOptions, elect, type Lead } from '../locks/elect.ts';
 import { Held } from '../locks/held.ts';
 import { Lock } from '../locks/lock.ts';
-import { type LockOptions, lockTermsOf } from '../locks/lock-options.ts';
+import { type LockOptions, parseLockTerms } from '../locks/lock-options.ts';
 import { ProcessLocks } from '../locks/process-locks.ts';
 import type { RateLimit } from '../rate-limits/rate-limit.ts';
 import { RateLimiter } from '../rate-limits/rate-limiter.ts';
@@ -88,7 +88,7 @@ export class Collections {
    * ```
    */
   map<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedMap<V> {
-    return this.#handle(
+    return this.#createHandle(
       'map',
       name,
       options,
@@ -111,7 +111,7 @@ export class Collections {
    * ```
    */
   cell<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedCell<V> {
-    return this.#handle(
+    return this.#createHandle(
       'cell',
       name,
       options,
@@ -132,7 +132,7 @@ export class Collections {
    * ```
    */
   once<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedOnce<V> {
-    return this.#handle(
+    return this.#createHandle(
       'once',
       name,
       options,
@@ -155,7 +155,7 @@ export class Collections {
    * ```
    */
   set<T = string>(name: Name, options?: ValueOptions<T>): ReplicatedSet<T> {
-    return this.#handle(
+    return this.#createHandle(
       'set',
       name,
       options,
@@ -178,7 +178,7 @@ export class Collections {
    * ```
    */
   vec<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedVec<V> {
-    return this.#handle(
+    return this.#createHandle(
       'vec',
       name,
       options,
@@ -202,7 +202,7 @@ export class Collections {
    */
   priorityQueue<V = unknown>(name: Name, options?: QueueOptions<V>): ReplicatedPriorityQueue<V> {
     const make = (client: Backend, read: QueueOptions<V>) => new ReplicatedPriorityQueue(client, name, read);
-    return this.#handle('priority queue', name, options, QUEUE_OPTIONS, make);
+    return this.#createHandle('priority queue', name, options, QUEUE_OPTIONS, make);
   }
 
   /**
@@ -221,7 +221,7 @@ export class Collections {
   queue<V = unknown, R = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V, R> {
     const make = (client: Backend, read: WorkQueueOptions<V>) =>
       new WorkQueue<V, R>(client, name, read, this.#workers);
-    return this.#handle('queue', name, options, WORK_QUEUE_OPTIONS, make);
+    return this.#createHandle('queue', name, options, WORK_QUEUE_OPTIONS, make);
   }
 
   /**
@@ -240,7 +240,7 @@ export class Collections {
    */
   batch<R = unknown>(name: string, options: BatchOptions = {}): Batch<R> {
     const { run } = readOptions('batch', options, { run: true });
-    return new Batch(this.#client, runReferenceOf('batch', 'the name', name, run));
+    return new Batch(this.#client, parseRunReference('batch', 'the name', name, run));
   }
 
   /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
@@ -249,7 +249,8 @@ export class Collections {
   }
 
   async *#queues(options: ReadOptions): AsyncGenerator<QueueStats[]> {
-    for await (const view of queueViews(this.#client, false, options)) yield [statsOf(this.#client, view)];
+    for await (const view of queueViews(this.#client, false, options))
+      yield [toQueueStats(this.#client, view)];
   }
 
   /**
@@ -391,7 +392,7 @@ export class Collections {
    * ```
    */
   lock(name: Name, options: LockOptions = {}): Lock {
-    return new Lock(this.#locks, lockTermsOf(name, options));
+    return new Lock(this.#locks, parseLockTerms(name, options));
   }
 
   /**
@@ -413,7 +414,7 @@ export class Collections {
    */
   async elect(name: Name, lead: Lead, options: ElectOptions = {}): Promise<void> {
     const { signal, ...terms } = readOptions('elect', options, ELECT_OPTIONS);
-    await elect(this.#locks, lockTermsOf(name, terms), checkFunction('elect', 'the work', lead), signal);
+    await elect(this.#locks, parseLockTerms(name, terms), checkFunction('elect', 'the work', lead), signal);
   }
 
   /**
@@ -455,7 +456,7 @@ export class Collections {
     await this.#shutdown.close(timeoutMs);
   }
 
-  #handle<C extends object, Options extends object>(
+  #createHandle<C extends object, Options extends object>(
     what: string,
     name: Name,
     options: Options | undefined,

@@ -10,7 +10,7 @@ import type { PutResult } from '../jobs/model/put.ts';
 import { queueViews } from '../jobs/model/queue-stats.ts';
 import { WorkQueue } from '../jobs/queue/work-queue.ts';
 import type { ScheduleCall } from '../jobs/schedule/run-declared.ts';
-import { scheduleStateOf } from '../jobs/schedule/schedule-state.ts';
+import { toScheduleState } from '../jobs/schedule/schedule-state.ts';
 import type { RunningSchedule, ScheduledRun, ScheduleInfo } from '../jobs/schedule/schedule-types.ts';
 import { withCron } from '../jobs/schedule/with-cron.ts';
 import type { ProcessWorkers, Work } from '../jobs/worker/worker.ts';
@@ -22,7 +22,7 @@ const codec: Codec<ScheduledRun> = {
   decode: (bytes) => ({ scheduledAt: new Date(json.decode(bytes).scheduledAt) }),
 };
 
-function queueOf(client: Backend, name: string): StoredKey {
+function scheduleQueueKey(client: Backend, name: string): StoredKey {
   if (typeof name !== 'string') throw badOption('schedule', 'the name', name, 'a string');
   return new StoredKey(client, 'queue', SCHEDULE_QUEUE_PREFIX + name);
 }
@@ -45,7 +45,10 @@ export function schedule(
     return (work) => queue.work(handler, work);
   };
   const running = withCron((cron) =>
-    cron.runDeclared({ ...given, at: queueOf(client, given.name), handler, workerOf, onStored }, workers),
+    cron.runDeclared(
+      { ...given, at: scheduleQueueKey(client, given.name), handler, workerOf, onStored },
+      workers,
+    ),
   );
   const ended = running.then(
     () => onEnded(abortedError({ outcome: 'not-applied' })),
@@ -59,12 +62,12 @@ export function schedule(
 
 /** Implements `Collections.runSchedule`. */
 export function runSchedule(client: Backend, name: string, options: CallOptions): Promise<PutResult> {
-  return withCron((cron) => cron.runNow(queueOf(client, name), null, options));
+  return withCron((cron) => cron.runNow(scheduleQueueKey(client, name), null, options));
 }
 
 /** Implements `Collections.unschedule`. */
 export async function unschedule(client: Backend, name: string, options: CallOptions): Promise<Changed> {
-  const at = queueOf(client, name);
+  const at = scheduleQueueKey(client, name);
   return await at.change({ op: 'unschedule', name: at.key }, options);
 }
 
@@ -73,6 +76,6 @@ export async function* schedules(client: Backend, options: ReadOptions): AsyncIt
   for await (const { name, schedule: record } of queueViews(client, true, options)) {
     if (record === null) continue;
     const queue = toText(name);
-    yield { ...scheduleStateOf(client, record), name: queue.slice(SCHEDULE_QUEUE_PREFIX.length), queue };
+    yield { ...toScheduleState(client, record), name: queue.slice(SCHEDULE_QUEUE_PREFIX.length), queue };
   }
 }

@@ -2,7 +2,7 @@
 import { onAbort, SmaltiError } from '@smalti/core';
 import { dequal } from 'dequal';
 import type { Backend, FeedSubject, LocalCopy, Mirror } from '../backend/state-view.ts';
-import { checked, textIn, throwIfFailed, valuesOf } from '../calls/results.ts';
+import { textIn, throwIfError, throwIfFailed, valuesOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 
 /** Decodes the values of a collection. `name` identifies a value in the error if it cannot be decoded. */
@@ -11,7 +11,7 @@ export interface Decoder {
 }
 
 /** Returns the mirror of a copy. A change costs no copying until the next call of `getSnapshot`. */
-export function mirrorOf(
+export function createMirror(
   { client, where }: { readonly client: Backend; readonly where: string },
   type: FeedSubject['type'],
   values: Decoder,
@@ -39,21 +39,21 @@ export function mirrorOf(
       }
       const version = copy.version();
       if (version === builtVersion) return snapshot;
-      const content = checked(copy.read(), where);
+      const content = throwIfError(copy.read(), where);
       // A write of the same value, or a reconnection, changes the version but not the content.
       if (!dequal(content, builtContent)) {
         const next = new Map<string, unknown>();
         const decode = (text: string, name?: string | number): unknown =>
           next
-            .set(text, next.get(text) ?? decoded.get(text) ?? frozen(values.fromStored(text, name)))
+            .set(text, next.get(text) ?? decoded.get(text) ?? deepFreeze(values.fromStored(text, name)))
             .get(text);
         const text = textIn(content);
         const texts = valuesOf(content) as readonly string[];
         if (type === 'string') snapshot = text === null ? undefined : decode(text);
-        else if (type === 'list') snapshot = frozen(texts.map(decode));
+        else if (type === 'list') snapshot = deepFreeze(texts.map(decode));
         else
           snapshot = readOnly(
-            type === 'set' ? new Set(texts.map((each) => decode(each))) : mapOf(texts, decode),
+            type === 'set' ? new Set(texts.map((each) => decode(each))) : decodeMap(texts, decode),
           );
         builtContent = content;
         decoded = next;
@@ -78,7 +78,7 @@ export function mirrorOf(
   };
 }
 
-function mapOf(flat: readonly string[], decode: Decoder['fromStored']): Map<string, unknown> {
+function decodeMap(flat: readonly string[], decode: Decoder['fromStored']): Map<string, unknown> {
   const entries = new Map<string, unknown>();
   for (let i = 0; i + 1 < flat.length; i += 2) {
     const key = toText(flat[i] ?? '');
@@ -94,8 +94,8 @@ function readOnly(collection: object): object {
 }
 
 /** Freezes arrays and plain objects deeply. Bytes cannot be frozen, and an instance of a class may have to change itself. */
-function frozen(value: unknown): unknown {
+function deepFreeze(value: unknown): unknown {
   if (!Object.isFrozen(value) && (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype))
-    for (const each of Object.values(Object.freeze(value) as object)) frozen(each);
+    for (const each of Object.values(Object.freeze(value) as object)) deepFreeze(each);
   return value;
 }

@@ -20,15 +20,15 @@ import type {
 import {
   CALL_OPTIONS,
   type CallOptions,
-  callOf,
+  pickCallOptions,
   READ_OPTIONS,
   type ReadOptions,
 } from '../calls/call-options.ts';
-import { listOf, readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
-import { type Changed, type Condition, checked, integerOf, type Placed } from '../calls/results.ts';
+import { readOptions, toList, toNumber, wholeNumber } from '../calls/option-checks.ts';
+import { type Changed, type Condition, integerOf, type Placed, throwIfError } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
 import { type Pages, readIterator } from '../waiting/iterators.ts';
-import { type Decoder, mirrorOf } from './mirror.ts';
+import { createMirror, type Decoder } from './mirror.ts';
 
 const MIRROR_OPTIONS: OptionNames<MirrorOptions> = { ...CALL_OPTIONS, maxBytes: true };
 
@@ -54,7 +54,7 @@ export class StoredKey {
 
   /** Encodes one key or several. @throws SmaltiError `BAD_OPTION` */
   members(keys: Name | readonly Name[]): string[] {
-    return listOf(keys).map((key) => this.member(key));
+    return toList(keys).map((key) => this.member(key));
   }
 
   /** Checks and normalizes options. @throws SmaltiError `BAD_OPTION` */
@@ -64,12 +64,12 @@ export class StoredKey {
 
   /** Checks options, and returns those that are passed on to the group. @throws SmaltiError `BAD_OPTION` */
   callOf<Options extends CallOptions>(options: Options, known: OptionNames<Options>): CallOptions {
-    return callOf(this.options(options, known));
+    return pickCallOptions(this.options(options, known));
   }
 
-  /** Checks that `option` is a whole number of at least `least`. @throws SmaltiError `BAD_OPTION` */
-  whole(option: string, value: number, least = Number.MIN_SAFE_INTEGER): number {
-    return wholeNumber(this.where, option, value, least);
+  /** Checks that `option` is a whole number of at least `min`. @throws SmaltiError `BAD_OPTION` */
+  whole(option: string, value: number, min = Number.MIN_SAFE_INTEGER): number {
+    return wholeNumber(this.where, option, value, min);
   }
 
   /** Returns the option `ttlMs` in whole milliseconds. @throws SmaltiError `BAD_OPTION` */
@@ -85,7 +85,7 @@ export class StoredKey {
   /** @throws SmaltiError of the group, `REJECTED` if the keyspace returns an error, `BAD_OPTION` for an invalid option. */
   async execute(command: KvCommand, options: CallOptions): Promise<Placed> {
     const placed = await execute(this.client, command, this.callOf(options, CALL_OPTIONS));
-    checked(placed.result, this.where);
+    throwIfError(placed.result, this.where);
     return placed;
   }
 
@@ -97,7 +97,7 @@ export class StoredKey {
   ): Promise<{ readonly at: number; readonly results: readonly KvResult[] } | null> {
     const { result, at } = await this.execute({ op: 'transaction', conditions, steps }, options);
     if (result.kind !== 'results') return null;
-    for (const each of result.results) checked(each, this.where);
+    for (const each of result.results) throwIfError(each, this.where);
     return { at: at.index, results: result.results };
   }
 
@@ -107,14 +107,14 @@ export class StoredKey {
     const all = and.length === 0 ? command : ({ op: 'transaction', conditions: [], steps } as const);
     const { result, at } = await this.execute(all, options);
     const results = result.kind === 'results' ? result.results : [result];
-    const [changed = 0] = results.map((each) => integerOf(checked(each, this.where)));
+    const [changed = 0] = results.map((each) => integerOf(throwIfError(each, this.where)));
     return { at: at.index, changed: changed > 0 };
   }
 
   async query(query: KvQuery, options: ReadOptions): Promise<Placed> {
     const read = this.options(options, READ_OPTIONS);
-    const placed = await this.client.query(query, read.consistency ?? 'strong', callOf(read));
-    checked(placed.result, this.where);
+    const placed = await this.client.query(query, read.consistency ?? 'strong', pickCallOptions(read));
+    throwIfError(placed.result, this.where);
     return placed;
   }
 
@@ -122,8 +122,8 @@ export class StoredKey {
   async *pages(query: KvQuery, options: ReadOptions): AsyncIterable<KvResult> {
     if (this.client.pages === undefined) return yield (await this.query(query, options)).result;
     const read = this.options(options, READ_OPTIONS);
-    for await (const page of this.client.pages(query, read.consistency ?? 'strong', callOf(read))) {
-      yield checked(page, this.where);
+    for await (const page of this.client.pages(query, read.consistency ?? 'strong', pickCallOptions(read))) {
+      yield throwIfError(page, this.where);
     }
   }
 
@@ -145,13 +145,13 @@ export class StoredKey {
 
   /** Runs a query on the local copy. */
   peek(query: MirroredQuery): KvResult {
-    return checked(this.client.peek(query), this.where);
+    return throwIfError(this.client.peek(query), this.where);
   }
 
   /** Runs a query. Returns its result, together with conditions that hold while the data it read is unchanged. */
   async look(query: KvQuery, options: ReadOptions): Promise<Looked> {
     const versioned = await viewOf(this.client).look(query, this.options(options, READ_OPTIONS));
-    checked(versioned.result, this.where);
+    throwIfError(versioned.result, this.where);
     return versioned;
   }
 
@@ -170,7 +170,7 @@ export class StoredKey {
     const read = this.options(options, MIRROR_OPTIONS);
     if (read.maxBytes !== undefined) this.whole('maxBytes', read.maxBytes, 1);
     const copy = await viewOf(this.client).mirror({ key: this.key, type, content }, read);
-    return mirrorOf(this, type, values, copy as Required<LocalCopy>) as Mirror<Snapshot>;
+    return createMirror(this, type, values, copy as Required<LocalCopy>) as Mirror<Snapshot>;
   }
 
   clear(options: CallOptions): Promise<Changed> {

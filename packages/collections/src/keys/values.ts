@@ -1,7 +1,7 @@
 import { type Codec, jsonCodec, type OptionNames, SmaltiError, textCodec } from '@smalti/core';
 import { decodeTrusted } from '@smalti/core/internal';
 import { dequal } from 'dequal';
-import { bytesOf, isBytes, kindOf, toStored, toText } from '../calls/stored-text.ts';
+import { bytesOf, describeValue, isBytes, toStored, toText } from '../calls/stored-text.ts';
 import { warnOfJsonLoss } from './json-losses.ts';
 import type { StoredKey } from './stored-key.ts';
 
@@ -44,7 +44,7 @@ const json = jsonCodec<unknown>();
 
 /** Validates, encodes and decodes the values of one collection. */
 export class Values<V> {
-  readonly #at: Pick<StoredKey, 'client' | 'where'>;
+  readonly #storage: Pick<StoredKey, 'client' | 'where'>;
   readonly #where: string;
   readonly codec: Codec<V>;
   readonly #schema: Schema<V> | null;
@@ -55,10 +55,14 @@ export class Values<V> {
   ) {
     const { where } = at;
     if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
-      throw bad(`${where}: codec is ${kindOf(codec)}, but must have encode and decode, like textCodec`);
+      throw invalidValue(
+        `${where}: codec is ${describeValue(codec)}, but must have encode and decode, like textCodec`,
+      );
     if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
-      throw bad(`${where}: schema is not a Standard Schema, such as one from Zod, Valibot or ArkType`);
-    this.#at = at;
+      throw invalidValue(
+        `${where}: schema is not a Standard Schema, such as one from Zod, Valibot or ArkType`,
+      );
+    this.#storage = at;
     this.#where = where;
     this.codec = codec;
     this.#schema = schema ?? null;
@@ -70,10 +74,11 @@ export class Values<V> {
    * @throws SmaltiError `BAD_OPTION` if the schema rejects the value, `ENCODING` if the codec rejects it.
    */
   toStored(value: V): string | Promise<string> {
-    if (this.#schema === null) return this.#written(value);
+    if (this.#schema === null) return this.#encodeForWrite(value);
     const result = this.#schema['~standard'].validate(value);
-    if (result instanceof Promise) return result.then((each) => this.#written(this.#checked(each)));
-    return this.#written(this.#checked(result));
+    if (result instanceof Promise)
+      return result.then((each) => this.#encodeForWrite(this.#unwrapValidation(each)));
+    return this.#encodeForWrite(this.#unwrapValidation(result));
   }
 
   /**
@@ -85,8 +90,8 @@ export class Values<V> {
   validated(value: V, advice = ''): V | Promise<V> {
     const result = this.#schema?.['~standard'].validate(value) ?? { value };
     return result instanceof Promise
-      ? result.then((each) => this.#checked(each, advice))
-      : this.#checked(result, advice);
+      ? result.then((each) => this.#unwrapValidation(each, advice))
+      : this.#unwrapValidation(result, advice);
   }
 
   get hasSchema(): boolean {
@@ -103,9 +108,13 @@ export class Values<V> {
   toArray(values: Iterable<V>): V[] {
     const single = this.#kindOfSingleValue(values);
     if (single !== null)
-      throw bad(`the values for ${this.#where} must be a list, not ${single}: pass [value] to add one value`);
+      throw invalidValue(
+        `the values for ${this.#where} must be a list, not ${single}: pass [value] to add one value`,
+      );
     if (typeof values?.[Symbol.iterator] === 'function') return Array.from(values);
-    throw bad(`the values for ${this.#where} must be an array or another iterable, not ${kindOf(values)}`);
+    throw invalidValue(
+      `the values for ${this.#where} must be an array or another iterable, not ${describeValue(values)}`,
+    );
   }
 
   /** A `Uint8Array` is a list of numbers if the codec can store numbers, but a `Buffer` always stands for one binary value. */
@@ -148,9 +157,9 @@ export class Values<V> {
     }
   }
 
-  #written(value: V): string {
+  #encodeForWrite(value: V): string {
     const stored = this.encoded(value);
-    if (this.codec === json) warnOfJsonLoss(this.#at, 'a value', value);
+    if (this.codec === json) warnOfJsonLoss(this.#storage, 'a value', value);
     return stored;
   }
 
@@ -163,7 +172,7 @@ export class Values<V> {
       const bytes = this.codec.encode(value);
       if (bytes.length === 0 && (this.codec === json || isNothing(value))) {
         const advice = value === undefined ? 'pass a value, such as null' : 'JSON omits it';
-        throw new TypeError(`${kindOf(value)} cannot be stored: ${advice}`);
+        throw new TypeError(`${describeValue(value)} cannot be stored: ${advice}`);
       }
       return toStored(bytes, 'the output of its codec');
     } catch (cause) {
@@ -194,14 +203,14 @@ export class Values<V> {
     }
   }
 
-  #checked(result: Awaited<ReturnType<Schema<V>['~standard']['validate']>>, advice = ''): V {
+  #unwrapValidation(result: Awaited<ReturnType<Schema<V>['~standard']['validate']>>, advice = ''): V {
     if (result.issues === undefined) return result.value;
     const texts = result.issues.map(({ message, path = [] }) => {
       const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
       return place === '' ? message : `${place}: ${message}`;
     });
     const text = `a value for ${this.#where} does not match its schema: ${texts.join('; ')}${advice && `. ${advice}`}`;
-    throw bad(text, { issues: result.issues });
+    throw invalidValue(text, { issues: result.issues });
   }
 }
 
@@ -214,6 +223,6 @@ function isNothing(value: unknown): boolean {
   return value === undefined || typeof value === 'function' || typeof value === 'symbol';
 }
 
-function bad(text: string, details: Readonly<Record<string, unknown>> = {}): SmaltiError {
+function invalidValue(text: string, details: Readonly<Record<string, unknown>> = {}): SmaltiError {
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details });
 }

@@ -11,8 +11,8 @@ import type {
 } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
-import { checked, isWrongType } from '../calls/results.ts';
-import { aborting, firstOf, untilAnswered } from '../waiting/deadline.ts';
+import { isWrongType, throwIfError } from '../calls/results.ts';
+import { abortEvent, untilAnswered, waitForAny } from '../waiting/deadline.ts';
 import { type EventStream, eventIterator } from '../waiting/iterators.ts';
 import type { StoredKey } from './stored-key.ts';
 
@@ -61,7 +61,7 @@ export interface Lagged<State> extends Positioned {
 export type Decode = <T>(read: () => T) => readonly T[];
 
 /** How one kind of collection turns stored changes into events. */
-export interface Watched<State, Event> {
+export interface WatchAdapter<State, Event> {
   /** The stored type of the collection. */
   readonly type: FeedSubject['type'];
   readonly codec: object;
@@ -80,11 +80,11 @@ export interface Watched<State, Event> {
  */
 export function watch<State, Event extends object>(
   stored: StoredKey,
-  watched: Watched<State, Event>,
+  watched: WatchAdapter<State, Event>,
   options: WatchOptions = {},
 ): EventStream<Event | Cleared | Lagged<State>> {
   const { from, ...read } = stored.options(options, WATCH_OPTIONS);
-  const start = from === undefined ? null : startOf(stored, from);
+  const start = from === undefined ? null : parseStart(stored, from);
   const { client, key } = stored;
   const { type, content, merges = false } = watched;
   // The feed starts now, so changes before the first `next()` are not missed.
@@ -92,7 +92,7 @@ export function watch<State, Event extends object>(
   const iterator = eventIterator(
     client,
     read.signal,
-    (closed) => eventsOf(stored, watched, feed, read.onError, closed),
+    (closed) => generateEvents(stored, watched, feed, read.onError, closed),
     async (signal) => {
       // A client's feed starts, or is refused, when its request reaches the node. The node answers a later read only after that.
       await untilAnswered(client.clock, signal, () => client.query(BARRIER, 'weak', { signal }));
@@ -103,9 +103,9 @@ export function watch<State, Event extends object>(
   return iterator;
 }
 
-async function* eventsOf<State, Event extends object>(
+async function* generateEvents<State, Event extends object>(
   stored: StoredKey,
-  watched: Watched<State, Event>,
+  watched: WatchAdapter<State, Event>,
   feed: Feed,
   onError: WatchOptions['onError'],
   closed: AbortSignal,
@@ -114,21 +114,21 @@ async function* eventsOf<State, Event extends object>(
   while (!closed.aborted) {
     const change = feed.next();
     if (change === null) {
-      await firstOf(client.clock, Number.POSITIVE_INFINITY, feed.changed, aborting(closed));
+      await waitForAny(client.clock, Number.POSITIVE_INFINITY, feed.changed, abortEvent(closed));
     } else if (change === 'content') {
       let event: Cleared | Lagged<State> | undefined;
       while (event === undefined && !closed.aborted)
-        event = await wholeOf(feed.content(), watched, stored, onError);
+        event = await readStateEvent(feed.content(), watched, stored, onError);
       if (event !== undefined) yield event;
     } else {
-      const event = eventOf(change, watched, client, onError);
+      const event = decodeEvent(change, watched, client, onError);
       if (event !== undefined) yield event;
     }
   }
 }
 
 /** @throws SmaltiError `BAD_OPTION` */
-function startOf(stored: StoredKey, from: number | string): FeedStart {
+function parseStart(stored: StoredKey, from: number | string): FeedStart {
   if (typeof from !== 'string') return { index: stored.whole('from', from, 0) };
   const [, index, ordinal, cluster] = POSITION.exec(from) ?? [];
   if (index === undefined) throw badOption(stored.where, 'from', from, 'the `position` or `at` of a change');
@@ -141,7 +141,7 @@ function startOf(stored: StoredKey, from: number | string): FeedStart {
 }
 
 /** A position names its cluster, because a restored or recovered cluster uses the same log indexes for other entries. */
-function positionOf(client: Backend, at: number, ordinal: number | 'end'): Positioned {
+function formatPosition(client: Backend, at: number, ordinal: number | 'end'): Positioned {
   const cluster = (client.machineVersion?.() ?? 0) >= NAMED_POSITIONS_SINCE ? client.cluster?.() : null;
   return { at, position: cluster == null ? `${at}:${ordinal}` : `${at}:${ordinal}@${cluster}` };
 }
@@ -162,13 +162,16 @@ interface SharedEvent {
 
 const sharedEvents = new WeakMap<object, SharedEvent>();
 
-function sharedOf(source: object, { type, codec }: Pick<SharedEvent, 'type' | 'codec'>): object | undefined {
+function cachedEvent(
+  source: object,
+  { type, codec }: Pick<SharedEvent, 'type' | 'codec'>,
+): object | undefined {
   const known = sharedEvents.get(source);
   if (known?.type !== type || known.codec !== codec) return undefined;
   return known.event instanceof WeakRef ? known.event.deref() : known.event;
 }
 
-function share(
+function cacheEvent(
   source: object,
   { type, codec }: Pick<SharedEvent, 'type' | 'codec'>,
   event: SharedEvent['event'],
@@ -177,17 +180,17 @@ function share(
 }
 
 /** Returns the event of a single change; undefined if its value is skipped. */
-function eventOf<State, Event extends object>(
+function decodeEvent<State, Event extends object>(
   change: FeedChange,
-  watched: Watched<State, Event>,
+  watched: WatchAdapter<State, Event>,
   client: Backend,
   onError: WatchOptions['onError'],
 ): Event | undefined {
-  const known = sharedOf(change, watched);
+  const known = cachedEvent(change, watched);
   if (known !== undefined) return known as Event;
-  const where = positionOf(client, change.index, change.ordinal);
+  const where = formatPosition(client, change.index, change.ordinal);
   const [event] = decoder(where, onError)(() => watched.event(change, where));
-  if (event !== undefined) share(change, watched, new WeakRef(event));
+  if (event !== undefined) cacheEvent(change, watched, new WeakRef(event));
   return event;
 }
 
@@ -195,15 +198,15 @@ function eventOf<State, Event extends object>(
  * Returns the event with the collection's whole content. Returns undefined if this call waited for another watcher's event, and that
  * event could not be shared. The caller must then call this function again.
  */
-async function wholeOf<State, Event>(
+async function readStateEvent<State, Event>(
   { identity: source, at, pages }: FeedContent,
-  watched: Watched<State, Event>,
+  watched: WatchAdapter<State, Event>,
   { client, where: name }: StoredKey,
   onError: WatchOptions['onError'],
 ): Promise<Cleared | Lagged<State> | undefined> {
-  const known = sharedOf(source, watched);
+  const known = cachedEvent(source, watched);
   if (known !== undefined) return (await known) as Cleared | Lagged<State> | undefined;
-  const where = positionOf(client, at, 'end');
+  const where = formatPosition(client, at, 'end');
   // Every watcher must receive the error for a skipped value, so content with a skipped value is not shared.
   let isComplete = true;
   const skip = (error: SmaltiError): void => {
@@ -217,10 +220,10 @@ async function wholeOf<State, Event>(
     });
   const settled = (event: object | undefined): object | undefined => {
     if (event === undefined) sharedEvents.delete(source);
-    else share(source, watched, new WeakRef(event));
+    else cacheEvent(source, watched, new WeakRef(event));
     return event;
   };
-  share(
+  cacheEvent(
     source,
     watched,
     read.then(
@@ -233,7 +236,7 @@ async function wholeOf<State, Event>(
 
 /** Yields nothing if the key holds another type. */
 async function* checkedPages(pages: AsyncIterable<KvResult>, where: string): AsyncIterable<KvResult> {
-  for await (const page of pages) if (!isWrongType(page)) yield checked(page, where);
+  for await (const page of pages) if (!isWrongType(page)) yield throwIfError(page, where);
 }
 
 function decoder({ position }: Positioned, onError: WatchOptions['onError']): Decode {

@@ -2,7 +2,7 @@ import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalt
 import { execute } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
-import { checked } from '../calls/results.ts';
+import { throwIfError } from '../calls/results.ts';
 import type { Terms } from './lock-options.ts';
 
 /** A granted lock. */
@@ -35,12 +35,12 @@ export const NOT_WAITING: Rank = { process: null, since: null, next: null };
  * The fraction of a lease's TTL that its holder relies on. The rest is a safety margin: group time follows the wall clocks of a
  * majority, which may run faster than the local clock.
  */
-export const SAFE_SHARE = 0.9;
+export const SAFE_TTL_SHARE = 0.9;
 /**
  * A lease is renewed when the time left until its safety margin begins falls to this fraction of the TTL. At that point a third of the
  * TTL has passed.
  */
-export const RENEW_SHARE = SAFE_SHARE - 1 / 3;
+export const RENEW_SHARE = SAFE_TTL_SHARE - 1 / 3;
 const ID_BYTES = 16;
 
 /** Returns a random id for a holder or a process. */
@@ -110,10 +110,10 @@ export class Claim {
     call: CallOptions,
   ): Promise<{ readonly result: KvResult; readonly until: number }> {
     // Count the lease from before the command is sent, so that the lease expires in this process before it expires in the group.
-    const until = this.client.clock.now() + SAFE_SHARE * this.terms.ttlMs;
+    const until = this.client.clock.now() + SAFE_TTL_SHARE * this.terms.ttlMs;
     this.#mayHold = true;
     const { result } = await execute(this.client, command, call);
     this.#mayHold = result.kind === 'integer';
-    return { result: checked(result, this.terms.where), until };
+    return { result: throwIfError(result, this.terms.where), until };
   }
 }

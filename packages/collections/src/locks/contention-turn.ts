@@ -54,7 +54,7 @@ function contentionOf(client: Backend): Contention {
 }
 
 /** Decides when one optimistic write may make an attempt, and holds the write's deadline. */
-export class Turn {
+export class ContentionTurn {
   readonly deadline: Deadline;
   readonly #client: Backend;
   readonly #contention: Contention;
@@ -62,7 +62,7 @@ export class Turn {
   #startedAt: number;
   #place: Place<null, SharedTurn> | null = null;
   /** The default timeout does not count time spent in a wait queue that is making progress. An explicit `timeoutMs` counts that time. */
-  readonly #excusesQueueing: boolean;
+  readonly #excludesQueueTime: boolean;
   /** When the caller began to queue; null while it is not queuing. */
   #queuedAt: number | null = null;
   #eviction: Timer | null = null;
@@ -81,8 +81,8 @@ export class Turn {
     this.#contention = contentionOf(client);
     this.#maxTurnMs = maxTurnMs;
     this.#startedAt = continuous(client.clock).now();
-    this.#excusesQueueing = options.timeoutMs === undefined;
-    this.deadline = new Deadline(client.clock, { ...options, timeoutMs }, message, () => this.#countsFrom);
+    this.#excludesQueueTime = options.timeoutMs === undefined;
+    this.deadline = new Deadline(client.clock, { ...options, timeoutMs }, message, () => this.#timeoutStart);
   }
 
   /** Waits until the earlier callers of this process are done with the key of the condition. */
@@ -91,7 +91,7 @@ export class Turn {
     this.#place = place;
     this.#queuedAt = continuous(this.#client.clock).now();
     await place.untilFirst(this.deadline);
-    this.#startedAt = this.#countsFrom;
+    this.#startedAt = this.#timeoutStart;
     this.#queuedAt = null;
     this.#conflicts = 0;
     this.#eviction = this.#client.clock.setTimer(this.#maxTurnMs, () => this.#leave());
@@ -126,8 +126,8 @@ export class Turn {
     this.#leave();
   }
 
-  get #countsFrom(): number {
-    if (this.#queuedAt === null || !this.#excusesQueueing) return this.#startedAt;
+  get #timeoutStart(): number {
+    if (this.#queuedAt === null || !this.#excludesQueueTime) return this.#startedAt;
     return this.#startedAt + Math.max(0, (this.#place?.queue.shared.committedAt ?? 0) - this.#queuedAt);
   }
 

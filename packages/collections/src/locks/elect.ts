@@ -1,7 +1,7 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { withSignal } from '@smalti/core/internal';
 import { isFinal } from '../calls/results.ts';
-import { aborting, continuous, firstOf } from '../waiting/deadline.ts';
+import { abortEvent, continuous, waitForAny } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';
 import type { LockOptions, Terms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
@@ -40,7 +40,7 @@ export function elect(
         if (signal.aborted || (error instanceof SmaltiError && error.code === 'GROUP_CLOSED')) return;
         throw error;
       }
-      await firstOf(continuous(client.clock), PAUSE_MS, aborting(signal));
+      await waitForAny(continuous(client.clock), PAUSE_MS, abortEvent(signal));
     }
   });
 }

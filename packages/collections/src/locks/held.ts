@@ -4,7 +4,7 @@ import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
 import { isFinal, processFailure } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
-import { aborting, firstOf } from '../waiting/deadline.ts';
+import { abortEvent, waitForAny } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { type Claim, type Permit, RENEW_SHARE } from './claim.ts';
 
@@ -46,9 +46,9 @@ export class Held implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #lost = new AbortController();
   /** Aborts when this process stops renewing the lock. */
-  readonly #over = new AbortController();
+  readonly #renewalsEnded = new AbortController();
   /** The end of the lease on the local clock. */
-  #until = 0;
+  #expiresAt = 0;
   #timers: readonly Timer[] = [];
   /** The reason why the program may no longer rely on the lock. */
   #error: SmaltiError | null = null;
@@ -85,7 +85,7 @@ export class Held implements AsyncDisposable {
         this.#lose(failure?.message ?? 'this process has left the group', failure ?? undefined);
       }),
     ];
-    onAbort([this.#over.signal], () => {
+    onAbort([this.#renewalsEnded.signal], () => {
       for (const cleanup of cleanups) cleanup();
     });
   }
@@ -123,12 +123,12 @@ export class Held implements AsyncDisposable {
     // The release is queued behind any writes that the holder has not awaited. Keep renewing until the release is applied, so that those
     // writes are not applied while the next holder has the lock.
     void this.#shutdown.track(this.#claim.release()).then(() => this.#endRenewals());
-    await firstOf(client.clock, Number.POSITIVE_INFINITY, aborting(this.#over.signal));
+    await waitForAny(client.clock, Number.POSITIVE_INFINITY, abortEvent(this.#renewalsEnded.signal));
   }
 
   #keepUntil(until: number): void {
     const { client, terms } = this.#claim;
-    this.#until = until;
+    this.#expiresAt = until;
     const left = until - client.clock.now();
     this.#setTimers(
       client.clock.setTimer(Math.max(0, left), () => this.#expire()),
@@ -143,13 +143,13 @@ export class Held implements AsyncDisposable {
 
   async #renew(): Promise<void> {
     const { client, terms } = this.#claim;
-    const { signal } = this.#over;
+    const { signal } = this.#renewalsEnded;
     this.#checkLease();
     if (signal.aborted) return;
     try {
       const until = await this.#claim.renew({
         signal,
-        timeoutMs: Math.max(0, this.#until - client.clock.now()),
+        timeoutMs: Math.max(0, this.#expiresAt - client.clock.now()),
       });
       if (signal.aborted) return;
       if (until === null) this.#lose('the group has granted it to another holder');
@@ -166,7 +166,7 @@ export class Held implements AsyncDisposable {
   }
 
   #checkLease(): void {
-    if (this.#claim.client.clock.now() >= this.#until) this.#expire();
+    if (this.#claim.client.clock.now() >= this.#expiresAt) this.#expire();
   }
 
   #expire(): void {
@@ -188,7 +188,7 @@ export class Held implements AsyncDisposable {
 
   #endRenewals(): void {
     this.#setTimers();
-    this.#over.abort(this.#error);
+    this.#renewalsEnded.abort(this.#error);
   }
 
   #notHeld(why: string, cause?: unknown): SmaltiError {

@@ -1,7 +1,7 @@
 import {
   CALL_OPTIONS,
   type CallOptions,
-  callOf,
+  pickCallOptions,
   READ_OPTIONS,
   type ReadOptions,
 } from '../calls/call-options.ts';
@@ -54,7 +54,7 @@ export class Lock {
    * @throws SmaltiError `TIMEOUT`, `ABORTED`, `GROUP_CLOSED`, or an error of the group, such as `OFFLINE` while it has no leader.
    */
   async acquire(options: CallOptions = {}): Promise<Held> {
-    return await this.#locks.acquire(this.#terms, this.#read(options), undefined);
+    return await this.#locks.acquire(this.#terms, this.#readOptions(options), undefined);
   }
 
   /**
@@ -70,7 +70,7 @@ export class Lock {
    * ```
    */
   async tryAcquire(options: CallOptions = {}): Promise<Held | undefined> {
-    return await this.#locks.tryAcquire(this.#terms, this.#read(options), undefined);
+    return await this.#locks.tryAcquire(this.#terms, this.#readOptions(options), undefined);
   }
 
   /**
@@ -87,7 +87,7 @@ export class Lock {
    */
   async run<T>(work: (held: Held) => T | Promise<T>, options: CallOptions = {}): Promise<T> {
     checkFunction(this.#terms.where, 'the work', work);
-    const call = this.#read(options);
+    const call = this.#readOptions(options);
     const held = await this.#locks.acquire(this.#terms, call, call.signal);
     // `close` waits for the work even if the lock is lost or released early.
     const end = this.#locks.shutdown.begin();
@@ -103,7 +103,11 @@ export class Lock {
   async holders(options: ReadOptions = {}): Promise<Holder[]> {
     const read = readOptions(this.#terms.where, options, READ_OPTIONS);
     const query = { op: 'holders', name: this.#terms.name } as const;
-    const { result } = await this.#locks.client.query(query, read.consistency ?? 'strong', callOf(read));
+    const { result } = await this.#locks.client.query(
+      query,
+      read.consistency ?? 'strong',
+      pickCallOptions(read),
+    );
     const holders = scoredOf(result).map((each) => ({
       token: each?.score ?? 0,
       note: toText(each?.value ?? ''),
@@ -111,7 +115,7 @@ export class Lock {
     return holders.sort((a, b) => a.token - b.token);
   }
 
-  #read(options: CallOptions): CallOptions {
+  #readOptions(options: CallOptions): CallOptions {
     return readOptions(this.#terms.where, options, CALL_OPTIONS);
   }
 }

@@ -3,7 +3,7 @@ import { execute } from '../backend/keyspace-client.ts';
 import { viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { textIn } from '../calls/results.ts';
-import { aborting, type Deadline } from '../waiting/deadline.ts';
+import { abortEvent, type Deadline } from '../waiting/deadline.ts';
 import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
 
@@ -53,7 +53,7 @@ export class Waiters {
   async acquire(claim: Claim, deadline: Deadline): Promise<Permit> {
     const { name, permits } = claim.terms;
     const waiter: Waiter = { arrivedAt: this.#client.clock.now(), since: null };
-    this.#sinceOf(waiter);
+    this.#arrivalTime(waiter);
     const place = this.#waitQueues.join(name, waiter);
     let isGranted = false;
     try {
@@ -82,9 +82,12 @@ export class Waiters {
     for (;;) {
       if (askAt > clock.now()) await this.#untilTurn(claim, waiter, askAt, deadline);
       const behind = place.next();
-      const [since, next] = [this.#sinceOf(waiter), behind === undefined ? null : this.#sinceOf(behind)];
+      const [since, next] = [
+        this.#arrivalTime(waiter),
+        behind === undefined ? null : this.#arrivalTime(behind),
+      ];
       registration.mayExist = true;
-      const answer = await claim.ask({ process: this.#process, since, next }, deadline.call);
+      const answer = await claim.ask({ process: this.#processId, since, next }, deadline.call);
       const refreshAt = clock.now() + waiterRefreshMs(claim.terms.ttlMs);
       if ('token' in answer) {
         registration.mayExist = next !== null;
@@ -102,7 +105,7 @@ export class Waiters {
    * Returns the group time of a waiter's arrival. A process that has just started does not know group time yet, and computes the arrival
    * time later.
    */
-  #sinceOf(waiter: Waiter): number | null {
+  #arrivalTime(waiter: Waiter): number | null {
     const time = waiter.since === null ? this.#client.time() : null;
     if (time !== null)
       waiter.since = Math.max(0, Math.floor(time - (this.#client.clock.now() - waiter.arrivedAt)));
@@ -117,7 +120,7 @@ export class Waiters {
       op: 'lockturn',
       name,
       permits,
-      process: this.#process,
+      process: this.#processId,
       since,
     });
     try {
@@ -128,7 +131,7 @@ export class Waiters {
         nudgeAt = turn === 'other' ? Math.min(nudgeAt, clock.now() + NUDGE_MS) : Number.POSITIVE_INFINITY;
         const waitMs = Math.min(askAt, nudgeAt) - clock.now();
         if (turn === 'mine' || waitMs <= 0) return;
-        await deadline.wait(waitMs, aborting(ended), state.changed);
+        await deadline.wait(waitMs, abortEvent(ended), state.changed);
       }
     } finally {
       state.close();
@@ -149,7 +152,7 @@ export class Waiters {
         op: 'abandon',
         name: claim.terms.name,
         holder: isGranted ? '' : claim.holder,
-        process: this.#process,
+        process: this.#processId,
       } as const;
       this.#track(execute(this.#client, command, {}).catch(() => {}));
     } else if (!isGranted && claim.mayHold) {
@@ -157,7 +160,7 @@ export class Waiters {
     }
   }
 
-  get #process(): string {
+  get #processId(): string {
     this.#id ??= randomId(this.#client);
     return this.#id;
   }

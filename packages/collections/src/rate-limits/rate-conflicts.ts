@@ -17,28 +17,28 @@ export interface SeenWindow {
 }
 
 /** The first rate that this process has given to a name, and the sample with which later decisions are compared. */
-interface Known {
+interface KnownRate {
   readonly rate: RateLimit;
   sample?: SeenWindow;
 }
 
-const knownOf = new WeakMap<Backend, Map<string, Known>>();
+const knownRates = new WeakMap<Backend, Map<string, KnownRate>>();
 
 /**
  * Warns if two rates share the counters of one name. The group stores no rate, so a rate of another process shows only in the windows that it
  * opens and fills.
  */
 export class RateConflicts {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #rate: RateLimit;
-  readonly #known: Known;
+  readonly #known: KnownRate;
 
   constructor(at: StoredKey, rate: RateLimit) {
-    const names = knownOf.get(at.client) ?? new Map<string, Known>();
-    this.#at = at;
+    const names = knownRates.get(at.client) ?? new Map<string, KnownRate>();
+    this.#storage = at;
     this.#rate = rate;
     this.#known = names.get(at.key) ?? { rate };
-    if (names.size < MAX_NAMES) knownOf.set(at.client, names.set(at.key, this.#known));
+    if (names.size < MAX_NAMES) knownRates.set(at.client, names.set(at.key, this.#known));
     const first = this.#known.rate;
     if (first.limit !== rate.limit || first.windowMs !== rate.windowMs)
       this.#warn(`a rate of ${first.limit} in ${first.windowMs} ms`);
@@ -60,7 +60,7 @@ export class RateConflicts {
   #warn(other: string): void {
     const { limit, windowMs } = this.#rate;
     warnOnce(
-      this.#at,
+      this.#storage,
       'rates',
       () =>
         `the rate of ${limit} in ${windowMs} ms shares its counters with ${other}; unless you are changing the rate, give each rate its own name`,

@@ -11,7 +11,7 @@ const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { limit: true, windowMs: true
 export const MAX_UNITS = 2 ** 32 - 1;
 
 /** Checks a rate. @throws SmaltiError `BAD_OPTION` */
-export function rateLimitOf(where: string, given: RateLimit): RateLimit {
+export function parseRateLimit(where: string, given: RateLimit): RateLimit {
   const read = readOptions(where, given, RATE_LIMIT_OPTIONS);
   const limit = wholeNumber(where, 'limit', toNumber(where, 'limit', read.limit), 1);
   if (limit > MAX_UNITS) throw badOption(where, 'limit', limit, `at most ${MAX_UNITS}`);

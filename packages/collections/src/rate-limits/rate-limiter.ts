@@ -1,14 +1,14 @@
 import type { OptionNames } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
 import type { Backend } from '../backend/state-view.ts';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
 import { integerOf } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../calls/warnings.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 import { RateConflicts } from './rate-conflicts.ts';
-import { MAX_UNITS, type RateLimit, rateLimitOf } from './rate-limit.ts';
+import { MAX_UNITS, parseRateLimit, type RateLimit } from './rate-limit.ts';
 
 /** The options of `consume`. */
 export interface ConsumeOptions extends CallOptions {
@@ -58,15 +58,15 @@ interface Answer {
  * pass in a short time around the end of a window.
  */
 export class RateLimiter {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #rate: RateLimit;
   readonly #conflicts: RateConflicts;
 
   /** Instances are created by `Collections.rateLimiter`. */
   constructor(client: Backend, name: Name, rate: RateLimit) {
-    this.#at = new StoredKey(client, 'rate limiter', name);
-    this.#rate = rateLimitOf(this.#at.where, rate);
-    this.#conflicts = new RateConflicts(this.#at, this.#rate);
+    this.#storage = new StoredKey(client, 'rate limiter', name);
+    this.#rate = parseRateLimit(this.#storage.where, rate);
+    this.#conflicts = new RateConflicts(this.#storage, this.#rate);
   }
 
   /**
@@ -76,9 +76,9 @@ export class RateLimiter {
    * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve is used up.
    */
   async consume(key?: Name | number, options: ConsumeOptions = {}): Promise<RateLimitDecision> {
-    const at = this.#at;
+    const at = this.#storage;
     const read = at.options(options, CONSUME_OPTIONS);
-    const [member, cost] = [this.#member(key), this.#costOf(read)];
+    const [member, cost] = [this.#encodeKey(key), this.#parseCost(read)];
     // biome-ignore lint/complexity/noArguments: a key that is undefined by accident differs from no key
     if (key == null && arguments.length > 0)
       warnOnce(
@@ -88,7 +88,7 @@ export class RateLimiter {
       );
     warnOfAccidentalKey(at, 'key', member, 'unrelated requests may share one counter');
     if (cost === 0 || cost > this.#rate.limit) {
-      const { state, window } = await this.#query(member, callOf(read));
+      const { state, window } = await this.#query(member, pickCallOptions(read));
       return { allowed: cost === 0, ...state, retryAfterMs: cost === 0 ? 0 : this.#rate.windowMs, window };
     }
     const { isApplied, state, window } = await this.#change('consume', member, cost, read);
@@ -98,51 +98,58 @@ export class RateLimiter {
 
   /** Gives units back to the key's window. Pass the `window` of the decision, so that a late refund is not taken off the next window. */
   async refund(key: Name | number = '', options: RefundOptions = {}): Promise<RateLimitState> {
-    const read = this.#at.options(options, REFUND_OPTIONS);
-    const [member, cost] = [this.#member(key), Math.min(this.#costOf(read), MAX_UNITS)];
+    const read = this.#storage.options(options, REFUND_OPTIONS);
+    const [member, cost] = [this.#encodeKey(key), Math.min(this.#parseCost(read), MAX_UNITS)];
     return (
-      await (cost === 0 ? this.#query(member, callOf(read)) : this.#change('refund', member, cost, read))
+      await (cost === 0
+        ? this.#query(member, pickCallOptions(read))
+        : this.#change('refund', member, cost, read))
     ).state;
   }
 
   /** Ends the key's window, so that the key's whole limit is available again. */
   async reset(key: Name | number = '', options: CallOptions = {}): Promise<void> {
-    await this.#change('refund', this.#member(key), MAX_UNITS, this.#at.callOf(options, CALL_OPTIONS));
+    await this.#change(
+      'refund',
+      this.#encodeKey(key),
+      MAX_UNITS,
+      this.#storage.callOf(options, CALL_OPTIONS),
+    );
   }
 
   /** Returns the state of a key without using a unit. */
   async get(key: Name | number = '', options: ReadOptions = {}): Promise<RateLimitState> {
-    return (await this.#query(this.#member(key), options)).state;
+    return (await this.#query(this.#encodeKey(key), options)).state;
   }
 
   /** Keys come from requests, and a server may let a request pass if the limiter throws. So no text, number or missing key is refused. */
-  #member(key: Name | number | undefined): string {
+  #encodeKey(key: Name | number | undefined): string {
     const isNumber = typeof key === 'number' || typeof key === 'bigint';
-    const member = this.#at.member(isNumber ? String(key) : (key ?? ''));
-    return member.length <= MAX_KEY_BYTES ? member : shortened(member);
+    const member = this.#storage.member(isNumber ? String(key) : (key ?? ''));
+    return member.length <= MAX_KEY_BYTES ? member : shortenKey(member);
   }
 
   /** Returns a whole number or Infinity. @throws SmaltiError `BAD_OPTION` */
-  #costOf({ cost = 1 }: ConsumeOptions): number {
+  #parseCost({ cost = 1 }: ConsumeOptions): number {
     if (cost >= 0) return Math.ceil(cost);
-    throw badOption(this.#at.where, 'cost', cost, 'a number of at least 0');
+    throw badOption(this.#storage.where, 'cost', cost, 'a number of at least 0');
   }
 
   async #change(how: 'consume' | 'refund', key: string, cost: number, read: RefundOptions): Promise<Answer> {
-    const at = this.#at;
+    const at = this.#storage;
     const window = read.window === undefined ? null : at.whole('window', read.window, 0);
     const command = { op: 'limit', name: at.key, key, how, cost, window, ...this.#rate } as const;
-    return this.#read((await at.execute(command, callOf(read))).result, null);
+    return this.#parseAnswer((await at.execute(command, pickCallOptions(read))).result, null);
   }
 
   /** A query answers as of the last log entry, which is old in an idle group. So this process counts the time that has passed since. */
   async #query(key: string, options: ReadOptions): Promise<Answer> {
-    const { result } = await this.#at.query({ op: 'limitstate', name: this.#at.key, key }, options);
-    return this.#read(result, this.#at.client.time());
+    const { result } = await this.#storage.query({ op: 'limitstate', name: this.#storage.key, key }, options);
+    return this.#parseAnswer(result, this.#storage.client.time());
   }
 
   /** @param now the group time at which to describe the window; null for the time of the result. */
-  #read(result: KvResult, now: number | null): Answer {
+  #parseAnswer(result: KvResult, now: number | null): Answer {
     const [applied, stored = 0, leftMs = 0, window = 0] =
       result.kind === 'results' ? result.results.map(integerOf) : [];
     const resetAfterMs = now === null ? leftMs : Math.max(0, Math.min(leftMs, Math.ceil(window - now)));
@@ -156,7 +163,7 @@ export class RateLimiter {
  * Replaces the end of a long key with a 64-bit hash of the whole key. The hash need not resist attacks: a collision takes the first kilobyte of
  * the other key, and only makes the two share a counter.
  */
-function shortened(key: string): string {
+function shortenKey(key: string): string {
   let [high, low] = [0x811c9dc5, key.length];
   for (let i = 0; i < key.length; i++) {
     high = Math.imul(high ^ key.charCodeAt(i), 0x01000193);

@@ -2,7 +2,7 @@ import type { OptionNames } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
 import { textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { type Changed, type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
@@ -42,35 +42,35 @@ export type CellChange<V> = CellWritten<V> | Cleared | Lagged<V>;
 
 /** A single replicated value. Redis clients see it as the string of that name. */
 export class ReplicatedCell<V> {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#at = new StoredKey(client, 'cell', name);
-    this.#values = new Values(this.#at, options);
+    this.#storage = new StoredKey(client, 'cell', name);
+    this.#values = new Values(this.#storage, options);
   }
 
   /** Writes the value. Resolves when a majority has the write on disk and this process has applied it. */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
-    const read = this.#at.options(options, CELL_OPTIONS);
-    const call = callOf(read);
-    const expiry = this.#at.ttlOf(read) ?? 'never';
+    const read = this.#storage.options(options, CELL_OPTIONS);
+    const call = pickCallOptions(read);
+    const expiry = this.#storage.ttlOf(read) ?? 'never';
     const encoded = this.#values.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     const command = {
       op: 'set',
-      key: this.#at.key,
+      key: this.#storage.key,
       value: stored,
       when: 'always',
       expiry,
       get: false,
     } as const;
-    return { at: (await this.#at.execute(command, call)).at.index, changed: true };
+    return { at: (await this.#storage.execute(command, call)).at.index, changed: true };
   }
 
   /** Empties the cell. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#at.clear(options);
+    return this.#storage.clear(options);
   }
 
   /** Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no value. The cell keeps its TTL. */
@@ -120,9 +120,9 @@ export class ReplicatedCell<V> {
 
   /** Sets the TTL without rewriting the value. Null removes the TTL, and 0 clears the cell. `changed` is false if the cell is empty. */
   async expire(ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
-    const { key } = this.#at;
-    const ms = this.#at.newTtl(ttlMs);
-    return await this.#at.change(
+    const { key } = this.#storage;
+    const ms = this.#storage.newTtl(ttlMs);
+    return await this.#storage.change(
       ms === null ? { op: 'persist', key } : { op: 'expire', key, in: ms, when: 'always' },
       options,
     );
@@ -130,13 +130,16 @@ export class ReplicatedCell<V> {
 
   /** Returns the current value, and a condition that stops a transaction if the value has changed. */
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
-    const { result, at, conditions } = await this.#at.look({ op: 'get', key: this.#at.key }, options);
-    return { at, value: this.#read(textIn(result)), unchanged: conditions[0] as Condition };
+    const { result, at, conditions } = await this.#storage.look(
+      { op: 'get', key: this.#storage.key },
+      options,
+    );
+    return { at, value: this.#decode(textIn(result)), unchanged: conditions[0] as Condition };
   }
 
   /** Returns a condition that stops a transaction if the value changes from now on. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#at.unchanged(options);
+    return this.#storage.unchanged(options);
   }
 
   /**
@@ -157,13 +160,13 @@ export class ReplicatedCell<V> {
       return { type: 'set', ...place, value: this.#values.fromStored(item === null ? '' : textOf(item)) };
     };
     return watch(
-      this.#at,
+      this.#storage,
       {
         type: 'string',
         codec,
         event,
-        content: { op: 'get', key: this.#at.key },
-        state: (pages, decode) => this.#whole(pages, decode),
+        content: { op: 'get', key: this.#storage.key },
+        state: (pages, decode) => this.#readState(pages, decode),
       },
       options,
     );
@@ -171,22 +174,24 @@ export class ReplicatedCell<V> {
 
   /** Returns the value, or undefined if the cell is empty. */
   async get(options: ReadOptions = {}): Promise<V | undefined> {
-    return this.#read(textIn((await this.#at.query({ op: 'get', key: this.#at.key }, options)).result));
+    return this.#decode(
+      textIn((await this.#storage.query({ op: 'get', key: this.#storage.key }, options)).result),
+    );
   }
 
   /** Keeps a live local copy of this cell that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
   mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
-    return this.#at.mirror('string', { op: 'get', key: this.#at.key }, this.#values, options);
+    return this.#storage.mirror('string', { op: 'get', key: this.#storage.key }, this.#values, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(): V | undefined {
-    return this.#read(textIn(this.#at.peek({ op: 'get', key: this.#at.key })));
+    return this.#decode(textIn(this.#storage.peek({ op: 'get', key: this.#storage.key })));
   }
 
   get #value(): SingleValue<V> {
-    const { key } = this.#at;
-    return new SingleValue(this.#at, this.#values, {
+    const { key } = this.#storage;
+    return new SingleValue(this.#storage, this.#values, {
       condition: { key, held: null },
       see: (options) => this.see(options),
       write: (value, when, expiry) => ({ op: 'set', key, value, when, expiry, get: false }),
@@ -195,12 +200,12 @@ export class ReplicatedCell<V> {
     });
   }
 
-  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<V | undefined> {
-    for await (const page of pages) return decode(() => this.#read(textIn(page)))[0];
+  async #readState(pages: AsyncIterable<KvResult>, decode: Decode): Promise<V | undefined> {
+    for await (const page of pages) return decode(() => this.#decode(textIn(page)))[0];
     return undefined;
   }
 
-  #read(stored: string | null): V | undefined {
+  #decode(stored: string | null): V | undefined {
     return stored === null ? undefined : this.#values.fromStored(stored);
   }
 }

@@ -1,7 +1,7 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkIterable, isIterable } from '../calls/option-checks.ts';
 import {
   type Changed,
@@ -11,7 +11,7 @@ import {
   type Seen,
   valuesOf,
 } from '../calls/results.ts';
-import { kindOf, type Name, toText } from '../calls/stored-text.ts';
+import { describeValue, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 import { type ValueOptions, Values } from '../keys/values.ts';
 import {
@@ -39,7 +39,7 @@ export interface EntryOptions extends CallOptions {
   readonly if?: 'absent' | 'present';
 }
 
-const PAIRS = '[key, value], such as Object.entries() returns';
+const PAIRS_HINT = '[key, value], such as Object.entries() returns';
 const ENTRY_OPTIONS: OptionNames<EntryOptions> = { ...CALL_OPTIONS, ttlMs: true, if: true };
 
 type MapEntryChange<V> = Positioned &
@@ -53,12 +53,12 @@ export type MapChange<V> = MapEntryChange<V> | Cleared | Lagged<ReadonlyMap<stri
 
 /** A replicated map. Redis clients see it as the hash of that name. */
 export class ReplicatedMap<V> {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#at = new StoredKey(client, 'map', name);
-    this.#values = new Values(this.#at, options);
+    this.#storage = new StoredKey(client, 'map', name);
+    this.#values = new Values(this.#storage, options);
   }
 
   /**
@@ -78,33 +78,33 @@ export class ReplicatedMap<V> {
 
   /** Writes all entries atomically. */
   async extend(entries: Iterable<readonly [Name, V]>, options: EntryOptions = {}): Promise<Changed> {
-    const read = this.#at.options(options, ENTRY_OPTIONS);
-    const call = callOf(read);
-    const when = this.#when(read.if);
-    const expiry = this.#at.ttlOf(read) ?? 'never';
+    const read = this.#storage.options(options, ENTRY_OPTIONS);
+    const call = pickCallOptions(read);
+    const when = this.#parseCondition(read.if);
+    const expiry = this.#storage.ttlOf(read) ?? 'never';
     const items: [string, string][] = [];
-    for (const entry of checkIterable(this.#at.where, 'the list of entries', entries, PAIRS)) {
-      const [key, value] = this.#pairOf(entry);
-      const field = this.#at.member(key);
+    for (const entry of checkIterable(this.#storage.where, 'the list of entries', entries, PAIRS_HINT)) {
+      const [key, value] = this.#parsePair(entry);
+      const field = this.#storage.member(key);
       const encoded = this.#values.toStored(value);
       items.push([field, typeof encoded === 'string' ? encoded : await encoded]);
     }
-    if (items.length === 0) return await this.#at.nothing(call);
-    const command = { op: 'hset', key: this.#at.key, when, expiry, items } as const;
-    const { at, changed } = await this.#at.change(command, call);
+    if (items.length === 0) return await this.#storage.nothing(call);
+    const command = { op: 'hset', key: this.#storage.key, when, expiry, items } as const;
+    const { at, changed } = await this.#storage.change(command, call);
     return { at, changed: when === 'always' || changed };
   }
 
   /** Deletes one entry, or several atomically. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
-    const fields = this.#at.members(keys);
-    if (fields.length === 0) return await this.#at.nothing(options);
-    return await this.#at.change({ op: 'hdel', key: this.#at.key, fields }, options);
+    const fields = this.#storage.members(keys);
+    if (fields.length === 0) return await this.#storage.nothing(options);
+    return await this.#storage.change({ op: 'hdel', key: this.#storage.key, fields }, options);
   }
 
   /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#at.clear(options);
+    return this.#storage.clear(options);
   }
 
   /**
@@ -171,20 +171,25 @@ export class ReplicatedMap<V> {
 
   /** Sets an entry's TTL without rewriting its value. Null removes the TTL, and 0 deletes the entry. `changed` is false if there is no entry. */
   async expire(key: Name, ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
-    return await this.#at.change(
-      { op: 'hexpire', key: this.#at.key, field: this.#at.member(key), in: this.#at.newTtl(ttlMs) },
+    return await this.#storage.change(
+      {
+        op: 'hexpire',
+        key: this.#storage.key,
+        field: this.#storage.member(key),
+        in: this.#storage.newTtl(ttlMs),
+      },
       options,
     );
   }
 
   /** Returns the current value, and a condition that stops a transaction if the value has changed. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<V>> {
-    const { key: map } = this.#at;
-    const member = this.#at.member(key);
-    const { result, at } = await this.#at.query({ op: 'hget', key: map, fields: [member] }, options);
+    const { key: map } = this.#storage;
+    const member = this.#storage.member(key);
+    const { result, at } = await this.#storage.query({ op: 'hget', key: map, fields: [member] }, options);
     // The condition holds the stored bytes, because encoding the value again could give different bytes.
     const held = valuesOf(result)[0] ?? null;
-    return { at: at.index, value: this.#read(held, member), unchanged: { key: map, member, held } };
+    return { at: at.index, value: this.#decode(held, member), unchanged: { key: map, member, held } };
   }
 
   /**
@@ -192,7 +197,7 @@ export class ReplicatedMap<V> {
    * map.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#at.unchanged(options);
+    return this.#storage.unchanged(options);
   }
 
   /**
@@ -207,30 +212,35 @@ export class ReplicatedMap<V> {
    * ```
    */
   async get(key: Name, options: ReadOptions = {}): Promise<V | undefined> {
-    const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
-    return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null, query.fields[0]);
+    const query = { op: 'hget', key: this.#storage.key, fields: [this.#storage.member(key)] } as const;
+    return this.#decode(
+      valuesOf((await this.#storage.query(query, options)).result)[0] ?? null,
+      query.fields[0],
+    );
   }
 
   /** Keeps a live local copy of this map that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
   mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlyMap<string, V>>> {
-    return this.#at.mirror('hash', this.#all, this.#values, options);
+    return this.#storage.mirror('hash', this.#entriesQuery, this.#values, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(key: Name): V | undefined {
-    const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
-    return this.#read(valuesOf(this.#at.peek(query))[0] ?? null, query.fields[0]);
+    const query = { op: 'hget', key: this.#storage.key, fields: [this.#storage.member(key)] } as const;
+    return this.#decode(valuesOf(this.#storage.peek(query))[0] ?? null, query.fields[0]);
   }
 
   /** Returns true if the map has an entry at `key`. */
   async has(key: Name, options: ReadOptions = {}): Promise<boolean> {
-    const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
-    return (valuesOf((await this.#at.query(query, options)).result)[0] ?? null) !== null;
+    const query = { op: 'hget', key: this.#storage.key, fields: [this.#storage.member(key)] } as const;
+    return (valuesOf((await this.#storage.query(query, options)).result)[0] ?? null) !== null;
   }
 
   /** Returns the number of entries. */
   async size(options: ReadOptions = {}): Promise<number> {
-    return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'hash' }, options)).result);
+    return integerOf(
+      (await this.#storage.query({ op: 'size', key: this.#storage.key, type: 'hash' }, options)).result,
+    );
   }
 
   /**
@@ -245,12 +255,12 @@ export class ReplicatedMap<V> {
    * ```
    */
   entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
-    return this.#at.iterate(options, (read) => this.#iterate(read));
+    return this.#storage.iterate(options, (read) => this.#iterate(read));
   }
 
   async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<[string, V]>> {
-    for await (const page of wholePairs(this.#at.pages(this.#all, options)))
-      yield this.#pairs(page, (read) => [read()]);
+    for await (const page of wholePairs(this.#storage.pages(this.#entriesQuery, options)))
+      yield this.#decodePairs(page, (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<[string, V]> {
@@ -272,29 +282,29 @@ export class ReplicatedMap<V> {
   watch(options: WatchOptions = {}): EventStream<MapChange<V>> {
     const { codec } = this.#values;
     return watch(
-      this.#at,
+      this.#storage,
       {
         type: 'hash',
         codec,
-        event: (change, place) => this.#event(change, place),
-        content: this.#all,
-        state: (pages, decode) => this.#whole(pages, decode),
+        event: (change, place) => this.#toEvent(change, place),
+        content: this.#entriesQuery,
+        state: (pages, decode) => this.#readState(pages, decode),
       },
       options,
     );
   }
 
   /** @throws SmaltiError `BAD_OPTION`, also for a string, whose first two characters would pass for a key and a value. */
-  #pairOf(entry: readonly [Name, V]): readonly [Name, V] {
+  #parsePair(entry: readonly [Name, V]): readonly [Name, V] {
     const pair = Array.isArray(entry) ? entry : isIterable(entry) ? Array.from(entry) : [];
     if (pair.length >= 2) return pair as [Name, V];
-    throw badOption(this.#at.where, 'an entry', entry, 'a pair [key, value]');
+    throw badOption(this.#storage.where, 'an entry', entry, 'a pair [key, value]');
   }
 
   #entry(name: Name): SingleValue<V> {
-    const { key } = this.#at;
-    const field = this.#at.member(name);
-    return new SingleValue(this.#at, this.#values, {
+    const { key } = this.#storage;
+    const field = this.#storage.member(name);
+    return new SingleValue(this.#storage, this.#values, {
       condition: { key, member: field, held: null },
       see: (options) => this.see(name, options),
       write: (value, when, expiry) => ({ op: 'hset', key, when, expiry, items: [[field, value]] }),
@@ -303,40 +313,43 @@ export class ReplicatedMap<V> {
     });
   }
 
-  #event({ member, item }: FeedChange, place: Positioned): MapEntryChange<V> {
+  #toEvent({ member, item }: FeedChange, place: Positioned): MapEntryChange<V> {
     const key = toText(member ?? '');
     if (item === null) return { type: 'delete', ...place, key };
     return { type: 'set', ...place, key, value: this.#values.fromStored(textOf(item), key) };
   }
 
-  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<ReadonlyMap<string, V> | undefined> {
+  async #readState(
+    pages: AsyncIterable<KvResult>,
+    decode: Decode,
+  ): Promise<ReadonlyMap<string, V> | undefined> {
     const state = new Map<string, V>();
     for await (const page of wholePairs(pages)) {
-      for (const [key, value] of this.#pairs(page, decode)) state.set(key, value);
+      for (const [key, value] of this.#decodePairs(page, decode)) state.set(key, value);
     }
     return state.size === 0 ? undefined : state;
   }
 
-  get #all(): KvQuery {
-    return { op: 'hall', key: this.#at.key, what: 'both' };
+  get #entriesQuery(): KvQuery {
+    return { op: 'hall', key: this.#storage.key, what: 'both' };
   }
 
-  *#pairs(flat: readonly (string | null)[], decode: Decode): IterableIterator<[string, V]> {
+  *#decodePairs(flat: readonly (string | null)[], decode: Decode): IterableIterator<[string, V]> {
     for (let i = 0; i + 1 < flat.length; i += 2) {
       const key = toText(flat[i] ?? '');
       yield* decode((): [string, V] => [key, this.#values.fromStored(flat[i + 1] ?? '', key)]);
     }
   }
 
-  #when(only: EntryOptions['if']): 'nx' | 'xx' | 'always' {
+  #parseCondition(only: EntryOptions['if']): 'nx' | 'xx' | 'always' {
     if (only === undefined) return 'always';
     if (only === 'absent') return 'nx';
     if (only === 'present') return 'xx';
-    const text = `${this.#at.where}: the option "if" is ${kindOf(only)}, but must be "absent" or "present"; for other conditions, use a transaction`;
+    const text = `${this.#storage.where}: the option "if" is ${describeValue(only)}, but must be "absent" or "present"; for other conditions, use a transaction`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
 
-  #read(stored: string | null, member: string): V | undefined {
+  #decode(stored: string | null, member: string): V | undefined {
     return stored === null ? undefined : this.#values.fromStored(stored, () => toText(member));
   }
 }

@@ -13,13 +13,13 @@ const NEVER = Number.MAX_SAFE_INTEGER;
 
 /** A value that is written once: the first write wins. Redis clients see it as a string that was set with NX. */
 export class ReplicatedOnce<V> {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
   readonly #cell: ReplicatedCell<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#at = new StoredKey(client, 'once', name);
-    this.#values = new Values(this.#at, options);
+    this.#storage = new StoredKey(client, 'once', name);
+    this.#values = new Values(this.#storage, options);
     this.#cell = new ReplicatedCell(client, name, options);
   }
 
@@ -32,13 +32,13 @@ export class ReplicatedOnce<V> {
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     const command = {
       op: 'set',
-      key: this.#at.key,
+      key: this.#storage.key,
       value: stored,
       when: 'nx',
       expiry: 'never',
       get: true,
     } as const;
-    const { result, at } = await this.#at.execute(command, options);
+    const { result, at } = await this.#storage.execute(command, options);
     const before = textIn(result);
     const current = before === null ? value : this.#values.fromStored(before);
     return { at: at.index, exchanged: before === null, current };
@@ -71,8 +71,8 @@ export class ReplicatedOnce<V> {
    * ```
    */
   async wait(options: CallOptions = {}): Promise<V> {
-    const { client } = this.#at;
-    const call = this.#at.callOf(options, CALL_OPTIONS);
+    const { client } = this.#storage;
+    const call = this.#storage.callOf(options, CALL_OPTIONS);
     const done = new AbortController();
     const ended = withSignal([call.signal, done.signal], (signal) =>
       client.reaches(NEVER, { ...call, signal }),

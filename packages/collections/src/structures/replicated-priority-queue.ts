@@ -19,7 +19,7 @@ import {
   type Seen,
   scoredOf,
 } from '../calls/results.ts';
-import { kindOf, type Name, toText } from '../calls/stored-text.ts';
+import { describeValue, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
 import {
@@ -80,22 +80,24 @@ type AddItem = readonly [score: number, member: string, value: string | null];
 
 const ENTRY_SHAPE = '{ key, priority, value }';
 const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
-const THERE = { ...ALWAYS, xx: true };
+const IF_PRESENT = { ...ALWAYS, xx: true };
 
 /**
  * A replicated priority queue, with one value and one priority for each key. Redis clients see it as the sorted set of that name.
  */
 export class ReplicatedPriorityQueue<V> {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
   readonly #capacity: number | null;
 
   constructor(client: Backend, name: Name, options: QueueOptions<V> = {}) {
     const { capacity = null } = options;
-    this.#at = new StoredKey(client, 'priority queue', name);
-    this.#values = new Values(this.#at, options);
+    this.#storage = new StoredKey(client, 'priority queue', name);
+    this.#values = new Values(this.#storage, options);
     if (capacity !== null && !(Number.isSafeInteger(capacity) && capacity > 0))
-      throw bad(`the capacity of ${this.#at.where} is ${capacity}, but must be a whole number of at least 1`);
+      throw badArgument(
+        `the capacity of ${this.#storage.where} is ${capacity}, but must be a whole number of at least 1`,
+      );
     this.#capacity = capacity;
   }
 
@@ -110,29 +112,33 @@ export class ReplicatedPriorityQueue<V> {
     options: CallOptions = {},
   ): Promise<Changed> {
     const items: AddItem[] = [];
-    const { where } = this.#at;
+    const { where } = this.#storage;
     for (const entry of checkIterable(where, 'the list of entries', entries, ENTRY_SHAPE)) {
       if (typeof entry !== 'object' || entry === null || !('key' in entry && 'priority' in entry))
         throw badOption(where, 'an entry', entry, ENTRY_SHAPE);
-      const [priority, member] = [this.#checked(entry.priority), this.#at.member(entry.key)];
+      const [priority, member] = [this.#checkPriority(entry.priority), this.#storage.member(entry.key)];
       const encoded = this.#values.toStored(entry.value);
       items.push([priority, member, typeof encoded === 'string' ? encoded : await encoded]);
     }
-    if (items.length === 0) return await this.#at.nothing(options);
-    return await this.#at.change(this.#add(items), options, this.#trim);
+    if (items.length === 0) return await this.#storage.nothing(options);
+    return await this.#storage.change(this.#addCommand(items), options, this.#trimSteps);
   }
 
   /** Changes the priority of an existing key. */
   async updatePriority(key: Name, priority: number, options: CallOptions = {}): Promise<Changed> {
-    const item = [this.#checked(priority), this.#at.member(key), null] as const;
-    return await this.#at.change(this.#add([item], THERE), options);
+    const item = [this.#checkPriority(priority), this.#storage.member(key), null] as const;
+    return await this.#storage.change(this.#addCommand([item], IF_PRESENT), options);
   }
 
   /** Changes the value of an existing key. */
   async updateValue(key: Name, value: V, options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#values.toStored(value);
-    const item = [0, this.#at.member(key), typeof encoded === 'string' ? encoded : await encoded] as const;
-    return await this.#at.change(this.#add([item], THERE, true), options);
+    const item = [
+      0,
+      this.#storage.member(key),
+      typeof encoded === 'string' ? encoded : await encoded,
+    ] as const;
+    return await this.#storage.change(this.#addCommand([item], IF_PRESENT, true), options);
   }
 
   /**
@@ -147,8 +153,8 @@ export class ReplicatedPriorityQueue<V> {
     next: V | undefined,
     options: ExchangeOptions = {},
   ): Promise<Exchanged<V>> {
-    const member = this.#at.member(key);
-    const call = this.#at.callOf(options, EXCHANGE_OPTIONS);
+    const member = this.#storage.member(key);
+    const call = this.#storage.callOf(options, EXCHANGE_OPTIONS);
     const written = next === undefined ? null : await this.#values.toStored(next);
     for (;;) {
       const { at, value: entry, unchanged } = await this.see(key, call);
@@ -156,14 +162,14 @@ export class ReplicatedPriorityQueue<V> {
       if (!this.#values.matches(current, expected)) return { at, exchanged: false, current };
       const priority = options.priority ?? entry?.priority;
       if (priority === undefined && written !== null)
-        throw bad(
-          `${this.#at.where} does not contain ${toText(member)} yet: give a priority for the new entry`,
+        throw badArgument(
+          `${this.#storage.where} does not contain ${toText(member)} yet: give a priority for the new entry`,
         );
       const steps: readonly KvStep[] =
         written === null
-          ? [{ op: 'zrem', key: this.#at.key, members: [member] }]
-          : [this.#add([[this.#checked(priority ?? 0), member, written]]), ...this.#trim];
-      const done = await this.#at.transact([unchanged], steps, call);
+          ? [{ op: 'zrem', key: this.#storage.key, members: [member] }]
+          : [this.#addCommand([[this.#checkPriority(priority ?? 0), member, written]]), ...this.#trimSteps];
+      const done = await this.#storage.transact([unchanged], steps, call);
       if (done !== null)
         return {
           at: done.at,
@@ -175,21 +181,21 @@ export class ReplicatedPriorityQueue<V> {
 
   /** Deletes one entry, or several atomically. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
-    const members = this.#at.members(keys);
-    if (members.length === 0) return await this.#at.nothing(options);
-    return await this.#at.change({ op: 'zrem', key: this.#at.key, members }, options);
+    const members = this.#storage.members(keys);
+    if (members.length === 0) return await this.#storage.nothing(options);
+    return await this.#storage.change({ op: 'zrem', key: this.#storage.key, members }, options);
   }
 
   /** Deletes all entries with a priority from `min` to `max`, inclusive. */
   async deleteRange(min: number, max: number, options: CallOptions = {}): Promise<Changed> {
-    const ends = { min: this.#checked(min), max: this.#checked(max) };
+    const ends = { min: this.#checkPriority(min), max: this.#checkPriority(max) };
     const range = { by: 'score', ...ends, open: { min: false, max: false } } as const;
-    return await this.#at.change({ op: 'zremrange', key: this.#at.key, range }, options);
+    return await this.#storage.change({ op: 'zremrange', key: this.#storage.key, range }, options);
   }
 
   /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#at.clear(options);
+    return this.#storage.clear(options);
   }
 
   /** Removes and returns the entry with the lowest priority. */
@@ -219,30 +225,34 @@ export class ReplicatedPriorityQueue<V> {
 
   /** Returns the current entry, and a condition that stops a transaction if its value or priority has changed. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<QueueEntry<V>>> {
-    const { key: queue } = this.#at;
-    const member = this.#at.member(key);
-    const { result, at } = await this.#at.query({ op: 'zget', key: queue, members: [member] }, options);
+    const { key: queue } = this.#storage;
+    const member = this.#storage.member(key);
+    const { result, at } = await this.#storage.query({ op: 'zget', key: queue, members: [member] }, options);
     const found = scoredOf(result)[0] ?? null;
     const held = found === null ? null : encodeScored(found.score, found.value);
-    return { at: at.index, value: this.#read(found), unchanged: { key: queue, member, held } };
+    return { at: at.index, value: this.#decode(found), unchanged: { key: queue, member, held } };
   }
 
   /** Returns the number of entries. */
   async size(options: ReadOptions = {}): Promise<number> {
-    return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'zset' }, options)).result);
+    return integerOf(
+      (await this.#storage.query({ op: 'size', key: this.#storage.key, type: 'zset' }, options)).result,
+    );
   }
 
   /** Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances. */
   entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
-    const check = () => this.#at.options(options, ENTRIES_OPTIONS);
-    return readIterator(this.#at.client, check, (read) => this.#iterate(read));
+    const check = () => this.#storage.options(options, ENTRIES_OPTIONS);
+    return readIterator(this.#storage.client, check, (read) => this.#iterate(read));
   }
 
   async *#iterate({ order = 'up', ...read }: EntriesOptions): AsyncGenerator<Iterable<QueueEntry<V>>> {
     if (order !== 'up' && order !== 'down')
-      throw bad(`${this.#at.where}: order is ${kindOf(order)}, but must be "up" or "down"`);
-    for await (const page of this.#at.pages(this.#range(order, null), read))
-      yield this.#all(page, (decode) => [decode()]);
+      throw badArgument(
+        `${this.#storage.where}: order is ${describeValue(order)}, but must be "up" or "down"`,
+      );
+    for await (const page of this.#storage.pages(this.#rangeQuery(order, null), read))
+      yield this.#decodeAll(page, (decode) => [decode()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<QueueEntry<V>> {
@@ -254,7 +264,7 @@ export class ReplicatedPriorityQueue<V> {
    * queue.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#at.unchanged(options);
+    return this.#storage.unchanged(options);
   }
 
   /**
@@ -264,67 +274,69 @@ export class ReplicatedPriorityQueue<V> {
   watch(options: WatchOptions = {}): EventStream<QueueChange<V>> {
     const { codec } = this.#values;
     return watch(
-      this.#at,
+      this.#storage,
       {
         type: 'zset',
         codec,
-        event: (change, place) => this.#event(change, place),
-        content: this.#range('up', null),
-        state: (pages, decode) => this.#whole(pages, decode),
+        event: (change, place) => this.#toEvent(change, place),
+        content: this.#rangeQuery('up', null),
+        state: (pages, decode) => this.#readState(pages, decode),
       },
       options,
     );
   }
 
-  #event({ member, item }: FeedChange, place: Positioned): QueueEntryChange<V> {
+  #toEvent({ member, item }: FeedChange, place: Positioned): QueueEntryChange<V> {
     const key = member ?? '';
     if (item === null) return { type: 'delete', ...place, key: toText(key) };
     return { type: 'set', ...place, entry: this.#entry(decodeScored(key, item)) };
   }
 
-  async #whole(
+  async #readState(
     pages: AsyncIterable<KvResult>,
     decode: Decode,
   ): Promise<readonly QueueEntry<V>[] | undefined> {
     const state: QueueEntry<V>[] = [];
     for await (const page of pages) {
-      for (const entry of this.#all(page, decode)) state.push(entry);
+      for (const entry of this.#decodeAll(page, decode)) state.push(entry);
     }
     return state.length === 0 ? undefined : state;
   }
 
   /** @param keep if true, leaves the priorities of existing keys unchanged. */
-  #add(items: readonly AddItem[], when = ALWAYS, keep = false): KvPlainCommand {
-    return { op: 'zadd', key: this.#at.key, when, options: { changed: true, keep }, items };
+  #addCommand(items: readonly AddItem[], when = ALWAYS, keep = false): KvPlainCommand {
+    return { op: 'zadd', key: this.#storage.key, when, options: { changed: true, keep }, items };
   }
 
   /** The steps that enforce the capacity after a write. */
-  get #trim(): readonly KvStep[] {
+  get #trimSteps(): readonly KvStep[] {
     if (this.#capacity === null) return [];
     const range = { by: 'rank', from: 0, to: -1 - this.#capacity } as const;
-    return [{ op: 'zremrange', key: this.#at.key, range }];
+    return [{ op: 'zremrange', key: this.#storage.key, range }];
   }
 
   async #pop(side: 'min' | 'max', options: CallOptions): Promise<Taken<QueueEntry<V>>> {
-    const command = { op: 'zpop', keys: [this.#at.key], side, count: 1 } as const;
-    const { result, at } = await this.#at.execute(command, options);
-    return { at: at.index, value: this.#read(scoredOf(result)[0]) };
+    const command = { op: 'zpop', keys: [this.#storage.key], side, count: 1 } as const;
+    const { result, at } = await this.#storage.execute(command, options);
+    return { at: at.index, value: this.#decode(scoredOf(result)[0]) };
   }
 
   async #first(direction: 'up' | 'down', options: ReadOptions): Promise<QueueEntry<V> | undefined> {
-    return this.#read(scoredOf((await this.#at.query(this.#range(direction, 1), options)).result)[0]);
+    return this.#decode(
+      scoredOf((await this.#storage.query(this.#rangeQuery(direction, 1), options)).result)[0],
+    );
   }
 
-  #range(direction: 'up' | 'down', count: number | null): KvQuery {
+  #rangeQuery(direction: 'up' | 'down', count: number | null): KvQuery {
     const range = { by: 'rank', from: 0, to: -1 } as const;
-    return { op: 'zrange', key: this.#at.key, range, direction, offset: 0, count };
+    return { op: 'zrange', key: this.#storage.key, range, direction, offset: 0, count };
   }
 
-  *#all(result: KvResult, decode: Decode): IterableIterator<QueueEntry<V>> {
+  *#decodeAll(result: KvResult, decode: Decode): IterableIterator<QueueEntry<V>> {
     for (const each of scoredOf(result)) if (each !== null) yield* decode(() => this.#entry(each));
   }
 
-  #read(found: KvScored | null | undefined): QueueEntry<V> | undefined {
+  #decode(found: KvScored | null | undefined): QueueEntry<V> | undefined {
     return found == null ? undefined : this.#entry(found);
   }
 
@@ -334,13 +346,13 @@ export class ReplicatedPriorityQueue<V> {
     return { key: toText(member), priority: score, value: read };
   }
 
-  #checked(priority: number): number {
+  #checkPriority(priority: number): number {
     if (typeof priority !== 'number' || Number.isNaN(priority))
-      throw bad(`invalid priority ${String(priority)} for ${this.#at.where}: must be a number`);
+      throw badArgument(`invalid priority ${String(priority)} for ${this.#storage.where}: must be a number`);
     return priority;
   }
 }
 
-function bad(text: string): SmaltiError {
+function badArgument(text: string): SmaltiError {
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }

@@ -34,12 +34,12 @@ export type VecChange<V> = VecSomeChange | Cleared | Lagged<readonly V[]>;
  * 0, or from the end if they are negative.
  */
 export class ReplicatedVec<V> {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#at = new StoredKey(client, 'vec', name);
-    this.#values = new Values(this.#at, options);
+    this.#storage = new StoredKey(client, 'vec', name);
+    this.#values = new Values(this.#storage, options);
   }
 
   /** Adds one value to the end. */
@@ -51,9 +51,9 @@ export class ReplicatedVec<V> {
   async extend(values: Iterable<V>, options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#values.allToStored(values);
     const stored = encoded instanceof Promise ? await encoded : encoded;
-    if (stored.length === 0) return await this.#at.nothing(options);
-    return await this.#at.change(
-      { op: 'push', key: this.#at.key, side: 'right', when: 'always', values: stored },
+    if (stored.length === 0) return await this.#storage.nothing(options);
+    return await this.#storage.change(
+      { op: 'push', key: this.#storage.key, side: 'right', when: 'always', values: stored },
       options,
     );
   }
@@ -62,8 +62,8 @@ export class ReplicatedVec<V> {
   async pushFront(value: V, options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#values.allToStored([value]);
     const values = encoded instanceof Promise ? await encoded : encoded;
-    return await this.#at.change(
-      { op: 'push', key: this.#at.key, side: 'left', when: 'always', values },
+    return await this.#storage.change(
+      { op: 'push', key: this.#storage.key, side: 'left', when: 'always', values },
       options,
     );
   }
@@ -80,12 +80,12 @@ export class ReplicatedVec<V> {
 
   /** Inserts values before the index. @throws SmaltiError `REJECTED` if the index is beyond the end. */
   async insert(index: number, values: Iterable<V>, options: CallOptions = {}): Promise<Changed> {
-    const place = this.#at.whole('the index', index);
+    const place = this.#storage.whole('the index', index);
     const encoded = this.#values.allToStored(values);
     const stored = encoded instanceof Promise ? await encoded : encoded;
-    if (stored.length === 0) return await this.#at.nothing(options);
-    const { at } = await this.#at.execute(
-      { op: 'splice', key: this.#at.key, index: place, remove: 0, values: stored },
+    if (stored.length === 0) return await this.#storage.nothing(options);
+    const { at } = await this.#storage.execute(
+      { op: 'splice', key: this.#storage.key, index: place, remove: 0, values: stored },
       options,
     );
     return { at: at.index, changed: true };
@@ -93,34 +93,34 @@ export class ReplicatedVec<V> {
 
   /** Removes and returns the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
   async remove(index: number, options: CallOptions = {}): Promise<Taken<V>> {
-    const place = this.#at.whole('the index', index);
-    const command = { op: 'splice', key: this.#at.key, index: place, remove: 1, values: [] } as const;
-    const { result, at } = await this.#at.execute(command, options);
-    return { at: at.index, value: this.#read(valuesOf(result)[0]) };
+    const place = this.#storage.whole('the index', index);
+    const command = { op: 'splice', key: this.#storage.key, index: place, remove: 1, values: [] } as const;
+    const { result, at } = await this.#storage.execute(command, options);
+    return { at: at.index, value: this.#decode(valuesOf(result)[0]) };
   }
 
   /** Replaces the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
   async set(index: number, value: V, options: CallOptions = {}): Promise<Changed> {
-    const place = this.#at.whole('the index', index);
+    const place = this.#storage.whole('the index', index);
     const encoded = this.#values.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
-    const command = { op: 'lset', key: this.#at.key, index: place, value: stored } as const;
-    const { at } = await this.#at.execute(command, options);
+    const command = { op: 'lset', key: this.#storage.key, index: place, value: stored } as const;
+    const { at } = await this.#storage.execute(command, options);
     return { at: at.index, changed: true };
   }
 
   /** Swaps the values at two indices. */
   async swap(a: number, b: number, options: CallOptions = {}): Promise<Changed> {
-    const places = { a: this.#at.whole('the index', a), b: this.#at.whole('the index', b) };
-    const { at } = await this.#at.execute({ op: 'lswap', key: this.#at.key, ...places }, options);
+    const places = { a: this.#storage.whole('the index', a), b: this.#storage.whole('the index', b) };
+    const { at } = await this.#storage.execute({ op: 'lswap', key: this.#storage.key, ...places }, options);
     return { at: at.index, changed: a !== b };
   }
 
   /** Keeps the first `length` values. */
   async truncate(length: number, options: CallOptions = {}): Promise<Changed> {
-    if (this.#at.whole('the length', length) <= 0) return await this.clear(options);
-    const { at } = await this.#at.execute(
-      { op: 'ltrim', key: this.#at.key, from: 0, to: length - 1 },
+    if (this.#storage.whole('the length', length) <= 0) return await this.clear(options);
+    const { at } = await this.#storage.execute(
+      { op: 'ltrim', key: this.#storage.key, from: 0, to: length - 1 },
       options,
     );
     return { at: at.index, changed: true };
@@ -128,40 +128,52 @@ export class ReplicatedVec<V> {
 
   /** Deletes all values. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#at.clear(options);
+    return this.#storage.clear(options);
   }
 
   /** Returns the value at `index`, or undefined if there is none. */
   async get(index: number, options: ReadOptions = {}): Promise<V | undefined> {
-    return this.#read(valuesOf((await this.#at.query(this.#one(index), options)).result)[0], index);
+    return this.#decode(
+      valuesOf((await this.#storage.query(this.#elementQuery(index), options)).result)[0],
+      index,
+    );
   }
 
   /** Keeps a live local copy of this vec that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. Each change transfers the whole vec. */
   mirror(options: MirrorOptions = {}): Promise<Mirror<readonly V[]>> {
-    return this.#at.mirror('list', this.#range, this.#values, options);
+    return this.#storage.mirror('list', this.#allQuery, this.#values, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(index: number): V | undefined {
-    return this.#read(valuesOf(this.#at.peek(this.#one(index)))[0], index);
+    return this.#decode(valuesOf(this.#storage.peek(this.#elementQuery(index)))[0], index);
   }
 
   /** Returns the first index whose stored bytes equal those of `value`, or -1. */
   async indexOf(value: V, options: ReadOptions = {}): Promise<number> {
     const stored = await this.#values.toStored(value);
-    const query = { op: 'lfind', key: this.#at.key, value: stored, rank: 1, count: 1, most: 0 } as const;
-    return Number((await this.#at.firstValue(query, options)) ?? -1);
+    const query = {
+      op: 'lfind',
+      key: this.#storage.key,
+      value: stored,
+      rank: 1,
+      count: 1,
+      most: 0,
+    } as const;
+    return Number((await this.#storage.firstValue(query, options)) ?? -1);
   }
 
   /** Returns the number of values. */
   async size(options: ReadOptions = {}): Promise<number> {
-    return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'list' }, options)).result);
+    return integerOf(
+      (await this.#storage.query({ op: 'size', key: this.#storage.key, type: 'list' }, options)).result,
+    );
   }
 
   /** Yields all values from one snapshot, in order. A large vec is read as the loop advances. */
   values(options: ReadOptions = {}): AsyncIterableIterator<V> {
-    return this.#at.iterate(options, (call) =>
-      this.#decoded(this.#at.pages(this.#range, call), (read) => [read()]),
+    return this.#storage.iterate(options, (call) =>
+      this.#decodePages(this.#storage.pages(this.#allQuery, call), (read) => [read()]),
     );
   }
 
@@ -174,7 +186,7 @@ export class ReplicatedVec<V> {
    * vec.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#at.unchanged(options);
+    return this.#storage.unchanged(options);
   }
 
   /**
@@ -185,38 +197,38 @@ export class ReplicatedVec<V> {
     const { codec } = this.#values;
     const event = (_: unknown, place: Positioned): VecSomeChange => ({ type: 'changed', ...place });
     return watch(
-      this.#at,
+      this.#storage,
       {
         type: 'list',
         codec,
         event,
-        content: this.#range,
-        state: (pages, decode) => this.#whole(pages, decode),
+        content: this.#allQuery,
+        state: (pages, decode) => this.#readState(pages, decode),
         merges: true,
       },
       options,
     );
   }
 
-  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<readonly V[] | undefined> {
+  async #readState(pages: AsyncIterable<KvResult>, decode: Decode): Promise<readonly V[] | undefined> {
     const state: V[] = [];
-    for await (const page of this.#decoded(pages, decode)) {
+    for await (const page of this.#decodePages(pages, decode)) {
       for (const value of page) state.push(value);
     }
     return state.length === 0 ? undefined : state;
   }
 
-  #one(index: number) {
-    const place = this.#at.whole('the index', index);
-    return { op: 'lrange', key: this.#at.key, from: place, to: place } as const;
+  #elementQuery(index: number) {
+    const place = this.#storage.whole('the index', index);
+    return { op: 'lrange', key: this.#storage.key, from: place, to: place } as const;
   }
 
-  get #range() {
-    return { op: 'lrange', key: this.#at.key, from: 0, to: -1 } as const;
+  get #allQuery() {
+    return { op: 'lrange', key: this.#storage.key, from: 0, to: -1 } as const;
   }
 
   /** Decodes each page lazily. The index continues across pages, so that an error reports the value's index in the whole vec. */
-  async *#decoded(pages: AsyncIterable<KvResult>, decode: Decode): AsyncIterable<Iterable<V>> {
+  async *#decodePages(pages: AsyncIterable<KvResult>, decode: Decode): AsyncIterable<Iterable<V>> {
     const values = this.#values;
     let index = 0;
     function* valuesIn(page: KvResult): Iterable<V> {
@@ -226,15 +238,15 @@ export class ReplicatedVec<V> {
   }
 
   async #pop(side: 'left' | 'right', options: CallOptions): Promise<Taken<V>> {
-    const { result, at } = await this.#at.execute(
-      { op: 'pop', keys: [this.#at.key], side, count: null },
+    const { result, at } = await this.#storage.execute(
+      { op: 'pop', keys: [this.#storage.key], side, count: null },
       options,
     );
     // The result lists the key first, and then the popped value.
-    return { at: at.index, value: this.#read(valuesOf(result)[1]) };
+    return { at: at.index, value: this.#decode(valuesOf(result)[1]) };
   }
 
-  #read(stored: string | null | undefined, index?: number): V | undefined {
+  #decode(stored: string | null | undefined, index?: number): V | undefined {
     return stored == null ? undefined : this.#values.fromStored(stored, index);
   }
 }

@@ -1,12 +1,12 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvStep } from '@smalti/keyspace/wire';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
 import { type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
 import type { Values } from '../keys/values.ts';
-import { Turn } from '../locks/contention-turn.ts';
+import { ContentionTurn } from '../locks/contention-turn.ts';
 
 /** The options of `compareExchange` and `update`. */
 export interface ReplaceOptions extends CallOptions {
@@ -51,12 +51,12 @@ export interface ValueAddress<V> {
 
 /** The read-modify-write operations that cells and the entries of maps share. */
 export class SingleValue<V> {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
   readonly #address: ValueAddress<V>;
 
   constructor(at: StoredKey, values: Values<V>, address: ValueAddress<V>) {
-    this.#at = at;
+    this.#storage = at;
     this.#values = values;
     this.#address = address;
   }
@@ -66,12 +66,12 @@ export class SingleValue<V> {
     next: V | undefined,
     options: ReplaceOptions,
   ): Promise<Exchanged<V>> {
-    const read = this.#at.options(options, TTL_OPTIONS);
-    const { step, value } = await this.#replacement(next, this.#at.ttlOf(read) ?? 'keep');
+    const read = this.#storage.options(options, TTL_OPTIONS);
+    const { step, value } = await this.#replacement(next, this.#storage.ttlOf(read) ?? 'keep');
     for (;;) {
-      const { at, value: current, unchanged } = await this.#address.see(callOf(read));
+      const { at, value: current, unchanged } = await this.#address.see(pickCallOptions(read));
       if (!this.#values.matches(current, expected)) return { at, exchanged: false, current };
-      const done = await this.#at.transact([unchanged], [step], callOf(read));
+      const done = await this.#storage.transact([unchanged], [step], pickCallOptions(read));
       if (done !== null) return { at: done.at, exchanged: true, current: value };
     }
   }
@@ -80,17 +80,17 @@ export class SingleValue<V> {
     updater: Updater<V, Next>,
     options: ReplaceOptions,
   ): Promise<Updated<Next>> {
-    const { client, where } = this.#at;
+    const { client, where } = this.#storage;
     const { condition } = this.#address;
     checkFunction(where, 'the updater', updater);
-    const read = this.#at.options(options, TTL_OPTIONS);
-    const expiry = this.#at.ttlOf(read) ?? 'keep';
-    const turn = new Turn(client, callOf(read), MAX_UPDATE_MS, (timeoutMs) => {
+    const read = this.#storage.options(options, TTL_OPTIONS);
+    const expiry = this.#storage.ttlOf(read) ?? 'keep';
+    const turn = new ContentionTurn(client, pickCallOptions(read), MAX_UPDATE_MS, (timeoutMs) => {
       return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or other writers keep changing the value`;
     });
     // One linearizable read brings this process up to date. That read runs while the call waits behind other updates of the same key.
     // Later reads can then be weak.
-    const upToDate = this.#at.nothing(turn.deadline.call);
+    const upToDate = this.#storage.nothing(turn.deadline.call);
     upToDate.catch(() => {});
     let hasCommitted = false;
     try {
@@ -101,7 +101,7 @@ export class SingleValue<V> {
         const seen = await this.#address.see({ ...turn.deadline.call, consistency: 'weak' });
         const { step, value } = await this.#replacement(await updater(seen.value), expiry);
         turn.deadline.check();
-        const done = await this.#at.transact([seen.unchanged], [step], turn.deadline.call);
+        const done = await this.#storage.transact([seen.unchanged], [step], turn.deadline.call);
         hasCommitted = done !== null;
         if (done !== null) return { at: done.at, value: value as Next };
         await turn.afterConflict(condition);
@@ -112,18 +112,18 @@ export class SingleValue<V> {
   }
 
   async increment(by: number, options: IncrementOptions): Promise<Updated<number>> {
-    const { where } = this.#at;
-    const read = this.#at.options(options, TTL_OPTIONS);
+    const { where } = this.#storage;
+    const read = this.#storage.options(options, TTL_OPTIONS);
     const delta = toNumber(where, 'the increment', by);
     if (!Number.isFinite(delta)) throw badOption(where, 'the increment', by, 'a finite number');
     if (!this.#values.storesDecimals) {
       const text = `${where}: increment needs numbers that are stored as decimal text, as the default codec does; use update with this codec`;
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'codec' } });
     }
-    const ttl = this.#at.ttlOf(read);
+    const ttl = this.#storage.ttlOf(read);
     const create = ttl === undefined ? [] : [this.#address.write('0', 'nx', ttl)];
     const steps = [...create, this.#address.add(String(delta))];
-    const done = await this.#at.transact([], steps, callOf(read)).catch((error) => {
+    const done = await this.#storage.transact([], steps, pickCallOptions(read)).catch((error) => {
       throw error instanceof SmaltiError && error.message.endsWith('float') ? this.#notANumber(error) : error;
     });
     const last = done?.results.at(-1);
@@ -136,7 +136,7 @@ export class SingleValue<V> {
       'member' in condition ? `the value at ${JSON.stringify(toText(condition.member))}` : 'the value';
     return new SmaltiError(
       'REJECTED',
-      `${this.#at.where}: ${value} is not a number, so it cannot be incremented`,
+      `${this.#storage.where}: ${value} is not a number, so it cannot be incremented`,
       { ...cause, cause },
     );
   }

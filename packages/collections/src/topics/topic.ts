@@ -10,7 +10,7 @@ import { readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
 import { throwIfFailed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
 import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
-import { aborting, Deadline, firstOf, Notifier } from '../waiting/deadline.ts';
+import { abortEvent, Deadline, Notifier, waitForAny } from '../waiting/deadline.ts';
 import { endWith } from '../waiting/iterators.ts';
 
 /** The options of `subscribe`. */
@@ -121,7 +121,7 @@ export class Topic<T> {
       const payload = inbox.take();
       if (payload === undefined && inbox.failure !== null) throw inbox.failure;
       if (payload === undefined)
-        await firstOf(this.#client.clock, Infinity, inbox.changed.listen, aborting(closed));
+        await waitForAny(this.#client.clock, Infinity, inbox.changed.listen, abortEvent(closed));
       else yield* payload === null ? [LAGGED] : this.#decode(payload, onError);
     }
   }

@@ -7,7 +7,7 @@ import type { Condition, Placed } from '../calls/results.ts';
 import { warnOnce } from '../calls/warnings.ts';
 import type { Job } from '../jobs/worker/job.ts';
 import { withSharedRuns } from './batch-puts.ts';
-import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';
+import { type InTransaction, isUnsupported, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
 
 /** The `tx` that a transaction's function receives. */
@@ -44,7 +44,7 @@ interface Call {
 export type DrainedIterators = Map<unknown, readonly unknown[]>;
 
 /** A placeholder position for writes within a transaction, whose results the program never sees. */
-const AT = Object.freeze({ index: 0, term: 0 }) as Placed['at'];
+const PLACEHOLDER_POSITION = Object.freeze({ index: 0, term: 0 }) as Placed['at'];
 
 /** The reads and writes of one run of a transaction's function. */
 export class Attempt implements Transaction {
@@ -59,7 +59,7 @@ export class Attempt implements Transaction {
   readonly #jobs: Job<unknown>[] = [];
   /** The reads in flight. */
   readonly #reads = new Set<string>();
-  #over = false;
+  #isFinished = false;
 
   /**
    * @param upToDate resolves when this process has applied every write that was acknowledged before the transaction.
@@ -78,7 +78,8 @@ export class Attempt implements Transaction {
         const member: unknown = Reflect.get(collection, name);
         if (typeof member === 'function')
           return (...given: readonly unknown[]) => this.#call(source, name, given);
-        if (member !== undefined && isUnfit(name)) throw unfit(`${String(name)} of ${source.where}`);
+        if (member !== undefined && isUnsupported(name))
+          throw unsupportedError(`${String(name)} of ${source.where}`);
         return undefined;
       },
     }) as unknown as InTransaction<C>;
@@ -88,7 +89,7 @@ export class Attempt implements Transaction {
     if (typeof job?.endingWith !== 'function')
       throw badOption('tx.done', 'the job', job, 'the job object that work or take provides');
     const what = `done of job ${job.id}`;
-    if (this.#over) throw tooLate(what);
+    if (this.#isFinished) throw finishedError(what);
     this.needed.push(job.held);
     this.#jobs.push(job);
     // Acknowledge the job first. Otherwise a job that this transaction puts could be dropped as a duplicate of the acknowledged job.
@@ -100,9 +101,9 @@ export class Attempt implements Transaction {
     try {
       await work(this);
     } finally {
-      this.#over = true;
+      this.#isFinished = true;
     }
-    for (const what of this.#reads) throw tooLate(what);
+    for (const what of this.#reads) throw finishedError(what);
     for (const { failure } of this.#calls) {
       const failed = await failure;
       if (failed !== null) throw failed.error;
@@ -127,23 +128,23 @@ export class Attempt implements Transaction {
 
   #call({ where, make }: Source, name: PropertyKey, given: readonly unknown[]): unknown {
     const what = `${typeof name === 'symbol' ? 'iteration' : String(name)} of ${where}`;
-    if (this.#over) throw tooLate(what);
+    if (this.#isFinished) throw finishedError(what);
     if (name === 'update' || name === 'compareExchange')
-      throw unfit(what, 'read the current value, and write the new one');
-    if (isUnfit(name)) throw unfit(what);
+      throw unsupportedError(what, 'read the current value, and write the new one');
+    if (isUnsupported(name)) throw unsupportedError(what);
     const call = (client: Backend): unknown => {
       const collection = make(client) as Record<PropertyKey, (...given: readonly unknown[]) => unknown>;
       return collection[name]?.(
-        ...(name === 'putAll' || name === 'extend' ? this.#repeatable(given) : given),
+        ...(name === 'putAll' || name === 'extend' ? this.#materializeIterator(given) : given),
       );
     };
     if (!isWrite(name)) {
       if (this.#calls.length > 0)
-        throw bad(`${what} comes after a write: a transaction must do all its reads first`);
-      return this.#noted(what, call(this.#reading(what)));
+        throw usageError(`${what} comes after a write: a transaction must do all its reads first`);
+      return this.#trackRead(what, call(this.#readBackend(what)));
     }
     const steps: KvStep[] = [];
-    const failure = Promise.resolve(call(writing(what, steps, this.#client))).then(
+    const failure = Promise.resolve(call(writeBackend(what, steps, this.#client))).then(
       () => null,
       (error: unknown) => ({ error }),
     );
@@ -152,7 +153,7 @@ export class Attempt implements Transaction {
   }
 
   /** Replaces an iterator in the first argument with its values. A second attempt would otherwise find it empty, and write nothing. */
-  #repeatable([values, ...rest]: readonly unknown[]): readonly unknown[] {
+  #materializeIterator([values, ...rest]: readonly unknown[]): readonly unknown[] {
     const iterator = values as Partial<IterableIterator<unknown>> | undefined;
     if (typeof iterator?.next === 'function' && Symbol.iterator in iterator && !this.#drained.has(values))
       this.#drained.set(values, Array.from(values as Iterable<unknown>));
@@ -163,7 +164,7 @@ export class Attempt implements Transaction {
    * Tracks a pending read. It is an error if the transaction's function does not await a read, because that read cannot have influenced
    * the writes.
    */
-  #noted(what: string, answer: unknown): unknown {
+  #trackRead(what: string, answer: unknown): unknown {
     if (!(answer instanceof Promise)) return answer;
     const over = (): void => void this.#reads.delete(what);
     this.#reads.add(what);
@@ -171,56 +172,58 @@ export class Attempt implements Transaction {
     return answer;
   }
 
-  #reading(what: string): Backend {
+  #readBackend(what: string): Backend {
     const look = async (query: KvQuery): Promise<Looked & { readonly placed: Placed }> => {
       const { at } = await this.#upToDate();
-      const versioned = await viewOf(this.#client).look(this.#readable(what, query));
-      this.#require(what, versioned.conditions);
+      const versioned = await viewOf(this.#client).look(this.#checkReadable(what, query));
+      this.#addConditions(what, versioned.conditions);
       return { ...versioned, at: at.index, placed: { result: versioned.result, at } };
     };
-    return only<RemoteBackend>(what, {
+    return restrictTo<RemoteBackend>(what, {
       query: async (query) => (await look(query)).placed,
       pages: (query) => this.#pages(what, query),
       logger: this.#client.logger,
       ended: this.#client.ended,
       peek: (query) => this.#peek(what, query),
-      view: only<StateView>(what, { look }),
+      view: restrictTo<StateView>(what, { look }),
     });
   }
 
   #peek(what: string, query: KvQuery): KvResult {
     const client = this.#client;
-    if ('view' in client) throw bad(`${what} cannot be part of a transaction on a client: use get`);
-    this.#require(what, conditionsOn(this.#readable(what, query), client));
+    if ('view' in client) throw usageError(`${what} cannot be part of a transaction on a client: use get`);
+    this.#addConditions(what, conditionsOn(this.#checkReadable(what, query), client));
     return client.peek(query);
   }
 
   async *#pages(what: string, query: KvQuery): AsyncIterable<KvResult> {
     await this.#upToDate();
-    for await (const { result, conditions } of viewOf(this.#client).lookPages(this.#readable(what, query))) {
-      this.#require(what, conditions);
+    for await (const { result, conditions } of viewOf(this.#client).lookPages(
+      this.#checkReadable(what, query),
+    )) {
+      this.#addConditions(what, conditions);
       yield result;
     }
   }
 
   /** @throws SmaltiError `BAD_OPTION` if no condition can cover the query. */
-  #readable(what: string, query: KvQuery): KvQuery {
-    if (this.#over) throw tooLate(what);
-    if (!('key' in query || 'keys' in query)) throw unfit(what);
+  #checkReadable(what: string, query: KvQuery): KvQuery {
+    if (this.#isFinished) throw finishedError(what);
+    if (!('key' in query || 'keys' in query)) throw unsupportedError(what);
     return query;
   }
 
   /** Makes the transaction depend on the conditions of a read. */
-  #require(what: string, conditions: readonly Condition[]): void {
-    if (this.#over) throw tooLate(what);
+  #addConditions(what: string, conditions: readonly Condition[]): void {
+    if (this.#isFinished) throw finishedError(what);
     for (const condition of conditions) this.read.push(condition);
   }
 }
 
 /** Returns a client that collects the steps of a call and returns placeholder results. */
-function writing(what: string, steps: KvStep[], client: Backend): Backend {
+function writeBackend(what: string, steps: KvStep[], client: Backend): Backend {
   const { logger } = client;
-  return only<RemoteBackend>(what, {
+  return restrictTo<RemoteBackend>(what, {
     logger,
     clock: client.clock,
     time: () => client.time(),
@@ -237,37 +240,37 @@ function writing(what: string, steps: KvStep[], client: Backend): Backend {
         );
       if (command.op !== 'transaction') {
         steps.push(command);
-        return { result: OK, at: AT };
+        return { result: OK, at: PLACEHOLDER_POSITION };
       }
-      if (command.conditions.length > 0) throw unfit(what);
+      if (command.conditions.length > 0) throw unsupportedError(what);
       steps.push(...command.steps);
-      return { result: { kind: 'results', results: command.steps.map(() => OK) }, at: AT };
+      return { result: { kind: 'results', results: command.steps.map(() => OK) }, at: PLACEHOLDER_POSITION };
     },
     // An empty write queries the current log index.
-    query: async () => ({ result: OK, at: AT }),
+    query: async () => ({ result: OK, at: PLACEHOLDER_POSITION }),
   });
 }
 
 /** Returns an object with only these members. A method that uses any other member cannot be part of a transaction. */
-function only<T extends object>(what: string, allowed: Partial<T>): T {
+function restrictTo<T extends object>(what: string, allowed: Partial<T>): T {
   return new Proxy(allowed as T, {
     get(target, name) {
       if (name in target) return Reflect.get(target, name);
-      throw unfit(what);
+      throw unsupportedError(what);
     },
   });
 }
 
-function unfit(what: string, remedy = 'use it before or after the transaction'): SmaltiError {
-  return bad(`${what} is not supported in a transaction: ${remedy}`);
+function unsupportedError(what: string, remedy = 'use it before or after the transaction'): SmaltiError {
+  return usageError(`${what} is not supported in a transaction: ${remedy}`);
 }
 
-function tooLate(what: string): SmaltiError {
-  return bad(
+function finishedError(what: string): SmaltiError {
+  return usageError(
     `${what} was called after its transaction ended: await every call inside the transaction's callback`,
   );
 }
 
-function bad(text: string): SmaltiError {
+function usageError(text: string): SmaltiError {
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }

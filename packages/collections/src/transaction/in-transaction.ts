@@ -29,7 +29,7 @@ const WRITES = [
 type Write = (typeof WRITES)[number];
 
 /** The members that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a whole. */
-const UNFIT = [
+const UNSUPPORTED = [
   'compareExchange',
   'configure',
   'dead',
@@ -51,14 +51,14 @@ const UNFIT = [
   'work',
 ] as const;
 
-type Unfit = (typeof UNFIT)[number];
+type Unsupported = (typeof UNSUPPORTED)[number];
 
 /**
  * A collection within a transaction. Reads work as usual. Writes return nothing, because they are applied at the end of the
  * transaction.
  */
 export type InTransaction<C> = {
-  readonly [Name in Exclude<keyof C, Unfit>]: Name extends Write
+  readonly [Name in Exclude<keyof C, Unsupported>]: Name extends Write
     ? C[Name] extends (...given: infer Given) => unknown
       ? (...given: Given) => void
       : never
@@ -66,12 +66,12 @@ export type InTransaction<C> = {
 };
 
 const writes: ReadonlySet<PropertyKey> = new Set(WRITES);
-const unfit: ReadonlySet<PropertyKey> = new Set(UNFIT);
+const unsupported: ReadonlySet<PropertyKey> = new Set(UNSUPPORTED);
 
 export function isWrite(name: PropertyKey): boolean {
   return writes.has(name);
 }
 
-export function isUnfit(name: PropertyKey): boolean {
-  return unfit.has(name);
+export function isUnsupported(name: PropertyKey): boolean {
+  return unsupported.has(name);
 }

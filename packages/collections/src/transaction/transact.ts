@@ -3,11 +3,11 @@ import { type KvResult, TOO_MUCH_WORK } from '@smalti/keyspace/wire';
 import { execute } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
-import { CALL_OPTIONS, type CallOptions, callOf } from '../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../calls/call-options.ts';
 import { checkFunction, readOptions } from '../calls/option-checks.ts';
-import { type Condition, checked, type Placed } from '../calls/results.ts';
-import { putResultOf } from '../jobs/model/put.ts';
-import { Turn } from '../locks/contention-turn.ts';
+import { type Condition, type Placed, throwIfError } from '../calls/results.ts';
+import { parsePutResult } from '../jobs/model/put.ts';
+import { ContentionTurn } from '../locks/contention-turn.ts';
 import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep } from './attempt.ts';
 
 /**
@@ -56,7 +56,7 @@ export async function transact(
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
   let tries = 0;
-  const turn = new Turn(client, callOf(read), MAX_TURN_MS, (timeoutMs) => {
+  const turn = new ContentionTurn(client, pickCallOptions(read), MAX_TURN_MS, (timeoutMs) => {
     const why =
       tries === 1
         ? 'its callback took too long, or it was queued behind others'
@@ -98,7 +98,7 @@ export async function transact(
           turn.deadline.call,
         );
         if (result.kind === 'results') {
-          check(result.results, written);
+          checkResults(result.results, written);
           attempt.applied();
           hasCommitted = true;
           const jobIds = /* mark: job-ids */ jobIdsOf(result.results, written);
@@ -122,11 +122,11 @@ export async function transact(
  * @throws SmaltiError `REJECTED` if a step has failed. In that case the failed step's result is the last in `results`, and nothing was
  * written.
  */
-function check(results: readonly KvResult[], written: readonly WrittenStep[]): void {
+function checkResults(results: readonly KvResult[], written: readonly WrittenStep[]): void {
   const last = results.at(-1);
   if (last === undefined) return;
   const isTooLarge = last.kind === 'error' && last.message === TOO_MUCH_WORK.message;
-  checked(isTooLarge ? TOO_LARGE : last, `nothing was written: ${written[results.length - 1]?.what}`);
+  throwIfError(isTooLarge ? TOO_LARGE : last, `nothing was written: ${written[results.length - 1]?.what}`);
 }
 
 /** A `key` alone proves nothing: an entry of a priority queue has one too, and a job also has `held`. */
@@ -139,6 +139,6 @@ function isCondition(given: Condition | undefined): boolean {
 function jobIdsOf(results: readonly KvResult[], written: readonly WrittenStep[]): (string | null)[] {
   return written.flatMap(({ step }, at): readonly (string | null)[] => {
     if (!('payloads' in step)) return [];
-    return putResultOf(results[at] as KvResult, step.payloads.length).ids ?? step.payloads.map(() => null);
+    return parsePutResult(results[at] as KvResult, step.payloads.length).ids ?? step.payloads.map(() => null);
   });
 }

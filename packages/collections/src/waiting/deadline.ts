@@ -1,6 +1,6 @@
 import { type Clock, onAbort, SmaltiError } from '@smalti/core';
 import { abortedError } from '@smalti/core/internal';
-import { type CallOptions, callOf } from '../calls/call-options.ts';
+import { type CallOptions, pickCallOptions } from '../calls/call-options.ts';
 import { isFinal } from '../calls/results.ts';
 
 /** Subscribes `wake` to an event, and returns a function that unsubscribes it. */
@@ -12,7 +12,7 @@ export function continuous(clock: Clock): Clock {
 }
 
 /** Resolves when one of the events occurs, or after `ms`, which may be infinite. It leaves no timer or subscription behind. */
-export async function firstOf(
+export async function waitForAny(
   clock: Pick<Clock, 'setTimer'>,
   ms: number,
   ...events: readonly Listen[]
@@ -35,7 +35,7 @@ function after(clock: Pick<Clock, 'setTimer'>, ms: number): Listen {
 }
 
 /** Returns an event that fires when any of the signals aborts. */
-export function aborting(...signals: readonly (AbortSignal | undefined)[]): Listen {
+export function abortEvent(...signals: readonly (AbortSignal | undefined)[]): Listen {
   return (wake) => onAbort(signals, wake);
 }
 
@@ -53,7 +53,7 @@ export async function untilAnswered<T>(
       return await read();
     } catch (error) {
       if (isFinal(error)) throw error;
-      await firstOf(clock, REREAD_MS, aborting(signal));
+      await waitForAny(clock, REREAD_MS, abortEvent(signal));
       if (signal.aborted) throw abortedError({ outcome: 'not-applied' });
     }
   }
@@ -80,7 +80,7 @@ export class Notifier {
     ...events: readonly Listen[]
   ): Promise<void> {
     const end = clock.now() + ms;
-    while (!holds() && clock.now() < end) await firstOf(clock, end - clock.now(), this.listen, ...events);
+    while (!holds() && clock.now() < end) await waitForAny(clock, end - clock.now(), this.listen, ...events);
   }
 }
 
@@ -110,7 +110,7 @@ export class Deadline {
 
   /** The options for the next call to the group, with the time that is left. */
   get call(): CallOptions {
-    const call = callOf(this.#options);
+    const call = pickCallOptions(this.#options);
     return call.timeoutMs === undefined ? call : { ...call, timeoutMs: this.leftMs };
   }
 
@@ -132,7 +132,7 @@ export class Deadline {
   /** Waits for one of the events, at most `ms`. It may return early. @throws SmaltiError `ABORTED`, `TIMEOUT` */
   async wait(ms: number, ...events: readonly Listen[]): Promise<void> {
     const timeout = after(continuous(this.#clock), this.leftMs);
-    await firstOf(this.#clock, ms, timeout, aborting(this.#options.signal), ...events);
+    await waitForAny(this.#clock, ms, timeout, abortEvent(this.#options.signal), ...events);
     this.check();
   }
 }

@@ -7,11 +7,11 @@ export class WaitQueue<Value, Shared> {
   size = 0;
   #first: Link<Value> | null = null;
   #last: Link<Value> | null = null;
-  readonly #emptied: () => void;
+  readonly #onEmpty: () => void;
 
   constructor(shared: Shared, emptied: () => void) {
     this.shared = shared;
-    this.#emptied = emptied;
+    this.#onEmpty = emptied;
   }
 
   join(value: Value): Place<Value, Shared> {
@@ -45,7 +45,7 @@ export class WaitQueue<Value, Shared> {
     else before.after = after;
     if (after === null) this.#last = before;
     else after.before = before;
-    if (--this.size === 0) this.#emptied();
+    if (--this.size === 0) this.#onEmpty();
     else if (before === null) after?.wake?.();
   }
 }

@@ -13,7 +13,7 @@ import { withSignal } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
 import type { Collections, Held, Job, QueueSettings } from '../../src/index.ts';
 import { backend } from '../backend.ts';
-import { LockBench, type Process } from '../locks/lock-bench.ts';
+import { LockHarness, type Process } from '../locks/lock-harness.ts';
 
 const VICTIM_AT_MS = 20;
 /** The time at which the third process provides what the others wait for. */
@@ -24,15 +24,15 @@ const SERVED_BY_MS = 250;
 const ROUND_TRIP_MS = 4;
 
 /** The group of one run. `provider` is a process that does not wait. */
-interface Stage {
-  readonly bench: LockBench;
+interface TestGroup {
+  readonly harness: LockHarness;
   readonly provider: Collections;
   readonly neighbours: number;
   sleep(ms: number): Promise<void>;
 }
 
 /** One run of a scenario. Each waiter calls `wait`, and then the function that it resolves with, if any. */
-interface Play {
+interface ScenarioRun {
   /** Runs from time 0. */
   provide(): Promise<unknown>;
   wait(smalti: Collections, limits: Limits, isVictim: boolean): Promise<(() => Promise<unknown>) | undefined>;
@@ -41,11 +41,14 @@ interface Play {
 }
 
 interface Scenario extends Abortable {
-  play(stage: Stage): Play;
+  play(stage: TestGroup): ScenarioRun;
 }
 
 /** Returns the work of a lock's holders. It checks the number of holders, their tokens, and that the group agrees. */
-function holderOf({ bench, sleep }: Stage, permits: number): (held: Held, ms?: number) => Promise<undefined> {
+function createHolder(
+  { harness, sleep }: TestGroup,
+  permits: number,
+): (held: Held, ms?: number) => Promise<undefined> {
   let [holders, lastToken] = [0, 0];
   return async (held, ms = WORK_MS) => {
     expect(++holders, 'the number of holders').toBeLessThanOrEqual(permits);
@@ -53,7 +56,7 @@ function holderOf({ bench, sleep }: Stage, permits: number): (held: Held, ms?: n
     lastToken = held.token;
     await sleep(ms);
     held.check();
-    expect(bench.machine.holds(held.held), 'the group knows the holder').toBe(true);
+    expect(harness.machine.holds(held.held), 'the group knows the holder').toBe(true);
     holders--;
   };
 }
@@ -64,7 +67,7 @@ function lockScenario(permits: number, taken: number, call: 'acquire' | 'tryAcqu
     // `run` finishes the work that it has begun.
     graceMs: call === 'run' ? WORK_MS + ROUND_TRIP_MS : 0,
     play(stage) {
-      const hold = holderOf(stage, permits);
+      const hold = createHolder(stage, permits);
       const lockOf = (smalti: Collections) => smalti.lock('l', { permits });
       const order: number[] = [];
       let arrivals = 0;
@@ -111,7 +114,7 @@ const election: Scenario = {
   hasTimeout: false,
   graceMs: WORK_MS + ROUND_TRIP_MS,
   play(stage) {
-    const hold = holderOf(stage, 1);
+    const hold = createHolder(stage, 1);
     let leaders = 0;
     return {
       provide: () => stage.provider.lock('e').run((held) => hold(held, PROVIDED_AT_MS)),
@@ -226,10 +229,10 @@ function counterScenario(
   disturb?: (provider: Collections) => Promise<unknown>,
 ): Scenario {
   return {
-    play: ({ bench, provider, neighbours, sleep }) => ({
+    play: ({ harness, provider, neighbours, sleep }) => ({
       async provide() {
         await sleep(VICTIM_AT_MS - ROUND_TRIP_MS);
-        while (disturb !== undefined && bench.sim.now < PROVIDED_AT_MS) await disturb(provider);
+        while (disturb !== undefined && harness.sim.now < PROVIDED_AT_MS) await disturb(provider);
       },
       wait: async (smalti, limits) => void (await add(smalti, limits)),
       async check(outcome) {
@@ -292,18 +295,23 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 async function run(scenario: Scenario, neighbours: readonly Neighbour[], trial: Trial): Promise<void> {
-  const bench = new LockBench();
-  const { sim, machine } = bench;
+  const harness = new LockHarness();
+  const { sim, machine } = harness;
   const leaks = new Leaks();
   leaks.countFollowers(machine);
   const processes = ['local', 'remote', 'provider'].map((name) => {
     const { clock } = sim.node(name);
     Object.assign(clock, leaks.timersOf({ ...clock }));
-    return bench.process(name);
+    return harness.process(name);
   });
   const [local, remote, provider] = processes as [Process, Process, Process];
   const sleep = (ms: number) => new Promise<void>((resolve) => sim.schedule(ms, 'sleep', resolve));
-  const play = scenario.play({ bench, provider: provider.collections, neighbours: neighbours.length, sleep });
+  const play = scenario.play({
+    harness,
+    provider: provider.collections,
+    neighbours: neighbours.length,
+    sleep,
+  });
   const victim = async (): Promise<string> => {
     await sleep(VICTIM_AT_MS);
     const end = await trial.victim(sim, (limits) => play.wait(local.collections, limits, true));
@@ -318,7 +326,7 @@ async function run(scenario: Scenario, neighbours: readonly Neighbour[], trial: 
   const all = Promise.all([victim(), play.provide(), ...neighbours.map(neighbour)]);
   const [outcome] = await sim.complete(all, SERVED_BY_MS);
   await sim.runFor(3 * ROUND_TRIP_MS);
-  const { leaseEnds, hasLockWaiters } = machine.agenda(bench.time);
+  const { leaseEnds, hasLockWaiters } = machine.agenda(harness.time);
   await sim.complete(Promise.resolve(play.check?.(outcome)));
   expect({
     leases: [...leaseEnds.keys()],
@@ -340,7 +348,7 @@ async function run(scenario: Scenario, neighbours: readonly Neighbour[], trial: 
 const PLACES = Object.entries(NEIGHBOURS).slice(backend.isClient && !THOROUGH ? -1 : 0);
 
 describe.each(Object.entries(SCENARIOS))('%s that ends at any step', (_, scenario) => {
-  it.each(PLACES)('%s leaks nothing, and delays nobody', (_, neighbours) =>
+  it.each(PLACES)('%s leaks nothing, and delays no other caller', (_, neighbours) =>
     abortAtEachStep(scenario, (trial) => run(scenario, neighbours, trial)),
   );
 });

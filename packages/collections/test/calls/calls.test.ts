@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { bench, take } from '../support.ts';
+import { setUp, take } from '../support.ts';
 
 const range = (length: number) => Array.from({ length }, (_, i) => i);
 
 it('more calls than a client keeps in flight take effect in call order', async () => {
-  const vec = bench().collections.vec<number>('v');
+  const vec = setUp().collections.vec<number>('v');
   await Promise.all(range(1_100).map((i) => vec.push(i)));
   expect(await take(vec.values(), 1_100)).toEqual(range(1_100));
 });
 
 it('a collection that is larger than a frame can be watched, read and mirrored', async () => {
-  const map = bench().collections.map<string>('m');
+  const map = setUp().collections.map<string>('m');
   const changes = map.watch();
   await map.extend(range(1_000).map((i) => [`k${i}`, 'v'.repeat(1_000)]));
   expect(await take(changes, 1_000)).toMatchObject(range(1_000).map((i) => ({ key: `k${i}` })));
@@ -21,7 +21,7 @@ it('a collection that is larger than a frame can be watched, read and mirrored',
 
 describe('a mirror', () => {
   it('includes the completed writes of its process', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const [map, vec] = [collections.map('m'), collections.vec('v')];
     await map.set('a', 1);
     using _map = await map.mirror();
@@ -32,7 +32,7 @@ describe('a mirror', () => {
   });
 
   it('includes the log up to an index that was reached', async () => {
-    const { collections, pass, tick, log } = bench();
+    const { collections, pass, tick, log } = setUp();
     const map = collections.map('m');
     await map.set('a', 1, { ttlMs: 10 });
     using _ = await map.mirror();

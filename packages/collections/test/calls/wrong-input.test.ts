@@ -1,15 +1,15 @@
 import { textCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
 /** Untyped values, as passed by JavaScript programs, or by TypeScript programs that read them from an external source. */
 // biome-ignore lint/suspicious/noExplicitAny: the types are what is not kept
 type Untyped = any;
 type Call = readonly [what: string, call: (smalti: Untyped) => unknown, message: string];
 
-async function errorOf(call: (smalti: Collections) => unknown): Promise<unknown> {
-  const { collections, log } = bench();
+async function captureError(call: (smalti: Collections) => unknown): Promise<unknown> {
+  const { collections, log } = setUp();
   const before = log.length;
   try {
     await call(collections);
@@ -63,7 +63,7 @@ describe('an unknown option', () => {
     ['reaching', (smalti) => smalti.reaches(1, timeout), 'did you mean timeoutMs?'],
     ['closing', (smalti) => smalti.close(timeout), 'did you mean timeoutMs?'],
   ])('of %s is refused', async (_, call, message) => {
-    expect(await errorOf(call)).toMatchObject({
+    expect(await captureError(call)).toMatchObject({
       code: 'BAD_OPTION',
       message: expect.stringContaining(message),
     });
@@ -114,7 +114,7 @@ it.each<Call>([
   ],
   ['a schema', (smalti) => smalti.map('x', { schema: {} }), 'map x: schema is not a Standard Schema'],
 ])('refuses what cannot be %s', async (_, call, message) => {
-  expect(await errorOf(call)).toMatchObject({
+  expect(await captureError(call)).toMatchObject({
     code: 'BAD_OPTION',
     message: expect.stringContaining(message),
   });
@@ -137,12 +137,12 @@ describe('a value that JSON cannot represent', () => {
     ];
     for (const call of calls) {
       const message = expect.stringContaining(`cannot be written: ${what} cannot be stored`);
-      expect(await errorOf(call)).toMatchObject({ code: 'ENCODING', outcome: 'not-applied', message });
+      expect(await captureError(call)).toMatchObject({ code: 'ENCODING', outcome: 'not-applied', message });
     }
   });
 
   it('is omitted when nested, as by JSON.stringify', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const map = collections.map('x');
     await map.set('a', { f: () => 1, list: [undefined], n: Number.NaN, b: 2 });
     expect(await map.get('a')).toEqual({ list: [null], n: null, b: 2 });
@@ -150,7 +150,7 @@ describe('a value that JSON cannot represent', () => {
 });
 
 it('a set without a codec refuses values that are not strings', async () => {
-  const error = await errorOf((smalti) => smalti.set<Untyped>('x').add([1]));
+  const error = await captureError((smalti) => smalti.set<Untyped>('x').add([1]));
   expect(error).toMatchObject({
     code: 'ENCODING',
     message: expect.stringContaining('the number 1 is not a string'),
@@ -158,7 +158,7 @@ it('a set without a codec refuses values that are not strings', async () => {
 });
 
 it('explains how to read plain text that other clients have written', async () => {
-  const { collections, machine } = bench();
+  const { collections, machine } = setUp();
   const written = {
     op: 'set',
     key: 'x',

@@ -2,14 +2,21 @@ import { abortAtEachStep } from '@smalti/config/aborts';
 import { onAbort } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Held, Job } from '../../src/index.ts';
-import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
+import {
+  markHandled,
+  type Process,
+  pause,
+  threeProcesses,
+  untilAborted,
+  warningsOf,
+} from '../locks/lock-harness.ts';
 
 const TTL = 1_000;
 const never = (): Promise<never> => new Promise(() => {});
 
 describe('close, with locks', () => {
   it('asks work under locks and elections to stop, and hands the locks on when it has', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const events: string[] = [];
     const lead = (process: Process) => async (held: Held) => {
       events.push(`${process.node.name} leads`);
@@ -43,7 +50,7 @@ describe('close, with locks', () => {
   };
 
   it.each(Object.entries(holders))('renews a lock from %s until its work has ended', async (_, hold) => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const events: string[] = [];
     const work = hold(a, async (held) => {
       await untilAborted(held);
@@ -61,7 +68,7 @@ describe('close, with locks', () => {
   it.each(Object.entries(holders))(
     'leaves a lock from %s until its TTL if the work outlasts the timeout',
     async (_, hold) => {
-      const { sim, a, b } = three();
+      const { sim, a, b } = threeProcesses();
       const lostAt: number[] = [];
       void hold(a, async ({ lostSignal }) => {
         await untilAborted({ signal: lostSignal });
@@ -80,13 +87,13 @@ describe('close, with locks', () => {
   );
 
   it('ends waits, and leaves no place behind that would delay others', async () => {
-    const { sim, a, b, c } = three();
+    const { sim, a, b, c } = threeProcesses();
     const held = await sim.complete(b.collections.lock('x').acquire());
     const waits = [
       a.collections.lock('x').acquire(),
       a.collections.lock('x').run(never),
       a.collections.queue('q').take(),
-    ].map((each) => later<unknown>(each));
+    ].map((each) => markHandled<unknown>(each));
     await sim.runFor(100);
     await sim.complete(a.collections.close());
     expect(sim.now).toBeLessThan(120);
@@ -99,7 +106,7 @@ describe('close, with locks', () => {
     'leaves the lock free, at whichever step of %s it begins',
     (call) =>
       abortAtEachStep({ hasTimeout: false, graceMs: Number.POSITIVE_INFINITY }, async (trial) => {
-        const { bench, sim, a } = three();
+        const { harness, sim, a } = threeProcesses();
         const use = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
           const unsubscribe = onAbort([signal], () => void a.collections.close());
           const held = await a.collections
@@ -111,7 +118,7 @@ describe('close, with locks', () => {
         };
         await sim.complete(trial.victim(sim, use));
         await sim.runFor(20);
-        expect(bench.machine.agenda(bench.time)).toMatchObject({
+        expect(harness.machine.agenda(harness.time)).toMatchObject({
           leaseEnds: { size: 0 },
           hasLockWaiters: false,
         });
@@ -119,7 +126,7 @@ describe('close, with locks', () => {
   );
 
   it('asks work to stop whose lock is granted during the drain', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     void a.collections.lock('slow').run(() => pause(a, 3_000));
     void b.collections.lock('x').run(() => pause(b, 200));
     await sim.runFor(50);
@@ -130,9 +137,9 @@ describe('close, with locks', () => {
   });
 
   it('is not kept open by a loop that takes a lock again', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     void a.collections.lock('slow').run(() => pause(a, 500));
-    const loop = later(
+    const loop = markHandled(
       (async () => {
         for (;;) await a.collections.lock('x').run(untilAborted);
       })(),
@@ -144,7 +151,7 @@ describe('close, with locks', () => {
   });
 
   it('waits for the same work when it is called twice, and obeys the earlier timeout', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     void a.collections.lock('x').run(never);
     await sim.runFor(100);
     const first = a.collections.close({ timeoutMs: Number.POSITIVE_INFINITY });
@@ -159,7 +166,7 @@ describe('close, with jobs', () => {
     collections.queue<string>('mails', { leaseMs: TTL, attempts: 1 });
 
   it('finishes running jobs, and takes no more', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const done: string[] = [];
     await sim.complete(queueOf(a).putAll(['1', '2', '3']));
     const working = queueOf(a).work(async ({ value }) => {
@@ -173,7 +180,7 @@ describe('close, with jobs', () => {
   });
 
   it('lets a draining job keep its lease and use the whole API', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const { collections } = a;
     const seen: unknown[] = [];
     await sim.complete(queueOf(a).put('x'));
@@ -197,7 +204,7 @@ describe('close, with jobs', () => {
   });
 
   it('waits for a job from take()', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).put('x'));
     const job = await sim.complete(queueOf(a).take());
     void pause(a, 300).then(() => job?.done());
@@ -216,11 +223,11 @@ describe('close, with jobs', () => {
   it.each(Object.entries(interrupted))(
     'charges nothing to a job that %s, however many deploys it meets',
     async (name, handler) => {
-      const { bench, sim, b } = three();
+      const { harness, sim, b } = threeProcesses();
       await sim.complete(queueOf(b).put('x'));
       const counts: number[][] = [];
       for (let deploy = 0; deploy < 8; deploy++) {
-        const process = bench.process(`p${deploy}`);
+        const process = harness.process(`p${deploy}`);
         void queueOf(process).work((job) => {
           counts.push([job.attempt, job.failures, job.lostLeases]);
           return handler(job, process);
@@ -236,7 +243,7 @@ describe('close, with jobs', () => {
   );
 
   it('logs a job whose acknowledgement cannot reach the group', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).put('x'));
     void queueOf(a).work(() => {
       a.fails = 'GROUP_CLOSED';
@@ -246,7 +253,7 @@ describe('close, with jobs', () => {
   });
 
   it('charges an ordinary failure during the drain', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).put('x'));
     void queueOf(a).work(() => pause(a, 200).then(() => Promise.reject(new Error('bad address'))));
     await sim.runFor(50);
@@ -256,7 +263,7 @@ describe('close, with jobs', () => {
 });
 
 it('close ends the worker, and leaves no timer, when it gives up a job with a time limit', async () => {
-  const { sim, a } = three();
+  const { sim, a } = threeProcesses();
   const queue = a.collections.queue('q', { leaseMs: TTL });
   await sim.complete(queue.put(1, { timeLimitMs: 5 * TTL }));
   let hasEnded = false;

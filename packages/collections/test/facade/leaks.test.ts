@@ -1,6 +1,6 @@
 import { queryObjects } from 'node:v8';
 import { expect, it } from 'vitest';
-import { type Process, pause, three } from '../locks/lock-bench.ts';
+import { type Process, pause, threeProcesses } from '../locks/lock-harness.ts';
 
 const ROUNDS = 300;
 
@@ -62,10 +62,10 @@ const loops: Record<string, (process: Process, signal: AbortSignal) => Promise<R
 };
 
 it('no long-lived loop, signal or watcher grows', { timeout: 120_000 }, async () => {
-  const { bench, sim } = three();
+  const { harness, sim } = threeProcesses();
   const { signal } = new AbortController();
   const rounds = await sim.complete(
-    Promise.all(Object.values(loops).map((start, i) => start(bench.process(`p${i}`), signal))),
+    Promise.all(Object.values(loops).map((start, i) => start(harness.process(`p${i}`), signal))),
   );
   const liveAfter = async (count: number): Promise<number> => {
     for (let i = 0; i < count; i++) await sim.complete(Promise.all(rounds.map((round) => round())));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import * as api from '../../src/index.ts';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
 /** Vue wraps an extensible object in a proxy if it has one of these tags. */
 const WRAPPED = /^\[object (Object|Array|(Weak)?(Map|Set))\]$/;
@@ -16,11 +16,11 @@ it('Vue wraps no instance of a class of the typed API', () => {
 });
 
 it('Vue wraps no iterator', () => {
-  const map = bench().collections.map('m');
+  const map = setUp().collections.map('m');
   expect([map.watch({ signal: AbortSignal.abort() }), map.entries()].map(isWrapped)).toEqual([false, false]);
 });
 
 it('Vue does not wrap the snapshot of a mirror', async () => {
-  using mirror = await bench().collections.map('m').mirror();
+  using mirror = await setUp().collections.map('m').mirror();
   expect(isWrapped(mirror.getSnapshot())).toBe(false);
 });

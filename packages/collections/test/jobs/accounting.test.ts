@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { DeadJob, Job, WorkQueueOptions } from '../../src/index.ts';
-import { type LockBench, type Process, pause, three, warningsOf } from '../locks/lock-bench.ts';
+import { type LockHarness, type Process, pause, threeProcesses, warningsOf } from '../locks/lock-harness.ts';
 
 const LEASE = 1_000;
 
@@ -8,7 +8,7 @@ function queueOf({ collections }: Process, options: WorkQueueOptions<string> = {
   return collections.queue<string>(name, { leaseMs: LEASE, ...options });
 }
 
-async function deadOf(process: Process, name = 'docs'): Promise<DeadJob<string>[]> {
+async function listDead(process: Process, name = 'docs'): Promise<DeadJob<string>[]> {
   const found: DeadJob<string>[] = [];
   for await (const each of queueOf(process, {}, name).dead) found.push(each);
   return found;
@@ -16,7 +16,7 @@ async function deadOf(process: Process, name = 'docs'): Promise<DeadJob<string>[
 
 /** Runs workers in a process that is restarted whenever a job named `poison…` has killed it. Returns the jobs that were done. */
 async function workWithCrashes(
-  bench: LockBench,
+  harness: LockHarness,
   names: readonly string[],
   healthyMs = 300,
 ): Promise<{ done: string[]; log: string }> {
@@ -24,7 +24,7 @@ async function workWithCrashes(
   const processes: Process[] = [];
   for (let step = 0; step < 300; step++) {
     if (processes.at(-1)?.node.running !== true) {
-      const process = bench.process(`worker${step}`);
+      const process = harness.process(`worker${step}`);
       processes.push(process);
       const handler = async ({ value }: Job<string>): Promise<void> => {
         await pause(process, value.startsWith('poison') ? 20 : healthyMs);
@@ -33,14 +33,14 @@ async function workWithCrashes(
       };
       for (const name of names) void queueOf(process, {}, name).work(handler, { concurrency: 10 });
     }
-    await bench.sim.runFor(200);
+    await harness.sim.runFor(200);
   }
   return { done: done.sort(), log: processes.map(warningsOf).join('\n') };
 }
 
 describe('a worker whose requests wait behind a burst', () => {
   it.each([0.7, 2.5])('loses no lease when they take %f leases', async (leases) => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     await sim.complete(queueOf(b).put('slow'));
     a.backlogMs = leases * LEASE;
     const runs: unknown[] = [];
@@ -55,10 +55,10 @@ describe('a worker whose requests wait behind a burst', () => {
 
 describe('a job that crashes its worker', () => {
   it.each([1, 5])('dies alone, with a reason, when jobs have %i attempts', async (attempts) => {
-    const { bench, sim, a } = three();
+    const { harness, sim, a } = threeProcesses();
     await sim.complete(queueOf(a, { attempts }).putAll(['a', 'b', 'poison 1', 'c', 'd', 'poison 2', 'e']));
-    const { done, log } = await workWithCrashes(bench, ['docs']);
-    const dead = await deadOf(a);
+    const { done, log } = await workWithCrashes(harness, ['docs']);
+    const dead = await listDead(a);
     expect(done).toEqual(['a', 'b', 'c', 'd', 'e']);
     const died = {
       lostLeases: Math.max(attempts, 4),
@@ -75,28 +75,28 @@ describe('a job that crashes its worker', () => {
   });
 
   it('does not take the jobs of another queue in the same process with it', async () => {
-    const { bench, sim, a } = three();
+    const { harness, sim, a } = threeProcesses();
     await sim.complete(
       Promise.all([queueOf(a).put('poison'), queueOf(a, {}, 'other').putAll(['a', 'b', 'c'])]),
     );
     // The healthy jobs run longer than a lease, so each crash would interrupt them.
-    const { done } = await workWithCrashes(bench, ['docs', 'other'], 3 * LEASE);
-    expect([done, await deadOf(a, 'other'), (await deadOf(a)).length]).toEqual([['a', 'b', 'c'], [], 1]);
+    const { done } = await workWithCrashes(harness, ['docs', 'other'], 3 * LEASE);
+    expect([done, await listDead(a, 'other'), (await listDead(a)).length]).toEqual([['a', 'b', 'c'], [], 1]);
   });
 
   it('is not run again with maxLostLeases: 1, and starts afresh with its options when it is requeued', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     await sim.complete(queueOf(a).put('x', { maxLostLeases: 1 }));
     for (let round = 0; round < 2; round++) {
       expect(await sim.complete(queueOf(b).take())).toMatchObject({ attempt: 1, lostLeases: 0 });
       expect(await sim.complete(queueOf(b).take({ timeoutMs: 2 * LEASE }))).toBeUndefined();
-      const [dead] = await deadOf(a);
+      const [dead] = await listDead(a);
       await sim.complete(queueOf(a).dead.putBack(dead?.id ?? ''));
     }
   });
 
   it('counts in size() while it waits for isolation, and a long job delays it by one lease at most', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     await sim.complete(queueOf(a).put('suspect'));
     for (let lost = 0; lost < 2; lost++) await sim.complete(queueOf(b).take());
     await sim.complete(queueOf(a).put('long'));
@@ -121,7 +121,7 @@ describe('a job that crashes its worker', () => {
 
 describe('failures and lost leases', () => {
   it('are counted separately, and a lost lease is logged by both workers', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     await sim.complete(queueOf(a, { attempts: 2 }).put('x'));
     const first = await sim.complete(queueOf(a).take());
     const second = await sim.complete(queueOf(b).take());
@@ -131,7 +131,7 @@ describe('failures and lost leases', () => {
     await sim.complete(
       third?.retry(0, { error: new RangeError('too big') }) ?? Promise.reject(new Error('no job')),
     );
-    expect(await deadOf(a)).toMatchObject([
+    expect(await listDead(a)).toMatchObject([
       { attempts: 3, lostLeases: 1, reason: 'RangeError: too big', error: { name: 'RangeError' } },
     ]);
     for (const { warnings } of [a, b])
@@ -139,7 +139,7 @@ describe('failures and lost leases', () => {
   });
 
   it('do not include a job whose answer came after its lease', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).put('x'));
     const taken = queueOf(a).take();
     await sim.runFor(3);
@@ -152,7 +152,7 @@ describe('failures and lost leases', () => {
 
 describe("the producer's options", () => {
   it('travel with the job, from the queue or from put', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const producer = a.collections.queue<string>('docs', { attempts: 1 });
     await sim.complete(
       Promise.all([
@@ -165,7 +165,7 @@ describe("the producer's options", () => {
       .queue('docs', { attempts: 3 })
       .work(() => Promise.reject(new Error('no')), { retryMs: 10 });
     await sim.runFor(200);
-    expect((await deadOf(a)).map(({ value, attempts }) => `${value} ${attempts}`)).toEqual([
+    expect((await listDead(a)).map(({ value, attempts }) => `${value} ${attempts}`)).toEqual([
       'once 1',
       'twice 2',
       'default 3',
@@ -178,7 +178,7 @@ describe("the producer's options", () => {
       [{ leaseMs: 500 }, 2],
       [{ leaseMs: 4_000 }, 4],
     ] as const) {
-      const { sim, a, b } = three();
+      const { sim, a, b } = threeProcesses();
       await sim.complete(a.collections.queue('docs', { leaseMs: 2_000 }).put('x'));
       for (let i = 0; i < 2; i++) await sim.complete(b.collections.queue('docs', worker).take());
       expect(Math.round(sim.now / 1_000)).toBe(expected);
@@ -186,29 +186,29 @@ describe("the producer's options", () => {
   });
 
   it('are left out at machine version 3, whose jobs carry over', async () => {
-    const { bench, sim, a } = three();
-    bench.version = 3;
+    const { harness, sim, a } = threeProcesses();
+    harness.version = 3;
     const queue = queueOf(a, { attempts: 1 });
     await sim.complete(a.collections.transaction((tx) => tx.on(queue).putAll(['dead', 'taken', 'waiting'])));
     await sim.complete(queue.take().then((job) => job?.retry(0, { error: new Error('no') })));
     const taken = await sim.complete(queue.take());
-    expect(new Set(bench.log)).toEqual(new Set(['transaction', 'take', 'settle']));
-    bench.version = 4;
+    expect(new Set(harness.log)).toEqual(new Set(['transaction', 'take', 'settle']));
+    harness.version = 4;
     await sim.complete(taken?.done() ?? Promise.reject(new Error('no job')));
     expect(await sim.complete(queue.take())).toMatchObject({ value: 'waiting' });
-    expect(await deadOf(a)).toMatchObject([{ value: 'dead', reason: 'Error: no' }]);
+    expect(await listDead(a)).toMatchObject([{ value: 'dead', reason: 'Error: no' }]);
   });
 });
 
 describe('an error that a handler throws', () => {
   async function deadAfter(thrown: unknown): Promise<DeadJob<string> | undefined> {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a, { attempts: 1 }).put('x'));
     void queueOf(a).work(() => {
       throw thrown;
     });
     await sim.runFor(100);
-    return (await deadOf(a))[0];
+    return (await listDead(a))[0];
   }
 
   it('is kept with its name, message, code, stack and causes', async () => {
@@ -262,7 +262,7 @@ it.each([
   ['a function that returns nothing', () => undefined as never, 1_000, 'retryMs returned undefined'],
   ['a function that throws', () => JSON.parse('{'), 1_000, 'retryMs threw SyntaxError'],
 ])('retryMs can be %s', async (_, retryMs, expected, warning) => {
-  const { sim, a } = three();
+  const { sim, a } = threeProcesses();
   const times: number[] = [];
   await sim.complete(queueOf(a).put('x'));
   void queueOf(a).work(() => (times.push(sim.now) === 1 ? Promise.reject(new Error('not now')) : null), {

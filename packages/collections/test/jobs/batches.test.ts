@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
-import { later, three } from '../locks/lock-bench.ts';
+import { markHandled, threeProcesses } from '../locks/lock-harness.ts';
 
 const HOUR_MS = 3_600_000;
 const WEEK_MS = 168 * HOUR_MS;
 
 function group(version?: number) {
-  const { sim, bench, a, b, c } = three();
-  bench.version = version ?? bench.version;
+  const { sim, harness, a, b, c } = threeProcesses();
+  harness.version = version ?? harness.version;
   // This timer keeps the simulation from skipping ahead while it waits for a read.
   const beat = (): unknown => c.node.clock.setTimer(50, beat);
   beat();
@@ -16,7 +16,7 @@ function group(version?: number) {
   const take = async (queue = parts) => (await queue.take({ timeoutMs: 500 })) as Job<string>;
   const kill = async (queue = parts) =>
     (await take(queue)).retry(0, { error: new UnrecoverableError('broken') });
-  return { sim, bench, smalti, other: b.collections, parts, wholes, take, kill, batch: smalti.batch('b') };
+  return { sim, harness, smalti, other: b.collections, parts, wholes, take, kill, batch: smalti.batch('b') };
 }
 
 type Group = ReturnType<typeof group>;
@@ -28,7 +28,7 @@ function scenario(title: string, run: (all: Group) => Promise<void>, version?: n
   });
 }
 
-async function listOf<T>(items: AsyncIterable<T> | undefined): Promise<T[]> {
+async function collect<T>(items: AsyncIterable<T> | undefined): Promise<T[]> {
   const all: T[] = [];
   for await (const item of items ?? []) all.push(item);
   return all;
@@ -44,12 +44,12 @@ describe('a held job', () => {
       const status = await wholes.status(id);
       expect([status?.state, status?.after, status?.dueAt]).toEqual(['delayed', 'bücher', undefined]);
       expect(await wholes.stats()).toMatchObject({ waiting: 0, delayed: 1, oldestWaitingAt: null });
-      expect(await listOf(wholes.list('delayed'))).toMatchObject([{ id }]);
+      expect(await collect(wholes.list('delayed'))).toMatchObject([{ id }]);
       expect((await wholes.retry(id)).changed).toBe(false);
       expect(await take(wholes)).toBeUndefined();
 
       const results: Record<string, unknown> = { text: 'é', circular: 1n };
-      void later(other.queue<string>('parts').work((job) => results[job.value]));
+      void markHandled(other.queue<string>('parts').work((job) => results[job.value]));
       const { after } = await take(wholes);
       expect(await after?.status()).toMatchObject({
         name: 'bücher',
@@ -59,7 +59,7 @@ describe('a held job', () => {
         ended: true,
       });
       const member = { id: expect.any(String), queue: 'parts', state: 'completed' };
-      expect(await listOf(after?.members())).toStrictEqual([
+      expect(await collect(after?.members())).toStrictEqual([
         { ...member, result: 'é' },
         { ...member, result: undefined },
         { ...member, resultDropped: true },
@@ -74,7 +74,7 @@ describe('a held job', () => {
     'is cancelled': ({ parts }, id) => parts.cancel(id),
     'is drained': ({ parts }) => parts.drain(),
     'is destroyed': ({ parts }) => parts.destroy(),
-    'passes its deadline': ({ bench }) => bench.jump(61_000),
+    'passes its deadline': ({ harness }) => harness.jump(61_000),
   };
   for (const [how, fail] of Object.entries(failures))
     scenario(`dies, or runs anyway, if a member ${how}`, async (all) => {
@@ -121,14 +121,14 @@ describe('a held job', () => {
     },
   );
 
-  scenario('takes no slot of its key, and keeps its own delay', async ({ bench, parts, take }) => {
+  scenario('takes no slot of its key, and keeps its own delay', async ({ harness, parts, take }) => {
     await parts.put('first', { batch: 'b', key: 'k' });
     await parts.put('whole', { after: 'b', key: 'k', delayMs: 60_000 });
     await parts.put('second', { batch: 'b', key: 'k' });
     await (await take()).done();
     await (await take()).done();
     expect(await take()).toBeUndefined();
-    bench.jump(60_000);
+    harness.jump(60_000);
     expect((await take()).value).toBe('whole');
   });
 
@@ -150,14 +150,14 @@ describe('a held job', () => {
 describe('a batch', () => {
   scenario(
     'can be empty, and is removed an hour after its last job',
-    async ({ bench, parts, wholes, take, batch }) => {
+    async ({ harness, parts, wholes, take, batch }) => {
       await parts.putAll([], { batch: 'b' });
       await wholes.put('whole', { after: 'b' });
-      bench.jump(7_200_000);
+      harness.jump(7_200_000);
       await (await take(wholes)).done();
-      bench.jump(3_590_000);
+      harness.jump(3_590_000);
       expect(await batch.status()).toMatchObject({ total: 0 });
-      bench.jump(20_000);
+      harness.jump(20_000);
       expect(await batch.status()).toBeUndefined();
     },
   );
@@ -173,7 +173,7 @@ describe('a batch', () => {
       await job.giveBack();
       expect(await batch.status()).toMatchObject({ failed: 1_201, held: 0, ended: true });
       expect([await parts.size(), await wholes.size()]).toEqual([0, 0]);
-      expect(new Set((await listOf(batch.members())).map(({ id }) => id)).size).toBe(1_201);
+      expect(new Set((await collect(batch.members())).map(({ id }) => id)).size).toBe(1_201);
     },
   );
 
@@ -270,30 +270,30 @@ scenario(
     await wholes.putAll(Array(1_100).fill(''), { after: 'b' });
     expect([await batch.cancel(), await batch.status()]).toMatchObject([{ cancelled: 1_101 }, { failed: 1 }]);
     await batch.cancel();
-    expect(await listOf(batch.members())).toMatchObject([{ resultDropped: true }, { state: 'cancelled' }]);
+    expect(await collect(batch.members())).toMatchObject([{ resultDropped: true }, { state: 'cancelled' }]);
   },
 );
 
 describe('an opened run', () => {
   scenario('remembers its members through idle hours, until an hour after its held job', async (all) => {
-    const { bench, parts, wholes, take } = all;
+    const { harness, parts, wholes, take } = all;
     const batch = await all.batch.open();
     await parts.cancel((await parts.put('cancelled', { batch })).id);
     for (const result of ['early', 'late']) {
       await parts.put('part', { batch });
       await (await take()).done({ result });
-      bench.jump(2 * HOUR_MS);
+      harness.jump(2 * HOUR_MS);
     }
     await wholes.put('whole', { after: batch, onBatchFailure: 'run' });
     const job = await take(wholes);
     expect(await job.after?.status()).toMatchObject({ completed: 2, failed: 1, cancelled: false });
-    expect((await listOf(job.after?.members())).map(({ result }) => result)).toEqual([
+    expect((await collect(job.after?.members())).map(({ result }) => result)).toEqual([
       undefined,
       'early',
       'late',
     ]);
     await job.done();
-    bench.jump(HOUR_MS + 2_000);
+    harness.jump(HOUR_MS + 2_000);
     expect(await batch.status()).toBeUndefined();
   });
 
@@ -322,10 +322,10 @@ describe('an opened run', () => {
         const batch = await all.batch.open(keepMs === undefined ? {} : { keepMs });
         for (let count = 0; count < 2; count++) {
           await all.parts.putAll([], { batch });
-          all.bench.jump((keepMs ?? WEEK_MS) - 5_000);
+          all.harness.jump((keepMs ?? WEEK_MS) - 5_000);
         }
         expect(await batch.status()).toMatchObject({ total: 0, ended: false });
-        all.bench.jump(10_000);
+        all.harness.jump(10_000);
         for (const options of [{ batch }, { after: batch }])
           await expect(all.parts.put('late', options)).rejects.toThrow(
             /was not found.*put a new job.*keepMs/,
@@ -335,10 +335,10 @@ describe('an opened run', () => {
 
   scenario(
     'takes over its name, and keeps it when an older run is removed',
-    async ({ bench, parts, batch }) => {
+    async ({ harness, parts, batch }) => {
       const older = await batch.open({ keepMs: 1_000 });
       const newer = await older.open({ keepMs: Number.MAX_SAFE_INTEGER });
-      bench.jump(5_000);
+      harness.jump(5_000);
       await parts.put('part', { batch: 'b' });
       expect([await older.status(), await batch.status()]).toMatchObject([
         undefined,
@@ -437,13 +437,13 @@ describe('a cancelled run', () => {
 scenario(
   'an upgrade to machine version 7 allows open, and closes the runs that were cancelled',
   async (all) => {
-    const { bench, smalti, parts } = all;
+    const { harness, smalti, parts } = all;
     await expect(all.batch.open()).rejects.toThrow('open needs version 7 of the state machine');
     await parts.putAll([], { batch: 'b' });
     const batch = smalti.batch('b', { run: (await all.batch.status())?.run });
     await batch.cancel();
     expect((await parts.put('part', { batch })).changed).toBe(true);
-    bench.version = 7;
+    harness.version = 7;
     await batch.open();
     await expect(parts.put('part', { batch })).rejects.toThrow('was cancelled');
   },
@@ -451,31 +451,31 @@ scenario(
 );
 
 describe('a deadline for starting', () => {
-  scenario('kills a job in a paused queue, and a requeue clears it', async ({ bench, parts, take }) => {
+  scenario('kills a job in a paused queue, and a requeue clears it', async ({ harness, parts, take }) => {
     await parts.pause();
     const { ids } = await parts.putAll(['a', 'b'], { startWithinMs: 5_000, key: 'k' });
-    bench.jump(6_000);
+    harness.jump(6_000);
     const reason = 'the job did not start before its deadline';
-    expect(await listOf(parts.dead)).toMatchObject([{ reason, attempts: 0 }, { reason }]);
+    expect(await collect(parts.dead)).toMatchObject([{ reason, attempts: 0 }, { reason }]);
     await parts.dead.putBack(ids ?? []);
     await parts.resume();
     expect((await take()).value).toBe('a');
   });
 
-  scenario('does not apply to a retry', async ({ bench, parts, take }) => {
+  scenario('does not apply to a retry', async ({ harness, parts, take }) => {
     await parts.put('a', { startWithinMs: 5_000 });
     await (await take()).retry(10_000);
-    bench.jump(10_000);
+    harness.jump(10_000);
     expect((await take()).attempt).toBe(2);
   });
 
-  scenario('follows the calendar if it is a date', async ({ bench, parts, take }) => {
-    bench.jump(1.8e12);
-    bench.setLead(7_200_000);
-    const startBy = new Date(bench.time - 7_200_000 + 60_000);
+  scenario('follows the calendar if it is a date', async ({ harness, parts, take }) => {
+    harness.jump(1.8e12);
+    harness.setLead(7_200_000);
+    const startBy = new Date(harness.time - 7_200_000 + 60_000);
     const { id } = await parts.put('a', { startBy });
     expect((await parts.status(id))?.startBy).toEqual(startBy);
-    bench.setLead(0);
+    harness.setLead(0);
     expect([await take(), await parts.dead.size()]).toEqual([undefined, 1]);
   });
 });

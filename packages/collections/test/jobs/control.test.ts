@@ -1,13 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import type { Job, Schema } from '../../src/index.ts';
-import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
+import {
+  markHandled,
+  type Process,
+  pause,
+  threeProcesses,
+  untilAborted,
+  warningsOf,
+} from '../locks/lock-harness.ts';
 
 const queueOf = ({ collections }: Process, options = {}) =>
   collections.queue<string, string>('mails', options);
 
 /** Three processes, with a timer that keeps the simulation from skipping ahead while it waits for a read. */
 function group() {
-  const all = three();
+  const all = threeProcesses();
   const beat = (): unknown => all.c.node.clock.setTimer(50, beat);
   beat();
   return { ...all, queue: queueOf(all.a) };
@@ -20,16 +27,16 @@ function timedWorker(process: Process, ms: number, options = {}) {
     starts.push([job.value, process.node.clock.now()]);
     return pause(process, ms);
   };
-  void later(queueOf(process).work(handle, options));
+  void markHandled(queueOf(process).work(handle, options));
   return starts;
 }
 
 describe('runAt', () => {
   it('is a date of the calendar, in each form, and a past date is now', async () => {
-    const { sim, bench, queue } = group();
-    bench.jump(1.8e12);
-    bench.setLead(7_200_000);
-    const date = new Date(bench.time - 7_200_000 + 60_000);
+    const { sim, harness, queue } = group();
+    harness.jump(1.8e12);
+    harness.setLead(7_200_000);
+    const date = new Date(harness.time - 7_200_000 + 60_000);
     for (const runAt of [date, date.getTime(), String(date.getTime()), date.toISOString()]) {
       const { id } = await sim.complete(queue.put('later', { runAt }));
       expect((await sim.complete(queue.status(id)))?.dueAt).toEqual(date);
@@ -115,7 +122,7 @@ describe('a dedupKey', () => {
     const { sim, b, queue } = group();
     const options = { dedupKey: 'index', debounceMs: 60_000 };
     const { id } = await sim.complete(queue.put('first', { ...options, keepResultMs: 1_000 }));
-    const result = later(queueOf(b).result(id, { timeoutMs: 1_000 }));
+    const result = markHandled(queueOf(b).result(id, { timeoutMs: 1_000 }));
     await sim.runFor(100);
     await sim.complete(queue.put('second', options));
     await expect(sim.complete(result)).rejects.toMatchObject({ details: { reason: 'not-retained' } });
@@ -136,7 +143,7 @@ describe('cancelling a running job', () => {
         reasons.push(job.signal.reason);
         if (end === 'throws') throw job.signal.reason;
       };
-      void later(queueOf(b).work(handle, { concurrency: 2 }));
+      void markHandled(queueOf(b).work(handle, { concurrency: 2 }));
       const { ids } = await sim.complete(queue.putAll(['a', 'b'], { keepResultMs: 600_000 }));
       const [id = '', other = ''] = ids ?? [];
       await sim.runFor(100);
@@ -153,7 +160,7 @@ describe('cancelling a running job', () => {
   it('shows at the first look at the signal, also in a job that follows a pause of the worker', async () => {
     const { sim, b, queue } = group();
     const looks: boolean[] = [];
-    void later(queueOf(b).work((job) => pause(b, 1_000).then(() => looks.push(job.signal.aborted))));
+    void markHandled(queueOf(b).work((job) => pause(b, 1_000).then(() => looks.push(job.signal.aborted))));
     for (const isCancelled of [true, false, true]) {
       const { id } = await sim.complete(queue.put('job'));
       await sim.runFor(100);
@@ -175,14 +182,14 @@ describe('cancelling a running job', () => {
 });
 
 it('a handler sees when its job was put, its limit and the earlier errors, and can postpone it', async () => {
-  const { sim, bench, b, queue } = group();
+  const { sim, harness, b, queue } = group();
   const seen: Job<string>[] = [];
-  const putAt = bench.time;
+  const putAt = harness.time;
   const handle = (job: Job<string>) => {
     if (seen.push(job) === 2) return job.giveBack(10_000);
     throw new RangeError(`überfull ${seen.length}`);
   };
-  void later(queueOf(b).work(handle, { retryMs: 0 }));
+  void markHandled(queueOf(b).work(handle, { retryMs: 0 }));
   const { id } = await sim.complete(queue.put('job', { attempts: 3 }));
   await sim.runFor(9_000);
   expect(seen).toHaveLength(2);
@@ -204,7 +211,7 @@ it('a handler sees when its job was put, its limit and the earlier errors, and c
 
 describe('the limits of a queue', () => {
   it('pause it for the longest of the given times, without polling', async () => {
-    const { sim, bench, b, queue } = group();
+    const { sim, harness, b, queue } = group();
     await sim.complete(queue.pause({ forMs: 20_000 }));
     expect((await sim.complete(queue.pause({ forMs: 1_000 }))).changed).toBe(false);
     expect(await sim.complete(queue.stats())).toMatchObject({ paused: true, pausedUntil: expect.any(Date) });
@@ -212,7 +219,7 @@ describe('the limits of a queue', () => {
     await sim.complete(queue.put('job'));
     await sim.runFor(21_000);
     expect(starts.map(([, at]) => Math.floor(at / 100))).toEqual([200]);
-    expect(bench.log.filter((op) => op === 'takejobs')).toHaveLength(1);
+    expect(harness.log.filter((op) => op === 'takejobs')).toHaveLength(1);
     expect(await sim.complete(queue.stats())).toMatchObject({ paused: false });
     await expect(queue.pause({ forMs: undefined as never })).rejects.toThrow('forMs');
   });
@@ -243,7 +250,7 @@ describe('the limits of a queue', () => {
   });
 
   it('keep each key within its rate and in order, while other keys run', async () => {
-    const { sim, bench, b, queue } = group();
+    const { sim, harness, b, queue } = group();
     await sim.complete(
       queue.putAll(['a1', 'a2', 'a3', 'a4', 'a5', 'b1'], { key: (value) => value.slice(0, 1) }),
     );
@@ -251,7 +258,7 @@ describe('the limits of a queue', () => {
     await sim.runFor(30_000);
     const seconds = starts.map(([value, at]) => `${value} ${Math.floor(at / 1_000)}`);
     expect(seconds).toEqual(['a1 0', 'b1 0', 'a2 0', 'a3 10', 'a4 10', 'a5 20']);
-    expect(bench.log.length).toBeLessThan(20);
+    expect(harness.log.length).toBeLessThan(20);
   });
 
   it('report that a retry cannot start a job before the rate of its key allows it', async () => {
@@ -269,7 +276,7 @@ describe('the limits of a queue', () => {
   it('retain only the newest dead jobs, for a time', async () => {
     const { sim, b, queue } = group();
     const keepDead = { maxJobs: 2, maxAgeMs: 5_000 };
-    void later(queueOf(b).work(() => Promise.reject(new Error('no')), { keepDead }));
+    void markHandled(queueOf(b).work(() => Promise.reject(new Error('no')), { keepDead }));
     const { ids } = await sim.complete(queue.putAll(['1', '2', '3'], { attempts: 1 }));
     await sim.runFor(1_000);
     expect(await sim.complete(queue.stats())).toMatchObject({ dead: 2, keepDead });
@@ -299,13 +306,13 @@ describe('emptying a queue', () => {
     const read = async () => {
       for await (const { type } of queueOf(b).events()) events.push(type);
     };
-    void later(read());
+    void markHandled(read());
     const { ids } = await sim.complete(
       queue.putAll(['cancelled', 'running', 'awaited'], { keepResultMs: 1_000 }),
     );
     await sim.complete(queue.cancel(ids?.[0] ?? ''));
     const job = (await sim.complete(queueOf(b).take())) as Job<string>;
-    const result = later(queue.result(ids?.[2] ?? ''));
+    const result = markHandled(queue.result(ids?.[2] ?? ''));
     await sim.runFor(100);
     expect((await sim.complete(queue.destroy())).changed).toBe(true);
     await expect(sim.complete(result)).rejects.toMatchObject({ details: { reason: 'not-found' } });
@@ -335,7 +342,7 @@ describe('emptying a queue', () => {
     const read = async () => {
       for await (const { type } of queueOf(b).events()) events.push(type);
     };
-    void later(read());
+    void markHandled(read());
     const disable = () => queue.configure({ events: false });
     for (const change of [disable, () => queue.destroy(), disable]) {
       await sim.runFor(100);
@@ -381,7 +388,7 @@ it.each([
 ])('a worker names the cause if %s', async (_, ofQueue, options, handle, warning) => {
   const { sim, b, queue } = group();
   await sim.complete(queue.put('job'));
-  void later(queueOf(b, ofQueue).work(handle, options));
+  void markHandled(queueOf(b, ofQueue).work(handle, options));
   await sim.runFor(1_000);
   expect(warningsOf(b)).toMatch(warning);
 });
@@ -411,7 +418,7 @@ describe('a worker with a schema', () => {
       const schema: Schema<string> = { '~standard': { version: 1, vendor: 'test', validate: run } };
       const values: unknown[] = [];
       await sim.complete(queue.putAll([' a ', 7 as never], { attempts: 1 }));
-      void later(
+      void markHandled(
         queueOf(b, { schema }).work((job) => values.push(job.value), {
           validate: validate === 'a schema' ? schema : (validate as boolean),
         }),
@@ -424,8 +431,8 @@ describe('a worker with a schema', () => {
 });
 
 it('at machine version 4, jobs fail and are postponed as before, and a worker waits for its newer limits', async () => {
-  const { bench, sim, a, b, c } = three();
-  bench.version = 4;
+  const { harness, sim, a, b, c } = threeProcesses();
+  harness.version = 4;
   const [queue, attempts] = [queueOf(a), [] as number[]];
   const limited = timedWorker(c, 0, { queueConcurrency: 1 });
   const handle = (job: Job<string>) => {
@@ -434,7 +441,7 @@ it('at machine version 4, jobs fail and are postponed as before, and a worker wa
     if (attempts.length === 2) return job.giveBack(500);
     return undefined;
   };
-  void later(queueOf(b).work(handle, { retryMs: 0 }));
+  void markHandled(queueOf(b).work(handle, { retryMs: 0 }));
   await sim.complete(queue.put('job'));
   await sim.runFor(2_000);
   expect([attempts, limited]).toEqual([[1, 2, 2], []]);

@@ -1,8 +1,15 @@
 import { describe, expect, it, vi } from 'vitest';
 import { type Job, type JobEvent, type JobEventsLagged, UnrecoverableError } from '../../src/index.ts';
 import { backend } from '../backend.ts';
-import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
-import { allOf } from '../support.ts';
+import {
+  markHandled,
+  type Process,
+  pause,
+  threeProcesses,
+  untilAborted,
+  warningsOf,
+} from '../locks/lock-harness.ts';
+import { collectAll } from '../support.ts';
 
 function queueOf({ collections }: Process) {
   return collections.queue<string>('mails', { leaseMs: 1_000 });
@@ -10,7 +17,7 @@ function queueOf({ collections }: Process) {
 
 describe('a job', () => {
   it('has an id by which it can be read, listed, cancelled and retried', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const queue = queueOf(a);
     // Without a timer that is near, the simulation would skip ahead to the end of the lease while it waits for a read.
     const beat = (): unknown => a.node.clock.setTimer(1, beat);
@@ -25,13 +32,13 @@ describe('a job', () => {
         .then((job) => job?.retry(0, { error: new RangeError('no') })),
     );
     for (const state of ['running', 'dead', 'waiting', 'delayed'] as const)
-      expect(await sim.complete(allOf(queue.list(state)))).toMatchObject([{ state, value: state }]);
+      expect(await sim.complete(collectAll(queue.list(state)))).toMatchObject([{ state, value: state }]);
     expect(await sim.complete(queue.get(dead))).toMatchObject({ attempts: 1, error: { name: 'RangeError' } });
     const status = await sim.complete(queue.status(delayed));
     expect([Number(status?.dueAt) - Number(status?.createdAt), status?.priority]).toEqual([60_000, 2]);
     expect(status).not.toHaveProperty('value');
     const totals = { completed: 0, failed: 1, dead: 1 };
-    expect(await sim.complete(allOf(a.collections.queues()))).toMatchObject([
+    expect(await sim.complete(collectAll(a.collections.queues()))).toMatchObject([
       {
         name: 'mails',
         waiting: 1,
@@ -57,22 +64,22 @@ describe('a job', () => {
       true,
     ]);
     expect(await sim.complete(queue.get(waiting))).toBeUndefined();
-    expect((await sim.complete(allOf(queue.list('waiting')))).map(({ value }) => value)).toEqual([
+    expect((await sim.complete(collectAll(queue.list('waiting')))).map(({ value }) => value)).toEqual([
       'delayed',
       'dead',
     ]);
   });
 
   it('is listed once among many, page by page', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const values = Array.from({ length: 250 }, (_, i) => String(i));
     await sim.complete(queueOf(a).putAll(values, { key: (value) => `k${Number(value) % 120}` }));
-    const listed = await sim.complete(allOf(queueOf(a).list('waiting')));
+    const listed = await sim.complete(collectAll(queueOf(a).list('waiting')));
     expect(listed.map(({ value }) => value)).toEqual(values);
   });
 
   it('is taken by priority, and keeps its priority through a delay and a retry', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const queue = queueOf(a);
     void queue.putAll(['low 1', 'low 2', 'low 3']);
     void queue.put('late', { priority: 1_023, delayMs: 250 });
@@ -89,7 +96,7 @@ describe('a job', () => {
   });
 
   it("follows the producer's backoff, and dies at once of an UnrecoverableError", async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const backoff = { delayMs: 100, maxDelayMs: 300 };
     const { id } = await sim.complete(queueOf(b).put('x', { attempts: 9, backoff }));
     const times: number[] = [];
@@ -107,7 +114,7 @@ describe('a job', () => {
   });
 
   it('fails at its time limit, once its handler has returned or another lease has passed', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const { id } = await sim.complete(queueOf(a).put('x', { timeLimitMs: 2_000, attempts: 3, backoff: 0 }));
     const starts: number[] = [];
     const handler = async (job: Job<string>): Promise<void> => {
@@ -123,7 +130,7 @@ describe('a job', () => {
   });
 
   it('counts against concurrency after its time limit until its handler ends, without delaying a stop', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).putAll(['x', 'y', 'z'], { timeLimitMs: 200, attempts: 1 }));
     const [starts, stop] = [[] as number[], new AbortController()];
     const working = queueOf(a).work(() => starts.push(Math.floor(sim.now / 1_000)) && pause(a, 5_000), {
@@ -136,8 +143,8 @@ describe('a job', () => {
     expect(warningsOf(a)).toContain("counts against concurrency until it ends; set onTimeLimit: 'abandon'");
   });
 
-  it('makes room for the next job when its attempt has failed, if the worker abandons handlers', async () => {
-    const { sim, a } = three();
+  it('frees its slot for the next job when its attempt has failed, if the worker abandons handlers', async () => {
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).putAll(['x', 'y', 'z'], { timeLimitMs: 200, attempts: 1 }));
     void queueOf(a).work(() => new Promise(() => {}), { onTimeLimit: 'abandon' });
     await sim.runFor(7_000);
@@ -155,7 +162,7 @@ describe('a job', () => {
   ])(
     'fails if %s blocks beyond the time limit, while the other jobs complete',
     async (_, run, concurrency) => {
-      const { sim, a } = three();
+      const { sim, a } = threeProcesses();
       const { clock } = a.node;
       const now = clock.now.bind(clock);
       let blockedMs = 0;
@@ -167,7 +174,7 @@ describe('a job', () => {
         });
       void queueOf(a).work(handler, { concurrency });
       await sim.runFor(500);
-      expect(await sim.complete(allOf(queueOf(a).dead))).toMatchObject([
+      expect(await sim.complete(collectAll(queueOf(a).dead))).toMatchObject([
         { value: '100', reason: expect.stringContaining('time limit of 50 ms') },
       ]);
       expect(await sim.complete(queueOf(a).size())).toBe(0);
@@ -175,7 +182,7 @@ describe('a job', () => {
   );
 
   it('is refused if it is undefined, and tx.done refuses its id', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await expect(queueOf(a).put(undefined as never)).rejects.toThrow('pass a value, such as null');
     await expect(
       sim.complete(a.collections.transaction((tx) => tx.done('7' as never))),
@@ -186,10 +193,10 @@ describe('a job', () => {
   });
 
   it('keeps its lease across a jump of group time', async () => {
-    const { bench, sim, a, b } = three();
+    const { harness, sim, a, b } = threeProcesses();
     await sim.complete(queueOf(a).put('x'));
     const job = await sim.complete(queueOf(a).take());
-    bench.jump(60_000);
+    harness.jump(60_000);
     expect(await sim.complete(queueOf(b).take({ timeoutMs: 100 }))).toBeUndefined();
     await sim.complete(Promise.resolve(job?.done()));
   });
@@ -203,7 +210,7 @@ describe('a job', () => {
     [{ backoff: { delayMs: 5, jitter: 2 } }, 'backoff.jitter is 2'],
     [{ timeLimitMs: 0 }, 'timeLimitMs is 0'],
   ])('is refused with the options %j', async (options, message) => {
-    await expect(queueOf(three().a).put('x', options as never)).rejects.toThrow(message);
+    await expect(queueOf(threeProcesses().a).put('x', options as never)).rejects.toThrow(message);
   });
 });
 
@@ -213,7 +220,7 @@ describe('a deduplication key', () => {
     ['started', [false, true, false]],
     [{ afterMs: 5_000 }, [false, false, false]],
   ] as const)('is held until %j', async (dedupUntil, expected) => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const put = () => sim.complete(queueOf(b).put('x', { dedupKey: 'k', dedupUntil }));
     const { id } = await put();
     const whileWaiting = await put();
@@ -229,7 +236,7 @@ describe('a deduplication key', () => {
   it.each(['retry', 'putBack'])(
     'is taken back by %s of a dead job, which stays dead while another job holds it',
     async (how) => {
-      const { sim, a } = three();
+      const { sim, a } = threeProcesses();
       const queue = queueOf(a);
       const put = () => sim.complete(queue.put('x', { dedupKey: 'k', attempts: 1 }));
       const id = (await put()).id ?? '';
@@ -244,7 +251,7 @@ describe('a deduplication key', () => {
   );
 
   it('applies within a batch, and lets a transaction replace the job that it completes', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const queue = queueOf(a);
     const { ids } = await sim.complete(queue.putAll(['a', 'a'], { dedupKey: (value) => value }));
     expect(new Set(ids).size).toBe(1);
@@ -255,7 +262,7 @@ describe('a deduplication key', () => {
         tx.done(job);
       }),
     );
-    expect(await sim.complete(allOf(queue.list('waiting')))).toMatchObject([{ value: 'next' }]);
+    expect(await sim.complete(collectAll(queue.list('waiting')))).toMatchObject([{ value: 'next' }]);
   });
 });
 
@@ -263,7 +270,7 @@ describe('the result of a job', () => {
   const keep = { keepResultMs: 5_000, attempts: 1 };
 
   it('reaches the producer after its progress, and is retained for keepResultMs', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const { id } = await sim.complete(queueOf(b).put('ädä', keep));
     const progress: unknown[] = [];
     const result = queueOf(b).result(id, { onProgress: (value) => progress.push(value) });
@@ -282,7 +289,7 @@ describe('the result of a job', () => {
   });
 
   it('is an error for a job that dies, is cancelled, returns too much or keeps no result', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const queue = queueOf(b);
     const { ids } = await sim.complete(queue.putAll(['dead', 'cancelled', 'huge'], keep));
     const { id: plain } = await sim.complete(queue.put('plain', { delayMs: 9_000 }));
@@ -306,7 +313,7 @@ describe('the result of a job', () => {
   });
 
   it('is stored by a transaction, and is awaited by many calls at once', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const values = Array.from({ length: 1_200 }, (_, i) => String(i));
     const { ids } = await sim.complete(queueOf(b).putAll(values, keep));
     const results = Promise.all((ids ?? []).map((id) => queueOf(b).result(id)));
@@ -318,9 +325,9 @@ describe('the result of a job', () => {
 
 describe('the events of a queue', () => {
   it('start with the call, reach another process in order, and can be resumed', async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const stop = new AbortController();
-    const events = allOf(queueOf(b).events({ signal: stop.signal }));
+    const events = collectAll(queueOf(b).events({ signal: stop.signal }));
     const { ids } = await sim.complete(
       queueOf(b).putAll(['cancelled', 'good', 'bad'], { attempts: 2, backoff: 0 }),
     );
@@ -354,19 +361,19 @@ describe('the events of a queue', () => {
 
 describe('the limits of a queue', () => {
   it('pause every worker without a request, until the queue is resumed', async () => {
-    const { bench, sim, a, b } = three();
+    const { harness, sim, a, b } = threeProcesses();
     await sim.complete(Promise.all([queueOf(b).pause(), queueOf(b).put('x')]));
     const runs: string[] = [];
     void queueOf(a).work(({ value }) => runs.push(value), { keyConcurrency: 2 });
     await sim.runFor(5_000);
-    expect([runs, bench.log]).toEqual([[], ['configure', backend.putOp, 'configure']]);
+    expect([runs, harness.log]).toEqual([[], ['configure', backend.putOp, 'configure']]);
     await sim.complete(queueOf(b).resume());
     await sim.runFor(50);
     expect(runs).toEqual(['x']);
   });
 
   it('keep all workers together within the rate in every window, without polling', async () => {
-    const { bench, sim, a, b, c } = three();
+    const { harness, sim, a, b, c } = threeProcesses();
     const starts: number[] = [];
     const rateLimit = { limit: 4, windowMs: 1_000 };
     for (const each of [a, b])
@@ -379,11 +386,11 @@ describe('the limits of a queue', () => {
     expect(Math.min(...starts.slice(4).map((time, i) => time - (starts[i] ?? 0)))).toBeGreaterThanOrEqual(
       1_000,
     );
-    expect(bench.log.filter((op) => op === 'takejobs').length).toBeLessThan(20);
+    expect(harness.log.filter((op) => op === 'takejobs').length).toBeLessThan(20);
   });
 
   it("run a key's jobs in order through retries, while other keys take turns", async () => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const values = ['a1', 'a2', 'a3', 'a4', 'b1', 'b2', 'c1', 'c2'];
     await sim.complete(queueOf(a).putAll(values, { key: (value) => value.slice(0, 1), backoff: 200 }));
     const runs: string[] = [];
@@ -398,7 +405,7 @@ describe('the limits of a queue', () => {
   });
 
   it("bound a key's running jobs across workers, and recover a crashed one ahead of the backlog", async () => {
-    const { sim, a, b, c } = three();
+    const { sim, a, b, c } = threeProcesses();
     await sim.complete(queueOf(c).putAll(['k1', 'k2', 'k3'], { key: 'k' }));
     await sim.complete(queueOf(c).configure({ keyConcurrency: 2 }));
     await sim.complete(queueOf(c).put('k4', { key: 'k' }));
@@ -421,7 +428,7 @@ describe('the limits of a queue', () => {
     [1, 4],
     [4, 1],
   ])('follow a change of keyConcurrency from %i to %i for jobs that already wait', async (before, after) => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).configure({ keyConcurrency: before }));
     await sim.complete(queueOf(a).putAll([...'abcdef'], { key: 'k' }));
     void queueOf(a).work(() => pause(a, 500), { concurrency: 10, keyConcurrency: after });
@@ -430,7 +437,7 @@ describe('the limits of a queue', () => {
   });
 
   it('give a key its turn when more delayed jobs of another become due than one take moves', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).putAll([...'a'.repeat(2_100)], { key: 'a', delayMs: 100 }));
     await sim.complete(queueOf(a).put('b', { key: 'b', delayMs: 100 }));
     await sim.runFor(200);
@@ -441,15 +448,15 @@ describe('the limits of a queue', () => {
   });
 
   it('are awaited by a worker during a rolling upgrade, while plain jobs have no id', async () => {
-    const { bench, sim, a } = three();
-    bench.version = 3;
+    const { harness, sim, a } = threeProcesses();
+    harness.version = 3;
     expect(await sim.complete(queueOf(a).put('x'))).toMatchObject({ changed: true, id: null });
     await expect(sim.complete(queueOf(a).put('y', { dedupKey: 'k' }))).rejects.toThrow('needs version 4');
     const runs: string[] = [];
-    void later(queueOf(a).work(({ value }) => runs.push(value), { keyConcurrency: 2 }));
+    void markHandled(queueOf(a).work(({ value }) => runs.push(value), { keyConcurrency: 2 }));
     await sim.runFor(5_000);
     expect([runs, a.warnings.length]).toEqual([[], 1]);
-    bench.version = 4;
+    harness.version = 4;
     await sim.runFor(1_100);
     expect(runs).toEqual(['x']);
   });
@@ -457,7 +464,7 @@ describe('the limits of a queue', () => {
 
 describe('a busy worker', () => {
   it.each([{}, { key: 'k' }])('needs one round trip for each job with the options %j', async (options) => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     a.wayMs = 50;
     await sim.complete(queueOf(a).putAll([...'abcdef'], options));
     const starts: number[] = [];
@@ -467,11 +474,11 @@ describe('a busy worker', () => {
   });
 
   it.each([1, 50])('finishes %i at a time and takes the next in one log entry', async (concurrency) => {
-    const { bench, sim, a } = three();
+    const { harness, sim, a } = threeProcesses();
     await sim.complete(queueOf(a).putAll([...'x'.repeat(3 * concurrency)]));
     void queueOf(a).work(() => {}, { concurrency });
     await sim.runFor(500);
-    expect(bench.log).toEqual([backend.putOp, 'takejobs', 'finishjobs', 'finishjobs', 'finishjobs']);
+    expect(harness.log).toEqual([backend.putOp, 'takejobs', 'finishjobs', 'finishjobs', 'finishjobs']);
     const stats = await sim.complete(queueOf(a).stats());
     expect(stats).toMatchObject({ running: 0, totals: { completed: 3 * concurrency } });
   });

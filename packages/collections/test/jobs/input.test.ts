@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { cborCodec } from '../../src/index.ts';
-import { later, three, warningsOf } from '../locks/lock-bench.ts';
-import { allOf, bench } from '../support.ts';
+import { markHandled, threeProcesses, warningsOf } from '../locks/lock-harness.ts';
+import { collectAll, setUp } from '../support.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: JavaScript programs pass these values
 type Untyped = any;
@@ -16,7 +16,7 @@ async function taken(smalti: Untyped, queueOptions = {}, putOptions = {}): Promi
 
 describe('the input of a queue', () => {
   it('is decoded once for each attempt', async () => {
-    const queue = bench().collections.queue<string[]>('q');
+    const queue = setUp().collections.queue<string[]>('q');
     await queue.put(['ada']);
     const job = await queue.take();
     job?.value.pop();
@@ -26,14 +26,14 @@ describe('the input of a queue', () => {
   });
 
   it('shows which values of a batch were duplicates', async () => {
-    const queue = bench().collections.queue<string>('q');
+    const queue = setUp().collections.queue<string>('q');
     await queue.putAll(['a'], { dedupKey: 'a' });
     const { duplicates } = await queue.putAll(['a', 'b', 'c', 'b'], { dedupKey: (value) => value });
     expect(duplicates).toEqual([0, 3]);
   });
 
   it('keeps the values of an iterator when a transaction is repeated', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const [queue, cell, values] = [collections.queue('q'), collections.cell('c'), new Set([1, 2]).values()];
     let attempts = 0;
     await collections.transaction(async (tx) => {
@@ -45,10 +45,10 @@ describe('the input of a queue', () => {
   });
 
   it('lets 0 and numeric strings on a put override the queue', async () => {
-    const queue: Untyped = bench().collections.queue('q', { priority: 5, keepResultMs: MINUTE });
+    const queue: Untyped = setUp().collections.queue('q', { priority: 5, keepResultMs: MINUTE });
     const { id } = await queue.put('plain', { priority: 0, keepResultMs: '0', delayMs: -0.2 });
     await queue.put('urgent', { priority: '7', attempts: null });
-    expect(await allOf(queue.list('waiting'))).toMatchObject([{ priority: 7 }, { priority: 0 }]);
+    expect(await collectAll(queue.list('waiting'))).toMatchObject([{ priority: 7 }, { priority: 0 }]);
     await expect(queue.result(id)).rejects.toThrow('keeps no result');
   });
 
@@ -57,10 +57,10 @@ describe('the input of a queue', () => {
     [{ delayMs: 10 * MINUTE, maxDelayMs: Number.POSITIVE_INFINITY }, [10, 20, 40], /^$/],
     [{ delayMs: 10 * MINUTE, maxDelayMs: 20 * MINUTE }, [10, 20, 20], /^$/],
   ])('backs off as %o says', async (backoff, minutes, warning) => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const queue = a.collections.queue('q');
     const { id } = await sim.complete(queue.put(1, { backoff }));
-    void later(b.collections.queue('q').work(() => Promise.reject(new Error('down'))));
+    void markHandled(b.collections.queue('q').work(() => Promise.reject(new Error('down'))));
     const delays: number[] = [];
     while (delays.length < minutes.length) {
       await sim.runFor(1_000);
@@ -89,7 +89,7 @@ describe('the input of a queue', () => {
     ],
     ['did you mean rateLimit?', (smalti) => smalti.queue('q').work(() => {}, { limiter: {} })],
   ])('is refused with "%s"', async (message, call) => {
-    const { collections, log } = bench();
+    const { collections, log } = setUp();
     await expect(call(collections)).rejects.toThrow(message);
     expect(log).toEqual([]);
   });
@@ -146,14 +146,14 @@ describe('the input of a queue', () => {
     ],
     ['a progress report contains NaN', async (smalti) => (await taken(smalti)).progress(Number.NaN)],
   ])('works, and warns once: %s', async (warning, call) => {
-    const { collections, warnings } = bench();
+    const { collections, warnings } = setUp();
     await call(collections);
     await call(collections);
     expect(warnings).toEqual([expect.stringContaining(warning)]);
   });
 
   it('causes no warning if it is ordinary', async () => {
-    const { collections, warnings } = bench();
+    const { collections, warnings } = setUp();
     const job = await taken(
       collections,
       { ...kept, attempts: 10, backoff: { delayMs: 1_000 } },
@@ -177,10 +177,10 @@ describe('a deadline that passes before its job is due', () => {
     ['neither a past runAt', (at) => ({ runAt: at(-5), startWithinMs: MINUTE }), /^$/],
     ['nor a short delay', (at) => ({ delayMs: MINUTE, startBy: at(2) }), /^$/],
   ])('is logged by every kind of put, in calendar time, with %s', async (_, optionsAt, warning) => {
-    const { sim, bench, a, b, c } = three();
-    bench.setLead(5 * MINUTE);
+    const { sim, harness, a, b, c } = threeProcesses();
+    harness.setLead(5 * MINUTE);
     await sim.complete(Promise.all([a, b, c].map(({ collections }) => collections.cell('c').set(1))));
-    const options = optionsAt((count) => new Date(bench.time + (count - 5) * MINUTE));
+    const options = optionsAt((count) => new Date(harness.time + (count - 5) * MINUTE));
     await sim.complete(a.collections.queue('q').put(1, options));
     await sim.complete(b.collections.queue('q').putAll([2, 3], options));
     await sim.complete(

@@ -7,13 +7,13 @@ import {
   UnrecoverableError,
   type WorkOptions,
 } from '../../src/index.ts';
-import { later, pause, three, warningsOf } from '../locks/lock-bench.ts';
+import { markHandled, pause, threeProcesses, warningsOf } from '../locks/lock-harness.ts';
 
 const LEASE_MS = 9_000;
 
 /** Puts jobs with the values from 0, in a group whose memory holds the records of `memory.jobs` live jobs. */
 async function backlog(count: number, options: JobOptions = {}) {
-  const { sim, a, b } = three();
+  const { sim, a, b } = threeProcesses();
   const queue = b.collections.queue<number>('q', { leaseMs: LEASE_MS, ...options });
   const { ids } = await sim.complete(queue.putAll(Array.from({ length: count }, (_, at) => at)));
   const memory = { jobs: 0 };
@@ -34,7 +34,7 @@ async function backlog(count: number, options: JobOptions = {}) {
       return result;
     });
   const work = (handler: (job: Job<number>) => unknown, options: WorkOptions = {}, { collections } = b) =>
-    later(collections.queue<number>('q').work(handler, options));
+    markHandled(collections.queue<number>('q').work(handler, options));
   const statusOf = (value: number) => sim.complete(queue.status(String(ids?.[value])));
   const freeMemory = async (ms: number) => {
     memory.jobs = count;

@@ -1,15 +1,15 @@
 import { SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
-import { type Process, pause, three, warningsOf } from '../locks/lock-bench.ts';
+import { type Process, pause, threeProcesses, warningsOf } from '../locks/lock-harness.ts';
 
 const FULL = new SmaltiError('OUT_OF_MEMORY', 'n1 has no memory left', { outcome: 'not-applied' });
 const queueOf = ({ collections }: Process) => collections.queue<string>('q', { attempts: 1, leaseMs: 5_000 });
 
 /** Runs a job with one attempt, whose handler fails three times. Returns the attempt of each run, and the number of dead jobs. */
 async function failThrice(fail: (job: Job<string>, process: Process) => unknown, options = {}, version = 5) {
-  const { bench, sim, a } = three();
-  bench.version = version;
+  const { harness, sim, a } = threeProcesses();
+  harness.version = version;
   await sim.complete(queueOf(a).put('x', options));
   const attempts: number[] = [];
   void queueOf(a).work((job) => (attempts.push(job.attempt) <= 3 ? fail(job, a) : undefined));
@@ -17,7 +17,7 @@ async function failThrice(fail: (job: Job<string>, process: Process) => unknown,
   return [attempts, await sim.complete(queueOf(a).dead.size())];
 }
 
-const FREE = [[1, 1, 1, 1], 0];
+const NO_ATTEMPT_USED = [[1, 1, 1, 1], 0];
 
 describe('a refusal by the group', () => {
   it.each([
@@ -29,14 +29,14 @@ describe('a refusal by the group', () => {
     new SmaltiError('LINK_LOST', 'the node has no leader'),
     new SmaltiError('TIMEOUT', 'no confirmation', { details: { reason: 'unanswered' } }),
   ])('costs no attempt: %s', async (error) => {
-    expect(await failThrice(() => Promise.reject(error))).toEqual(FREE);
+    expect(await failThrice(() => Promise.reject(error))).toEqual(NO_ATTEMPT_USED);
   });
 
   it('costs no attempt through retry, at machine version 4, or after the time limit', async () => {
-    expect(await failThrice((job) => job.retry(0, { error: FULL }))).toEqual(FREE);
-    expect(await failThrice(() => Promise.reject(FULL), {}, 4)).toEqual(FREE);
+    expect(await failThrice((job) => job.retry(0, { error: FULL }))).toEqual(NO_ATTEMPT_USED);
+    expect(await failThrice(() => Promise.reject(FULL), {}, 4)).toEqual(NO_ATTEMPT_USED);
     const late = (_: unknown, process: Process) => pause(process, 200).then(() => Promise.reject(FULL));
-    expect(await failThrice(late, { timeLimitMs: 100 })).toEqual(FREE);
+    expect(await failThrice(late, { timeLimitMs: 100 })).toEqual(NO_ATTEMPT_USED);
   });
 
   it.each([
@@ -49,7 +49,7 @@ describe('a refusal by the group', () => {
   });
 
   it('repeats a job ever more slowly, and is logged once a minute', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).put('x'));
     const starts: number[] = [];
     void queueOf(a).work(() => starts.push(Math.floor(sim.now / 1_000)) && Promise.reject(FULL));
@@ -61,7 +61,7 @@ describe('a refusal by the group', () => {
   });
 
   it('leaves time for jobs of a lower priority', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(queueOf(a).putAll(Array(30).fill('refused'), { priority: 9 }));
     await sim.complete(queueOf(a).putAll(Array(20).fill('fits')));
     void queueOf(a).work(async ({ value }) => {

@@ -1,7 +1,14 @@
 import { SmaltiError } from '@smalti/core';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
-import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
+import {
+  markHandled,
+  type Process,
+  pause,
+  threeProcesses,
+  untilAborted,
+  warningsOf,
+} from '../locks/lock-harness.ts';
 
 const down = () => Promise.reject(new Error('down'));
 
@@ -9,8 +16,8 @@ type Handler = (job: Job<string>, effect: <T>(value: T) => T, worker: Process) =
 
 /** Works on one job for a minute. Returns the values of the effects, and the job's status. */
 async function work(handler: Handler, options = {}, version = 6) {
-  const { sim, bench, a, b } = three();
-  bench.version = version;
+  const { sim, harness, a, b } = threeProcesses();
+  harness.version = version;
   const queue = a.collections.queue<string>('q', { keepResultMs: 1e9, attempts: 3, leaseMs: 9_000 });
   const { id } = await sim.complete(queue.put('job', options));
   const effects: unknown[] = [];
@@ -18,9 +25,9 @@ async function work(handler: Handler, options = {}, version = 6) {
     effects.push(value);
     return value;
   };
-  void later(b.collections.queue<string>('q').work((job) => handler(job, effect, b)));
+  void markHandled(b.collections.queue<string>('q').work((job) => handler(job, effect, b)));
   await sim.runFor(60_000);
-  return { sim, bench, b, queue, id, effects, status: await sim.complete(queue.status(id)) };
+  return { sim, harness, b, queue, id, effects, status: await sim.complete(queue.status(id)) };
 }
 
 it('a step runs once through failures, giveBack and a requeue, and returns the same JSON each time', async () => {
@@ -169,7 +176,7 @@ it('retry waits for the fallback of two steps that fail together', async () => {
   expect(effects).toEqual([500]);
 });
 
-it('steps that nobody awaits cause no unhandled rejection if the job completes before their records', async () => {
+it('unawaited steps cause no unhandled rejection if the job completes before their records', async () => {
   const { effects, status } = await work(async (job, effect) => {
     const [first] = ['a', 'b', 'c', 'd'].map((name) => job.step(name, () => effect(name)));
     await first;
@@ -202,7 +209,7 @@ describe('the end of an attempt', () => {
   it.each(Object.entries(ENDS).flatMap(([how, end]) => MOMENTS.map((each) => ({ how, end, ...each }))))(
     'by $how starts no step of a branch that is $moment, and repeats none',
     async ({ how, end, atMs, started }) => {
-      const { sim, b } = three();
+      const { sim, b } = threeProcesses();
       const [queue, stop] = [b.collections.queue<string>('q'), new AbortController()];
       const attempts: string[][] = [];
       const handler = (job: Job<string>) => {
@@ -226,7 +233,7 @@ describe('the end of an attempt', () => {
       const { id } = await sim.complete(
         queue.put('job', how === 'the time limit' ? { timeLimitMs: atMs } : {}),
       );
-      void later(queue.work(handler, { signal: stop.signal }).then(() => queue.work(handler)));
+      void markHandled(queue.work(handler, { signal: stop.signal }).then(() => queue.work(handler)));
       await sim.runFor(3_000);
       await sim.complete(queue.retry(id));
       await sim.runFor(1_000);
@@ -288,11 +295,11 @@ describe('the end of an attempt', () => {
     [500, 'first'],
     [60_000, 'second'],
   ])('of a job from take keeps its lease beside a step of %i ms', async (ms, result) => {
-    const { sim, b } = three();
+    const { sim, b } = threeProcesses();
     const queue = b.collections.queue<string>('q', { leaseMs: 9_000 });
     await sim.complete(queue.put('job'));
     const job = (await sim.complete(queue.take())) as Job<string>;
-    void later(job.step('s', () => pause(b, ms).then(() => 'first')));
+    void markHandled(job.step('s', () => pause(b, ms).then(() => 'first')));
     await sim.complete(job.giveBack());
     expect(job.lost).toBe(false);
     const again = (await sim.complete(queue.take())) as Job<string>;
@@ -365,13 +372,13 @@ describe('a refusal for the machine version', () => {
     ['wraps it', (_, cause) => Promise.reject(new Error('no payment', { cause }))],
     ['passes it to retry', (job, error) => job.retry(0, { error })],
   ])('costs no attempt if the handler %s', async (_, react) => {
-    const { sim, bench, b, queue, id, effects } = await work(
+    const { sim, harness, b, queue, id, effects } = await work(
       (job, effect) => job.step('a', () => effect('a')).catch((error) => react(job, error)),
       { attempts: 1 },
       5,
     );
     expect(effects).toEqual([]);
-    bench.version = 6;
+    harness.version = 6;
     await sim.runFor(11_000);
     expect(effects).toEqual(['a']);
     expect(await sim.complete(queue.status(id))).toMatchObject({ state: 'completed', attempts: 1 });

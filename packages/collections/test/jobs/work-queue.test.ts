@@ -2,20 +2,20 @@ import { describe, expect, it } from 'vitest';
 import type { Job, WorkQueue, WorkQueueOptions } from '../../src/index.ts';
 import { RENEW_SHARE } from '../../src/locks/claim.ts';
 import { backend } from '../backend.ts';
-import { LockBench, type Process, pause } from '../locks/lock-bench.ts';
+import { LockHarness, type Process, pause } from '../locks/lock-harness.ts';
 
 const LEASE = 900;
 
-function two(): { readonly bench: LockBench; readonly a: Process; readonly b: Process } {
-  const bench = new LockBench();
-  return { bench, a: bench.process('a'), b: bench.process('b') };
+function twoProcesses(): { readonly harness: LockHarness; readonly a: Process; readonly b: Process } {
+  const harness = new LockHarness();
+  return { harness, a: harness.process('a'), b: harness.process('b') };
 }
 
 function queueOf({ collections }: Process, options: WorkQueueOptions<string> = {}): WorkQueue<string> {
   return collections.queue('mails', { leaseMs: LEASE, ...options });
 }
 
-async function deadOf(queue: WorkQueue<string>): Promise<unknown[]> {
+async function listDead(queue: WorkQueue<string>): Promise<unknown[]> {
   const found: unknown[] = [];
   for await (const { value, attempts, reason } of queue.dead) found.push([value, attempts, reason]);
   return found;
@@ -23,15 +23,15 @@ async function deadOf(queue: WorkQueue<string>): Promise<unknown[]> {
 
 describe('a job', () => {
   it('runs on any free worker, in order of arrival, up to the concurrency limit', async () => {
-    const { bench, a, b } = two();
-    const { sim } = bench;
+    const { harness, a, b } = twoProcesses();
+    const { sim } = harness;
     const stop = new AbortController();
     const begun: string[] = [];
-    let [now, most] = [0, 0];
+    let [now, peak] = [0, 0];
     const working = [a, b].map((process, i) => {
       const work = async ({ value }: Job<string>): Promise<void> => {
         begun.push(value);
-        most = Math.max(most, ++now);
+        peak = Math.max(peak, ++now);
         await pause(process, 50);
         now--;
       };
@@ -41,20 +41,20 @@ describe('a job', () => {
     const values = Array.from({ length: 9 }, (_, i) => `mail ${i}`);
     await sim.complete(queueOf(a).putAll(values));
     await sim.runFor(400);
-    expect([begun.toSorted(), most]).toEqual([values, 3]);
+    expect([begun.toSorted(), peak]).toEqual([values, 3]);
     expect(begun.indexOf('mail 0')).toBeLessThan(3);
     expect(await queueOf(a).size()).toBe(0);
     // Workers do not poll an empty queue: one of the two workers sends a request each time a job arrives.
-    const asked = bench.log.length;
+    const asked = harness.log.length;
     await sim.runFor(3_600_000);
-    expect(bench.log.length).toBe(asked);
+    expect(harness.log.length).toBe(asked);
     stop.abort();
     await sim.complete(Promise.all(working));
   });
 
   it('that fails is retried with backoff, and is dead-lettered after its last attempt', async () => {
-    const { bench, a } = two();
-    const { sim } = bench;
+    const { harness, a } = twoProcesses();
+    const { sim } = harness;
     const queue = queueOf(a, { attempts: 3 });
     const at: number[] = [];
     const stop = new AbortController();
@@ -69,7 +69,7 @@ describe('a job', () => {
     await sim.runFor(10_000);
     expect(at).toEqual([0, 1, 3]);
     expect([await queue.size(), await queue.dead.size()]).toEqual([0, 1]);
-    expect(await deadOf(queue)).toEqual([['x', 3, 'Error: no 3']]);
+    expect(await listDead(queue)).toEqual([['x', 3, 'Error: no 3']]);
     for await (const { id } of queue.dead) await sim.complete(queue.dead.putBack(id));
     await sim.runFor(10_000);
     expect(at).toHaveLength(6);
@@ -81,8 +81,8 @@ describe('a job', () => {
   });
 
   it('moves to another worker if a process is lost, and stays with a slow one', async () => {
-    const { bench, a, b } = two();
-    const { sim } = bench;
+    const { harness, a, b } = twoProcesses();
+    const { sim } = harness;
     const story: string[] = [];
     const stop = new AbortController();
     const workOf = (process: Process, ms: number) => {
@@ -116,8 +116,8 @@ describe('a job', () => {
   ])('is not reported as lost if %s at any moment around an extension of its lease', async (_, end) => {
     const orders = new Set<string>();
     for (let workMs = LEASE / 3 - 12; workMs <= LEASE / 3 + 4; workMs++) {
-      const { bench, a } = two();
-      const { sim, log } = bench;
+      const { harness, a } = twoProcesses();
+      const { sim, log } = harness;
       const stop = new AbortController();
       const signals: AbortSignal[] = [];
       const work = async (job: Job<string>): Promise<void> => {
@@ -140,11 +140,11 @@ describe('a job', () => {
   });
 
   it('is no longer taken once the process leaves the group, and invalid worker options are reported', async () => {
-    const { bench, a } = two();
+    const { harness, a } = twoProcesses();
     const working = queueOf(a).work(() => {});
-    await bench.sim.runFor(10);
+    await harness.sim.runFor(10);
     a.end.abort();
-    await bench.sim.complete(working);
+    await harness.sim.complete(working);
     await expect(queueOf(a).work(() => {}, { concurrency: 0 })).rejects.toThrow('concurrency is 0');
     expect(() => queueOf(a, { leaseMs: 5 })).toThrow(
       'queue mails: leaseMs is 5, but must be a whole number of at least 100',
@@ -156,8 +156,8 @@ describe('a job', () => {
 
 describe('a job from take()', () => {
   it('can be awaited until a timeout or an abort', async () => {
-    const { bench, a, b } = two();
-    const { sim } = bench;
+    const { harness, a, b } = twoProcesses();
+    const { sim } = harness;
     expect(await sim.complete(queueOf(a).take({ timeoutMs: 0 }))).toBeUndefined();
     const began = sim.now;
     expect(await sim.complete(queueOf(a).take({ timeoutMs: 500 }))).toBeUndefined();
@@ -180,8 +180,8 @@ describe('a job from take()', () => {
   });
 
   it('is delivered when it is due, to the longest waiter in a process', async () => {
-    const { bench, a } = two();
-    const { sim } = bench;
+    const { harness, a } = twoProcesses();
+    const { sim } = harness;
     const queue = queueOf(a);
     await sim.complete(queue.put('later', { delayMs: 5_000 }));
     const reported: string[] = [];
@@ -202,20 +202,20 @@ describe('a job from take()', () => {
   it.runIf(!backend.isClient)(
     'is renewed with the rest of its lease as the timeout, by which a client decides to try another node',
     async () => {
-      const { bench, a } = two();
-      await bench.sim.complete(queueOf(a).put('x'));
+      const { harness, a } = twoProcesses();
+      await harness.sim.complete(queueOf(a).put('x'));
       const stop = new AbortController();
       const working = queueOf(a).work(() => pause(a, LEASE / 2), { signal: stop.signal });
-      await bench.sim.runFor(LEASE);
+      await harness.sim.runFor(LEASE);
       stop.abort();
-      await bench.sim.complete(working);
+      await harness.sim.complete(working);
       expect(a.renewalTimeoutsMs).toEqual([expect.closeTo(RENEW_SHARE * LEASE, -1)]);
     },
   );
 
   it('belongs to its worker while that extends the lease, and later calls have no effect', async () => {
-    const { bench, a, b } = two();
-    const { sim } = bench;
+    const { harness, a, b } = twoProcesses();
+    const { sim } = harness;
     await sim.complete(queueOf(a).put('x'));
     const taken = async (job: Promise<Job<string> | undefined>): Promise<Job<string>> => {
       return (await sim.complete(job)) ?? Promise.reject(new Error('nothing'));

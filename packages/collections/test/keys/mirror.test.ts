@@ -2,7 +2,7 @@ import { type Codec, jsonCodec, textCodec } from '@smalti/core';
 import { describe, expect, it, vi } from 'vitest';
 import type { Mirror } from '../../src/index.ts';
 import { backend } from '../backend.ts';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
 /** Resolves after the next call of a new listener. */
 function notified({ subscribe }: Mirror): Promise<void> {
@@ -16,7 +16,7 @@ function notified({ subscribe }: Mirror): Promise<void> {
 
 describe('the snapshot of a mirror', () => {
   it('lists each kind of collection, with keys in byte order, and empty once it is cleared', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const [map, set] = [collections.map('m'), collections.set('s')];
     const [vec, cell] = [collections.vec('v'), collections.cell('c')];
     await Promise.all([map.set('b', 1), set.add('b'), vec.push('b')]);
@@ -50,7 +50,7 @@ describe('the snapshot of a mirror', () => {
   });
 
   it('keeps its identity, and that of each value, until that changes', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const map = collections.map('m');
     await map.extend([
       ['a', { n: 1 }],
@@ -67,7 +67,7 @@ describe('the snapshot of a mirror', () => {
   });
 
   it('cannot be changed', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const [map, set, vec] = [
       collections.map<{ tags: string[] }>('m'),
       collections.set('s'),
@@ -91,7 +91,7 @@ describe('the snapshot of a mirror', () => {
   it('is built only when it is read, and decodes only new values', async () => {
     const json = jsonCodec<number>();
     const codec: Codec<number> = { encode: json.encode, decode: vi.fn(json.decode) };
-    const { collections } = bench();
+    const { collections } = setUp();
     const writer = collections.map<number>('m');
     await writer.extend([
       ['a', 1],
@@ -107,7 +107,7 @@ describe('the snapshot of a mirror', () => {
   });
 
   it('throws while a value cannot be decoded, or the key holds another type', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const map = collections.map('m');
     const { getSnapshot } = await map.mirror();
     await collections.map('m', { codec: textCodec }).set('a', 'not JSON');
@@ -123,7 +123,7 @@ describe('the snapshot of a mirror', () => {
 
 describe('the listeners of a mirror', () => {
   it('see all changes of a transaction at once, also if they fill several frames', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const mirror = await collections.map('m').mirror();
     const sizes: number[] = [];
     mirror.subscribe(() => sizes.push(mirror.getSnapshot().size));
@@ -136,7 +136,7 @@ describe('the listeners of a mirror', () => {
   });
 
   it('are called for an expiry, and not for another collection', async () => {
-    const { collections, pass, tick } = bench();
+    const { collections, pass, tick } = setUp();
     const map = collections.map('m');
     await map.set('a', 1, { ttlMs: 10_000 });
     const [mirror, other] = [await map.mirror(), await collections.map('other').mirror()];
@@ -150,7 +150,7 @@ describe('the listeners of a mirror', () => {
   });
 
   it('may throw, unsubscribe each other, or be subscribed twice', async () => {
-    const { collections, warnings } = bench();
+    const { collections, warnings } = setUp();
     const cell = collections.cell('c');
     const mirror = await cell.mirror();
     const [removed, twice] = [vi.fn(), vi.fn()];
@@ -168,7 +168,7 @@ describe('the listeners of a mirror', () => {
   });
 
   it('are called when the mirror closes, after which it has no snapshot, unlike other mirrors of the collection', async () => {
-    const map = bench().collections.map('m');
+    const map = setUp().collections.map('m');
     const [mirror, other] = [await map.mirror(), await map.mirror()];
     mirror.getSnapshot();
     const closed = notified(mirror);
@@ -180,7 +180,7 @@ describe('the listeners of a mirror', () => {
   });
 
   it('are called when the process ends', async () => {
-    const { collections, leave } = bench();
+    const { collections, leave } = setUp();
     const mirror = await collections.map('m').mirror();
     const ended = notified(mirror);
     leave();
@@ -189,7 +189,7 @@ describe('the listeners of a mirror', () => {
   });
 
   it.runIf(backend.isClient)('are called when the copy outgrows maxBytes', async () => {
-    const map = bench().collections.map('m');
+    const map = setUp().collections.map('m');
     const mirror = await map.mirror({ maxBytes: 100 });
     mirror.getSnapshot();
     await Promise.all([notified(mirror), map.set('a', 'v'.repeat(100))]);

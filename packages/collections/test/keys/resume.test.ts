@@ -2,14 +2,14 @@ import { getEventListeners } from 'node:events';
 import { type SmaltiError, textCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { KvMachine, type MapChange } from '../../src/index.ts';
-import { bench, CLUSTER, take } from '../support.ts';
+import { CLUSTER, setUp, take } from '../support.ts';
 
 const keyOf = (change: MapChange<unknown>): string => ('key' in change ? change.key : change.type);
 const entries = (...keys: string[]) => keys.map((key) => [key, 1] as const);
 
 describe('a watch that resumes', () => {
   async function written() {
-    const { collections, ...rest } = bench();
+    const { collections, ...rest } = setUp();
     const map = collections.map<number>('m');
     const changes = map.watch();
     await map.extend(entries('a', 'b'));
@@ -47,7 +47,7 @@ describe('a watch that resumes', () => {
   });
 
   it('gets the whole content if a part of the write is not kept', async () => {
-    const map = bench().collections.map<number>('m');
+    const map = setUp().collections.map<number>('m');
     const { at } = await map.extend(Array.from({ length: 66_000 }, (_, i) => [`k${i}`, i]));
     for (const from of [at, `${at}:5`])
       expect(await take(map.watch({ from }), 1)).toMatchObject([
@@ -108,7 +108,7 @@ describe('a position from another history', () => {
 
   /** Returns a map of a cluster with three entries, and the position of the first. */
   async function mapIn(cluster: string, machineVersion = 5) {
-    const { collections } = bench({ cluster: () => cluster, machineVersion: () => machineVersion });
+    const { collections } = setUp({ cluster: () => cluster, machineVersion: () => machineVersion });
     const map = collections.map<number>('m');
     const changes = map.watch();
     for (const key of 'abc') await map.set(key, 1);
@@ -145,7 +145,7 @@ describe('a position from another history', () => {
 
 describe('a watch of a vec', () => {
   it('reports the removal of the vec, although another type has the key by then', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const vec = collections.vec<number>('k');
     await vec.extend([1]);
     const changes = vec.watch();
@@ -159,7 +159,7 @@ describe('a watch of a vec', () => {
 
 describe('a watch on a quiet collection', () => {
   it.each(['return', 'throw'] as const)('ends at %s(), and unsubscribes', async (end) => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const { signal } = new AbortController();
     const watches = [
       collections.map('m').watch({ signal }),
@@ -175,7 +175,7 @@ describe('a watch on a quiet collection', () => {
 
 describe('a value that cannot be decoded', () => {
   async function damaged() {
-    const { collections } = bench();
+    const { collections } = setUp();
     const map = collections.map<number>('flags');
     await collections.map('flags', { codec: textCodec }).set('dark', 'on');
     await map.set('fine', 1);
@@ -202,7 +202,7 @@ describe('a value that cannot be decoded', () => {
   });
 
   it('does not include an empty string, which reads as undefined', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     await collections.cell('c', { codec: textCodec }).set('');
     expect(await collections.cell('c').get()).toBeUndefined();
   });

@@ -1,9 +1,9 @@
 import { bytesCodec, textCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { cborCodec } from '../../src/index.ts';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
-const LOST = [
+const LOSSY_VALUES = [
   new Map([['tea', 2]]),
   new Set(['tea']),
   new Error('sold out'),
@@ -14,10 +14,10 @@ const LOST = [
 ];
 
 describe('values that JSON does not keep', () => {
-  it.each(LOST.map((each) => [each]))(
+  it.each(LOSSY_VALUES.map((each) => [each]))(
     'are written with one warning for each collection: %s',
     async (value) => {
-      const { collections, warnings } = bench();
+      const { collections, warnings } = setUp();
       for (let i = 0; i < 2; i++) {
         await collections.map('m').set('k', { items: [value] });
         await collections.queue('q').put({ value });
@@ -29,7 +29,7 @@ describe('values that JSON does not keep', () => {
   );
 
   it('do not include ordinary ones', async () => {
-    const { collections, warnings } = bench();
+    const { collections, warnings } = setUp();
     class User {
       name = 'Ada';
     }
@@ -49,9 +49,9 @@ describe('values that JSON does not keep', () => {
   });
 
   it('are kept by cborCodec', async () => {
-    const { collections, warnings } = bench();
+    const { collections, warnings } = setUp();
     const cell = collections.cell('c', { codec: cborCodec() });
-    const value = { all: [...LOST, 2n ** 70n, new Date(1_700_000_000_123), undefined, -0] };
+    const value = { all: [...LOSSY_VALUES, 2n ** 70n, new Date(1_700_000_000_123), undefined, -0] };
     await cell.set(value);
     expect([await cell.get(), warnings]).toEqual([value, []]);
   });
@@ -64,7 +64,7 @@ describe('values that JSON does not keep', () => {
 
 describe('compareExchange', () => {
   it('compares values as they are stored', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const [map, cell, queue] = [collections.map('m'), collections.cell('c'), collections.priorityQueue('p')];
     const value = { when: new Date(0), note: undefined };
     await Promise.all([map.set('k', value), cell.set(value), queue.set('k', 1, value)]);
@@ -84,7 +84,7 @@ describe('compareExchange', () => {
 
 describe('increment', () => {
   it('adds in one log entry, also within a transaction', async () => {
-    const { collections, log } = bench();
+    const { collections, log } = setUp();
     const [map, cell] = [collections.map<number>('m'), collections.cell<number>('c')];
     const sums = await Promise.all([
       map.increment('k'),
@@ -101,7 +101,7 @@ describe('increment', () => {
   });
 
   it('refuses what is not a number, and changes nothing', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     await collections.map('m').set('k', 'text');
     await expect(collections.map('m').increment('k')).rejects.toMatchObject({
       code: 'REJECTED',
@@ -126,7 +126,7 @@ describe('increment', () => {
 
 describe('options', () => {
   it('treat null as absent, and accept numeric strings from environment variables', async () => {
-    const { collections, pass, tick } = bench();
+    const { collections, pass, tick } = setUp();
     const map = collections.map('m', { codec: null, schema: null } as never);
     await map.set('lasting', 1, { ttlMs: null, if: null, signal: null, timeoutMs: null } as never);
     await map.set('brief', 1, { ttlMs: '50', timeoutMs: '1000' } as never);
@@ -141,7 +141,7 @@ describe('options', () => {
     ]);
   });
 
-  const { collections } = bench();
+  const { collections } = setUp();
   const [map, queue, lock] = [collections.map('m'), collections.queue('q'), collections.lock('l')];
   const wrong = (value: unknown): never => value as never;
 

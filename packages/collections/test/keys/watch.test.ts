@@ -2,14 +2,14 @@ import { cursor, jsonCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Placed } from '../../src/calls/results.ts';
 import { backend } from '../backend.ts';
-import { bench, take } from '../support.ts';
+import { setUp, take } from '../support.ts';
 
 /** Any position is accepted here. `resume.test.ts` checks the positions. */
 const position = expect.any(String);
 
 describe('a watcher receives every later change, in order', () => {
   it('of a map', async () => {
-    const map = bench().collections.map('m');
+    const map = setUp().collections.map('m');
     await map.set('before', 0);
     const reported = take(map.watch(), 5);
     await map.set('a', 1);
@@ -29,7 +29,7 @@ describe('a watcher receives every later change, in order', () => {
   });
 
   it('of a set', async () => {
-    const set = bench().collections.set('s');
+    const set = setUp().collections.set('s');
     const reported = take(set.watch(), 4);
     await set.add(['a', 'ü']);
     await set.add('a');
@@ -44,7 +44,7 @@ describe('a watcher receives every later change, in order', () => {
   });
 
   it('of a priority queue', async () => {
-    const queue = bench().collections.priorityQueue('q');
+    const queue = setUp().collections.priorityQueue('q');
     const reported = take(queue.watch(), 4);
     await queue.set('a', 1, 'x');
     await queue.updatePriority('a', 2);
@@ -60,7 +60,7 @@ describe('a watcher receives every later change, in order', () => {
   });
 
   it('of a cell, and of no other type under its name', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const cell = collections.cell('c');
     const reported = take(cell.watch(), 4);
     await cell.set(1);
@@ -79,7 +79,7 @@ describe('a watcher receives every later change, in order', () => {
   });
 
   it('of a vec, as one event for changes that arrive together', async () => {
-    const vec = bench().collections.vec('v');
+    const vec = setUp().collections.vec('v');
     const changes = vec.watch();
     for (let i = 0; i < 9; i++) await vec.push(i);
     expect(await take(changes, 1)).toEqual([{ type: 'changed', position, at: 9 }]);
@@ -88,7 +88,7 @@ describe('a watcher receives every later change, in order', () => {
 
 describe('a watcher receives the whole content', () => {
   it('if the collection was replaced', async () => {
-    const { collections, machine } = bench();
+    const { collections, machine } = setUp();
     const reported = take(collections.vec('v').watch(), 1);
     await collections.vec('other').extend([1, 2]);
     const rename = { op: 'rename', key: 'other', to: 'v', when: 'always' } as const;
@@ -100,7 +100,7 @@ describe('a watcher receives the whole content', () => {
   it.skipIf(backend.isClient)(
     'if the feed has dropped changes that it has not read, and continues from there',
     async () => {
-      const { collections, machine } = bench();
+      const { collections, machine } = setUp();
       const map = collections.map('m');
       const [slow, slower] = [map.watch(), map.watch()];
       await map.set('a', 0);
@@ -119,7 +119,7 @@ describe('a watcher receives the whole content', () => {
   );
 
   it('if it stops reading a busy collection, after the changes that were buffered for it', async () => {
-    const map = bench().collections.map<string>('m');
+    const map = setUp().collections.map<string>('m');
     const changes = map.watch();
     const large = 'x'.repeat(1024 * 1024);
     for (let i = 0; i < 18; i++) await map.set('large', large);
@@ -130,8 +130,8 @@ describe('a watcher receives the whole content', () => {
   });
 
   it('if a checkpoint has replaced the state', async () => {
-    const { collections, machine } = bench();
-    const other = bench();
+    const { collections, machine } = setUp();
+    const other = setUp();
     await other.collections.priorityQueue('q').set('a', 1, 'x');
     const changes = collections.priorityQueue('q').watch();
     expect(await collections.priorityQueue('q').size()).toBe(0);
@@ -143,7 +143,7 @@ describe('a watcher receives the whole content', () => {
 
 describe('a watcher that starts at a position', () => {
   it('receives the later changes, or the whole content if they are no longer kept', async () => {
-    const { collections, machine } = bench();
+    const { collections, machine } = setUp();
     const set = collections.set('s');
     for (const value of ['a', 'b', 'c']) await set.add(value);
     expect(await take(set.watch({ from: 1 }), 2)).toMatchObject([
@@ -161,7 +161,7 @@ describe('a watcher that starts at a position', () => {
     const read = new Promise<Placed>((resolve) => {
       answer = resolve;
     });
-    const cell = bench({ query: () => read }).collections.cell('c');
+    const cell = setUp({ query: () => read }).collections.cell('c');
     const reported = take(cell.watch({ from: 2 }), 1);
     for (const value of [1, 2, 3]) await cell.set(value);
     answer({ result: { kind: 'integer', value: 0 }, at: cursor(1, 3) });
@@ -171,7 +171,7 @@ describe('a watcher that starts at a position', () => {
 
 // Skipped on a client, where each watcher has its own change feed.
 it.skipIf(backend.isClient)('a thousand watchers of one collection decode each change once', async () => {
-  const { collections, machine } = bench();
+  const { collections, machine } = setUp();
   let decoded = 0;
   const json = jsonCodec<number>();
   const codec = {
@@ -201,7 +201,7 @@ it.skipIf(backend.isClient)('a thousand watchers of one collection decode each c
 });
 
 it('a watch ends on abort, and when the group ends', async () => {
-  const { collections, leave } = bench();
+  const { collections, leave } = setUp();
   const stop = new AbortController();
   const one = take(collections.map('m').watch({ signal: stop.signal }), 1);
   const other = take(collections.vec('v').watch(), 1);

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import type { Held } from '../../src/index.ts';
-import { LockBench, type Process, untilAborted } from './lock-bench.ts';
+import { LockHarness, type Process, untilAborted } from './lock-harness.ts';
 
 /** Makes the processes campaign, and records when each starts and stops leading. */
 function elections(names: readonly string[]) {
-  const bench = new LockBench();
+  const harness = new LockHarness();
   const events: string[] = [];
   const all = names.map((name) => {
-    const [process, stop] = [bench.process(name), new AbortController()];
+    const [process, stop] = [harness.process(name), new AbortController()];
     const lead = async (held: Held): Promise<void> => {
       events.push(`${name} leads`);
       await untilAborted(held);
@@ -16,34 +16,34 @@ function elections(names: readonly string[]) {
     const options = { ttlMs: 1_000, note: name, signal: stop.signal };
     return { process, stop, over: process.collections.elect('scheduler', lead, options) };
   });
-  return { bench, events, all };
+  return { harness, events, all };
 }
 
 it('one process leads at a time, and another takes over after an abort, a partition or a crash', async () => {
-  const { bench, events, all } = elections(['a', 'b', 'c']);
+  const { harness, events, all } = elections(['a', 'b', 'c']);
   const [a, b, c] = all as [(typeof all)[0], (typeof all)[0], (typeof all)[0]];
-  await bench.sim.runFor(3_000);
+  await harness.sim.runFor(3_000);
   expect(events).toEqual(['a leads']);
   const leader = await a.process.collections.lock('scheduler').holders();
   expect(leader).toEqual([{ token: expect.any(Number), note: 'a' }]);
   a.stop.abort();
-  await bench.sim.complete(a.over);
-  await bench.sim.runFor(20);
+  await harness.sim.complete(a.over);
+  await harness.sim.runFor(20);
   expect(events.splice(0)).toEqual(['a leads', 'a ends', 'b leads']);
   b.process.isCut = true;
-  await bench.sim.runFor(1_100);
+  await harness.sim.runFor(1_100);
   expect(events.splice(0)).toEqual(['b ends', 'c leads']);
   b.process.isCut = false;
   c.process.node.kill();
   // The process campaigns again.
-  await bench.sim.runFor(3_000);
+  await harness.sim.runFor(3_000);
   expect(events.splice(0)).toEqual(['b leads']);
   b.process.end.abort();
-  await bench.sim.complete(b.over);
+  await harness.sim.complete(b.over);
 });
 
 it('a leader whose work has finished gives others a turn, and leads again later', async () => {
-  const bench = new LockBench();
+  const harness = new LockHarness();
   const turns: string[] = [];
   const stop = new AbortController();
   const lead = (process: Process) => (held: Held) => {
@@ -51,38 +51,38 @@ it('a leader whose work has finished gives others a turn, and leads again later'
     turns.push(process.node.name);
   };
   const all = ['a', 'b'].map((name) => {
-    const process = bench.process(name);
+    const process = harness.process(name);
     return process.collections.elect('x', lead(process), { signal: stop.signal });
   });
-  await bench.sim.runFor(1_000);
+  await harness.sim.runFor(1_000);
   stop.abort();
-  await bench.sim.complete(Promise.all(all));
+  await harness.sim.complete(Promise.all(all));
   const count = (name: string) => turns.filter((each) => each === name).length;
   expect(Math.min(count('a'), count('b'))).toBeGreaterThan(5);
   expect(turns.length).toBeLessThan(25);
 });
 
 it('keeps campaigning through an outage, and rejects with an error that would repeat', async () => {
-  const bench = new LockBench();
-  const [a, b] = [bench.process('a'), bench.process('b')];
+  const harness = new LockHarness();
+  const [a, b] = [harness.process('a'), harness.process('b')];
   [a.fails, b.fails] = ['OFFLINE', 'DENIED'];
   const stop = new AbortController();
   const elected = a.collections.elect('x', () => stop.abort(), { signal: stop.signal });
-  await expect(bench.sim.complete(b.collections.elect('x', () => {}))).rejects.toMatchObject({
+  await expect(harness.sim.complete(b.collections.elect('x', () => {}))).rejects.toMatchObject({
     code: 'DENIED',
   });
-  await bench.sim.runFor(1_000);
+  await harness.sim.runFor(1_000);
   a.fails = null;
-  await bench.sim.complete(elected);
+  await harness.sim.complete(elected);
   expect(stop.signal.aborted).toBe(true);
 });
 
 it('rejects with the error that a leader throws, and releases the lock', async () => {
-  const bench = new LockBench();
-  const [a, b] = [bench.process('a'), bench.process('b')];
+  const harness = new LockHarness();
+  const [a, b] = [harness.process('a'), harness.process('b')];
   const broken = a.collections.elect('x', () => Promise.reject(new TypeError('a bug')));
-  await expect(bench.sim.complete(broken)).rejects.toThrow('a bug');
-  (await bench.sim.complete(b.collections.lock('x').acquire())).check();
+  await expect(harness.sim.complete(broken)).rejects.toThrow('a bug');
+  (await harness.sim.complete(b.collections.lock('x').acquire())).check();
   await expect(a.collections.elect('x', () => {}, { ttlMs: 0 })).rejects.toMatchObject({
     code: 'BAD_OPTION',
   });

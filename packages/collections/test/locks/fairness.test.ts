@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { later, type Process, pause, three, warningsOf } from './lock-bench.ts';
+import { markHandled, type Process, pause, threeProcesses, warningsOf } from './lock-harness.ts';
 
 const lockOf = ({ collections }: Process, permits = 1) => collections.lock('x', { permits });
 
@@ -7,7 +7,7 @@ describe('a contended lock', () => {
   it.each([1, 3])(
     'with %i permits is granted in order of arrival, across processes near to the leader and far from it',
     async (permits) => {
-      const { sim, a, b, c } = three();
+      const { sim, a, b, c } = threeProcesses();
       [a.wayMs, b.wayMs, c.wayMs] = [0.1, 2, 5];
       const blockers = await sim.complete(
         Promise.all(Array.from({ length: permits }, () => lockOf(a, permits).acquire())),
@@ -25,7 +25,7 @@ describe('a contended lock', () => {
   );
 
   it('keeps the rank of callers that arrive before their process knows group time', async () => {
-    const { sim, a, b, c } = three();
+    const { sim, a, b, c } = threeProcesses();
     const held = await sim.complete(lockOf(a).acquire());
     const order: string[] = [];
     b.knowsTime = false;
@@ -41,7 +41,7 @@ describe('a contended lock', () => {
   it.each([895, 2_500])(
     'is held safely by a process whose request has waited %i ms of its TTL',
     async (ms) => {
-      const { sim, a } = three();
+      const { sim, a } = threeProcesses();
       a.backlogMs = ms;
       const run = a.collections.lock('x', { ttlMs: 1_000 }).run(async (held) => {
         await pause(a, 2_000);
@@ -52,7 +52,7 @@ describe('a contended lock', () => {
   );
 
   it('is not monopolized by a fast process, whether that waits or polls', async () => {
-    const { sim, a, b, c } = three();
+    const { sim, a, b, c } = threeProcesses();
     [a.wayMs, b.wayMs, c.wayMs] = [0.1, 0.1, 10];
     let [turns, isOver] = [0, false];
     const loops = [() => lockOf(a).acquire(), () => lockOf(b).tryAcquire()].map(async (take) => {
@@ -74,7 +74,7 @@ describe('a contended lock', () => {
   });
 
   it('skips a dead process after about a second, however many waiters it had', async () => {
-    const { sim, a, b, c } = three();
+    const { sim, a, b, c } = threeProcesses();
     const held = await sim.complete(lockOf(a).acquire());
     for (let i = 0; i < 50; i++) void lockOf(b).acquire();
     await sim.runFor(50);
@@ -87,7 +87,7 @@ describe('a contended lock', () => {
   });
 
   it('keeps the rank of a waiter that was paused past its turn', async () => {
-    const { sim, a, b, c } = three();
+    const { sim, a, b, c } = threeProcesses();
     const order: string[] = [];
     const run = (process: Process, ms: number) =>
       lockOf(process).run(() => (order.push(process.node.name) ? pause(process, ms) : undefined));
@@ -101,7 +101,7 @@ describe('a contended lock', () => {
   });
 
   it('keeps a waiter in line for longer than the TTL, and leaves no state behind', async () => {
-    const { bench, sim, a, b, c } = three();
+    const { harness, sim, a, b, c } = threeProcesses();
     const order: string[] = [];
     const runs = [lockOf(a).run(() => pause(a, 100_000))];
     for (const process of [c, b])
@@ -110,15 +110,15 @@ describe('a contended lock', () => {
         .then(() => runs.push(lockOf(process).run(() => void order.push(process.node.name))));
     await sim.complete(Promise.all(runs));
     expect(order).toEqual(['c', 'b']);
-    expect(bench.machine.nextDeadline()).toBe(null);
+    expect(harness.machine.nextDeadline()).toBe(null);
   });
 
   it('leaves no registration behind, whenever the second waiter of a process gives up', async () => {
     for (let after = 0; after < 12; after++) {
-      const { sim, a, b } = three();
+      const { sim, a, b } = threeProcesses();
       const held = await sim.complete(lockOf(b).acquire());
       const stop = new AbortController();
-      const runs = [lockOf(a).run(() => {}), later(lockOf(a).run(() => {}, { signal: stop.signal }))];
+      const runs = [lockOf(a).run(() => {}), markHandled(lockOf(a).run(() => {}, { signal: stop.signal }))];
       await sim.runFor(20);
       void held.release();
       await sim.runFor(after);
@@ -130,14 +130,14 @@ describe('a contended lock', () => {
   });
 
   it('gives free permits to concurrent callers in one round trip', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(Promise.all(Array.from({ length: 20 }, () => lockOf(a, 20).acquire())));
     expect(sim.now).toBeLessThan(5);
   });
 
   it('works at machine version 3, and carries its holder and waiters over to version 4', async () => {
-    const { bench, sim, a, b, c } = three();
-    bench.version = 3;
+    const { harness, sim, a, b, c } = threeProcesses();
+    harness.version = 3;
     let [inside, turns] = [0, 0];
     const work = (process: Process) => async (): Promise<void> => {
       expect(++inside).toBe(1);
@@ -146,16 +146,16 @@ describe('a contended lock', () => {
     };
     const runs = [a, b, c, a, b, c].map((process) => lockOf(process).run(work(process)));
     await sim.runFor(250);
-    expect([turns, new Set(bench.log)]).toEqual([2, new Set(['acquire', 'release'])]);
-    bench.version = 4;
+    expect([turns, new Set(harness.log)]).toEqual([2, new Set(['acquire', 'release'])]);
+    harness.version = 4;
     await sim.complete(Promise.all(runs));
-    expect([turns, bench.log.includes('lock')]).toEqual([6, true]);
+    expect([turns, harness.log.includes('lock')]).toEqual([6, true]);
   });
 });
 
 describe('misuse of a lock is reported', () => {
   it('when it is taken inside itself', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const limited = lockOf(a).run(() => lockOf(a).run(() => {}, { timeoutMs: 300 }));
     await expect(sim.complete(limited)).rejects.toThrow(
       'lock x was held by this process itself for 300 ms; locks are not reentrant',
@@ -168,7 +168,7 @@ describe('misuse of a lock is reported', () => {
   });
 
   it('when this process has all permits, after it has given one back and taken it again', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const lock = a.collections.lock('x', { permits: 2 });
     await sim.complete(
       lock
@@ -182,13 +182,13 @@ describe('misuse of a lock is reported', () => {
   });
 
   it('but not when callers in one process take turns', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     await sim.complete(Promise.all(Array.from({ length: 20 }, () => lockOf(a).run(() => pause(a, 1_000)))));
     expect(a.warnings).toEqual([]);
   });
 
   it('when its lease runs out before any timer can fire', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const held = await sim.complete(lockOf(a).acquire());
     a.node.pause();
     await sim.runFor(11_000);
@@ -199,7 +199,7 @@ describe('misuse of a lock is reported', () => {
 });
 
 it('a release does not count as a loss, and the lock is renewed while the release waits', async () => {
-  const { bench, sim, a, b } = three();
+  const { harness, sim, a, b } = threeProcesses();
   const lock = ({ collections }: Process) => collections.lock('x', { ttlMs: 1_000 });
   const held = await sim.complete(lock(a).acquire());
   a.wayMs = 3_000;
@@ -208,13 +208,13 @@ it('a release does not count as a loss, and the lock is renewed while the releas
   a.wayMs = 2;
   await sim.complete(lock(b).acquire());
   expect(sim.now).toBeGreaterThan(3_000);
-  expect(bench.log.indexOf('release')).toBeLessThan(bench.log.lastIndexOf('lock'));
+  expect(harness.log.indexOf('release')).toBeLessThan(harness.log.lastIndexOf('lock'));
   await sim.complete(released);
   expect([held.signal.aborted, held.lostSignal.aborted, a.warnings]).toEqual([true, false, []]);
 });
 
 it('a timeout of 0 takes a free lock, and does not wait for a held one', async () => {
-  const { sim, a, b } = three();
+  const { sim, a, b } = threeProcesses();
   await sim.complete(lockOf(a).acquire({ timeoutMs: 0 }));
   await expect(sim.complete(lockOf(b).acquire({ timeoutMs: 0 }))).rejects.toMatchObject({ code: 'TIMEOUT' });
 });

@@ -1,14 +1,14 @@
 import { demandsOf } from '@smalti/keyspace';
 import { describe, expect, it } from 'vitest';
 import type { KvCommand } from '../../src/index.ts';
-import { three, warningsOf } from '../locks/lock-bench.ts';
-import { bench } from '../support.ts';
+import { threeProcesses, warningsOf } from '../locks/lock-harness.ts';
+import { setUp } from '../support.ts';
 
 const RATE = { limit: 3, windowMs: 1_500 };
 
 describe('a rate limiter', () => {
   it('allows exactly its limit to processes that race, with one entry for each decision', async () => {
-    const { bench: group, sim, a, b, c } = three();
+    const { harness: group, sim, a, b, c } = threeProcesses();
     const calls = [a, b, c, a, b, c].map(({ collections }) =>
       collections.rateLimiter('api', RATE).consume('ada'),
     );
@@ -25,19 +25,19 @@ describe('a rate limiter', () => {
   });
 
   it('allows a request again after exactly retryAfterMs, and keeps keys apart', async () => {
-    const { collections, pass } = bench();
+    const { collections, pass } = setUp();
     const limiter = collections.rateLimiter('api', RATE);
     await limiter.consume('ada', { cost: 2 });
     const { retryAfterMs, remaining } = await limiter.consume('ada', { cost: 2 });
     expect([remaining, (await limiter.consume('grace')).remaining]).toEqual([1, 2]);
-    // In this test bench, each log entry takes one millisecond.
+    // In this test harness, each log entry takes one millisecond.
     pass(retryAfterMs - 3);
     expect(await limiter.consume('ada', { cost: 2 })).toMatchObject({ allowed: false, retryAfterMs: 1 });
     expect(await limiter.consume('ada', { cost: 2 })).toMatchObject({ allowed: true, resetAfterMs: 1_500 });
   });
 
   it('refunds and resets without needing memory, and forgets a key after its window', async () => {
-    const { collections, machine, log, pass, tick } = bench();
+    const { collections, machine, log, pass, tick } = setUp();
     const limiter = collections.rateLimiter('api', RATE);
     await limiter.consume('ada', { cost: 3 });
     expect(await limiter.refund('ada')).toMatchObject({ used: 2, remaining: 1 });
@@ -59,7 +59,7 @@ describe('a rate limiter', () => {
   });
 
   it('does not take a late refund off the next window', async () => {
-    const { collections, pass } = bench();
+    const { collections, pass } = setUp();
     const limiter = collections.rateLimiter('api', RATE);
     const late = await limiter.consume('ada');
     pass(RATE.windowMs);
@@ -69,7 +69,7 @@ describe('a rate limiter', () => {
   });
 
   it('rejects invalid rates, costs and keys', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     expect(() => collections.rateLimiter('api', { limit: 0, windowMs: 1 })).toThrow('limit is 0');
     expect(() => collections.rateLimiter('api', { limit: 1 } as never)).toThrow('windowMs is undefined');
     expect(() => collections.rateLimiter('api', { max: 1 } as never)).toThrow('did you mean limit?');
@@ -88,7 +88,7 @@ describe('a rate limiter', () => {
     [4, { allowed: false, used: 1, retryAfterMs: RATE.windowMs }, 0],
     [Number.POSITIVE_INFINITY, { allowed: false, used: 1, retryAfterMs: RATE.windowMs }, 0],
   ])('decides on a cost of %s, and refunds it', async (cost, decision, usedAfterRefund) => {
-    const limiter = bench().collections.rateLimiter('api', RATE);
+    const limiter = setUp().collections.rateLimiter('api', RATE);
     const { window } = await limiter.consume('ada');
     expect(await limiter.consume('ada', { cost } as never)).toMatchObject(decision);
     expect((await limiter.refund('ada', { cost, window: String(window) } as never)).used).toBe(
@@ -97,7 +97,7 @@ describe('a rate limiter', () => {
   });
 
   it('counts numbers, missing keys and long keys, and warns of keys that look accidental', async () => {
-    const { collections, warnings } = bench();
+    const { collections, warnings } = setUp();
     const limiter = collections.rateLimiter('api', RATE);
     const long = 'k'.repeat(2_000);
     const used = [(await limiter.consume()).used];
@@ -113,7 +113,7 @@ describe('a rate limiter', () => {
   });
 
   it('counts down while nothing is written', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const limiter = a.collections.rateLimiter('api', { limit: 1, windowMs: 1_100 });
     await sim.complete(limiter.consume('ada'));
     await sim.runFor(1_000);
@@ -123,7 +123,7 @@ describe('a rate limiter', () => {
   });
 
   it('warns once of two rates under one name', () => {
-    const { collections, warnings } = bench();
+    const { collections, warnings } = setUp();
     for (const windowMs of [1_500, 1_500, 60_000, 60_000])
       collections.rateLimiter('api', { limit: 3, windowMs });
     expect(warnings).toEqual([
@@ -137,7 +137,7 @@ describe('a rate limiter', () => {
     [{ limit: 9, windowMs: 1_500 }, /a higher limit/],
     [RATE, /^$/],
   ])('notices whether %o in another process is its own rate', async (rate, warning) => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     const [other, own] = [a.collections.rateLimiter('api', rate), b.collections.rateLimiter('api', RATE)];
     for (let request = 0; request < 8; request++) {
       await sim.complete(other.consume('ada', { cost: 2 }));

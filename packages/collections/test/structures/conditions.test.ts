@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../src/index.ts';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
-type Bench = ReturnType<typeof bench>;
+type Harness = ReturnType<typeof setUp>;
 
 /** For each collection: how to fill it, read it, and change either the value that was read or another value. */
 const VERSIONED_READS: Readonly<
   Record<
     string,
-    (collections: Bench['collections']) => {
+    (collections: Harness['collections']) => {
       readonly fill: () => Promise<unknown>;
       readonly look: () => Promise<Condition>;
       readonly change: () => Promise<unknown>;
@@ -54,7 +54,7 @@ const VERSIONED_READS: Readonly<
 
 describe('a versioned read is a condition for a transaction', () => {
   it.each(Object.keys(VERSIONED_READS))('%s', async (name) => {
-    const { collections, machine } = bench();
+    const { collections, machine } = setUp();
     const { fill, look, change } = VERSIONED_READS[name]?.(collections) ?? expect.unreachable();
     const holds = (condition: Condition): boolean => {
       const { kind } = machine.apply({ op: 'transaction', conditions: [condition], steps: [] }, { time: 1 });

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Collections, Transaction, Updater } from '../../src/index.ts';
-import { three } from '../locks/lock-bench.ts';
-import { bench } from '../support.ts';
+import { threeProcesses } from '../locks/lock-harness.ts';
+import { setUp } from '../support.ts';
 
 /** One value, as a cell or as an entry of a map. */
 function valueIn(collections: Collections, kind: 'cell' | 'map') {
@@ -63,7 +63,7 @@ describe.each(['cell', 'map'] as const)('the TTL in a %s', (kind) => {
       1_000,
     ],
   ])('%s', async (_, change, goneAt) => {
-    const { collections, pass, tick } = bench();
+    const { collections, pass, tick } = setUp();
     const value = valueIn(collections, kind);
     await value.set(1, { ttlMs: 1_000 });
     pass(500);
@@ -77,7 +77,7 @@ describe.each(['cell', 'map'] as const)('the TTL in a %s', (kind) => {
   });
 
   it('restarts when increment creates the counter again, and expire creates nothing', async () => {
-    const { collections, pass } = bench();
+    const { collections, pass } = setUp();
     const value = valueIn(collections, kind);
     expect(await value.expire(100)).toMatchObject({ changed: false });
     const counts: number[] = [];
@@ -86,7 +86,7 @@ describe.each(['cell', 'map'] as const)('the TTL in a %s', (kind) => {
   });
 
   it('makes a transaction and an update retry if it ends between the read and the write', async () => {
-    const { collections, pass } = bench();
+    const { collections, pass } = setUp();
     const value = valueIn(collections, kind);
     const seen: unknown[] = [];
     const next = (old: number | undefined): number => {
@@ -102,7 +102,7 @@ describe.each(['cell', 'map'] as const)('the TTL in a %s', (kind) => {
   });
 
   it('fails a condition once it has ended, even while the value is not removed yet', async () => {
-    const { collections, pass } = bench();
+    const { collections, pass } = setUp();
     const value = valueIn(collections, kind);
     // Each log entry removes only a few expired values. These 100 values expire earlier, so they are removed before the value under
     // test.
@@ -118,7 +118,7 @@ describe.each(['cell', 'map'] as const)('the TTL in a %s', (kind) => {
 });
 
 it('a condition on a whole map fails when one of its entries expires', async () => {
-  const { collections, pass } = bench();
+  const { collections, pass } = setUp();
   const map = collections.map('m');
   await map.set('lasting', 1);
   await map.set('brief', 1, { ttlMs: 100 });
@@ -130,7 +130,7 @@ it('a condition on a whole map fails when one of its entries expires', async () 
 });
 
 it("an expired lock fails its holder's transactions, although no other process has taken it", async () => {
-  const { sim, a, b } = three();
+  const { sim, a, b } = threeProcesses();
   const held = await sim.complete(a.collections.lock('x', { ttlMs: 1_000 }).acquire());
   const write = () =>
     sim.complete(
@@ -153,7 +153,7 @@ it('a watcher keeps an exact copy of a map, however expiry meets the writes', as
     fc.constantFrom('clear', 'other key', 'tick', 'expire key' as const),
   );
   const property = fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
-    const { collections, machine, pass, tick, log } = bench();
+    const { collections, machine, pass, tick, log } = setUp();
     const map = collections.map<number>('m');
     const changes = map.watch();
     let copy = new Map<string, number>();

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
 const key = fc.constantFrom('', 'a', 'b', 'ü', '\0', 'key');
 const value = fc.oneof(fc.jsonValue({ maxDepth: 2 }), fc.constant(null));
@@ -24,7 +24,7 @@ describe('a map', () => {
   it('behaves like a Map, and is a hash for Redis clients', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
-        const { collections, machine } = bench();
+        const { collections, machine } = setUp();
         const map = collections.map('users');
         await map.mirror();
         const model = new Map<string, string>();
@@ -74,7 +74,7 @@ describe('a map', () => {
   });
 
   it('writes all entries of a call atomically, and nothing for an empty call', async () => {
-    const { collections, log } = bench();
+    const { collections, log } = setUp();
     const map = collections.map<number>('m');
     expect(
       await map.extend([
@@ -87,7 +87,7 @@ describe('a map', () => {
   });
 
   it('compares by value in compareExchange, however the JSON was formatted', async () => {
-    const { collections, machine } = bench();
+    const { collections, machine } = setUp();
     machine.apply(
       { op: 'hset', key: 'm', when: 'always', expiry: 'never', items: [['k', '{"b":2, "a":1}']] },
       { time: 1 },
@@ -102,7 +102,7 @@ describe('a map', () => {
   });
 
   it('reports an invalid value, and a key of the wrong type', async () => {
-    const { collections, machine } = bench();
+    const { collections, machine } = setUp();
     const schema = {
       '~standard': {
         version: 1,
@@ -131,7 +131,7 @@ describe('a map', () => {
 
 describe('a cell', () => {
   it('holds one value, and is a string for Redis clients', async () => {
-    const { collections, machine } = bench();
+    const { collections, machine } = setUp();
     const cell = collections.cell<{ on: boolean }>('switch');
     await cell.mirror();
     expect(await cell.get()).toBeUndefined();
@@ -154,7 +154,7 @@ describe('a cell', () => {
 
 describe('once', () => {
   it('keeps the first value, and resolves all waiters', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const once = collections.once<string>('winner');
     const reported = Promise.all([once.wait(), collections.once('winner').wait()]);
     expect(await once.set('ada')).toMatchObject({ exchanged: true, current: 'ada' });
@@ -164,7 +164,7 @@ describe('once', () => {
   });
 
   it('makes no caller wait beyond its timeout', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const stop = new AbortController();
     const waits = collections.once('winner').wait({ signal: stop.signal });
     stop.abort();

@@ -2,7 +2,7 @@ import { jsonCodec } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { backend } from '../backend.ts';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
 const small = fc.integer({ min: 0, max: 9 });
 
@@ -33,7 +33,7 @@ describe('a vec', () => {
   it('behaves like an array, and is a list for Redis clients', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
-        const { collections, machine } = bench();
+        const { collections, machine } = setUp();
         const vec = collections.vec<number>('v');
         const model: number[] = [];
         const carryOut: Record<string, (step: Step) => unknown> = {
@@ -73,7 +73,7 @@ describe('a vec', () => {
   });
 
   it('refuses an index that is out of range', async () => {
-    const vec = bench().collections.vec('v');
+    const vec = setUp().collections.vec('v');
     await vec.push(1);
     await expect(vec.set(1, 2)).rejects.toMatchObject({ code: 'REJECTED' });
     await expect(vec.insert(2, [2])).rejects.toMatchObject({ code: 'REJECTED' });
@@ -89,7 +89,7 @@ describe('a set', () => {
   it('behaves like a Set', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 20 }), async (steps) => {
-        const { collections } = bench();
+        const { collections } = setUp();
         const set = collections.set('s');
         await set.mirror();
         const model = new Set<string>();
@@ -111,7 +111,7 @@ describe('a set', () => {
   });
 
   it('holds non-string values through a codec', async () => {
-    const { collections, machine } = bench();
+    const { collections, machine } = setUp();
     const set = collections.set('s', { codec: jsonCodec<readonly number[]>() });
     await set.add([[1, 2], [3]]);
     expect(await set.has([3])).toBe(true);
@@ -121,7 +121,7 @@ describe('a set', () => {
   });
 
   it('checks whether it is a subset of another set', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     await collections.set('few').add(['a']);
     await collections.set('many').add(['a', 'b']);
     expect(await collections.set('few').isSubsetOf('many')).toBe(true);
@@ -131,7 +131,7 @@ describe('a set', () => {
 
 describe('a priority queue', () => {
   it('keeps its entries in order, and pops them from both ends', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const queue = collections.priorityQueue<string>('q');
     const entry = (key: string, priority: number) => ({ key, priority, value: `value of ${key}` });
     await queue.extend([entry('b', 2), entry('a', 1), entry('d', 4), entry('c', 3)]);
@@ -151,7 +151,7 @@ describe('a priority queue', () => {
   });
 
   it('exchanges values, and keeps the priority unless a new one is given', async () => {
-    const queue = bench().collections.priorityQueue<string>('q');
+    const queue = setUp().collections.priorityQueue<string>('q');
     await expect(queue.compareExchange('a', undefined, 'x')).rejects.toMatchObject({ code: 'BAD_OPTION' });
     expect(await queue.compareExchange('a', undefined, 'x', { priority: 5 })).toMatchObject({
       exchanged: true,
@@ -164,7 +164,7 @@ describe('a priority queue', () => {
   });
 
   it('with a capacity keeps the greatest', async () => {
-    const { collections, log } = bench();
+    const { collections, log } = setUp();
     const queue = collections.priorityQueue('q', { capacity: 3 });
     const entries = [5, 1, 4, 2, 3].map((priority) => ({ key: `k${priority}`, priority, value: priority }));
     await queue.extend(entries);
@@ -179,7 +179,7 @@ describe('a priority queue', () => {
   });
 
   it('leaves 70 of 100 when the priorities 20 to 49 are removed', async () => {
-    const queue = bench().collections.priorityQueue('q');
+    const queue = setUp().collections.priorityQueue('q');
     await queue.extend(Array.from({ length: 100 }, (_, i) => ({ key: `k${i}`, priority: i, value: i })));
     await queue.deleteRange(20, 49);
     expect(await queue.size()).toBe(70);
@@ -187,7 +187,7 @@ describe('a priority queue', () => {
 });
 
 it('calls take effect in order, even if they are not awaited', async () => {
-  const { collections, log } = bench();
+  const { collections, log } = setUp();
   const validate = (value: unknown) => ({ value: value as number });
   const schema = { '~standard': { version: 1, vendor: 'test', validate } } as const;
   const [map, vec] = [collections.map<number>('m', { schema }), collections.vec<number>('v')];

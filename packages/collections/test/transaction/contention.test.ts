@@ -1,7 +1,7 @@
 import { OUT_OF_MEMORY } from '@smalti/keyspace/wire';
 import { expect, it, vi } from 'vitest';
 import type { CallOptions } from '../../src/index.ts';
-import { later, type Process, pause, three } from '../locks/lock-bench.ts';
+import { markHandled, type Process, pause, threeProcesses } from '../locks/lock-harness.ts';
 
 type Add = (process: Process, tried: () => unknown, options?: CallOptions) => Promise<unknown>;
 
@@ -20,31 +20,34 @@ const update: Add = ({ collections }, tried, options) =>
     .map<number>('counts')
     .update('n', (count = 0) => Promise.resolve(tried()).then(() => count + 1), options);
 
-const ways = Object.entries({ transaction, update });
+const methods = Object.entries({ transaction, update });
 const countOf = ({ collections }: Process) => collections.map('counts').get('n');
 
-it.each(ways)('600 concurrent calls of %s on one key all succeed, with few attempts each', async (_, add) => {
-  for (const version of [3, 4]) {
-    const { bench, sim, a, b, c } = three();
-    bench.version = version;
-    // With state machine version 4, the latencies are so high that all calls together take longer than the default timeout. Version 3 is
-    // tested with lower latencies, because it lacks the fair lock that allows calls to wait that long.
-    [a.wayMs, b.wayMs, c.wayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
-    let tries = 0;
-    await sim.complete(
-      Promise.all(
-        [a, b, c].flatMap((process) => Array.from({ length: 200 }, () => add(process, () => tries++))),
-      ),
-    );
-    expect(await countOf(a)).toBe(600);
-    expect(tries).toBeLessThan(4 * 600);
-  }
-});
+it.each(methods)(
+  '600 concurrent calls of %s on one key all succeed, with few attempts each',
+  async (_, add) => {
+    for (const version of [3, 4]) {
+      const { harness, sim, a, b, c } = threeProcesses();
+      harness.version = version;
+      // With state machine version 4, the latencies are so high that all calls together take longer than the default timeout. Version 3 is
+      // tested with lower latencies, because it lacks the fair lock that allows calls to wait that long.
+      [a.wayMs, b.wayMs, c.wayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
+      let tries = 0;
+      await sim.complete(
+        Promise.all(
+          [a, b, c].flatMap((process) => Array.from({ length: 200 }, () => add(process, () => tries++))),
+        ),
+      );
+      expect(await countOf(a)).toBe(600);
+      expect(tries).toBeLessThan(4 * 600);
+    }
+  },
+);
 
-it.each(ways)(
+it.each(methods)(
   'a distant process gets its %s through while a near one writes without a pause',
   async (_, add) => {
-    const { sim, a, b } = three();
+    const { sim, a, b } = threeProcesses();
     [a.wayMs, b.wayMs] = [0.2, 10];
     let isOver = false;
     const loops = Array.from({ length: 4 }, async () => {
@@ -56,21 +59,24 @@ it.each(ways)(
   },
 );
 
-it.each(ways)('calls of %s succeed although another process keeps the lock of their key', async (_, add) => {
-  const { sim, a, b } = three();
-  await sim.complete(b.collections.lock('\0transaction\0counts\0n').acquire());
-  await sim.complete(add(a, () => {}, { timeoutMs: 400 }));
-  const startedAt = sim.now;
-  await sim.complete(Promise.all(Array.from({ length: 20 }, () => add(a, () => {}))));
-  expect(await countOf(a)).toBe(21);
-  expect(sim.now - startedAt).toBeLessThan(10_000);
-});
+it.each(methods)(
+  'calls of %s succeed although another process keeps the lock of their key',
+  async (_, add) => {
+    const { sim, a, b } = threeProcesses();
+    await sim.complete(b.collections.lock('\0transaction\0counts\0n').acquire());
+    await sim.complete(add(a, () => {}, { timeoutMs: 400 }));
+    const startedAt = sim.now;
+    await sim.complete(Promise.all(Array.from({ length: 20 }, () => add(a, () => {}))));
+    expect(await countOf(a)).toBe(21);
+    expect(sim.now - startedAt).toBeLessThan(10_000);
+  },
+);
 
 it('contended transactions that delete succeed while locks are refused for lack of memory', async () => {
-  const { bench, sim, a, b, c } = three();
-  const apply = bench.machine.apply.bind(bench.machine);
+  const { harness, sim, a, b, c } = threeProcesses();
+  const apply = harness.machine.apply.bind(harness.machine);
   let refusals = 0;
-  vi.spyOn(bench.machine, 'apply').mockImplementation((command, context) => {
+  vi.spyOn(harness.machine, 'apply').mockImplementation((command, context) => {
     if (command.op !== 'lock') return apply(command, context);
     refusals++;
     return OUT_OF_MEMORY;
@@ -88,7 +94,7 @@ it('contended transactions that delete succeed while locks are refused for lack 
 });
 
 it('calls of update in one process run once each, in order', async () => {
-  const { sim, a } = three();
+  const { sim, a } = threeProcesses();
   const cell = a.collections.cell<number[]>('list');
   const append = (i: number) => cell.update((list = []) => pause(a, 50 - i).then(() => [...list, i]));
   const results = await sim.complete(Promise.all([0, 1, 2, 3].map(append)));
@@ -97,7 +103,7 @@ it('calls of update in one process run once each, in order', async () => {
 });
 
 it('a transaction that hangs at the head of the line delays the others only briefly', async () => {
-  const { sim, a } = three();
+  const { sim, a } = threeProcesses();
   let tries = 0;
   const hangs = () => (++tries === 1 ? null : new Promise(() => {}));
   const first = transaction(a, () => {});
@@ -106,15 +112,17 @@ it('a transaction that hangs at the head of the line delays the others only brie
   expect([await countOf(a), Math.round(sim.now / 1_000)]).toEqual([3, 2]);
 });
 
-it.each(ways)(
+it.each(methods)(
   'a queued %s obeys its timeout and its signal, and a throw lets the next one go on',
   async (_, add) => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     const busy = Array.from({ length: 100 }, () => add(a, () => pause(a, 10)));
     await sim.runFor(50);
     const stop = new AbortController();
-    const ends = [add(a, () => {}, { timeoutMs: 100 }), add(a, () => {}, { signal: stop.signal })].map(later);
-    const broken = later(add(a, () => Promise.reject(new Error('a bug'))));
+    const ends = [add(a, () => {}, { timeoutMs: 100 }), add(a, () => {}, { signal: stop.signal })].map(
+      markHandled,
+    );
+    const broken = markHandled(add(a, () => Promise.reject(new Error('a bug'))));
     await sim.runFor(200);
     stop.abort();
     await expect(ends[0]).rejects.toMatchObject({ code: 'TIMEOUT', outcome: 'not-applied' });
@@ -126,7 +134,7 @@ it.each(ways)(
 );
 
 it('queued calls time out together when nothing commits', async () => {
-  const { sim, a } = three();
+  const { sim, a } = threeProcesses();
   a.isCut = true;
   const ends = await sim.complete(Promise.allSettled(Array.from({ length: 50 }, () => update(a, () => {}))));
   expect(ends.every(({ status }) => status === 'rejected')).toBe(true);

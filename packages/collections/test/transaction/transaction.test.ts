@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
-import { isUnfit, isWrite } from '../../src/transaction/in-transaction.ts';
+import { isUnsupported, isWrite } from '../../src/transaction/in-transaction.ts';
 import { backend } from '../backend.ts';
-import { bench } from '../support.ts';
+import { setUp } from '../support.ts';
 
 /** Returns a schema whose validation takes `turns` microtask turns. */
 function slowSchema(turns: number) {
@@ -16,7 +16,7 @@ function slowSchema(turns: number) {
 
 describe('a transaction', () => {
   it('writes to several collections at once, visibly to Redis clients', async () => {
-    const { collections, machine, log } = bench();
+    const { collections, machine, log } = setUp();
     const [users, orders, tags] = [
       collections.map('users'),
       collections.vec('orders'),
@@ -45,7 +45,7 @@ describe('a transaction', () => {
   });
 
   it('keeps its writes in call order, however long their values take', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const slow = collections.map<number>('m', slowSchema(9));
     const quick = collections.map<number>('m');
     await quick.mirror();
@@ -74,7 +74,7 @@ describe('a transaction', () => {
     let written = 0;
     await fc.assert(
       fc.asyncProperty(fc.array(transfer, { minLength: 2, maxLength: 12 }), async (transfers) => {
-        const { collections } = bench();
+        const { collections } = setUp();
         const accounts = collections.map<number>('accounts');
         const book = collections.vec<number>('book');
         await accounts.extend([0, 1, 2, 3].map((name) => [String(name), 100]));
@@ -111,7 +111,7 @@ describe('a transaction', () => {
   });
 
   it('is retried if a value that it read has changed, and not after other changes', async () => {
-    const { collections, log } = bench();
+    const { collections, log } = setUp();
     const [map, set, vec] = [
       collections.map<number>('m'),
       collections.set('s'),
@@ -206,7 +206,7 @@ describe('a transaction', () => {
   });
 
   it('is applied only if its conditions hold', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const map = collections.map<number>('m');
     await map.set('a', 1);
     const seen = await map.see('a');
@@ -225,7 +225,7 @@ describe('a transaction', () => {
   });
 
   it('writes nothing if it has no writes, and returns the position that it read', async () => {
-    const { collections, log } = bench();
+    const { collections, log } = setUp();
     const map = collections.map('m');
     await map.set('a', 1);
     expect(await collections.transaction(async (tx) => void (await tx.on(map).get('a')))).toEqual({
@@ -236,7 +236,7 @@ describe('a transaction', () => {
   });
 
   it('writes nothing if a step fails, and names the step', async () => {
-    const { collections, machine, log } = bench();
+    const { collections, machine, log } = setUp();
     const [map, vec] = [collections.map('m'), collections.vec('v')];
     await collections.cell('v').set('a text');
     const failed = collections.transaction((tx) => {
@@ -264,7 +264,7 @@ describe('a transaction', () => {
   });
 
   it('is retried if its callback threw after inconsistent reads', async () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const map = collections.map<number>('m');
     await map.extend([
       ['a', 1],
@@ -286,7 +286,7 @@ describe('a transaction', () => {
   });
 
   it('knows for each method of a collection whether it reads, writes or cannot take part', () => {
-    const { collections } = bench();
+    const { collections } = setUp();
     const all = [
       collections.cell('a'),
       collections.once('b'),
@@ -297,16 +297,16 @@ describe('a transaction', () => {
       collections.queue('g'),
     ];
     const methods = all.flatMap((each) => Object.getOwnPropertyNames(Object.getPrototypeOf(each)));
-    const others = methods.filter((name) => name !== 'constructor' && !isWrite(name) && !isUnfit(name));
+    const others = methods.filter((name) => name !== 'constructor' && !isWrite(name) && !isUnsupported(name));
     expect([...new Set(others)].sort(), 'add a method to WRITES or UNFIT, or here if it only reads').toEqual(
       'entries get has indexOf isSubsetOf max min peek see size unchanged values'.split(' '),
     );
   });
 
   it('reports calls that cannot be part of it', async () => {
-    const { collections, log } = bench();
+    const { collections, log } = setUp();
     const [map, once] = [collections.map<number>('m'), collections.once<number>('o')];
-    const other = bench().collections.map('m');
+    const other = setUp().collections.map('m');
     const wrong: readonly (readonly [Parameters<Collections['transaction']>[0], string])[] = [
       [
         (tx) => (tx.on(map) as never as typeof map).compareExchange('a', 1, 2),

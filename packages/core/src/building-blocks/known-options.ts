@@ -4,7 +4,7 @@ import { type Outcome, SmaltiError } from '../errors/smalti-error.ts';
 export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
 
 /** A known option is suggested if its edit distance is at most this fraction of the longer name. */
-const WRONG_PART = 0.4;
+const MAX_EDIT_RATIO = 0.4;
 
 /**
  * Rejects unknown options, so that a misspelt one is not silently ignored. Use it only in entry points that have always rejected unknown options,
@@ -17,7 +17,7 @@ export function checkOptions(where: string, given: object, known: Readonly<Recor
   checkOptionsObject(where, given, known);
   // Inherited options are read as well.
   for (const name in given)
-    if (!Object.hasOwn(known, name)) throw unknown(prefixOf(where), name, Object.keys(known));
+    if (!Object.hasOwn(known, name)) throw unknownOptionError(formatPrefix(where), name, Object.keys(known));
 }
 
 /**
@@ -35,7 +35,7 @@ export function checkOptionsObject(
   if (isOptionsObject(given)) return;
   const isObject = typeof given === 'object' && given !== null;
   const got = isObject ? `an instance of ${given.constructor?.name}` : show(given);
-  const text = `${prefixOf(where)}options must be an object with ${Object.keys(known).join(', ')}, but got ${got}`;
+  const text = `${formatPrefix(where)}options must be an object with ${Object.keys(known).join(', ')}, but got ${got}`;
   throw new SmaltiError('BAD_OPTION', text, { outcome });
 }
 
@@ -46,27 +46,27 @@ export function isOptionsObject(given: unknown): given is Readonly<Record<string
   return !(isPromise || Symbol.iterator in given || given instanceof Date || given instanceof RegExp);
 }
 
-function prefixOf(where: string): string {
+function formatPrefix(where: string): string {
   return where === '' ? '' : `${where}: `;
 }
 
-function unknown(of: string, name: string, known: readonly string[]): SmaltiError {
-  const near = nearestOf(name, known);
+function unknownOptionError(of: string, name: string, known: readonly string[]): SmaltiError {
+  const near = findNearestName(name, known);
   const advice = near === null ? `expected one of ${known.join(', ')}` : `did you mean ${near}?`;
   const text = `${of}unknown option ${name}; ${advice}`;
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: name } });
 }
 
-function nearestOf(name: string, known: readonly string[]): string | null {
+function findNearestName(name: string, known: readonly string[]): string | null {
   const [nearest] = known
-    .map((each) => ({ each, wrong: wrongPartOf(name.toLowerCase(), each.toLowerCase()) }))
-    .filter(({ wrong }) => wrong <= WRONG_PART)
+    .map((each) => ({ each, wrong: editRatio(name.toLowerCase(), each.toLowerCase()) }))
+    .filter(({ wrong }) => wrong <= MAX_EDIT_RATIO)
     .sort((a, b) => a.wrong - b.wrong);
   return nearest?.each ?? null;
 }
 
 /** Returns the edit distance (insertions, deletions, substitutions and transpositions) as a fraction of the longer word. */
-function wrongPartOf(a: string, b: string): number {
+function editRatio(a: string, b: string): number {
   let [before, last]: [number[], number[]] = [[], Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {
     const row = [i];

@@ -1,7 +1,7 @@
 import type { Codec } from '../codec/codec.ts';
 import type { StateMachine } from '../contracts/machine/state-machine.ts';
 
-const nothing: Codec<void> = {
+const voidCodec: Codec<void> = {
   encode: () => new Uint8Array(0),
   decode: (bytes) => {
     if (bytes.length > 0) throw new RangeError('a command of the no-op machine must be empty');
@@ -13,9 +13,9 @@ export function noopMachine(): StateMachine<void, void, void> {
   return {
     descriptor: { name: '@smalti/core', version: '0.1.4', contract: 'state-machine', contractVersion: 1 },
     signature: 'smalti/noop/1',
-    commands: nothing,
-    results: nothing,
-    queries: nothing,
+    commands: voidCodec,
+    results: voidCodec,
+    queries: voidCodec,
     apply: () => {},
     query: () => {},
   };

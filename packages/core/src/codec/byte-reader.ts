@@ -20,21 +20,21 @@ export class DecodeError extends Error {
 export class ByteReader {
   readonly #bytes: Uint8Array;
   /** Created lazily, because many inputs have no fixed-width numbers. */
-  #wide: DataView | null = null;
-  #at: number;
+  #cachedView: DataView | null = null;
+  #offset: number;
 
   /** @param from the offset of the first byte to read. */
   constructor(bytes: Uint8Array, from = 0) {
     this.#bytes = bytes;
-    this.#at = from;
+    this.#offset = from;
   }
 
   get offset(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   get remaining(): number {
-    return this.#bytes.length - this.#at;
+    return this.#bytes.length - this.#offset;
   }
 
   u8(): number {
@@ -50,7 +50,7 @@ export class ByteReader {
   }
 
   varint(): number {
-    const start = this.#at;
+    const start = this.#offset;
     const first = this.u8();
     if (first < 0x80) return first;
     let value = first & 0x7f;
@@ -81,14 +81,14 @@ export class ByteReader {
 
   /** Reads length-prefixed bytes and returns a view, not a copy. @throws DecodeError if the length exceeds `limit`. */
   bytes(limit: number = Number.MAX_SAFE_INTEGER): Uint8Array {
-    const start = this.#at;
+    const start = this.#offset;
     const length = this.varint();
     if (length > limit) throw new DecodeError(`${length} bytes, but at most ${limit} are allowed`, start);
     return this.raw(length);
   }
 
   text(limit: number = Number.MAX_SAFE_INTEGER): string {
-    const start = this.#at;
+    const start = this.#offset;
     const bytes = this.bytes(limit);
     try {
       return textCodec.decode(bytes);
@@ -99,21 +99,21 @@ export class ByteReader {
 
   /** Asserts that all bytes were read. @throws DecodeError otherwise. */
   end(): void {
-    if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`, this.#at);
+    if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`, this.#offset);
   }
 
   get #view(): DataView {
     const { buffer, byteOffset, byteLength } = this.#bytes;
-    this.#wide ??= new DataView(buffer, byteOffset, byteLength);
-    return this.#wide;
+    this.#cachedView ??= new DataView(buffer, byteOffset, byteLength);
+    return this.#cachedView;
   }
 
   #take(length: number): number {
-    const at = this.#at;
+    const at = this.#offset;
     if (length > this.#bytes.length - at) {
       throw new DecodeError(`${length} bytes expected, ${this.#bytes.length - at} are left`, at);
     }
-    this.#at = at + length;
+    this.#offset = at + length;
     return at;
   }
 }

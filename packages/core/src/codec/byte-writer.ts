@@ -10,7 +10,7 @@ const SHORT_BYTES = 40;
 export class ByteWriter {
   #bytes: Uint8Array;
   /** Created lazily, because many outputs have no fixed-width numbers. */
-  #wide: DataView | null = null;
+  #cachedView: DataView | null = null;
   /** The offset of the piece being written. Earlier pieces were returned by `cut`. */
   #start = 0;
   /** Where the next byte goes. */
@@ -27,14 +27,14 @@ export class ByteWriter {
   }
 
   u8(value: number): this {
-    this.#room(1);
+    this.#ensureCapacity(1);
     this.#bytes[this.#length] = value;
     this.#length += 1;
     return this;
   }
 
   u32(value: number): this {
-    this.#room(4);
+    this.#ensureCapacity(4);
     this.#view.setUint32(this.#length, value, true);
     this.#length += 4;
     return this;
@@ -42,7 +42,7 @@ export class ByteWriter {
 
   /** Writes a non-negative safe integer as 8 bytes. @throws RangeError for any other value. */
   u64(value: number): this {
-    this.#room(8);
+    this.#ensureCapacity(8);
     writeSafeInteger(this.#view, this.#length, value);
     this.#length += 8;
     return this;
@@ -51,7 +51,7 @@ export class ByteWriter {
   /** Writes a non-negative safe integer in 1 to 8 bytes, 7 bits each, lowest first. @throws RangeError for any other value. */
   varint(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a safe integer: ${value}`);
-    this.#room(8);
+    this.#ensureCapacity(8);
     let rest = value;
     while (rest > 0x7f) {
       this.#bytes[this.#length++] = (rest % 0x80) | 0x80;
@@ -64,7 +64,7 @@ export class ByteWriter {
   /** Writes bytes without a length prefix. */
   raw(bytes: Uint8Array): this {
     const { length } = bytes;
-    this.#room(length);
+    this.#ensureCapacity(length);
     if (length > SHORT_BYTES) this.#bytes.set(bytes, this.#length);
     else for (let i = 0; i < length; i++) this.#bytes[this.#length + i] = bytes[i] as number;
     this.#length += length;
@@ -78,7 +78,7 @@ export class ByteWriter {
 
   /** Writes UTF-8 text, prefixed with its length in bytes. */
   text(text: string): this {
-    return this.#shortAscii(text) ? this : this.bytes(textCodec.encode(text));
+    return this.#writeShortAscii(text) ? this : this.bytes(textCodec.encode(text));
   }
 
   /** Returns a view of the bytes written. Write nothing more afterwards, unless you are done with the view and call {@link reset}. */
@@ -102,21 +102,21 @@ export class ByteWriter {
    */
   reset(capacity = 0): this {
     this.#length = this.#start;
-    this.#room(capacity);
+    this.#ensureCapacity(capacity);
     return this;
   }
 
   get #view(): DataView {
-    this.#wide ??= new DataView(this.#bytes.buffer);
-    return this.#wide;
+    this.#cachedView ??= new DataView(this.#bytes.buffer);
+    return this.#cachedView;
   }
 
   /** Writes short ASCII text. Returns false, and writes nothing, for any other text. */
-  #shortAscii(text: string): boolean {
+  #writeShortAscii(text: string): boolean {
     // Untyped callers may pass a number or undefined, which the general path converts to text.
     if (typeof text !== 'string' || text.length > SHORT_TEXT) return false;
     const { length } = text;
-    this.#room(1 + length);
+    this.#ensureCapacity(1 + length);
     const bytes = this.#bytes;
     const start = this.#length + 1;
     for (let i = 0; i < length; i++) {
@@ -129,7 +129,7 @@ export class ByteWriter {
     return true;
   }
 
-  #room(more: number): void {
+  #ensureCapacity(more: number): void {
     const need = this.#length + more;
     if (need <= this.#bytes.length) return;
     const { length } = this;
@@ -139,7 +139,7 @@ export class ByteWriter {
     this.#bytes = grown;
     this.#start = 0;
     this.#length = length;
-    this.#wide = null;
+    this.#cachedView = null;
   }
 }
 

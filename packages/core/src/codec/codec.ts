@@ -38,7 +38,7 @@ export const textCodec: Codec<string> = {
 };
 
 /** The array that `jsonCodec` returns for `undefined`, which has no JSON text. */
-const NO_JSON = new Uint8Array(0);
+const ENCODED_UNDEFINED = new Uint8Array(0);
 
 /**
  * Encodes values as JSON in UTF-8. Use it for values whose JSON text is deterministic (objects are written in the order of their keys).
@@ -50,9 +50,10 @@ export function jsonCodec<T>(): Codec<T> {
   return withoutCopies({
     encode(value) {
       const text: string | undefined = JSON.stringify(value);
-      return text === undefined ? NO_JSON : encoder.encode(text);
+      return text === undefined ? ENCODED_UNDEFINED : encoder.encode(text);
     },
-    decode: (bytes) => (bytes === NO_JSON ? undefined : JSON.parse(strictDecoder.decode(bytes))) as T,
+    decode: (bytes) =>
+      (bytes === ENCODED_UNDEFINED ? undefined : JSON.parse(strictDecoder.decode(bytes))) as T,
   });
 }
 

@@ -7,7 +7,7 @@ export interface ReusableWriter {
 }
 
 /** A writer is not reused after a message larger than this, in bytes. */
-const KEPT_BYTES = 2 * 1024 * 1024;
+const MAX_REUSED_BYTES = 2 * 1024 * 1024;
 
 /**
  * Reuses one writer to encode many messages. A new writer per message grows by doubling, and so allocates several times the message size
@@ -27,7 +27,7 @@ export function reusedWriter<W extends ReusableWriter>(
     write(writer);
     const bytes = writer.finish();
     writer.reset();
-    if (bytes.length <= KEPT_BYTES) kept = writer;
+    if (bytes.length <= MAX_REUSED_BYTES) kept = writer;
     return bytes;
   };
 }

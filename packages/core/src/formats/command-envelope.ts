@@ -78,25 +78,29 @@ const TYPES = ['plain', 'command', 'fill', 'close'] as const;
 const [PLAIN, COMMAND, FILL, CLOSE] = [0, 1, 2, 3];
 
 /* The first byte holds the type in its low two bits, and these flags for optional fields. */
-const OPENING = 4;
-const RUN = 8;
-const SPLIT = 16;
+const OPENING_FLAG = 4;
+const RUN_FLAG = 8;
+const SPLIT_FLAG = 16;
 
 /** @param writer a writer to share between many envelopes. By default each envelope gets its own. */
 export function encodeEnvelope(envelope: CommandEnvelope, writer?: ByteWriter): Uint8Array {
   const out = writer?.reset() ?? new ByteWriter(MAX_ENVELOPE_BYTES + bytesIn(envelope));
   switch (envelope.type) {
     case 'plain':
-      out.u8(PLAIN | (envelope.of === 1 ? 0 : RUN));
+      out.u8(PLAIN | (envelope.of === 1 ? 0 : RUN_FLAG));
       out.raw(fromHex(envelope.origin)).varint(envelope.request);
       writeCommand(out, envelope);
       break;
     case 'command':
-      writePlace(out, COMMAND | (envelope.of === 1 ? 0 : envelope.isSplit ? RUN | SPLIT : RUN), envelope);
+      writeSessionFields(
+        out,
+        COMMAND | (envelope.of === 1 ? 0 : envelope.isSplit ? RUN_FLAG | SPLIT_FLAG : RUN_FLAG),
+        envelope,
+      );
       writeCommand(out, envelope);
       break;
     case 'fill':
-      writePlace(out, FILL, envelope);
+      writeSessionFields(out, FILL, envelope);
       break;
     case 'close':
       writeSessionKey(out.u8(CLOSE), envelope.session);
@@ -108,12 +112,12 @@ function bytesIn(envelope: CommandEnvelope): number {
   return 'command' in envelope ? envelope.command.length : 0;
 }
 
-function writePlace(
+function writeSessionFields(
   writer: ByteWriter,
   first: number,
   { session, sequence, through, opening }: SessionPlace,
 ): void {
-  writeSessionKey(writer.u8(first | (opening === null ? 0 : OPENING)), session);
+  writeSessionKey(writer.u8(first | (opening === null ? 0 : OPENING_FLAG)), session);
   writer.varint(sequence).varint(Math.max(0, sequence - 1) - through);
   if (opening !== null) writer.varint(opening);
 }
@@ -139,10 +143,10 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
   const first = reader.u8();
   const type = TYPES[first & 3] as CommandEnvelope['type'];
   const isCommand = type === 'plain' || type === 'command';
-  const opens = (first & OPENING) !== 0;
-  const isRun = (first & RUN) !== 0;
-  const isSplit = (first & ~OPENING) === (COMMAND | RUN | SPLIT);
-  const hasUnknownFlag = first >= SPLIT && !isSplit;
+  const opens = (first & OPENING_FLAG) !== 0;
+  const isRun = (first & RUN_FLAG) !== 0;
+  const isSplit = (first & ~OPENING_FLAG) === (COMMAND | RUN_FLAG | SPLIT_FLAG);
+  const hasUnknownFlag = first >= SPLIT_FLAG && !isSplit;
   if (hasUnknownFlag || (isRun && !isCommand) || (opens && (type === 'plain' || type === 'close'))) {
     throw new DecodeError('unknown envelope type', 0);
   }

@@ -49,7 +49,7 @@ export interface ConfigurationExtension {
   readonly ephemeral: readonly MemberKey[];
 }
 
-/** The most members a configuration may list, all roles together. */
+/** The maximum number of members that a configuration may list, all roles together. */
 export const MAX_MEMBERS = 256;
 /** The longest address of a member, in bytes of UTF-8. */
 export const MAX_ADDRESS_BYTES = 256;
@@ -130,7 +130,7 @@ function readExtension(reader: ByteReader, unlisted: Set<MemberKey>): Configurat
   return { targetVoters: target === 0 ? null : target, ephemeral };
 }
 
-function preferenceOf(reader: ByteReader): Preference {
+function readPreference(reader: ByteReader): Preference {
   const at = reader.offset;
   const preference = PREFERENCES[reader.varint()];
   if (preference === undefined) throw new DecodeError('invalid member preference', at);
@@ -151,7 +151,7 @@ function readMembers(reader: ByteReader): Member[] {
         id: toPeerId(reader.text(64)),
         incarnation: toIncarnation(reader.text(32)),
         address: reader.text(MAX_ADDRESS_BYTES),
-        preference: preferenceOf(reader),
+        preference: readPreference(reader),
       };
     } catch (error) {
       if (error instanceof DecodeError) throw error;

@@ -25,7 +25,7 @@ export const FRAME_HEADER_BYTES = 36;
 export const MAX_PAYLOAD_BYTES = 16 * 1024 * 1024;
 
 const FORMAT = 1;
-const CHECKED_FROM = 8;
+const CHECKSUMMED_FROM = 8;
 
 /** An entry that has no index, term or stamp yet. */
 export interface EntryDraft {
@@ -96,7 +96,7 @@ export class Framer {
   }
 
   #crc(frame: Uint8Array): number {
-    return this.#hasher.crc32(frame.subarray(CHECKED_FROM), this.#seed);
+    return this.#hasher.crc32(frame.subarray(CHECKSUMMED_FROM), this.#seed);
   }
 }
 

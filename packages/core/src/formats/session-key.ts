@@ -54,11 +54,11 @@ export function writeSessionKey(writer: ByteWriter, key: SessionKey): void {
 }
 
 /** The commands of one client arrive together, so the last conversion is kept. */
-let last: { readonly id: ClientSessionId; readonly key: SessionKey } | null = null;
+let lastConversion: { readonly id: ClientSessionId; readonly key: SessionKey } | null = null;
 
 export function sessionKeyOf(id: ClientSessionId): SessionKey {
-  if (last?.id !== id) last = { id, key: sessionKeyAt(fromHex(id), 0) };
-  return last.key;
+  if (lastConversion?.id !== id) lastConversion = { id, key: sessionKeyAt(fromHex(id), 0) };
+  return lastConversion.key;
 }
 
 export function sessionIdOf(key: SessionKey): ClientSessionId {

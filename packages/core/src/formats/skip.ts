@@ -29,7 +29,7 @@ export const MAX_SKIP_REASON_BYTES = 1024;
 /** The `reason` of the `RejectCommand` that a skipped command produces. State machines must not use this reason. */
 export const SKIPPED_REASON = 'COMMAND_SKIPPED';
 
-const LAYOUT = 1;
+const FORMAT_VERSION = 1;
 
 export function nameOfEntry(entry: Entry): EntryName {
   return { index: entry.index, term: entry.term, checksum: checksumOf(entry) };
@@ -46,7 +46,7 @@ export function isSkipReason(reason: string): boolean {
 
 export function encodeSkip({ entry, by, reason }: Skip): Uint8Array {
   return new ByteWriter(64)
-    .u8(LAYOUT)
+    .u8(FORMAT_VERSION)
     .varint(entry.index)
     .varint(entry.term)
     .u32(entry.checksum)
@@ -59,7 +59,8 @@ export function encodeSkip({ entry, by, reason }: Skip): Uint8Array {
 export function decodeSkip(bytes: Uint8Array): Skip {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`unsupported skip layout ${layout}; expected ${LAYOUT}`, 0);
+  if (layout !== FORMAT_VERSION)
+    throw new DecodeError(`unsupported skip layout ${layout}; expected ${FORMAT_VERSION}`, 0);
   const entry = { index: toIndex(reader.varint()), term: toTerm(reader.varint()), checksum: reader.u32() };
   const at = reader.offset;
   const by = reader.text();

@@ -26,16 +26,16 @@ export interface Meter {
   observeMany?(name: string, value: number, times: number, labels?: Readonly<Record<string, string>>): void;
 }
 
-const nothing = (): void => {};
+const noop = (): void => {};
 
 /** A logger that discards everything. */
 export const silentLogger: Logger = Object.freeze({
-  debug: nothing,
-  info: nothing,
-  warn: nothing,
-  error: nothing,
+  debug: noop,
+  info: noop,
+  warn: noop,
+  error: noop,
   with: (): Logger => silentLogger,
 });
 
 /** A meter that discards everything. */
-export const silentMeter: Meter = Object.freeze({ count: nothing, gauge: nothing, observe: nothing });
+export const silentMeter: Meter = Object.freeze({ count: noop, gauge: noop, observe: noop });

@@ -24,14 +24,14 @@ export type MemberKey = string & { readonly __brand: 'MemberKey' };
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/;
 
-function hex(digits: number): RegExp {
+function hexPattern(digits: number): RegExp {
   return new RegExp(`^[0-9a-f]{${digits}}$`);
 }
-const HEX64 = hex(64);
-const HEX32 = hex(32);
-const HEX16 = hex(16);
+const HEX64 = hexPattern(64);
+const HEX32 = hexPattern(32);
+const HEX16 = hexPattern(16);
 
-function checked(value: string, form: RegExp, what: string, rule: string): string {
+function checkFormat(value: string, form: RegExp, what: string, rule: string): string {
   if (!form.test(value)) {
     throw new RangeError(`${what} must be ${rule}, but got ${JSON.stringify(value.slice(0, 80))}`);
   }
@@ -40,32 +40,32 @@ function checked(value: string, form: RegExp, what: string, rule: string): strin
 
 /** @throws RangeError if the text is not 1 to 64 characters of `A-Z a-z 0-9 . _ -`. */
 export function toPeerId(text: string): PeerId {
-  return checked(text, NAME, 'a node id', '1 to 64 characters of A-Z a-z 0-9 . _ -') as PeerId;
+  return checkFormat(text, NAME, 'a node id', '1 to 64 characters of A-Z a-z 0-9 . _ -') as PeerId;
 }
 
 /** @throws RangeError if the text is not 1 to 64 characters of `A-Z a-z 0-9 . _ -`. */
 export function toNetworkId(text: string): NetworkId {
-  return checked(text, NAME, 'a network id', '1 to 64 characters of A-Z a-z 0-9 . _ -') as NetworkId;
+  return checkFormat(text, NAME, 'a network id', '1 to 64 characters of A-Z a-z 0-9 . _ -') as NetworkId;
 }
 
 /** @throws RangeError if the text is not 64 lower-case hex digits. */
 export function toGroupId(text: string): GroupId {
-  return checked(text, HEX64, 'a group id', '64 hex digits') as GroupId;
+  return checkFormat(text, HEX64, 'a group id', '64 hex digits') as GroupId;
 }
 
 /** @throws RangeError if the text is not 32 lower-case hex digits. */
 export function toClusterId(text: string): ClusterId {
-  return checked(text, HEX32, 'a cluster id', '32 hex digits') as ClusterId;
+  return checkFormat(text, HEX32, 'a cluster id', '32 hex digits') as ClusterId;
 }
 
 /** @throws RangeError if the text is not 32 lower-case hex digits. */
 export function toIncarnation(text: string): Incarnation {
-  return checked(text, HEX32, 'an incarnation', '32 hex digits') as Incarnation;
+  return checkFormat(text, HEX32, 'an incarnation', '32 hex digits') as Incarnation;
 }
 
 /** @throws RangeError if the text is not 16 lower-case hex digits. */
 export function toBootNonce(text: string): BootNonce {
-  return checked(text, HEX16, 'a boot nonce', '16 hex digits') as BootNonce;
+  return checkFormat(text, HEX16, 'a boot nonce', '16 hex digits') as BootNonce;
 }
 
 /** Returns the key by which consensus identifies a node. */

@@ -25,14 +25,14 @@ import {
   type Chunks,
   cutAll,
   cutTree,
-  drive,
   FORMAT,
   header,
   item,
   noise,
+  runWalk,
   SMALL,
   show,
-} from './parties.ts';
+} from './fixtures.ts';
 
 const items = Array.from({ length: 3000 }, (_, i) => item(i));
 const sessions = [{ key: textCodec.encode('c1'), value: noise(9000, 4) }];
@@ -55,7 +55,7 @@ function fetchAll(
   return plan;
 }
 
-function reached(root: ChunkName, chunks: Chunks): { names: ChunkName[]; read: number } {
+function reachableChunks(root: ChunkName, chunks: Chunks): { names: ChunkName[]; read: number } {
   const names: ChunkName[] = [];
   let read = 0;
   const search = reach(root, nodeHasher, () => false);
@@ -163,8 +163,8 @@ describe('a checkpoint', () => {
     const { checkpoint, chunks, order } = cutAll({ machine: items, sessions });
     expect(order.at(-1)).toBe(checkpoint.name);
     // A missing chunk is listed, but not traversed.
-    expect(reached(checkpoint.name, new Map())).toEqual({ names: [checkpoint.name], read: 1 });
-    const { names } = reached(checkpoint.name, chunks);
+    expect(reachableChunks(checkpoint.name, new Map())).toEqual({ names: [checkpoint.name], read: 1 });
+    const { names } = reachableChunks(checkpoint.name, chunks);
     expect(new Set(names)).toEqual(new Set(chunks.keys()));
     const place = new Map(order.map((name, i) => [name, i]));
     for (const [name, bytes] of chunks) {
@@ -179,7 +179,7 @@ describe('a checkpoint', () => {
 
   it('passes verification, or names the chunk that fails it', () => {
     const { checkpoint, chunks } = cutAll({ machine: items.slice(0, 700), sessions });
-    const { result, items: all } = drive(
+    const { result, items: all } = runWalk(
       verifyCheckpoint(checkpoint.name, nodeHasher),
       (name) => chunks.get(name) ?? null,
     );
@@ -191,7 +191,7 @@ describe('a checkpoint', () => {
         const walk = verifyCheckpoint(checkpoint.name, nodeHasher);
         let error: unknown = null;
         try {
-          drive(walk, (name) => (name === damaged ? bytes : (chunks.get(name) ?? null)));
+          runWalk(walk, (name) => (name === damaged ? bytes : (chunks.get(name) ?? null)));
         } catch (caught) {
           error = caught;
         }
@@ -207,7 +207,7 @@ describe('a checkpoint', () => {
     if (section === undefined) throw new Error('no section');
     const get = (name: ChunkName): Uint8Array | null => chunks.get(name) ?? null;
     for (const wrong of [{ items: section.items + 1 }, { bytes: section.bytes - 1 }]) {
-      expect(() => drive(walkTree({ ...section, ...wrong }, FORMAT, nodeHasher), get)).toThrow(
+      expect(() => runWalk(walkTree({ ...section, ...wrong }, FORMAT, nodeHasher), get)).toThrow(
         /its parent lists/,
       );
     }
@@ -216,9 +216,9 @@ describe('a checkpoint', () => {
     const lie = encodeRoot({ ...other.checkpoint.root, format: FORMAT });
     const name = toChunkName(Buffer.from(nodeHasher.sha256(lie)).toString('hex'));
     other.chunks.set(name, lie);
-    expect(() => drive(verifyCheckpoint(name, nodeHasher), (each) => other.chunks.get(each) ?? null)).toThrow(
-      /wrong chunk boundaries/,
-    );
+    expect(() =>
+      runWalk(verifyCheckpoint(name, nodeHasher), (each) => other.chunks.get(each) ?? null),
+    ).toThrow(/wrong chunk boundaries/);
   });
 
   it('can be enumerated by reading a few percent of it', () => {
@@ -227,7 +227,7 @@ describe('a checkpoint', () => {
     const filling = Array.from({ length: 100 }, (_, i) => item(i, 0, 4_092));
     for (const machine of [items, long, filling]) {
       const { checkpoint, chunks } = cutAll({ machine, sessions });
-      const { names, read } = reached(checkpoint.name, chunks);
+      const { names, read } = reachableChunks(checkpoint.name, chunks);
       expect(new Set(names)).toEqual(new Set(chunks.keys()));
       expect(read).toBeLessThan(chunks.size / 10);
     }
@@ -338,7 +338,7 @@ it.each(['the root', 'a chunk'])('%s with a valid hash that cannot be decoded is
   const all = new Map([root, bytes].map((each) => [nameOfChunk(each, nodeHasher), each]));
   const wanted = which === 'the root' ? name : nameOfChunk(root, nodeHasher);
   const walk = verifyCheckpoint(wanted, nodeHasher);
-  expect(() => drive(walk, (each) => all.get(each) ?? null)).toThrow(
+  expect(() => runWalk(walk, (each) => all.get(each) ?? null)).toThrow(
     expect.objectContaining({ name: 'DamagedPart', part: name, cause: expect.any(DecodeError) }),
   );
 });

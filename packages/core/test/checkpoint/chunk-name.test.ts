@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { isNameOf, nameOfChunk } from '../../src/building-blocks/checkpoint/index.ts';
 import type { ChunkName } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { cutTree, item, noise } from './parties.ts';
+import { cutTree, item, noise } from './fixtures.ts';
 
 /** Returns a hasher that counts its work. */
-function counted() {
+function countingHasher() {
   let hashed = 0;
   const hasher = {
     ...nodeHasher,
@@ -19,7 +19,7 @@ function counted() {
 
 describe('the name of a chunk', () => {
   it('is computed once per array, and again for an equal copy', () => {
-    const { hasher, count } = counted();
+    const { hasher, count } = countingHasher();
     const bytes = noise(2_000, 1);
     const name = nameOfChunk(bytes, nodeHasher);
     for (let i = 0; i < 3; i++) expect(isNameOf(name, bytes, hasher)).toBe(true);
@@ -34,7 +34,7 @@ describe('the name of a chunk', () => {
   });
 
   it('never matches another name, even when cached', () => {
-    const { hasher } = counted();
+    const { hasher } = countingHasher();
     const bytes = noise(100, 2);
     const other = nameOfChunk(noise(100, 3), nodeHasher);
     expect(isNameOf(other, bytes, hasher)).toBe(false);
@@ -43,7 +43,7 @@ describe('the name of a chunk', () => {
   });
 
   it('is cached for locally built chunks', () => {
-    const { hasher, count } = counted();
+    const { hasher, count } = countingHasher();
     const { chunks } = cutTree([item(1), item(2, 0, 50_000)]);
     for (const [name, bytes] of chunks as ReadonlyMap<ChunkName, Uint8Array>) {
       expect(isNameOf(name, bytes, hasher)).toBe(true);

@@ -9,10 +9,10 @@ import {
 } from '../../src/building-blocks/checkpoint/index.ts';
 import type { SnapshotItem, SnapshotSpan } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { type Chunks, header, item } from './parties.ts';
+import { type Chunks, header, item } from './fixtures.ts';
 
 /** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
-const TIGHT = header({ version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 });
+const LOW_FANOUT = header({ version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 });
 
 /** A state with one span per item. */
 class State {
@@ -27,7 +27,7 @@ class State {
     this.#items.delete(at);
   }
 
-  cut(base: CheckpointBase | null, of: CheckpointHeader = TIGHT) {
+  cut(base: CheckpointBase | null, of: CheckpointHeader = LOW_FANOUT) {
     const all = [...this.#items].sort(([a], [b]) => a - b).map(([, each]) => each);
     const source = { ...itemSource(all.map((each) => each.item)), spans: () => all.map(({ span }) => span) };
     const sections = new Map([['machine', source]]);
@@ -102,14 +102,16 @@ describe('an incremental checkpoint', () => {
     const { base } = state.cut(null);
     expect(state.cut(base).reused).toBeGreaterThan(0);
     expect(state.cut(base, header()).reused).toBe(0);
-    expect(state.cut(base, { ...TIGHT, machine: { ...TIGHT.machine, version: 99 } }).reused).toBe(0);
+    expect(state.cut(base, { ...LOW_FANOUT, machine: { ...LOW_FANOUT.machine, version: 99 } }).reused).toBe(
+      0,
+    );
   });
 
   it('fails if the spans do not cover the items', () => {
     const sections = new Map([
       ['machine', { ...itemSource([item(1), item(2)]), spans: () => [{ length: 1 }] }],
     ]);
-    const cutter = new CheckpointCutter({ header: TIGHT, sections, hasher: nodeHasher });
+    const cutter = new CheckpointCutter({ header: LOW_FANOUT, sections, hasher: nodeHasher });
     expect(() => cutter.step(1_000)).toThrow('cover 1 items instead of 2');
   });
 });

@@ -10,7 +10,7 @@ import { nameOfChunk } from '../../src/building-blocks/checkpoint/chunk-name.ts'
 import { DamagedChunk, walkTree } from '../../src/building-blocks/checkpoint/index.ts';
 import { ByteWriter, compareBytes } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { cutTree, drive, item, SMALL } from './parties.ts';
+import { cutTree, item, runWalk, SMALL } from './fixtures.ts';
 
 const short = fc.uint8Array({ max: 3 });
 
@@ -54,7 +54,7 @@ describe('items', () => {
     const walk = walkTree({ ...tree, top: name }, SMALL, nodeHasher);
     let error: unknown = null;
     try {
-      drive(walk, (chunk) => turned.get(chunk) ?? null);
+      runWalk(walk, (chunk) => turned.get(chunk) ?? null);
     } catch (caught) {
       error = caught;
     }

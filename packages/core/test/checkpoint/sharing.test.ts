@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotItem } from '../../src/index.ts';
-import { bytesOf, cutTree, FORMAT, item, newBytes } from './parties.ts';
+import { bytesOf, cutTree, FORMAT, item, newBytes } from './fixtures.ts';
 
 const ITEMS = 30_000;
 const base = Array.from({ length: ITEMS }, (_, i) => item(i));

@@ -16,7 +16,7 @@ import {
 import { ByteWriter } from '../../src/codec/byte-writer.ts';
 import { type ChunkName, compareBytes, type SnapshotItem, textCodec } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { bytesOf, cutTree, FORMAT, item, itemsOf, newBytes, noise, SMALL, show } from './parties.ts';
+import { bytesOf, cutTree, FORMAT, item, newBytes, noise, readItems, SMALL, show } from './fixtures.ts';
 
 /** Items of all lengths, including ones that are split, in canonical order. */
 const states = fc
@@ -34,7 +34,7 @@ const states = fc
   );
 
 /** Decodes a chunk and encodes it again. */
-function rewritten(bytes: Uint8Array): Uint8Array {
+function reencode(bytes: Uint8Array): Uint8Array {
   const chunk = decodeChunk(bytes);
   const writer = new ByteWriter();
   switch (chunk.kind) {
@@ -86,7 +86,7 @@ describe('the tree of a checkpoint', () => {
     fc.assert(
       fc.property(states, (items) => {
         const cut = cutTree(items, SMALL);
-        expect(show(itemsOf(cut, SMALL))).toEqual(show(items));
+        expect(show(readItems(cut, SMALL))).toEqual(show(items));
         for (const chunk of cut.chunks.values()) {
           const bounds = decodeChunk(chunk).kind === 'segment' ? SEGMENT_BOUNDS : 1;
           expect(chunk.length).toBeLessThanOrEqual(bounds * SMALL.maxBytes);
@@ -106,12 +106,12 @@ describe('the tree of a checkpoint', () => {
         fc.boolean(),
         (items, where, xor, cut) => {
           for (const bytes of cutTree(items, SMALL).chunks.values()) {
-            expect(Buffer.from(rewritten(bytes)).equals(bytes)).toBe(true);
+            expect(Buffer.from(reencode(bytes)).equals(bytes)).toBe(true);
             const other = cut ? bytes.slice(0, where % bytes.length) : Uint8Array.from(bytes);
             if (!cut) other[where % other.length] = (other[where % other.length] as number) ^ xor;
             let read: Uint8Array;
             try {
-              read = rewritten(other);
+              read = reencode(other);
             } catch {
               continue;
             }
@@ -137,7 +137,7 @@ describe('the tree of a checkpoint', () => {
     const nothing = { key: new Uint8Array(0), value: new Uint8Array(0) };
     const cut = cutTree([nothing]);
     expect([cut.tree.items, cut.tree.bytes, cut.chunks.size]).toEqual([1, 3, 1]);
-    expect(itemsOf(cut)).toEqual([nothing]);
+    expect(readItems(cut)).toEqual([nothing]);
   });
 
   it('rejects unsorted items and duplicate keys', () => {
@@ -149,7 +149,7 @@ describe('the tree of a checkpoint', () => {
     }
     const unsigned = [Uint8Array.of(0x7f), Uint8Array.of(0x80), Uint8Array.of(0x80, 0)];
     const items = unsigned.map((key) => ({ key, value: key }));
-    expect(show(itemsOf(cutTree(items)))).toEqual(show(items));
+    expect(show(readItems(cutTree(items)))).toEqual(show(items));
   });
 
   it('splits an item that exceeds a chunk, exactly at the limit', () => {
@@ -159,7 +159,7 @@ describe('the tree of a checkpoint', () => {
     const exceeds: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 7, 1) };
     expect([...cutTree([fits]).chunks.values()].map(({ length }) => length)).toEqual([FORMAT.maxBytes]);
     expect(cutTree([exceeds]).chunks.size).toBeGreaterThan(1);
-    for (const each of [fits, exceeds]) expect(show(itemsOf(cutTree([each])))).toEqual(show([each]));
+    for (const each of [fits, exceeds]) expect(show(readItems(cutTree([each])))).toEqual(show([each]));
   });
 
   it('splits keys and values of several megabytes, and shares their unchanged segments', () => {
@@ -169,7 +169,7 @@ describe('the tree of a checkpoint', () => {
       { key: textCodec.encode('long'), value },
     ];
     const before = cutTree(long);
-    expect(show(itemsOf(before))).toEqual(show(long));
+    expect(show(readItems(before))).toEqual(show(long));
     const changed = value.slice();
     changed[1_500_000] = (changed[1_500_000] as number) ^ 1;
     const after = cutTree([long[0] as SnapshotItem, { key: textCodec.encode('long'), value: changed }]);
@@ -179,15 +179,15 @@ describe('the tree of a checkpoint', () => {
 
   it('keeps an item in one segment if it fits', () => {
     // The item is preceded by the length of its key and the kind of the chunk.
-    const most = SEGMENT_BOUNDS * FORMAT.maxBytes - 5;
+    const max = SEGMENT_BOUNDS * FORMAT.maxBytes - 5;
     for (const [length, chunks] of [
-      [most, 2],
-      [most + 1, 4],
+      [max, 2],
+      [max + 1, 4],
     ] as const) {
       const each = { key: textCodec.encode('one'), value: noise(length - 3, 1) };
       const cut = cutTree([each]);
       expect(cut.chunks.size).toBe(chunks);
-      expect(show(itemsOf(cut))).toEqual(show([each]));
+      expect(show(readItems(cut))).toEqual(show([each]));
     }
   });
 

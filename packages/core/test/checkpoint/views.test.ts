@@ -17,15 +17,15 @@ import {
 } from '../../src/index.ts';
 import { CheckpointViews } from '../../src/internal.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { type Chunks, cutAll, FORMAT, header, item, noise, SMALL } from './parties.ts';
+import { type Chunks, cutAll, FORMAT, header, item, noise, SMALL } from './fixtures.ts';
 
 /** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
-const TIGHT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 };
+const LOW_FANOUT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 };
 /** In this format, almost every node ends because the next entry does not fit. */
 const OVERFLOWING: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 499, maxBytes: 500 };
 
 /** The chunks of some checkpoints, and views of them. */
-class Shelf {
+class ViewStore {
   readonly chunks: Chunks = new Map();
   readonly manifests: Manifest[] = [];
   readonly leases: (ChunkName | null)[] = [];
@@ -52,7 +52,7 @@ class Shelf {
 const evenItems = (count: number, bytes: (i: number) => number = () => 60) =>
   Array.from({ length: count }, (_, i) => item(2 * i, 0, bytes(i)));
 const mixedSizes = (i: number) => (i % 50 === 7 ? 5_000 : i % 9 === 0 ? 600 : 20 + (i % 40));
-const shown = (items: Iterable<{ key: Uint8Array; value: Uint8Array | undefined }>) =>
+const formatItems = (items: Iterable<{ key: Uint8Array; value: Uint8Array | undefined }>) =>
   [...items].map(({ key, value }) => `${toHex(key)} ${value && toHex(value)}`);
 
 /** Each edit sets the key with that number to an item of that size, or deletes it if the size is 0. */
@@ -94,17 +94,17 @@ const edits = (count: number) =>
 
 describe('a view', () => {
   it.each([0, 20_000, 1 << 24])('finds every key and every gap with a cache of %d bytes', (cacheBytes) => {
-    const shelf = new Shelf(cacheBytes);
+    const store = new ViewStore(cacheBytes);
     const items = evenItems(200, mixedSizes);
-    const view = shelf.open(items);
+    const view = store.open(items);
     for (let key = 0; key <= 400; key += cacheBytes === 0 ? 7 : 1) {
       const { rank, value } = view.seek(item(key).key);
       const expected = key % 2 === 0 ? items[key / 2]?.value : undefined;
       expect([rank, value && toHex(value)]).toEqual([Math.ceil(key / 2), expected && toHex(expected)]);
-      expect(shelf.views.cachedBytes).toBeLessThanOrEqual(cacheBytes);
+      expect(store.views.cachedBytes).toBeLessThanOrEqual(cacheBytes);
     }
     expect(view.seek(new Uint8Array(0))).toEqual({ rank: 0, value: undefined });
-    expect(shown(view.items(3, 190))).toEqual(shown(items.slice(3, 190)));
+    expect(formatItems(view.items(3, 190))).toEqual(formatItems(items.slice(3, 190)));
   });
 
   it('finds keys that are longer than a segment', () => {
@@ -112,98 +112,100 @@ describe('a view', () => {
       key: new Uint8Array(5_000).fill(i, 4_999),
       value: noise(9_000, i),
     }));
-    const view = new Shelf().open(items);
+    const view = new ViewStore().open(items);
     expect(items.map(({ key }) => view.seek(key))).toEqual(items.map(({ value }, rank) => ({ rank, value })));
   });
 
   it('returns bytes that the caller may change', () => {
     const items = evenItems(10, mixedSizes);
-    const view = new Shelf().open(items);
+    const view = new ViewStore().open(items);
     for (const { key } of items) view.seek(key).value?.fill(0);
     for (const { key, value } of view.items(0, 10)) [key, value].map((bytes) => bytes.fill(0));
-    expect(shown(items.map(({ key }) => ({ key, value: view.seek(key).value })))).toEqual(shown(items));
+    expect(formatItems(items.map(({ key }) => ({ key, value: view.seek(key).value })))).toEqual(
+      formatItems(items),
+    );
   });
 
   it('reads few chunks for its first key, none for the same key again, and caches no leaf of a scan', () => {
-    const shelf = new Shelf();
-    const view = shelf.open(
+    const store = new ViewStore();
+    const view = store.open(
       evenItems(20_000, () => 120),
       FORMAT,
     );
-    expect(shelf.views.coldReads).toBe(0);
+    expect(store.views.coldReads).toBe(0);
     view.seek(item(12_346).key);
-    const { coldReads } = shelf.views;
+    const { coldReads } = store.views;
     expect(coldReads).toBeLessThan(25);
     view.seek(item(12_346).key);
-    expect(shelf.views.coldReads).toBe(coldReads);
+    expect(store.views.coldReads).toBe(coldReads);
     view.items(0, view.length);
-    expect(shelf.views.cachedBytes).toBeLessThan(400_000);
+    expect(store.views.cachedBytes).toBeLessThan(400_000);
   });
 
   it.each(['missing', 'changed'])('throws and records damage for every chunk that is %s', (fault) => {
-    const shelf = new Shelf(0);
+    const store = new ViewStore(0);
     const items = evenItems(60, mixedSizes);
-    shelf.open(items);
+    store.open(items);
     const checkpoint = cutAll({ machine: items }, SMALL).checkpoint;
-    for (const [name, bytes] of [...shelf.chunks].filter(([each]) => each !== checkpoint.name)) {
-      if (fault === 'missing') shelf.chunks.delete(name);
+    for (const [name, bytes] of [...store.chunks].filter(([each]) => each !== checkpoint.name)) {
+      if (fault === 'missing') store.chunks.delete(name);
       else
-        shelf.chunks.set(
+        store.chunks.set(
           name,
           bytes.map((byte, i) => (i === bytes.length - 1 ? byte ^ 1 : byte)),
         );
-      expect(() => shelf.views.open(checkpoint).items(0, 60)).toThrow(DamagedChunk);
-      expect(shelf.views.damage?.part).toBe(name);
-      shelf.chunks.set(name, bytes);
+      expect(() => store.views.open(checkpoint).items(0, 60)).toThrow(DamagedChunk);
+      expect(store.views.damage?.part).toBe(name);
+      store.chunks.set(name, bytes);
     }
   });
 
   it('records no damage for a probe', () => {
-    const shelf = new Shelf();
-    const view = shelf.open(evenItems(60));
-    shelf.chunks.clear();
-    shelf.views.probe(() => view.items(0, 60));
-    expect(shelf.views.damage).toBeNull();
+    const store = new ViewStore();
+    const view = store.open(evenItems(60));
+    store.chunks.clear();
+    store.views.probe(() => view.items(0, 60));
+    expect(store.views.damage).toBeNull();
     expect(() => view.items(0, 60)).toThrow(DamagedChunk);
-    expect(shelf.views.damage).not.toBeNull();
+    expect(store.views.damage).not.toBeNull();
   });
 
   it('reads the same after its cache was cleared', () => {
-    const shelf = new Shelf();
-    const view = shelf.open(evenItems(60));
-    const before = [view.seek(item(20).key), shelf.views.cachedBytes];
-    shelf.views.clearCache();
-    expect(shelf.views.cachedBytes).toBe(0);
-    expect([view.seek(item(20).key), shelf.views.cachedBytes]).toEqual(before);
+    const store = new ViewStore();
+    const view = store.open(evenItems(60));
+    const before = [view.seek(item(20).key), store.views.cachedBytes];
+    store.views.clearCache();
+    expect(store.views.cachedBytes).toBe(0);
+    expect([view.seek(item(20).key), store.views.cachedBytes]).toEqual(before);
   });
 
   it('leases its checkpoint until it is released, or a repair replaces it', () => {
-    const shelf = new Shelf();
-    const [first, second, third] = [1, 2, 3].map((count) => shelf.open(evenItems(count))) as CheckpointView[];
+    const store = new ViewStore();
+    const [first, second, third] = [1, 2, 3].map((count) => store.open(evenItems(count))) as CheckpointView[];
     first?.release();
     expect(() => first?.seek(item(0).key)).toThrow('was released');
-    shelf.views.repair(third as CheckpointView, () => {});
-    expect(shelf.leases).toEqual([second?.root, third?.root]);
-    shelf.views.report(new DamagedChunk(second?.root as ChunkName, 'it is missing'));
-    shelf.views.repair(third as CheckpointView, () => {});
-    expect([shelf.leases, shelf.views.damage]).toEqual([[third?.root], null]);
+    store.views.repair(third as CheckpointView, () => {});
+    expect(store.leases).toEqual([second?.root, third?.root]);
+    store.views.report(new DamagedChunk(second?.root as ChunkName, 'it is missing'));
+    store.views.repair(third as CheckpointView, () => {});
+    expect([store.leases, store.views.damage]).toEqual([[third?.root], null]);
   });
 });
 
 describe('a checkpoint over a view', () => {
   it.each([
-    ['tight', TIGHT, mixedSizes],
+    ['tight', LOW_FANOUT, mixedSizes],
     ['overflowing', OVERFLOWING, () => 230],
   ] as const)('equals a full one, and returns every new chunk, with %s nodes', (_, format, sizeOf) => {
     const before = evenItems(400, sizeOf);
-    const shelf = new Shelf();
-    const view = shelf.open(before, format);
+    const store = new ViewStore();
+    const view = store.open(before, format);
     const property = fc.property(edits(400), (changes) => {
       const { items, spans } = edited(view, before, changes);
       const full = cutAll({ machine: items }, format);
       const { name, names } = cutOver(items, spans, format);
       expect(name).toBe(full.checkpoint.name);
-      expect(full.order.filter((each) => !shelf.chunks.has(each) && !names.includes(each))).toEqual([]);
+      expect(full.order.filter((each) => !store.chunks.has(each) && !names.includes(each))).toEqual([]);
     });
     void fc.assert(property, { numRuns: often(40, 2_000) });
   });
@@ -213,7 +215,7 @@ describe('a checkpoint over a view', () => {
     // this limit, that byte decides whether the twelfth entry fits. The second item changes, which no leaf's lookahead covers.
     const format = { version: 1, minBytes: 419, targetBytes: 420, maxBytes: 421 };
     const before = evenItems(150, (i) => [390, 40, 110][i % 3] as number);
-    const view = new Shelf().open(before, format);
+    const view = new ViewStore().open(before, format);
     for (let rank = 2; rank < 60; rank += 3) {
       const { items, spans } = edited(view, before, new Map([[2 * rank, 20]]));
       expect(cutOver(items, spans, format).name).toBe(cutAll({ machine: items }, format).checkpoint.name);
@@ -221,24 +223,24 @@ describe('a checkpoint over a view', () => {
   });
 
   it('reads little for one change', () => {
-    const shelf = new Shelf();
+    const store = new ViewStore();
     const before = evenItems(20_000, () => 120);
-    const { items, spans } = edited(shelf.open(before, FORMAT), before, new Map([[9_001, 120]]));
+    const { items, spans } = edited(store.open(before, FORMAT), before, new Map([[9_001, 120]]));
     expect(cutOver(items, spans, FORMAT).done).toBeLessThan(20_000);
-    expect(shelf.views.coldReads).toBeLessThan(80);
+    expect(store.views.coldReads).toBeLessThan(80);
   });
 
   it('reads all items if the format differs', () => {
     const before = evenItems(100);
-    const view = new Shelf().open(before);
-    const { name } = cutOver(before, [view.span(0, 100)], TIGHT);
-    expect(name).toBe(cutAll({ machine: before }, TIGHT).checkpoint.name);
+    const view = new ViewStore().open(before);
+    const { name } = cutOver(before, [view.span(0, 100)], LOW_FANOUT);
+    expect(name).toBe(cutAll({ machine: before }, LOW_FANOUT).checkpoint.name);
   });
 
   it('fails for spans of two views, of a released view, or out of order', () => {
-    const shelf = new Shelf();
+    const store = new ViewStore();
     const items = evenItems(4);
-    const [one, other] = [shelf.open(items), shelf.open(items)];
+    const [one, other] = [store.open(items), store.open(items)];
     expect(() => cutOver(items, [one.span(0, 2), other.span(2, 4)], SMALL)).toThrow('two views');
     expect(() => cutOver(items, [one.span(2, 4), one.span(0, 2)], SMALL)).toThrow('ascending order');
     const span = one.span(0, 4);
@@ -250,41 +252,41 @@ describe('a checkpoint over a view', () => {
 describe('the changes since another checkpoint', () => {
   it('are exactly the keys that differ', () => {
     const before = evenItems(300, mixedSizes);
-    const shelf = new Shelf();
-    const old = shelf.open(before, TIGHT);
-    const property = fc.property(edits(300), fc.constantFrom(TIGHT, SMALL), (changes, format) => {
-      const view = shelf.open(edited(old, before, changes).items, format);
+    const store = new ViewStore();
+    const old = store.open(before, LOW_FANOUT);
+    const property = fc.property(edits(300), fc.constantFrom(LOW_FANOUT, SMALL), (changes, format) => {
+      const view = store.open(edited(old, before, changes).items, format);
       const expected = [...changes]
         .filter(([key, bytes]) => bytes > 0 || (key % 2 === 0 && key < 600))
         .sort(([a], [b]) => a - b)
         .map(([key, bytes]) =>
           bytes === 0 ? { key: item(key).key, value: undefined } : item(key, 1, bytes),
         );
-      expect(shown(view.changesSince(old.root) ?? [])).toEqual(shown(expected));
+      expect(formatItems(view.changesSince(old.root) ?? [])).toEqual(formatItems(expected));
       view.release();
     });
     void fc.assert(property, { numRuns: often(25, 1_000) });
-    expect(shelf.leases).toEqual([old.root]);
-    expect(shown(old.changesSince(null) ?? [])).toEqual(shown(before));
+    expect(store.leases).toEqual([old.root]);
+    expect(formatItems(old.changesSince(null) ?? [])).toEqual(formatItems(before));
   });
 
   it('cost few reads', () => {
-    const shelf = new Shelf();
+    const store = new ViewStore();
     const before = evenItems(20_000, () => 120);
-    const old = shelf.open(before, FORMAT);
-    const view = shelf.open(edited(old, before, new Map([[9_001, 120]])).items, FORMAT);
+    const old = store.open(before, FORMAT);
+    const view = store.open(edited(old, before, new Map([[9_001, 120]])).items, FORMAT);
     expect([...(view.changesSince(old.root) ?? [])]).toHaveLength(1);
-    expect(shelf.views.coldReads).toBeLessThan(20);
+    expect(store.views.coldReads).toBeLessThan(20);
   });
 
   it('are unknown for a checkpoint that may be incomplete, and during a repair', () => {
-    const shelf = new Shelf();
-    const old = shelf.open(evenItems(5));
-    const view = shelf.open(evenItems(6));
-    expect(shelf.open(evenItems(6), SMALL, true).changesSince(old.root)).toBeNull();
+    const store = new ViewStore();
+    const old = store.open(evenItems(5));
+    const view = store.open(evenItems(6));
+    expect(store.open(evenItems(6), SMALL, true).changesSince(old.root)).toBeNull();
     old.release();
     expect(view.changesSince(old.root)).toBeNull();
-    shelf.manifests.push({ root: old.root } as Manifest);
+    store.manifests.push({ root: old.root } as Manifest);
     expect([...(view.changesSince(old.root) ?? [])]).toHaveLength(1);
   });
 });

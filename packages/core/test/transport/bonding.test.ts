@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { Challenge, Open, Prove } from '../../src/building-blocks/transport/index.ts';
-import { Board, type ManualLink } from './board.ts';
 import { acceptor, opener, party } from './parties.ts';
+import { type ManualLink, SwitchboardHarness } from './switchboard-harness.ts';
 
 /** Simulates a member that dials in and completes its side of the handshake. */
-function comes(board: Board, name = 'n2', boot = '1'): ManualLink {
+function dialIn(board: SwitchboardHarness, name = 'n2', boot = '1'): ManualLink {
   const link = board.accept();
   const member = opener(party(name, { boot }));
-  link.say(1, member.start());
-  link.say(1, member.receive(link.heard(1) as Challenge).reply as Prove);
+  link.deliver(1, member.start());
+  link.deliver(1, member.receive(link.lastSent(1) as Challenge).reply as Prove);
   return link;
 }
 
@@ -26,68 +26,68 @@ function endedWith(link: ManualLink): string | null {
 }
 
 /** Makes the dialled peer claim to be n2, without sending a proof. */
-function claims(link: ManualLink, channel = 1): void {
-  link.say(channel, acceptor(party('n2')).receive(link.heard(channel) as Open).reply as Challenge);
+function claimIdentity(link: ManualLink, channel = 1): void {
+  link.deliver(channel, acceptor(party('n2')).receive(link.lastSent(channel) as Open).reply as Challenge);
 }
 
 describe('an impostor at a dialled address that claims the id of a member', () => {
   test('delays that member only briefly when it dials in', async () => {
-    const board = new Board(party('n1'));
+    const board = new SwitchboardHarness(party('n1'));
     board.group.dial('old:1');
     const stranger = await board.dialled('old:1');
-    claims(stranger);
-    expect(comes(board).heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED', quiet: true });
-    board.clock.pass(1500);
+    claimIdentity(stranger);
+    expect(dialIn(board).lastSent(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED', quiet: true });
+    board.clock.advance(1500);
     // The peer has retried meanwhile, as it does when both dials fail.
-    expect(comes(board).heard(1)).toMatchObject({ kind: 'bonded' });
+    expect(dialIn(board).lastSent(1)).toMatchObject({ kind: 'bonded' });
     expect(board.peers).toEqual(['n2']);
-    expect(stranger.heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED' });
+    expect(stranger.lastSent(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED' });
   });
 
   test('delays that member only briefly when it is dialled', async () => {
-    const board = new Board(party('n1'));
+    const board = new SwitchboardHarness(party('n1'));
     board.group.dial('old:1');
-    claims(await board.dialled('old:1'));
+    claimIdentity(await board.dialled('old:1'));
     board.group.dial('n2:9000');
     const first = await board.dialled('n2:9000');
-    claims(first);
-    expect(first.heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED', quiet: true });
+    claimIdentity(first);
+    expect(first.lastSent(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED', quiet: true });
     await board.settle();
-    board.clock.pass(2000);
+    board.clock.advance(2000);
     const second = await board.dialled('n2:9000');
     expect(second).not.toBe(first);
     const member = acceptor(party('n2'));
-    second.say(1, member.receive(second.heard(1) as Open).reply as Challenge);
-    second.say(1, member.receive(second.heard(1) as Prove).reply as Challenge);
+    second.deliver(1, member.receive(second.lastSent(1) as Open).reply as Challenge);
+    second.deliver(1, member.receive(second.lastSent(1) as Prove).reply as Challenge);
     expect(board.peers).toEqual(['n2']);
   });
 
   test('does not stop redials of that address while the member is bonded through another', async () => {
-    const board = new Board(party('n1'));
-    comes(board);
+    const board = new SwitchboardHarness(party('n1'));
+    dialIn(board);
     board.group.dial('n3:9000');
-    claims(await board.dialled('n3:9000'));
+    claimIdentity(await board.dialled('n3:9000'));
     await board.settle();
-    board.clock.pass(29_000);
+    board.clock.advance(29_000);
     expect(board.links).toHaveLength(1);
-    board.clock.pass(1000);
+    board.clock.advance(1000);
     expect(board.links).toHaveLength(2);
     board.group.dial('n2:9000');
-    claims(await board.dialled('n2:9000'));
+    claimIdentity(await board.dialled('n2:9000'));
     await board.settle();
-    board.clock.pass(29_000);
+    board.clock.advance(29_000);
     expect(board.links.filter(({ address }) => address === 'n2:9000')).toHaveLength(1);
   });
 });
 
 describe('a second process with the data directory of a bonded member', () => {
   test('gets an authenticated notice that both run, once the first has answered a later ping', async () => {
-    const board = new Board(party('n1'));
-    const first = comes(board);
-    expect(comes(board, 'n2', '2').heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED' });
+    const board = new SwitchboardHarness(party('n1'));
+    const first = dialIn(board);
+    expect(dialIn(board, 'n2', '2').lastSent(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED' });
     answersPings(first);
-    const second = comes(board, 'n2', '2');
-    expect(second.heard(1)).toMatchObject({ kind: 'bonded' });
+    const second = dialIn(board, 'n2', '2');
+    expect(second.lastSent(1)).toMatchObject({ kind: 'bonded' });
     expect(endedWith(second)).toMatch(
       /process 22222222.* has the same identity as .*process 11111111.*stop one/,
     );
@@ -96,42 +96,42 @@ describe('a second process with the data directory of a bonded member', () => {
     expect(board.events).toEqual(['bonded 1']);
     expect(board.refusals.map(({ code }) => code)).toEqual(['ALREADY_BONDED', 'ALREADY_BONDED']);
     // A third process is treated differently: the first process may have exited since it answered the ping.
-    expect(comes(board, 'n2', '3').heard(1)).toMatchObject({ kind: 'refuse' });
+    expect(dialIn(board, 'n2', '3').lastSent(1)).toMatchObject({ kind: 'refuse' });
   });
 
   test('is merely refused if the only traffic may be from a process that has died', async () => {
-    const board = new Board(party('n1'), { pingMs: 2000 });
-    const first = comes(board);
-    board.clock.pass(5000);
+    const board = new SwitchboardHarness(party('n1'), { pingMs: 2000 });
+    const first = dialIn(board);
+    board.clock.advance(5000);
     const asked = first.sent.filter(([kind]) => kind === 4).length;
     expect(asked).toBeGreaterThan(0);
-    expect(comes(board, 'n2', '2').heard(1)).toMatchObject({ kind: 'refuse' });
+    expect(dialIn(board, 'n2', '2').lastSent(1)).toMatchObject({ kind: 'refuse' });
     answersPings(first, asked);
     first.events?.frame('control', Uint8Array.of(1, 1, 9, 9));
-    expect(comes(board, 'n2', '2').heard(1)).toMatchObject({ kind: 'refuse' });
+    expect(dialIn(board, 'n2', '2').lastSent(1)).toMatchObject({ kind: 'refuse' });
     first.events?.closed('LINK_LOST', 'it is gone');
-    const second = comes(board, 'n2', '2');
-    expect([second.heard(1)?.kind, endedWith(second)]).toEqual(['bonded', null]);
+    const second = dialIn(board, 'n2', '2');
+    expect([second.lastSent(1)?.kind, endedWith(second)]).toEqual(['bonded', null]);
     await board.settle();
     expect(board.events).toEqual(['bonded 1', 'unbonded 1', 'bonded 2']);
   });
 
   test('gets that notice when it is dialled, too', async () => {
-    const board = new Board(party('n1'));
-    const first = comes(board);
+    const board = new SwitchboardHarness(party('n1'));
+    const first = dialIn(board);
     board.group.dial('copy:1');
     for (const heard of ['refuse', 'prove']) {
       const link = await board.dialled('copy:1');
       const copy = acceptor(party('n2', { boot: '2' }));
-      link.say(1, copy.receive(link.heard(1) as Open).reply as Challenge);
-      expect(link.heard(1)?.kind).toBe(heard);
+      link.deliver(1, copy.receive(link.lastSent(1) as Open).reply as Challenge);
+      expect(link.lastSent(1)?.kind).toBe(heard);
       if (heard === 'prove') {
-        link.say(1, copy.receive(link.heard(1) as Prove).reply as Challenge);
+        link.deliver(1, copy.receive(link.lastSent(1) as Prove).reply as Challenge);
         expect(endedWith(link)).toMatch(/process 22222222.* has the same identity as/);
       }
       answersPings(first);
       await board.settle();
-      board.clock.pass(30_000);
+      board.clock.advance(30_000);
     }
     expect(board.events).toEqual(['bonded 1']);
   });
@@ -139,22 +139,22 @@ describe('a second process with the data directory of a bonded member', () => {
 
 describe('two nodes that dial each other at once', () => {
   test('keep the dial of the node with the lower key, however late the other is', async () => {
-    const board = new Board(party('n1'));
+    const board = new SwitchboardHarness(party('n1'));
     board.group.dial('n2:9000');
     const out = await board.dialled('n2:9000');
     const member = acceptor(party('n2'));
-    out.say(1, member.receive(out.heard(1) as Open).reply as Challenge);
-    board.clock.pass(4000);
-    expect(comes(board).heard(1)).toMatchObject({ kind: 'refuse', quiet: true });
-    out.say(1, member.receive(out.heard(1) as Prove).reply as Challenge);
+    out.deliver(1, member.receive(out.lastSent(1) as Open).reply as Challenge);
+    board.clock.advance(4000);
+    expect(dialIn(board).lastSent(1)).toMatchObject({ kind: 'refuse', quiet: true });
+    out.deliver(1, member.receive(out.lastSent(1) as Prove).reply as Challenge);
     expect(board.peers).toEqual(['n2']);
   });
 });
 
 describe('a bond', () => {
   test('emits writable when the rejected message fits, however little was queued', async () => {
-    const board = new Board(party('n1'), { bulkQueueBytes: 1000, maxMessageBytes: 4000 });
-    const link = comes(board);
+    const board = new SwitchboardHarness(party('n1'), { bulkQueueBytes: 1000, maxMessageBytes: 4000 });
+    const link = dialIn(board);
     link.events?.frame('control', Uint8Array.of(3, 1));
     const [bond] = board.group.bonds;
     link.waiting.bulk = 400;
@@ -173,8 +173,8 @@ describe('a bond', () => {
 
 describe('a link with a member', () => {
   test('answers no handshakes while its queue is full, so a peer that does not read costs no memory', () => {
-    const board = new Board(party('n1'));
-    const link = comes(board);
+    const board = new SwitchboardHarness(party('n1'));
+    const link = dialIn(board);
     for (let channel = 2; channel < 20; channel++)
       link.events?.frame('control', Uint8Array.of(0, channel, 9, 9));
     const answered = link.sent.length;
@@ -184,8 +184,8 @@ describe('a link with a member', () => {
       link.events?.frame('control', Uint8Array.of(0, channel, 9, 9));
     expect(link.sent).toHaveLength(answered);
     link.waiting.control = 0;
-    link.say(100, opener(party('n2')).start());
-    expect(link.heard(100)).toMatchObject({ kind: 'challenge' });
+    link.deliver(100, opener(party('n2')).start());
+    expect(link.lastSent(100)).toMatchObject({ kind: 'challenge' });
     expect(board.peers).toEqual(['n2']);
   });
 });
@@ -198,10 +198,10 @@ describe('a link that throws', () => {
   test.each(['send', 'queued', 'received'])(
     'from %s during a keepalive is named once, and ended',
     async (method) => {
-      const board = new Board(party('n1'), { pingMs: 100 });
-      const link = Object.assign(comes(board), { [method]: boom });
+      const board = new SwitchboardHarness(party('n1'), { pingMs: 100 });
+      const link = Object.assign(dialIn(board), { [method]: boom });
       link.events?.frame('control', Uint8Array.of(4, 0));
-      board.clock.pass(300);
+      board.clock.advance(300);
       await board.settle();
       expect(board.errors).toEqual([`link.${method} of the transport failed: boom`]);
       expect([link.end, board.peers]).toEqual(['LINK_LOST', []]);
@@ -209,9 +209,9 @@ describe('a link that throws', () => {
   );
 
   test.each(['send', 'binding'])('from %s during a handshake is named, and ended', async (method) => {
-    const board = new Board(party('n1'));
+    const board = new SwitchboardHarness(party('n1'));
     const link = Object.assign(board.accept(), { [method]: boom });
-    link.say(1, opener(party('n2')).start());
+    link.deliver(1, opener(party('n2')).start());
     await board.settle();
     expect(board.errors).toEqual([`link.${method} of the transport failed: boom`]);
     expect([link.end, board.peers]).toEqual(['LINK_LOST', []]);

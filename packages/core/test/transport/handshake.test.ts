@@ -7,7 +7,7 @@ import {
   MAX_HANDSHAKE_BYTES,
   type Prove,
 } from '../../src/building-blocks/transport/index.ts';
-import { acceptor, NO_BINDING, opener, party, shake, wire } from './parties.ts';
+import { acceptor, NO_BINDING, opener, party, roundTrip, runHandshake } from './parties.ts';
 
 function refusal(work: () => unknown): BondRefused {
   try {
@@ -23,22 +23,22 @@ describe('a handshake', () => {
   test('authenticates both sides', () => {
     const a = party('n1', { protocol: { min: 1, max: 4 } });
     const b = party('n2', { protocol: { min: 2, max: 9 } });
-    const proven = shake(opener(a), acceptor(b));
+    const proven = runHandshake(opener(a), acceptor(b));
     expect(proven.opener.peer).toEqual(b.local());
     expect(proven.acceptor.peer).toEqual(a.local());
     expect(proven.opener.protocol).toBe(4);
     expect(proven.opener.bondId).toEqual(proven.acceptor.bondId);
     expect(proven.opener.secret).toEqual(proven.acceptor.secret);
     expect(proven.opener.secret).toHaveLength(32);
-    const again = shake(opener(a), acceptor(b));
+    const again = runHandshake(opener(a), acceptor(b));
     expect(again.opener.bondId).not.toEqual(proven.opener.bondId);
     expect(again.opener.secret).not.toEqual(proven.opener.secret);
   });
 
   test('accepts any shared key, of up to eight on each side', () => {
     const many = [1, 2, 3, 4, 5, 6, 7, 8];
-    shake(opener(party('n1', { keys: many })), acceptor(party('n2', { keys: [9, 10, 8] })));
-    shake(opener(party('n1', { keys: [9, 8] })), acceptor(party('n2', { keys: many })));
+    runHandshake(opener(party('n1', { keys: many })), acceptor(party('n2', { keys: [9, 10, 8] })));
+    runHandshake(opener(party('n1', { keys: [9, 8] })), acceptor(party('n2', { keys: many })));
   });
 
   test.each([
@@ -54,7 +54,7 @@ describe('a handshake', () => {
     ['two uninitialized nodes, the acceptor chooses', { groups: ['a', 'b'] }, { groups: ['b', 'a'] }, 'b'],
     ['two initialized nodes', { groups: ['a', 'b'], cluster: 'c' }, { groups: ['a'], cluster: 'c' }, 'a'],
   ])('agrees on the group: %s', (_, a, b, group) => {
-    const proven = shake(opener(party('n1', a)), acceptor(party('n2', b)));
+    const proven = runHandshake(opener(party('n1', a)), acceptor(party('n2', b)));
     expect(proven.opener.group).toBe(group.repeat(64));
     expect(proven.acceptor.group).toBe(group.repeat(64));
   });
@@ -69,7 +69,7 @@ describe('a handshake', () => {
     ['ALREADY_BONDED', { incarnation: '7' }, { incarnation: '7', boot: '2' }],
   ])('refuses with %s, and explains what to do', (code, a, b) => {
     const name = code === 'ALREADY_BONDED' ? 'n1' : 'n2';
-    const refused = refusal(() => shake(opener(party('n1', a)), acceptor(party(name, b))));
+    const refused = refusal(() => runHandshake(opener(party('n1', a)), acceptor(party(name, b))));
     expect(refused.code).toBe(code);
     expect(refused.quiet).toBe(false);
     expect(refused.message).toMatch(/: /);
@@ -92,7 +92,7 @@ describe('a handshake', () => {
 
   test('names both ranges of versions, and both processes of one identity', () => {
     const ranges = refusal(() =>
-      shake(
+      runHandshake(
         opener(party('n1', { protocol: { min: 1, max: 2 } })),
         acceptor(party('n2', { protocol: { min: 4, max: 5 } })),
       ),
@@ -101,7 +101,7 @@ describe('a handshake', () => {
     expect(ranges.message).toMatch(/4 to 5/);
     const same = { incarnation: '7' };
     const two = refusal(() =>
-      shake(opener(party('n1', same)), acceptor(party('n1', { ...same, boot: '2' }))),
+      runHandshake(opener(party('n1', same)), acceptor(party('n1', { ...same, boot: '2' }))),
     );
     expect(two.message).toMatch(/11111111.*22222222|22222222.*11111111/);
   });
@@ -113,7 +113,7 @@ describe('a handshake', () => {
 
   test('silently detects that a process dialled itself', () => {
     const me = party('n1');
-    expect(refusal(() => shake(opener(me), acceptor(me)))).toMatchObject({
+    expect(refusal(() => runHandshake(opener(me), acceptor(me)))).toMatchObject({
       code: 'ALREADY_BONDED',
       quiet: true,
     });
@@ -122,13 +122,13 @@ describe('a handshake', () => {
   test('refuses a proof on another channel than the one it was made for', () => {
     const here = new Uint8Array(32).fill(1);
     const there = new Uint8Array(32).fill(2);
-    shake(opener(party('n1'), here), acceptor(party('n2'), here));
-    expect(refusal(() => shake(opener(party('n1'), here), acceptor(party('n2'), there))).code).toBe(
+    runHandshake(opener(party('n1'), here), acceptor(party('n2'), here));
+    expect(refusal(() => runHandshake(opener(party('n1'), here), acceptor(party('n2'), there))).code).toBe(
       'BAD_PROOF',
     );
-    expect(refusal(() => shake(opener(party('n1'), here), acceptor(party('n2'), NO_BINDING))).code).toBe(
-      'BAD_PROOF',
-    );
+    expect(
+      refusal(() => runHandshake(opener(party('n1'), here), acceptor(party('n2'), NO_BINDING))).code,
+    ).toBe('BAD_PROOF');
   });
 
   test('refuses a proof that was sent before (replay)', () => {
@@ -197,10 +197,10 @@ describe('a handshake', () => {
     const other = { ...big(), local: () => ({ ...big().local(), id: party('n2').local().id }) };
     const a = opener(big());
     const b = acceptor(other);
-    const open = wire(a.start());
-    const challenge = wire(b.receive(open).reply);
-    const prove = wire(a.receive(challenge).reply);
-    const bonded = wire(b.receive(prove).reply);
+    const open = roundTrip(a.start());
+    const challenge = roundTrip(b.receive(open).reply);
+    const prove = roundTrip(a.receive(challenge).reply);
+    const bonded = roundTrip(b.receive(prove).reply);
     for (const message of [open, challenge, prove, bonded]) {
       expect(encodeHandshake(message).length).toBeLessThanOrEqual(MAX_HANDSHAKE_BYTES[message.kind]);
     }

@@ -67,20 +67,20 @@ export function acceptor(
 }
 
 /** Encodes and decodes a message, as a transport does. */
-export function wire<M extends HandshakeMessage | null>(message: M): NonNullable<M> {
+export function roundTrip<M extends HandshakeMessage | null>(message: M): NonNullable<M> {
   if (message === null) throw new Error('nothing was said');
   return decodeHandshake(encodeHandshake(message)) as NonNullable<M>;
 }
 
 /** Runs a whole handshake. */
-export function shake(
+export function runHandshake(
   a: ReturnType<typeof opener>,
   b: ReturnType<typeof acceptor>,
 ): { opener: HandshakeResult; acceptor: HandshakeResult } {
-  const challenge = b.receive(wire(a.start())).reply;
-  const prove = a.receive(wire(challenge)).reply;
-  const done = b.receive(wire(prove));
-  const bonded = a.receive(wire(done.reply));
+  const challenge = b.receive(roundTrip(a.start())).reply;
+  const prove = a.receive(roundTrip(challenge)).reply;
+  const done = b.receive(roundTrip(prove));
+  const bonded = a.receive(roundTrip(done.reply));
   if (!done.proven || !bonded.proven) throw new Error('nothing is proven');
   return { opener: bonded.proven, acceptor: done.proven };
 }

@@ -6,7 +6,7 @@ import { firstDateAlarm } from '../types/jobs/job-dates.ts';
 import { queueKey } from '../types/jobs/queue-keys.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { leaseKey, waitersKey } from '../types/locks/lock-keys.ts';
-import { declarationsOf, scheduleRecordOf } from '../types/schedules/declared.ts';
+import { readDeclarations, readScheduleRecord } from '../types/schedules/declared.ts';
 import { dueSchedules } from '../types/schedules/due-index.ts';
 import type { Databases } from './databases.ts';
 
@@ -23,7 +23,7 @@ export interface Agenda {
 }
 
 /** Reads every lease, queue and schedule. */
-export function agendaOf(databases: Databases, system: Database, now: number, leadMs: number): Agenda {
+export function collectAgenda(databases: Databases, system: Database, now: number, leadMs: number): Agenda {
   const leaseEnds = new Map<string, number>();
   let nextAt = Number.POSITIVE_INFINITY;
   const note = (at: number | null | undefined): void => {
@@ -49,8 +49,8 @@ export function agendaOf(databases: Databases, system: Database, now: number, le
   note(firstDateAlarm(system)?.at);
   note(firstAlarm(system, 'batch')?.at);
   for (const [, queue] of queuesWith('schedule')) {
-    const declared = declarationsOf(queue).length;
-    const at = (scheduleRecordOf(queue)?.next?.[0] ?? Number.POSITIVE_INFINITY) + leadMs;
+    const declared = readDeclarations(queue).length;
+    const at = (readScheduleRecord(queue)?.next?.[0] ?? Number.POSITIVE_INFINITY) + leadMs;
     // An overdue schedule that no process declares stays overdue.
     if (declared > 0 || at > now) note(declared > 1 ? now : at);
   }

@@ -14,22 +14,22 @@ export interface AttentionPage {
   readonly next: string | null;
 }
 
-export function queuesNeedingAttention(system: Database, after: string | null, most: number): AttentionPage {
+export function queuesNeedingAttention(system: Database, after: string | null, max: number): AttentionPage {
   function* namesWith(part: QueuePart): Iterable<string> {
     const cursor = after === null ? null : queueKey(part, after);
     for (const key of keysWithPrefix(system, queueKey(part, ''), cursor)) yield key.slice(1);
   }
   const [dead, paused]: [string[], string[]] = [[], []];
-  for (const name of namesWith('dead')) if (dead.push(name) > most) break;
+  for (const name of namesWith('dead')) if (dead.push(name) > max) break;
   let [examined, end] = [0, null as string | null];
   for (const name of namesWith('settings')) {
     const { isPaused, pausedUntil } = readSettings(queuePart(system, 'settings', name));
-    if ((isPaused || pausedUntil > 0) && paused.push(name) > most) break;
+    if ((isPaused || pausedUntil > 0) && paused.push(name) > max) break;
     if (++examined < MAX_SETTINGS_EXAMINED) continue;
     end = name;
     break;
   }
   const found = [...new Set([...dead, ...paused])].filter((name) => end === null || name <= end).sort();
-  const names = found.slice(0, most);
-  return { names, next: found.length > most ? (names.at(-1) ?? null) : end };
+  const names = found.slice(0, max);
+  return { names, next: found.length > max ? (names.at(-1) ?? null) : end };
 }

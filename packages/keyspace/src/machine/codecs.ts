@@ -6,42 +6,42 @@ import {
   decodeOperation,
   encodeOperation,
   isQueryOpcode,
-  opcodeOf,
   operationBytes,
   operationOf,
+  readOpcode,
   writeOperation,
 } from './operations.ts';
 import { decodeTransaction, encodeTransaction } from './transaction-codec.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
 
-const TRANSACTION = 11;
-const WHOLE_TRANSACTION = 12;
+const TRANSACTION_OPCODE = 11;
+const ATOMIC_OPCODE = 12;
 /** This opcode is followed by the limits, and then by a command without limits. */
-const LIMITED = 150;
+const LIMITS_OPCODE = 150;
 const limitFields = tuple(natural, position, position, position);
 
 /** This opcode precedes a command that holds a script, so that a leader can recognise such a command by its first byte. */
-const UNPREPARED = 200;
+const UNPREPARED_OPCODE = 200;
 
 /** Returns true for an encoded command that holds a script. */
 export function isUnprepared(bytes: Uint8Array): boolean {
-  return bytes[0] === UNPREPARED;
+  return bytes[0] === UNPREPARED_OPCODE;
 }
 
 /** Encodes commands as they are stored in the log. */
 export const kvCommands: Codec<KvCommand> = {
   encode(command) {
     const isMarked = holdsScript(command);
-    const limits = command.limits === undefined ? null : valuesOf(command.limits);
+    const limits = command.limits === undefined ? null : limitsToTuple(command.limits);
     const headBytes = (isMarked ? 1 : 0) + (limits === null ? 0 : 1 + limitFields.bytes(limits));
     const transaction =
       command.op === 'transaction'
-        ? encodeTransaction(command.whole ? WHOLE_TRANSACTION : TRANSACTION, command, encodeStep)
+        ? encodeTransaction(command.whole ? ATOMIC_OPCODE : TRANSACTION_OPCODE, command, encodeStep)
         : null;
     if (transaction !== null && headBytes === 0) return transaction;
     const writer = new Latin1Writer(headBytes + (transaction?.length ?? operationBytes(command)));
-    if (isMarked) writer.u8(UNPREPARED);
-    if (limits !== null) limitFields.write(writer.u8(LIMITED), limits);
+    if (isMarked) writer.u8(UNPREPARED_OPCODE);
+    if (limits !== null) limitFields.write(writer.u8(LIMITS_OPCODE), limits);
     if (transaction === null) writeOperation(writer, command);
     else writer.bytes(transaction);
     return writer.finish();
@@ -51,10 +51,10 @@ export const kvCommands: Codec<KvCommand> = {
     const isMarked = isUnprepared(bytes);
     const reader = new Latin1Reader(bytes);
     if (isMarked) reader.u8();
-    const limits = bytes[isMarked ? 1 : 0] === LIMITED ? readLimits(reader) : null;
+    const limits = bytes[isMarked ? 1 : 0] === LIMITS_OPCODE ? readLimits(reader) : null;
     const command = readCommand(reader, bytes);
     if (isMarked !== holdsScript(command))
-      throw new DecodeError(`opcode ${UNPREPARED} must precede exactly the commands with a script`, 0);
+      throw new DecodeError(`opcode ${UNPREPARED_OPCODE} must precede exactly the commands with a script`, 0);
     if (limits !== null) (command as { limits?: KvLimits }).limits = limits;
     return command;
   },
@@ -68,7 +68,12 @@ function isScript({ op }: KvStep): boolean {
   return op === 'eval';
 }
 
-function valuesOf({ work, allowance, spent, spare }: KvLimits): readonly [number, number, number, number] {
+function limitsToTuple({
+  work,
+  allowance,
+  spent,
+  spare,
+}: KvLimits): readonly [number, number, number, number] {
   return [work, allowance, spent, spare];
 }
 
@@ -82,19 +87,19 @@ function readLimits(reader: Latin1Reader): KvLimits {
 function readCommand(reader: Latin1Reader, bytes: Uint8Array): KvCommand {
   const at = bytes.length - reader.remaining;
   const number = bytes[at] ?? 0;
-  if (isQueryOpcode(opcodeOf(bytes, at)))
-    throw new DecodeError(`unknown command opcode ${opcodeOf(bytes, at)}`, 0);
-  if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
+  if (isQueryOpcode(readOpcode(bytes, at)))
+    throw new DecodeError(`unknown command opcode ${readOpcode(bytes, at)}`, 0);
+  if (number !== TRANSACTION_OPCODE && number !== ATOMIC_OPCODE) return decodeOperation(reader) as KvCommand;
   reader.u8();
   const transaction = decodeTransaction(reader, readStep);
-  return number === TRANSACTION ? transaction : { ...transaction, whole: true };
+  return number === TRANSACTION_OPCODE ? transaction : { ...transaction, whole: true };
 }
 
 /** Encodes queries. They are stored in the log as steps of transactions. */
 export const kvQueries: Codec<KvQuery> = {
   encode: encodeOperation,
   decode(bytes) {
-    const number = opcodeOf(bytes);
+    const number = readOpcode(bytes);
     if (!isQueryOpcode(number)) throw new DecodeError(`unknown query opcode ${number}`, 0);
     return decodeOperation(new Latin1Reader(bytes)) as KvQuery;
   },

@@ -6,7 +6,7 @@ import type { Databases } from './databases.ts';
 import type { KvCondition } from './types.ts';
 
 /** The bytes that a sorted set stores before a member's value: the score and a marker byte. */
-const SCORED_BYTES = 9;
+const SCORE_PREFIX_BYTES = 9;
 
 /** Returns a condition that the key, or the given member of its collection, still holds its current value. */
 export function conditionOn(key: string, databases: Databases, member?: string, db = 0): KvCondition {
@@ -34,7 +34,7 @@ export function holds(condition: KvCondition, databases: Databases): boolean {
     if (condition.token === 0) return false;
     const text = textAt(key, condition.member, system) ?? '';
     const isJob = system.collection(key)?.type === 'zset';
-    return text.startsWith(encodeToken(condition.token), isJob ? SCORED_BYTES : 0);
+    return text.startsWith(encodeToken(condition.token), isJob ? SCORE_PREFIX_BYTES : 0);
   }
   if ('member' in condition) return textAt(key, condition.member, state) === condition.held;
   if ('revision' in condition) {

@@ -85,12 +85,12 @@ export class Databases {
   }
 
   /**
-   * Advances group time. The numbered databases together remove up to `most` expired keys and fields, and the system database removes up
-   * to `most` more.
+   * Advances group time. The numbered databases together remove up to `max` expired keys and fields, and the system database removes up
+   * to `max` more.
    */
-  moveTo(time: number, most: number): void {
-    let left = this.main.moveTo(time, most);
-    this.system.moveTo(time, most);
+  advanceTime(time: number, max: number): void {
+    let left = this.main.moveTo(time, max);
+    this.system.moveTo(time, max);
     if (this.#others.size > 0) for (const state of this.#others.values()) left = state.moveTo(time, left);
   }
 

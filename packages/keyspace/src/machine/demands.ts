@@ -18,7 +18,7 @@ const LIMITS_BYTES = 32;
 
 /** Returns an upper bound of the encoded size of a command or query, without encoding it. */
 export function sizeOf(operation: KvCommand | KvQuery): number {
-  return weigh(operation) + LIMITS_BYTES;
+  return estimateBytes(operation) + LIMITS_BYTES;
 }
 
 /** The resources that a command needs, estimated from its arguments alone. */
@@ -59,7 +59,7 @@ function addDemands(demands: Demands, step: KvStep): Demands {
   let elements = 0;
   for (const name in step) {
     const value: unknown = step[name as keyof KvStep];
-    if (grows || reserve !== null) size += weigh(value);
+    if (grows || reserve !== null) size += estimateBytes(value);
     if (Array.isArray(value)) elements += value.length;
   }
   // Characters count twice, because a sorted set stores them twice.
@@ -124,12 +124,12 @@ function touchesOfCondition(condition: KvCondition): Touches {
   return key === guardsKey(0) ? [['read', condition.member]] : 'all';
 }
 
-function weigh(value: unknown): number {
+function estimateBytes(value: unknown): number {
   if (typeof value === 'string') return FIELD_BYTES + value.length;
   // The ID of a stream entry takes 16 bytes.
   let bytes = typeof value === 'bigint' ? 2 * FIELD_BYTES : FIELD_BYTES;
-  if (Array.isArray(value)) for (const element of value) bytes += weigh(element);
+  if (Array.isArray(value)) for (const element of value) bytes += estimateBytes(element);
   else if (typeof value === 'object' && value !== null)
-    for (const part of Object.values(value)) bytes += weigh(part);
+    for (const part of Object.values(value)) bytes += estimateBytes(part);
   return bytes;
 }

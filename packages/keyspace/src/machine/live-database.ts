@@ -9,13 +9,13 @@ import type { KvInteger } from '../storage/values/integer.ts';
 import { expiryOf, type KvItem, memoryOf, textOf } from '../storage/values/item.ts';
 import { guardsKey } from '../types/keys/guards.ts';
 import { type Databases, SWAPS_KEY } from './databases.ts';
+import type { EntryBudget } from './entry-budget.ts';
 import type { KeyWatches } from './key-watch.ts';
-import type { Turn } from './turn.ts';
 
-/** The views of all databases for one `Turn`, which is the log entry being applied or the query being answered. */
+/** The views of all databases for one `EntryBudget`, which belongs to the log entry being applied or the query being answered. */
 export class LiveDatabases {
   readonly databases: Databases;
-  readonly turn: Turn;
+  readonly entry: EntryBudget;
   readonly system: LiveDatabase;
   /** Set while the keyspace notifications of a step are recorded. */
   onWrite: ((db: number, key: string) => void) | null = null;
@@ -23,9 +23,9 @@ export class LiveDatabases {
   writes = 0;
   readonly #numbered: LiveDatabase[] = [];
 
-  constructor(databases: Databases, turn: Turn) {
+  constructor(databases: Databases, entry: EntryBudget) {
     this.databases = databases;
-    this.turn = turn;
+    this.entry = entry;
     this.system = new LiveDatabase(this, null);
   }
 
@@ -41,7 +41,7 @@ export class LiveDatabase implements Database {
   readonly system: Database;
   readonly #all: LiveDatabases;
   readonly #state: KvState;
-  readonly #turn: Turn;
+  readonly #entry: EntryBudget;
   /** Null in the system database, whose keys cannot be watched. */
   readonly #watches: KeyWatches | null;
   readonly #guardsKey: string;
@@ -53,7 +53,7 @@ export class LiveDatabase implements Database {
     this.system = db === null ? this : all.system;
     this.#all = all;
     this.#state = db === null ? databases.system : databases.at(db);
-    this.#turn = all.turn;
+    this.#entry = all.entry;
     this.#watches = db === null ? null : databases.watchesAt(db);
     this.#guardsKey = guardsKey(this.number);
   }
@@ -63,11 +63,11 @@ export class LiveDatabase implements Database {
   }
 
   get version(): number {
-    return this.#turn.version;
+    return this.#entry.version;
   }
 
   get index(): number {
-    return this.#turn.index;
+    return this.#entry.index;
   }
 
   read<Result>(key: string, type: Type, visit: (found: Content | null) => Result): Result | KvError {
@@ -85,7 +85,7 @@ export class LiveDatabase implements Database {
     if (found === undefined && key.length > MAX_COLLECTION_KEY_BYTES)
       return draft.size === 0 ? result : KEY_TOO_LONG;
     this.#state.close(key, draft, this.index, found?.at ?? null);
-    this.#written(key);
+    this.#onKeyWritten(key);
     return result;
   }
 
@@ -96,12 +96,12 @@ export class LiveDatabase implements Database {
 
   put(key: string, value: string, at: KvInteger | null): void {
     this.#state.set(key, value, at);
-    this.#written(key);
+    this.#onKeyWritten(key);
   }
 
   remove(key: string): boolean {
     const found = this.#state.delete(key);
-    if (found) this.#written(key);
+    if (found) this.#onKeyWritten(key);
     return found;
   }
 
@@ -172,7 +172,7 @@ export class LiveDatabase implements Database {
   }
 
   expire(key: string, at: KvInteger | null): void {
-    if (at !== null || this.#state.expiry(key) !== null) this.#written(key);
+    if (at !== null || this.#state.expiry(key) !== null) this.#onKeyWritten(key);
     this.#state.expire(key, at, this.index);
   }
 
@@ -183,7 +183,7 @@ export class LiveDatabase implements Database {
     if (from === to) return null;
     this.remove(from);
     this.#state.delete(to);
-    this.#written(to);
+    this.#onKeyWritten(to);
     if (item !== undefined) this.#state.set(to, textOf(item), expiryOf(item));
     else if (found !== undefined) this.#state.put(to, { ...found, revision: this.index });
     return null;
@@ -195,7 +195,7 @@ export class LiveDatabase implements Database {
     if (found !== undefined && to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
     const other = target === undefined ? this : this.#all.at(target);
     other.#state.delete(to);
-    other.#written(to);
+    other.#onKeyWritten(to);
     if (item !== undefined) other.#state.set(to, textOf(item), expiryOf(item));
     if (found === undefined) return null;
     // The copy shares its trees with the original, so neither database may write them in place.
@@ -205,15 +205,15 @@ export class LiveDatabase implements Database {
   }
 
   mayAnswer(values: number, bytes: number): boolean {
-    return this.#turn.mayAnswer(bytes, values);
+    return this.#entry.mayAnswer(bytes, values);
   }
 
   mayLook(entries: number): boolean {
-    return this.#turn.mayLook(entries);
+    return this.#entry.mayLook(entries);
   }
 
   /** Called when a command writes a key. Invalidates the key's local watches and its replicated guard. */
-  #written(key: string): void {
+  #onKeyWritten(key: string): void {
     this.#all.writes++;
     if (this.#watches === null) return;
     this.#watches.written(key);

@@ -27,12 +27,13 @@ import { lastMessageIndex } from '../types/keys/publish.ts';
 import { extendLeases, lastLeaseEnd } from '../types/locks/leases.ts';
 import { type DueSchedules, dueSchedules } from '../types/schedules/due-index.ts';
 import { undeliveredCount } from '../types/streams/delivery.ts';
-import { type Agenda, agendaOf } from './agenda.ts';
+import { type Agenda, collectAgenda } from './agenda.ts';
 import { type AttentionPage, queuesNeedingAttention } from './attention.ts';
 import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
 import { Databases, earlier, type ReplacedListener } from './databases.ts';
+import { EntryBudget } from './entry-budget.ts';
 import { type HeldJob, mayFree } from './freeing.ts';
 import { KeyWatch } from './key-watch.ts';
 import { LiveDatabases } from './live-database.ts';
@@ -44,7 +45,6 @@ import { MISPLACED_EFFECTS, type ScriptEffects, type ScriptRequest } from './scr
 import type { PendingScripts, ScriptTarget } from './scripts/script-run.ts';
 import { KvSnapshot } from './snapshot.ts';
 import { runTransaction } from './transaction.ts';
-import { Turn } from './turn.ts';
 import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 
 /**
@@ -59,8 +59,8 @@ const KV_VERSION = 7;
  * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds on every node. A command
  * can add one expiry, so each command removes more than one expired key. Ticks remove the rest, and repeat until none are left.
  */
-const REMOVED_BY_COMMAND = 8;
-const REMOVED_BY_TICK = 4_096;
+const MAX_EXPIRED_PER_COMMAND = 8;
+const MAX_EXPIRED_PER_TICK = 4_096;
 
 /**
  * Leases are extended when group time jumps, but the length of the jump may be greatly overestimated. So an extended lease's remaining
@@ -97,24 +97,24 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly freshResults = true;
   /** Called after stored schedules were set, paused or resumed, while the entry is being applied. It must not use the machine. */
   onSchedulesSet: (() => void) | null = null;
-  readonly #turn = new Turn();
+  readonly #entry = new EntryBudget();
   readonly #databases = new Databases();
   readonly #state = this.#databases.main;
   readonly #system = this.#databases.system;
-  readonly #live = new LiveDatabases(this.#databases, this.#turn);
+  readonly #live = new LiveDatabases(this.#databases, this.#entry);
   readonly #database = this.#live.at(0);
   /**
-   * Costs are computed on the same state, but with a separate `Turn` budget, so that computing them does not count against the log
+   * Costs are computed on the same state, but with a separate `EntryBudget`, so that computing them does not count against the log
    * entry's answer limit.
    */
-  readonly #costTurn = new Turn();
-  readonly #costDatabases = new LiveDatabases(this.#databases, this.#costTurn);
+  readonly #costEntry = new EntryBudget();
+  readonly #costDatabases = new LiveDatabases(this.#databases, this.#costEntry);
   #notifier: Notifier | null = null;
   /**
    * The index of the newest entry that was applied before a snapshot was installed. A repair installs an older snapshot, so the entries
    * up to this index are then applied a second time.
    */
-  #repeatedThrough = 0;
+  #reappliedThrough = 0;
   #writtenBytes = 0;
   #gainedBytes = 0;
   #appliedWrites = 0;
@@ -158,7 +158,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Returns the size of a job's data; 0 if the lease is no longer the job's. */
   jobBytes({ name, id, token }: HeldJob): number {
-    return new StoredQueue(this.#database.system, name).held(id, token)?.payload.length ?? 0;
+    return new StoredQueue(this.#database.system, name).findLeased(id, token)?.payload.length ?? 0;
   }
 
   /** Returns true if the job was put before all other running jobs of its queue. */
@@ -222,7 +222,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Returns the change feed of a database. */
   changesAt(db: number): Changes {
-    return this.#databases.at(db).follow(() => this.#turn.index, CHANGE_LIMITS);
+    return this.#databases.at(db).follow(() => this.#entry.index, CHANGE_LIMITS);
   }
 
   /**
@@ -230,12 +230,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * got from another process.
    */
   keepRecentChanges(): void {
-    this.#state.follow(() => this.#turn.index, RECENT_CHANGE_LIMITS);
+    this.#state.follow(() => this.#entry.index, RECENT_CHANGE_LIMITS);
   }
 
   /** The change feed of the system database, which holds locks and job queues. */
   get systemChanges(): Changes {
-    return this.#system.follow(() => this.#turn.index, CHANGE_LIMITS);
+    return this.#system.follow(() => this.#entry.index, CHANGE_LIMITS);
   }
 
   /** The keyspace notification flags that the group has stored, or null if it has stored none. */
@@ -250,7 +250,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** The index of the last log entry that this machine has applied itself. An installed snapshot does not change it. */
   get lastIndex(): number {
-    return this.#turn.index;
+    return this.#entry.index;
   }
 
   /** Returns the number of a stream's entries that are new to a consumer group; null if there is no such group. */
@@ -284,7 +284,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   #flushEvents(): void {
-    this.#notifier?.flush(this.#turn.index > /* mark: last-repeated-entry */ this.#repeatedThrough);
+    this.#notifier?.flush(this.#entry.index > /* mark: last-repeated-entry */ this.#reappliedThrough);
   }
 
   #apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
@@ -307,7 +307,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const run = (step: KvStep): KvResult => this.#run(step, time, budget);
     const runScript = (request: ScriptRequest) => this.#runScript(request, time, budget);
     if (command.op !== 'transaction') return command.op === 'eval' ? yield* runScript(command) : run(command);
-    this.#moveTo(time, REMOVED_BY_COMMAND);
+    this.#advanceTime(time, MAX_EXPIRED_PER_COMMAND);
     const { conditions, steps, whole } = command;
     if (!conditions.every((each) => this.holds(each))) return NONE;
     // A single step needs no rollback, because a step that fails changes nothing.
@@ -317,7 +317,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const answer = yield* runTransaction(
       command,
       this.#live,
-      this.#turn,
+      this.#entry,
       run,
       runsScripts ? runScript : null,
     );
@@ -330,27 +330,27 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       const needed = `needs version ${needsVersion(command)} of the state machine`;
       throw new RejectCommand('version', `${command.op} ${needed}`);
     }
-    this.#begin(at, version);
+    this.#beginEntry(at, version);
     return command.limits === undefined ? null : new Budget(this.#database, command.limits);
   }
 
   /** Every log entry starts here. The version is not part of a checkpoint, so it must never be left over from an earlier entry. */
-  #begin(at: KvContext['at'], version: number): void {
-    this.#turn.begin(at?.index ?? this.#turn.index + 1);
-    this.#turn.version = version;
+  #beginEntry(at: KvContext['at'], version: number): void {
+    this.#entry.begin(at?.index ?? this.#entry.index + 1);
+    this.#entry.version = version;
   }
 
   #run(step: KvStep, time: number, budget: Budget | null): KvResult {
     const operation = operationOf(step.op);
     if (!isQueryOpcode(operation.number)) {
-      this.#moveTo(time, REMOVED_BY_COMMAND);
+      this.#advanceTime(time, MAX_EXPIRED_PER_COMMAND);
       this.#appliedWrites++;
     }
     if (step.op === 'effects') return this.#replay(step, time, budget);
     if (budget === null) return this.#execute(operation, step);
     const cost = this.#charge(budget, step);
     if ('kind' in cost) return cost;
-    if (operation.shortens) this.#turn.shortenAnswer(budget.maxAnswerBytes);
+    if (operation.shortens) this.#entry.shortenAnswer(budget.maxAnswerBytes);
     const result = this.#execute(operation, step);
     if (result.kind !== 'error') spend(this.#database, cost);
     return result;
@@ -364,12 +364,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   *#runScript(request: ScriptRequest, time: number, budget: Budget | null): PendingScripts<KvResult> {
-    this.#moveTo(time, REMOVED_BY_COMMAND);
+    this.#advanceTime(time, MAX_EXPIRED_PER_COMMAND);
     return this.#finishScript(yield [request, this.#scriptTarget], budget);
   }
 
   #replay(effects: ScriptEffects, time: number, budget: Budget | null): KvResult {
-    if (effects.index !== this.#turn.index || effects.time !== time) return MISPLACED_EFFECTS;
+    if (effects.index !== this.#entry.index || effects.time !== time) return MISPLACED_EFFECTS;
     for (const step of effects.steps) this.#runForScript(step as KvStep);
     return this.#finishScript(effects, budget);
   }
@@ -384,15 +384,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #runForScript(step: KvStep, log?: KvStep[]): KvResult {
     const operation = operationOf(step.op);
     // The effects of a script must hold only steps that every member can decode.
-    if (log !== undefined && operation.since > /* mark: script-step-version */ this.#turn.version)
-      return notActive(operation.since);
+    if (log !== undefined && operation.since > /* mark: script-step-version */ this.#entry.version)
+      return inactiveVersionError(operation.since);
     const { writes } = this.#live;
-    const result = this.#turn.apart(() => this.#execute(operation, step));
+    const result = this.#entry.withFreshBudget(() => this.#execute(operation, step));
     if (result.kind === 'error' || isQueryOpcode(operation.number)) return result;
     // Replicas treat a no-op like any write, because an earlier release logs it and has removed expired keys after it.
     if (log !== undefined && operation.mayBeNoOp && writes === this.#live.writes) return result;
     log?.push(step);
-    this.#moveTo(this.time, REMOVED_BY_COMMAND);
+    this.#advanceTime(this.time, MAX_EXPIRED_PER_COMMAND);
     return result;
   }
 
@@ -411,7 +411,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   #charge(budget: Budget, step: KvStep): Cost | KvError {
-    this.#costTurn.begin(this.#turn.index);
+    this.#costEntry.begin(this.#entry.index);
     return budget.charge(this.#costDatabases.at(step.db), operationOf(step.op), step);
   }
 
@@ -443,9 +443,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return work;
   }
 
-  /** Advances group time, and removes up to `most` expired keys and fields. */
-  #moveTo(time: number, most: number): void {
-    this.#databases.moveTo(time, most);
+  /** Advances group time, and removes up to `max` expired keys and fields. */
+  #advanceTime(time: number, max: number): void {
+    this.#databases.advanceTime(time, max);
   }
 
   /**
@@ -454,7 +454,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    */
   timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 4) return;
-    this.#begin(at, version);
+    this.#beginEntry(at, version);
     const extraMs = Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS);
     extendLeases(this.#database.system, extraMs);
     extendJobLeases(this.#database.system, extraMs);
@@ -472,7 +472,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   setCalendarLead(ms: number, { at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 5) return;
-    this.#begin(at, version);
+    this.#beginEntry(at, version);
     storeLead(this.#database, ms);
   }
 
@@ -484,17 +484,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Returns what the state is waiting for at the group time `now`. It reads every lease, queue and schedule. */
   agenda(now: number): Agenda {
-    return agendaOf(this.#databases, this.#database.system, now, this.leadMs);
+    return collectAgenda(this.#databases, this.#database.system, now, this.leadMs);
   }
 
-  /** Returns the names of up to `most` queues after the name `after` that have dead jobs or are paused. The work is bounded. */
-  queuesNeedingAttention(after: string | null, most: number): AttentionPage {
-    return queuesNeedingAttention(this.#database.system, after, most);
+  /** Returns the names of up to `max` queues after the name `after` that have dead jobs or are paused. The work is bounded. */
+  queuesNeedingAttention(after: string | null, max: number): AttentionPage {
+    return queuesNeedingAttention(this.#database.system, after, max);
   }
 
-  /** Returns up to `most` stored schedules that are due at the calendar time `now`. */
-  dueSchedules(now: number, most: number): DueSchedules {
-    return dueSchedules(this.#database.system, now, most);
+  /** Returns up to `max` stored schedules that are due at the calendar time `now`. */
+  dueSchedules(now: number, max: number): DueSchedules {
+    return dueSchedules(this.#database.system, now, max);
   }
 
   /** Returns a page of the runs of batches whose results no job needs. `after` is the previous page's `next`. The work is bounded. */
@@ -503,8 +503,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   tick({ time, at, version = KV_VERSION }: KvContext): void {
-    this.#begin(at, version);
-    this.#moveTo(time, REMOVED_BY_TICK);
+    this.#beginEntry(at, version);
+    this.#advanceTime(time, MAX_EXPIRED_PER_TICK);
     tickQueues(this.#database.system);
     this.#flushEvents();
   }
@@ -516,7 +516,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   query(query: KvQuery): KvResult {
-    return this.#turn.apart(() => operationOf(query.op).run(this.#live.at(query.db), query));
+    return this.#entry.withFreshBudget(() => operationOf(query.op).run(this.#live.at(query.db), query));
   }
 
   /**
@@ -526,7 +526,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * @param defer streams even a small list, for a caller that could not send it yet.
    */
   read(query: KvQuery, defer = false): KvResult | KvStream {
-    return this.#turn.apart(() => this.#read(query, defer));
+    return this.#entry.withFreshBudget(() => this.#read(query, defer));
   }
 
   #read(query: KvQuery, defer: boolean): KvResult | KvStream {
@@ -545,12 +545,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const touches = listing.release === undefined ? operation.touches(query) : 'all';
     return new KvStream(
       listing,
-      this.#sourceOf(query.db, touches === 'all' ? [] : touches.map(([, key]) => key)),
+      this.#streamSource(query.db, touches === 'all' ? [] : touches.map(([, key]) => key)),
     );
   }
 
   /** @param keys is empty for the whole database. */
-  #sourceOf(db = 0, keys: readonly string[] = []): StreamSource {
+  #streamSource(db = 0, keys: readonly string[] = []): StreamSource {
     const [key] = keys;
     if (key === undefined || keys.length > 1) return { db, key: null, bytes: this.#databases.at(db).memory };
     return { db, key, bytes: this.#live.at(db).memoryOf(key) ?? 0 };
@@ -566,7 +566,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * release the stream.
    */
   keys(matches: KeyFilter, among?: readonly string[], db = 0): KvStream {
-    return new KvStream(listKeys(this.#live.at(db).capture(), matches, among), this.#sourceOf(db));
+    return new KvStream(listKeys(this.#live.at(db).capture(), matches, among), this.#streamSource(db));
   }
 
   /** Returns true if the key holds a hash with a field that will expire. */
@@ -590,10 +590,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Adds up to `most` keys to the index that {@link scan} uses. Returns true once the index is complete; until then, scans return no keys.
+   * Adds up to `max` keys to the index that {@link scan} uses. Returns true once the index is complete; until then, scans return no keys.
    */
-  prepareScan(most: number, db = 0): boolean {
-    return this.#databases.at(db).prepareScan(most);
+  prepareScan(max: number, db = 0): boolean {
+    return this.#databases.at(db).prepareScan(max);
   }
 
   /**
@@ -657,12 +657,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const before = this.memory;
     this.#databases.replace(snapshot.content);
     this.#writtenBytes += this.memory - before;
-    this.#repeatedThrough = Math.max(this.#repeatedThrough, this.#turn.index);
-    this.#notifier?.replaced(this.#repeatedThrough);
+    this.#reappliedThrough = Math.max(this.#reappliedThrough, this.#entry.index);
+    this.#notifier?.onSnapshotInstalled(this.#reappliedThrough);
   }
 }
 
-function notActive(version: number): KvError {
+function inactiveVersionError(version: number): KvError {
   return error(
     `ERR this command needs version ${version} of the state machine: upgrade all members first; see machineVersion in /status`,
   );

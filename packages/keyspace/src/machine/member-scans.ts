@@ -20,9 +20,9 @@ export class MemberScan {
     this.usedAt = machine.time;
   }
 
-  /** Indexes up to `most` more members, or changes since the last scan. Returns true once the index is up to date. */
-  grow(most: number): boolean {
-    return this.#machine.scansAt(this.#db).prepareMemberScan(this.#key, most);
+  /** Indexes up to `max` more members, or changes since the last scan. Returns true once the index is up to date. */
+  grow(max: number): boolean {
+    return this.#machine.scansAt(this.#db).prepareMemberScan(this.#key, max);
   }
 
   /** Returns members starting at the hash `from`, some of which may be expired fields. Returns none until the index is complete. */

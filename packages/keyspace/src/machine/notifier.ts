@@ -105,7 +105,7 @@ export class Notifier {
     if (this.#events.length === 0) return;
     const events = this.#events.splice(0);
     if (!isNew) return;
-    this.#sink.flushing?.(this.#live.turn.index);
+    this.#sink.flushing?.(this.#live.entry.index);
     for (const [channel, payload, kind] of events) {
       if (kind === undefined) this.#sink.publish(channel, payload);
       else this.#sink.message?.(kind, channel, payload);
@@ -114,7 +114,7 @@ export class Notifier {
   }
 
   /** Must be called after a snapshot was installed. @param appliedIndex is the newest entry that this node has ever applied. */
-  replaced(appliedIndex: number): void {
+  onSnapshotInstalled(appliedIndex: number): void {
     const wasActive = this.#flags !== null && this.#flags !== '';
     this.#flags = null;
     if (wasActive || this.#activeFlags !== '') this.#sink.lost();

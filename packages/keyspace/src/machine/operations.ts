@@ -126,7 +126,7 @@ export type KvPlainCommand = Sent<(typeof commands)[number]> & InDatabase;
 export type KvQuery = Sent<(typeof queries)[number]> & InDatabase;
 
 /** Every row starts from these properties. V8 then gives all rows one shape, and reads their properties much faster. */
-const BLANK_ROW: Record<keyof AnyOperation | 'client', undefined> = {
+const ROW_DEFAULTS: Record<keyof AnyOperation | 'client', undefined> = {
   op: undefined,
   number: undefined,
   since: undefined,
@@ -154,14 +154,14 @@ const BLANK_ROW: Record<keyof AnyOperation | 'client', undefined> = {
 
 /** The operation table. The codecs, the version check and the memory check are derived from it. */
 export const operations = [...commands, ...queries].map((row) => ({
-  ...BLANK_ROW,
+  ...ROW_DEFAULTS,
   ...row,
 })) as unknown as readonly AnyOperation[];
 
-const queryNumbers: ReadonlySet<number> = new Set(queries.map(({ number }) => number));
+const queryOpcodes: ReadonlySet<number> = new Set(queries.map(({ number }) => number));
 
 /** This opcode is followed by the number of a database other than 0, and then by an operation. */
-const IN_DATABASE = 160;
+const DATABASE_OPCODE = 160;
 const otherDatabase = atLeast(1, databaseNumber);
 
 interface Row {
@@ -170,7 +170,7 @@ interface Row {
 }
 
 /** Returns the codec that encodes an operation's fields in order. */
-function codecOf({ op, fields: byName }: AnyOperation): Row['codec'] {
+function createCodec({ op, fields: byName }: AnyOperation): Row['codec'] {
   const fields = Object.entries(byName).map(([name, field]) => ({ name, field }));
   return {
     bytes(values) {
@@ -190,10 +190,10 @@ function codecOf({ op, fields: byName }: AnyOperation): Row['codec'] {
 }
 
 const rows = operations.map(
-  (operation): Row => ({ operation, codec: operation.codec ?? codecOf(operation) }),
+  (operation): Row => ({ operation, codec: operation.codec ?? createCodec(operation) }),
 );
 const byOp: ReadonlyMap<string, Row> = new Map(rows.map((row) => [row.operation.op, row]));
-const byNumber: ReadonlyMap<number, Row> = new Map(rows.map((row) => [row.operation.number, row]));
+const byOpcode: ReadonlyMap<number, Row> = new Map(rows.map((row) => [row.operation.number, row]));
 
 /** @throws RangeError if the machine has no operation with the name `op`. */
 export function operationOf(op: string): AnyOperation {
@@ -202,12 +202,12 @@ export function operationOf(op: string): AnyOperation {
 
 /** Returns true for the opcode of a query. */
 export function isQueryOpcode(number: number): boolean {
-  return queryNumbers.has(number);
+  return queryOpcodes.has(number);
 }
 
 /** Returns the opcode of the encoded operation that starts at the offset `at`. */
-export function opcodeOf(bytes: Uint8Array, at = 0): number {
-  return bytes[bytes[at] === IN_DATABASE ? at + 2 : at] ?? 0;
+export function readOpcode(bytes: Uint8Array, at = 0): number {
+  return bytes[bytes[at] === DATABASE_OPCODE ? at + 2 : at] ?? 0;
 }
 
 /** Returns the length of the encoded operation. @throws RangeError if a value cannot be encoded. */
@@ -226,7 +226,7 @@ export function encodeOperation(sent: { readonly op: string } & InDatabase): Uin
 /** Writes the bytes of {@link encodeOperation} in place. The caller has measured the operation, which validates it. */
 export function writeOperation(writer: Latin1Writer, sent: { readonly op: string } & InDatabase): void {
   const { operation, codec } = rowOf(sent.op);
-  if (sent.db) writer.u8(IN_DATABASE).u8(sent.db);
+  if (sent.db) writer.u8(DATABASE_OPCODE).u8(sent.db);
   codec.write(writer.u8(operation.number), sent);
 }
 
@@ -241,7 +241,7 @@ export function decodeOperation(
   check?: (row: AnyOperation) => void,
 ): KvPlainCommand | KvQuery {
   const number = reader.u8();
-  if (number !== IN_DATABASE) return decodeRow(reader, number, check);
+  if (number !== DATABASE_OPCODE) return decodeRow(reader, number, check);
   const db = otherDatabase.read(reader);
   return { ...decodeRow(reader, reader.u8(), check), db };
 }
@@ -251,7 +251,7 @@ function decodeRow(
   number: number,
   check?: (row: AnyOperation) => void,
 ): KvPlainCommand | KvQuery {
-  const row = byNumber.get(number);
+  const row = byOpcode.get(number);
   if (row === undefined) throw new DecodeError(`unknown opcode ${number}`, 0);
   check?.(row.operation);
   const sent = row.codec.decode(reader);

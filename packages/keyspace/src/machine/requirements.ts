@@ -22,43 +22,43 @@ export function canGrow({ grows }: AnyOperation, step: KvStep): boolean {
  */
 export function needsVersion(command: KvCommand): number {
   let version = command.limits === undefined ? 1 : 4;
-  if (command.op !== 'transaction') return Math.max(version, sinceOf(command));
+  if (command.op !== 'transaction') return Math.max(version, stepVersion(command));
   version = Math.max(version, command.whole ? 3 : 2);
-  for (const condition of command.conditions) version = Math.max(version, versionOf(condition));
-  for (const step of command.steps) version = Math.max(version, sinceOf(step));
+  for (const condition of command.conditions) version = Math.max(version, conditionVersion(condition));
+  for (const step of command.steps) version = Math.max(version, stepVersion(step));
   return version;
 }
 
 /** Replaces each operation that machine version `version` lacks by its fallback, if it has one. */
 export function downgrade(command: KvCommand, version: number): KvCommand {
-  if (command.op !== 'transaction') return fallbackOf(command, version);
+  if (command.op !== 'transaction') return downgradeStep(command, version);
   if (needsVersion(command) <= version) return command;
-  return { ...command, steps: command.steps.map((step) => fallbackOf(step, version)) };
+  return { ...command, steps: command.steps.map((step) => downgradeStep(step, version)) };
 }
 
 /** Replaces each operation that needs memory by its `lighter` form, if it has one. Returns null if none has. */
 export function lighten(command: KvCommand): KvCommand | null {
-  if (command.op !== 'transaction') return lighterOf(command);
-  const steps = command.steps.map((step) => lighterOf(step) ?? step);
+  if (command.op !== 'transaction') return lightenStep(command);
+  const steps = command.steps.map((step) => lightenStep(step) ?? step);
   return steps.some((step, at) => step !== command.steps[at]) ? { ...command, steps } : null;
 }
 
-function lighterOf<Step extends KvStep>(step: Step): Step | null {
+function lightenStep<Step extends KvStep>(step: Step): Step | null {
   const operation = operationOf(step.op);
   const addsMemory = canGrow(operation, step) || operation.reserve?.(step) != null;
   return addsMemory && operation.lighter !== undefined ? (operation.lighter(step) as Step) : null;
 }
 
-function fallbackOf<Step extends KvStep>(step: Step, version: number): Step {
+function downgradeStep<Step extends KvStep>(step: Step, version: number): Step {
   const { since, fallback } = operationOf(step.op);
   return since <= version || fallback === undefined ? step : (fallback(step) as Step);
 }
 
-function sinceOf({ op, db }: KvStep): number {
+function stepVersion({ op, db }: KvStep): number {
   return Math.max(operationOf(op).since, db ? 4 : 1);
 }
 
-function versionOf(condition: KvCondition): number {
+function conditionVersion(condition: KvCondition): number {
   if (condition.db) return 4;
   return 'member' in condition || 'revision' in condition ? 3 : 2;
 }

@@ -25,11 +25,11 @@ import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import { isDatabase, type KvContent } from './databases.ts';
 
 /** Machine version 3 introduced collections. Version 4 introduced streams, and databases other than 0. */
-const WITH_COLLECTIONS = 3;
-const WITH_DATABASES = 4;
+const COLLECTIONS_SINCE = 3;
+const DATABASES_SINCE = 4;
 
 /** The database whose items are being appended, and the loader for the expiries of its keys. */
-interface Target {
+interface LoadTarget {
   readonly database: StateContent;
   readonly keyExpiries: DeadlineLoader;
 }
@@ -47,13 +47,13 @@ export class KvSnapshot implements Snapshot {
   #section = TIME;
   /** The loader for the database whose collections are being appended. */
   #collectionLoader: CollectionLoader | null = null;
-  #target: Target | null = null;
+  #target: LoadTarget | null = null;
   /** The loaders of all expiry indexes so far. */
   #expiryLoaders: DeadlineLoader[] = [];
 
   /** @param content the state to expose, or, for an empty snapshot, the version of the items that will be appended. */
   constructor(content: KvContent | number) {
-    this.#version = typeof content === 'number' ? content : WITH_DATABASES;
+    this.#version = typeof content === 'number' ? content : DATABASES_SINCE;
     this.#content = typeof content === 'number' ? emptyContent() : content;
   }
 
@@ -65,7 +65,7 @@ export class KvSnapshot implements Snapshot {
   }
 
   get length(): number {
-    const { main, system, others, time } = this.#settled();
+    const { main, system, others, time } = this.#flushedContent();
     let length = (time === 0 ? 0 : 1) + (this.#collectionLoader?.lacksEntries ? 1 : 0);
     for (const { items, collections } of [main, system, ...others.values()])
       length += items.size + collections.length;
@@ -100,19 +100,20 @@ export class KvSnapshot implements Snapshot {
     this.#sections = null;
     for (let hasMore = item.next(); hasMore; ) {
       const section = currentSection(item);
-      if (section === TIME || (section > MAIN_STRINGS && this.#version < WITH_COLLECTIONS)) {
+      if (section === TIME || (section > MAIN_STRINGS && this.#version < COLLECTIONS_SINCE)) {
         // Group time appears once, before all keys.
-        if (this.#section !== TIME || this.#content.time !== 0) throw disorder();
+        if (this.#section !== TIME || this.#content.time !== 0) throw unsortedError();
         this.#content = { ...this.#content, time: decodeTime(item) };
         hasMore = item.next();
         continue;
       }
-      const { database, keyExpiries } = (section === this.#section && this.#target) || this.#enter(section);
+      const { database, keyExpiries } =
+        (section === this.#section && this.#target) || this.#enterSection(section);
       if (this.#collectionLoader === null) {
-        if (!database.items.precedes(item)) throw disorder();
+        if (!database.items.precedes(item)) throw unsortedError();
         hasMore = database.items.appendFrom(item, keyExpiries);
       } else {
-        if (!this.#collectionLoader.add(item)) throw disorder();
+        if (!this.#collectionLoader.add(item)) throw unsortedError();
         hasMore = item.next();
       }
     }
@@ -120,7 +121,7 @@ export class KvSnapshot implements Snapshot {
 
   /** Builds the expiry indexes, which are ordered by time and so need all items first. */
   finishAppending(): boolean {
-    this.#collectionLoader?.settle();
+    this.#collectionLoader?.flush();
     return this.#expiryLoaders.every((loader) => loader.finish());
   }
 
@@ -135,7 +136,7 @@ export class KvSnapshot implements Snapshot {
   }
 
   #allSections(): readonly Section[] {
-    const { main, system, others } = this.#settled();
+    const { main, system, others } = this.#flushedContent();
     this.#sections ??= [
       stringSection(MAIN_STRINGS, main.items),
       ...laterSections(main.collections, system.collections, others),
@@ -144,22 +145,22 @@ export class KvSnapshot implements Snapshot {
   }
 
   /** Returns the content, including all items appended so far. Its expiry indexes may be incomplete. */
-  #settled(): KvContent {
-    this.#collectionLoader?.settle();
+  #flushedContent(): KvContent {
+    this.#collectionLoader?.flush();
     return this.#content;
   }
 
   /** @throws DecodeError if the last collection is incomplete. */
   #endSection(): void {
-    this.#collectionLoader?.settle();
+    this.#collectionLoader?.flush();
     if (this.#collectionLoader?.lacksEntries) throw new DecodeError('a collection without entries', 0);
   }
 
   /** Ends the current section, and begins a later one. */
-  #enter(section: number): Target {
-    if (section > SYSTEM && (this.#version < WITH_DATABASES || !isDatabase(databaseOf(section))))
+  #enterSection(section: number): LoadTarget {
+    if (section > SYSTEM && (this.#version < DATABASES_SINCE || !isDatabase(databaseOf(section))))
       throw new DecodeError('an item of an unknown database', 0);
-    if (section < this.#section) throw disorder();
+    if (section < this.#section) throw unsortedError();
     this.#endSection();
     this.#section = section;
     const { main, system, others } = this.#content;
@@ -189,7 +190,7 @@ function emptyContent(): KvContent {
   return { main: emptyState(), system: emptyState(), others: new Map(), time: 0 };
 }
 
-function disorder(): DecodeError {
+function unsortedError(): DecodeError {
   return new DecodeError('items are not sorted by key', 0);
 }
 

@@ -23,7 +23,7 @@ import type { KvCondition, KvStep, KvTransaction } from './types.ts';
  * The kinds of condition. New kinds may be appended. A condition on a database other than 0 is prefixed with `database` and the
  * database's number, from 1 to 15.
  */
-const Form = Object.freeze({
+const ConditionKind = Object.freeze({
   absent: 0,
   lasting: 1,
   expiring: 2,
@@ -79,18 +79,18 @@ const token = tuple(text, position);
 
 function writeCondition(writer: Latin1Writer, condition: KvCondition): void {
   const { key, db } = condition;
-  if (db) writer.u8(Form.database).u8(db);
+  if (db) writer.u8(ConditionKind.database).u8(db);
   if ('revision' in condition) {
-    revision.write(writer.u8(Form.revision).field(key), [condition.revision, condition.size]);
+    revision.write(writer.u8(ConditionKind.revision).field(key), [condition.revision, condition.size]);
   } else if ('token' in condition) {
-    token.write(writer.u8(Form.token).field(key), [condition.member, condition.token]);
+    token.write(writer.u8(ConditionKind.token).field(key), [condition.member, condition.token]);
   } else if ('member' in condition) {
-    entry.write(writer.u8(Form.entry).field(key), [condition.member, condition.held]);
+    entry.write(writer.u8(ConditionKind.entry).field(key), [condition.member, condition.held]);
   } else if (condition.held === null) {
-    writer.u8(Form.absent).field(key);
+    writer.u8(ConditionKind.absent).field(key);
   } else {
     const at = expiryOf(condition.held);
-    writer.u8(at === null ? Form.lasting : Form.expiring).field(key);
+    writer.u8(at === null ? ConditionKind.lasting : ConditionKind.expiring).field(key);
     if (at !== null) writer.i64(BigInt(at));
     writer.field(textOf(condition.held));
   }
@@ -98,7 +98,7 @@ function writeCondition(writer: Latin1Writer, condition: KvCondition): void {
 
 function readCondition(reader: Latin1Reader): KvCondition {
   const form = reader.u8();
-  if (form !== Form.database) return readKeyCondition(reader, form);
+  if (form !== ConditionKind.database) return readKeyCondition(reader, form);
   const db = atLeast(1, databaseNumber).read(reader);
   return { ...readKeyCondition(reader, reader.u8()), db };
 }
@@ -106,20 +106,20 @@ function readCondition(reader: Latin1Reader): KvCondition {
 function readKeyCondition(reader: Latin1Reader, form: number): KvCondition {
   const key = reader.field();
   switch (form) {
-    case Form.absent:
+    case ConditionKind.absent:
       return { key, held: null };
-    case Form.lasting:
-    case Form.expiring:
-      return { key, held: readItem(reader, form === Form.expiring) };
-    case Form.revision: {
+    case ConditionKind.lasting:
+    case ConditionKind.expiring:
+      return { key, held: readItem(reader, form === ConditionKind.expiring) };
+    case ConditionKind.revision: {
       const [index, size] = revision.read(reader);
       return { key, revision: index, size };
     }
-    case Form.entry: {
+    case ConditionKind.entry: {
       const [member, held] = entry.read(reader);
       return { key, member, held };
     }
-    case Form.token: {
+    case ConditionKind.token: {
       const [member, held] = token.read(reader);
       return { key, member, token: held };
     }

@@ -1,9 +1,9 @@
 import { error, type KvResult } from '../operation/result.ts';
+import { type EntryBudget, MAX_ANSWER_BYTES } from './entry-budget.ts';
 import type { LiveDatabases } from './live-database.ts';
 import { operationOf } from './operations.ts';
 import type { ScriptRequest } from './scripts/operations.ts';
 import type { PendingScripts } from './scripts/script-run.ts';
-import { MAX_ANSWER_BYTES, type Turn } from './turn.ts';
 import type { KvStep, KvTransaction } from './types.ts';
 
 const TOO_LONG = error(
@@ -18,7 +18,7 @@ const TOO_LONG = error(
 export function* runTransaction(
   { steps, whole }: KvTransaction,
   databases: LiveDatabases,
-  turn: Turn,
+  turn: EntryBudget,
   run: (step: KvStep) => KvResult,
   runScript: ((request: ScriptRequest) => PendingScripts<KvResult>) | null,
 ): PendingScripts<{ readonly kind: 'results'; readonly results: readonly KvResult[] }> {

@@ -90,7 +90,7 @@ export interface Database {
   readonly system: Database;
 
   /**
-   * Reserves room for `values` more values, `bytes` in total, in the size-limited result of the current log entry. Call it before
+   * Reserves space for `values` more values, `bytes` in total, in the size-limited result of the current log entry. Call it before
    * changing anything. If it returns false, the operation's result must be `ANSWER_TOO_LARGE`.
    */
   mayAnswer(values: number, bytes: number): boolean;

@@ -53,7 +53,7 @@ export const boolean: Field<boolean> = {
 /** An integer from 0 to 2^32 - 1. */
 export const natural: Field<number> = {
   bytes(value) {
-    if (!Number.isInteger(value) || value < 0 || value > 0xffff_ffff) throw unwritable(value);
+    if (!Number.isInteger(value) || value < 0 || value > 0xffff_ffff) throw unencodableError(value);
     return varintBytes(value);
   },
   write: (writer, value) => writer.varint(value),
@@ -63,7 +63,7 @@ export const natural: Field<number> = {
 /** The number of a database. */
 export const databaseNumber: Field<number> = {
   bytes(value) {
-    if (!Number.isInteger(value) || value < 0 || value >= DATABASE_COUNT) throw unwritable(value);
+    if (!Number.isInteger(value) || value < 0 || value >= DATABASE_COUNT) throw unencodableError(value);
     return 1;
   },
   write: (writer, value) => writer.u8(value),
@@ -77,7 +77,8 @@ export const databaseNumber: Field<number> = {
 /** A signed 64-bit integer. */
 export const integer: Field<KvInteger> = {
   bytes(value) {
-    if (typeof value === 'bigint' ? !inRange(value) : !Number.isSafeInteger(value)) throw unwritable(value);
+    if (typeof value === 'bigint' ? !inRange(value) : !Number.isSafeInteger(value))
+      throw unencodableError(value);
     return 8;
   },
   write: (writer, value) => writer.integer(value),
@@ -87,7 +88,7 @@ export const integer: Field<KvInteger> = {
 /** A non-negative safe integer, such as a log index, a revision or a token. */
 export const position: Field<number> = {
   bytes(value) {
-    if (!Number.isSafeInteger(value) || value < 0) throw unwritable(value);
+    if (!Number.isSafeInteger(value) || value < 0) throw unencodableError(value);
     return 8;
   },
   write: (writer, value) => writer.integer(value),
@@ -98,17 +99,17 @@ export const position: Field<number> = {
   },
 };
 
-/** Restricts `field` to values of at least `least`. */
-export function atLeast<T extends KvInteger>(least: number, field: Field<T>): Field<T> {
+/** Restricts `field` to values of at least `min`. */
+export function atLeast<T extends KvInteger>(min: number, field: Field<T>): Field<T> {
   return {
     bytes(value) {
-      if (value < least) throw unwritable(value);
+      if (value < min) throw unencodableError(value);
       return field.bytes(value);
     },
     write: (writer, value) => field.write(writer, value),
     read(reader) {
       const value = field.read(reader);
-      if (value < least) throw new DecodeError(`${value} is less than ${least}`, 0);
+      if (value < min) throw new DecodeError(`${value} is less than ${min}`, 0);
       return value;
     },
   };
@@ -117,7 +118,7 @@ export function atLeast<T extends KvInteger>(least: number, field: Field<T>): Fi
 /** Any number but NaN. */
 export const float: Field<number> = {
   bytes(value) {
-    if (typeof value !== 'number' || Number.isNaN(value)) throw unwritable(value);
+    if (typeof value !== 'number' || Number.isNaN(value)) throw unencodableError(value);
     return 8;
   },
   write: (writer, value) => writer.f64(value),
@@ -132,7 +133,7 @@ export const float: Field<number> = {
 export const expiry: Field<KvInteger | 'keep' | 'never'> = {
   bytes(value) {
     if (value === 'never' || value === 'keep') return 1;
-    if (value <= 0) throw unwritable(value);
+    if (value <= 0) throw unencodableError(value);
     return 1 + integer.bytes(value);
   },
   write(writer, value) {
@@ -153,7 +154,7 @@ export const expiry: Field<KvInteger | 'keep' | 'never'> = {
 export function oneOf<const Word extends string>(words: readonly Word[]): Field<Word> {
   return {
     bytes(value) {
-      if (!words.includes(value)) throw unwritable(value);
+      if (!words.includes(value)) throw unencodableError(value);
       return 1;
     },
     write: (writer, value) => writer.u8(words.indexOf(value)),
@@ -251,6 +252,6 @@ export function tuple<const Fields extends readonly Field<unknown>[]>(
   };
 }
 
-function unwritable(value: unknown): RangeError {
+function unencodableError(value: unknown): RangeError {
   return new RangeError(`${String(value).slice(0, 40)} cannot be part of a command`);
 }

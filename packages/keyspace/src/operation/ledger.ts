@@ -15,7 +15,7 @@ const MAX_PAID_KEYS = 16;
 
 /** Returns the total bytes that commands have used of their memory allowances so far. */
 export function spentBytes(database: Database): number {
-  return Number(fieldOf(database, SPENT_FIELD));
+  return Number(readField(database, SPENT_FIELD));
 }
 
 /** Returns the allowance bytes that were used since {@link spentBytes} returned `spent`. */
@@ -25,14 +25,14 @@ export function spentSince(database: Database, spent: number): number {
 
 /** Returns true if the key's one-time cost was paid recently, by a step whose cost had this key as `paysFor`. */
 export function isOneTimeCostPaid(database: Database, key: string): boolean {
-  return fieldOf(database, PAID_FIELD).split(' ').includes(hashOf(key));
+  return readField(database, PAID_FIELD).split(' ').includes(hashOf(key));
 }
 
 /** Records the cost of a step that has run. */
 export function spend(database: Database, { retainedBytes = 0, paysFor }: Cost): void {
   if (retainedBytes === 0) return;
   const spent = (spentBytes(database) + retainedBytes) % SPENT_MODULUS;
-  const paid = paysFor === undefined ? [] : fieldOf(database, PAID_FIELD).split(' ');
+  const paid = paysFor === undefined ? [] : readField(database, PAID_FIELD).split(' ');
   database.system.change(LEDGER_KEY, 'hash', (ledger) => {
     ledger.set(SPENT_FIELD, String(spent));
     if (paysFor !== undefined)
@@ -41,7 +41,7 @@ export function spend(database: Database, { retainedBytes = 0, paysFor }: Cost):
   });
 }
 
-function fieldOf({ system }: Database, field: string): string {
+function readField({ system }: Database, field: string): string {
   const text = system.read(LEDGER_KEY, 'hash', (ledger) => textOf(ledger?.get(field) ?? ''));
   return typeof text === 'string' ? text : '';
 }

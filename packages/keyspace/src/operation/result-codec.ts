@@ -164,14 +164,14 @@ function decodeTexts(reader: Latin1Reader): (string | null)[] {
   const texts: (string | null)[] = [];
   // Do not preallocate: the encoded count is untrusted.
   for (let left = reader.varint(); left > 0; left--) {
-    texts.push(isThere(reader) ? reader.field() : null);
+    texts.push(readPresenceFlag(reader) ? reader.field() : null);
   }
   reader.end();
   return texts;
 }
 
 function decodeExpiry(reader: Latin1Reader): KvResult {
-  const expires = isThere(reader);
+  const expires = readPresenceFlag(reader);
   const time = compact(reader.i64());
   if (typeof time !== 'number') throw new DecodeError('group time exceeds 2^53', 2);
   const at = expires ? compact(reader.i64()) : null;
@@ -186,7 +186,7 @@ function decodePage(reader: Latin1Reader): KvResult {
   return { kind: 'page', keys, next };
 }
 
-function isThere(reader: Latin1Reader): boolean {
+function readPresenceFlag(reader: Latin1Reader): boolean {
   const there = reader.u8();
   if (there > 1) throw new DecodeError(`invalid presence flag ${there}`, 1);
   return there === 1;

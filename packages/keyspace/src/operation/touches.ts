@@ -22,7 +22,7 @@ interface ManyKeyed {
 }
 
 /** Returns a list that pairs `right` with each of the names. */
-export function each(right: Right, names: readonly string[]): Exclude<Touches, 'all'> {
+export function withRight(right: Right, names: readonly string[]): Exclude<Touches, 'all'> {
   return names.map((name) => [right, name]);
 }
 
@@ -30,19 +30,23 @@ export function each(right: Right, names: readonly string[]): Exclude<Touches, '
 
 export const readsKey = ({ key }: Keyed): OwnNames => [['read', key]];
 export const writesKey = ({ key }: Keyed): OwnNames => [['write', key]];
-export const readsKeys = ({ keys }: ManyKeyed): OwnNames => each('read', keys);
-export const writesKeys = ({ keys }: ManyKeyed): OwnNames => each('write', keys);
+export const readsKeys = ({ keys }: ManyKeyed): OwnNames => withRight('read', keys);
+export const writesKeys = ({ keys }: ManyKeyed): OwnNames => withRight('write', keys);
 export const touchesAll = (): Touches => 'all';
 
 /** The operation moves data from `key` to `to`. */
-export const movesKey = ({ key, to }: Keyed & { readonly to: string }): OwnNames => each('write', [key, to]);
+export const movesKey = ({ key, to }: Keyed & { readonly to: string }): OwnNames =>
+  withRight('write', [key, to]);
 
 /** The operation stores at `to` what it reads from `key` or `keys`. */
 export function storesAt(operation: (Keyed | ManyKeyed) & { readonly to: string }): OwnNames {
-  return [['write', operation.to], ...each('read', 'keys' in operation ? operation.keys : [operation.key])];
+  return [
+    ['write', operation.to],
+    ...withRight('read', 'keys' in operation ? operation.keys : [operation.key]),
+  ];
 }
 
 /** The operation needs `right` on the lock or queue in its field `name`. */
-export function needs(right: Right): (operation: { readonly name: string }) => OwnNames {
+export function needsRight(right: Right): (operation: { readonly name: string }) => OwnNames {
   return ({ name }) => [[right, name]];
 }

@@ -1,5 +1,5 @@
 import { DecodeError, type SnapshotItem } from '@smalti/core';
-import { decodeScore, memberAt, scoreOrder } from './entries/number-text.ts';
+import { decodeScore, memberAt, sortableScore } from './entries/number-text.ts';
 import { isStreamMember } from './entries/stream-format.ts';
 import type { Content, Entries, Entry, Type } from './entries/types.ts';
 import { concatLatin1, decodeText, textItem } from './items/value.ts';
@@ -38,7 +38,7 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     size: (count, bytes) => 72 * count + bytes,
     orderOf(member, item) {
       const at = expiryOf(item);
-      return at === null ? null : scoreOrder(Number(at)) + member;
+      return at === null ? null : sortableScore(Number(at)) + member;
     },
     scan: null,
     redisEncoding: 'hashtable',
@@ -70,7 +70,7 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     load: /* @__PURE__ */ loadIf((_, text) => isScored(text), 'a sorted set member has no score'),
     // A sorted set stores its members a second time in the `order` index.
     size: (count, bytes) => 128 * count + 2 * bytes,
-    orderOf: (member, item) => scoreOrder(decodeScore(textOf(item))) + member,
+    orderOf: (member, item) => sortableScore(decodeScore(textOf(item))) + member,
     scan: ({ order }, rank, backwards) => walk(order, rank, backwards, ([place]) => memberAt(place)),
     redisEncoding: 'skiplist',
   },

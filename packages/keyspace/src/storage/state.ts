@@ -49,7 +49,7 @@ export class KvState {
   #deadlines: DeadlineSet = deadlineSet();
   #time = 0;
   /** The state to restore if the current transaction is rolled back. */
-  #before: StateContent | null = null;
+  #rollbackState: StateContent | null = null;
   readonly #keyIndex = new KeyIndex({
     from: (key) => this.#keysFrom(key),
     has: (key) => this.#isStored(key),
@@ -86,7 +86,7 @@ export class KvState {
     return this.#changes;
   }
 
-  #replaced(): void {
+  #afterReplace(): void {
     this.#keyIndex.reset();
     this.#pruneMemberIndexes();
     this.#wasReplaced = true;
@@ -100,12 +100,12 @@ export class KvState {
 
   /** The number of keys. */
   get size(): number {
-    return this.#storedKeys - this.#expired;
+    return this.#storedKeyCount - this.#expiredCount;
   }
 
   /** True if the database has no keys, not even expired ones. */
   get isEmpty(): boolean {
-    return this.#storedKeys === 0;
+    return this.#storedKeyCount === 0;
   }
 
   /** The estimated memory of the database, in bytes. */
@@ -115,7 +115,7 @@ export class KvState {
 
   /** The number of keys that have an expiry. */
   get expiring(): number {
-    return this.#deadlines.size - this.#expired;
+    return this.#deadlines.size - this.#expiredCount;
   }
 
   /** The number of hashes that have expiring fields. */
@@ -124,7 +124,7 @@ export class KvState {
   }
 
   /** The number of keys that have expired and are not removed yet. */
-  get #expired(): number {
+  get #expiredCount(): number {
     return this.#deadlines.rankOf({ at: this.#time + 1, key: '' });
   }
 
@@ -139,21 +139,21 @@ export class KvState {
     );
   }
 
-  /** Advances group time, and removes up to `most` expired keys and fields, keys first. Returns `most` minus the number removed. */
-  moveTo(time: number, most: number): number {
+  /** Advances group time, and removes up to `max` expired keys and fields, keys first. Returns `max` minus the number removed. */
+  moveTo(time: number, max: number): number {
     if (time > this.#time) {
       this.#time = time;
       this.#keyIndex.expire(time);
       this.#memberIndexes.expire(time);
     }
-    let left = most;
+    let left = max;
     for (; left > 0; left--) {
       const first = this.#deadlines.minKey();
       if (first === undefined || first.at > this.#time) break;
       this.#remove(first.key);
       this.#changes?.add(first.key, null, null);
     }
-    return this.#collections.size > 0 ? this.#removeFields(left) : left;
+    return this.#collections.size > 0 ? this.#removeExpiredFields(left) : left;
   }
 
   get(key: string): KvItem | undefined {
@@ -204,7 +204,7 @@ export class KvState {
 
   /** Stores a collection, replacing any that was at the key. */
   put(key: string, collection: Collection): void {
-    this.#keep(key, collection);
+    this.#storeCollection(key, collection);
     this.#changes?.add(key, null, null);
   }
 
@@ -217,14 +217,14 @@ export class KvState {
   /** Stores a modified collection, or removes the key if the collection is empty. */
   close(key: string, open: OpenCollection, revision: number, at: KvInteger | null): void {
     const collection = open.close(revision, at);
-    const keys = this.#storedKeys;
-    this.#keep(key, collection);
+    const keys = this.#storedKeyCount;
+    this.#storeCollection(key, collection);
     if (collection !== null) this.#onReplaced?.(key, open.replacedBytes);
     if (this.#changes === null) return;
     // Expired data that is dropped here will not be removed by a tick, so watchers would miss its removal. Report the whole key as
     // changed instead.
     const dropsExpired = open.isNew
-      ? this.#storedKeys < keys + (collection === null ? 0 : 1)
+      ? this.#storedKeyCount < keys + (collection === null ? 0 : 1)
       : open.size === 0 && open.hasExpired;
     if (open.changed?.length === open.maxChanged) this.#changes.replaced();
     else if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
@@ -239,7 +239,7 @@ export class KvState {
   }
 
   /** The number of keys that hold data, even if the data has expired. */
-  get #storedKeys(): number {
+  get #storedKeyCount(): number {
     return this.#items.size + this.#collections.size;
   }
 
@@ -249,11 +249,11 @@ export class KvState {
     const found = item === undefined ? this.collection(key) : undefined;
     if (item !== undefined) this.set(key, textOf(item), at);
     if (found === undefined) return;
-    this.#keep(key, { ...found, at, revision });
+    this.#storeCollection(key, { ...found, at, revision });
     if (at !== null && at <= this.#time) this.#changes?.add(key, null, null);
   }
 
-  #keep(key: string, collection: Collection | null): void {
+  #storeCollection(key: string, collection: Collection | null): void {
     if (collection === null || (collection.at !== null && collection.at <= this.#time)) {
       this.#remove(key);
       return;
@@ -265,15 +265,15 @@ export class KvState {
     else if (expiry !== null) this.#dropDeadline(expiry, key);
     if (collection.at !== null) this.#deadlines.set({ at: collection.at, key }, undefined);
     if (before !== undefined && collection.bytes < before.bytes)
-      this.#memberIndexes.resized(key, collection.bytes);
+      this.#memberIndexes.dropIfShrunk(key, collection.bytes);
   }
 
   /** Removes the key. Returns false if it did not exist. */
   delete(key: string): boolean {
-    const keys = this.#storedKeys;
+    const keys = this.#storedKeyCount;
     const found = this.#remove(key);
     // An expired key counts as absent, but watchers have not been notified of its removal yet.
-    if (this.#storedKeys < keys) this.#changes?.add(key, null, null);
+    if (this.#storedKeyCount < keys) this.#changes?.add(key, null, null);
     return found;
   }
 
@@ -283,7 +283,7 @@ export class KvState {
     this.#items = new PackedMap();
     this.#collections = new CollectionStore();
     this.#deadlines = deadlineSet();
-    this.#replaced();
+    this.#afterReplace();
   }
 
   /** Examines `count` keys after `after`, or fewer if they are long. */
@@ -303,9 +303,9 @@ export class KvState {
     return { keys, next: null };
   }
 
-  /** Adds up to `most` keys to the scan index. Returns true once the index is complete. */
-  prepareScan(most: number): boolean {
-    return this.#keyIndex.prepare(most, this.#time);
+  /** Adds up to `max` keys to the scan index. Returns true once the index is complete. */
+  prepareScan(max: number): boolean {
+    return this.#keyIndex.prepare(max, this.#time);
   }
 
   /** Examines `count` keys starting at the hash `from`, or fewer if they are long. Returns none until the index is complete. */
@@ -316,10 +316,10 @@ export class KvState {
       : scanPage(entries, count, PAGE_BYTES, (key) => this.has(key));
   }
 
-  /** Indexes up to `most` members of the collection at the key. Returns true once its scan index is up to date. */
-  prepareMemberScan(key: string, most: number): boolean {
+  /** Indexes up to `max` members of the collection at the key. Returns true once its scan index is up to date. */
+  prepareMemberScan(key: string, max: number): boolean {
     this.#hasScanned = true;
-    return this.#origin.#memberIndexes.prepare(this, key, most);
+    return this.#origin.#memberIndexes.prepare(this, key, max);
   }
 
   /** Like {@link scan}, for the members of a collection. The page can contain expired fields. */
@@ -336,7 +336,7 @@ export class KvState {
   /** Lets this state, a new fork of `origin`, use the scan indexes of `origin`. They then outlive the fork. */
   borrowScanIndexes(origin: KvState): void {
     this.#origin = origin.#origin;
-    this.#keyIndex.borrow(origin.#keyIndex);
+    this.#keyIndex.forkFrom(origin.#keyIndex);
   }
 
   /** Drops the indexes of data that the origin no longer has, or that only this fork had. */
@@ -344,11 +344,11 @@ export class KvState {
     if (this.#origin === this || this.#hasScanned) this.#origin.#memberIndexes.prune(this.#origin);
   }
 
-  /** Returns the key that `chance`, from 0 to below 1, selects; null if there are no keys. All keys are about equally likely. */
-  randomKey(chance: number): string | null {
+  /** Returns the key that `fraction`, from 0 to below 1, selects; null if there are no keys. All keys are about equally likely. */
+  randomKey(fraction: number): string | null {
     if (this.size === 0) return null;
     const strings = this.#items.size;
-    const place = chance * (strings + this.#collections.size);
+    const place = fraction * (strings + this.#collections.size);
     const start =
       place < strings
         ? this.#items.keyNear(place / strings)
@@ -372,36 +372,36 @@ export class KvState {
   /** Replaces the state in O(1). Later changes do not affect `content`. */
   replace(content: StateContent, time: number): void {
     this.#onReplaced?.(null, this.memory);
-    this.#hold(content);
+    this.#adoptContent(content);
     this.#time = time;
-    this.#replaced();
+    this.#afterReplace();
   }
 
   /** Begins a transaction. Its changes are kept and published only if {@link end} commits them. */
   begin(): void {
-    this.#before = this.content();
+    this.#rollbackState = this.content();
     this.#keyIndex.begin();
     this.#changes?.hold();
   }
 
   /** @param counts true to commit, false to roll back to the state at `begin`. */
   end(counts: boolean): void {
-    if (!counts && this.#before !== null) this.#hold(this.#before);
-    this.#before?.items.release();
-    this.#before = null;
+    if (!counts && this.#rollbackState !== null) this.#adoptContent(this.#rollbackState);
+    this.#rollbackState?.items.release();
+    this.#rollbackState = null;
     this.#keyIndex.end(counts);
     this.#changes?.release(counts);
   }
 
-  #hold({ items, deadlines, collections }: StateContent): void {
+  #adoptContent({ items, deadlines, collections }: StateContent): void {
     this.#items.release();
     this.#items = items.clone();
     this.#deadlines = deadlines.clone();
     this.#collections = collections.clone();
   }
 
-  #removeFields(most: number): number {
-    let left = most;
+  #removeExpiredFields(max: number): number {
+    let left = max;
     while (left > 0) {
       const first = this.#collections.firstExpiring;
       const found = first === undefined ? undefined : this.#collections.get(first.key);
@@ -459,7 +459,7 @@ export class KvState {
     if (found === undefined) return undefined;
     this.#collections.set(key, null);
     this.#onReplaced?.(key, collectionMemory(key, found));
-    this.#memberIndexes.resized(key, 0);
+    this.#memberIndexes.dropIfShrunk(key, 0);
     if (found.at !== null) this.#dropDeadline(found.at, key);
     return found;
   }

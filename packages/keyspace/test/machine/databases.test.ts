@@ -12,7 +12,7 @@ import { hexItems, restored } from './restored.ts';
 const set = (db: number, key: string, expiry: number | 'never' = 'never') =>
   ({ op: 'set', db, key, value: `in ${db}`, when: 'always', expiry, get: false }) as const;
 const sadd = (db: number, key: string, ...members: string[]) => ({ op: 'sadd', db, key, members }) as const;
-const together = (...steps: KvStep[]) => ({ op: 'transaction', conditions: [], steps }) as const;
+const transaction = (...steps: KvStep[]) => ({ op: 'transaction', conditions: [], steps }) as const;
 const many = Array.from({ length: 200 }, (_, at) => `member ${at}`);
 
 function machineAfter(...commands: KvCommand[]): KvMachine {
@@ -51,8 +51,8 @@ describe('databases', () => {
   });
 
   it('need version 4, and have one encoding', () => {
-    const guarded = { ...together(), conditions: [{ key: 'a', held: null, db: 1 }] };
-    expect([set(0, 'a'), set(1, 'a'), together(set(1, 'a')), guarded].map(needsVersion)).toEqual([
+    const guarded = { ...transaction(), conditions: [{ key: 'a', held: null, db: 1 }] };
+    expect([set(0, 'a'), set(1, 'a'), transaction(set(1, 'a')), guarded].map(needsVersion)).toEqual([
       1, 4, 4, 4,
     ]);
     expect(kvCommands.decode(kvCommands.encode(guarded))).toEqual(guarded);
@@ -70,13 +70,13 @@ describe('databases', () => {
   it('are all rolled back with a transaction', () => {
     const machine = machineAfter(set(0, 'a'));
     const before = hexItems(machine);
-    const steps = together(set(5, 'a'), { op: 'swapdb', first: 0, second: 6 }, sadd(5, 'a', 'wrong type'));
+    const steps = transaction(set(5, 'a'), { op: 'swapdb', first: 0, second: 6 }, sadd(5, 'a', 'wrong type'));
     machine.apply({ ...steps, whole: true }, { time: 1_000 });
     expect(hexItems(machine)).toEqual(before);
   });
 
   it('fail a condition after a swap, even if one entry wrote both collections', () => {
-    const machine = machineAfter(together(sadd(0, 's', 'a'), sadd(1, 's', 'b')));
+    const machine = machineAfter(transaction(sadd(0, 's', 'a'), sadd(1, 's', 'b')));
     const condition = machine.conditionOn('s');
     machine.apply({ op: 'swapdb', first: 0, second: 1 }, { time: 1_000 });
     expect([condition, machine.conditionOn('s')].map((each) => machine.holds(each))).toEqual([false, true]);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { KvMachine, type KvStep } from '../../src/index.ts';
-import { Turn } from '../../src/machine/turn.ts';
+import { EntryBudget } from '../../src/machine/entry-budget.ts';
 import { ANSWER_TOO_LARGE } from '../../src/operation/result.ts';
 
 it('many steps that request much data get a small result, quickly', () => {
@@ -20,7 +20,7 @@ it('many steps that request much data get a small result, quickly', () => {
 });
 
 it('scans that return no data are bounded from the second one on', () => {
-  const turn = new Turn();
+  const turn = new EntryBudget();
   for (let round = 1; round < 3; round++) {
     turn.begin(round);
     expect([5_000_000, 999_999, 2, 1].map((entries) => turn.mayLook(entries))).toEqual([

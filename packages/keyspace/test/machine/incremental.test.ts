@@ -35,7 +35,7 @@ const hset = (
   }) as const;
 
 /** Takes a checkpoint. The snapshot is released afterwards, so that later commands write blocks in place. */
-function cut(machine: KvMachine, base: CheckpointBase | null, meanwhile = (): void => {}) {
+function checkpoint(machine: KvMachine, base: CheckpointBase | null, meanwhile = (): void => {}) {
   const snapshot = machine.createSnapshot();
   meanwhile();
   const cutter = new CheckpointCutter({
@@ -100,11 +100,11 @@ describe('an incremental checkpoint of the keyspace', () => {
       for (let left = random.below(5); left > 0; left--) machine.apply(command(random), { time: ++time });
       machine.tick({ time });
     };
-    let { base } = cut(machine, null);
+    let { base } = checkpoint(machine, null);
     for (let round = 0; round < 30; round++) {
       write();
-      const { root } = cut(machine, null);
-      const incremental = cut(machine, base, random.chance(0.5) ? write : undefined);
+      const { root } = checkpoint(machine, null);
+      const incremental = checkpoint(machine, base, random.chance(0.5) ? write : undefined);
       expect(incremental.root, `round ${round}`).toBe(root);
       base = incremental.base;
     }
@@ -116,8 +116,8 @@ describe('an incremental checkpoint of the keyspace', () => {
     ['a large collection', hset('h500', ['500'], 'new')],
   ])('reads little after a write to %s', (_, write) => {
     const machine = filled(1_000);
-    const first = cut(machine, null);
+    const first = checkpoint(machine, null);
     machine.apply(write, { time: 2 });
-    expect(cut(machine, first.base).done).toBeLessThan(first.done / 25);
+    expect(checkpoint(machine, first.base).done).toBeLessThan(first.done / 25);
   });
 });

@@ -63,7 +63,11 @@ function filled(): KvMachine {
 }
 
 /** Finds the smallest value of a limit that still lets the step run. */
-function smallest(step: KvStep, name: 'work' | 'allowance' | 'spare', others: Partial<KvLimits>): number {
+function smallestLimit(
+  step: KvStep,
+  name: 'work' | 'allowance' | 'spare',
+  others: Partial<KvLimits>,
+): number {
   let [low, high] = [0, 2 ** 24];
   while (low < high) {
     const middle = (low + high) >> 1;
@@ -118,7 +122,7 @@ describe('a command with limits', () => {
   it('has fixed costs, because a changed cost would change what replay does', () => {
     const costs = STEPS.map(
       (step) =>
-        `${step.op}: work ${smallest(step, 'work', {})}, retained ${smallest(step, 'allowance', { spare: 1e12 })}, peak ${smallest(step, 'allowance', {})}`,
+        `${step.op}: work ${smallestLimit(step, 'work', {})}, retained ${smallestLimit(step, 'allowance', { spare: 1e12 })}, peak ${smallestLimit(step, 'allowance', {})}`,
     );
     expect(costs).toMatchInlineSnapshot(`
       [

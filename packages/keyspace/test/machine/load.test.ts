@@ -23,7 +23,7 @@ const START = Date.UTC(2026, 0);
 const times = <T>(count: number, make: (at: number) => T): T[] =>
   Array.from({ length: count }, (_, at) => make(at));
 
-function cut(machine: KvMachine) {
+function checkpoint(machine: KvMachine) {
   const snapshot = machine.createSnapshot();
   const sections = new Map([['machine', snapshot]]);
   const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher });
@@ -35,7 +35,7 @@ function cut(machine: KvMachine) {
 
 /** Appends the source's checkpoint as the runtime does. Afterwards the chunks are overwritten, so the snapshot must have copied them. */
 function appendAll(source: KvMachine, snapshot: Snapshot, between = () => {}): void {
-  const { tree, chunks } = cut(source);
+  const { tree, chunks } = checkpoint(source);
   const walk = walkTree(tree as NonNullable<typeof tree>, HEADER.format, simHasher);
   let answer: WalkAnswer;
   for (let step = walk.next(); step.done !== true; step = walk.next(answer)) {
@@ -82,7 +82,13 @@ async function stateOf(machine: KvMachine) {
   const capture = machine.capture();
   const digest = await capture.digest();
   capture.release();
-  return { root: cut(machine).name, digest, memory: machine.memory, next: machine.nextDeadline(), databases };
+  return {
+    root: checkpoint(machine).name,
+    digest,
+    memory: machine.memory,
+    next: machine.nextDeadline(),
+    databases,
+  };
 }
 
 describe('a keyspace that is loaded from a checkpoint', () => {

@@ -62,13 +62,13 @@ const plainCommand: fc.Arbitrary<KvPlainCommand> = fc.oneof(
     when: fc.constantFrom<KvExpireIf>('always', 'nx', 'xx', 'gt', 'lt', 'xx-gt', 'xx-lt'),
   }),
 );
-const look: fc.Arbitrary<Exclude<StringQuery, { op: 'scan' }>> = fc.oneof(
+const readQuery: fc.Arbitrary<Exclude<StringQuery, { op: 'scan' }>> = fc.oneof(
   fc.record({ op: fc.constantFrom('get', 'strlen', 'expiry'), key }),
   fc.record({ op: fc.constantFrom('exists', 'mget'), keys: fc.array(key, { maxLength: 4 }) }),
   fc.constant({ op: 'dbsize' as const }),
 );
 const query: fc.Arbitrary<StringQuery> = fc.oneof(
-  { weight: 4, arbitrary: look },
+  { weight: 4, arbitrary: readQuery },
   {
     weight: 1,
     arbitrary: fc.record({
@@ -84,7 +84,7 @@ const transaction: fc.Arbitrary<KvTransaction> = fc.record({
   conditions: fc.array(fc.record<StringCondition>({ key, held: fc.option(item, { freq: 1 }) }), {
     maxLength: 2,
   }),
-  steps: fc.array(fc.oneof({ weight: 2, arbitrary: plainCommand }, { weight: 1, arbitrary: look }), {
+  steps: fc.array(fc.oneof({ weight: 2, arbitrary: plainCommand }, { weight: 1, arbitrary: readQuery }), {
     maxLength: 6,
   }),
 });

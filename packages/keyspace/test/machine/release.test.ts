@@ -6,7 +6,7 @@ const NOW = { time: 1 };
 const set = (value: string): KvPlainCommand => ({ op: 'mset', items: [['key', value]] });
 const FAILS: KvPlainCommand = { op: 'push', key: 'key', side: 'left', when: 'always', values: ['v'] };
 
-function whole(machine: KvMachine, ...steps: KvPlainCommand[]): void {
+function applyAtomically(machine: KvMachine, ...steps: KvPlainCommand[]): void {
   machine.apply({ op: 'transaction', conditions: [], steps, whole: true }, NOW);
 }
 
@@ -22,11 +22,11 @@ it.each<[string, (machine: KvMachine) => void, string]>([
   ['a snapshot', (machine) => machine.createSnapshot().release(), 'first'],
   ['a capture', (machine) => machine.capture().release(), 'first'],
   ['a snapshot that was installed', install, 'first'],
-  ['a transaction', (machine) => whole(machine, set('second'), set('third')), 'third'],
-  ['a transaction that failed', (machine) => whole(machine, set('second'), FAILS), 'first'],
+  ['a transaction', (machine) => applyAtomically(machine, set('second'), set('third')), 'third'],
+  ['a transaction that failed', (machine) => applyAtomically(machine, set('second'), FAILS), 'first'],
   [
     'a transaction that had deleted everything',
-    (machine) => whole(machine, { op: 'flushall' }, set('2'), FAILS),
+    (machine) => applyAtomically(machine, { op: 'flushall' }, set('2'), FAILS),
     'first',
   ],
 ])('strings are written in place again after %s', (_, act, left) => {

@@ -3,29 +3,29 @@ import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, MemberScans } from '../../src/index.ts';
 import { crc32 } from '../../src/storage/crc32.ts';
 
-const named = (from: number, count: number): string[] =>
+const memberNames = (from: number, count: number): string[] =>
   Array.from({ length: count }, (_, at) => `m${from + at}`);
 const byHash = (names: Iterable<string>): string[] => [...names].sort((a, b) => crc32(a) - crc32(b));
 
 /** Keys and members have the same scans, so the tests treat both as a set of names. */
-interface Subject {
+interface ScanTarget {
   add(names: string[]): KvCommand;
   remove(names: string[]): KvCommand;
-  grow(machine: KvMachine, most: number): boolean;
+  grow(machine: KvMachine, max: number): boolean;
   page(machine: KvMachine, from: number, count: number): ReturnType<KvMachine['scan']>;
 }
 
-const SUBJECTS: Record<string, Subject> = {
+const SCAN_TARGETS: Record<string, ScanTarget> = {
   keys: {
     add: (names) => ({ op: 'mset', items: names.map((name) => [name, '']) }),
     remove: (keys) => ({ op: 'del', keys }),
-    grow: (machine, most) => machine.prepareScan(most),
+    grow: (machine, max) => machine.prepareScan(max),
     page: (machine, from, count) => machine.scan(from, count),
   },
   members: {
     add: (members) => ({ op: 'sadd', key: 's', members }),
     remove: (members) => ({ op: 'srem', key: 's', members }),
-    grow: (machine, most) => new MemberScans(machine).open('s', 'set').grow(most),
+    grow: (machine, max) => new MemberScans(machine).open('s', 'set').grow(max),
     page: (machine, from, count) => new MemberScans(machine).open('s', 'set').page(from, count, 2 ** 20),
   },
 };
@@ -36,12 +36,12 @@ function apply(machine: KvMachine, command: KvCommand, time = 0): KvMachine {
 }
 
 /** Returns a transaction that is rolled back after the command. */
-function undone(command: KvCommand): KvCommand {
+function rolledBack(command: KvCommand): KvCommand {
   const steps = [command, { op: 'rename', key: 'absent', to: 'other', when: 'always' }];
   return { op: 'transaction', whole: true, conditions: [], steps } as KvCommand;
 }
 
-describe.each(Object.entries(SUBJECTS))('the scan index of %s', (_, { add, remove, grow, page }) => {
+describe.each(Object.entries(SCAN_TARGETS))('the scan index of %s', (_, { add, remove, grow, page }) => {
   function scanAll(machine: KvMachine): string[] {
     const found: string[] = [];
     while (!grow(machine, 100));
@@ -57,10 +57,12 @@ describe.each(Object.entries(SUBJECTS))('the scan index of %s', (_, { add, remov
     const step = fc.record({
       action: fc.constantFrom('add', 'remove', 'undo-add', 'undo-remove', 'fork', 'grow', 'scan', 'flush'),
       side: fc.nat(2),
-      names: fc.tuple(fc.nat(600), fc.integer({ min: 1, max: 300 })).map((range) => named(...range)),
+      names: fc.tuple(fc.nat(600), fc.integer({ min: 1, max: 300 })).map((range) => memberNames(...range)),
     });
     const property = fc.property(fc.array(step, { size: 'medium', maxLength: 30 }), (steps) => {
-      const sides = [{ machine: apply(new KvMachine(), add(named(0, 400))), model: new Set(named(0, 400)) }];
+      const sides = [
+        { machine: apply(new KvMachine(), add(memberNames(0, 400))), model: new Set(memberNames(0, 400)) },
+      ];
       for (const { action, side, names } of steps) {
         const { machine, model } = sides[side % sides.length] as (typeof sides)[number];
         if (action === 'fork') sides.splice(1, 0, { machine: machine.fork(), model: new Set(model) });
@@ -70,7 +72,7 @@ describe.each(Object.entries(SUBJECTS))('the scan index of %s', (_, { add, remov
           apply(machine, { op: 'flushall' });
           model.clear();
         } else if (action.startsWith('undo'))
-          apply(machine, undone((action === 'undo-add' ? add : remove)(names)));
+          apply(machine, rolledBack((action === 'undo-add' ? add : remove)(names)));
         else {
           apply(machine, (action === 'add' ? add : remove)(names));
           for (const name of names) model[action === 'add' ? 'add' : 'delete'](name);
@@ -82,14 +84,14 @@ describe.each(Object.entries(SUBJECTS))('the scan index of %s', (_, { add, remov
   });
 
   it('is built once, for all forks and despite writes and rollbacks', () => {
-    const machine = apply(new KvMachine(), add(named(0, 10_000)));
+    const machine = apply(new KvMachine(), add(memberNames(0, 10_000)));
     const first = machine.fork();
     expect(grow(first, 1_000)).toBe(false);
     expect(scanAll(first)).toHaveLength(10_000);
     first.release();
     for (let round = 0; round < 5; round++) {
-      apply(machine, remove(named(round * 999, 1)));
-      apply(machine, undone(add(['undone'])));
+      apply(machine, remove(memberNames(round * 999, 1)));
+      apply(machine, rolledBack(add(['undone'])));
       const fork = apply(machine.fork(), add([`aborted${round}`]));
       expect(grow(fork, 1_000)).toBe(true);
       expect(page(fork, 0, 10).keys).toHaveLength(10);
@@ -101,8 +103,8 @@ describe.each(Object.entries(SUBJECTS))('the scan index of %s', (_, { add, remov
 });
 
 describe('the scan index of a collection', () => {
-  const { add, remove, grow, page } = SUBJECTS.members as Subject;
-  const all = named(0, 3_000);
+  const { add, remove, grow, page } = SCAN_TARGETS.members as ScanTarget;
+  const all = memberNames(0, 3_000);
 
   it.each<[string, (machine: KvMachine) => void]>([
     ['its key is deleted', (machine) => apply(machine, { op: 'del', keys: ['s'] })],
@@ -145,7 +147,7 @@ describe('the scan index of a collection', () => {
   ])('%s', (_, steps, isKept) => {
     const machine = apply(new KvMachine(), add(all));
     grow(machine, steps);
-    for (const key of named(0, 256)) {
+    for (const key of memberNames(0, 256)) {
       apply(machine, { op: 'sadd', key, members: ['m'] });
       new MemberScans(machine).open(key, 'set').grow(10);
     }
@@ -154,10 +156,13 @@ describe('the scan index of a collection', () => {
 });
 
 it('a random key can be any live key, of any type', () => {
-  const machine = apply(new KvMachine(), { op: 'mset', items: named(0, 300).map((name) => [name, '']) });
+  const machine = apply(new KvMachine(), {
+    op: 'mset',
+    items: memberNames(0, 300).map((name) => [name, '']),
+  });
   for (const key of ['s', 't']) apply(machine, { op: 'sadd', key, members: ['m'] });
   apply(machine, { op: 'expire', key: 'm7', in: 0, when: 'always' });
   const drawn = Array.from({ length: 5_000 }, (_, at) => machine.scansAt().randomKey(at / 5_000));
-  expect(new Set(drawn)).toEqual(new Set([...named(0, 7), ...named(8, 292), 's', 't']));
+  expect(new Set(drawn)).toEqual(new Set([...memberNames(0, 7), ...memberNames(8, 292), 's', 't']));
   expect(new KvMachine().scansAt().randomKey(0.5)).toBeNull();
 });

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { KvMachine } from '../../src/index.ts';
 
 /** These two keys have the same CRC-32. */
-const TWINS = ['plumless', 'buckeroo'] as const;
+const COLLIDING_KEYS = ['plumless', 'buckeroo'] as const;
 
-function machineOf(keys: readonly string[]): KvMachine {
+function machineWithKeys(keys: readonly string[]): KvMachine {
   const machine = new KvMachine();
   for (const key of keys) put(machine, key);
   return machine;
@@ -37,7 +37,7 @@ describe('a scan', () => {
         fc.array(change),
         fc.integer({ min: 1, max: 9 }),
         (all, changes, count) => {
-          const machine = machineOf(all);
+          const machine = machineWithKeys(all);
           const steady = new Set(all);
           const todo = [...changes];
           const seen = scanAll(machine, count, () => {
@@ -59,14 +59,14 @@ describe('a scan', () => {
   });
 
   it('returns keys with the same hash together, and neither twice', () => {
-    const machine = machineOf([...TWINS, 'other']);
-    expect(scanAll(machine, 1).sort()).toEqual([...TWINS, 'other'].sort());
-    machine.apply({ op: 'del', keys: [TWINS[0]] }, { time: 0 });
-    expect(scanAll(machine, 1).sort()).toEqual([TWINS[1], 'other'].sort());
+    const machine = machineWithKeys([...COLLIDING_KEYS, 'other']);
+    expect(scanAll(machine, 1).sort()).toEqual([...COLLIDING_KEYS, 'other'].sort());
+    machine.apply({ op: 'del', keys: [COLLIDING_KEYS[0]] }, { time: 0 });
+    expect(scanAll(machine, 1).sort()).toEqual([COLLIDING_KEYS[1], 'other'].sort());
   });
 
   it('returns no expired keys, and restarts after a long pause', () => {
-    const machine = machineOf(['a', 'b']);
+    const machine = machineWithKeys(['a', 'b']);
     put(machine, 'gone', 5);
     expect(scanAll(machine, 10)).toHaveLength(3);
     put(machine, 'c', 'never', 5);

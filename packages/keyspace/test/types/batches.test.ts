@@ -12,7 +12,7 @@ import { NO_EXTRAS, NO_TERMS } from '../../src/types/jobs/job-options.ts';
 import { BATCHES_SAMPLE, OPENED_RUNS_SAMPLE } from './batches.sample.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 const named = (name: string) => ({ name, run: 0 });
 
 const put = (name: string, count: number, changes: object) =>
@@ -25,7 +25,7 @@ const put = (name: string, count: number, changes: object) =>
     ...changes,
   }) as const;
 
-class Bench {
+class Harness {
   readonly machine = new KvMachine();
   readonly log: string[] = [];
   time = 1_000;
@@ -75,7 +75,7 @@ class Bench {
     snapshot.append(
       items
         .map((item) => item.split(' '))
-        .map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })),
+        .map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })),
     );
     this.machine.installSnapshot(snapshot);
   }
@@ -93,12 +93,12 @@ class Bench {
 
 describe('a tick does bounded work on', () => {
   it('releases, and lets a small run go first', () => {
-    const bench = new Bench();
-    for (const name of ['b', 'small']) bench.apply(put('q', 0, { batch: named(name) }));
-    bench.apply(put('q', 2_100, { after: named('b') }));
-    bench.apply(put('q', 1, { after: named('small') }));
-    bench.time++;
-    expect(bench.ticks(() => [bench.batch().batch.held, bench.batch('small').batch.held])).toEqual([
+    const harness = new Harness();
+    for (const name of ['b', 'small']) harness.apply(put('q', 0, { batch: named(name) }));
+    harness.apply(put('q', 2_100, { after: named('b') }));
+    harness.apply(put('q', 1, { after: named('small') }));
+    harness.time++;
+    expect(harness.ticks(() => [harness.batch().batch.held, harness.batch('small').batch.held])).toEqual([
       [1_100, 1],
       [102, 0],
       [0, 0],
@@ -106,87 +106,89 @@ describe('a tick does bounded work on', () => {
   });
 
   it('large held jobs', () => {
-    const bench = new Bench();
-    bench.apply(put('q', 0, { batch: named('b') }));
-    bench.apply(put('q', 0, { after: named('b'), payloads: Array(3).fill('x'.repeat(2 ** 23)) }));
-    expect(bench.ticks(() => bench.batch().batch.held)).toEqual([1, 0]);
+    const harness = new Harness();
+    harness.apply(put('q', 0, { batch: named('b') }));
+    harness.apply(put('q', 0, { after: named('b'), payloads: Array(3).fill('x'.repeat(2 ** 23)) }));
+    expect(harness.ticks(() => harness.batch().batch.held)).toEqual([1, 0]);
   });
 
   it('a failure that cascades up a chain', () => {
-    const bench = new Bench();
-    bench.apply(put('q', 1, { batch: named('0'), startWithin: 0 }));
+    const harness = new Harness();
+    harness.apply(put('q', 1, { batch: named('0'), startWithin: 0 }));
     for (let level = 0; level < 700; level++)
-      bench.apply(put('q', 1, { after: named(`${level}`), batch: named(`${level + 1}`) }));
-    expect(bench.ticks(() => bench.read({ op: 'queuestats', name: 'q' }).dead)).toEqual([501, 701]);
+      harness.apply(put('q', 1, { after: named(`${level}`), batch: named(`${level + 1}`) }));
+    expect(harness.ticks(() => harness.read({ op: 'queuestats', name: 'q' }).dead)).toEqual([501, 701]);
   });
 
   it('the members of a deleted queue, whose name is usable at once', () => {
-    const bench = new Bench();
+    const harness = new Harness();
     for (const count of [1_200, 1]) {
-      bench.apply(put('q', count, { batch: named('b') }));
-      bench.apply({ op: 'deletequeue', name: 'q' });
+      harness.apply(put('q', count, { batch: named('b') }));
+      harness.apply({ op: 'deletequeue', name: 'q' });
     }
-    bench.apply(put('q', 1, { batch: named('b') }));
-    expect(bench.batch().batch.unfinished).toBe(1_202);
-    expect(bench.ticks(() => bench.batch().batch.unfinished)).toEqual([202, 1]);
+    harness.apply(put('q', 1, { batch: named('b') }));
+    expect(harness.batch().batch.unfinished).toBe(1_202);
+    expect(harness.ticks(() => harness.batch().batch.unfinished)).toEqual([202, 1]);
   });
 
   it('deadlines', () => {
-    const bench = new Bench();
-    bench.apply(put('q', 1_200, { batch: named('b'), startWithin: 0 }));
-    expect(bench.ticks(() => bench.batch().batch.failed)).toEqual([1_000, 1_200]);
+    const harness = new Harness();
+    harness.apply(put('q', 1_200, { batch: named('b'), startWithin: 0 }));
+    expect(harness.ticks(() => harness.batch().batch.failed)).toEqual([1_000, 1_200]);
   });
 
   it('the held jobs that an interrupted cancellation has left', () => {
-    const bench = new Bench();
-    bench.apply(put('q', 0, { batch: named('b') }));
-    bench.apply(put('q', 1_200, { after: named('b') }));
-    bench.apply({ op: 'cancelbatch', batch: named('b'), before: null, running: false });
-    expect(bench.batch().batch.held).toBe(200);
-    expect(bench.ticks(() => bench.read({ op: 'queuestats', name: 'q' }))).toMatchObject([
+    const harness = new Harness();
+    harness.apply(put('q', 0, { batch: named('b') }));
+    harness.apply(put('q', 1_200, { after: named('b') }));
+    harness.apply({ op: 'cancelbatch', batch: named('b'), before: null, running: false });
+    expect(harness.batch().batch.held).toBe(200);
+    expect(harness.ticks(() => harness.read({ op: 'queuestats', name: 'q' }))).toMatchObject([
       { waiting: 0, delayed: 0 },
     ]);
   });
 });
 
 it('the puts of a transaction share its work limit, and a refusal leaves no run', () => {
-  const bench = new Bench();
+  const harness = new Harness();
   const step = put('q', 100, { batch: named('b') });
   const limits = { work: 4_000, allowance: 2 ** 32, spent: 0, spare: 0 };
   expect(
-    bench.apply({ op: 'transaction', whole: true, conditions: [], steps: [step, step], limits }),
+    harness.apply({ op: 'transaction', whole: true, conditions: [], steps: [step, step], limits }),
   ).toMatchObject({ results: [{ kind: 'scored' }, TOO_MUCH_WORK] });
-  expect([bench.batch(), bench.machine.memory]).toEqual([null, 0]);
+  expect([harness.batch(), harness.machine.memory]).toEqual([null, 0]);
 });
 
 it('a run drops the results beyond 64 MiB', () => {
-  const [bench, result] = [new Bench(), 'x'.repeat(2 ** 20 - 100)];
-  bench.apply(put('q', 65, { batch: named('b') }));
-  const leases = Array.from({ length: 65 }, () => bench.take('q'));
-  for (const lease of leases) bench.machine.apply({ op: 'finish', ...lease, result }, bench);
+  const [harness, result] = [new Harness(), 'x'.repeat(2 ** 20 - 100)];
+  harness.apply(put('q', 65, { batch: named('b') }));
+  const leases = Array.from({ length: 65 }, () => harness.take('q'));
+  for (const lease of leases) harness.machine.apply({ op: 'finish', ...lease, result }, harness);
   const after = (place: number) =>
-    bench.read({ op: 'getbatch', batch: named('b'), after: leases[place]?.id ?? '', count: 1 }).members;
+    harness.read({ op: 'getbatch', batch: named('b'), after: leases[place]?.id ?? '', count: 1 }).members;
   expect(after(62).map((member: { result: string }) => member.result.length)).toEqual([result.length]);
   expect(after(63)).toEqual([{ id: leases[64]?.id, queue: 'q', state: 'completed' }]);
 });
 
 it('a run gains no member between two pages of its cancellation', () => {
-  const bench = new Bench();
-  const batch = bench.open('b');
-  bench.apply(put('q', 1_200, { batch }));
-  bench.apply({ op: 'cancelbatch', batch, before: null, running: false });
-  const { items } = bench;
-  expect(bench.apply(put('q', 1, { batch, dedupKeys: ['d'] }))).toEqual({ kind: 'integer', value: 0 });
-  expect([bench.batch().batch.unfinished, bench.items]).toEqual([200, items]);
+  const harness = new Harness();
+  const batch = harness.open('b');
+  harness.apply(put('q', 1_200, { batch }));
+  harness.apply({ op: 'cancelbatch', batch, before: null, running: false });
+  const { items } = harness;
+  expect(harness.apply(put('q', 1, { batch, dedupKeys: ['d'] }))).toEqual({ kind: 'integer', value: 0 });
+  expect([harness.batch().batch.unfinished, harness.items]).toEqual([200, items]);
 });
 
 it('machine version 6 runs a strict put as putlinked, with its released error', () => {
-  const bench = Object.assign(new Bench(), { version: 6 });
-  expect(bench.apply(downgrade(put('q', 1, { op: 'putstrict', batch: { name: 'b', run: 1 } }), 6))).toEqual({
-    kind: 'error',
-    message:
-      'ERR run 1 of batch b was not found: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job',
-  });
+  const harness = Object.assign(new Harness(), { version: 6 });
+  expect(harness.apply(downgrade(put('q', 1, { op: 'putstrict', batch: { name: 'b', run: 1 } }), 6))).toEqual(
+    {
+      kind: 'error',
+      message:
+        'ERR run 1 of batch b was not found: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job',
+    },
+  );
 });
 
 describe('the results of a run', () => {
@@ -194,33 +196,33 @@ describe('the results of a run', () => {
     it.each(['waiting', 'running', 'dead'])(
       `stay if a %s job has got it as ${link} since they were chosen`,
       (state) => {
-        const bench = new Bench();
-        const batch = bench.openWithResult('b');
-        const runs = bench.machine.unneededResults(null).runs.map(({ run }) => run);
+        const harness = new Harness();
+        const batch = harness.openWithResult('b');
+        const runs = harness.machine.unneededResults(null).runs.map(({ run }) => run);
         expect(runs).toEqual([batch.run]);
-        bench.apply(put('q', 1, { [link]: batch }));
+        harness.apply(put('q', 1, { [link]: batch }));
         if (state !== 'waiting') {
-          bench.machine.tick(bench);
-          const lease = bench.take('q');
-          if (state === 'dead') bench.apply({ op: 'bury', ...lease, reason: 'down', error: '' });
+          harness.machine.tick(harness);
+          const lease = harness.take('q');
+          if (state === 'dead') harness.apply({ op: 'bury', ...lease, reason: 'down', error: '' });
         }
-        expect(bench.apply({ op: 'dropresults', runs })).toEqual({ kind: 'integer', value: 0 });
-        expect(bench.batch('b', 1).members).toMatchObject([{ result: '1' }]);
-        expect(bench.machine.unneededResults(null).runs).toEqual([]);
+        expect(harness.apply({ op: 'dropresults', runs })).toEqual({ kind: 'integer', value: 0 });
+        expect(harness.batch('b', 1).members).toMatchObject([{ result: '1' }]);
+        expect(harness.machine.unneededResults(null).runs).toEqual([]);
       },
     );
 
   it('are listed oldest first, and are listed and dropped in bounded pages', () => {
-    const bench = new Bench();
-    const runs = Array.from({ length: 1_001 }, () => bench.openWithResult('b').run);
-    const first = bench.machine.unneededResults(null);
+    const harness = new Harness();
+    const runs = Array.from({ length: 1_001 }, () => harness.openWithResult('b').run);
+    const first = harness.machine.unneededResults(null);
     expect(first.runs.map(({ run }) => run)).toEqual(runs.slice(0, -1));
-    expect(bench.machine.unneededResults(first.next)).toEqual({
-      runs: [{ run: runs.at(-1), bytes: expect.any(Number), hasEnded: false, idleSince: bench.time }],
+    expect(harness.machine.unneededResults(first.next)).toEqual({
+      runs: [{ run: runs.at(-1), bytes: expect.any(Number), hasEnded: false, idleSince: harness.time }],
       next: null,
     });
-    expect(bench.apply({ op: 'dropresults', runs }).kind).toBe('error');
-    expect(bench.apply({ op: 'dropresults', runs: runs.slice(1) })).toEqual({
+    expect(harness.apply({ op: 'dropresults', runs }).kind).toBe('error');
+    expect(harness.apply({ op: 'dropresults', runs: runs.slice(1) })).toEqual({
       kind: 'integer',
       value: 1_000,
     });
@@ -229,49 +231,51 @@ describe('the results of a run', () => {
 
 describe('the sample of opened runs', () => {
   it('has the same commands and checkpoint items', () => {
-    const bench = new Bench();
-    const { run } = bench.openWithResult('b');
-    bench.time = 3_000;
-    bench.apply({ op: 'dropresults', runs: [run] });
-    expect({ log: bench.log, items: bench.items }).toEqual(OPENED_RUNS_SAMPLE);
+    const harness = new Harness();
+    const { run } = harness.openWithResult('b');
+    harness.time = 3_000;
+    harness.apply({ op: 'dropresults', runs: [run] });
+    expect({ log: harness.log, items: harness.items }).toEqual(OPENED_RUNS_SAMPLE);
   });
 
   it('continues from its checkpoint, with its members and its retention', () => {
-    const bench = new Bench();
-    bench.install(OPENED_RUNS_SAMPLE.items, 7);
-    expect(bench.batch('b', 1).members).toEqual([{ id: expect.any(String), queue: 'q', state: 'completed' }]);
-    expect(bench.machine.nextDeadline(7)).toBe(6_000);
-    bench.time = 4_000;
-    bench.apply(put('q', 0, { batch: named('b') }));
-    expect(bench.machine.nextDeadline(7)).toBe(9_000);
+    const harness = new Harness();
+    harness.install(OPENED_RUNS_SAMPLE.items, 7);
+    expect(harness.batch('b', 1).members).toEqual([
+      { id: expect.any(String), queue: 'q', state: 'completed' },
+    ]);
+    expect(harness.machine.nextDeadline(7)).toBe(6_000);
+    harness.time = 4_000;
+    harness.apply(put('q', 0, { batch: named('b') }));
+    expect(harness.machine.nextDeadline(7)).toBe(9_000);
   });
 });
 
 describe('the sample of batches, steps and deadlines', () => {
   it('has the same commands and checkpoint items', () => {
-    const bench = new Bench();
-    bench.apply(put('q', 2, { batch: named('b') }));
-    bench.apply(put('gone', 1, { batch: named('b') }));
-    bench.apply(
+    const harness = new Harness();
+    harness.apply(put('q', 2, { batch: named('b') }));
+    harness.apply(put('gone', 1, { batch: named('b') }));
+    harness.apply(
       put('top', 1, { after: named('b'), runsAnyway: true, at: 2_000, startWithin: 8_000, startBy: 7_000 }),
     );
-    bench.apply({ op: 'finish', ...bench.take('q'), result: '1' });
-    const lease = bench.take('q');
-    bench.apply({ op: 'savestep', ...lease, step: 's', result: '2' });
-    bench.apply({ op: 'bury', ...lease, reason: 'down', error: '' });
-    bench.apply({ op: 'deletequeue', name: 'gone' });
-    bench.apply(put('q', 1, { batch: named('c') }));
-    bench.apply({ op: 'cancelbatch', batch: named('c'), before: null, running: true });
-    expect({ log: bench.log, items: bench.items }).toEqual(BATCHES_SAMPLE);
+    harness.apply({ op: 'finish', ...harness.take('q'), result: '1' });
+    const lease = harness.take('q');
+    harness.apply({ op: 'savestep', ...lease, step: 's', result: '2' });
+    harness.apply({ op: 'bury', ...lease, reason: 'down', error: '' });
+    harness.apply({ op: 'deletequeue', name: 'gone' });
+    harness.apply(put('q', 1, { batch: named('c') }));
+    harness.apply({ op: 'cancelbatch', batch: named('c'), before: null, running: true });
+    expect({ log: harness.log, items: harness.items }).toEqual(BATCHES_SAMPLE);
   });
 
   it('continues from its checkpoint', () => {
-    const bench = new Bench();
-    bench.install(BATCHES_SAMPLE.items, 6);
-    bench.time = 2_000;
-    expect(bench.ticks(() => bench.batch('b', 9).members)).toMatchObject([
+    const harness = new Harness();
+    harness.install(BATCHES_SAMPLE.items, 6);
+    harness.time = 2_000;
+    expect(harness.ticks(() => harness.batch('b', 9).members)).toMatchObject([
       [{ result: '1' }, { reason: 'down' }, { state: 'cancelled' }],
     ]);
-    expect(bench.take('top').token).toBe(2_000_000);
+    expect(harness.take('top').token).toBe(2_000_000);
   });
 });

@@ -8,8 +8,8 @@ const LEAD_MS = 7_200_000;
 const NOW = 1_800_000_000_000;
 const CONTEXT = { time: NOW + LEAD_MS, version: 5 };
 
-const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
+const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 
 function corrected(): KvMachine {
   const machine = new KvMachine();
@@ -74,8 +74,8 @@ describe('the operations of a schedule', () => {
       'e80a7363686564756c653a6100c8bfd51865060001505c18a30100000102505c18a3010000000000000000000000dd6d00000000000000',
     ],
   ])('keep their encoding: $op', (command, hex) => {
-    expect(hexOf(kvCommands.encode(command))).toBe(hex);
-    expect(kvCommands.decode(bytesOf(hex))).toEqual(command);
+    expect(toHex(kvCommands.encode(command))).toBe(hex);
+    expect(kvCommands.decode(fromHex(hex))).toEqual(command);
     expect(needsVersion(command)).toBe(5);
   });
 
@@ -86,13 +86,13 @@ describe('the operations of a schedule', () => {
     machine.apply({ ...FIRE, at: NOW + 2, next: [NOW + 200, 0] }, { ...CONTEXT, time: CONTEXT.time + 100 });
     const snapshot = machine.createSnapshot();
     const items = snapshot.items(0, snapshot.length);
-    expect(items.map(({ key, value }) => [hexOf(key), hexOf(value)])).toEqual(VERSION_5_ITEMS);
+    expect(items.map(({ key, value }) => [toHex(key), toHex(value)])).toEqual(VERSION_5_ITEMS);
   });
 
   it('continue from a checkpoint of version 5', () => {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(5);
-    snapshot.append(VERSION_5_ITEMS.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
+    snapshot.append(VERSION_5_ITEMS.map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })));
     machine.installSnapshot(snapshot);
     expect(machine.calendarLead(5)).toBe(LEAD_MS);
     const fire = { ...FIRE, at: NOW + 200, next: [NOW + 900, 0] } as const;

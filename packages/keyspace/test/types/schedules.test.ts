@@ -47,8 +47,8 @@ const COMMANDS: readonly KvCommand[] = [
   { op: 'runschedule', name, id: 'a', random: 'rand' },
 ];
 
-const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
+const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 
 describe('stored schedules', () => {
   it('keep the encoding of their commands, and of their checkpoint items', () => {
@@ -58,8 +58,8 @@ describe('stored schedules', () => {
     machine.setCalendarLead(0, { time: NOW, version: 5 });
     for (const command of COMMANDS) machine.apply(command, { time: NOW, version: 5 });
     const snapshot = machine.createSnapshot();
-    const items = snapshot.items(0, snapshot.length).map(({ key, value }) => [hexOf(key), hexOf(value)]);
-    expect(COMMANDS.map((command) => hexOf(kvCommands.encode(command)))).toEqual(STORED_SCHEDULE_COMMANDS);
+    const items = snapshot.items(0, snapshot.length).map(({ key, value }) => [toHex(key), toHex(value)]);
+    expect(COMMANDS.map((command) => toHex(kvCommands.encode(command)))).toEqual(STORED_SCHEDULE_COMMANDS);
     expect(items).toEqual(STORED_SCHEDULE_ITEMS);
   });
 
@@ -86,7 +86,7 @@ describe('stored schedules', () => {
     expect(snapshot.items(0, snapshot.length).map(({ value }) => Buffer.from(value).toString())).toContain(
       PAUSED_RECORD,
     );
-    expect([hexOf(kvCommands.encode(pause)), needsMemory(pause)]).toEqual([PAUSE_COMMAND, false]);
+    expect([toHex(kvCommands.encode(pause)), needsMemory(pause)]).toEqual([PAUSE_COMMAND, false]);
     expect(machine.fork().dueSchedules(NOW + 9, 5).due).toEqual([]);
   });
 
@@ -94,7 +94,7 @@ describe('stored schedules', () => {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(5);
     snapshot.append(
-      STORED_SCHEDULE_ITEMS.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })),
+      STORED_SCHEDULE_ITEMS.map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })),
     );
     machine.installSnapshot(snapshot);
     expect(machine.dueSchedules(NOW + 9, 5).due.map(({ id }) => id)).toEqual(['b', 'a']);

@@ -3,7 +3,6 @@ import {
   END_OF_ENTRY,
   encodeNodeFrame,
   FRAME_BYTES,
-  failureOf,
   type Hello,
   MAX_LANE_BYTES,
   type OutgoingFrame,
@@ -11,6 +10,7 @@ import {
   PROTOCOL_VERSION,
   type Publish,
   type Request,
+  toWireFailure,
 } from '@smalti/client/internal';
 import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
 import { Fifo } from '@smalti/keyspace';
@@ -191,7 +191,7 @@ export class ClientConnection implements Outbox {
   }
 
   fail(id: number, error: SmaltiError): void {
-    this.send({ id, failure: failureOf(error) }, error.message.length);
+    this.send({ id, failure: toWireFailure(error) }, error.message.length);
   }
 
   wake(): void {
@@ -402,7 +402,7 @@ export class ClientConnection implements Outbox {
     this.#replies = [];
     this.#replyBytes = 0;
     const reason = this.#calls.isFilling ? null : this.#endReason;
-    if (reason !== null) replies.push({ closing: failureOf(reason) });
+    if (reason !== null) replies.push({ closing: toWireFailure(reason) });
     if (isContinued && !isHeldUp && replies.length + caughtUp.length === 0) return;
     const status = group.status();
     const frame = {

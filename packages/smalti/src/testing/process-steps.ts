@@ -1,4 +1,4 @@
-import { placedOf } from '@smalti/client/internal';
+import { decodePlaced } from '@smalti/client/internal';
 import type { Placed } from '@smalti/collections';
 import type { KvCommand, KvResult } from '@smalti/keyspace/wire';
 import type { SimProcess } from '@smalti/simulator';
@@ -45,7 +45,7 @@ export class ProcessSteps {
     connection.call = (spec, options) => {
       const send = () => call(spec, options);
       return spec.kind === 'write' || spec.kind === 'renewal'
-        ? this.#write(client, process, spec.operation, send, ({ answer }) => placedOf(answer).result)
+        ? this.#write(client, process, spec.operation, send, ({ answer }) => decodePlaced(answer).result)
         : this.#step(process, send);
     };
   }

@@ -1,6 +1,6 @@
 import { type Cursor, type Entry, type PeerId, SmaltiError } from '@smalti/core';
 import type { Run } from '../run-assembler.ts';
-import { blame, type Episode, type SessionContext } from './episode.ts';
+import { type Episode, penalizePeer, type SessionContext } from './episode.ts';
 
 /**
  * The limits on appends in flight. They are below the runtime's limits, so that a slow disk causes backpressure rather than rejected
@@ -28,7 +28,7 @@ export class Appender {
     this.#episode = episode;
   }
 
-  appendJoined(cx: SessionContext): void {
+  appendContiguous(cx: SessionContext): void {
     const { runs, claims } = this.#episode;
     // Realign the reorder buffer with `cx.verified`. A rejected append moves `verified` back, and other writers may have advanced it.
     if (runs.next !== cx.verified.index + 1) runs.moveTo(cx.verified.index + 1);
@@ -41,16 +41,16 @@ export class Appender {
         runs.discard();
         claims.delete(run.first);
         const reason = `it claims term ${claim.prevTerm} before entry ${run.first}, but the term is ${before.term}`;
-        blame(this.#episode, claim.peer, reason, cx);
+        penalizePeer(this.#episode, claim.peer, reason, cx);
         continue;
       }
-      if (!this.#hasRoom(run)) break;
+      if (!this.#hasCapacity(run)) break;
       before = this.#append(run, cx) ?? before;
     }
     for (const first of claims.keys()) if (first < runs.next) claims.delete(first);
   }
 
-  #hasRoom({ items }: Run<Entry>): boolean {
+  #hasCapacity({ items }: Run<Entry>): boolean {
     if (this.pending === 0) return true;
     return this.pending < MAX_PENDING && this.#pendingBytes + frameBytes(items) <= MAX_PENDING_BYTES;
   }
@@ -67,14 +67,14 @@ export class Appender {
       this.pending--;
       this.#pendingBytes -= frames;
       this.#episode.runs.release(bytes);
-      if (error === null) this.#durable(items, frames, source, at, cx);
-      else this.#refused(error, source, cx);
+      if (error === null) this.#onDurable(items, frames, source, at, cx);
+      else this.#onRefused(error, source, cx);
       cx.wakeAfter(0);
     });
     return at;
   }
 
-  #durable(items: readonly Entry[], bytes: number, source: PeerId, at: Cursor, cx: SessionContext): void {
+  #onDurable(items: readonly Entry[], bytes: number, source: PeerId, at: Cursor, cx: SessionContext): void {
     this.bytes += bytes;
     this.entries += items.length;
     this.sources.set(source, (this.sources.get(source) ?? 0) + items.length);
@@ -86,7 +86,7 @@ export class Appender {
     }
   }
 
-  #refused(error: SmaltiError, source: PeerId, cx: SessionContext): void {
+  #onRefused(error: SmaltiError, source: PeerId, cx: SessionContext): void {
     if (!isRefusal(error)) {
       const message = `the log rejected entries: ${error.message}`;
       this.failure = new SmaltiError('CANNOT_SYNC', message, { cause: error });

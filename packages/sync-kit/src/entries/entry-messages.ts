@@ -3,7 +3,7 @@ import protobuf from 'protobufjs/minimal.js';
 import { smalti } from '../generated/messages.js';
 
 const { EntryMessage: Schema } = smalti.entries.v1;
-const encoded = reusedWriter(() => protobuf.Writer.create());
+const withWriter = reusedWriter(() => protobuf.Writer.create());
 
 /** The maximum encoding overhead of a message around its frames, in bytes. */
 export const RUN_OVERHEAD_BYTES = 64;
@@ -61,7 +61,7 @@ export type EntryMessage = EntryAsk | EntryRange | EntryFetch | EntryRun | Entry
 
 /** The codec for wire version 1 of entry messages. Decoded frames are views into the input. */
 export const entryCodec: Codec<EntryMessage> = {
-  encode: (message) => encoded((writer) => Schema.encode({ [message.type]: message }, writer)),
+  encode: (message) => withWriter((writer) => Schema.encode({ [message.type]: message }, writer)),
   decode(bytes) {
     let read: InstanceType<typeof Schema>;
     try {
@@ -69,41 +69,41 @@ export const entryCodec: Codec<EntryMessage> = {
     } catch (error) {
       throw new DecodeError(`invalid entry message: ${(error as Error).message}`, 0);
     }
-    return bodyOf(read);
+    return parseBody(read);
   },
 };
 
 /** A decoded message has every field. Fields that were not sent have their zero values. */
 type Decoded<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
-function present<T extends object>(value: T | null | undefined): Decoded<T> {
+function required<T extends object>(value: T | null | undefined): Decoded<T> {
   if (value === null || value === undefined) throw new DecodeError('a message without a body', 0);
   return value as Decoded<T>;
 }
 
-function bodyOf(message: InstanceType<typeof Schema>): EntryMessage {
+function parseBody(message: InstanceType<typeof Schema>): EntryMessage {
   switch (message.body) {
     case 'ask': {
-      const { nonce, first } = present(message.ask);
+      const { nonce, first } = required(message.ask);
       return { type: 'ask', nonce: positive(nonce, 'nonce'), ...(first > 0 ? { first } : {}) };
     }
     case 'available': {
-      const { nonce, first, last, bytes } = present(message.available);
+      const { nonce, first, last, bytes } = required(message.available);
       const size = bytes > 0 ? { bytes } : {};
       return { type: 'available', nonce: positive(nonce, 'nonce'), ...range(first, last, 0), ...size };
     }
     case 'fetch': {
-      const { nonce, id, first, last, maxBytes } = present(message.fetch);
+      const { nonce, id, first, last, maxBytes } = required(message.fetch);
       const names = { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
       return { type: 'fetch', ...names, ...range(first, last, 1), maxBytes: positive(maxBytes, 'maxBytes') };
     }
     case 'run': {
-      const { nonce, id, first, prevTerm, frames } = present(message.run);
+      const { nonce, id, first, prevTerm, frames } = required(message.run);
       const names = { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
       return { type: 'run', ...names, first, prevTerm, frames };
     }
     case 'unavailable': {
-      const { nonce, id, first, last } = present(message.unavailable);
+      const { nonce, id, first, last } = required(message.unavailable);
       const names = { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
       return { type: 'unavailable', ...names, ...range(first, last, 0) };
     }
@@ -118,8 +118,7 @@ function positive(value: number, what: string): number {
 }
 
 /** Indices begin at 1. An empty range has `last` equal to `first - 1`. */
-function range(first: number, last: number, leastLength: number): { first: number; last: number } {
-  if (first < 1 || last - first + 1 < leastLength)
-    throw new DecodeError(`a range from ${first} to ${last}`, 0);
+function range(first: number, last: number, minLength: number): { first: number; last: number } {
+  if (first < 1 || last - first + 1 < minLength) throw new DecodeError(`a range from ${first} to ${last}`, 0);
   return { first, last };
 }

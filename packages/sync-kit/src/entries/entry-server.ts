@@ -78,8 +78,8 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   poll(cx: Context): ProviderPoll {
     const bonded = new Set(cx.bonds.map(({ id }) => id));
     for (const [peer, state] of this.#peers) {
-      if (!bonded.has(peer)) this.#letGo(peer, state);
-      else this.#sendKept(peer, state, cx);
+      if (!bonded.has(peer)) this.#releasePeer(peer, state);
+      else this.#sendUnsent(peer, state, cx);
     }
     this.#startReads(cx);
     if ([...this.#peers.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
@@ -97,22 +97,22 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     if (state.nonce !== nonce) {
       state.nonce = nonce;
       state.queue = [];
-      this.#dropKept(state);
+      this.#dropUnsent(state);
     }
     return state;
   }
 
-  #letGo(peer: PeerId, state: PeerState): void {
-    this.#dropKept(state);
+  #releasePeer(peer: PeerId, state: PeerState): void {
+    this.#dropUnsent(state);
     this.#peers.delete(peer);
   }
 
-  #dropKept(state: PeerState): void {
+  #dropUnsent(state: PeerState): void {
     for (const { bytes } of state.kept) this.#bytes -= bytes;
     state.kept = [];
   }
 
-  #sendKept(peer: PeerId, state: PeerState, cx: Context): void {
+  #sendUnsent(peer: PeerId, state: PeerState, cx: Context): void {
     if (state.owed !== null && cx.sendTo(peer, availability(state.owed, cx))) state.owed = null;
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
       // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
@@ -137,7 +137,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
         state.queue = state.queue.filter(({ since }) => since >= oldest);
         const fetch = state.queue[0]?.fetch;
         if (fetch === undefined) continue;
-        const bytes = this.#boundOf(fetch, cx);
+        const bytes = this.#maxReplyBytes(fetch, cx);
         if (this.#reads >= MAX_READS) return;
         if (this.#bytes > 0 && this.#bytes + bytes > this.#settings.servedBytes) return;
         if (!this.#pacing.admit(cx)) return;
@@ -150,13 +150,13 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     }
   }
 
-  #boundOf(fetch: EntryFetch, cx: Context): number {
+  #maxReplyBytes(fetch: EntryFetch, cx: Context): number {
     const longest = Math.max(1, cx.maxMessageBytes - RUN_OVERHEAD_BYTES);
     return Math.min(fetch.maxBytes, this.#settings.batchBytes, longest);
   }
 
   #read(peer: PeerId, state: PeerState, fetch: EntryFetch, bytes: number, cx: Context): void {
-    const here = rangeOf(cx);
+    const here = readableRange(cx);
     const prevTerm = cx.log.termAt(offset(fetch.first as Index, -1));
     if (fetch.first < here.first || fetch.first > here.last || prevTerm === undefined) {
       cx.sendTo(peer, refusal(fetch, cx));
@@ -170,7 +170,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
       if (this.#closed) return;
       cx.wakeAfter(0);
       if (this.#peers.get(peer) !== state || state.nonce !== fetch.nonce) return;
-      this.#keep(state, answer(fetch, prevTerm, error, entries, cx), cx);
+      this.#queueReply(state, answer(fetch, prevTerm, error, entries, cx), cx);
     });
     // Count the read only now, so that a read that throws reserves nothing.
     this.#reads++;
@@ -178,7 +178,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     this.#bytes += bytes;
   }
 
-  #keep(state: PeerState, message: EntryMessage, cx: Context): void {
+  #queueReply(state: PeerState, message: EntryMessage, cx: Context): void {
     const bytes = message.type === 'run' ? message.frames.length : 0;
     this.#bytes += bytes;
     state.kept.push({ message, bytes, since: cx.clock.now() });
@@ -186,7 +186,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
 }
 
 /** The committed entries that can be read here now. */
-function rangeOf({ log, committed }: Context): Span {
+function readableRange({ log, committed }: Context): Span {
   const first = log.base.index + 1;
   if (log.available === null) return { first, last: first - 1 };
   const begins = Math.max(first, log.available.first);
@@ -195,11 +195,11 @@ function rangeOf({ log, committed }: Context): Span {
 
 function availability({ nonce, first }: EntryAsk, cx: Context): EntryMessage {
   const bytes = first === undefined ? null : (cx.logBytesAfter?.((first - 1) as Index) ?? null);
-  return { type: 'available', nonce, ...rangeOf(cx), ...(bytes === null ? {} : { bytes }) };
+  return { type: 'available', nonce, ...readableRange(cx), ...(bytes === null ? {} : { bytes }) };
 }
 
 function refusal({ nonce, id }: EntryFetch, cx: Context): EntryMessage {
-  return { type: 'unavailable', nonce, id, ...rangeOf(cx) };
+  return { type: 'unavailable', nonce, id, ...readableRange(cx) };
 }
 
 function answer(

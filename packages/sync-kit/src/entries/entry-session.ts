@@ -14,9 +14,16 @@ import { holds, holesOf, lengthOf } from '../span.ts';
 import { Appender } from './appender.ts';
 import type { EntryMessage } from './entry-messages.ts';
 import type { EntrySettings } from './entry-settings.ts';
-import { blame, type Episode, missingIn, missingOf, newEpisode, type SessionContext } from './episode.ts';
+import {
+  type Episode,
+  missingIn,
+  missingRanges,
+  newEpisode,
+  penalizePeer,
+  type SessionContext,
+} from './episode.ts';
 import { Fetcher } from './fetcher.ts';
-import { takeAnswer } from './intake.ts';
+import { handleResponse } from './intake.ts';
 
 /** The number of entries sampled to estimate their size, and the size assumed without a sample. */
 const SAMPLE_ENTRIES = 64;
@@ -40,7 +47,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   /** True if some connected peers are not responding. */
   #someSilent = false;
   #reported = '';
-  #weighed = false;
+  #hasSampled = false;
   /** A sample of entry sizes, from the end of the local log and from the entries that the leader sends meanwhile. */
   readonly #sample = { count: 0, bytes: 0 };
   /** The size of the missing entries, as the peer with the longest log reported it. */
@@ -55,12 +62,13 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     if (message.type === 'available' && message.nonce === this.#episode.nonce) {
       this.#reportedBytes = Math.max(this.#reportedBytes, message.bytes ?? 0);
     }
-    if (message.type !== 'ask' && message.type !== 'fetch') takeAnswer(this.#episode, message, sender, cx);
+    if (message.type !== 'ask' && message.type !== 'fetch')
+      handleResponse(this.#episode, message, sender, cx);
   }
 
   unreadable(sender: PeerId, cx: SessionContext): void {
     // The message could have answered any request, so reassign all of them.
-    blame(this.#episode, sender, 'an undecodable message', cx);
+    penalizePeer(this.#episode, sender, 'an undecodable message', cx);
     this.#episode.requests.giveUp(sender);
   }
 
@@ -78,15 +86,15 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
       if (requests.arriving(peer, cx.arrivingAt?.(peer), now)) peers.slow(peer, now);
     for (const { peer } of requests.expire(now)) peers.slow(peer, now);
     this.#episode.throttle.notice(cx.ceiling, now);
-    this.#appender.appendJoined(cx);
+    this.#appender.appendContiguous(cx);
     const fetcher = new Fetcher(this.#episode, cx);
     fetcher.hedge();
     fetcher.plan();
-    const urgent = this.#ask(cx, now);
-    this.#notice(cx, now);
+    const urgent = this.#askAvailability(cx, now);
+    this.#trackStall(cx, now);
     this.#report(cx, now);
     const end = this.#end(cx, now);
-    if (end === 'pending') this.#wake(cx, now, urgent);
+    if (end === 'pending') this.#scheduleWake(cx, now, urgent);
     return end;
   }
 
@@ -96,14 +104,14 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const { peers, runs } = this.#episode;
     const now = cx.clock.now();
     for (const peer of peers.meet(cx.bonds).left) this.#episode.requests.drop(peer);
-    this.#ask(cx, now);
-    this.#weigh(cx);
+    this.#askAvailability(cx, now);
+    this.#sampleSizes(cx);
     const answering = peers.bonded.filter((peer) => peers.saidAt(peer) !== null);
     const missing = lengthOf({ first: runs.next, last: cx.position.index });
     const { count, bytes } = this.#sample;
     const sampled = Math.round(missing * (count === 0 ? TYPICAL_BYTES : bytes / count));
     const cost = { bytes: this.#reportedBytes > 0 ? this.#reportedBytes : sampled, impossible: null };
-    if (answering.some((peer) => this.#has(peer))) return cost;
+    if (answering.some((peer) => this.#hasNextEntry(peer))) return cost;
     if (answering.length === 0 || answering.length < peers.bonded.length) return null;
     const all = answering.every((peer) => peers.available(peer) === null);
     if (all || this.#isPruned(answering)) {
@@ -113,7 +121,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   /** Returns true if the peer reports having the next entry. */
-  #has(peer: PeerId): boolean {
+  #hasNextEntry(peer: PeerId): boolean {
     const { peers, runs } = this.#episode;
     const available = peers.available(peer);
     return available !== null && holds(available, runs.next);
@@ -127,15 +135,15 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const { peers, runs } = this.#episode;
     return (
       answering.some((peer) => (peers.available(peer)?.first ?? 0) > runs.next) &&
-      !answering.some((peer) => this.#has(peer))
+      !answering.some((peer) => this.#hasNextEntry(peer))
     );
   }
 
   /** Samples entry sizes from the end of the local log. */
-  #weigh({ log }: SessionContext): void {
+  #sampleSizes({ log }: SessionContext): void {
     const { available } = log;
-    if (this.#weighed || available === null) return;
-    this.#weighed = true;
+    if (this.#hasSampled || available === null) return;
+    this.#hasSampled = true;
     const first = Math.max(available.first, available.last - SAMPLE_ENTRIES + 1) as Index;
     log.read(first, available.last, SAMPLE_ENTRIES * 4096, (error, entries) => {
       if (error !== null) return;
@@ -145,11 +153,11 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   /** Asks each peer that is due to be polled which entries it has. Returns true if some missing entries are not available from any peer. */
-  #ask(cx: SessionContext, now: number): boolean {
+  #askAvailability(cx: SessionContext, now: number): boolean {
     const { nonce, peers, runs } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
     const offered = peers.bonded.flatMap((peer) => peers.available(peer) ?? []);
-    const urgent = missingOf(this.#episode, cx).some((hole) => holesOf(hole, offered).length > 0);
+    const urgent = missingRanges(this.#episode, cx).some((hole) => holesOf(hole, offered).length > 0);
     for (const peer of peers.toAsk(now, electionMs, heartbeatMs, urgent)) {
       if (cx.sendTo(peer, { type: 'ask', nonce, first: runs.next })) peers.asked(peer, now);
     }
@@ -157,7 +165,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   /** Tracks when the session became idle or stuck. */
-  #notice(cx: SessionContext, now: number): void {
+  #trackStall(cx: SessionContext, now: number): void {
     const { peers, requests, runs } = this.#episode;
     const busy = this.#appender.pending > 0 || requests.live.length > 0;
     this.#idleSince = busy ? null : (this.#idleSince ?? now);
@@ -166,7 +174,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const isRecent = (at?: number | null): boolean => (at ?? Number.NEGATIVE_INFINITY) >= recent;
     // A peer's reports wait behind its slow response.
     const answering = peers.bonded.filter(
-      (peer) => isRecent(peers.saidAt(peer)) || (this.#has(peer) && isRecent(cx.arrivingAt?.(peer))),
+      (peer) => isRecent(peers.saidAt(peer)) || (this.#hasNextEntry(peer) && isRecent(cx.arrivingAt?.(peer))),
     );
     const stuck = runs.next <= cx.ceiling && this.#isPruned(answering);
     this.#prunedSince = stuck ? (this.#prunedSince ?? now) : null;
@@ -254,7 +262,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     cx.report(progress);
   }
 
-  #wake(cx: SessionContext, now: number, urgent: boolean): void {
+  #scheduleWake(cx: SessionContext, now: number, urgent: boolean): void {
     const { throttle, peers, requests } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
     // Poll more often while waiting, because a peer that was unavailable a moment ago may be available now.

@@ -13,7 +13,7 @@ export type SessionContext = SyncSessionContext<AnyStateMachine, EntryMessage>;
 export const ENTRY_OVERHEAD_BYTES = 256;
 
 /** The `prevTerm` that a peer sent with a run of entries, kept until the preceding entry is available to check it. */
-export interface Claim {
+export interface PrevTermClaim {
   readonly peer: PeerId;
   readonly prevTerm: Term;
 }
@@ -29,7 +29,7 @@ export interface Episode {
   /** The entries that are verified but not yet durable. */
   readonly runs: RunAssembler<Entry>;
   /** The `prevTerm` that came with each buffered run, keyed by the index of the run's first entry. */
-  readonly claims: Map<number, Claim>;
+  readonly claims: Map<number, PrevTermClaim>;
   /**
    * Set while responses cannot be verified, because no leader has announced the terms of their entries. It holds the times of the first
    * and the latest such response.
@@ -62,7 +62,7 @@ export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode
 }
 
 /** Returns the ranges that are neither appended nor buffered, up to the commit index that the leader announced. */
-export function missingOf({ runs }: Episode, cx: SessionContext): Span[] {
+export function missingRanges({ runs }: Episode, cx: SessionContext): Span[] {
   return holesOf({ first: runs.next, last: cx.ceiling }, runs.spans);
 }
 
@@ -73,7 +73,12 @@ export function missingIn({ runs }: Episode, { span }: Request): Span[] {
 }
 
 /** Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's requests are reassigned. */
-export function blame({ peers, requests }: Episode, peer: PeerId, reason: string, cx: SessionContext): void {
+export function penalizePeer(
+  { peers, requests }: Episode,
+  peer: PeerId,
+  reason: string,
+  cx: SessionContext,
+): void {
   cx.logger.warn('a peer gave a wrong answer', { peer, reason });
   if (peers.wrong(peer, cx.clock.now())) requests.giveUp(peer);
 }

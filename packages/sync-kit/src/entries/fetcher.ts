@@ -13,9 +13,9 @@ export class Fetcher {
   readonly #cx: SessionContext;
   readonly #now: number;
   /** Peers to whom nothing can be sent in this poll. */
-  readonly #full = new Set<PeerId>();
+  readonly #saturatedPeers = new Set<PeerId>();
   /** How many requests a peer may have in flight. */
-  readonly #limit: number;
+  readonly #maxInFlight: number;
 
   constructor(episode: Episode, cx: SessionContext) {
     this.#episode = episode;
@@ -25,8 +25,8 @@ export class Fetcher {
     // While some peers have yet to report their ranges, do not give all the work to the first peer that responded, and give none to the
     // leader.
     const early = peers.awaits(this.#now, cx.timing.heartbeatMs);
-    this.#limit = early ? 1 : throttle.requestsPerPeer(this.#now);
-    if (early) this.#full.add(cx.leader());
+    this.#maxInFlight = early ? 1 : throttle.requestsPerPeer(this.#now);
+    if (early) this.#saturatedPeers.add(cx.leader());
   }
 
   /** Hedges slow requests by sending them to a second peer. The first response wins. */
@@ -56,7 +56,7 @@ export class Fetcher {
       for (let first = hole.first; first <= hole.last; ) {
         const span = this.#ask({ first, last: hole.last });
         if (span === 'no-room') return;
-        first = span === 'nobody' ? this.#nextBorder(first) : span.last + 1;
+        first = span === 'nobody' ? this.#nextBoundary(first) : span.last + 1;
       }
     }
   }
@@ -75,9 +75,9 @@ export class Fetcher {
       const peer = choosePeer({
         servers,
         lastResort: leader,
-        limit: this.#limit,
+        limit: this.#maxInFlight,
         inFlight: (id) => this.#loadOf(id),
-        except: except === undefined ? this.#full : new Set([...this.#full, ...except]),
+        except: except === undefined ? this.#saturatedPeers : new Set([...this.#saturatedPeers, ...except]),
       });
       if (peer === null) return 'nobody';
       const share = peers.share(peer);
@@ -85,9 +85,9 @@ export class Fetcher {
       const last = Math.min(hole.last, hole.first + entries - 1, peers.available(peer)?.last ?? hole.last);
       const span = { first: hole.first, last };
       const maxBytes = Math.max(1, Math.floor(this.#batchBytes() * share));
-      if (!this.#hasRoom(span, maxBytes)) return 'no-room';
+      if (!this.#fitsWindow(span, maxBytes)) return 'no-room';
       if (this.#send(peer, span, maxBytes, hedgeOf)) return span;
-      this.#full.add(peer);
+      this.#saturatedPeers.add(peer);
     }
   }
 
@@ -119,7 +119,7 @@ export class Fetcher {
    * Returns true if the response would fit in the memory window. A request for the very next entries is also allowed if no append is in
    * flight, because waiting would then free no space.
    */
-  #hasRoom({ first, last }: Span, maxBytes: number): boolean {
+  #fitsWindow({ first, last }: Span, maxBytes: number): boolean {
     const { requests, runs, settings } = this.#episode;
     let bytes = runs.bytes + maxBytes + (last - first + 1) * ENTRY_OVERHEAD_BYTES;
     for (const request of requests.live)
@@ -128,14 +128,14 @@ export class Fetcher {
   }
 
   /** Returns the next index at which the set of peers that have the entry changes. */
-  #nextBorder(index: number): number {
+  #nextBoundary(index: number): number {
     const { peers } = this.#episode;
-    let border = Number.POSITIVE_INFINITY;
+    let boundary = Number.POSITIVE_INFINITY;
     for (const peer of peers.bonded) {
       const { first, last } = peers.available(peer) ?? { first: 0, last: 0 };
-      if (first > index) border = Math.min(border, first);
-      if (last >= index) border = Math.min(border, last + 1);
+      if (first > index) boundary = Math.min(boundary, first);
+      if (last >= index) boundary = Math.min(boundary, last + 1);
     }
-    return border;
+    return boundary;
   }
 }

@@ -11,10 +11,10 @@ import {
 import type { Request } from '../request-table.ts';
 import { holds } from '../span.ts';
 import type { EntryRange, EntryRefusal, EntryRun } from './entry-messages.ts';
-import { blame, type Episode, missingIn, type SessionContext } from './episode.ts';
+import { type Episode, missingIn, penalizePeer, type SessionContext } from './episode.ts';
 
 /** Handles any response. Responses to other sessions or to unknown requests are ignored. */
-export function takeAnswer(
+export function handleResponse(
   episode: Episode,
   message: EntryRange | EntryRun | EntryRefusal,
   sender: PeerId,
@@ -29,13 +29,13 @@ export function takeAnswer(
   const request = episode.requests.find(message.id);
   if (request === undefined) return;
   if (request.peer !== sender) {
-    blame(episode, sender, `it answered request ${message.id}, which was not sent to it`, cx);
+    penalizePeer(episode, sender, `it answered request ${message.id}, which was not sent to it`, cx);
     return;
   }
   const bytes = message.type === 'run' ? message.frames.length : 0;
   const inTime = episode.requests.answered(request, cx.clock.now(), bytes);
   if (message.type === 'run') {
-    takeRun(episode, request, message, inTime, cx);
+    handleEntries(episode, request, message, inTime, cx);
     return;
   }
   episode.peers.corrects(sender, { first, last });
@@ -43,7 +43,7 @@ export function takeAnswer(
   if (holds({ first, last }, request.span.first)) episode.peers.slow(sender, cx.clock.now());
 }
 
-function takeRun(
+function handleEntries(
   episode: Episode,
   request: Request,
   message: EntryRun,
@@ -57,7 +57,7 @@ function takeRun(
     peers.good(peer, inTime);
     return;
   }
-  const entries = entriesOf(request, message, cx);
+  const entries = parseEntries(request, message, cx);
   if (entries === null) {
     // The peer is not at fault: the leader's log starts after these entries, and any peer would send the same ones.
     const now = cx.clock.now();
@@ -66,14 +66,14 @@ function takeRun(
     return;
   }
   if (typeof entries === 'string') {
-    blame(episode, peer, entries, cx);
+    penalizePeer(episode, peer, entries, cx);
     return;
   }
   const prevTerm = message.prevTerm as Term;
   const known = termBefore(episode, message.first as Index, cx);
   if (known !== undefined && known !== prevTerm) {
     const claim = `term ${prevTerm} before entry ${message.first}`;
-    blame(episode, peer, `it claims ${claim}, but the term is ${known}`, cx);
+    penalizePeer(episode, peer, `it claims ${claim}, but the term is ${known}`, cx);
     return;
   }
   episode.throttle.received(entries.length, message.frames.length, cx.clock.now());
@@ -88,7 +88,7 @@ function takeRun(
 }
 
 /** Returns the verified entries of a response, a description of what is invalid, or null if they cannot be verified yet. */
-function entriesOf(
+function parseEntries(
   request: Request,
   message: EntryRun,
   cx: SessionContext,
@@ -97,7 +97,7 @@ function entriesOf(
   const { first, frames } = message;
   if (first !== span.first) return `entries start at ${first}, but were requested from ${span.first}`;
   if (frames.length === 0) return 'an empty run of entries';
-  const entries = verified(frames, cx);
+  const entries = verifyEntries(frames, cx);
   if (entries === null || typeof entries === 'string') return entries;
   const begin = entries[0]?.index;
   const end = entries.at(-1)?.index;
@@ -113,7 +113,7 @@ function entriesOf(
  * response is invalid, or null if none of their terms is known yet. The leader's term table may end in the middle of a response. The next table arrives when this node's log reaches the end of
  * the current table.
  */
-function verified(frames: Uint8Array, cx: SessionContext): readonly Entry[] | string | null {
+function verifyEntries(frames: Uint8Array, cx: SessionContext): readonly Entry[] | string | null {
   try {
     return cx.verify(frames);
   } catch (error) {
@@ -121,7 +121,7 @@ function verified(frames: Uint8Array, cx: SessionContext): readonly Entry[] | st
     const { untold, index } = error.details;
     if (untold !== true) return error.message;
     const verifiable = readFrames(frames).filter((entry) => entry.index < Number(index));
-    return verifiable.length === 0 ? null : verified(joinFrames(verifiable), cx);
+    return verifiable.length === 0 ? null : verifyEntries(joinFrames(verifiable), cx);
   }
 }
 

@@ -168,7 +168,7 @@ export const BUGS: readonly Bug[] = [
       seed: 4,
       marks: {
         'retried-job':
-          'job.header.hasAfter ? this.hold(this.#releaseSlot(waiting), 0, 0) : this.enqueue(waiting, this.time + delayMs)',
+          'job.header.hasAfter ? this.holdForBatch(this.#releaseSlot(waiting), 0, 0) : this.enqueue(waiting, this.time + delayMs)',
       },
     },
     'debounce-holds-again': {

@@ -24,7 +24,7 @@ export const LIMITS: Limits = {
   'core/item-source': [{ name: 'MAX_BATCH_ITEMS', values: [1, 8] }],
   'core/walk': [
     { name: 'MAX_BATCH_CHUNKS', values: [1, 4] },
-    { name: 'GROUP_BYTES', values: [64, 2_048] },
+    { name: 'MAX_YIELD_BYTES', values: [64, 2_048] },
   ],
   'core/reach': [{ name: 'MAX_BATCH_CHUNKS', values: [1, 4] }],
   'core/dial': [{ name: 'RECHECK_ADDRESS_MS', values: [1_000, 5_000] }],
@@ -142,11 +142,11 @@ export const LIMITS: Limits = {
     { name: 'MAX_QUEUED', values: [2, 4] },
     { name: 'MAX_OPEN', values: [1, 4] },
     { name: 'MAX_READS', values: [1, 16] },
-    { name: 'READS_EACH', values: [1, 16] },
+    { name: 'MAX_READS_PER_REPLY', values: [1, 16] },
   ],
   'snapshot-sync/chunk-fetcher': [{ name: 'MIN_BATCH_CHUNKS', values: [1, 4] }],
   'snapshot-sync/session': [{ name: 'MAX_REFUSALS', values: [1, 2] }],
-  'snapshot-sync/moves': [{ name: 'MAX_FUTILE_MOVES', values: [1, 2] }],
+  'snapshot-sync/checkpoint-switches': [{ name: 'MAX_FUTILE_SWITCHES', values: [1, 2] }],
   'snapshot-sync/lease-keeper': [{ name: 'RENEW_EVERY_MS', values: [100, 1_000] }],
   'snapshot-sync/messages': [
     { name: 'MAX_NAMES', values: [2, 32] },

@@ -7,7 +7,7 @@ type Reason = string;
  */
 export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'part of a storage or wire format, which every version must share': [
-    'core/border',
+    'core/boundary',
     'core/format',
     'core/marker',
     'core/outcome',
@@ -156,13 +156,13 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'bounds the text of an error': ['raft/proposals:MAX_REASON_LENGTH'],
   'a guard against input that no member sends': [
     'core/bond-table',
-    'core/link-session:MAX_FAILURES_OF_A_STRANGER',
+    'core/link-session:MAX_FAILURES_BEFORE_AUTH',
     'core/refusal-reporter',
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [
     'raft/supported-checkpoint',
-    'core/head-room',
+    'core/headroom',
     'raft/applier:MAX_BATCH_MS',
     'core/byte-writer:SHORT_BYTES',
     'raft/entry-window:MAX_UNPACKED_BYTES',

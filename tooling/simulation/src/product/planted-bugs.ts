@@ -479,8 +479,8 @@ export const BUGS: readonly Bug[] = [
         what: 'A write that was given up is not resent as a fill, so its number stays unused',
         seed: 3,
         file: CALLS,
-        find: "if (kind === 'write') this.#addRival(call);",
-        replace: "if (kind === 'write' && !call.isSettled) this.#addRival(call);",
+        find: "if (kind === 'write') this.#addConflictingWrite(call);",
+        replace: "if (kind === 'write' && !call.isSettled) this.#addConflictingWrite(call);",
       },
     },
   ),
@@ -901,7 +901,7 @@ export const BUGS: readonly Bug[] = [
       what: 'A failed attempt makes a released job wait again',
       marks: {
         'retried-job':
-          'job.header.hasAfter ? this.hold(this.#releaseSlot(waiting), 0, 0) : this.enqueue(waiting, this.time + delayMs)',
+          'job.header.hasAfter ? this.holdForBatch(this.#releaseSlot(waiting), 0, 0) : this.enqueue(waiting, this.time + delayMs)',
       },
     },
   }),

@@ -9,13 +9,18 @@ import {
 } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  pickCallOptions,
+  type ReadOptions,
+} from '../../calls/call-options.ts';
 import { badOption, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, parseJson } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from './cancel-options.ts';
-import { type JobState, storedJson } from './job-info.ts';
+import { type JobState, parseStoredJson } from './job-info.ts';
 import { demandFeature } from './needed-version.ts';
 
 /** The options of `batch`. */
@@ -85,14 +90,14 @@ export class Batch<R = unknown> {
   readonly name: string;
   /** The run to which this handle refers; undefined if it follows the newest run. */
   readonly run: number | undefined;
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #reference: RunReference;
 
   /** Instances are created by `Collections.batch` and by `Job`. */
   constructor(client: Backend, reference: RunReference) {
     this.name = toText(reference.name);
     this.run = reference.run || undefined;
-    this.#at = new StoredKey(client, 'batch', this.name);
+    this.#storage = new StoredKey(client, 'batch', this.name);
     this.#reference = reference;
   }
 
@@ -113,15 +118,15 @@ export class Batch<R = unknown> {
    * @throws SmaltiError `REJECTED` before version 7 of the state machine is active.
    */
   async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
-    const [at, { name }] = [this.#at, this.#reference];
+    const [at, { name }] = [this.#storage, this.#reference];
     const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
     const keepMs = at.whole(
       'keepMs',
       Math.ceil(toNumber(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS)),
       1,
     );
-    await demandFeature(at, 'open', callOf(read));
-    const { result } = await at.execute({ op: 'openbatch', name, keepMs }, callOf(read));
+    await demandFeature(at, 'open', pickCallOptions(read));
+    const { result } = await at.execute({ op: 'openbatch', name, keepMs }, pickCallOptions(read));
     return new Batch(at.client, { name, run: integerOf(result) });
   }
 
@@ -134,7 +139,7 @@ export class Batch<R = unknown> {
     return {
       name: this.name,
       run,
-      createdAt: dateOf(this.#at.client, createdAt),
+      createdAt: dateOf(this.#storage.client, createdAt),
       ...counts,
       ended: hasEnded,
       cancelled: page.batch.isCancelled === true,
@@ -143,17 +148,17 @@ export class Batch<R = unknown> {
 
   /** Yields the members of one run with their results, in the order of their puts. */
   members(options: ReadOptions = {}): AsyncIterableIterator<BatchMember<R>> {
-    return this.#at.iterate(options, (read) => this.#members(read));
+    return this.#storage.iterate(options, (read) => this.#members(read));
   }
 
   async *#members(options: ReadOptions): AsyncGenerator<BatchMember<R>[]> {
     let page = await this.#page(this.#reference, '', MEMBERS_PER_PAGE, options);
     while (page !== null) {
-      yield page.members.map(memberOf<R>);
+      yield page.members.map(toBatchMember<R>);
       if (page.next === null) return;
       page = await this.#page(page.batch, page.next, MEMBERS_PER_PAGE, options);
       if (page === null)
-        throw new SmaltiError('REJECTED', `${this.#at.where} was removed while its members were read`, {
+        throw new SmaltiError('REJECTED', `${this.#storage.where} was removed while its members were read`, {
           details: { reason: 'not-found' },
         });
     }
@@ -165,7 +170,7 @@ export class Batch<R = unknown> {
    * are not cancelled. A run without live or dead jobs drops its results.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
-    const { running, call } = readCancelOptions(this.#at.where, options);
+    const { running, call } = readCancelOptions(this.#storage.where, options);
     const { name, run } = this.#reference;
     for (let [cancelled, next] = [0, { run, before: null as string | null }]; ; ) {
       const command = {
@@ -174,7 +179,7 @@ export class Batch<R = unknown> {
         before: next.before,
         running,
       } as const;
-      const { result, at } = await this.#at.execute(command, call);
+      const { result, at } = await this.#storage.execute(command, call);
       const page = parseJson<CancelledPage>(result);
       cancelled += page.cancelled;
       if (page.next === null) return { at: at.index, changed: cancelled > 0, cancelled };
@@ -183,7 +188,10 @@ export class Batch<R = unknown> {
   }
 
   async #page({ name, run }: RunReference, after: string, count: number, options: ReadOptions) {
-    const { result } = await this.#at.query({ op: 'getbatch', batch: { name, run }, after, count }, options);
+    const { result } = await this.#storage.query(
+      { op: 'getbatch', batch: { name, run }, after, count },
+      options,
+    );
     return parseJson<BatchPage | null>(result);
   }
 }
@@ -203,20 +211,20 @@ export function linkedPutOp(client: Backend, batch: string | Batch | undefined):
   return isStrict && client.machineVersion?.() !== 6 ? 'putstrict' : 'putlinked';
 }
 
-function memberOf<R>({ id, queue, state, result, reason, after }: MemberView): BatchMember<R> {
+function toBatchMember<R>({ id, queue, state, result, reason, after }: MemberView): BatchMember<R> {
   return {
     id: formatJobId(id),
     queue: toText(queue),
     state,
     ...(state === 'completed' &&
-      (result === undefined ? { resultDropped: true } : { result: storedJson(result) as R })),
+      (result === undefined ? { resultDropped: true } : { result: parseStoredJson(result) as R })),
     ...(reason !== undefined && { reason: toText(reason) }),
     ...(after && { after: toText(after.name), afterRun: after.run }),
   };
 }
 
 /** Checks a batch's name and run. @throws SmaltiError `BAD_OPTION` */
-export function runReferenceOf(where: string, option: string, name: string, run?: number): RunReference {
+export function parseRunReference(where: string, option: string, name: string, run?: number): RunReference {
   if (typeof name !== 'string' || name === '') throw badOption(where, option, name, 'the name of one batch');
   const stored = toStored(name, option);
   if (stored.length > MAX_BATCH_NAME_BYTES)

@@ -1,4 +1,4 @@
-import { CALL_OPTIONS, type CallOptions, callOf } from '../../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../../calls/call-options.ts';
 import { readOptions, toBoolean } from '../../calls/option-checks.ts';
 
 /** The options of `cancel`, on a queue and on a batch. */
@@ -13,5 +13,5 @@ export function readCancelOptions(
   options: CancelOptions,
 ): { running: boolean; call: CallOptions } {
   const read = readOptions(where, options, { ...CALL_OPTIONS, running: true });
-  return { running: toBoolean(where, 'running', read.running ?? false), call: callOf(read) };
+  return { running: toBoolean(where, 'running', read.running ?? false), call: pickCallOptions(read) };
 }

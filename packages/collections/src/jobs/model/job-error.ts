@@ -40,7 +40,7 @@ const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_
 const refusedInSteps = new WeakSet<SmaltiError>();
 
 /** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
-export function failureOf(thrown: unknown): Failure {
+export function toFailure(thrown: unknown): Failure {
   const error = describe(thrown, 1, { left: MAX_NESTED_ERRORS });
   let reason = isError(thrown) ? attempt(() => String(thrown), error.message) : error.message;
   // Node.js reports a failed connection with an `AggregateError` that has no message of its own.
@@ -49,21 +49,25 @@ export function failureOf(thrown: unknown): Failure {
   // Check the name too, to recognize errors that were created by another copy of this package.
   const isUnrecoverable =
     error.name === 'UnrecoverableError' || attempt(() => thrown instanceof UnrecoverableError, false);
-  const refusal = isUnrecoverable ? undefined : refusalIn(thrown);
+  const refusal = isUnrecoverable ? undefined : findRefusal(thrown);
   return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error, isUnrecoverable, refusal };
 }
 
 /** Returns the failure for a reason that the caller has given as text. */
-export function statedFailure(reason: string): Failure {
+export function failureFromReason(reason: string): Failure {
   return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error: undefined, isUnrecoverable: false };
 }
 
 /** Returns true if the error, or one of its causes, comes from an aborted signal or from this process closing. */
 export function isInterruption(thrown: unknown, reason: unknown): boolean {
   let error = thrown;
-  for (let depth = 0; depth <= MAX_NESTED_ERRORS && error != null; depth++, error = field(error, 'cause')) {
-    const code = field(error, 'code');
-    if (error === reason || field(error, 'name') === 'AbortError') return true;
+  for (
+    let depth = 0;
+    depth <= MAX_NESTED_ERRORS && error != null;
+    depth++, error = safeProperty(error, 'cause')
+  ) {
+    const code = safeProperty(error, 'code');
+    if (error === reason || safeProperty(error, 'name') === 'AbortError') return true;
     if (code === 'ABORTED' || code === 'GROUP_CLOSED' || code === 'LOCK_LOST') return true;
   }
   return false;
@@ -85,13 +89,17 @@ export function noteStepError(thrown: unknown): void {
 }
 
 /** Returns the error, or the first of its causes, that is a refusal: see {@link Failure.refusal}. */
-export function refusalIn(thrown: unknown): SmaltiError | undefined {
+export function findRefusal(thrown: unknown): SmaltiError | undefined {
   return findCause(thrown, (error) => isRefusal(error) || refusedInSteps.has(error));
 }
 
 function findCause(thrown: unknown, matches: (error: SmaltiError) => boolean): SmaltiError | undefined {
   let error = thrown;
-  for (let depth = 0; depth <= MAX_NESTED_ERRORS && error != null; depth++, error = field(error, 'cause'))
+  for (
+    let depth = 0;
+    depth <= MAX_NESTED_ERRORS && error != null;
+    depth++, error = safeProperty(error, 'cause')
+  )
     if (attempt(() => error instanceof SmaltiError && matches(error), false)) return error as SmaltiError;
   return undefined;
 }
@@ -105,9 +113,9 @@ function isRefusal({ code, outcome, details }: SmaltiError): boolean {
 
 function describe(thrown: unknown, share: number, budget: { left: number }): JobError {
   const [name, stack, code, cause, errors] = ['name', 'stack', 'code', 'cause', 'errors'].map((key) =>
-    field(thrown, key),
+    safeProperty(thrown, key),
   );
-  const message = isError(thrown) ? textOf(field(thrown, 'message') ?? '') : textOf(thrown);
+  const message = isError(thrown) ? safeString(safeProperty(thrown, 'message') ?? '') : safeString(thrown);
   const nested = (values: readonly unknown[]): JobError[] =>
     values.flatMap((each) => (budget.left-- > 0 ? [describe(each, 1 / 4, budget)] : []));
   const [described] = cause === undefined ? [] : nested([cause]);
@@ -131,19 +139,19 @@ function describe(thrown: unknown, share: number, budget: { left: number }): Job
 
 /** Errors of other realms fail `instanceof`, so a value with a stack trace also counts as an error. */
 function isError(value: unknown): boolean {
-  return attempt(() => value instanceof Error, false) || typeof field(value, 'stack') === 'string';
+  return attempt(() => value instanceof Error, false) || typeof safeProperty(value, 'stack') === 'string';
 }
 
-function textOf(value: unknown): string {
+function safeString(value: unknown): string {
   const text = attempt(() => String(value), '[object Object]');
   if (text !== '[object Object]') return text;
-  const message = field(value, 'message');
+  const message = safeProperty(value, 'message');
   const json = attempt(() => JSON.stringify(value) as string | undefined, undefined);
   if (json !== undefined && json !== '{}' && json.length <= MAX_MESSAGE_LENGTH) return json;
   return typeof message === 'string' ? message : (json ?? 'an object that cannot be converted to text');
 }
 
-function field(value: unknown, name: string): unknown {
+function safeProperty(value: unknown, name: string): unknown {
   return attempt(() => (value as Readonly<Record<string, unknown>> | undefined)?.[name], undefined);
 }
 

@@ -12,7 +12,7 @@ import {
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import { parseJson, valuesOf } from '../../calls/results.ts';
-import { kindOf, toText } from '../../calls/stored-text.ts';
+import { describeValue, toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
 import type { JobError } from './job-error.ts';
 
@@ -26,7 +26,7 @@ export interface FailedAttempt {
   readonly reason: string;
 }
 
-export function failedAttemptsOf(client: Backend, errors: readonly FailedAttemptView[]): FailedAttempt[] {
+export function toFailedAttempts(client: Backend, errors: readonly FailedAttemptView[]): FailedAttempt[] {
   return errors.map(({ attempt, time, reason }) => ({
     attempt,
     failedAt: dateOf(client, time),
@@ -81,17 +81,17 @@ export interface JobInfo<V, R = unknown> extends JobStatus<R> {
 export function storedId(where: string, id: string | null): string {
   const stored = parseJobId(id?.toString?.() ?? '');
   if (stored !== null) return stored;
-  const text = `${where}: invalid job id ${typeof id === 'string' || id == null ? JSON.stringify(id) : `(${kindOf(id)})`}; expected one such as 1798140000000000-0`;
+  const text = `${where}: invalid job id ${typeof id === 'string' || id == null ? JSON.stringify(id) : `(${describeValue(id)})`}; expected one such as 1798140000000000-0`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }
 
 /** Reads the result of `getjobs` or `listjobs`. */
-export function pageOf(result: KvResult): JobPage & { readonly payloads: readonly (string | null)[] } {
+export function parseJobPage(result: KvResult): JobPage & { readonly payloads: readonly (string | null)[] } {
   const [page = result, payloads = result] = result.kind === 'results' ? result.results : [];
   return { ...parseJson<JobPage>(page), payloads: valuesOf(payloads) };
 }
 
-export function statusOf<R>(client: Backend, view: JobView): JobStatus<R> {
+export function toJobStatus<R>(client: Backend, view: JobView): JobStatus<R> {
   const { id, state, attempt, lostLeases, priority, key, at, progress, result, reason, error } = view;
   return {
     id: formatJobId(id),
@@ -102,11 +102,11 @@ export function statusOf<R>(client: Backend, view: JobView): JobStatus<R> {
     ...(key === '' ? {} : { key: toText(key) }),
     createdAt: dateOf(client, createdAt(id)),
     ...(at === undefined ? {} : { [state === 'delayed' ? 'dueAt' : 'endedAt']: dateOf(client, at) }),
-    ...(progress === undefined ? {} : { progress: storedJson(progress) }),
-    ...(result ? { result: storedJson(result) as R } : {}),
+    ...(progress === undefined ? {} : { progress: parseStoredJson(progress) }),
+    ...(result ? { result: parseStoredJson(result) as R } : {}),
     ...(reason === undefined ? {} : { reason: toText(reason) }),
-    ...(error ? { error: storedJson(error) as JobError } : {}),
-    ...(view.errors ? { errors: failedAttemptsOf(client, view.errors) } : {}),
+    ...(error ? { error: parseStoredJson(error) as JobError } : {}),
+    ...(view.errors ? { errors: toFailedAttempts(client, view.errors) } : {}),
     ...(view.isCancelling ? { cancelling: true } : {}),
     ...(view.batch && { batch: toText(view.batch.name), batchRun: view.batch.run }),
     ...(view.after && { after: toText(view.after.name), afterRun: view.after.run }),
@@ -127,7 +127,7 @@ export function decodedValue<V>(values: Values<V>, payload: string | null | unde
 }
 
 /** Parses JSON that another process has stored. Returns undefined if it is empty or invalid. */
-export function storedJson(stored: string): unknown {
+export function parseStoredJson(stored: string): unknown {
   try {
     return JSON.parse(toText(stored));
   } catch {

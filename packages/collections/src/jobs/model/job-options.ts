@@ -79,13 +79,13 @@ const STORED_OPTIONS: {
     parse(where: string, option: string, value: GivenOptions[Name]): StoredOptions[Name];
   };
 } = {
-  leaseMs: { setBy: 'anyone', parse: (...given) => milliseconds(...given, MIN_LEASE_MS) },
-  attempts: { setBy: 'anyone', parse: countOf },
-  maxLostLeases: { setBy: 'anyone', parse: countOf },
-  backoff: { setBy: 'anyone', parse: (where, _, value) => backoffOf(where, value) },
-  timeLimitMs: { setBy: 'anyone', parse: (...given) => milliseconds(...given, 1) },
-  priority: { setBy: 'producer', parse: priorityOf },
-  keepResultMs: { setBy: 'producer', parse: (...given) => milliseconds(...given, 0) },
+  leaseMs: { setBy: 'anyone', parse: (...given) => parseMs(...given, MIN_LEASE_MS) },
+  attempts: { setBy: 'anyone', parse: parseCount },
+  maxLostLeases: { setBy: 'anyone', parse: parseCount },
+  backoff: { setBy: 'anyone', parse: (where, _, value) => parseBackoff(where, value) },
+  timeLimitMs: { setBy: 'anyone', parse: (...given) => parseMs(...given, 1) },
+  priority: { setBy: 'producer', parse: parsePriority },
+  keepResultMs: { setBy: 'producer', parse: (...given) => parseMs(...given, 0) },
 };
 
 function optionsSetBy(setBy: 'producer' | 'anyone'): object {
@@ -177,15 +177,15 @@ export const PUT_OPTIONS: OptionNames<PutOptions> = {
 };
 
 /** Checks the options, and takes those that are not given from `base`. @throws SmaltiError `BAD_OPTION` */
-export function jobTermsOf(where: string, options: JobOptions, base = NO_TERMS): JobTerms {
+export function resolveJobTerms(where: string, options: JobOptions, base = NO_TERMS): JobTerms {
   return storedOptions(where, options, base);
 }
 
 /**
- * Like {@link jobTermsOf}, for the options that need state machine version 4. If none of those options is set, it returns the
+ * Like {@link resolveJobTerms}, for the options that need state machine version 4. If none of those options is set, it returns the
  * `NO_EXTRAS` object itself.
  */
-export function jobExtrasOf(
+export function resolveJobExtras(
   where: string,
   options: JobOptions & ProducerOptions,
   base = NO_EXTRAS,
@@ -208,23 +208,23 @@ function storedOptions<Stored extends Partial<StoredOptions>>(
   return stored as Stored;
 }
 
-function countOf(where: string, option: string, value: number): number {
+function parseCount(where: string, option: string, value: number): number {
   return wholeNumber(where, option, Math.min(value, MAX_COUNT), 1);
 }
 
-function priorityOf(where: string, option: string, value: number): number {
+function parsePriority(where: string, option: string, value: number): number {
   const priority = wholeNumber(where, option, toNumber(where, option, value), 0);
   if (priority > MAX_PRIORITY) throw badOption(where, option, value, `at most ${MAX_PRIORITY}`);
   return priority;
 }
 
-function backoffOf(where: string, backoff: number | Backoff): JobBackoff {
+function parseBackoff(where: string, backoff: number | Backoff): JobBackoff {
   if (typeof backoff !== 'object') {
-    const delayMs = milliseconds(where, 'backoff', backoff, 0);
+    const delayMs = parseMs(where, 'backoff', backoff, 0);
     return { delayMs, maxDelayMs: delayMs, jitterPercent: 0 };
   }
   const read = readOptions(`${where}: backoff`, backoff, { delayMs: true, maxDelayMs: true, jitter: true });
-  const delayMs = milliseconds(where, 'backoff.delayMs', read.delayMs, 0);
+  const delayMs = parseMs(where, 'backoff.delayMs', read.delayMs, 0);
   const { maxDelayMs = Math.max(delayMs, DEFAULT_BACKOFF.maxDelayMs), jitter = 0 } = read;
   if (!(jitter >= 0 && jitter <= 1)) throw badOption(where, 'backoff.jitter', jitter, 'a number from 0 to 1');
   return {
@@ -232,12 +232,12 @@ function backoffOf(where: string, backoff: number | Backoff): JobBackoff {
     maxDelayMs:
       Number(maxDelayMs) === Number.POSITIVE_INFINITY
         ? Math.max(delayMs, UNLIMITED_DELAY_MS)
-        : milliseconds(where, 'backoff.maxDelayMs', maxDelayMs, delayMs),
+        : parseMs(where, 'backoff.maxDelayMs', maxDelayMs, delayMs),
     jitterPercent: Math.round(100 * jitter),
   };
 }
 
 /** Checks a duration, and rounds it up. @throws SmaltiError `BAD_OPTION` */
-export function milliseconds(where: string, option: string, value: unknown, min: number): number {
+export function parseMs(where: string, option: string, value: unknown, min: number): number {
   return wholeNumber(where, option, Math.ceil(toNumber(where, option, value)), min);
 }

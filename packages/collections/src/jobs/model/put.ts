@@ -13,15 +13,15 @@ import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { Batch, linkedPutOp, runReferenceOf } from './batch.ts';
+import { Batch, linkedPutOp, parseRunReference } from './batch.ts';
 import { warnOfCappedBackoff, warnOfEarlyDeadline, warnOfTimestamp } from './ineffective-options.ts';
 import {
   type JobKey,
   type JobOptions,
-  jobExtrasOf,
-  jobTermsOf,
-  milliseconds,
   type PutOptions,
+  parseMs,
+  resolveJobExtras,
+  resolveJobTerms,
 } from './job-options.ts';
 import { hasVersion5 } from './queue-state.ts';
 import type { JobTracing } from './tracing.ts';
@@ -50,7 +50,7 @@ export interface PutDefaults {
 }
 
 /** Each of these options decides when a job is due, or how long it holds its key, so it cannot be combined with the listed ones. */
-const EXCLUDED = {
+const CONFLICTING_OPTIONS = {
   runAt: ['delayMs'],
   debounceMs: ['delayMs', 'runAt', 'dedupUntil', 'batch', 'after'],
 } as const;
@@ -83,24 +83,19 @@ export function putCommand<V>(
     const other =
       options[option] === undefined
         ? undefined
-        : EXCLUDED[option].find((name) => options[name] !== undefined);
+        : CONFLICTING_OPTIONS[option].find((name) => options[name] !== undefined);
     if (other !== undefined) throw badOption(where, other, options[other], `omitted if ${option} is given`);
   }
   const replaces = options.debounceMs !== undefined;
   const common = {
     name: at.key,
-    delay: milliseconds(
-      where,
-      replaces ? 'debounceMs' : 'delayMs',
-      options.debounceMs ?? options.delayMs ?? 0,
-      0,
-    ),
-    terms: jobTermsOf(where, options, defaults.terms),
+    delay: parseMs(where, replaces ? 'debounceMs' : 'delayMs', options.debounceMs ?? options.delayMs ?? 0, 0),
+    terms: resolveJobTerms(where, options, defaults.terms),
   };
-  const extras = jobExtrasOf(where, options, defaults.extras);
-  const keys = keysOf(at, 'key', options.key, values);
-  const dedupKeys = keysOf(at, 'dedupKey', options.dedupKey, values);
-  const dedup = dedupOf(at, replaces ? 'started' : options.dedupUntil);
+  const extras = resolveJobExtras(where, options, defaults.extras);
+  const keys = resolveKeys(at, 'key', options.key, values);
+  const dedupKeys = resolveKeys(at, 'dedupKey', options.dedupKey, values);
+  const dedup = parseDedup(at, replaces ? 'started' : options.dedupUntil);
   if ((replaces || options.dedupUntil !== undefined) && options.dedupKey === undefined)
     throw badOption(where, 'dedupKey', undefined, `given with ${replaces ? 'debounceMs' : 'dedupUntil'}`);
   if (dedupKeys.length > 1 && typeof options.dedupKey !== 'function') {
@@ -116,9 +111,9 @@ export function putCommand<V>(
     );
   warnOfTimestamp(at, common.delay);
   warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
-  const runAt = options.runAt === undefined ? null : runAtOf(where, options.runAt);
+  const runAt = options.runAt === undefined ? null : parseRunAt(where, options.runAt);
   const trace = defaults.tracing !== null && hasVersion5(at.client) ? defaults.tracing.capture() : '';
-  const linked = linkedFieldsOf(at, options, common.delay, runAt);
+  const linked = parseLinkedFields(at, options, common.delay, runAt);
   if (linked !== null && values.length > MAX_LINKED_JOBS_PER_PUT) {
     const expected = `at most ${MAX_LINKED_JOBS_PER_PUT} with batch, after or a deadline: use several calls`;
     throw badOption(where, 'the number of values', values.length, expected);
@@ -142,7 +137,7 @@ export function putCommand<V>(
   return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });
 }
 
-export function runAtOf(where: string, given: Date | number | string, option = 'runAt'): number {
+export function parseRunAt(where: string, given: Date | number | string, option = 'runAt'): number {
   const text = typeof given === 'string' ? given.trim() : '';
   const ms = ISO_DATE.test(text) ? parseDate(text) : Number(given);
   const isDate = ISO_DATE.test(text) || (typeof given === 'object' && !Array.isArray(given));
@@ -164,7 +159,7 @@ function parseDate(text: string): number {
 }
 
 /** Returns the fields that `putlinked` has beyond those of `enqueue`; null if the options need none. */
-function linkedFieldsOf<V>(at: StoredKey, options: PutOptions<V>, delayMs: number, runAt: number | null) {
+function parseLinkedFields<V>(at: StoredKey, options: PutOptions<V>, delayMs: number, runAt: number | null) {
   const [{ where }, { onBatchFailure = 'die', startWithinMs }] = [at, options];
   if (onBatchFailure !== 'die' && onBatchFailure !== 'run')
     throw badOption(where, 'onBatchFailure', onBatchFailure, "'die' or 'run'");
@@ -177,12 +172,11 @@ function linkedFieldsOf<V>(at: StoredKey, options: PutOptions<V>, delayMs: numbe
     );
   if ((options.batch ?? options.after ?? startWithinMs ?? options.startBy) === undefined) return null;
   const [batch, after] = [
-    referenceOf(where, 'batch', options.batch),
-    referenceOf(where, 'after', options.after),
+    parseBatchOption(where, 'batch', options.batch),
+    parseBatchOption(where, 'after', options.after),
   ];
   if (batch !== null) warnOfAccidentalKey(at, 'batch', batch.name, SHARED_KEY_EFFECTS.batch);
-  const startWithin =
-    startWithinMs === undefined ? null : milliseconds(where, 'startWithinMs', startWithinMs, 1);
+  const startWithin = startWithinMs === undefined ? null : parseMs(where, 'startWithinMs', startWithinMs, 1);
   if (startWithin !== null && startWithin <= delayMs)
     throw badOption(
       where,
@@ -191,7 +185,7 @@ function linkedFieldsOf<V>(at: StoredKey, options: PutOptions<V>, delayMs: numbe
       `more than the delay of ${delayMs} ms, because it counts from the put`,
     );
   warnOfTimestamp(at, startWithin ?? 0, 'startWithinMs');
-  const startBy = options.startBy === undefined ? null : runAtOf(where, options.startBy, 'startBy');
+  const startBy = options.startBy === undefined ? null : parseRunAt(where, options.startBy, 'startBy');
   if (startBy !== null && runAt !== null && startBy <= runAt)
     throw badOption(where, 'startBy', options.startBy, 'later than runAt');
   warnOfEarlyDeadline(at, { delayMs, runAt, startWithin, startBy }, options.debounceMs !== undefined);
@@ -205,12 +199,12 @@ function linkedFieldsOf<V>(at: StoredKey, options: PutOptions<V>, delayMs: numbe
   } as const;
 }
 
-function referenceOf(where: string, option: string, given: string | Batch | undefined) {
-  if (given instanceof Batch) return runReferenceOf(where, option, given.name, given.run);
-  return given === undefined ? null : runReferenceOf(where, option, given);
+function parseBatchOption(where: string, option: string, given: string | Batch | undefined) {
+  if (given instanceof Batch) return parseRunReference(where, option, given.name, given.run);
+  return given === undefined ? null : parseRunReference(where, option, given);
 }
 
-function keysOf<V>(
+function resolveKeys<V>(
   at: StoredKey,
   option: keyof typeof SHARED_KEY_EFFECTS,
   given: JobKey<V> | undefined,
@@ -226,12 +220,12 @@ function keysOf<V>(
   });
 }
 
-function dedupOf(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished') {
+function parseDedup(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished') {
   const { where } = at;
   if (until === 'finished' || until === 'started') return { dedupUntil: until, dedupMs: null };
   if (typeof until !== 'object')
     throw badOption(where, 'dedupUntil', until, "'finished', 'started' or { afterMs }");
-  const dedupMs = milliseconds(where, 'dedupUntil.afterMs', until.afterMs, 1);
+  const dedupMs = parseMs(where, 'dedupUntil.afterMs', until.afterMs, 1);
   const unknown = Object.keys(until).find((name) => name !== 'afterMs');
   if (unknown !== undefined)
     warnOnce(at, 'dedupUntil', () => `dedupUntil.${unknown} is unknown, and has no effect`);
@@ -239,7 +233,7 @@ function dedupOf(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished') {
 }
 
 /** Reads the result of `enqueue`, of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */
-export function putResultOf(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
+export function parsePutResult(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
   if (result.kind === 'value')
     return {
       changed: true,

@@ -4,11 +4,11 @@ import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toBoolean, toNumber } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, isFinal } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { type RateLimit, rateLimitOf } from '../../rate-limits/rate-limit.ts';
+import { parseRateLimit, type RateLimit } from '../../rate-limits/rate-limit.ts';
 import { Deadline } from '../../waiting/deadline.ts';
 import { warnOfTimestamp } from './ineffective-options.ts';
 import { lacksVersion } from './job-error.ts';
-import { MAX_COUNT, milliseconds, RESEND_DELAY_MS } from './job-options.ts';
+import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
 
 /** Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. */
 export interface QueueLimits {
@@ -74,8 +74,8 @@ export function configureCommand(
     name: at.key,
     paused,
     events: events === undefined ? null : toBoolean(at.where, 'events', events),
-    keyConcurrency: keyConcurrency === undefined ? null : countOf(at, 'keyConcurrency', keyConcurrency, 1),
-    rate: rateOf(at, 'rateLimit', rateLimit),
+    keyConcurrency: keyConcurrency === undefined ? null : parseCount(at, 'keyConcurrency', keyConcurrency, 1),
+    rate: parseRate(at, 'rateLimit', rateLimit),
   };
 }
 
@@ -87,9 +87,9 @@ function setLimitsCommand(at: StoredKey, limits: QueueLimits, pauseMs: number | 
     name: at.key,
     pauseMs,
     queueConcurrency:
-      slots === undefined ? null : isUnlimited ? 0 : countOf(at, 'queueConcurrency', slots, 1),
-    keyRate: rateOf(at, 'keyRateLimit', keyRateLimit),
-    keepDead: keepDead === undefined ? null : retentionOf(at, keepDead),
+      slots === undefined ? null : isUnlimited ? 0 : parseCount(at, 'queueConcurrency', slots, 1),
+    keyRate: parseRate(at, 'keyRateLimit', keyRateLimit),
+    keepDead: keepDead === undefined ? null : parseRetention(at, keepDead),
   };
 }
 
@@ -105,18 +105,18 @@ export function settingsCommands(at: StoredKey, settings: QueueSettings): readon
   return [setLimitsCommand(at, settings), configureCommand(at, settings)].filter(setsAny);
 }
 
-function countOf(at: StoredKey, option: string, value: unknown, min: number): number {
+function parseCount(at: StoredKey, option: string, value: unknown, min: number): number {
   return at.whole(option, Math.min(toNumber(at.where, option, value), MAX_COUNT), min);
 }
 
-function rateOf(at: StoredKey, option: string, given: RateLimit | false | undefined) {
+function parseRate(at: StoredKey, option: string, given: RateLimit | false | undefined) {
   if (given === undefined) return null;
   const { limit, windowMs } =
-    given === false ? { limit: 0, windowMs: 1 } : rateLimitOf(`${at.where}: ${option}`, given);
+    given === false ? { limit: 0, windowMs: 1 } : parseRateLimit(`${at.where}: ${option}`, given);
   return [limit, windowMs] as const;
 }
 
-function retentionOf(at: StoredKey, given: DeadJobRetention | false): SetLimits['keepDead'] {
+function parseRetention(at: StoredKey, given: DeadJobRetention | false): SetLimits['keepDead'] {
   if (given === false) return [0, null];
   const read =
     typeof given === 'object'
@@ -133,8 +133,8 @@ function retentionOf(at: StoredKey, given: DeadJobRetention | false): SetLimits[
   const isLimit = (value: unknown): boolean =>
     value !== undefined && Number(value) !== Number.POSITIVE_INFINITY;
   return [
-    isLimit(maxAgeMs) ? milliseconds(at.where, 'keepDead.maxAgeMs', maxAgeMs, 1) : 0,
-    isLimit(maxJobs) ? countOf(at, 'keepDead.maxJobs', maxJobs, 0) : null,
+    isLimit(maxAgeMs) ? parseMs(at.where, 'keepDead.maxAgeMs', maxAgeMs, 1) : 0,
+    isLimit(maxJobs) ? parseCount(at, 'keepDead.maxJobs', maxJobs, 0) : null,
   ];
 }
 
@@ -148,7 +148,7 @@ export async function configure(
   for (const command of commands.length > 0 ? commands : [configureCommand(at, {})]) {
     const { result, at: placed } = await at.execute(command, options);
     index = placed.index;
-    changed ||= command.op === 'configure' ? configuredIn(result).changed : integerOf(result) === 1;
+    changed ||= command.op === 'configure' ? parseConfigured(result).changed : integerOf(result) === 1;
   }
   return { at: index, changed };
 }
@@ -163,7 +163,10 @@ export async function pause(at: StoredKey, options: PauseOptions): Promise<Chang
   return await configure(at, [setLimitsCommand(at, {}, at.whole('forMs', pauseMs))], call);
 }
 
-export function configuredIn(result: KvResult): { readonly changed: boolean; readonly lastSequence: number } {
+export function parseConfigured(result: KvResult): {
+  readonly changed: boolean;
+  readonly lastSequence: number;
+} {
   const [changed, lastSequence = 0] = result.kind === 'results' ? result.results.map(integerOf) : [];
   return { changed: changed === 1, lastSequence };
 }

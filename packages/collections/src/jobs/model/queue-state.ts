@@ -20,7 +20,7 @@ export interface QueueState {
   readonly dead: readonly KvScored[];
 }
 
-export function queueStateOf(result: KvResult): QueueState {
+export function parseQueueState(result: KvResult): QueueState {
   const [next, size, deadSize, dead, suspect] = result.kind === 'results' ? result.results : [];
   const { at, time } = next?.kind === 'expiry' ? next : { at: null, time: 0 };
   return {

@@ -34,7 +34,7 @@ export interface QueueStats extends QueueLimitStats {
   readonly pausedUntil?: Date;
 }
 
-export function statsOf(
+export function toQueueStats(
   client: Backend,
   { name, waiting, delayed, running, dead, oldestWaitingAt, counters, settings, schedules }: QueueView,
 ): QueueStats {

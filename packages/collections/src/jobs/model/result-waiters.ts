@@ -5,8 +5,8 @@ import type { CallOptions } from '../../calls/call-options.ts';
 import { isFinal } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { aborting, Deadline, firstOf, Notifier } from '../../waiting/deadline.ts';
-import { pageOf, storedJson } from './job-info.ts';
+import { abortEvent, Deadline, Notifier, waitForAny } from '../../waiting/deadline.ts';
+import { parseJobPage, parseStoredJson } from './job-info.ts';
 import { RESEND_DELAY_MS } from './job-options.ts';
 
 /** The options of `result`. Without `timeoutMs` it waits for as long as the job takes. */
@@ -23,7 +23,7 @@ const IDS_PER_QUERY = 1_000;
 const IDS_PER_PAUSE_MS = 50;
 
 /** The fields of a job whose changes concern its waiters. A debounced put can change `keepsResult`. */
-const SHOWN_FIELDS = ['state', 'progress', 'keepsResult'] as const;
+const WATCHED_FIELDS = ['state', 'progress', 'keepsResult'] as const;
 
 interface Waiter {
   readonly id: string;
@@ -38,22 +38,22 @@ interface Waiter {
  * looked up in batches.
  */
 export class ResultWaiters {
-  readonly #at: StoredKey;
-  readonly #emptied: () => void;
+  readonly #storage: StoredKey;
+  readonly #onEmpty: () => void;
   readonly #waiters = new Set<Waiter>();
   readonly #woken = new Notifier();
   #isStale = false;
   #isFollowing = false;
 
   constructor(at: StoredKey, emptied: () => void) {
-    this.#at = at;
-    this.#emptied = emptied;
+    this.#storage = at;
+    this.#onEmpty = emptied;
   }
 
   async wait(id: string, options: ResultOptions): Promise<unknown> {
-    const job = `${this.#at.where}: job ${formatJobId(id)}`;
+    const job = `${this.#storage.where}: job ${formatJobId(id)}`;
     const deadline = new Deadline(
-      this.#at.client.clock,
+      this.#storage.client.clock,
       options,
       (ms) => `${job} has not ended within ${ms} ms`,
     );
@@ -65,10 +65,10 @@ export class ResultWaiters {
       for (let progress: string | undefined; ; ) {
         const { view } = waiter;
         if (waiter.failure !== undefined) throw waiter.failure;
-        if (view?.state === 'completed' && view.result !== undefined) return storedJson(view.result);
+        if (view?.state === 'completed' && view.result !== undefined) return parseStoredJson(view.result);
         if (view !== undefined) checkAwaitable(job, view);
         if (view?.progress !== undefined && view.progress !== progress)
-          options.onProgress?.(storedJson(view.progress));
+          options.onProgress?.(parseStoredJson(view.progress));
         progress = view?.progress;
         await deadline.wait(Number.POSITIVE_INFINITY, waiter.changed.listen).catch((error) => {
           // An outcome that has arrived together with the timeout still counts.
@@ -88,18 +88,20 @@ export class ResultWaiters {
 
   /** Subscribes to the queue's changes before the first lookup, so that no change is missed between the two. It never rejects. */
   async #follow(): Promise<void> {
-    const { client, key: name } = this.#at;
+    const { client, key: name } = this.#storage;
     this.#isFollowing = true;
     const ends: (() => void)[] = [];
     try {
       const observation = viewOf(client).observe({ op: 'getjobs', name, ids: [], values: false });
       const markStale = (): void => this.#markStale();
-      ends.push(observation.changed(markStale), aborting(client.ended)(markStale), () => observation.close());
+      ends.push(observation.changed(markStale), abortEvent(client.ended)(markStale), () =>
+        observation.close(),
+      );
       while (this.#waiters.size > 0) {
         observation.current();
         this.#isStale = false;
         const pauseMs = await this.#lookUp();
-        if (pauseMs >= 1) await firstOf(client.clock, pauseMs, aborting(client.ended));
+        if (pauseMs >= 1) await waitForAny(client.clock, pauseMs, abortEvent(client.ended));
         await this.#woken.until(client.clock, () => this.#isStale || this.#waiters.size === 0);
       }
     } catch (error) {
@@ -109,7 +111,7 @@ export class ResultWaiters {
       }
     }
     for (const end of ends) end();
-    this.#emptied();
+    this.#onEmpty();
   }
 
   /** Updates all waiters, and returns how long to pause afterwards. @throws any error that retrying would not fix. */
@@ -121,8 +123,13 @@ export class ResultWaiters {
     try {
       for (let from = 0; from < waiters.length; consistency = 'weak') {
         const ids = waiters.slice(from, from + IDS_PER_QUERY).map(({ id }) => id);
-        const query = { op: 'getjobs', name: this.#at.key, ids: [...new Set(ids)], values: false } as const;
-        const { jobs, next } = pageOf((await this.#at.query(query, { consistency })).result);
+        const query = {
+          op: 'getjobs',
+          name: this.#storage.key,
+          ids: [...new Set(ids)],
+          values: false,
+        } as const;
+        const { jobs, next } = parseJobPage((await this.#storage.query(query, { consistency })).result);
         const views = new Map(jobs.map((view) => [view.id, view]));
         const end = from + (next === null ? ids.length : ids.indexOf(next));
         for (const waiter of waiters.slice(from, end)) update(waiter, views.get(waiter.id) ?? null);
@@ -139,7 +146,7 @@ export class ResultWaiters {
 
 function update(waiter: Waiter, view: JobView | null): void {
   const { view: before } = waiter;
-  if (view !== null && SHOWN_FIELDS.every((field) => view[field] === before?.[field])) return;
+  if (view !== null && WATCHED_FIELDS.every((field) => view[field] === before?.[field])) return;
   waiter.view = view;
   waiter.changed.notify();
 }
@@ -157,7 +164,7 @@ function checkAwaitable(job: string, view: JobView | null): void {
       'was not found: it does not exist, or its outcome is not retained (see keepResultMs)',
     );
   if (view.state === 'dead')
-    throw refusal('dead', `is dead: ${toText(view.reason ?? '')}`, storedJson(view.error ?? ''));
+    throw refusal('dead', `is dead: ${toText(view.reason ?? '')}`, parseStoredJson(view.error ?? ''));
   if (view.state === 'cancelled') throw refusal('cancelled', 'was cancelled');
   if (view.state === 'completed')
     throw refusal('result-dropped', 'has completed, but its result could not be stored');

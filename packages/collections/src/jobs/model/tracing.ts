@@ -3,7 +3,7 @@ import { badOption } from '../../calls/option-checks.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { type Failure, failureOf } from './job-error.ts';
+import { type Failure, toFailure } from './job-error.ts';
 
 /** The headers of a trace context, such as `traceparent`. */
 export type TraceContext = Readonly<Record<string, string>>;
@@ -43,7 +43,7 @@ const [CONSUMER, FAILED] = [4, 2];
 
 /** Carries the OpenTelemetry context from a queue's producers to its workers. */
 export class JobTracing {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #api: JobTelemetry;
 
   /** @throws SmaltiError `BAD_OPTION` */
@@ -55,7 +55,7 @@ export class JobTracing {
         api,
         "the whole module: import * as api from '@opentelemetry/api'",
       );
-    this.#at = at;
+    this.#storage = at;
     this.#api = api;
   }
 
@@ -67,7 +67,7 @@ export class JobTracing {
     const whole = toStored(JSON.stringify(carrier), 'the trace context');
     if (whole.length <= MAX_TRACE_BYTES) return whole;
     warnOnce(
-      this.#at,
+      this.#storage,
       'telemetry',
       () =>
         `the trace context has ${whole.length} bytes, but the limit is ${MAX_TRACE_BYTES}, so only traceparent is stored`,
@@ -78,7 +78,7 @@ export class JobTracing {
   /** Runs an attempt in a span whose parent is the producer's. Like all spans of Smalti, it contains no keys or values. */
   during(job: TracedJob, lease: TracedLease, run: () => unknown): unknown {
     const { ROOT_CONTEXT, propagation, trace } = this.#api;
-    const queue = toText(this.#at.key);
+    const queue = toText(this.#storage.key);
     const attributes = {
       'messaging.system': 'smalti',
       'messaging.operation.type': 'process',
@@ -91,10 +91,10 @@ export class JobTracing {
       let failure: Failure | undefined;
       try {
         const result = await run();
-        failure = lease.failure ?? (lease.lostReason === undefined ? undefined : failureOf(lease.lostReason));
+        failure = lease.failure ?? (lease.lostReason === undefined ? undefined : toFailure(lease.lostReason));
         return result;
       } catch (thrown) {
-        failure = failureOf(thrown);
+        failure = toFailure(thrown);
         throw thrown;
       } finally {
         if (failure !== undefined) {

@@ -4,7 +4,7 @@ import { type Changed, integerOf } from '../../calls/results.ts';
 import { type Name, toStored } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from '../model/cancel-options.ts';
-import { pageOf, storedId } from '../model/job-info.ts';
+import { parseJobPage, storedId } from '../model/job-info.ts';
 
 /** Names a job by its id, or by the `dedupKey` with which it was put. */
 export type JobReference = string | null | { readonly dedupKey: Name };
@@ -28,7 +28,7 @@ export async function lookUp(at: StoredKey, job: JobReference, values: boolean, 
     by === 'id' ? { op: 'getjobs', name, ids: [id], values } : { op: 'findjob', name, dedupKey: id, values },
     options,
   );
-  return pageOf(result);
+  return parseJobPage(result);
 }
 
 export async function cancel(at: StoredKey, job: JobReference, options: CancelOptions): Promise<Changed> {

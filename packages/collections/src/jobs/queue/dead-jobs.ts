@@ -1,14 +1,14 @@
 import { decodeDeadJob, formatJobId } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
-import { listOf } from '../../calls/option-checks.ts';
+import { toList } from '../../calls/option-checks.ts';
 import type { Changed } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
 import type { JobError } from '../model/job-error.ts';
 import { decodedValue, storedId } from '../model/job-info.ts';
-import { type QueueState, queueStateOf } from '../model/queue-state.ts';
+import { parseQueueState, type QueueState } from '../model/queue-state.ts';
 
 /** A job in the dead-letter queue. */
 export interface DeadJob<V> {
@@ -30,12 +30,12 @@ const PAGE_JOBS = 100;
 
 /** The dead-letter queue of a job queue. Dead jobs stay until they are removed or requeued. */
 export class DeadJobs<V> {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
 
   /** Instances are created by `WorkQueue`. */
   constructor(at: StoredKey, values: Values<V>) {
-    this.#at = at;
+    this.#storage = at;
     this.#values = values;
   }
 
@@ -46,7 +46,7 @@ export class DeadJobs<V> {
 
   /** Yields the dead jobs, in the order in which they were put into the queue. */
   values(options: ReadOptions = {}): AsyncIterableIterator<DeadJob<V>> {
-    return this.#at.iterate(options, (read) => this.#list(read));
+    return this.#storage.iterate(options, (read) => this.#list(read));
   }
 
   async *#list(options: ReadOptions): AsyncGenerator<DeadJob<V>[]> {
@@ -61,7 +61,7 @@ export class DeadJobs<V> {
           lostLeases: header.lostLeases,
           reason: toText(reason),
           ...(error === '' ? {} : { error: JSON.parse(toText(error)) as JobError }),
-          diedAt: dateOf(this.#at.client, score),
+          diedAt: dateOf(this.#storage.client, score),
         };
       });
       after = dead.at(-1)?.member ?? null;
@@ -99,12 +99,15 @@ export class DeadJobs<V> {
     ids: string | readonly string[],
     options: CallOptions,
   ): Promise<Changed> {
-    const kept = listOf(ids).map((id) => storedId(this.#at.where, id));
-    return await this.#at.change({ op: 'deadjobs', name: this.#at.key, ids: kept, how }, options);
+    const kept = toList(ids).map((id) => storedId(this.#storage.where, id));
+    return await this.#storage.change({ op: 'deadjobs', name: this.#storage.key, ids: kept, how }, options);
   }
 
   async #state(after: string | null, dead: number, options: ReadOptions): Promise<QueueState> {
-    const { result } = await this.#at.query({ op: 'jobs', name: this.#at.key, after, dead }, options);
-    return queueStateOf(result);
+    const { result } = await this.#storage.query(
+      { op: 'jobs', name: this.#storage.key, after, dead },
+      options,
+    );
+    return parseQueueState(result);
   }
 }

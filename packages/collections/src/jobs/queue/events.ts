@@ -7,10 +7,10 @@ import { toNumber } from '../../calls/option-checks.ts';
 import { parseJson } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { aborting, firstOf, untilAnswered } from '../../waiting/deadline.ts';
+import { abortEvent, untilAnswered, waitForAny } from '../../waiting/deadline.ts';
 import { type EventStream, eventIterator } from '../../waiting/iterators.ts';
 import { RESEND_DELAY_MS } from '../model/job-options.ts';
-import { configureCommand, configuredIn, sendUntilApplied } from '../model/queue-settings.ts';
+import { configureCommand, parseConfigured, sendUntilApplied } from '../model/queue-settings.ts';
 import { hasVersion5 } from '../model/queue-state.ts';
 
 /**
@@ -46,7 +46,10 @@ export interface JobEventOptions {
 const EVENTS_PER_QUERY = 1_000;
 
 /** Makes the queue record events, and yields them until the signal aborts or this process leaves the group. @throws SmaltiError `BAD_OPTION` */
-export function eventsOf(at: StoredKey, options: JobEventOptions): EventStream<JobEvent | JobEventsLagged> {
+export function watchEvents(
+  at: StoredKey,
+  options: JobEventOptions,
+): EventStream<JobEvent | JobEventsLagged> {
   const { signal, after } = at.options(options, { signal: true, after: true });
   const start = after === undefined ? undefined : at.whole('after', toNumber(at.where, 'after', after), 0);
   const iterator = eventIterator(
@@ -68,7 +71,7 @@ async function recordEvents(at: StoredKey, signal: AbortSignal): Promise<JobEven
   const command = configureCommand(at, { events: true });
   for (;;) {
     const marksSeries = hasVersion5(at.client);
-    const last = configuredIn(
+    const last = parseConfigured(
       await sendUntilApplied(at, () => command, 'record events', signal),
     ).lastSequence;
     const page = await readPage(at, 0, 0, signal);
@@ -103,7 +106,7 @@ async function* eventsOfSeries(
   closed: AbortSignal,
 ): AsyncGenerator<JobEvent | JobEventsLagged> {
   const { client, key: name } = at;
-  const ending = aborting(closed);
+  const ending = abortEvent(closed);
   const observation = viewOf(client).observe({ op: 'jobevents', name, after: 0, count: 0 });
   const unlisten = onAbort([closed], () => observation.close());
   for (let [after, observed] = [start, known]; !closed.aborted; ) {
@@ -112,12 +115,12 @@ async function* eventsOfSeries(
     if (current !== undefined) observed = parseJson<JobEventPage>(current);
     if (wasDestroyed(before, observed)) break;
     if (observed.last <= after) {
-      await firstOf(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
+      await waitForAny(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
       continue;
     }
     const page = await readPage(at, after, EVENTS_PER_QUERY, closed);
     if (wasDestroyed(observed, page)) break;
-    if (page.events.length === 0) await firstOf(client.clock, RESEND_DELAY_MS, ending);
+    if (page.events.length === 0) await waitForAny(client.clock, RESEND_DELAY_MS, ending);
     for (const { id, reason, time, ...event } of page.events) {
       if (event.sequence > after + 1) yield { type: 'lagged', missed: event.sequence - after - 1 };
       after = event.sequence;

@@ -1,7 +1,12 @@
 import { withSignal } from '@smalti/core/internal';
 import { JOB_STATES } from '@smalti/keyspace/wire';
 import type { Backend } from '../../backend/state-view.ts';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  pickCallOptions,
+  type ReadOptions,
+} from '../../calls/call-options.ts';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { type Changed, parseJson } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
@@ -15,23 +20,23 @@ import {
   type JobInfo,
   type JobState,
   type JobStatus,
-  pageOf,
-  statusOf,
+  parseJobPage,
   storedId,
+  toJobStatus,
 } from '../model/job-info.ts';
 import {
-  jobExtrasOf,
-  jobTermsOf,
   PUT_OPTIONS,
   type PutOptions,
+  resolveJobExtras,
+  resolveJobTerms,
   type WorkQueueOptions,
 } from '../model/job-options.ts';
 import {
   type PutAllResult,
   type PutDefaults,
   type PutResult,
+  parsePutResult,
   putCommand,
-  putResultOf,
 } from '../model/put.ts';
 import {
   configure,
@@ -42,8 +47,8 @@ import {
   type QueueSettings,
   settingsCommands,
 } from '../model/queue-settings.ts';
-import { queueStateOf } from '../model/queue-state.ts';
-import { type QueueStats, statsOf } from '../model/queue-stats.ts';
+import { parseQueueState } from '../model/queue-state.ts';
+import { type QueueStats, toQueueStats } from '../model/queue-stats.ts';
 import { type ResultOptions, ResultWaiters } from '../model/result-waiters.ts';
 import { JobTracing } from '../model/tracing.ts';
 import { StoredSchedules } from '../schedule/stored-schedules.ts';
@@ -53,7 +58,7 @@ import { withValidation } from '../worker/validation.ts';
 import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from '../worker/worker.ts';
 import { cancel, type Drained, drain, type JobReference, lookUp } from './control.ts';
 import { DeadJobs } from './dead-jobs.ts';
-import { eventsOf, type JobEvent, type JobEventOptions, type JobEventsLagged } from './events.ts';
+import { type JobEvent, type JobEventOptions, type JobEventsLagged, watchEvents } from './events.ts';
 
 const JOBS_PER_PAGE = 100;
 
@@ -66,7 +71,7 @@ export class WorkQueue<V, R = unknown> {
   readonly dead: DeadJobs<V>;
   /** The cron schedules that put jobs into this queue. */
   readonly schedules: StoredSchedules<V>;
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #values: Values<V>;
   readonly #taker: Taker;
   readonly #defaults: PutDefaults;
@@ -75,19 +80,23 @@ export class WorkQueue<V, R = unknown> {
   /** Instances are created by `Collections.queue`. */
   constructor(client: Backend, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
     this.#workers = workers;
-    this.#at = new StoredKey(client, 'queue', name);
-    this.#values = new Values(this.#at, options);
-    const tracing = options.telemetry === undefined ? null : new JobTracing(this.#at, options.telemetry);
-    const terms = jobTermsOf(this.#at.where, options);
-    this.#taker = new Taker(this.#at, terms, workers.shutdown, options.codec !== undefined);
+    this.#storage = new StoredKey(client, 'queue', name);
+    this.#values = new Values(this.#storage, options);
+    const tracing = options.telemetry === undefined ? null : new JobTracing(this.#storage, options.telemetry);
+    const terms = resolveJobTerms(this.#storage.where, options);
+    this.#taker = new Taker(this.#storage, terms, workers.shutdown, options.codec !== undefined);
     this.#defaults = {
       terms,
-      extras: jobExtrasOf(this.#at.where, options),
+      extras: resolveJobExtras(this.#storage.where, options),
       backoff: options.backoff,
       tracing,
     };
-    this.schedules = new StoredSchedules({ at: this.#at, values: this.#values, defaults: this.#defaults });
-    this.dead = new DeadJobs(this.#at, this.#values);
+    this.schedules = new StoredSchedules({
+      at: this.#storage,
+      values: this.#values,
+      defaults: this.#defaults,
+    });
+    this.dead = new DeadJobs(this.#storage, this.#values);
   }
 
   /**
@@ -108,15 +117,15 @@ export class WorkQueue<V, R = unknown> {
 
   /** Adds all the jobs atomically, in order. With `batch`, an empty list creates the batch too. */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
-    const read = this.#at.options(options, PUT_OPTIONS);
+    const read = this.#storage.options(options, PUT_OPTIONS);
     const all = this.#values.toArray(values);
-    const commandOf = putCommand(this.#at, all, read, this.#defaults);
+    const commandOf = putCommand(this.#storage, all, read, this.#defaults);
     const encoded = this.#values.allToStored(all);
     const payloads = encoded instanceof Promise ? await encoded : encoded;
     if (payloads.length === 0 && read.batch === undefined)
-      return { ...(await this.#at.nothing(callOf(read))), ids: [], duplicates: [] };
-    const { result, at } = await this.#at.execute(commandOf(payloads), callOf(read));
-    return { at: at.index, ...putResultOf(result, payloads.length) };
+      return { ...(await this.#storage.nothing(pickCallOptions(read))), ids: [], duplicates: [] };
+    const { result, at } = await this.#storage.execute(commandOf(payloads), pickCallOptions(read));
+    return { at: at.index, ...parsePutResult(result, payloads.length) };
   }
 
   /**
@@ -132,12 +141,12 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
-    checkFunction(this.#at.where, 'the handler', work);
-    const read = this.#at.options(options, WORK_OPTIONS);
+    checkFunction(this.#storage.where, 'the handler', work);
+    const read = this.#storage.options(options, WORK_OPTIONS);
     const { terms, extras, backoff, tracing } = this.#defaults;
-    const handler = withValidation(this.#at, this.#values, read.validate, work);
-    if (read.retryMs === undefined) warnOfCappedBackoff(this.#at, backoff, extras.backoff, terms);
-    else if (backoff !== undefined) warnOfIneffective(this.#at, 'retryMs');
+    const handler = withValidation(this.#storage, this.#values, read.validate, work);
+    if (read.retryMs === undefined) warnOfCappedBackoff(this.#storage, backoff, extras.backoff, terms);
+    else if (backoff !== undefined) warnOfIneffective(this.#storage, 'retryMs');
     await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
       return new Worker(this.#taker, this.#values, this.#workers, handler, {
         ...read,
@@ -162,7 +171,7 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   async take(options: CallOptions = {}): Promise<Job<V> | undefined> {
-    const call = this.#at.callOf(options, CALL_OPTIONS);
+    const call = this.#storage.callOf(options, CALL_OPTIONS);
     const { drained } = this.#workers.shutdown;
     try {
       const [lease] = await withSignal([call.signal, drained], (signal) =>
@@ -170,7 +179,7 @@ export class WorkQueue<V, R = unknown> {
       );
       if (lease === undefined) return undefined;
       if (lease.job.extras.timeLimitMs > 0 || this.#defaults.extras.timeLimitMs > 0)
-        warnOfIneffective(this.#at, 'timeLimitMs');
+        warnOfIneffective(this.#storage, 'timeLimitMs');
       return new Job(lease, this.#values);
     } catch (error) {
       if (call.signal?.aborted !== true) drained.throwIfAborted();
@@ -180,15 +189,15 @@ export class WorkQueue<V, R = unknown> {
 
   /** Returns the number of jobs that are waiting, delayed or running. */
   async size(options: ReadOptions = {}): Promise<number> {
-    const query = { op: 'jobs', name: this.#at.key, after: null, dead: 0 } as const;
-    return queueStateOf((await this.#at.query(query, options)).result).size;
+    const query = { op: 'jobs', name: this.#storage.key, after: null, dead: 0 } as const;
+    return parseQueueState((await this.#storage.query(query, options)).result).size;
   }
 
   /** Returns the number of jobs in each state, the totals and the limits. */
   async stats(options: ReadOptions = {}): Promise<QueueStats> {
-    return statsOf(
-      this.#at.client,
-      parseJson((await this.#at.query({ op: 'queuestats', name: this.#at.key }, options)).result),
+    return toQueueStats(
+      this.#storage.client,
+      parseJson((await this.#storage.query({ op: 'queuestats', name: this.#storage.key }, options)).result),
     );
   }
 
@@ -200,32 +209,34 @@ export class WorkQueue<V, R = unknown> {
     const {
       jobs: [job],
       payloads,
-    } = await lookUp(this.#at, id, true, options);
-    return job && { ...statusOf(this.#at.client, job), value: decodedValue(this.#values, payloads[0]) };
+    } = await lookUp(this.#storage, id, true, options);
+    return (
+      job && { ...toJobStatus(this.#storage.client, job), value: decodedValue(this.#values, payloads[0]) }
+    );
   }
 
   /** Like {@link get}, but without the job's data, so a ticket that only allows `put` is enough. */
   async status(id: JobReference, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
-    const [job] = (await lookUp(this.#at, id, false, options)).jobs;
-    return job && statusOf(this.#at.client, job);
+    const [job] = (await lookUp(this.#storage, id, false, options)).jobs;
+    return job && toJobStatus(this.#storage.client, job);
   }
 
   /** Yields the jobs in a state. It reads them in pages, so a job that changes meanwhile may be missed or repeated. */
   list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
-    return this.#at.iterate(options, (read) => this.#list(state, read));
+    return this.#storage.iterate(options, (read) => this.#list(state, read));
   }
 
   async *#list(state: JobState, options: ReadOptions): AsyncGenerator<JobInfo<V, R>[]> {
     if (!JOB_STATES.includes(state))
-      throw badOption(this.#at.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
+      throw badOption(this.#storage.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
     for (let after: string | null = ''; after !== null; ) {
-      const { result } = await this.#at.query(
-        { op: 'listjobs', name: this.#at.key, state, after, count: JOBS_PER_PAGE },
+      const { result } = await this.#storage.query(
+        { op: 'listjobs', name: this.#storage.key, state, after, count: JOBS_PER_PAGE },
         options,
       );
-      const { jobs, payloads, next } = pageOf(result);
+      const { jobs, payloads, next } = parseJobPage(result);
       yield jobs.map((job, i) => ({
-        ...statusOf<R>(this.#at.client, job),
+        ...toJobStatus<R>(this.#storage.client, job),
         value: decodedValue(this.#values, payloads[i]),
       }));
       after = next;
@@ -248,10 +259,11 @@ export class WorkQueue<V, R = unknown> {
    * @throws SmaltiError `REJECTED` if the job is dead, was cancelled or is not retained, as after a debounced put without `keepResultMs`; `TIMEOUT` after `timeoutMs`.
    */
   async result(id: string | null, options: ResultOptions = {}): Promise<R> {
-    const read = this.#at.options(options, { ...CALL_OPTIONS, onProgress: true });
-    const stored = storedId(this.#at.where, id);
-    const [{ key }, { resultWaiters }] = [this.#at, this.#workers];
-    const waiters = resultWaiters.get(key) ?? new ResultWaiters(this.#at, () => resultWaiters.delete(key));
+    const read = this.#storage.options(options, { ...CALL_OPTIONS, onProgress: true });
+    const stored = storedId(this.#storage.where, id);
+    const [{ key }, { resultWaiters }] = [this.#storage, this.#workers];
+    const waiters =
+      resultWaiters.get(key) ?? new ResultWaiters(this.#storage, () => resultWaiters.delete(key));
     resultWaiters.set(key, waiters);
     return (await waiters.wait(stored, read)) as R;
   }
@@ -262,7 +274,7 @@ export class WorkQueue<V, R = unknown> {
    * for that handler. Neither applies to a key that is held for `afterMs`.
    */
   cancel(id: JobReference, options: CancelOptions = {}): Promise<Changed> {
-    return cancel(this.#at, id, options);
+    return cancel(this.#storage, id, options);
   }
 
   /**
@@ -270,12 +282,12 @@ export class WorkQueue<V, R = unknown> {
    * `timeoutMs` applies, and workers go on meanwhile.
    */
   drain(options: CallOptions = {}): Promise<Drained> {
-    return drain(this.#at, options);
+    return drain(this.#storage, options);
   }
 
   /** Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. */
   destroy(options: CallOptions = {}): Promise<Changed> {
-    return this.#at.change({ op: 'deletequeue', name: this.#at.key }, options);
+    return this.#storage.change({ op: 'deletequeue', name: this.#storage.key }, options);
   }
 
   /**
@@ -283,28 +295,28 @@ export class WorkQueue<V, R = unknown> {
    * job whose `dedupKey` another job holds.
    */
   async retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
-    return await this.#at.change(
-      { op: 'changejob', name: this.#at.key, id: storedId(this.#at.where, id), how: 'retry' },
+    return await this.#storage.change(
+      { op: 'changejob', name: this.#storage.key, id: storedId(this.#storage.where, id), how: 'retry' },
       options,
     );
   }
 
   /** Stops all workers from taking jobs, until {@link resume} or for `forMs`. Running jobs go on, and jobs can still be put. */
   pause(options: PauseOptions = {}): Promise<Changed> {
-    return pause(this.#at, options);
+    return pause(this.#storage, options);
   }
 
   /** Lets workers take jobs again. */
   resume(options: CallOptions = {}): Promise<Changed> {
-    return configure(this.#at, [configureCommand(this.#at, {}, false)], options);
+    return configure(this.#storage, [configureCommand(this.#storage, {}, false)], options);
   }
 
   /** Stores the settings that are given, for all processes. */
   async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
-    const read = this.#at.options(settings, { ...QUEUE_LIMITS, events: true });
+    const read = this.#storage.options(settings, { ...QUEUE_LIMITS, events: true });
     const { events, keyConcurrency, ...removable } = { ...settings };
-    if (Object.values<unknown>(removable).includes(null)) warnOfIneffective(this.#at, 'limit');
-    return await configure(this.#at, settingsCommands(this.#at, read), options);
+    if (Object.values<unknown>(removable).includes(null)) warnOfIneffective(this.#storage, 'limit');
+    return await configure(this.#storage, settingsCommands(this.#storage, read), options);
   }
 
   /**
@@ -322,6 +334,6 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   events(options: JobEventOptions = {}): EventStream<JobEvent | JobEventsLagged> {
-    return eventsOf(this.#at, options);
+    return watchEvents(this.#storage, options);
   }
 }

@@ -10,9 +10,9 @@ const MAX_CACHED_PATTERNS = 100;
 const formats = new Map<string, Intl.DateTimeFormat>();
 const patterns = new Map<string, Cron>();
 
-function cached<Value>(cache: Map<string, Value>, most: number, key: string, create: () => Value): Value {
+function cached<Value>(cache: Map<string, Value>, max: number, key: string, create: () => Value): Value {
   const value = cache.get(key) ?? create();
-  if (cache.size === most && !cache.has(key)) cache.clear();
+  if (cache.size === max && !cache.has(key)) cache.clear();
   cache.set(key, value);
   return value;
 }
@@ -55,8 +55,11 @@ export class Calendar {
   readonly #format: Intl.DateTimeFormat;
   readonly #hasFixedHours: boolean;
   /** The last call of `next`. Stored schedules with the same expression repeat it. */
-  #last: { readonly after: number; readonly lastLocal: number; readonly next: Occurrence | null } | null =
-    null;
+  #cachedNext: {
+    readonly after: number;
+    readonly lastLocal: number;
+    readonly next: Occurrence | null;
+  } | null = null;
 
   /** @throws if the expression or the time zone is invalid. */
   constructor(expression: string, timeZone: string) {
@@ -95,9 +98,9 @@ export class Calendar {
    * previous occurrence was computed with other time zone rules.
    */
   next(after: number, lastLocal = Number.NEGATIVE_INFINITY): Occurrence | null {
-    if (this.#last?.after !== after || this.#last.lastLocal !== lastLocal)
-      this.#last = { after, lastLocal, next: this.#search(after, lastLocal) };
-    return this.#last.next;
+    if (this.#cachedNext?.after !== after || this.#cachedNext.lastLocal !== lastLocal)
+      this.#cachedNext = { after, lastLocal, next: this.#search(after, lastLocal) };
+    return this.#cachedNext.next;
   }
 
   /** Returns the last occurrence in (`after`, `until`]; null if there is none. */
@@ -121,7 +124,7 @@ export class Calendar {
       const match = this.#cron.nextRun(new Date(afterLocal - this.#timeOfDayMs));
       if (match === null) return null;
       const local = match.getTime() + this.#timeOfDayMs;
-      const change = this.#changeBetween(since, local - offset, offset);
+      const change = this.#findOffsetChange(since, local - offset, offset);
       if (change === null) {
         // The search may have crossed two changes of the UTC offset. In that case it has found the second pass through a repeated local
         // time.
@@ -140,7 +143,7 @@ export class Calendar {
    */
   #latestLocal(time: number): number {
     const earlier = this.#offsetAt(time - DAY_MS);
-    const change = this.#changeBetween(time - DAY_MS, time, earlier) ?? Number.NEGATIVE_INFINITY;
+    const change = this.#findOffsetChange(time - DAY_MS, time, earlier) ?? Number.NEGATIVE_INFINITY;
     return Math.max(time + this.#offsetAt(time), change - 1 + earlier);
   }
 
@@ -148,7 +151,7 @@ export class Calendar {
    * Returns an instant in (`from`, `to`] at which the zone's offset changes from `offset`; null if the offset is still `offset` both at
    * `to` and one day after `from`.
    */
-  #changeBetween(from: number, to: number, offset: number): number | null {
+  #findOffsetChange(from: number, to: number, offset: number): number | null {
     let high = [Math.min(to, from + DAY_MS), to].find((time) => this.#offsetAt(time) !== offset);
     if (high === undefined) return null;
     for (let low = from; high - low > 1; ) {

@@ -1,7 +1,7 @@
 import type { Occurrence } from '@smalti/keyspace/wire';
 import { badOption, readOptions } from '../../calls/option-checks.ts';
-import { milliseconds } from '../model/job-options.ts';
-import { runAtOf } from '../model/put.ts';
+import { parseMs } from '../model/job-options.ts';
+import { parseRunAt } from '../model/put.ts';
 import type { Occurrences } from './calendar.ts';
 import type { Interval } from './schedule-types.ts';
 
@@ -18,25 +18,25 @@ export interface IntervalSpec {
 }
 
 /** Reads an interval from its object or its text. Returns null for a cron expression. @throws SmaltiError `BAD_OPTION` */
-export function intervalOf(where: string, given: string | Interval): IntervalSpec | null {
+export function parseInterval(where: string, given: string | Interval): IntervalSpec | null {
   if (typeof given === 'string') {
     if (!/^\s*@every/i.test(given)) return null;
     const [, count, unit = '', startAt] = /^@every (\d+)(ms|[smhd])(?: from (.+))?$/.exec(given.trim()) ?? [];
     if (count === undefined)
       throw badOption(where, 'the interval', given, "{ everyMs, startAt }, or a text such as '@every 90m'");
-    return intervalOf(where, { everyMs: Number(count) * Number(UNIT_MS[unit]), startAt });
+    return parseInterval(where, { everyMs: Number(count) * Number(UNIT_MS[unit]), startAt });
   }
   if (typeof given !== 'object' || given === null)
     throw badOption(where, 'the expression', given, "a string, such as '0 3 * * *', or { everyMs, startAt }");
   const read = readOptions(`${where}: the interval`, given, { everyMs: true, startAt: true });
-  const everyMs = milliseconds(where, 'everyMs', read.everyMs, MIN_EVERY_MS);
+  const everyMs = parseMs(where, 'everyMs', read.everyMs, MIN_EVERY_MS);
   if (everyMs > MAX_EVERY_MS) throw badOption(where, 'everyMs', everyMs, 'at most 3,650 days');
-  return { everyMs, startAt: read.startAt === undefined ? null : startOf(where, read.startAt) };
+  return { everyMs, startAt: read.startAt === undefined ? null : parseStart(where, read.startAt) };
 }
 
 /** Unlike `runAt`, a start may well be in 1970, to align the occurrences. */
-function startOf(where: string, given: Date | number | string): number {
-  const startAt = given === 0 ? 0 : runAtOf(where, given, 'startAt');
+function parseStart(where: string, given: Date | number | string): number {
+  const startAt = given === 0 ? 0 : parseRunAt(where, given, 'startAt');
   const date = new Date(given);
   if (date.getTime() < 0) throw badOption(where, 'startAt', date.toJSON(), 'in 1970 or later');
   return startAt;

@@ -39,12 +39,16 @@ export function planFiring(
   // If `at` has run before, the group skips it, so it represents only the others that have run.
   const ranUntil = alreadyRunUntil(record, at, now);
   const after = ranUntil ?? Math.max(at, now - /* mark: schedule-grace */ spec.graceMs);
-  const missed = ranUntil === null && after > at ? stretchOf(calendar, pending, after) : null;
+  const missed = ranUntil === null && after > at ? occurrencesBetween(calendar, pending, after) : null;
   return { at, missed, next: calendar.next(after, local) };
 }
 
 /** Returns the occurrences after `previous`, up to `until`. */
-function stretchOf(calendar: Occurrences, previous: Occurrence, until: number): OccurrenceRange | null {
+function occurrencesBetween(
+  calendar: Occurrences,
+  previous: Occurrence,
+  until: number,
+): OccurrenceRange | null {
   let stretch = null as OccurrenceRange | null;
   for (
     let each = calendar.next(...previous);

@@ -6,7 +6,7 @@ import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';
 import type { ProcessWorkers, WorkOptions } from '../worker/worker.ts';
 import type { Interval, ScheduleOptions } from './schedule-types.ts';
 import { Scheduler } from './scheduler.ts';
-import { TIMING_OPTIONS, type Timing, timingOf, warnOfMisleadingTiming } from './timing.ts';
+import { resolveTiming, TIMING_OPTIONS, type Timing, warnOfMisleadingTiming } from './timing.ts';
 
 const SCHEDULE_OPTIONS: OptionNames<ScheduleOptions> = {
   ...JOB_OPTIONS,
@@ -53,7 +53,7 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
   // The worker would check this too late: an invalid call must not supersede the declaration of other processes.
   if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
     throw badOption(at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
-  const timing = timingOf(`schedule ${name}`, expression, options);
+  const timing = resolveTiming(`schedule ${name}`, expression, options);
   warnOfMisleadingTiming(at, timing.spec);
   const work = call.workerOf(jobOptions);
   const calls = running.get(workers) ?? new Set();

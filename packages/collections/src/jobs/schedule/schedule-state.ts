@@ -2,21 +2,21 @@ import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import { toText } from '../../calls/stored-text.ts';
-import { storedJson } from '../model/job-info.ts';
+import { parseStoredJson } from '../model/job-info.ts';
 import type { RecentRun, ScheduleState, Spec } from './schedule-types.ts';
 
-export function scheduleStateOf(client: Backend, record: ScheduleRecord): ScheduleState {
+export function toScheduleState(client: Backend, record: ScheduleRecord): ScheduleState {
   const { spec, next, last, runs = [] } = record;
   return {
     overlap: 'queue',
-    ...(storedJson(spec) as Omit<Spec, 'overlap'>),
+    ...(parseStoredJson(spec) as Omit<Spec, 'overlap'>),
     nextAt: next && new Date(next[0]),
     lastAt: last === null ? null : new Date(last),
-    runs: runs.map((run) => recentRunOf(client, run)),
+    runs: runs.map((run) => toRecentRun(client, run)),
   };
 }
 
-function recentRunOf(
+function toRecentRun(
   client: Backend,
   { outcome, first, last, count, isCapped, time, jobId, reason }: RunView,
 ): RecentRun {

@@ -15,16 +15,16 @@ export const PILED_UP_RUNS = 3;
 /** During a deploy, an older declaration is superseded for a short time without a warning. */
 const MAX_SUPERSEDED_MS = 120_000;
 /** Overlaps and piled-up runs that come and go are one condition, until they have been absent for this long. */
-const CALM_MS = 600_000;
+const QUIET_PERIOD_MS = 600_000;
 
 /** Describes the occurrences of a firing that got no job of their own. `count` must be at least 1. */
 export function missedText({ at, missed }: FiringPlan, count: number): string {
   const number = `${(missed?.[2] ?? 0) >= MAX_COUNTED_OCCURRENCES ? 'at least ' : ''}${count}`;
   if (missed === null)
-    return `the occurrence at ${isoOf(at)} was missed, and is skipped because missed is 'skip'`;
+    return `the occurrence at ${formatIso(at)} was missed, and is skipped because missed is 'skip'`;
   if (count > missed[2])
-    return `${number} occurrences from ${isoOf(at)} to ${isoOf(missed[1])} were missed, and are skipped because missed is 'skip'`;
-  return `the occurrence at ${isoOf(at)} and ${number} more until ${isoOf(missed[1])} were missed, and one run makes up for them`;
+    return `${number} occurrences from ${formatIso(at)} to ${formatIso(missed[1])} were missed, and are skipped because missed is 'skip'`;
+  return `the occurrence at ${formatIso(at)} and ${number} more until ${formatIso(missed[1])} were missed, and one run makes up for them`;
 }
 
 export function overlapText(overlap: Spec['overlap']): string {
@@ -48,17 +48,17 @@ export function correctionText({ ms, isLarge, after }: Correction, now: number):
   if (ms === 0 || (!isLarge && after <= now)) return null;
   const effect = isLarge
     ? 'starts again from the present, and occurrences may repeat'
-    : `continues after ${isoOf(after)}, which has already run`;
+    : `continues after ${formatIso(after)}, which has already run`;
   return `the clocks were set back by ${Math.round(ms / 1_000)} s, so the schedule ${effect}`;
 }
 
-function isoOf(time: number): string {
+function formatIso(time: number): string {
   return new Date(time).toISOString();
 }
 
 /** Logs the warnings of one process about a declared schedule. A lasting condition is logged when it starts. */
 export class ScheduleWarnings {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #spec: Spec;
   /** The firing in flight, and whether its result reports what it did. */
   #firing: { readonly plan: FiringPlan; readonly isReported: boolean } | null = null;
@@ -75,7 +75,7 @@ export class ScheduleWarnings {
   #supersededAt: number | null = null;
 
   constructor(at: StoredKey, spec: Spec) {
-    this.#at = at;
+    this.#storage = at;
     this.#spec = spec;
   }
 
@@ -125,15 +125,15 @@ export class ScheduleWarnings {
     if (overlapped > 0) {
       if (!this.#isOverlapping) this.#warn(overlapText(this.#spec.overlap));
       [this.#isOverlapping, this.#overlappedAt] = [true, time];
-    } else if (time - this.#overlappedAt >= CALM_MS) this.#isOverlapping = false;
+    } else if (time - this.#overlappedAt >= QUIET_PERIOD_MS) this.#isOverlapping = false;
     if (unfinished >= PILED_UP_RUNS) this.#piledAt = time;
-    else if (time - this.#piledAt >= CALM_MS) this.#pileLimit = PILED_UP_RUNS;
+    else if (time - this.#piledAt >= QUIET_PERIOD_MS) this.#pileLimit = PILED_UP_RUNS;
     if (unfinished < this.#pileLimit || this.#spec.overlap !== 'queue') return;
     this.#pileLimit = 10 * unfinished;
     this.#warn(pileUpText(unfinished));
   }
 
   #warn(text: string): void {
-    this.#at.client.logger.warn(`${this.#at.where}: ${text}`);
+    this.#storage.client.logger.warn(`${this.#storage.where}: ${text}`);
   }
 }

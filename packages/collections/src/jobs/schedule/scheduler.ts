@@ -9,7 +9,7 @@ import {
 import { viewOf } from '../../backend/local-view.ts';
 import { parseJson, throwIfFailed } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { aborting, firstOf } from '../../waiting/deadline.ts';
+import { abortEvent, waitForAny } from '../../waiting/deadline.ts';
 import { demandFeature, hasFeature } from '../model/needed-version.ts';
 import { sendUntilApplied } from '../model/queue-settings.ts';
 import { hasVersion5 } from '../model/queue-state.ts';
@@ -29,7 +29,7 @@ const UNKNOWN_TIME_PAUSE_MS = 200;
  * process.
  */
 export class Scheduler {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   readonly #timing: Timing;
   readonly #warnings: ScheduleWarnings;
   /**
@@ -43,10 +43,10 @@ export class Scheduler {
    */
   #lookaheadMs = 0;
   /** The token of the declaration, with which it keeps its age if it lapses. */
-  #since: number | null = null;
+  #declarationToken: number | null = null;
 
   constructor(at: StoredKey, timing: Timing) {
-    this.#at = at;
+    this.#storage = at;
     this.#timing = timing;
     this.#warnings = new ScheduleWarnings(at, timing.spec);
     this.#refreshMs = DECLARATION_MS * (0.5 + 0.1 * at.client.random.next());
@@ -58,24 +58,24 @@ export class Scheduler {
    * @param onStored is called, repeatedly, once the group holds this declaration's record, or that of a newer declaration.
    */
   async run(signal: AbortSignal, onStored: () => void): Promise<void> {
-    const { client, key: name } = this.#at;
+    const { client, key: name } = this.#storage;
     const isOver = (): boolean => signal.aborted || client.ended.aborted;
-    const ending = aborting(signal, client.ended);
+    const ending = abortEvent(signal, client.ended);
     const observation = viewOf(client).observe({ op: 'schedule', name });
     try {
       for (let view = await this.#send(() => this.#firstDeclaration(signal), signal); !isOver(); ) {
         view = newer(view, observation.current());
-        this.#note(view, onStored);
+        this.#observeView(view, onStored);
         const now = client.time();
         const step = now === null ? UNKNOWN_TIME_PAUSE_MS : this.#nextStep(view, now);
         if (typeof step === 'number') {
-          await firstOf(client.clock, Math.min(step, MAX_SLEEP_MS), observation.changed, ending);
+          await waitForAny(client.clock, Math.min(step, MAX_SLEEP_MS), observation.changed, ending);
           continue;
         }
         view = await this.#send(step, signal);
-        this.#note(view, onStored);
+        this.#observeView(view, onStored);
         this.#lookaheadMs = this.#mustStart(view, view.time) ? 2 * this.#lookaheadMs + MIN_PAUSE_MS : 0;
-        await firstOf(client.clock, MIN_PAUSE_MS, ending);
+        await waitForAny(client.clock, MIN_PAUSE_MS, ending);
       }
     } catch (error) {
       if (!isOver()) throw error;
@@ -91,8 +91,8 @@ export class Scheduler {
    */
   #firstDeclaration(signal: AbortSignal): KvPlainCommand | Promise<KvPlainCommand> {
     const declaration = this.#declaration([0, 0]);
-    if (!this.#timing.isInterval || hasFeature(this.#at, 'an interval schedule')) return declaration;
-    return demandFeature(this.#at, 'an interval schedule', { signal }).then(() => declaration);
+    if (!this.#timing.isInterval || hasFeature(this.#storage, 'an interval schedule')) return declaration;
+    return demandFeature(this.#storage, 'an interval schedule', { signal }).then(() => declaration);
   }
 
   async #send(
@@ -100,15 +100,15 @@ export class Scheduler {
     signal: AbortSignal,
   ): Promise<ScheduleView> {
     const view = parseJson<ScheduleView>(
-      await sendUntilApplied(this.#at, build, 'store the schedule', signal),
+      await sendUntilApplied(this.#storage, build, 'store the schedule', signal),
     );
     this.#warnings.answered(view);
     return view;
   }
 
-  #note({ record, declarations, time }: ScheduleView, onStored: () => void): void {
+  #observeView({ record, declarations, time }: ScheduleView, onStored: () => void): void {
     const { text } = this.#timing;
-    this.#since = declarations.find(({ spec }) => spec === text)?.since ?? this.#since;
+    this.#declarationToken = declarations.find(({ spec }) => spec === text)?.since ?? this.#declarationToken;
     const newest = declarations[0]?.spec;
     if (record !== null && (record.spec === text || record.spec === newest)) onStored();
     this.#warnings.superseded(newest === text ? undefined : newest, time);
@@ -116,7 +116,14 @@ export class Scheduler {
 
   #declaration(next: Occurrence | null) {
     const { text: spec, skipAfterMs } = this.#timing;
-    return { op: 'declare', name: this.#at.key, spec, since: this.#since, skipAfterMs, next } as const;
+    return {
+      op: 'declare',
+      name: this.#storage.key,
+      spec,
+      since: this.#declarationToken,
+      skipAfterMs,
+      next,
+    } as const;
   }
 
   /**
@@ -126,7 +133,7 @@ export class Scheduler {
    * Before machine version 5, group time is calendar time, and the commands are those of release 0.3.0.
    */
   #nextStep(view: ScheduleView, now: number): (() => KvPlainCommand) | number {
-    const { client, key: name } = this.#at;
+    const { client, key: name } = this.#storage;
     const { text, spec } = this.#timing;
     const { record } = view;
     const leadMs = view.leadMs ?? (hasVersion5(client) ? 0 : undefined);
@@ -145,7 +152,7 @@ export class Scheduler {
         if (leadMs === undefined) return first;
         const declaration = { ...first, op: 'calendardeclare', leadMs, replaces: null } as const;
         if (record === null || record.spec === text) return declaration;
-        const since = this.#since ?? record.revision;
+        const since = this.#declarationToken ?? record.revision;
         const next = planChange(calendar, record, correction, {
           now: date(),
           // A token is a group time in microseconds.

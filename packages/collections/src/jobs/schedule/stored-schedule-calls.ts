@@ -10,18 +10,23 @@ import {
   RANDOM_ID_BYTES,
   type StoredSchedulePage,
 } from '@smalti/keyspace/wire';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
-import { badOption, checkIterable, listOf, readOptions } from '../../calls/option-checks.ts';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  pickCallOptions,
+  type ReadOptions,
+} from '../../calls/call-options.ts';
+import { badOption, checkIterable, readOptions, toList } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, parseJson, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
 import { decodedValue } from '../model/job-info.ts';
-import { JOB_OPTIONS, jobExtrasOf, jobTermsOf, PRODUCER_OPTIONS } from '../model/job-options.ts';
+import { JOB_OPTIONS, PRODUCER_OPTIONS, resolveJobExtras, resolveJobTerms } from '../model/job-options.ts';
 import { demandFeature, type Feature, hasFeature } from '../model/needed-version.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
 import { planStored } from './plans.ts';
-import { scheduleStateOf } from './schedule-state.ts';
+import { toScheduleState } from './schedule-state.ts';
 import type {
   Interval,
   ScheduleState,
@@ -30,7 +35,7 @@ import type {
   StoredScheduleInfo,
   StoredScheduleOptions,
 } from './schedule-types.ts';
-import { parseTiming, TIMING_OPTIONS, timingOf, warnOfMisleadingTiming } from './timing.ts';
+import { parseTiming, resolveTiming, TIMING_OPTIONS, warnOfMisleadingTiming } from './timing.ts';
 
 /* The implementation of `StoredSchedules`, and of `runSchedule`. */
 
@@ -46,7 +51,7 @@ const STORED_OPTIONS: OptionNames<StoredScheduleOptions> = {
 };
 
 /** The queue that stored schedules feed. */
-export interface FedQueue<V> {
+export interface TargetQueue<V> {
   readonly at: StoredKey;
   readonly values: Values<V>;
   readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
@@ -56,17 +61,17 @@ type Entry<V> = StoredScheduleEntry<V, string | Interval>;
 type Setting = Extract<KvPlainCommand, { readonly op: 'setschedules' }>['schedules'][number];
 
 export function setSchedule<V>(
-  queue: FedQueue<V>,
+  queue: TargetQueue<V>,
   entry: Pick<Entry<V>, 'id' | 'expression' | 'value'>,
   options: SetScheduleOptions,
 ): Promise<Changed> {
   const read = queue.at.options(options, { ...STORED_OPTIONS, ...CALL_OPTIONS });
   const { signal, timeoutMs, ...stored } = read;
-  return setSchedules(queue, [{ ...stored, ...entry }], callOf(read));
+  return setSchedules(queue, [{ ...stored, ...entry }], pickCallOptions(read));
 }
 
 export async function setSchedules<V>(
-  queue: FedQueue<V>,
+  queue: TargetQueue<V>,
   entries: Iterable<Entry<V>>,
   options: CallOptions,
 ): Promise<Changed> {
@@ -80,7 +85,7 @@ export async function setSchedules<V>(
     entries,
     '{ id, expression, value }',
   )) {
-    const checked = settingOf(queue, entry);
+    const checked = parseEntry(queue, entry);
     const setting = checked instanceof Promise ? await checked : checked;
     if (parseTiming(at.where, setting.spec).isInterval) feature = 'an interval schedule';
     bytes += setting.payload.length;
@@ -101,17 +106,20 @@ export async function setSchedules<V>(
   );
 }
 
-function settingOf<V>({ at, values, defaults }: FedQueue<V>, entry: Entry<V>): Setting | Promise<Setting> {
+function parseEntry<V>(
+  { at, values, defaults }: TargetQueue<V>,
+  entry: Entry<V>,
+): Setting | Promise<Setting> {
   if (typeof entry !== 'object' || entry === null)
     throw badOption(at.where, 'a schedule', entry, '{ id, expression, value }');
   const { id: givenId, expression, value, ...given } = entry;
   const id = storedId(at, givenId);
-  const where = whereOf(at, id);
+  const where = describeSchedule(at, id);
   const options = readOptions(where, given, STORED_OPTIONS);
-  const { text: spec, skipAfterMs, spec: timing } = timingOf(where, expression, options);
+  const { text: spec, skipAfterMs, spec: timing } = resolveTiming(where, expression, options);
   warnOfMisleadingTiming(at, timing);
-  const terms = jobTermsOf(where, options, defaults.terms);
-  const extras = jobExtrasOf(where, options, defaults.extras);
+  const terms = resolveJobTerms(where, options, defaults.terms);
+  const extras = resolveJobExtras(where, options, defaults.extras);
   const withPayload = (payload: string): Setting => {
     if (payload.length <= MAX_SCHEDULE_VALUE_BYTES) return { id, spec, skipAfterMs, terms, extras, payload };
     throw badOption(
@@ -130,7 +138,7 @@ export function deleteSchedules(
   given: Name | readonly Name[],
   options: CallOptions,
 ): Promise<Changed> {
-  const ids = listOf(given).map((id) => storedId(at, id));
+  const ids = toList(given).map((id) => storedId(at, id));
   const commands: KvPlainCommand[] = [];
   for (let from = 0; from < ids.length; from += SCHEDULES_PER_COMMAND)
     commands.push({
@@ -186,12 +194,12 @@ function notFound(at: StoredKey, stored: string): SmaltiError {
   const text =
     stored === ''
       ? `${at.where}: schedule not found; schedules() lists the names, and the property stored of schedule() resolves once it exists`
-      : `${whereOf(at, stored)}: not found; schedules.list() lists the ids`;
+      : `${describeSchedule(at, stored)}: not found; schedules.list() lists the ids`;
   return new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'refused' } });
 }
 
 export async function getSchedule<V>(
-  queue: FedQueue<V>,
+  queue: TargetQueue<V>,
   id: Name,
   options: ReadOptions,
 ): Promise<StoredScheduleInfo<V> | undefined> {
@@ -201,7 +209,7 @@ export async function getSchedule<V>(
 }
 
 export async function* listSchedules<V>(
-  queue: FedQueue<V>,
+  queue: TargetQueue<V>,
   options: ReadOptions,
 ): AsyncGenerator<StoredScheduleInfo<V>[]> {
   for (let from: string | null = ''; from !== null; ) {
@@ -219,30 +227,31 @@ interface Page<V> {
 }
 
 async function readPage<V>(
-  { at, values }: FedQueue<V>,
+  { at, values }: TargetQueue<V>,
   from: string,
   count: number,
   options: ReadOptions,
 ): Promise<Page<V>> {
-  if (!hasFeature(at, 'a stored schedule')) await demandFeature(at, 'a stored schedule', callOf(options));
+  if (!hasFeature(at, 'a stored schedule'))
+    await demandFeature(at, 'a stored schedule', pickCallOptions(options));
   const { result } = await at.query({ op: 'storedschedules', name: at.key, from, count }, options);
   const [json = result, payloads = result] = result.kind === 'results' ? result.results : [];
   const page = parseJson<StoredSchedulePage>(json);
   const infos = page.schedules.map((record, place) => {
-    const state = scheduleStateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) });
+    const state = toScheduleState(at.client, { ...record, next: nextOccurrenceOf(record, page) });
     return {
       id: toText(record.id),
       ...state,
       value: decodedValue(values, valuesOf(payloads)[place]),
       paused: record.isPaused === true,
-      ...(record.job && { options: optionsOf(state, record.job) }),
+      ...(record.job && { options: toJobOptions(state, record.job) }),
     };
   });
   return { infos, firstId: page.schedules[0]?.id, next: page.next };
 }
 
 /** A stored 0 means that a job option is not set, except for the two options that accept 0. */
-function optionsOf(
+function toJobOptions(
   { timeZone, graceMs, missed, overlap = 'queue' }: ScheduleState,
   { backoff, priority, keepResultMs, ...others }: JobTerms & JobExtras,
 ): StoredScheduleOptions {
@@ -278,6 +287,6 @@ function storedId(at: StoredKey, id: Name): string {
   );
 }
 
-function whereOf(at: StoredKey, id: string): string {
+function describeSchedule(at: StoredKey, id: string): string {
   return `${at.where}: schedule ${toText(id)}`;
 }

@@ -3,10 +3,10 @@ import { OVERLAPS } from '@smalti/keyspace/wire';
 import { badOption } from '../../calls/option-checks.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { type Subject, warnOnce } from '../../calls/warnings.ts';
-import { storedJson } from '../model/job-info.ts';
-import { milliseconds } from '../model/job-options.ts';
+import { parseStoredJson } from '../model/job-info.ts';
+import { parseMs } from '../model/job-options.ts';
 import { Calendar, type Occurrences } from './calendar.ts';
-import { formatInterval, IntervalCalendar, intervalOf } from './interval.ts';
+import { formatInterval, IntervalCalendar, parseInterval } from './interval.ts';
 import type { Interval, Spec, TimingOptions } from './schedule-types.ts';
 
 const DEFAULT_GRACE_MS = 60_000;
@@ -36,9 +36,9 @@ export interface Timing {
 const timings = new Map<string, Timing>();
 
 /** @param where names the schedule in errors. @throws SmaltiError `BAD_OPTION` */
-export function timingOf(where: string, given: string | Interval, options: TimingOptions): Timing {
+export function resolveTiming(where: string, given: string | Interval, options: TimingOptions): Timing {
   const { timeZone = 'UTC', missed = 'once', overlap = 'queue' } = options;
-  const interval = intervalOf(where, given);
+  const interval = parseInterval(where, given);
   if (interval !== null && timeZone !== 'UTC')
     throw badOption(
       where,
@@ -49,7 +49,7 @@ export function timingOf(where: string, given: string | Interval, options: Timin
   const expression = interval === null ? (given as string) : formatInterval(interval);
   if (missed !== 'once' && missed !== 'skip') throw badOption(where, 'missed', missed, "'once' or 'skip'");
   if (!OVERLAPS.includes(overlap)) throw badOption(where, 'overlap', overlap, "'queue', 'skip' or 'latest'");
-  const graceMs = milliseconds(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS, MIN_GRACE_MS);
+  const graceMs = parseMs(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS, MIN_GRACE_MS);
   const spec = { expression, timeZone, missed, graceMs, overlap };
   // Without `overlap`, the text must be that of release 0.3.0, whose processes then share the declaration.
   const text = toStored(
@@ -60,7 +60,7 @@ export function timingOf(where: string, given: string | Interval, options: Timin
     spec,
     text,
     skipAfterMs: missed === 'skip' ? graceMs : null,
-    calendar: interval === null ? calendarOf(where, spec) : new IntervalCalendar(interval),
+    calendar: interval === null ? createCalendar(where, spec) : new IntervalCalendar(interval),
     isInterval: interval !== null,
   };
   if (timings.size === MAX_CACHED_TIMINGS) timings.clear();
@@ -72,11 +72,11 @@ export function timingOf(where: string, given: string | Interval, options: Timin
 export function parseTiming(where: string, text: string): Timing {
   const known = timings.get(text);
   if (known !== undefined) return known;
-  const spec = { ...(storedJson(text) as Spec) };
-  return timingOf(where, spec.expression, spec);
+  const spec = { ...(parseStoredJson(text) as Spec) };
+  return resolveTiming(where, spec.expression, spec);
 }
 
-function calendarOf(where: string, { expression, timeZone }: Spec): Calendar {
+function createCalendar(where: string, { expression, timeZone }: Spec): Calendar {
   try {
     return new Calendar(expression, timeZone);
   } catch (cause) {

@@ -7,14 +7,14 @@ import { hasVersion5 } from '../model/queue-state.ts';
 
 /** Notifies the running jobs of one queue in this process when they are cancelled. */
 export class Cancellations {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   /** The listener of each lease, with the stored id of its job. */
   readonly #listeners = new Map<() => void, string>();
   #subscription: { readonly observation: Observation; readonly unlisten: () => void } | null = null;
   readonly #holds = new Set<() => void>();
 
   constructor(at: StoredKey) {
-    this.#at = at;
+    this.#storage = at;
   }
 
   /**
@@ -26,7 +26,7 @@ export class Cancellations {
       if (this.#holds.delete(release) && this.#holds.size === 0) this.#close();
     };
     this.#holds.add(release);
-    if (this.#subscription === null && viewOf(this.#at.client).isCrowded?.() !== true) this.#open();
+    if (this.#subscription === null && viewOf(this.#storage.client).isCrowded?.() !== true) this.#open();
     return release;
   }
 
@@ -39,7 +39,7 @@ export class Cancellations {
   }
 
   #open(): void {
-    const { client, key: name } = this.#at;
+    const { client, key: name } = this.#storage;
     if (this.#subscription !== null || !hasVersion5(client)) return;
     const observation = viewOf(client).observe({ op: 'cancelledjobs', name });
     const unlisten = observation.changed(() => {
@@ -58,9 +58,9 @@ export class Cancellations {
       const result = this.#subscription?.observation.current();
       return result === undefined ? [] : valuesOf(result);
     } catch (error) {
-      if (!this.#at.client.ended.aborted)
+      if (!this.#storage.client.ended.aborted)
         warnOnce(
-          this.#at,
+          this.#storage,
           'cancel',
           () => `job.signal cannot report cancellations: ${(error as Error).message}`,
         );

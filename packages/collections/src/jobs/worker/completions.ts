@@ -19,11 +19,11 @@ interface Batch {
  * take follows at once, the acknowledgements are sent alone. Sharing an entry requires state machine version 4.
  */
 export class Completions {
-  readonly #at: StoredKey;
+  readonly #storage: StoredKey;
   #batch: Batch | null = null;
 
   constructor(at: StoredKey) {
-    this.#at = at;
+    this.#storage = at;
   }
 
   /** Resolves with false if the job's lease was lost. */
@@ -43,8 +43,8 @@ export class Completions {
     const { leases, timer, sent } = this.#batch;
     this.#batch = null;
     timer.cancel();
-    const result = this.#at
-      .execute({ op: 'finishjobs', name: this.#at.key, leases, next }, {})
+    const result = this.#storage
+      .execute({ op: 'finishjobs', name: this.#storage.key, leases, next }, {})
       .then((answer) => answer.result);
     sent(result);
     return result;
@@ -55,6 +55,11 @@ export class Completions {
     const lost = new Promise<KvResult>((resolve) => {
       sent = resolve;
     }).then((result) => new Set(valuesOf((result.kind === 'results' && result.results[2]) || result)));
-    return { leases: [], timer: this.#at.client.clock.setTimer(0, () => void this.send(null)), lost, sent };
+    return {
+      leases: [],
+      timer: this.#storage.client.clock.setTimer(0, () => void this.send(null)),
+      lost,
+      sent,
+    };
   }
 }

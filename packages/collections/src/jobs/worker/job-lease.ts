@@ -13,16 +13,16 @@ import { integerOf, processFailure } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOfJsonLoss } from '../../keys/json-losses.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { RENEW_SHARE, SAFE_SHARE } from '../../locks/claim.ts';
+import { RENEW_SHARE, SAFE_TTL_SHARE } from '../../locks/claim.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
-import { type Failure, failureOf } from '../model/job-error.ts';
+import { type Failure, toFailure } from '../model/job-error.ts';
 import { hasVersion5 } from '../model/queue-state.ts';
 import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';
 import { noteRefusal } from './refusals.ts';
 import type { Slots } from './slots.ts';
 
-type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
+type SettleMode = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
 /** The dependencies that the leases of one queue share in this process. */
 export interface LeaseContext {
@@ -69,19 +69,19 @@ export class JobLease {
   #nextProgress: string | null = null;
   #progressSent: Promise<void> | null = null;
   /** The end of the lease on the local clock. */
-  #until: number;
+  #expiresAt: number;
   #expiry: Timer | null = null;
   #renewal: Timer | null = null;
   #isRunning = false;
-  #isReported = false;
+  #hasWarned = false;
   #isDisposed = false;
   #isCancelled = false;
   /** The command that ends the job, once it is sent. Only the first such command counts, unless it fails. */
-  #end: Promise<void> | null = null;
+  #settlement: Promise<void> | null = null;
   /** Set once it is certain that the job no longer belongs to this worker. */
   #refusal: SmaltiError | null = null;
   /** Set by {@link turnAway}. Its `send` replaces every other outcome. */
-  #turnedAway: { readonly refusal: SmaltiError; readonly send: () => Promise<void> } | null = null;
+  #forcedOutcome: { readonly refusal: SmaltiError; readonly send: () => Promise<void> } | null = null;
 
   /** @param sentAt the local time just before the job was requested. The lease is measured from this time. */
   constructor(
@@ -98,7 +98,7 @@ export class JobLease {
     this.#shutdown = shutdown;
     this.#takenAt = sentAt;
     this.#hasCodec = hasCodec;
-    this.#until = sentAt + SAFE_SHARE * terms.leaseMs;
+    this.#expiresAt = sentAt + SAFE_TTL_SHARE * terms.leaseMs;
     this.#watchExpiry();
     this.#unregister = [
       cancellations.subscribe(),
@@ -141,20 +141,20 @@ export class JobLease {
   }
 
   get isEnded(): boolean {
-    return this.#end !== null;
+    return this.#settlement !== null;
   }
 
   get isTurnedAway(): boolean {
-    return this.#turnedAway !== null;
+    return this.#forcedOutcome !== null;
   }
 
   /** The time until the lease ends, unless it is extended. */
   get leftMs(): number {
-    return this.#until - this.at.client.clock.now();
+    return this.#expiresAt - this.at.client.clock.now();
   }
 
   get isLost(): boolean {
-    return this.#lostReason !== undefined || this.at.client.clock.now() >= this.#until;
+    return this.#lostReason !== undefined || this.at.client.clock.now() >= this.#expiresAt;
   }
 
   /** How often the job has failed before this attempt. */
@@ -164,16 +164,16 @@ export class JobLease {
 
   /** Throws if the attempt has failed or ended, or if another worker may have the job. */
   checkActive(): void {
-    if (this.#turnedAway !== null) throw this.#turnedAway.refusal;
+    if (this.#forcedOutcome !== null) throw this.#forcedOutcome.refusal;
     const isOver = this.isEnded || /* mark: attempt-has-failed */ this.hasFailed;
     if (isOver || this.isLost)
-      throw this.#lostReason ?? this.#notMine(isOver ? 'its attempt has ended' : 'its lease expired');
+      throw this.#lostReason ?? this.#leaseLostError(isOver ? 'its attempt has ended' : 'its lease expired');
   }
 
   /** Keeps the lease extended while `work` runs. `work` must end the job. */
   async during(work: () => Promise<void>): Promise<void> {
     this.#isRunning = true;
-    this.#renewIn(this.#until - RENEW_SHARE * this.terms.leaseMs - this.at.client.clock.now());
+    this.#renewIn(this.#expiresAt - RENEW_SHARE * this.terms.leaseMs - this.at.client.clock.now());
     try {
       await work();
     } finally {
@@ -217,7 +217,7 @@ export class JobLease {
    * is done.
    */
   completion(result: unknown): KvPlainCommand {
-    if (this.#turnedAway !== null) throw this.#turnedAway.refusal;
+    if (this.#forcedOutcome !== null) throw this.#forcedOutcome.refusal;
     const { id, token, extras } = this.job;
     if (extras.keepResultMs === 0) return this.command('done');
     try {
@@ -240,7 +240,7 @@ export class JobLease {
     this.failure ??= failure;
     this.hasFailed = true;
     if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded)
-      return this.#settle(this.#backAfter(refusal, delayMs, options), ready);
+      return this.#settle(this.#giveBackAfter(refusal, delayMs, options), ready);
     const isLast =
       /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
     const reason = toStored(failure.reason, 'the reason');
@@ -265,9 +265,9 @@ export class JobLease {
    * refusal can neither complete nor fail a job whose work has not run.
    */
   turnAway(refusal: SmaltiError): SmaltiError {
-    this.failure ??= { ...failureOf(refusal), refusal };
+    this.failure ??= { ...toFailure(refusal), refusal };
     this.hasFailed = true;
-    this.#turnedAway = { refusal, send: this.#backAfter(refusal, 0, {}) };
+    this.#forcedOutcome = { refusal, send: this.#giveBackAfter(refusal, 0, {}) };
     // If the command fails, the next call that ends the job repeats it.
     this.giveBack().catch(() => {});
     return refusal;
@@ -286,36 +286,36 @@ export class JobLease {
   }
 
   async extend(options: CallOptions): Promise<void> {
-    const until = this.at.client.clock.now() + SAFE_SHARE * this.terms.leaseMs;
+    const until = this.at.client.clock.now() + SAFE_TTL_SHARE * this.terms.leaseMs;
     const { result } = await this.at.execute(this.command('keep', this.terms.leaseMs), options);
     // A lease extension can be applied before or after the command that ends the job, so a refused extension is an error only if the job
     // has not ended.
     if (integerOf(result) !== 1 && !this.isEnded) throw this.#refuse();
     if (integerOf(result) !== 1 || this.#expiry === null) return;
-    this.#until = Math.max(this.#until, until);
+    this.#expiresAt = Math.max(this.#expiresAt, until);
     this.#watchExpiry();
   }
 
   /** Logs that the job's outcome has not reached the group, unless the loss of its lease has already been logged. */
   reportUnsettled(error: unknown): void {
     const why = error instanceof Error ? error.message : String(error);
-    this.#warn(this.#notMine(`its outcome could not be recorded, so it may run again: ${why}`));
+    this.#warn(this.#leaseLostError(`its outcome could not be recorded, so it may run again: ${why}`));
   }
 
   /** Records that a transaction has acknowledged the job. */
   endedElsewhere(): void {
     this.isCompleted = true;
-    this.#end = Promise.resolve();
+    this.#settlement = Promise.resolve();
     this.#settled();
   }
 
-  command(how: How, delay = 0, reason = ''): KvPlainCommand {
+  command(how: SettleMode, delay = 0, reason = ''): KvPlainCommand {
     const { id, token } = this.job;
     return { op: 'settle', name: this.at.key, id, token, how, delay, reason };
   }
 
   /** Returns the call that gives the job back after a refusal. */
-  #backAfter(refusal: SmaltiError, minDelayMs: number, options: CallOptions): () => Promise<void> {
+  #giveBackAfter(refusal: SmaltiError, minDelayMs: number, options: CallOptions): () => Promise<void> {
     const delayMs = noteRefusal(this.at, refusal, this.at.client.clock.now() - this.#takenAt);
     return () => this.send(this.command('back', Math.max(minDelayMs, delayMs)), options);
   }
@@ -323,15 +323,15 @@ export class JobLease {
   /** @param ready delays the command. The outcome is decided at once, so a later one cannot overtake it. */
   #settle(sendOutcome: () => Promise<void>, ready?: Promise<void>): Promise<void> {
     if (this.#refusal !== null) return Promise.reject(this.#refusal);
-    const send = this.#turnedAway?.send ?? sendOutcome;
-    this.#end ??= this.#shutdown.track(ready?.then(send) ?? send()).then(
+    const send = this.#forcedOutcome?.send ?? sendOutcome;
+    this.#settlement ??= this.#shutdown.track(ready?.then(send) ?? send()).then(
       () => this.#settled(),
       (error) => {
-        this.#end = null;
+        this.#settlement = null;
         throw error;
       },
     );
-    return this.#end;
+    return this.#settlement;
   }
 
   async #sendProgress(): Promise<void> {
@@ -352,7 +352,7 @@ export class JobLease {
       warnOfJsonLoss(this.at, what === 'progress' ? 'a progress report' : 'a result', value, this.#hasCodec);
       return text;
     } catch (cause) {
-      const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${failureOf(cause).reason}`;
+      const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${toFailure(cause).reason}`;
       throw new SmaltiError('ENCODING', text, { outcome: 'not-applied', cause });
     }
   }
@@ -364,7 +364,7 @@ export class JobLease {
   }
 
   #refuse(): SmaltiError {
-    this.#refusal ??= this.#notMine(
+    this.#refusal ??= this.#leaseLostError(
       'either its lease expired, and another worker may have it, or its queue was deleted',
     );
     this.#lose(this.#refusal);
@@ -372,7 +372,7 @@ export class JobLease {
     return this.#refusal;
   }
 
-  #notMine(why: string): SmaltiError {
+  #leaseLostError(why: string): SmaltiError {
     const text = `${this.at.where}: job ${this.id} no longer belongs to this worker: ${why}`;
     return new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'lost' } });
   }
@@ -383,9 +383,9 @@ export class JobLease {
    */
   #handBack(): void {
     if (!this.isEnded && this.#refusal === null) {
-      const leftMs = this.#until + (1 - SAFE_SHARE) * this.terms.leaseMs - this.at.client.clock.now();
+      const leftMs = this.#expiresAt + (1 - SAFE_TTL_SHARE) * this.terms.leaseMs - this.at.client.clock.now();
       this.giveBack(/* mark: rest-of-lease */ Math.max(0, Math.ceil(leftMs))).catch(() => {});
-      this.#refusal = this.#notMine('close() timed out waiting for it, so it will run again');
+      this.#refusal = this.#leaseLostError('close() timed out waiting for it, so it will run again');
       this.#warn(this.#refusal);
     }
     this.#dispose();
@@ -407,7 +407,7 @@ export class JobLease {
   #watchExpiry(): void {
     const { clock } = this.at.client;
     this.#expiry?.cancel();
-    this.#expiry = clock.setTimer(Math.max(0, this.#until - clock.now()), () => {
+    this.#expiry = clock.setTimer(Math.max(0, this.#expiresAt - clock.now()), () => {
       const text = `${this.at.where}: the lease of job ${this.id} expired: the job was not finished or extended within ${this.terms.leaseMs} ms`;
       // If the job is being ended, the reply to that command will show whether the lease was lost.
       if (!this.isEnded) this.#lose(new SmaltiError('TIMEOUT', text));
@@ -428,8 +428,8 @@ export class JobLease {
   }
 
   #warn({ message }: SmaltiError): void {
-    if (this.#isReported) return;
-    this.#isReported = true;
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
     this.at.client.logger.warn(message, {
       queue: toText(this.at.key),
       job: this.id,

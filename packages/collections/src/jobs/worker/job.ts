@@ -8,15 +8,15 @@ import {
   type KvPlainCommand,
 } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
-import { CALL_OPTIONS, type CallOptions, callOf } from '../../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../../calls/call-options.ts';
 import { toNumber } from '../../calls/option-checks.ts';
 import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
 import { asMemberHandle, Batch } from '../model/batch.ts';
 import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';
-import { failureOf, statedFailure } from '../model/job-error.ts';
-import { type FailedAttempt, failedAttemptsOf, storedJson } from '../model/job-info.ts';
+import { failureFromReason, toFailure } from '../model/job-error.ts';
+import { type FailedAttempt, parseStoredJson, toFailedAttempts } from '../model/job-info.ts';
 import type { TraceContext } from '../model/tracing.ts';
 import type { JobLease } from './job-lease.ts';
 import { Steps } from './steps.ts';
@@ -105,24 +105,26 @@ export class Job<V> {
 
   /** The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or the worker was of release 0.3.0. */
   get errors(): readonly FailedAttempt[] {
-    this.#errors ??= failedAttemptsOf(this.#lease.at.client, decodeJobNotes(this.#lease.job.notes).errors);
+    this.#errors ??= toFailedAttempts(this.#lease.at.client, decodeJobNotes(this.#lease.job.notes).errors);
     return this.#errors;
   }
 
   /** The producer's trace context, for `propagation.extract` of OpenTelemetry. It is empty unless the producer's queue has `telemetry`. */
   get traceContext(): TraceContext {
-    this.#traceContext ??= { ...(storedJson(decodeJobNotes(this.#lease.job.notes).trace) as TraceContext) };
+    this.#traceContext ??= {
+      ...(parseStoredJson(decodeJobNotes(this.#lease.job.notes).trace) as TraceContext),
+    };
     return this.#traceContext;
   }
 
   /** The run of the batch of which this job is a member. */
   get batch(): Batch | undefined {
-    return asMemberHandle(this.#linked('batch'));
+    return asMemberHandle(this.#linkedBatch('batch'));
   }
 
   /** The run of the batch for which this job has waited. It has the counts and the members' results. */
   get after(): Batch | undefined {
-    return this.#linked('after');
+    return this.#linkedBatch('after');
   }
 
   /**
@@ -205,16 +207,16 @@ export class Job<V> {
   async retry(delayMs?: number, options: RetryOptions = {}): Promise<void> {
     const { at } = this.#lease;
     const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
-    const delay = this.#delayOf(delayMs);
+    const delay = this.#parseDelay(delayMs);
     if (delayMs == null && this.#lease.job.extras.backoff !== null) warnOfIneffective(at, 'backoff');
     // Callers may also pass the error itself as `reason`.
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
-    const failure = thrown === undefined ? statedFailure('') : failureOf(thrown);
-    const stated = typeof reason === 'string' ? statedFailure(reason) : failure;
+    const failure = thrown === undefined ? failureFromReason('') : toFailure(thrown);
+    const stated = typeof reason === 'string' ? failureFromReason(reason) : failure;
     await this.#lease.fail(
       delay,
       { ...failure, reason: stated.reason },
-      callOf(call),
+      pickCallOptions(call),
       this.#steps?.othersSettled(),
     );
   }
@@ -236,7 +238,7 @@ export class Job<V> {
     // A program may use this method as a listener, which receives an error or an event.
     const given: unknown = delayMs;
     await this.#lease.giveBack(
-      given instanceof Error || 'target' in Object(given) ? 0 : this.#delayOf(delayMs),
+      given instanceof Error || 'target' in Object(given) ? 0 : this.#parseDelay(delayMs),
       this.#steps?.othersSettled(),
     );
   }
@@ -257,12 +259,12 @@ export class Job<V> {
     this.#lease.endedElsewhere();
   }
 
-  #linked(link: 'batch' | 'after'): Batch | undefined {
+  #linkedBatch(link: 'batch' | 'after'): Batch | undefined {
     const reference = decodeLinks(this.#lease.job.links)[link];
     return reference === null ? undefined : new Batch(this.#lease.at.client, reference);
   }
 
-  #delayOf(delayMs: number | undefined): number {
+  #parseDelay(delayMs: number | undefined): number {
     const { at } = this.#lease;
     const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
     warnOfTimestamp(at, delay);

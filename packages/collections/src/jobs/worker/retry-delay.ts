@@ -1,7 +1,7 @@
 import { backoffMs } from '@smalti/core';
 import type { JobBackoff } from '@smalti/keyspace/wire';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
-import { failureOf } from '../model/job-error.ts';
+import { toFailure } from '../model/job-error.ts';
 import { DEFAULT_BACKOFF } from '../model/job-options.ts';
 import type { JobLease } from './job-lease.ts';
 
@@ -30,7 +30,7 @@ export function retryDelayMs(
       return Math.ceil(Math.min(Math.max(0, Number(ms)), MAX_DELAY_MS));
     problem = `returned ${String(ms)}, which is not a number`;
   } catch (error) {
-    problem = `threw ${failureOf(error).reason}`;
+    problem = `threw ${toFailure(error).reason}`;
   }
   at.client.logger.warn(`${at.where}: retryMs ${problem}, so the job is retried after ${defaultMs} ms`);
   return defaultMs;

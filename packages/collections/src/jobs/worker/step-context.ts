@@ -15,7 +15,7 @@ interface Host {
 
 let storage: Storage | undefined;
 /** The steps whose effects are on the call stack. */
-let calling: readonly object[] | undefined;
+let stepsOnStack: readonly object[] | undefined;
 let runningEffects = 0;
 
 function hostStorage(): Storage | undefined {
@@ -28,17 +28,17 @@ function hostStorage(): Storage | undefined {
 /** Returns the steps, of any job, whose effects have led to this call. In a browser that is unknown after an `await`, and the result is undefined. */
 export function enclosingSteps(): readonly object[] | undefined {
   const context = hostStorage();
-  return context === undefined ? calling : (context.getStore() ?? []);
+  return context === undefined ? stepsOnStack : (context.getStore() ?? []);
 }
 
 /** Runs the effect of a step, and all that it awaits, inside that step. */
 export async function runInside(step: object, effect: () => unknown): Promise<unknown> {
-  const [context, outer] = [hostStorage(), calling];
+  const [context, outer] = [hostStorage(), stepsOnStack];
   const start = async (): Promise<unknown> => effect();
   runningEffects++;
-  calling = [...(enclosingSteps() ?? []), step];
-  const outcome = context === undefined ? start() : context.run(calling, start);
-  calling = outer;
+  stepsOnStack = [...(enclosingSteps() ?? []), step];
+  const outcome = context === undefined ? start() : context.run(stepsOnStack, start);
+  stepsOnStack = outer;
   try {
     return await outcome;
   } finally {

@@ -10,9 +10,9 @@ import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { isFinal } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
-import { aborting, continuous, firstOf, Notifier } from '../../waiting/deadline.ts';
+import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import { lacksVersion, noteStepError, UnrecoverableError } from '../model/job-error.ts';
-import { storedJson } from '../model/job-info.ts';
+import { parseStoredJson } from '../model/job-info.ts';
 import { checkFeature } from '../model/needed-version.ts';
 import type { JobLease } from './job-lease.ts';
 import { enclosingSteps, runInside } from './step-context.ts';
@@ -32,7 +32,7 @@ interface RunningStep {
 }
 
 /** A call that waits to settle. */
-interface Turn {
+interface SettleWaiter {
   readonly position: number;
   readonly throws: boolean;
   readonly settle: () => void;
@@ -47,13 +47,13 @@ interface Turn {
 export class Steps {
   readonly #lease: JobLease;
   readonly #clock: Clock;
-  readonly #earlier = new Map<string, { readonly result: string; readonly position: number }>();
+  readonly #earlierResults = new Map<string, { readonly result: string; readonly position: number }>();
   /** The names of the steps that are running or have finished in this attempt. */
-  readonly #used = new Set<string>();
+  readonly #usedNames = new Set<string>();
   readonly #running = new Set<RunningStep>();
   readonly #changed = new Notifier();
   /** The calls that wait for their turn to settle, ordered by position. */
-  readonly #turns: Turn[] = [];
+  readonly #settleQueue: SettleWaiter[] = [];
   #lastRecord: Promise<unknown> = Promise.resolve();
   #recorded: number;
   #hasThrown = false;
@@ -64,8 +64,11 @@ export class Steps {
     this.#lease = lease;
     this.#clock = continuous(lease.at.client.clock);
     for (const [name, result] of decodeSteps(decodeJobNotes(lease.job.notes)))
-      this.#earlier.set(name, { result, position: /* mark: record-position */ this.#earlier.size });
-    this.#recorded = this.#earlier.size;
+      this.#earlierResults.set(name, {
+        result,
+        position: /* mark: record-position */ this.#earlierResults.size,
+      });
+    this.#recorded = this.#earlierResults.size;
     lease.onDisposed(() => this.#changed.notify());
   }
 
@@ -90,18 +93,18 @@ export class Steps {
         step.length,
         `from 1 to ${MAX_STEP_NAME_BYTES} bytes`,
       );
-    if (this.#used.has(step))
+    if (this.#usedNames.has(step))
       throw badOption(where, 'the name of a step', name, 'used once in an attempt; in a loop, add the index');
-    const earlier = /* mark: recorded-step */ this.#earlier.get(step);
+    const earlier = /* mark: recorded-step */ this.#earlierResults.get(step);
     const isNested = (this.#callers ?? this.#effects).some(({ endsAttempt }) => !endsAttempt);
     if (earlier === undefined) this.#checkStart(where, isNested);
-    this.#used.add(step);
+    this.#usedNames.add(step);
     let result = earlier?.result;
     try {
       result ??= await this.#runAndRecord(step, isNested, effect);
-      return storedJson(result);
+      return parseStoredJson(result);
     } finally {
-      await this.#turn(earlier?.position ?? Number.POSITIVE_INFINITY, result === undefined);
+      await this.#waitToSettle(earlier?.position ?? Number.POSITIVE_INFINITY, result === undefined);
     }
   }
 
@@ -182,7 +185,7 @@ export class Steps {
     try {
       const value = await runInside(step, effect).catch((error) => {
         // The handler may try this step again.
-        this.#used.delete(name);
+        this.#usedNames.delete(name);
         noteStepError(error);
         throw error;
       });
@@ -235,7 +238,7 @@ export class Steps {
         const isFull = code === 'OUT_OF_MEMORY';
         if (isFull) lease.slots?.park(lease, this.#heldBytes);
         const pauseMs = backoffMs(RECORD_RETRY_MS, isFull ? refusals++ : 0, MAX_RECORD_RETRY_MS);
-        await firstOf(this.#clock, pauseMs, aborting(at.client.ended));
+        await waitForAny(this.#clock, pauseMs, abortEvent(at.client.ended));
         if (lease.isLost) lease.checkActive();
         if (lease.isCancelled) lease.signal.throwIfAborted();
       }
@@ -250,28 +253,33 @@ export class Steps {
   }
 
   /** Resolves in a turn of its own, after the waiting calls whose position is not higher. */
-  #turn(position: number, throws: boolean): Promise<void> {
+  #waitToSettle(position: number, throws: boolean): Promise<void> {
     return new Promise((settle) => {
-      const place = this.#turns.findIndex((each) => each.position > position);
-      this.#turns.splice(place < 0 ? this.#turns.length : place, 0, { position, throws, settle });
-      if (this.#turns.length === 1) void this.#giveTurns();
+      const place = this.#settleQueue.findIndex((each) => each.position > position);
+      this.#settleQueue.splice(place < 0 ? this.#settleQueue.length : place, 0, { position, throws, settle });
+      if (this.#settleQueue.length === 1) void this.#drainSettleQueue();
     });
   }
 
-  async #giveTurns(): Promise<void> {
+  async #drainSettleQueue(): Promise<void> {
     const lease = this.#lease;
     // An attempt that is ending needs no slot. Waiting for one could leave an enclosing step unrecorded.
     const mayContinue = (): boolean =>
       !lease.slots?.isAwaitedBy(lease) || this.#waits > 0 || lease.signal.aborted;
-    while (this.#turns.length > 0) {
+    while (this.#settleQueue.length > 0) {
       // A microtask would not do, because the branches of a race pass a result through different numbers of promises.
-      await firstOf(this.#clock, 0);
+      await waitForAny(this.#clock, 0);
       if (!mayContinue())
-        await this.#changed.until(this.#clock, mayContinue, Number.POSITIVE_INFINITY, aborting(lease.signal));
-      const turn = this.#turns.shift();
+        await this.#changed.until(
+          this.#clock,
+          mayContinue,
+          Number.POSITIVE_INFINITY,
+          abortEvent(lease.signal),
+        );
+      const turn = this.#settleQueue.shift();
       turn?.settle();
       // Steps that fail together share a turn, so that each can start its fallback before the first error ends the attempt.
-      while (turn?.throws && this.#turns[0]?.throws) this.#turns.shift()?.settle();
+      while (turn?.throws && this.#settleQueue[0]?.throws) this.#settleQueue.shift()?.settle();
     }
   }
 }

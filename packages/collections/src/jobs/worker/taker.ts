@@ -15,11 +15,11 @@ import type { CallOptions } from '../../calls/call-options.ts';
 import { integerOf, isFinal } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { aborting, Deadline, type Listen, Notifier } from '../../waiting/deadline.ts';
+import { abortEvent, Deadline, type Listen, Notifier } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { WaitQueues } from '../../waiting/wait-queues.ts';
 import { RESEND_DELAY_MS } from '../model/job-options.ts';
-import { type QueueState, queueStateOf } from '../model/queue-state.ts';
+import { parseQueueState, type QueueState } from '../model/queue-state.ts';
 import { Cancellations } from './cancellations.ts';
 import { Completions } from './completions.ts';
 import { JobLease, type LeaseContext } from './job-lease.ts';
@@ -45,10 +45,10 @@ export class Taker {
   readonly #leaseContext: LeaseContext;
   readonly #waitQueues = new WaitQueues<null, null>(() => null);
   /** Fires when a job is expected, or the observation was replaced. */
-  readonly #stirred = new Notifier();
+  readonly #wakeUp = new Notifier();
   #isJobExpected = false;
   #observation: Observation | null = null;
-  #followers = 0;
+  #observers = 0;
   /** The number of followers that are `work()` calls. */
   #workers = 0;
 
@@ -60,26 +60,26 @@ export class Taker {
   }
 
   /** Watches the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} work only during that time. */
-  async following<T>(work: () => Promise<T>, isWorker = false): Promise<T> {
-    this.#addFollowers(1, isWorker);
+  async whileObserving<T>(work: () => Promise<T>, isWorker = false): Promise<T> {
+    this.#addObservers(1, isWorker);
     try {
       return await work();
     } finally {
-      this.#addFollowers(-1, isWorker);
+      this.#addObservers(-1, isWorker);
     }
   }
 
   /** All followers share one observation. It states the number of workers, so it is replaced when that number changes. */
-  #addFollowers(change: 1 | -1, isWorker: boolean): void {
-    this.#followers += change;
+  #addObservers(change: 1 | -1, isWorker: boolean): void {
+    this.#observers += change;
     if (isWorker) this.#workers += change;
-    if (isWorker || this.#followers === 0) {
+    if (isWorker || this.#observers === 0) {
       this.#observation?.close();
       this.#observation = null;
     }
-    if (this.#followers > 0)
+    if (this.#observers > 0)
       this.#observation ??= viewOf(this.at.client).observe(queueObservation(this.at.key, this.#workers));
-    if (isWorker) this.#stirred.notify();
+    if (isWorker) this.#wakeUp.notify();
   }
 
   /**
@@ -97,12 +97,12 @@ export class Taker {
    */
   expectJob(): void {
     this.#isJobExpected = true;
-    this.#stirred.notify();
+    this.#wakeUp.notify();
   }
 
   /** Two events to listen for: the queue has changed, and this process has left the group. */
   get changes(): readonly Listen[] {
-    const ended = aborting(this.at.client.ended);
+    const ended = abortEvent(this.at.client.ended);
     return this.#observation === null ? [ended] : [this.#observation.changed, ended];
   }
 
@@ -129,7 +129,7 @@ export class Taker {
     const place = this.#waitQueues.join('', null);
     try {
       await place.untilFirst(deadline);
-      return await this.following(async () => {
+      return await this.whileObserving(async () => {
         for (let minMs = 0; await this.#untilDue(deadline, minMs, interrupt); minMs = MIN_POLL_MS) {
           const leases = await request();
           if (leases.length > 0) return leases;
@@ -177,7 +177,7 @@ export class Taker {
       await deadline.wait(
         Number.isFinite(waitMs) ? Math.min(waitMs, MAX_SLEEP_MS) : waitMs,
         ...this.changes,
-        this.#stirred.listen,
+        this.#wakeUp.listen,
         ...(interrupt === null ? [] : [interrupt.changed]),
       );
     }
@@ -187,7 +187,7 @@ export class Taker {
 
   /** The queue counts as empty until its state is known. */
   get #state(): QueueState {
-    return queueStateOf(this.#observation?.current() ?? OK);
+    return parseQueueState(this.#observation?.current() ?? OK);
   }
 
   /** Repeats the request until the group answers or the deadline passes. */
@@ -220,7 +220,7 @@ export class Taker {
       const unsubscribe = onAbort([signal], () => reject(abortedError({ outcome: 'not-applied' })));
       const release = this.#leaseContext.cancellations.subscribe();
       const sent = this.#send(count, suspect).then((leases) => {
-        // A lease may also have run out while the answer was on its way.
+        // A lease may also have run out while the answer was in flight.
         const usable = new Set(signal?.aborted === true ? [] : leases.filter((lease) => !lease.isLost));
         for (const lease of leases) if (!usable.has(lease)) lease.giveBack().catch(() => {});
         resolve([...usable]);

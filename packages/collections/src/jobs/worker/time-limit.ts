@@ -1,6 +1,6 @@
 import { type Clock, SmaltiError } from '@smalti/core';
 import { continuous } from '../../waiting/deadline.ts';
-import { refusalIn } from '../model/job-error.ts';
+import { findRefusal } from '../model/job-error.ts';
 import type { JobLease } from './job-lease.ts';
 
 /**
@@ -43,7 +43,7 @@ export function withinTimeLimit(
       // Waiting for a quorum may be what took the time.
       outcome.then(
         () => reject(overdue),
-        (thrown) => reject(refusalIn(thrown) ?? overdue),
+        (thrown) => reject(findRefusal(thrown) ?? overdue),
       );
     });
   });

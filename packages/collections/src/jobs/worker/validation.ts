@@ -4,7 +4,7 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { type Schema, Values } from '../../keys/values.ts';
 import type { Work } from './worker.ts';
 
-const STORED_FORM =
+const STORED_FORM_HINT =
   "A job holds the output of its producer's schema, as the codec returns it: if that differs from the input, pass a schema of the stored value as validate";
 
 /**
@@ -30,7 +30,8 @@ export function withValidation<V>(
     throw badOption(at.where, 'schema', undefined, 'an option of the queue if validate is true');
   if (validate === false || !values.hasSchema) return handler;
   // The output is dropped, because `put` has already applied the schema's transformations.
-  if (validate === true) return (job) => then(values.validated(job.value, STORED_FORM), () => handler(job));
+  if (validate === true)
+    return (job) => then(values.validated(job.value, STORED_FORM_HINT), () => handler(job));
   let hasWarned = false;
   const check = async (read: () => V, id: string): Promise<void> => {
     try {
@@ -41,7 +42,7 @@ export function withValidation<V>(
       warnOnce(
         at,
         'schema',
-        () => `job ${id} runs although ${(error as Error)?.message}; ${advice}. ${STORED_FORM}`,
+        () => `job ${id} runs although ${(error as Error)?.message}; ${advice}. ${STORED_FORM_HINT}`,
       );
     }
   };

@@ -4,10 +4,10 @@ import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinal } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Schema, Values } from '../../keys/values.ts';
-import { aborting, continuous, firstOf, Notifier } from '../../waiting/deadline.ts';
+import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
-import { failureOf, isInterruption } from '../model/job-error.ts';
+import { isInterruption, toFailure } from '../model/job-error.ts';
 import { MAX_COUNT, RESEND_DELAY_MS } from '../model/job-options.ts';
 import {
   QUEUE_LIMITS,
@@ -130,7 +130,7 @@ export class Worker<V> {
 
   /** Runs jobs until the signal aborts or the group is closed, and then waits for the running jobs. */
   run(): Promise<void> {
-    return this.#taker.following(() => this.#run(), true);
+    return this.#taker.whileObserving(() => this.#run(), true);
   }
 
   async #run(): Promise<void> {
@@ -152,7 +152,7 @@ export class Worker<V> {
             clock,
             () => slots.free > 0 || signal.aborted,
             Number.POSITIVE_INFINITY,
-            aborting(signal),
+            abortEvent(signal),
           );
         else if (interrupt.holds()) await this.#isolateSuspect();
         else
@@ -174,7 +174,7 @@ export class Worker<V> {
   async #isolateSuspect(): Promise<void> {
     const taker = this.#taker;
     const clock = continuous(taker.at.client.clock);
-    const stopping = aborting(this.#stop);
+    const stopping = abortEvent(this.#stop);
     const isIdle = (): boolean => this.#unsettled === 0 || this.#stop.aborted;
     const endIsolation = (): void => {
       this.#process.isIsolating = false;
@@ -237,7 +237,7 @@ export class Worker<V> {
         return await sent;
       } catch (error) {
         if (isFinal(error) || lease.isLost) return lease.reportUnsettled(error);
-        await firstOf(lease.at.client.clock, RESEND_DELAY_MS);
+        await waitForAny(lease.at.client.clock, RESEND_DELAY_MS);
       }
     }
   }
@@ -252,7 +252,7 @@ export class Worker<V> {
     const abandon = (ended: Promise<void>): void => {
       isAbandoned = true;
       // A handler that waits for a record or for a slot does not ignore its signal.
-      if (this.#slots.isHeldBy(lease) && !lease.steps?.isRecording) this.#overran(ended, lease);
+      if (this.#slots.isHeldBy(lease) && !lease.steps?.isRecording) this.#handleOverrun(ended, lease);
     };
     const attempt = (): unknown => (limitMs === 0 ? run() : withinTimeLimit(lease, limitMs, run, abandon));
     try {
@@ -269,12 +269,14 @@ export class Worker<V> {
       if (lease.steps?.isRunning) await lease.steps.settled(isAbandoned ? 0 : lease.terms.leaseMs);
       const isShutdown =
         timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
-      return isShutdown ? () => /* mark: interrupted-job */ lease.giveBack() : this.#failure(lease, thrown);
+      return isShutdown
+        ? () => /* mark: interrupted-job */ lease.giveBack()
+        : this.#handleFailure(lease, thrown);
     }
   }
 
   /** Applies `onTimeLimit` to a handler that still runs after its attempt has failed. Stopping the worker does not wait for the handler. */
-  #overran(ended: Promise<void>, { at, id }: JobLease): void {
+  #handleOverrun(ended: Promise<void>, { at, id }: JobLease): void {
     const fate = this.#abandonsHandlers
       ? "is abandoned while it still runs, because onTimeLimit is 'abandon'"
       : "counts against concurrency until it ends; set onTimeLimit: 'abandon' to take other jobs meanwhile";
@@ -284,7 +286,7 @@ export class Worker<V> {
   }
 
   /** Logs a failed attempt, and returns the call that records it. */
-  #failure(lease: JobLease, thrown: unknown): () => Promise<void> {
+  #handleFailure(lease: JobLease, thrown: unknown): () => Promise<void> {
     const { at, id, job, terms, lostReason } = lease;
     if (lease.isTurnedAway) return () => lease.giveBack();
     // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has already been logged.
@@ -292,7 +294,7 @@ export class Worker<V> {
     // The group ends a cancelled job instead of running it again.
     if (lease.isCancelled) return () => lease.giveBack();
     // An attempt that leaves a step unrecorded must count, or the step's effect could repeat without end.
-    const failure = { ...failureOf(thrown), ...(lease.steps?.isRunning && { refusal: undefined }) };
+    const failure = { ...toFailure(thrown), ...(lease.steps?.isRunning && { refusal: undefined }) };
     if (failure.refusal !== undefined) return () => lease.fail(0, failure, {});
     const { reason, error } = failure;
     const fields = {

@@ -4,7 +4,7 @@ import { SimRandom } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { type KvCommand, KvMachine } from '../../../src/index.ts';
 import { planStored } from '../../../src/jobs/schedule/plans.ts';
-import { timingOf } from '../../../src/jobs/schedule/timing.ts';
+import { resolveTiming } from '../../../src/jobs/schedule/timing.ts';
 import { MIDNIGHT, MINUTE_MS } from './group.ts';
 
 /** A cron expression or an interval. All times in this file are minutes since midnight. */
@@ -17,9 +17,9 @@ interface Form {
 const msOf = (minute: number) => MIDNIGHT + minute * MINUTE_MS;
 const NAMED = { name: 'q', id: 's' };
 
-function specOf({ every, start, ...options }: Form): string {
+function formatSpec({ every, start, ...options }: Form): string {
   const interval = { everyMs: every * MINUTE_MS, ...(typeof start === 'number' && { startAt: msOf(start) }) };
-  return timingOf('', start === 'cron' ? `*/${every} * * * *` : interval, options).text;
+  return resolveTiming('', start === 'cron' ? `*/${every} * * * *` : interval, options).text;
 }
 
 /** One stored schedule in a bare state machine. */
@@ -54,7 +54,7 @@ class Schedule {
 }
 
 /** Changes a schedule up to four times, and returns its history if a run contradicts the arithmetic of the manual. */
-function faultOf(seed: number): string | null {
+function findFailure(seed: number): string | null {
   const [random, schedule] = [new SimRandom(`changes ${seed}`), new Schedule()];
   const [history, runs, forms] = [[] as string[], new Set<number>(), [] as Form[]];
   /** The occurrences of replaced forms that were due, and had not run, at their change. */
@@ -101,7 +101,7 @@ function faultOf(seed: number): string | null {
     isOccurrence = (at) => at >= first && (at - first) % form.every === 0;
     forms.push(form);
     note(JSON.stringify(form));
-    schedule.set(specOf(form));
+    schedule.set(formatSpec(form));
     // The next change comes before this one is planned, before an overdue run has fired, or after some service or downtime.
     if (random.chance(0.25)) continue;
     plan();
@@ -115,7 +115,7 @@ function faultOf(seed: number): string | null {
 }
 
 it('a change causes only runs that its old or its new form has, and all later ones', () => {
-  for (let seed = 1; seed <= often(300, 5_000); seed++) expect(faultOf(seed)).toBeNull();
+  for (let seed = 1; seed <= often(300, 5_000); seed++) expect(findFailure(seed)).toBeNull();
 });
 
 it.each([
@@ -133,7 +133,7 @@ it.each([
 it('an unreadable declaration does not stop the interval that replaces it', () => {
   const schedule = new Schedule();
   schedule.set('unreadable');
-  schedule.set(specOf({ every: 7, start: 'none' }));
+  schedule.set(formatSpec({ every: 7, start: 'none' }));
   schedule.plan();
   schedule.now = 7;
   expect(schedule.due).not.toHaveProperty('startSpec');

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ScheduleOptions } from '../../../src/index.ts';
-import { warningsOf } from '../../locks/lock-bench.ts';
+import { warningsOf } from '../../locks/lock-harness.ts';
 import { Group, loadCron } from './group.ts';
 
 beforeAll(loadCron);
@@ -134,28 +134,28 @@ describe('two schedules with one name', () => {
     const group = new Group();
     const process = group.start('2 * * * *');
     void process.collections.schedule('report', second, () => {});
-    await group.pass(1);
+    await group.runFor(1);
     expect(warningsOf(process).split('\n')).toEqual([expect.stringContaining(warning)]);
   });
 
   it('cause no warning if the first was stopped', async () => {
     const [group, stop] = [new Group(), new AbortController()];
     const process = group.start('2 * * * *', { signal: stop.signal });
-    await group.pass(0.1);
+    await group.runFor(0.1);
     stop.abort();
     void process.collections.schedule('report', '4 * * * *', () => {});
-    await group.pass(3);
+    await group.runFor(3);
     expect(warningsOf(process)).toBe('');
   });
 
   it('in two processes cause one warning, once a deploy would have ended', async () => {
     const group = new Group();
     const older = group.start(...AT_5);
-    await group.pass(0.1);
+    await group.runFor(0.1);
     const newer = group.start(...AT_10);
-    await group.pass(1.5);
+    await group.runFor(1.5);
     expect(warningsOf(older)).toBe('');
-    await group.pass(5);
+    await group.runFor(5);
     expect([warningsOf(older).split('\n'), warningsOf(newer)]).toEqual([
       [expect.stringContaining('"5 0 * * *" does not apply')],
       '',

@@ -1,6 +1,6 @@
 import type { ScheduleView } from '@smalti/keyspace/wire';
 import type { Interval, ScheduleOptions } from '../../../src/index.ts';
-import { LockBench, type Process } from '../../locks/lock-bench.ts';
+import { LockHarness, type Process } from '../../locks/lock-harness.ts';
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
@@ -10,7 +10,7 @@ export const MIDNIGHT = Date.UTC(2027, 0, 11);
 const START = MIDNIGHT + 10_000;
 
 /** A group with one schedule, whose clocks can be wrong. */
-export class Group extends LockBench {
+export class Group extends LockHarness {
   /** The occurrences that have run, in minutes since midnight. */
   readonly runs: number[] = [];
   #processes = 0;
@@ -36,7 +36,7 @@ export class Group extends LockBench {
   }
 
   /** Runs for `minutes`, and returns the occurrences that ran meanwhile. */
-  async pass(minutes: number): Promise<number[]> {
+  async runFor(minutes: number): Promise<number[]> {
     const before = this.runs.length;
     await this.sim.runFor(minutes * MINUTE_MS);
     return this.runs.slice(before);
@@ -47,8 +47,8 @@ export class Group extends LockBench {
     return this.sim.runFor(MIDNIGHT + minute * MINUTE_MS - START - this.sim.now);
   }
 
-  /** Like `pass`, beside a process of release 0.3.0. That process fires a schedule of every minute by group time. */
-  async passWithOldProcess(minutes: number): Promise<number[]> {
+  /** Like `runFor`, beside a process of release 0.3.0. That process fires a schedule of every minute by group time. */
+  async runWithOldProcess(minutes: number): Promise<number[]> {
     const before = this.runs.length;
     for (let second = 0; second < minutes * 60; second++) {
       const view = this.machine.query({ op: 'schedule', name: QUEUE });

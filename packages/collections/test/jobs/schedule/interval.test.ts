@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { warningsOf } from '../../locks/lock-bench.ts';
+import { warningsOf } from '../../locks/lock-harness.ts';
 import { Group, HOUR_MS, loadCron, MIDNIGHT, MINUTE_MS } from './group.ts';
 
 beforeAll(loadCron);
@@ -79,9 +79,9 @@ describe('a declared interval', () => {
   it('continues when the clocks are set back to before its default start', async () => {
     const group = new Group(6 * HOUR_MS);
     group.start({ everyMs });
-    const [first = 0] = await group.pass(2);
+    const [first = 0] = await group.runFor(2);
     group.setClocks(0);
-    expect(await group.pass(2)).toEqual([expect.closeTo(first - 360 + 1.5, 6)]);
+    expect(await group.runFor(2)).toEqual([expect.closeTo(first - 360 + 1.5, 6)]);
   });
 
   it('waits for machine version 6, while stored intervals and pauses are refused', async () => {

@@ -1,22 +1,22 @@
 import { beforeAll, describe, expect, expectTypeOf, it } from 'vitest';
 import type { RecentRun, RunningSchedule, ScheduleInfo } from '../../../src/index.ts';
-import { type Process, pause, warningsOf } from '../../locks/lock-bench.ts';
-import { allOf } from '../../support.ts';
+import { type Process, pause, warningsOf } from '../../locks/lock-harness.ts';
+import { collectAll } from '../../support.ts';
 import { Group, HOUR_MS, loadCron, MIDNIGHT, MINUTE_MS, QUEUE } from './group.ts';
 
 beforeAll(loadCron);
 
 const minuteOf = (date: Date | null): number => (Number(date) - MIDNIGHT) / MINUTE_MS;
 
-async function infoOf(group: Group, { collections }: Process): Promise<ScheduleInfo> {
-  return (await group.sim.complete(allOf(collections.schedules())))[0] as ScheduleInfo;
+async function readInfo(group: Group, { collections }: Process): Promise<ScheduleInfo> {
+  return (await group.sim.complete(collectAll(collections.schedules())))[0] as ScheduleInfo;
 }
 
 function untilStored(group: Group, { stored }: RunningSchedule): Promise<void> {
   return group.sim.complete(stored ?? Promise.reject(new Error('the property stored is missing')));
 }
 
-function summaryOf({ outcome, scheduledAt, reason, skipped }: RecentRun): string {
+function summarize({ outcome, scheduledAt, reason, skipped }: RecentRun): string {
   const more = skipped && `to ${minuteOf(skipped.lastAt)} (${skipped.count}${skipped.isAtLeast ? '+' : ''})`;
   return [outcome, minuteOf(scheduledAt), more, reason].filter(Boolean).join(' ');
 }
@@ -33,10 +33,10 @@ describe('the option overlap', () => {
     await group.sim.complete(queue.pause());
     await group.until(5.5);
     await group.sim.complete(queue.resume());
-    expect(await group.pass(0.1)).toEqual(runs);
+    expect(await group.runFor(0.1)).toEqual(runs);
     expect(warningsOf(process).split('\n')).toEqual([expect.stringContaining(warning)]);
-    const info = await infoOf(group, process);
-    expect([info.overlap, info.runs.map(summaryOf).find((run) => run.startsWith('skipped'))]).toEqual([
+    const info = await readInfo(group, process);
+    expect([info.overlap, info.runs.map(summarize).find((run) => run.startsWith('skipped'))]).toEqual([
       overlap,
       skipped,
     ]);
@@ -82,7 +82,7 @@ describe('the option overlap', () => {
     group.start('* * * * *', { overlap: 'latest' });
     await group.until(4.5);
     await group.sim.complete(queue.resume());
-    expect(await group.pass(0.1)).toEqual([expect.closeTo(3.5), 4]);
+    expect(await group.runFor(0.1)).toEqual([expect.closeTo(3.5), 4]);
   });
 
   it('logs no pile while a schedule that was down catches up', async () => {
@@ -90,14 +90,14 @@ describe('the option overlap', () => {
     const first = group.start('*/5 * * * * *');
     await group.until(1.01);
     first.node.kill();
-    await group.pass(0.75);
+    await group.runFor(0.75);
     await group.sim.complete(group.process('operator').collections.queue(QUEUE).pause());
     const process = group.start('*/5 * * * * *');
-    await group.pass(0.01);
+    await group.runFor(0.01);
     expect(await group.sim.complete(process.collections.queue(QUEUE).size())).toBe(9);
     expect(warningsOf(process)).toBe('');
     // The first run that is on time finds the pile still there.
-    await group.pass(0.1);
+    await group.runFor(0.1);
     expect(warningsOf(process)).toContain('runs pile up: 10 have not ended');
   });
 
@@ -143,7 +143,7 @@ describe('a run by hand', () => {
     await group.sim.complete(how === 'put' ? put() : collections.runSchedule('report'));
     await group.until(3.5);
     expect(starts).toEqual([expect.closeTo(1), expect.closeTo(2)]);
-    expect(minuteOf((await infoOf(group, a)).nextAt)).toBe(24 * 60 + 1);
+    expect(minuteOf((await readInfo(group, a)).nextAt)).toBe(24 * 60 + 1);
   });
 
   it('is refused for a name that does not exist', async () => {
@@ -164,8 +164,8 @@ describe('the recent runs', () => {
     });
     await group.until(11.5);
     const queue = collections.queue(QUEUE);
-    const { runs } = await infoOf(group, process);
-    expect([runs.length, ...runs.slice(0, 2).map(summaryOf)]).toEqual([
+    const { runs } = await readInfo(group, process);
+    expect([runs.length, ...runs.slice(0, 2).map(summarize)]).toEqual([
       10,
       'completed 11',
       'dead 10 Error: no disk',
@@ -175,10 +175,10 @@ describe('the recent runs', () => {
     await group.sim.complete(queue.pause());
     await group.until(12.5);
     await group.sim.complete(
-      queue.cancel((await group.sim.complete(allOf(queue.list('waiting'))))[0]?.id ?? null),
+      queue.cancel((await group.sim.complete(collectAll(queue.list('waiting'))))[0]?.id ?? null),
     );
-    const later = (await infoOf(group, process)).runs;
-    expect(later.slice(0, 4).map(summaryOf)).toEqual([
+    const later = (await readInfo(group, process)).runs;
+    expect(later.slice(0, 4).map(summarize)).toEqual([
       'cancelled 12',
       'completed 10',
       'completed 11',
@@ -191,7 +191,7 @@ describe('the recent runs', () => {
       group,
       collections.schedule('report', '@daily', () => {}),
     );
-    expect((await infoOf(group, process)).runs).toEqual([]);
+    expect((await readInfo(group, process)).runs).toEqual([]);
   });
 
   it.each([
@@ -220,9 +220,9 @@ describe('the recent runs', () => {
       first.node.kill();
       group.setClocks((backAt - 6) * MINUTE_MS);
       const process = group.start('*/5 * * * *', { missed });
-      await group.pass(0.1);
-      const info = await infoOf(group, process);
-      expect([info.runs.map(summaryOf), minuteOf(info.lastAt)]).toEqual([[...runs, 'completed 5'], lastAt]);
+      await group.runFor(0.1);
+      const info = await readInfo(group, process);
+      expect([info.runs.map(summarize), minuteOf(info.lastAt)]).toEqual([[...runs, 'completed 5'], lastAt]);
       expect(warningsOf(process)).toMatch(warning);
     },
   );
@@ -233,8 +233,8 @@ describe('the recent runs', () => {
     const process = group.start('*/5 * * * *', { missed: 'skip' });
     await group.until(6);
     group.setClocks(HOUR_MS + 2 * MINUTE_MS);
-    await group.pass(0.2);
-    expect([(await infoOf(group, process)).runs, warningsOf(process)]).toEqual([
+    await group.runFor(0.2);
+    expect([(await readInfo(group, process)).runs, warningsOf(process)]).toEqual([
       [],
       expect.stringContaining('12 occurrences'),
     ]);
@@ -256,21 +256,21 @@ describe('the property stored', () => {
     process.node.kill();
     await group.until(5);
     group.start('1 0 * * *');
-    expect(await group.pass(0.1)).toEqual([1]);
+    expect(await group.runFor(0.1)).toEqual([1]);
   });
 
   it('resolves for a declaration that a newer one supersedes', async () => {
     const group = new Group();
     group.start('@daily');
-    await group.pass(0.1);
+    await group.runFor(0.1);
     group.start('@hourly');
-    await group.pass(0.1);
+    await group.runFor(0.1);
     const process = group.process('a');
     await untilStored(
       group,
       process.collections.schedule('report', '@daily', () => {}),
     );
-    expect((await infoOf(group, process)).expression).toBe('@hourly');
+    expect((await readInfo(group, process)).expression).toBe('@hourly');
   });
 
   it.each([
@@ -282,7 +282,7 @@ describe('the property stored', () => {
     const running = group.process('a').collections.schedule('report', '@daily', options as never, () => {});
     running.catch(() => {});
     await expect(untilStored(group, running)).rejects.toThrow(message);
-    await group.pass(0.1);
+    await group.runFor(0.1);
     expect(group.log).toEqual([]);
   });
 });
@@ -312,7 +312,7 @@ it('a dead run that is requeued holds back the next occurrence if overlap is ski
     },
   );
   await group.until(1.3);
-  const [{ jobId = '' } = {}] = (await infoOf(group, process)).runs;
+  const [{ jobId = '' } = {}] = (await readInfo(group, process)).runs;
   await group.sim.complete(process.collections.queue(QUEUE).retry(jobId));
   await group.until(3.5);
   expect(starts).toEqual([1, 1, 3]);
@@ -325,6 +325,6 @@ it.each([
 ])('warns of %s in %s only if that is misleading', async (expression, timeZone, warning) => {
   const group = new Group();
   const process = group.start(expression, { timeZone });
-  await group.pass(0.1);
+  await group.runFor(0.1);
   expect(warningsOf(process)).toMatch(warning);
 });

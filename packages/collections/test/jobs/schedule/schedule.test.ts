@@ -1,10 +1,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ScheduleOptions } from '../../../src/index.ts';
-import { type LockBench, type Process, pause, three, warningsOf } from '../../locks/lock-bench.ts';
-import { allOf } from '../../support.ts';
+import {
+  type LockHarness,
+  type Process,
+  pause,
+  threeProcesses,
+  warningsOf,
+} from '../../locks/lock-harness.ts';
+import { collectAll } from '../../support.ts';
 
 const EVERY_10_S = '*/10 * * * * *';
-/** The group time at which the test bench starts, in seconds. */
+/** The group time at which the test harness starts, in seconds. */
 const START = 1_000;
 
 /** Runs a schedule. Appends the time of each run to `runs`, in seconds since the start of the test. */
@@ -19,26 +25,26 @@ function run(
   });
 }
 
-function until({ sim }: LockBench, second: number): Promise<void> {
+function until({ sim }: LockHarness, second: number): Promise<void> {
   return sim.runFor(second * 1_000 - sim.now);
 }
 
 // The first call loads the calendar module, which takes real time.
-beforeAll(() => run(three().a, [], EVERY_10_S, { signal: AbortSignal.abort() }));
+beforeAll(() => run(threeProcesses().a, [], EVERY_10_S, { signal: AbortSignal.abort() }));
 
 describe('a schedule', () => {
   it('runs each occurrence once on three processes, while they crash one by one', async () => {
-    const { bench, a, b, c } = three();
+    const { harness, a, b, c } = threeProcesses();
     const runs: number[] = [];
     for (const each of [a, b, c]) void run(each, runs);
-    await until(bench, 25);
+    await until(harness, 25);
     a.node.kill();
-    await until(bench, 45);
+    await until(harness, 45);
     b.node.kill();
-    await until(bench, 125);
+    await until(harness, 125);
     expect(runs).toEqual([10, 20, 30, 40, 50, 60, 70, 80, 90, 100, 110, 120]);
-    expect(bench.log.filter((op) => op === 'declare').length).toBeLessThan(13);
-    expect(await bench.sim.complete(allOf(c.collections.schedules()))).toMatchObject([
+    expect(harness.log.filter((op) => op === 'declare').length).toBeLessThan(13);
+    expect(await harness.sim.complete(collectAll(c.collections.schedules()))).toMatchObject([
       {
         name: 'report',
         queue: 'schedule:report',
@@ -55,30 +61,30 @@ describe('a schedule', () => {
   ] as const)(
     'makes up for missed occurrences by the policy %s, and for all within the grace period',
     async (missed, expected) => {
-      const { bench, a, b } = three();
+      const { harness, a, b } = threeProcesses();
       const runs: number[] = [];
       void run(a, runs, EVERY_10_S, { missed, graceMs: 20_000 });
-      await until(bench, 15);
-      await bench.sim.complete(a.collections.close());
-      await until(bench, 105);
+      await until(harness, 15);
+      await harness.sim.complete(a.collections.close());
+      await until(harness, 105);
       void run(b, runs, EVERY_10_S, { missed, graceMs: 20_000 });
-      await until(bench, 115);
+      await until(harness, 115);
       expect(runs).toEqual(expected);
     },
   );
 
   it('follows the newest declaration although an old replica restarts, and the old one after a rollback', async () => {
-    const { bench, a, b, c } = three();
+    const { harness, a, b, c } = threeProcesses();
     const runs: number[] = [];
     void run(a, runs);
-    await until(bench, 12);
+    await until(harness, 12);
     void run(b, runs, '5,35 * * * * *');
-    await until(bench, 20);
+    await until(harness, 20);
     a.node.kill();
     void run(c, runs);
-    await until(bench, 60);
+    await until(harness, 60);
     b.node.kill();
-    await until(bench, 135);
+    await until(harness, 135);
     // The test starts at second 40 of a minute. The newer declaration of the schedule lapses about 60 seconds after its last refresh, and
     // the older one then catches up.
     expect(runs).toEqual([10, 25, 55, 60, 70, 80, 90, 100, 110, 120, 130]);
@@ -90,25 +96,27 @@ describe('a schedule', () => {
   ])(
     'keeps the newest declaration through an outage, if the old replica returns at %i s and the new one at %i s',
     async (oldAt, newAt) => {
-      const { bench, a, b } = three();
+      const { harness, a, b } = threeProcesses();
       const runs: number[] = [];
       void run(a, runs, '* * * * * *');
-      await until(bench, 0.5);
+      await until(harness, 0.5);
       void run(b, runs, '0 * * * * *');
-      await until(bench, 10);
+      await until(harness, 10);
       for (let second = 10; second < 210; second++) {
         [a.isCut, b.isCut] = [second < oldAt, second < newAt];
-        await until(bench, second + 1);
+        await until(harness, second + 1);
       }
       expect(runs).toEqual([20, 80, 140, 200]);
     },
   );
 
   it('accepts its options after the handler', async () => {
-    const { sim, a } = three();
+    const { sim, a } = threeProcesses();
     void a.collections.schedule('report', '@daily', () => {}, { timeZone: 'Asia/Tokyo' });
     await sim.runFor(500);
-    expect(await sim.complete(allOf(a.collections.schedules()))).toMatchObject([{ timeZone: 'Asia/Tokyo' }]);
+    expect(await sim.complete(collectAll(a.collections.schedules()))).toMatchObject([
+      { timeZone: 'Asia/Tokyo' },
+    ]);
   });
 
   it.each([
@@ -116,30 +124,30 @@ describe('a schedule', () => {
     [['report', '@daily'], 'the handler is undefined'],
     [['report', '@daily', {}], 'the handler is undefined'],
   ])('names the argument that is missing from %j', async (given, message) => {
-    await expect(three().a.collections.schedule(...(given as [never, never, never]))).rejects.toThrow(
-      message,
-    );
+    await expect(
+      threeProcesses().a.collections.schedule(...(given as [never, never, never])),
+    ).rejects.toThrow(message);
   });
 
   it('does not overlap its runs', async () => {
-    const { bench, a, b } = three();
+    const { harness, a, b } = threeProcesses();
     const starts: number[] = [];
     for (const each of [a, b])
       void each.collections.schedule('slow', '* * * * * *', () =>
-        pause(each, 2_500).then(() => starts.push(bench.sim.now)),
+        pause(each, 2_500).then(() => starts.push(harness.sim.now)),
       );
-    await until(bench, 9);
+    await until(harness, 9);
     expect(starts.map((time) => Math.floor(time / 500) / 2)).toEqual([3.5, 6, 8.5]);
   });
 
   it('waits for a rolling upgrade, and stays stored until it is removed', async () => {
-    const { bench, sim, a, b } = three();
+    const { harness, sim, a, b } = threeProcesses();
     const [runs, stop] = [[] as number[], new AbortController()];
-    bench.version = 3;
+    harness.version = 3;
     const running = run(a, runs, EVERY_10_S, { signal: stop.signal });
-    await until(bench, 15);
-    bench.version = 4;
-    await until(bench, 25);
+    await until(harness, 15);
+    harness.version = 4;
+    await until(harness, 25);
     stop.abort();
     await sim.complete(running);
     expect([runs, a.warnings.length, warningsOf(a)]).toEqual([
@@ -148,7 +156,7 @@ describe('a schedule', () => {
       expect.stringContaining('needs version 4'),
     ]);
     expect((await sim.complete(b.collections.unschedule('report'))).changed).toBe(true);
-    expect(await sim.complete(allOf(b.collections.schedules()))).toEqual([]);
+    expect(await sim.complete(collectAll(b.collections.schedules()))).toEqual([]);
   });
 
   it.each([
@@ -159,6 +167,6 @@ describe('a schedule', () => {
     ['@daily', { timeZone: 'Mars/Olympus' }, 'invalid time zone "Mars/Olympus"'],
     ['@daily', { missed: 'all' }, 'missed is the string all'],
   ])('rejects %s with %j', async (expression, options, message) => {
-    await expect(run(three().a, [], expression, options as never)).rejects.toThrow(message);
+    await expect(run(threeProcesses().a, [], expression, options as never)).rejects.toThrow(message);
   });
 });

@@ -3,7 +3,7 @@ import type { Hasher } from '../../ports/hasher.ts';
 import type { ChunkMemory } from './chunk-memory.ts';
 import { nameNewChunk } from './chunk-name.ts';
 import { checkFormat, encodeFormat } from './format.ts';
-import { type ItemSource, itemsOf } from './item-source.ts';
+import { type ItemSource, readItemBatches } from './item-source.ts';
 import type { Subtree } from './outline.ts';
 import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
 import type { CutChunk } from './split-item.ts';
@@ -79,11 +79,11 @@ export interface CutCheckpoint {
 export class CheckpointCutter {
   readonly #deps: CheckpointCutterOptions;
   readonly #work: Generator<void, CutCheckpoint>;
-  #out: CutChunk[] = [];
-  #done = 0;
+  #newChunks: CutChunk[] = [];
+  #processedBytes = 0;
   #reused = 0;
   /** The bytes that the current step may still process. */
-  #left = 0;
+  #budgetBytes = 0;
   #base: CheckpointBase | null = null;
   #result: CutCheckpoint | null = null;
   #viewTime: number | null = null;
@@ -92,7 +92,7 @@ export class CheckpointCutter {
   constructor(deps: CheckpointCutterOptions) {
     checkFormat(deps.header.format);
     this.#deps = deps;
-    this.#work = this.#cut();
+    this.#work = this.#build();
   }
 
   /** The finished checkpoint, or null while items remain. */
@@ -102,7 +102,7 @@ export class CheckpointCutter {
 
   /** The bytes processed so far: inline items, plus the chunks of split items. */
   get done(): number {
-    return this.#done;
+    return this.#processedBytes;
   }
 
   /** The size of the subtrees that were reused from the earlier checkpoint (`base`) so far, in bytes. */
@@ -130,19 +130,19 @@ export class CheckpointCutter {
   step(bytes: number): readonly CutChunk[] {
     invariant(bytes > 0, 'a step has some bytes');
     if (this.#result !== null) return [];
-    this.#left = bytes;
+    this.#budgetBytes = bytes;
     const { value, done: ended } = this.#work.next();
     if (ended === true) {
       invariant(value !== undefined, 'nothing is cut after an error');
       this.#result = value;
     }
-    const out = this.#out;
-    this.#out = [];
+    const out = this.#newChunks;
+    this.#newChunks = [];
     return out;
   }
 
   /** Builds the checkpoint. This generator yields at the end of each step, as the other generators do. */
-  *#cut(): Generator<void, CutCheckpoint> {
+  *#build(): Generator<void, CutCheckpoint> {
     const { header, sections: sources, hasher, memory, base } = this.#deps;
     const encoding = `${encodeFormat(header.format).join()} ${header.machine.version}`;
     const sections: Section[] = [];
@@ -150,10 +150,10 @@ export class CheckpointCutter {
     for (const name of [...sources.keys()].sort()) {
       const source = sources.get(name) as ItemSource;
       const earlier = base?.encoding === encoding ? base.sections.get(name) : undefined;
-      const { runs, positions, stored } = yield* this.#compare(source, earlier?.positions);
-      const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#out.push(chunk), memory);
+      const { runs, positions, stored } = yield* this.#compareSpans(source, earlier?.positions);
+      const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#newChunks.push(chunk), memory);
       const section = { source, builder, runs: runs.reverse() };
-      const top = stored === null ? earlier?.top : this.#topOf(stored);
+      const top = stored === null ? earlier?.top : this.#reusableTop(stored);
       if (top !== undefined) yield* this.#reuse(section, top, 0);
       yield* this.#addItems(section, source.length);
       sections.push({ name, ...builder.finish() });
@@ -162,13 +162,13 @@ export class CheckpointCutter {
     const root = { ...header, sections };
     const bytes = encodeRoot(root);
     const name = nameNewChunk(bytes, hasher);
-    this.#out.push({ name, bytes });
+    this.#newChunks.push({ name, bytes });
     this.#base = { encoding, sections: remembered };
     return { root, name, bytes: sections.reduce((sum, tree) => sum + tree.bytes, bytes.length) };
   }
 
   /** A view's spans vouch for the bytes of the items, so the state machine version does not matter. */
-  #topOf(stored: StoredBase): Subtree | undefined {
+  #reusableTop(stored: StoredBase): Subtree | undefined {
     const { header, ignoresViews = false } = this.#deps;
     if (ignoresViews || encodeFormat(stored.format).join() !== encodeFormat(header.format).join())
       return undefined;
@@ -176,7 +176,7 @@ export class CheckpointCutter {
     return stored.top();
   }
 
-  *#compare(source: ItemSource, earlier: SpanPositions | undefined): Generator<void, SpanComparison> {
+  *#compareSpans(source: ItemSource, earlier: SpanPositions | undefined): Generator<void, SpanComparison> {
     const comparison = new SpanComparison(earlier);
     if (source.spans === undefined) return comparison;
     for (const span of source.spans()) {
@@ -215,25 +215,25 @@ export class CheckpointCutter {
   /** Reads and adds the items up to `end`, exclusive. */
   *#addItems({ source, builder }: OpenSection, end: number): Generator<void, void> {
     invariant(builder.items <= end, 'the spans that two snapshots share are in the same order in both');
-    for (const items of itemsOf(source, this.#deps.header.format.targetBytes, builder.items, end)) {
+    for (const items of readItemBatches(source, this.#deps.header.format.targetBytes, builder.items, end)) {
       for (const item of items) {
         if (builder.addShort(item)) {
-          if (this.#processed(item.key.length + item.value.length)) yield;
+          if (this.#countProcessed(item.key.length + item.value.length)) yield;
         } else {
-          for (const bytes of builder.add(item)) if (this.#processed(bytes)) yield;
+          for (const bytes of builder.add(item)) if (this.#countProcessed(bytes)) yield;
         }
       }
     }
   }
 
-  #processed(bytes: number): boolean {
-    this.#done += bytes;
+  #countProcessed(bytes: number): boolean {
+    this.#processedBytes += bytes;
     return this.#spend(bytes);
   }
 
   /** Subtracts `bytes` from the step's budget. Returns true if the budget is used up. */
   #spend(bytes: number): boolean {
-    this.#left -= bytes;
-    return this.#left <= 0;
+    this.#budgetBytes -= bytes;
+    return this.#budgetBytes <= 0;
   }
 }

@@ -8,8 +8,8 @@ import { NAME_BYTES, nameFromBytes, nameToBytes } from './chunk-name.ts';
 export const ChunkKind = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5 } as const;
 
 /** The size of a chunk's header, in bytes. */
-export const LEAF_HEAD = 1;
-export const SEGMENT_HEAD = 1;
+export const LEAF_HEADER_BYTES = 1;
+export const SEGMENT_HEADER_BYTES = 1;
 
 /** The maximum size of an item in bytes: its key and value, as encoded for splitting into segments. */
 export const MAX_ITEM_BYTES = 0x4000_0000;
@@ -51,20 +51,20 @@ export class Leaf {
   readonly splits: readonly SplitEntry[];
   readonly #bytes: Uint8Array;
   /** The offset of each inline entry, and the complement of its index in `splits` for each other entry. */
-  #places: number[] | undefined;
+  #offsets: number[] | undefined;
   /** The offset of the last entry. */
-  readonly #lastAt: number;
+  readonly #lastOffset: number;
 
   constructor(bytes: Uint8Array, items: number, splits: readonly SplitEntry[], lastAt: number) {
     this.#bytes = bytes;
-    this.#lastAt = lastAt;
+    this.#lastOffset = lastAt;
     this.items = items;
     this.splits = splits;
   }
 
   /** The first and the last key. The leaf must have no split items. */
   get keyRange(): readonly [first: Uint8Array, last: Uint8Array] {
-    return [keyAt(this.#bytes, LEAF_HEAD), keyAt(this.#bytes, this.#lastAt)];
+    return [keyAt(this.#bytes, LEAF_HEADER_BYTES), keyAt(this.#bytes, this.#lastOffset)];
   }
 
   /** Returns a cursor over the items. The leaf must have no split items. */
@@ -73,13 +73,13 @@ export class Leaf {
   }
 
   get entries(): readonly LeafEntry[] {
-    return entriesOf(this.#bytes, this.splits);
+    return decodeEntries(this.#bytes, this.splits);
   }
 
   /** Returns one entry, without creating the others. */
   entryAt(index: number): LeafEntry {
-    this.#places ??= placesOf(this.#bytes);
-    const place = this.#places[index] as number;
+    this.#offsets ??= scanOffsets(this.#bytes);
+    const place = this.#offsets[index] as number;
     if (place < 0) return this.splits[~place] as SplitEntry;
     const reader = new ByteReader(this.#bytes);
     reader.skip(place);
@@ -100,7 +100,7 @@ class LeafCursor implements ItemCursor {
   constructor(bytes: Uint8Array) {
     this.keyBytes = bytes;
     this.valueBytes = bytes;
-    this.#reader = new ByteReader(bytes, LEAF_HEAD);
+    this.#reader = new ByteReader(bytes, LEAF_HEADER_BYTES);
   }
 
   next(): boolean {
@@ -224,11 +224,11 @@ function readSplit(reader: ByteReader, at: number): SplitEntry {
 }
 
 /** Returns the entries of a leaf that `readLeaf` has validated. */
-function entriesOf(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEntry[] {
+function decodeEntries(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEntry[] {
   const entries: LeafEntry[] = [];
   const { buffer, byteOffset } = bytes;
   const reader = new ByteReader(bytes);
-  reader.skip(LEAF_HEAD);
+  reader.skip(LEAF_HEADER_BYTES);
   /** Creating the view directly is faster than `subarray`, especially for a `Buffer`. */
   const view = (length: number): Uint8Array => {
     const at = byteOffset + reader.offset;
@@ -248,10 +248,10 @@ function entriesOf(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEntry[
   return entries;
 }
 
-function placesOf(bytes: Uint8Array): number[] {
+function scanOffsets(bytes: Uint8Array): number[] {
   const places: number[] = [];
   const reader = new ByteReader(bytes);
-  reader.skip(LEAF_HEAD);
+  reader.skip(LEAF_HEADER_BYTES);
   for (let split = 0; reader.remaining > 0; ) {
     const { offset } = reader;
     const head = reader.varint();

@@ -5,7 +5,7 @@ export interface ChunkMemory {
 }
 
 /** Gives each chunk its own buffer, which is freed with the chunk. */
-export const ownMemory: ChunkMemory = { take: (length) => new Uint8Array(length) };
+export const unpooledMemory: ChunkMemory = { take: (length) => new Uint8Array(length) };
 
 /** The size of one allocation, in bytes. A larger chunk gets its own buffer. */
 const BLOCK_BYTES = 256 * 1024;
@@ -17,24 +17,24 @@ const BLOCK_BYTES = 256 * 1024;
 export class ReusedChunkMemory implements ChunkMemory {
   readonly #blocks: Uint8Array[] = [];
   /** The number of full blocks, and the bytes used in the next block. */
-  #full = 0;
-  #used = 0;
+  #fullBlocks = 0;
+  #usedBytes = 0;
 
   take(length: number): Uint8Array {
-    if (length > BLOCK_BYTES) return ownMemory.take(length);
-    if (this.#used + length > BLOCK_BYTES) {
-      this.#full += 1;
-      this.#used = 0;
+    if (length > BLOCK_BYTES) return unpooledMemory.take(length);
+    if (this.#usedBytes + length > BLOCK_BYTES) {
+      this.#fullBlocks += 1;
+      this.#usedBytes = 0;
     }
-    this.#blocks[this.#full] ??= new Uint8Array(BLOCK_BYTES);
-    const from = this.#used;
-    this.#used += length;
-    return (this.#blocks[this.#full] as Uint8Array).subarray(from, this.#used);
+    this.#blocks[this.#fullBlocks] ??= new Uint8Array(BLOCK_BYTES);
+    const from = this.#usedBytes;
+    this.#usedBytes += length;
+    return (this.#blocks[this.#fullBlocks] as Uint8Array).subarray(from, this.#usedBytes);
   }
 
   /** Makes the memory available again. The caller must not read any array returned by an earlier `take`. */
   reuse(): void {
-    this.#full = 0;
-    this.#used = 0;
+    this.#fullBlocks = 0;
+    this.#usedBytes = 0;
   }
 }

@@ -19,7 +19,7 @@ export function nameOfChunk(bytes: Uint8Array, hasher: Hasher): ChunkName {
 }
 
 /** Caches the names (hashes) of byte arrays that this process has hashed, for as long as each array is alive. */
-const known = new WeakMap<Uint8Array, ChunkName>();
+const nameCache = new WeakMap<Uint8Array, ChunkName>();
 
 /**
  * Returns true if `name` is the hash of `bytes`. A match is cached for this array, so the caller must not modify the array afterwards.
@@ -28,21 +28,21 @@ const known = new WeakMap<Uint8Array, ChunkName>();
  * new array, so they are always hashed.
  */
 export function isNameOf(name: ChunkName, bytes: Uint8Array, hasher: Hasher): boolean {
-  if (known.get(bytes) === name) return true;
+  if (nameCache.get(bytes) === name) return true;
   if (nameOfChunk(bytes, hasher) !== name) return false;
-  known.set(bytes, name);
+  nameCache.set(bytes, name);
   return true;
 }
 
 /** Returns true if {@link isNameOf} has already verified this very array. Computes no hash, and relies on the array being unmodified. */
 export function isCachedAsVerified(name: ChunkName, bytes: Uint8Array): boolean {
-  return known.get(bytes) === name;
+  return nameCache.get(bytes) === name;
 }
 
 /** Hashes a newly built chunk and caches the name for {@link isNameOf}. The caller must not modify the bytes afterwards. */
 export function nameNewChunk(bytes: Uint8Array, hasher: Hasher): ChunkName {
   const name = nameOfChunk(bytes, hasher);
-  known.set(bytes, name);
+  nameCache.set(bytes, name);
   return name;
 }
 

@@ -35,7 +35,7 @@ export interface PlanBytes {
 }
 
 /** Sibling chunks that `take` has not returned yet. */
-interface OpenRun {
+interface PendingSiblings {
   readonly chunks: readonly ExpectedChunk[];
   /** The index of the next chunk, and its byte offset in the checkpoint. Offsets count a chunk once for each reference to it. */
   next: number;
@@ -43,7 +43,7 @@ interface OpenRun {
 }
 
 /** A chunk returned by `take`, with its byte offset in the checkpoint. */
-interface Taken {
+interface InFlightChunk {
   readonly expected: ExpectedChunk;
   readonly at: number;
 }
@@ -61,14 +61,14 @@ export class ChunkPlan {
    * A stack of the chunks that `take` has yet to return, grouped into runs of sibling chunks. The next run is on top. No run starts
    * inside the byte range of another run.
    */
-  readonly #open: OpenRun[] = [];
+  readonly #pending: PendingSiblings[] = [];
   /** The chunks in flight. Several parents may refer to the same chunk, and the chunk must match each parent's description. */
-  readonly #taken = new Map<ChunkName, Taken[]>();
+  readonly #inFlight = new Map<ChunkName, InFlightChunk[]>();
   #rootTaken = false;
   #root: CheckpointRoot | null = null;
-  #total = 0;
-  #added = 0;
-  #reused = 0;
+  #totalBytes = 0;
+  #addedBytes = 0;
+  #reusedBytes = 0;
 
   constructor(deps: ChunkPlanOptions) {
     this.#deps = deps;
@@ -81,38 +81,38 @@ export class ChunkPlan {
 
   /** True when nothing is missing. */
   get done(): boolean {
-    return this.#root !== null && this.#open.length === 0 && this.#taken.size === 0;
+    return this.#root !== null && this.#pending.length === 0 && this.#inFlight.size === 0;
   }
 
   /** The number of chunks taken but not yet added. */
   get underWay(): number {
-    return this.#taken.size + (this.#rootTaken && this.#root === null ? 1 : 0);
+    return this.#inFlight.size + (this.#rootTaken && this.#root === null ? 1 : 0);
   }
 
   get bytes(): PlanBytes {
-    return { total: this.#total, added: this.#added, reused: this.#reused };
+    return { total: this.#totalBytes, added: this.#addedBytes, reused: this.#reusedBytes };
   }
 
-  /** Returns up to `most` missing chunks and marks them as in flight. The result is empty if no further chunk is known yet. */
-  take(most: number): readonly ChunkName[] {
+  /** Returns up to `max` missing chunks and marks them as in flight. The result is empty if no further chunk is known yet. */
+  take(max: number): readonly ChunkName[] {
     if (this.#root === null) {
-      if (this.#rootTaken || most < 1) return [];
+      if (this.#rootTaken || max < 1) return [];
       this.#rootTaken = true;
       return [this.#deps.root];
     }
     const { format } = this.#root;
     const names: ChunkName[] = [];
-    while (names.length < most) {
+    while (names.length < max) {
       const next = this.#next(format);
       if (next === null) break;
       const { name } = next.expected;
-      const taken = this.#taken.get(name);
+      const taken = this.#inFlight.get(name);
       if (taken !== undefined) {
         taken.push(next);
       } else if (this.#deps.whole(name, !mayHaveChildren(next.expected, format))) {
-        this.#reused += subtreeBytes(next.expected, format);
+        this.#reusedBytes += subtreeBytes(next.expected, format);
       } else {
-        this.#taken.set(name, [next]);
+        this.#inFlight.set(name, [next]);
         names.push(name);
       }
     }
@@ -127,20 +127,20 @@ export class ChunkPlan {
   add(name: ChunkName, bytes: Uint8Array): boolean {
     if (this.#root === null) {
       if (!this.#rootTaken || name !== this.#deps.root) return false;
-      this.#begin(openRoot(name, bytes, this.#deps.hasher), bytes.length);
+      this.#acceptRoot(openRoot(name, bytes, this.#deps.hasher), bytes.length);
       return true;
     }
-    const taken = this.#taken.get(name);
+    const taken = this.#inFlight.get(name);
     if (taken === undefined) return false;
     const { format } = this.#root;
     const checked = taken.map(({ expected, at }) => {
       const { below } = checkChunk(bytes, expected, format, this.#deps.hasher);
       return { below, at: at + bytes.length };
     });
-    this.#taken.delete(name);
+    this.#inFlight.delete(name);
     for (const { below, at } of checked) {
-      this.#added += bytes.length;
-      this.#openAll(below, at);
+      this.#addedBytes += bytes.length;
+      this.#pushPending(below, at);
     }
     return true;
   }
@@ -148,10 +148,10 @@ export class ChunkPlan {
   /** Puts back a chunk that will not arrive, so that `take` returns it next. Does nothing if the chunk is not in flight. */
   giveBack(name: ChunkName): void {
     if (this.#root === null && name === this.#deps.root) this.#rootTaken = false;
-    const taken = this.#taken.get(name);
+    const taken = this.#inFlight.get(name);
     if (taken === undefined) return;
-    this.#taken.delete(name);
-    for (const { expected, at } of taken) this.#openAll([expected], at);
+    this.#inFlight.delete(name);
+    for (const { expected, at } of taken) this.#pushPending([expected], at);
   }
 
   /**
@@ -159,7 +159,7 @@ export class ChunkPlan {
    * this only after the root is known.
    */
   likelyBytes(name: ChunkName): number {
-    const [taken] = this.#taken.get(name) ?? [];
+    const [taken] = this.#inFlight.get(name) ?? [];
     if (taken?.expected.kind === 'split') return maxBytesOf(taken.expected, this.format);
     return taken === undefined || mayHaveChildren(taken.expected, this.format)
       ? this.format.targetBytes
@@ -168,7 +168,7 @@ export class ChunkPlan {
 
   /** Returns true if a chunk in flight may have children, which would be taken next. Call this only after the root is known. */
   mayNameOthers(name: ChunkName): boolean {
-    const [taken] = this.#taken.get(name) ?? [];
+    const [taken] = this.#inFlight.get(name) ?? [];
     return taken !== undefined && mayHaveChildren(taken.expected, this.format);
   }
 
@@ -178,34 +178,34 @@ export class ChunkPlan {
     return this.#root.format;
   }
 
-  #begin(root: CheckpointRoot, bytes: number): void {
+  #acceptRoot(root: CheckpointRoot, bytes: number): void {
     this.#root = root;
-    this.#added = bytes;
-    this.#total = root.sections.reduce((sum, section) => sum + section.bytes, bytes);
+    this.#addedBytes = bytes;
+    this.#totalBytes = root.sections.reduce((sum, section) => sum + section.bytes, bytes);
     const tops: ExpectedChunk[] = [];
     for (const { top, items, bytes: all } of root.sections) {
       if (top !== null) tops.push({ kind: 'node', name: top, level: null, items, bytes: all });
     }
-    this.#openAll(tops, bytes);
+    this.#pushPending(tops, bytes);
   }
 
   /** Removes and returns the first chunk that has not been taken. */
-  #next(format: CheckpointFormat): Taken | null {
-    const run = this.#open.at(-1);
+  #next(format: CheckpointFormat): InFlightChunk | null {
+    const run = this.#pending.at(-1);
     if (run === undefined) return null;
     const { at } = run;
     const expected = run.chunks[run.next] as ExpectedChunk;
     run.next += 1;
     run.at += subtreeBytes(expected, format);
-    if (run.next === run.chunks.length) this.#open.pop();
+    if (run.next === run.chunks.length) this.#pending.pop();
     return { expected, at };
   }
 
-  #openAll(chunks: readonly ExpectedChunk[], at: number): void {
+  #pushPending(chunks: readonly ExpectedChunk[], at: number): void {
     if (chunks.length === 0) return;
     // Chunks arrive roughly in the order they were taken, so their children belong at or near the top of the stack.
-    let place = this.#open.length;
-    while (place > 0 && (this.#open[place - 1] as OpenRun).at < at) place -= 1;
-    this.#open.splice(place, 0, { chunks, next: 0, at });
+    let place = this.#pending.length;
+    while (place > 0 && (this.#pending[place - 1] as PendingSiblings).at < at) place -= 1;
+    this.#pending.splice(place, 0, { chunks, next: 0, at });
   }
 }

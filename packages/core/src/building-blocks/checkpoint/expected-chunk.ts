@@ -67,8 +67,8 @@ export function checkChunk(
   const refuse: (what: string, cause?: unknown) => never = (what, cause) => {
     throw new DamagedChunk(name, what, cause);
   };
-  const most = maxBytesOf(expected, format);
-  if (bytes.length > most) refuse(`${bytes.length} bytes, but at most ${most} are allowed`);
+  const max = maxBytesOf(expected, format);
+  if (bytes.length > max) refuse(`${bytes.length} bytes, but at most ${max} are allowed`);
   if (!isNameOf(name, bytes, hasher))
     refuse(`hash mismatch: its content hashes to ${nameOfChunk(bytes, hasher)}`);
   let chunk: Chunk;
@@ -77,8 +77,9 @@ export function checkChunk(
   } catch (error) {
     return refuse((error as Error).message, error);
   }
-  if (expected.kind === 'split') return { chunk, below: belowSplit(chunk, expected.length, format, refuse) };
-  const below = belowNode(chunk, expected.level, format, refuse);
+  if (expected.kind === 'split')
+    return { chunk, below: splitItemChildren(chunk, expected.length, format, refuse) };
+  const below = nodeChildren(chunk, expected.level, format, refuse);
   const items = chunk.kind === 'leaf' ? chunk.items : sum(below, (each) => (each as Child).items);
   if (items !== expected.items) refuse(`it contains ${items} items, but its parent lists ${expected.items}`);
   const all = bytes.length + sum(below, (each) => subtreeBytes(each, format));
@@ -88,7 +89,7 @@ export function checkChunk(
 
 type Refuse = (what: string) => never;
 
-function belowNode(
+function nodeChildren(
   chunk: Chunk,
   level: number | null,
   format: CheckpointFormat,
@@ -109,7 +110,12 @@ function belowNode(
   return below;
 }
 
-function belowSplit(chunk: Chunk, length: number, format: CheckpointFormat, refuse: Refuse): ExpectedChunk[] {
+function splitItemChildren(
+  chunk: Chunk,
+  length: number,
+  format: CheckpointFormat,
+  refuse: Refuse,
+): ExpectedChunk[] {
   if (length <= segmentBytes(format)) {
     if (chunk.kind !== 'segment') return refuse(`expected a segment, but found a ${chunk.kind}`);
     if (chunk.bytes.length !== length)

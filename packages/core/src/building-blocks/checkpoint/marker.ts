@@ -11,10 +11,10 @@ export interface Marker {
   readonly format: CheckpointFormat;
 }
 
-const LAYOUT = 1;
+const FORMAT_VERSION = 1;
 
 export function encodeMarker({ format }: Marker): Uint8Array {
-  const writer = new ByteWriter(24).u8(LAYOUT);
+  const writer = new ByteWriter(24).u8(FORMAT_VERSION);
   writeFormat(writer, checkFormat(format));
   return writer.finish();
 }
@@ -23,7 +23,8 @@ export function encodeMarker({ format }: Marker): Uint8Array {
 export function decodeMarker(bytes: Uint8Array): Marker {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`unsupported marker layout ${layout}; expected ${LAYOUT}`, 0);
+  if (layout !== FORMAT_VERSION)
+    throw new DecodeError(`unsupported marker layout ${layout}; expected ${FORMAT_VERSION}`, 0);
   const marker = { format: readFormat(reader) };
   reader.end();
   return marker;

@@ -17,11 +17,14 @@ export type CheckpointOutcome =
   | { readonly verdict: 'agreed'; readonly marker: Index; readonly root: ChunkName }
   | { readonly verdict: 'disputed' | 'abandoned'; readonly marker: Index };
 
-const LAYOUT = 1;
+const FORMAT_VERSION = 1;
 const VERDICTS = ['agreed', 'disputed', 'abandoned'] as const;
 
 export function encodeOutcome(outcome: CheckpointOutcome): Uint8Array {
-  const writer = new ByteWriter(48).u8(LAYOUT).u8(VERDICTS.indexOf(outcome.verdict)).varint(outcome.marker);
+  const writer = new ByteWriter(48)
+    .u8(FORMAT_VERSION)
+    .u8(VERDICTS.indexOf(outcome.verdict))
+    .varint(outcome.marker);
   if (outcome.verdict === 'agreed') writer.raw(nameToBytes(outcome.root));
   return writer.finish();
 }
@@ -30,7 +33,8 @@ export function encodeOutcome(outcome: CheckpointOutcome): Uint8Array {
 export function decodeOutcome(bytes: Uint8Array): CheckpointOutcome {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`unsupported outcome layout ${layout}; expected ${LAYOUT}`, 0);
+  if (layout !== FORMAT_VERSION)
+    throw new DecodeError(`unsupported outcome layout ${layout}; expected ${FORMAT_VERSION}`, 0);
   const at = reader.offset;
   const verdict = VERDICTS[reader.u8()];
   if (verdict === undefined) throw new DecodeError('invalid checkpoint outcome', at);

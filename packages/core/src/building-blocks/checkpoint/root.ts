@@ -79,7 +79,7 @@ export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
       format,
       cluster: toClusterId(reader.text(32)),
       group: toGroupId(reader.text(64)),
-      anchor: anchorOf(reader),
+      anchor: readAnchor(reader),
       time: reader.varint(),
       machine: { signature: reader.text(), version: reader.varint() },
       configuration: reader.bytes(),
@@ -93,7 +93,7 @@ export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
   }
 }
 
-function anchorOf(reader: ByteReader): Cursor {
+function readAnchor(reader: ByteReader): Cursor {
   const index = toIndex(reader.varint());
   return { index, term: toTerm(reader.varint()) };
 }

@@ -6,9 +6,9 @@ import {
   ChunkKind,
   type InlineEntry,
   inlineBytes,
-  LEAF_HEAD,
+  LEAF_HEADER_BYTES,
   MAX_ITEM_BYTES,
-  SEGMENT_HEAD,
+  SEGMENT_HEADER_BYTES,
 } from './chunk-codec.ts';
 import type { ChunkMemory } from './chunk-memory.ts';
 import { NAME_BYTES, nameNewChunk, nameToBytes } from './chunk-name.ts';
@@ -25,12 +25,12 @@ export interface CutChunk {
 
 /** Returns the maximum number of item bytes in one segment. */
 export function segmentBytes({ maxBytes }: CheckpointFormat): number {
-  return SEGMENT_BOUNDS * maxBytes - SEGMENT_HEAD;
+  return SEGMENT_BOUNDS * maxBytes - SEGMENT_HEADER_BYTES;
 }
 
 /** Returns true if the item is too large for a leaf. */
 export function mustSplit(item: InlineEntry, { maxBytes }: CheckpointFormat): boolean {
-  return inlineBytes(item) > maxBytes - LEAF_HEAD;
+  return inlineBytes(item) > maxBytes - LEAF_HEADER_BYTES;
 }
 
 /** Returns the item's encoded length for splitting. @throws RangeError if it exceeds {@link MAX_ITEM_BYTES}. */
@@ -66,13 +66,13 @@ export function childLengths(length: number, format: CheckpointFormat): number[]
  * list.
  */
 export function splitTopBytes(length: number, format: CheckpointFormat): number {
-  if (length <= segmentBytes(format)) return SEGMENT_HEAD + length;
+  if (length <= segmentBytes(format)) return SEGMENT_HEADER_BYTES + length;
   return 1 + NAME_BYTES * Math.ceil(length / childLength(length, format));
 }
 
 /** Returns the total size of the chunks that `length` bytes are split into. */
 export function splitChunkBytes(length: number, format: CheckpointFormat): number {
-  if (length <= segmentBytes(format)) return SEGMENT_HEAD + length;
+  if (length <= segmentBytes(format)) return SEGMENT_HEADER_BYTES + length;
   const each = childLength(length, format);
   const whole = Math.floor(length / each);
   const rest = length - whole * each;
@@ -106,7 +106,7 @@ function* cutRange(
   const { format, hasher, memory } = splitting;
   let bytes: Uint8Array;
   if (length <= segmentBytes(format)) {
-    bytes = segmentOf(item, from, memory.take(SEGMENT_HEAD + length));
+    bytes = encodeSegment(item, from, memory.take(SEGMENT_HEADER_BYTES + length));
   } else {
     const writer = new ByteWriter(format.maxBytes).u8(ChunkKind.segments);
     let at = from;
@@ -122,22 +122,23 @@ function* cutRange(
 }
 
 /** Fills a segment with its header and a slice of the item's encoding: a 4-byte key length, the key, then the value. */
-function segmentOf({ key, value }: InlineEntry, from: number, segment: Uint8Array): Uint8Array {
+function encodeSegment({ key, value }: InlineEntry, from: number, segment: Uint8Array): Uint8Array {
   const head = new ByteWriter(4).u32(key.length).finish();
-  const length = segment.length - SEGMENT_HEAD;
+  const length = segment.length - SEGMENT_HEADER_BYTES;
   segment[0] = ChunkKind.segment;
   let start = 0;
   for (const piece of [head, key, value]) {
     const first = Math.max(from, start);
     const end = Math.min(from + length, start + piece.length);
-    if (first < end) segment.set(piece.subarray(first - start, end - start), SEGMENT_HEAD + first - from);
+    if (first < end)
+      segment.set(piece.subarray(first - start, end - start), SEGMENT_HEADER_BYTES + first - from);
     start += piece.length;
   }
   return segment;
 }
 
 /** Decodes a split item from its concatenated segments, as views. @throws DecodeError if the bytes are not an item. */
-export function joinedItem(bytes: Uint8Array): InlineEntry {
+export function decodeSplitItem(bytes: Uint8Array): InlineEntry {
   const reader = new ByteReader(bytes);
   const key = reader.raw(reader.u32());
   return { key, value: reader.raw(reader.remaining) };

@@ -5,17 +5,17 @@ import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
 import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import { invariant } from '../../errors/invariant.ts';
 import type { Hasher } from '../../ports/hasher.ts';
-import { boundaryHash, isBoundaryAfter } from './border.ts';
+import { boundaryHash, isBoundaryAfter } from './boundary.ts';
 import {
   ChunkKind,
   childBytes,
   inlineBytes,
-  LEAF_HEAD,
+  LEAF_HEADER_BYTES,
   varintBytes,
   writeChild,
   writeEntry,
 } from './chunk-codec.ts';
-import { type ChunkMemory, ownMemory } from './chunk-memory.ts';
+import { type ChunkMemory, unpooledMemory } from './chunk-memory.ts';
 import { NAME_BYTES, nameNewChunk } from './chunk-name.ts';
 import type { CheckpointFormat } from './format.ts';
 import { Outline, type Subtree } from './outline.ts';
@@ -62,10 +62,10 @@ export class TreeBuilder {
   readonly #writers: ByteWriter[] = [];
   /** The number of levels, from the leaves up, that have a completed node. */
   #closedLevels = 0;
-  #last: Uint8Array | null = null;
-  #items = 0;
+  #lastKey: Uint8Array | null = null;
+  #itemCount = 0;
   /** How many items, counted from the start, have influenced the chunk boundaries so far. */
-  #seen = 0;
+  #lookaheadEnd = 0;
   #top: Subtree | null = null;
 
   /** `emit` is called synchronously with each completed chunk. */
@@ -73,7 +73,7 @@ export class TreeBuilder {
     format: CheckpointFormat,
     hasher: Hasher,
     emit: (chunk: CutChunk) => void,
-    memory: ChunkMemory = ownMemory,
+    memory: ChunkMemory = unpooledMemory,
   ) {
     this.#format = format;
     this.#hasher = hasher;
@@ -83,7 +83,7 @@ export class TreeBuilder {
 
   /** The number of items added so far. */
   get items(): number {
-    return this.#items;
+    return this.#itemCount;
   }
 
   /** After `finish`, the top node, whose subtrees a later builder can reuse with `graft`. Null if there are no items. */
@@ -98,7 +98,7 @@ export class TreeBuilder {
    */
   *add(item: SnapshotItem): Generator<number, void> {
     if (this.addShort(item)) return;
-    const crc = this.#follow(item.key);
+    const crc = this.#acceptKey(item.key);
     const length = splitLength(item);
     const chunks = cutSplitItem(item, this.#format, this.#hasher, this.#memory);
     let next = chunks.next();
@@ -120,8 +120,8 @@ export class TreeBuilder {
    */
   addShort(item: SnapshotItem): boolean {
     const bytes = inlineBytes(item);
-    if (bytes > this.#format.maxBytes - LEAF_HEAD) return false;
-    const crc = this.#follow(item.key);
+    if (bytes > this.#format.maxBytes - LEAF_HEADER_BYTES) return false;
+    const crc = this.#acceptKey(item.key);
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, item);
     this.#addedItem(node, bytes, 0, crc);
@@ -135,27 +135,27 @@ export class TreeBuilder {
    */
   graft(subtree: Subtree): boolean {
     for (let level = 0; level <= subtree.level; level++) if (this.#open[level] !== undefined) return false;
-    this.#items += subtree.items;
-    this.#seen = Math.max(this.#seen, this.#items + subtree.lookahead);
-    this.#addToParent(subtree, this.#items);
+    this.#itemCount += subtree.items;
+    this.#lookaheadEnd = Math.max(this.#lookaheadEnd, this.#itemCount + subtree.lookahead);
+    this.#addToParent(subtree, this.#itemCount);
     return true;
   }
 
   /** Counts an item, checks that its key is greater than the previous key, and returns the key's CRC-32. */
-  #follow(key: Uint8Array): number {
-    if (this.#last !== null && compareBytes(this.#last, key) >= 0) {
-      const [shown, before] = [toHex(key.subarray(0, 40)), toHex(this.#last.subarray(0, 40))];
+  #acceptKey(key: Uint8Array): number {
+    if (this.#lastKey !== null && compareBytes(this.#lastKey, key) >= 0) {
+      const [shown, before] = [toHex(key.subarray(0, 40)), toHex(this.#lastKey.subarray(0, 40))];
       invariant(false, `snapshot items must be sorted by key, but ${shown} came after ${before}`);
     }
-    this.#last = key;
-    this.#items += 1;
-    this.#seen = Math.max(this.#seen, this.#items);
+    this.#lastKey = key;
+    this.#itemCount += 1;
+    this.#lookaheadEnd = Math.max(this.#lookaheadEnd, this.#itemCount);
     return this.#hasher.crc32(key);
   }
 
   /** Closes the open nodes and returns the tree. Call it once, after the last item. */
   finish(): Tree {
-    this.#seen = Number.POSITIVE_INFINITY;
+    this.#lookaheadEnd = Number.POSITIVE_INFINITY;
     for (let level = 0; level <= this.#open.length; level++) {
       const node = this.#open[level];
       if (level > 0 && node?.count === 1 && level >= this.#closedLevels) {
@@ -163,7 +163,7 @@ export class TreeBuilder {
         const { name, items, bytes } = this.#top;
         return { top: name, items, bytes };
       }
-      if (node !== undefined) this.#close(level, node);
+      if (node !== undefined) this.#closeNode(level, node);
     }
     return { top: null, items: 0, bytes: 0 };
   }
@@ -173,7 +173,7 @@ export class TreeBuilder {
     const open = this.#open[level];
     if (open !== undefined) {
       if (open.writer.length + bytes <= this.#format.maxBytes) return open;
-      this.#close(level, open);
+      this.#closeNode(level, open);
     }
     this.#writers[level] ??= new ByteWriter(this.#format.maxBytes);
     const writer = this.#writers[level].reset();
@@ -190,14 +190,15 @@ export class TreeBuilder {
     leaf.items += 1;
     leaf.below += below;
     leaf.crc = crc;
-    leaf.end = this.#items;
-    if (isBoundaryAfter(boundaryHash(crc, 0), bytes, leaf.writer.length, this.#format)) this.#close(0, leaf);
+    leaf.end = this.#itemCount;
+    if (isBoundaryAfter(boundaryHash(crc, 0), bytes, leaf.writer.length, this.#format))
+      this.#closeNode(0, leaf);
   }
 
-  #close(level: number, node: OpenNode): void {
+  #closeNode(level: number, node: OpenNode): void {
     this.#open[level] = undefined;
     const { length: size } = node.writer;
-    invariant(size > LEAF_HEAD && size <= this.#format.maxBytes, 'a node is within its bounds');
+    invariant(size > LEAF_HEADER_BYTES && size <= this.#format.maxBytes, 'a node is within its bounds');
     const bytes = this.#memory.take(size);
     bytes.set(node.writer.finish());
     const name = nameNewChunk(bytes, this.#hasher);
@@ -205,7 +206,7 @@ export class TreeBuilder {
     const { items, below, outline, end } = node;
     const { crc } = node.child ?? node;
     outline?.close(bytes);
-    const lookahead = this.#seen - end;
+    const lookahead = this.#lookaheadEnd - end;
     this.#addToParent({ name, items, bytes: below + size, level, crc, lookahead, outline }, end);
   }
 
@@ -226,6 +227,6 @@ export class TreeBuilder {
     const size = parent.writer.length;
     if (size < Math.max(this.#format.minBytes, noBoundaryBelow ?? 0)) return;
     if (isBoundaryAfter(boundaryHash(child.crc, level), length, size, this.#format))
-      this.#close(level, parent);
+      this.#closeNode(level, parent);
   }
 }

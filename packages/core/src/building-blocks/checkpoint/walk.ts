@@ -7,7 +7,7 @@ import type { Leaf } from './chunk-codec.ts';
 import { DamagedChunk } from './damaged-chunk.ts';
 import { type CheckedChunk, checkChunk, type ExpectedChunk, type SplitItemChunk } from './expected-chunk.ts';
 import type { CheckpointFormat } from './format.ts';
-import { joinedItem, mustSplit } from './split-item.ts';
+import { decodeSplitItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
 /**
@@ -28,7 +28,7 @@ export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
 /** The number of chunks requested at once. Together with the tree height, this bounds the memory of a walk. */
 const MAX_BATCH_CHUNKS = 64;
 /** The maximum bytes of split items yielded at once, unless a single item is larger. */
-const GROUP_BYTES = 256 * 1024;
+const MAX_YIELD_BYTES = 256 * 1024;
 
 /**
  * Walks a tree and yields its items, as views into the chunks' bytes. Each chunk is verified against its parent, including item order and
@@ -46,27 +46,27 @@ export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher):
 
 /** The items of a leaf that has no split items. */
 class LeafStep {
-  readonly #leaf: Leaf;
+  readonly #walkLeaf: Leaf;
   #items: readonly SnapshotItem[] | undefined;
 
   constructor(leaf: Leaf) {
-    this.#leaf = leaf;
+    this.#walkLeaf = leaf;
   }
 
   get items(): readonly SnapshotItem[] {
-    this.#items ??= this.#leaf.entries as readonly SnapshotItem[];
+    this.#items ??= this.#walkLeaf.entries as readonly SnapshotItem[];
     return this.#items;
   }
 
   cursor(): ItemCursor {
-    return this.#leaf.cursor();
+    return this.#walkLeaf.cursor();
   }
 }
 
 class TreeWalker {
   readonly #format: CheckpointFormat;
   readonly #hasher: Hasher;
-  #last: Uint8Array | null = null;
+  #lastKey: Uint8Array | null = null;
 
   constructor(format: CheckpointFormat, hasher: Hasher) {
     this.#format = format;
@@ -76,8 +76,8 @@ class TreeWalker {
   *walk(nodes: readonly ExpectedChunk[]): Walk {
     for (let at = 0; at < nodes.length; at += MAX_BATCH_CHUNKS) {
       const some = nodes.slice(at, at + MAX_BATCH_CHUNKS);
-      for (const [i, { chunk, below }] of (yield* this.#get(some)).entries()) {
-        if (chunk.kind === 'leaf') yield* this.#leaf(some[i] as ExpectedChunk, chunk, below);
+      for (const [i, { chunk, below }] of (yield* this.#fetchChunks(some)).entries()) {
+        if (chunk.kind === 'leaf') yield* this.#walkLeaf(some[i] as ExpectedChunk, chunk, below);
         else yield* this.walk(below);
       }
     }
@@ -87,12 +87,12 @@ class TreeWalker {
    * Yields a leaf's items in groups. Yielding all items at once could hold many large items in memory, and yielding them singly would
    * mean a separate wait for each item.
    */
-  *#leaf(leaf: ExpectedChunk, chunk: Leaf, below: readonly ExpectedChunk[]): Walk {
+  *#walkLeaf(leaf: ExpectedChunk, chunk: Leaf, below: readonly ExpectedChunk[]): Walk {
     if (below.length === 0) {
       // Decoding has checked the order within the leaf, so only its first key needs checking.
       const [first, last] = chunk.keyRange;
-      this.#follows(leaf, first);
-      this.#last = last;
+      this.#checkKeyOrder(leaf, first);
+      this.#lastKey = last;
       yield new LeafStep(chunk);
       return;
     }
@@ -102,41 +102,41 @@ class TreeWalker {
     for (const entry of chunk.entries) {
       const one = 'key' in entry ? entry : (split.next().value as SplitItemChunk);
       const length = 'length' in one ? one.length : 0;
-      if (bytes > 0 && bytes + length > GROUP_BYTES) {
-        yield* this.#group(leaf, group);
+      if (bytes > 0 && bytes + length > MAX_YIELD_BYTES) {
+        yield* this.#yieldEntries(leaf, group);
         group = [];
         bytes = 0;
       }
       group.push(one);
       bytes += length;
     }
-    yield* this.#group(leaf, group);
+    yield* this.#yieldEntries(leaf, group);
   }
 
-  *#group(leaf: ExpectedChunk, group: readonly (SnapshotItem | SplitItemChunk)[]): Walk {
+  *#yieldEntries(leaf: ExpectedChunk, group: readonly (SnapshotItem | SplitItemChunk)[]): Walk {
     const tops = group.filter((one) => 'kind' in one);
-    const joined = (yield* this.#splits(tops))[Symbol.iterator]();
+    const joined = (yield* this.#readSplitItems(tops))[Symbol.iterator]();
     const items = group.map((one) => ('kind' in one ? (joined.next().value as SnapshotItem) : one));
     for (const item of items) {
-      this.#follows(leaf, item.key);
-      this.#last = item.key;
+      this.#checkKeyOrder(leaf, item.key);
+      this.#lastKey = item.key;
     }
     yield { items };
   }
 
-  #follows(leaf: ExpectedChunk, key: Uint8Array): void {
-    if (this.#last === null || compareBytes(this.#last, key) < 0) return;
+  #checkKeyOrder(leaf: ExpectedChunk, key: Uint8Array): void {
+    if (this.#lastKey === null || compareBytes(this.#lastKey, key) < 0) return;
     throw new DamagedChunk(leaf.name, 'its items are not sorted by key');
   }
 
   /** Reassembles split items from their top chunks. Each segment has a known offset, so segments can be read in any order. */
-  *#splits(tops: readonly SplitItemChunk[]): Walk<SnapshotItem[]> {
+  *#readSplitItems(tops: readonly SplitItemChunk[]): Walk<SnapshotItem[]> {
     const items: Uint8Array[] = [];
     // The chunks still to read, each with its item and offset. A list is replaced by its children.
     let left = tops.map((chunk, of) => ({ chunk, of, at: 0 }));
     while (left.length > 0) {
       const now = left.slice(0, MAX_BATCH_CHUNKS);
-      const got = yield* this.#get(now.map(({ chunk }) => chunk));
+      const got = yield* this.#fetchChunks(now.map(({ chunk }) => chunk));
       const more: typeof left = [];
       for (const [i, { of, at }] of now.entries()) {
         const { chunk, below } = got[i] as CheckedChunk;
@@ -156,13 +156,13 @@ class TreeWalker {
       }
       left = [...more, ...left.slice(MAX_BATCH_CHUNKS)];
     }
-    return tops.map((top, of) => this.#joined(top, items[of] as Uint8Array));
+    return tops.map((top, of) => this.#decodeSplitItem(top, items[of] as Uint8Array));
   }
 
-  #joined(top: SplitItemChunk, bytes: Uint8Array): SnapshotItem {
+  #decodeSplitItem(top: SplitItemChunk, bytes: Uint8Array): SnapshotItem {
     let item: SnapshotItem;
     try {
-      item = joinedItem(bytes);
+      item = decodeSplitItem(bytes);
     } catch (error) {
       throw new DamagedChunk(top.name, (error as Error).message, error);
     }
@@ -171,7 +171,7 @@ class TreeWalker {
     return item;
   }
 
-  *#get(chunks: readonly ExpectedChunk[]): Walk<CheckedChunk[]> {
+  *#fetchChunks(chunks: readonly ExpectedChunk[]): Walk<CheckedChunk[]> {
     const answer = yield { get: chunks.map(({ name }) => name) };
     return chunks.map((expected, i) => {
       const bytes = answer?.[i] ?? null;

@@ -30,11 +30,11 @@ export class SessionCapture implements ItemSource {
   readonly length: number;
   readonly #deps: SessionCaptureOptions;
   /** The item index of each shard's first session, followed by the total length. */
-  readonly #starts: readonly number[];
+  readonly #shardStarts: readonly number[];
   /** For each session that has changed since the snapshot was taken, its state at the time of the snapshot. */
   readonly #saved: (Map<SessionKey, SessionState> | undefined)[] = [];
   /** The most recently read shard, with its sorted keys. */
-  #sorted: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
+  #sortedShard: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
 
   constructor(deps: SessionCaptureOptions) {
     this.#deps = deps;
@@ -43,7 +43,7 @@ export class SessionCapture implements ItemSource {
     for (let i = 0; i < deps.shards.length; i++) {
       starts.push((starts[i] as number) + (deps.shards[i]?.size ?? 0));
     }
-    this.#starts = starts;
+    this.#shardStarts = starts;
     this.length = starts.at(-1) as number;
   }
 
@@ -55,11 +55,11 @@ export class SessionCapture implements ItemSource {
 
   items(from: number, to: number): readonly SnapshotItem[] {
     const items = from === 0 && to > 0 ? [headItem(this.#deps.head)] : [];
-    for (let shard = 0; shard + 1 < this.#starts.length; shard++) {
-      const [start, end] = [this.#starts[shard] as number, this.#starts[shard + 1] as number];
+    for (let shard = 0; shard + 1 < this.#shardStarts.length; shard++) {
+      const [start, end] = [this.#shardStarts[shard] as number, this.#shardStarts[shard + 1] as number];
       if (end <= from || start === end) continue;
       if (start >= to) break;
-      const keys = this.#keysOf(shard, end - start);
+      const keys = this.#sortedKeys(shard, end - start);
       const some = keys.slice(Math.max(0, from - start), to - start);
       for (const key of some) items.push(sessionItem(this.#session(shard, key)));
     }
@@ -71,15 +71,15 @@ export class SessionCapture implements ItemSource {
     this.#deps.released(this);
   }
 
-  #keysOf(shard: number, count: number): readonly SessionKey[] {
-    if (this.#sorted?.shard === shard) return this.#sorted.keys;
+  #sortedKeys(shard: number, count: number): readonly SessionKey[] {
+    if (this.#sortedShard?.shard === shard) return this.#sortedShard.keys;
     const keys = [...(this.#saved[shard]?.keys() ?? [])];
     for (const session of this.#deps.shards[shard] ?? []) {
       if (session.era <= this.era) keys.push(session.key);
     }
     invariant(keys.length === count, `a captured shard has ${keys.length} sessions of ${count}`);
     keys.sort();
-    this.#sorted = { shard, keys };
+    this.#sortedShard = { shard, keys };
     return keys;
   }
 

@@ -22,13 +22,13 @@ export class SessionPreview {
   /** The sessions for which the table is out of date, because the batch has used or removed them. */
   readonly #outdated = new Set<SessionKey>();
   #oldest: OpenSession | null;
-  #floor: number;
+  #minOpenedAt: number;
   #size: number;
 
   constructor({ sessions, leastRecentlyUsed, floor, time }: PreviewedTable) {
     this.#sessions = sessions;
     this.#oldest = leastRecentlyUsed;
-    this.#floor = floor;
+    this.#minOpenedAt = floor;
     this.#size = sessions.size;
     while (this.#oldest !== null && time - this.#oldest.used > SESSION_IDLE_MS) this.#evictOldest();
   }
@@ -40,7 +40,7 @@ export class SessionPreview {
   take({ session: key, sequence, opening }: SessionPlace, index: number): boolean {
     let session = this.#find(key);
     if (session === undefined) {
-      if (opening === null || opening < this.#floor) return false;
+      if (opening === null || opening < this.#minOpenedAt) return false;
       if (this.#size >= MAX_SESSIONS) this.#evictOldest();
       this.#size += 1;
       session = { key, next: 1, openedAt: index };
@@ -69,7 +69,7 @@ export class SessionPreview {
     const oldest = this.#oldest ?? this.#used.values().next().value;
     if (oldest === undefined) return;
     this.#oldest = this.#oldest?.after ?? null;
-    this.#floor = Math.max(this.#floor, oldest.openedAt);
+    this.#minOpenedAt = Math.max(this.#minOpenedAt, oldest.openedAt);
     this.close(oldest.key);
   }
 }

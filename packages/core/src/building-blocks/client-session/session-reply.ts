@@ -49,7 +49,7 @@ export function encodeResults<Result>(
   for (const [i, result] of results.entries()) {
     const last = i === results.length - 1;
     const rejected = result instanceof RejectCommand;
-    const bytes = rejected ? rejection(result) : codec.encode(result);
+    const bytes = rejected ? encodeRejection(result) : codec.encode(result);
     writer.u8((rejected ? REJECTION : RESULT) + (last ? 0 : 2));
     if (last) writer.raw(bytes);
     else writer.bytes(bytes);
@@ -79,7 +79,7 @@ export function decodeResults<Result>(bytes: Uint8Array, codec: Codec<Result>): 
   return results;
 }
 
-function rejection(refusal: RejectCommand): Uint8Array {
+function encodeRejection(refusal: RejectCommand): Uint8Array {
   return new ByteWriter().text(refusal.reason).text(refusal.message).finish();
 }
 

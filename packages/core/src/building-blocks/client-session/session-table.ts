@@ -37,7 +37,7 @@ const OPEN: SessionVerdict = { type: 'open' };
 const GONE: SessionVerdict = { type: 'gone' };
 const UNKNOWN: SessionVerdict = { type: 'unknown' };
 
-function verdictOf(session: OpenSession, sequence: number): SessionVerdict {
+function classifySequence(session: OpenSession, sequence: number): SessionVerdict {
   if (sequence === 0) return OPEN;
   if (sequence === session.next) return NEXT;
   if (sequence > session.next) return { type: 'out-of-order', next: session.next };
@@ -65,7 +65,7 @@ export class SessionTable {
   readonly #lru = new SessionLru();
   #time: number;
   #stamp: number;
-  #floor: number;
+  #minOpenedAt: number;
   #bytes = 0;
   /** The copy-on-write generation: the number of table snapshots taken so far. */
   #generation = 0;
@@ -78,7 +78,7 @@ export class SessionTable {
   ) {
     this.#time = head.time;
     this.#stamp = head.stamp;
-    this.#floor = head.floor;
+    this.#minOpenedAt = head.floor;
     for (const session of sessions) this.#add(session);
   }
 
@@ -92,7 +92,7 @@ export class SessionTable {
   }
 
   get head(): SessionTableHead {
-    return { time: this.#time, stamp: this.#stamp, floor: this.#floor };
+    return { time: this.#time, stamp: this.#stamp, floor: this.#minOpenedAt };
   }
 
   /** Returns the session, or undefined if it does not exist. */
@@ -122,7 +122,7 @@ export class SessionTable {
   /** Returns the verdict that {@link take} would give for an entry that does not open a session. Changes nothing. */
   look(key: SessionKey, sequence: number): SessionVerdict {
     const session = this.#sessions.get(key);
-    return session === undefined ? UNKNOWN : verdictOf(session, sequence);
+    return session === undefined ? UNKNOWN : classifySequence(session, sequence);
   }
 
   /**
@@ -134,7 +134,7 @@ export class SessionTable {
     return new SessionPreview({
       sessions: this.#sessions,
       leastRecentlyUsed: this.#lru.first,
-      floor: this.#floor,
+      floor: this.#minOpenedAt,
       time,
     });
   }
@@ -145,24 +145,24 @@ export class SessionTable {
    */
   take(place: SessionPlace, index: number, stamp: number): SessionVerdict {
     this.#moveTime(stamp);
-    const session = this.#sessions.get(place.session) ?? this.#begin(place, index);
+    const session = this.#sessions.get(place.session) ?? this.#openSession(place, index);
     if (session === null) return UNKNOWN;
-    this.#changes(session);
+    this.#saveForCaptures(session);
     session.used = this.#time;
     session.usedAt = index;
     this.#lru.toEnd(session);
     this.#bytes -= session.dropThrough(place.through);
-    return verdictOf(session, place.sequence);
+    return classifySequence(session, place.sequence);
   }
 
   /** Caches the reply to the sequence number for which {@link take} has just returned `next`. */
   answer(key: SessionKey, reply: SessionReply): void {
     const session = this.#sessions.get(key);
     invariant(session !== undefined, 'the most recently used session exists');
-    this.#changes(session);
+    this.#saveForCaptures(session);
     this.#bytes += session.keep(reply);
     while (session.bytes > MAX_SESSION_REPLY_BYTES) this.#bytes -= session.dropOldest();
-    if (this.#bytes > MAX_REPLY_BYTES) this.#free(MAX_REPLY_BYTES - FREED_REPLY_BYTES);
+    if (this.#bytes > MAX_REPLY_BYTES) this.#freeReplies(MAX_REPLY_BYTES - FREED_REPLY_BYTES);
   }
 
   /** Closes a session. Its client guarantees that no duplicate of its commands is still in flight. */
@@ -173,7 +173,7 @@ export class SessionTable {
   }
 
   /** Copies a session into the unreleased table snapshots before the session changes. */
-  #changes(session: OpenSession): void {
+  #saveForCaptures(session: OpenSession): void {
     const { era } = session;
     if (era === this.#generation) return;
     session.era = this.#generation;
@@ -188,13 +188,13 @@ export class SessionTable {
     this.#stamp = stamp;
     for (let idle = this.#lru.first; idle !== null; idle = this.#lru.first) {
       if (this.#time - idle.used <= SESSION_IDLE_MS) return;
-      this.#forget(idle);
+      this.#evict(idle);
     }
   }
 
-  #begin({ session, opening }: SessionPlace, index: number): OpenSession | null {
-    if (opening === null || opening < this.#floor) return null;
-    if (this.#sessions.size >= MAX_SESSIONS && this.#lru.first !== null) this.#forget(this.#lru.first);
+  #openSession({ session, opening }: SessionPlace, index: number): OpenSession | null {
+    if (opening === null || opening < this.#minOpenedAt) return null;
+    if (this.#sessions.size >= MAX_SESSIONS && this.#lru.first !== null) this.#evict(this.#lru.first);
     const begun = new OpenSession(session, index, this.#time, index);
     begun.era = this.#generation;
     this.#add(begun);
@@ -210,22 +210,22 @@ export class SessionTable {
     this.#bytes += session.bytes;
   }
 
-  #forget(session: OpenSession): void {
-    this.#floor = Math.max(this.#floor, session.openedAt);
+  #evict(session: OpenSession): void {
+    this.#minOpenedAt = Math.max(this.#minOpenedAt, session.openedAt);
     this.#remove(session);
   }
 
   #remove(session: OpenSession): void {
-    this.#changes(session);
+    this.#saveForCaptures(session);
     this.#sessions.delete(session.key);
     this.#shards[shardOf(session.key)]?.delete(session);
     this.#lru.remove(session);
     this.#bytes -= session.bytes;
   }
 
-  #free(downTo: number): void {
+  #freeReplies(downTo: number): void {
     for (let session = this.#lru.first; session !== null; session = session.after) {
-      if (session.bytes > 0) this.#changes(session);
+      if (session.bytes > 0) this.#saveForCaptures(session);
       while (session.bytes > 0 && this.#bytes > downTo) this.#bytes -= session.dropOldest();
       if (this.#bytes <= downTo) return;
     }

@@ -43,11 +43,11 @@ export function* enterDirectory<Identity>(
   disk: Disk,
   owner: DirectoryOwner<Identity>,
 ): Steps<LockedDirectory<Identity>> {
-  yield* examine(disk, owner);
+  yield* inspectDirectory(disk, owner);
   const held = yield* takeLock(disk, owner.users);
   try {
     // Check again: the previous lock holder may have initialized the directory in the meantime.
-    return { lock: held, ...(yield* examine(disk, owner)) };
+    return { lock: held, ...(yield* inspectDirectory(disk, owner)) };
   } catch (error) {
     yield* release(held);
     throw error;
@@ -88,7 +88,7 @@ export function openStore<Store>(
 ): Promise<Store> | undefined {
   const open = (onOpened: StoreCallback<Store | null>): void =>
     run(steps, (error, store) => {
-      const meaning = error instanceof DiskError ? meaningOf(error, ports.disk.location, faults) : error;
+      const meaning = error instanceof DiskError ? toStoreError(error, ports.disk.location, faults) : error;
       ports.scheduler.endOfTurn(() => onOpened(meaning, store ?? null));
     });
   if (done !== undefined) {
@@ -100,7 +100,7 @@ export function openStore<Store>(
   });
 }
 
-function* examine<Identity>(
+function* inspectDirectory<Identity>(
   disk: Disk,
   owner: DirectoryOwner<Identity>,
 ): Steps<Omit<LockedDirectory<Identity>, 'lock'>> {
@@ -122,7 +122,7 @@ function* takeLock(disk: Disk, users: string): Steps<DiskLock> {
   }
 }
 
-function meaningOf(error: DiskError, location: string, faults: DiskFaults): SmaltiError {
+function toStoreError(error: DiskError, location: string, faults: DiskFaults): SmaltiError {
   if (error.code === 'full') return faults.full(location, error);
   if (error.code !== 'denied' && error.code !== 'missing') return faults.failed(location, error);
   const message = `${location}: ${error.path}: ${error.message}. Check that the directory exists and is readable and writable`;

@@ -6,7 +6,7 @@ import type { Hasher } from '../../ports/hasher.ts';
 /** Encodes the lines, followed by their checksum. */
 export function encodeText(lines: readonly string[], hasher: Hasher): Uint8Array {
   const text = `${lines.join('\n')}\n`;
-  return textCodec.encode(`${text}crc ${sumOf(text, hasher)}\n`);
+  return textCodec.encode(`${text}crc ${formatChecksum(text, hasher)}\n`);
 }
 
 /** Returns the lines, or null if the file is corrupt. */
@@ -18,10 +18,10 @@ export function decodeText(bytes: Uint8Array, hasher: Hasher): readonly string[]
     return null;
   }
   const [, body, sum] = /^([\s\S]*\n)crc ([0-9a-f]{8})\n$/.exec(text) ?? [];
-  if (body === undefined || sum !== sumOf(body, hasher)) return null;
+  if (body === undefined || sum !== formatChecksum(body, hasher)) return null;
   return body.slice(0, -1).split('\n');
 }
 
-function sumOf(text: string, hasher: Hasher): string {
+function formatChecksum(text: string, hasher: Hasher): string {
   return hasher.crc32(textCodec.encode(text)).toString(16).padStart(8, '0');
 }

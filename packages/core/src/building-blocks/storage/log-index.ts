@@ -22,12 +22,12 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
   terms: readonly TermStart[] = [];
   configurations: readonly Brought[] = [];
   /** Returns the value under which this index records a configuration entry or genesis entry. Returns null for other entries. */
-  readonly #broughtBy: (entry: Entry) => Brought | null;
+  readonly #indexedValue: (entry: Entry) => Brought | null;
   /** The cursor of the last entry, if there is one. */
   #end: Cursor = copyOf(ORIGIN);
 
   constructor(broughtBy: (entry: Entry) => Brought | null) {
-    this.#broughtBy = broughtBy;
+    this.#indexedValue = broughtBy;
   }
 
   /** The last entry, or the base if there is none. */
@@ -89,7 +89,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     for (const entry of entries) {
       const { index, term } = entry;
       if (terms.at(-1)?.term !== term) terms = [...terms, { first: index, term }];
-      const brought = this.#broughtBy(entry);
+      const brought = this.#indexedValue(entry);
       if (brought !== null) configurations = [...configurations, brought];
     }
     this.terms = terms;

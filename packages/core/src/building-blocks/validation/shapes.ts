@@ -21,7 +21,7 @@ export function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Accepts every value. Use it for a result that is only tested for truth. */
+/** Accepts every value. Use it for a result that is only tested for truthiness. */
 export const ANYTHING: Shape = () => null;
 export const COUNT = shape('a number that is whole and not negative', isCount);
 export const NUMBER = shape('a number', (value) => typeof value === 'number' && !Number.isNaN(value));

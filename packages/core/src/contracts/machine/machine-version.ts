@@ -23,21 +23,22 @@ export function versionsOf(
   return { oldest, newest };
 }
 
-const LAYOUT = 1;
+const FORMAT_VERSION = 1;
 
 /**
  * Encodes the payload of a `version` entry. The version takes effect after the entry, if it is higher than the active state machine
  * version.
  */
 export function encodeMachineVersion(version: number): Uint8Array {
-  return new ByteWriter(8).u8(LAYOUT).varint(version).finish();
+  return new ByteWriter(8).u8(FORMAT_VERSION).varint(version).finish();
 }
 
 /** @throws DecodeError if the bytes are not a valid version. */
 export function decodeMachineVersion(bytes: Uint8Array): number {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`unsupported version layout ${layout}; expected ${LAYOUT}`, 0);
+  if (layout !== FORMAT_VERSION)
+    throw new DecodeError(`unsupported version layout ${layout}; expected ${FORMAT_VERSION}`, 0);
   const version = reader.varint();
   reader.end();
   if (version < 1) throw new DecodeError('invalid state machine version 0', 1);

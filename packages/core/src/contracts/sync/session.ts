@@ -75,8 +75,8 @@ export interface SyncSession<Machine extends AnyStateMachine, Message> {
   completed?(tag: string, outcome: Settled, context: SyncSessionContext<Machine, Message>): void;
 
   /**
-   * Called once, as the last call, however the session ends. The context is already revoked: use `farewell` to release resources that peers
+   * Called once, as the last call, however the session ends. The context is already revoked: use `closeContext` to release resources that peers
    * hold for the session.
    */
-  close?(farewell: SyncCloseContext<Message>): void;
+  close?(closeContext: SyncCloseContext<Message>): void;
 }

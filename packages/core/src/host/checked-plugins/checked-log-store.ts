@@ -15,7 +15,7 @@ import { checkDescriptor, PluginMismatch } from '../../contracts/descriptor.ts';
 import type { GroupLog, LogStore, NodeRecord, StoreCallback } from '../../contracts/storage/log-store.ts';
 import type { Entry } from '../../formats/entry.ts';
 import type { Index, Term } from '../../vocabulary/cursor.ts';
-import { attempt, failureOf, type GuardPorts, methodOf, PluginGuard } from './plugin-guard.ts';
+import { attempt, bindMethod, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';
 
 const checkedStores = new WeakSet<LogStore>();
@@ -32,16 +32,16 @@ export function checkedLogStore(store: LogStore, ports: GuardPorts): LogStore {
   const { descriptor } = store;
   checkDescriptor(descriptor, 'log-store');
   const guard = new PluginGuard(descriptor, ports);
-  methodOf(store, 'onFault', guard.nameOf('onFault'));
-  const groups = guard.property(store, '', 'groups', listOf(STRING));
+  bindMethod(store, 'onFault', guard.nameOf('onFault'));
+  const groups = guard.wrapProperty(store, '', 'groups', listOf(STRING));
   const [openGroup, close] = [
     new StoreMethod(guard, store, '', 'openGroup'),
     new StoreMethod(guard, store, '', 'close'),
   ];
   const checked: LogStore = {
     descriptor,
-    identity: guard.property(store, '', 'identity', IDENTITY)(),
-    durable: guard.property(store, '', 'durable', FLAG)(),
+    identity: guard.wrapProperty(store, '', 'identity', IDENTITY)(),
+    durable: guard.wrapProperty(store, '', 'durable', FLAG)(),
     get groups() {
       return groups();
     },
@@ -51,7 +51,7 @@ export function checkedLogStore(store: LogStore, ports: GuardPorts): LogStore {
         try {
           return checkedLog(log, method, guard);
         } catch (error) {
-          guard.violated(failureOf(method, error));
+          guard.violated(toPluginError(method, error));
           // The caller never gets this log, and the store may not close while it is open.
           new StoreMethod(guard, Object(log), 'log.', 'close').call([], () => {});
           throw error;
@@ -65,7 +65,7 @@ export function checkedLogStore(store: LogStore, ports: GuardPorts): LogStore {
 }
 
 function checkedRecord(record: NodeRecord, guard: PluginGuard): NodeRecord {
-  const bytes = guard.property(record, 'record.', 'bytes', optional(BYTES));
+  const bytes = guard.wrapProperty(record, 'record.', 'bytes', optional(BYTES));
   const replace = new StoreMethod(guard, record, 'record.', 'replace');
   return {
     get bytes() {
@@ -78,14 +78,14 @@ function checkedRecord(record: NodeRecord, guard: PluginGuard): NodeRecord {
 function checkedLog(log: GroupLog, openGroup: string, guard: PluginGuard): GroupLog {
   withShape(log, fields({ last: LOG_METADATA.last }), openGroup, 'gave');
   const metadata = <Key extends keyof typeof LOG_METADATA>(key: Key) =>
-    guard.property(log, 'log.', key, LOG_METADATA[key]);
+    guard.wrapProperty(log, 'log.', key, LOG_METADATA[key]);
   const method = (key: keyof GroupLog) => new StoreMethod(guard, log, 'log.', key);
   const [base, last, terms] = [metadata('base'), metadata('last'), metadata('terms')];
   const [configurations, hardState] = [metadata('configurations'), metadata('hardState')];
-  const bytes = guard.property(log, 'log.', 'bytes', NUMBER);
+  const bytes = guard.wrapProperty(log, 'log.', 'bytes', NUMBER);
   const [write, read, resetTo] = [method('write'), method('read'), method('resetTo')];
   const [prunePrefix, probe, close] = [method('prunePrefix'), method('probe'), method('close')];
-  const termAt = guard.query<[Index], Term | undefined>(
+  const termAt = guard.wrapQuery<[Index], Term | undefined>(
     log,
     'log.',
     'termAt',
@@ -94,7 +94,7 @@ function checkedLog(log: GroupLog, openGroup: string, guard: PluginGuard): Group
   );
   // A restore decides by `termAt` whether it keeps the log, so a wrong one must be found before.
   const name = guard.nameOf('log.termAt');
-  const term = attempt(name, () => methodOf(log, 'termAt', name).call(log, last().index));
+  const term = attempt(name, () => bindMethod(log, 'termAt', name).call(log, last().index));
   withShape(synchronous(term, name), optional(COUNT), name);
   const inOrder = submissionOrder(guard);
   return {

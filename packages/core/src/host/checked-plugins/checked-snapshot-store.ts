@@ -36,7 +36,7 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   const { descriptor } = store;
   checkDescriptor(descriptor, 'snapshot-store');
   const guard = new PluginGuard(descriptor, ports);
-  const durable = guard.property(store, '', 'durable', optional(FLAG))();
+  const durable = guard.wrapProperty(store, '', 'durable', optional(FLAG))();
   const slowCalls = new SlowCalls(ports);
   const method = (key: keyof SnapshotStore): Pick<StoreMethod, 'call'> => {
     const [inner, name] = [new StoreMethod(guard, store, '', key), guard.nameOf(key)];
@@ -44,10 +44,10 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   };
   const [get, put, commit] = [method('get'), method('put'), method('commit')];
   const [drop, close] = [method('drop'), method('close')];
-  const manifests = guard.query(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
-  const has = guard.query(store, '', 'has', ANYTHING, () => false);
-  const getNow = guard.query(store, '', 'getNow', CHUNK, (): Uint8Array | null => null);
-  const lease = guard.query(store, '', 'lease', LEASE, () => NO_LEASE);
+  const manifests = guard.wrapQuery(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
+  const has = guard.wrapQuery(store, '', 'has', ANYTHING, () => false);
+  const getNow = guard.wrapQuery(store, '', 'getNow', CHUNK, (): Uint8Array | null => null);
+  const lease = guard.wrapQuery(store, '', 'lease', LEASE, () => NO_LEASE);
   // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
   manifests();
   has(NO_CHUNK);
@@ -65,12 +65,12 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
       const held = lease(root, untilMs);
       return {
         root,
-        renew: guard.command(held, 'lease.', 'renew'),
-        release: guard.command(held, 'lease.', 'release'),
+        renew: guard.wrapCommand(held, 'lease.', 'renew'),
+        release: guard.wrapCommand(held, 'lease.', 'release'),
       };
     },
     onFault: (listener) => watchFaults(guard, store, listener),
-    ...(typeof store.onDamage === 'function' ? { onDamage: guard.command(store, '', 'onDamage') } : {}),
+    ...(typeof store.onDamage === 'function' ? { onDamage: guard.wrapCommand(store, '', 'onDamage') } : {}),
     close: (done) => close.call([], done),
   };
 }

@@ -40,12 +40,12 @@ export class CheckedSnapshot implements Snapshot {
   }
 
   get length(): number {
-    const { length } = this.#open();
+    const { length } = this.#requireUnreleased();
     this.#origin.checkRead?.();
     if (isCount(length)) return length;
     throw wrongResult(
-      this.#nameOf('length'),
-      synchronous(length, this.#nameOf('length')),
+      this.#describeMember('length'),
+      synchronous(length, this.#describeMember('length')),
       'the number of items',
     );
   }
@@ -55,13 +55,13 @@ export class CheckedSnapshot implements Snapshot {
     this.#origin.checkRead?.();
     if (!Array.isArray(items) || items.length !== to - from)
       throw wrongResult(
-        this.#nameOf('items'),
+        this.#describeMember('items'),
         items,
         `an array of length ${to - from}, from ${from} to ${to}`,
       );
     for (const item of items) {
       if (isBytes(item?.key) && isBytes(item.value)) continue;
-      const name = this.#nameOf('items');
+      const name = this.#describeMember('items');
       const wrong =
         synchronous(item, name)?.key === undefined ? item : isBytes(item.key) ? item.value : item.key;
       throw wrongResult(name, wrong, 'items whose key and value are Uint8Arrays');
@@ -70,10 +70,10 @@ export class CheckedSnapshot implements Snapshot {
   }
 
   finishAppending(): boolean {
-    if (this.#open().finishAppending === undefined) return true;
+    if (this.#requireUnreleased().finishAppending === undefined) return true;
     const isFinished = this.#call('finishAppending');
     if (typeof isFinished === 'boolean') return isFinished;
-    throw wrongResult(this.#nameOf('finishAppending'), isFinished, 'true or false');
+    throw wrongResult(this.#describeMember('finishAppending'), isFinished, 'true or false');
   }
 
   append(items: readonly SnapshotItem[]): void {
@@ -86,7 +86,7 @@ export class CheckedSnapshot implements Snapshot {
 
   /** Releases the view if the snapshot has no use for it. */
   stored(view: CheckpointView, isPrivate = false): void {
-    if (this.#open().stored === undefined) view.release();
+    if (this.#requireUnreleased().stored === undefined) view.release();
     else this.#call('stored', view, isPrivate);
   }
 
@@ -97,7 +97,7 @@ export class CheckedSnapshot implements Snapshot {
     try {
       this.#call('release');
     } catch (cause) {
-      failure = new Error(`${this.#nameOf('release')} failed: ${String(cause)}`, { cause });
+      failure = new Error(`${this.#describeMember('release')} failed: ${String(cause)}`, { cause });
     }
     this.#isReleased = true;
     this.#origin.released(this, failure);
@@ -105,32 +105,33 @@ export class CheckedSnapshot implements Snapshot {
 
   #appendFrom(items: ItemCursor): void {
     this.#call('appendFrom', items);
-    if (items.next()) throw new Error(`${this.#nameOf('appendFrom')} returned before its cursor had ended`);
+    if (items.next())
+      throw new Error(`${this.#describeMember('appendFrom')} returned before its cursor had ended`);
   }
 
   *#spans(): Generator<SnapshotSpan, void> {
     const spans = this.#call('spans') as Iterable<SnapshotSpan>;
     if (typeof spans?.[Symbol.iterator] !== 'function')
-      throw wrongResult(this.#nameOf('spans'), spans, 'a synchronous iterable');
+      throw wrongResult(this.#describeMember('spans'), spans, 'a synchronous iterable');
     for (const span of spans) {
       if (typeof span !== 'object' || !isCount(span?.length))
-        throw wrongResult(this.#nameOf('spans'), span, 'objects whose length is a number of items');
+        throw wrongResult(this.#describeMember('spans'), span, 'objects whose length is a number of items');
       yield span;
     }
   }
 
   #call(method: Method, ...args: unknown[]): unknown {
-    const inner = this.#open();
-    if (typeof inner[method] !== 'function') throw missingMethod(this.#nameOf(method));
-    return synchronous(Reflect.apply(inner[method], inner, args), this.#nameOf(method));
+    const inner = this.#requireUnreleased();
+    if (typeof inner[method] !== 'function') throw missingMethod(this.#describeMember(method));
+    return synchronous(Reflect.apply(inner[method], inner, args), this.#describeMember(method));
   }
 
-  #open(): Snapshot {
+  #requireUnreleased(): Snapshot {
     if (this.#isReleased) throw new Error(`the snapshot from ${this.#origin.method} was released`);
     return this.inner;
   }
 
-  #nameOf(member: string): string {
+  #describeMember(member: string): string {
     return `${member} of the snapshot from ${this.#origin.method}`;
   }
 }

@@ -21,7 +21,7 @@ import type {
   TransportGroup,
 } from '../../contracts/transport/transport.ts';
 import { SmaltiError } from '../../errors/smalti-error.ts';
-import { failureOf, type GuardPorts, methodOf, PluginGuard } from './plugin-guard.ts';
+import { bindMethod, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
 
 const GROUP = fields({ close: FUNCTION });
 const PEER = fields({
@@ -36,8 +36,8 @@ const BOND = fields({ peer: PEER, group: STRING, protocol: COUNT, pulse: optiona
 const LANE = shape("'control' or 'bulk'", (lane) => lane === 'control' || lane === 'bulk');
 const REASON = fields({ code: STRING, detail: STRING });
 const REFUSAL = fields({ code: STRING, detail: STRING, address: STRING });
-/** The runtime tests the result of `send` for truth, so a missing result would mean a queue that is always full. */
-const QUEUED = shape('a boolean', (result) => result !== undefined);
+/** The runtime tests the result of `send` for truthiness, so a missing result would mean a queue that is always full. */
+const SEND_RESULT = shape('a boolean', (result) => result !== undefined);
 
 /**
  * Returns a transport that calls `transport`, and checks its results and the arguments of its events. Calls and events are passed on
@@ -55,18 +55,18 @@ export function checkedTransport(
   const { descriptor } = transport;
   checkDescriptor(descriptor, 'transport');
   const guard = new PluginGuard(descriptor, ports);
-  const address = guard.property(transport, '', 'address', STRING);
-  const reachedWithinMs = guard.property(transport, '', 'reachedWithinMs', optional(NUMBER));
-  const maxMessageBytes = guard.property(transport, '', 'maxMessageBytes', NUMBER);
+  const address = guard.wrapProperty(transport, '', 'address', STRING);
+  const reachedWithinMs = guard.wrapProperty(transport, '', 'reachedWithinMs', optional(NUMBER));
+  const maxMessageBytes = guard.wrapProperty(transport, '', 'maxMessageBytes', NUMBER);
   guard.listen(onViolation);
   /** Calls a method whose callers handle errors. The errors that its contract allows stay as they are. */
   const call = (key: keyof Transport, ...args: unknown[]): unknown => {
     try {
-      return methodOf(transport, key, guard.nameOf(key)).apply(transport, args);
+      return bindMethod(transport, key, guard.nameOf(key)).apply(transport, args);
     } catch (error) {
       throw error instanceof RangeError || error instanceof SmaltiError
         ? error
-        : failureOf(guard.nameOf(key), error);
+        : toPluginError(guard.nameOf(key), error);
     }
   };
   return {
@@ -81,9 +81,11 @@ export function checkedTransport(
     get maxMessageBytes() {
       return maxMessageBytes();
     },
-    ...(transport.isPlace ? { isPlace: guard.query(transport, '', 'isPlace', ANYTHING, () => true) } : {}),
+    ...(transport.isPlace
+      ? { isPlace: guard.wrapQuery(transport, '', 'isPlace', ANYTHING, () => true) }
+      : {}),
     ...(transport.hasMovedFrom
-      ? { hasMovedFrom: guard.query(transport, '', 'hasMovedFrom', ANYTHING, () => false) }
+      ? { hasMovedFrom: guard.wrapQuery(transport, '', 'hasMovedFrom', ANYTHING, () => false) }
       : {}),
     attach(credentials, events) {
       const [name, bondOf] = [guard.nameOf('attach'), checkedBonds(guard)];
@@ -101,22 +103,24 @@ export function checkedTransport(
 }
 
 /** Returns the same checked bond for each use of a bond, or null after a violation. */
-type BondOf = (bond: Bond, event: string) => Bond | null;
+type WrapBond = (bond: Bond, event: string) => Bond | null;
 
-function checkedGroup(group: TransportGroup, bondOf: BondOf, guard: PluginGuard): TransportGroup {
+function checkedGroup(group: TransportGroup, bondOf: WrapBond, guard: PluginGuard): TransportGroup {
   return {
     get bonds() {
       return group.bonds.flatMap((bond) => bondOf(bond, 'bonded') ?? []);
     },
-    dial: guard.command(group, 'group.', 'dial'),
-    undial: guard.command(group, 'group.', 'undial'),
-    ...(group.nodeAt ? { nodeAt: guard.query(group, 'group.', 'nodeAt', optional(STRING), () => null) } : {}),
-    close: guard.command(group, 'group.', 'close'),
+    dial: guard.wrapCommand(group, 'group.', 'dial'),
+    undial: guard.wrapCommand(group, 'group.', 'undial'),
+    ...(group.nodeAt
+      ? { nodeAt: guard.wrapQuery(group, 'group.', 'nodeAt', optional(STRING), () => null) }
+      : {}),
+    close: guard.wrapCommand(group, 'group.', 'close'),
   };
 }
 
 /** An event with an invalid argument is dropped, and so are all later events, because the runtime relies on their order. */
-function checkedEvents(events: BondEvents, bondOf: BondOf, guard: PluginGuard): BondEvents {
+function checkedEvents(events: BondEvents, bondOf: WrapBond, guard: PluginGuard): BondEvents {
   return {
     bonded(given) {
       const bond = bondOf(given, 'bonded');
@@ -149,7 +153,7 @@ function checkedEvents(events: BondEvents, bondOf: BondOf, guard: PluginGuard): 
   };
 }
 
-function checkedBonds(guard: PluginGuard): BondOf {
+function checkedBonds(guard: PluginGuard): WrapBond {
   const known = new WeakMap<Bond, Bond>();
   return (bond, event) => {
     if (guard.violation !== null) return null;
@@ -164,26 +168,26 @@ function checkedBonds(guard: PluginGuard): BondOf {
 
 function checkedBond(bond: Bond, guard: PluginGuard): Bond {
   const { peer, group, protocol, pulse } = bond;
-  const send: Bond['send'] = guard.query(bond, 'bond.', 'send', QUEUED, () => false);
+  const send: Bond['send'] = guard.wrapQuery(bond, 'bond.', 'send', SEND_RESULT, () => false);
   return {
     peer,
     group,
     protocol,
     pulse: pulse ? checkedPulse(pulse, guard) : undefined,
     send: (lane, bytes, topic) => guard.violation === null && send(lane, bytes, topic),
-    queued: guard.query(bond, 'bond.', 'queued', NUMBER, () => 0),
-    close: guard.command(bond, 'bond.', 'close'),
+    queued: guard.wrapQuery(bond, 'bond.', 'queued', NUMBER, () => 0),
+    close: guard.wrapCommand(bond, 'bond.', 'close'),
   };
 }
 
 function checkedPulse(pulse: BondPulse, guard: PluginGuard): BondPulse {
-  const heardAt = guard.property(pulse, 'pulse.', 'heardAt', NUMBER);
-  const answeredAt = guard.property(pulse, 'pulse.', 'answeredAt', NUMBER);
+  const heardAt = guard.wrapProperty(pulse, 'pulse.', 'heardAt', NUMBER);
+  const answeredAt = guard.wrapProperty(pulse, 'pulse.', 'answeredAt', NUMBER);
   return {
-    beat: guard.command(pulse, 'pulse.', 'beat'),
-    still: guard.command(pulse, 'pulse.', 'still'),
-    confirm: guard.command(pulse, 'pulse.', 'confirm'),
-    object: guard.command(pulse, 'pulse.', 'object'),
+    beat: guard.wrapCommand(pulse, 'pulse.', 'beat'),
+    still: guard.wrapCommand(pulse, 'pulse.', 'still'),
+    confirm: guard.wrapCommand(pulse, 'pulse.', 'confirm'),
+    object: guard.wrapCommand(pulse, 'pulse.', 'object'),
     get heardAt() {
       return heardAt();
     },

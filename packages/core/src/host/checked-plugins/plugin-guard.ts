@@ -55,7 +55,7 @@ export class PluginGuard {
    * @param owner precedes the method's name in messages, such as `bond.`.
    * @param fallback is returned after a violation.
    */
-  query<Args extends unknown[], T>(
+  wrapQuery<Args extends unknown[], T>(
     target: object,
     owner: string,
     key: string,
@@ -66,7 +66,7 @@ export class PluginGuard {
     return (...args) => {
       try {
         return withShape(
-          synchronous(methodOf(target, key, name).apply(target, args), name),
+          synchronous(bindMethod(target, key, name).apply(target, args), name),
           wanted,
           name,
         ) as T;
@@ -78,12 +78,12 @@ export class PluginGuard {
   }
 
   /** Returns a function that calls a method without a result. The method may be asynchronous, but must not reject. */
-  command<Args extends unknown[]>(target: object, owner: string, key: string): (...args: Args) => void {
+  wrapCommand<Args extends unknown[]>(target: object, owner: string, key: string): (...args: Args) => void {
     const name = this.nameOf(owner + key);
     return (...args) => {
       try {
-        const result = methodOf(target, key, name).apply(target, args);
-        if (isThenable(result)) result.then(undefined, (error) => this.violated(failureOf(name, error)));
+        const result = bindMethod(target, key, name).apply(target, args);
+        if (isThenable(result)) result.then(undefined, (error) => this.violated(toPluginError(name, error)));
       } catch (error) {
         this.#refuse(name, error);
       }
@@ -95,7 +95,7 @@ export class PluginGuard {
    *
    * @throws PluginMismatch if the property is invalid now.
    */
-  property<Target extends object, Key extends keyof Target & string>(
+  wrapProperty<Target extends object, Key extends keyof Target & string>(
     target: Target,
     owner: string,
     key: Key,
@@ -121,13 +121,13 @@ export class PluginGuard {
     try {
       withShape(argument, wanted, this.#plugin, `called ${callback} with`);
     } catch (error) {
-      this.violated(failureOf(callback, error));
+      this.violated(toPluginError(callback, error));
     }
     return false;
   }
 
   #refuse(name: string, thrown: unknown): void {
-    const error = failureOf(name, thrown);
+    const error = toPluginError(name, thrown);
     this.violated(error);
     if (this.#listener === null) throw error;
   }
@@ -138,7 +138,7 @@ export class PluginGuard {
 }
 
 /** Looks a method up at each call, because a plugin may lack one that is never needed. @throws PluginMismatch if it is missing. */
-export function methodOf(target: object, key: string, name: string): (...args: unknown[]) => unknown {
+export function bindMethod(target: object, key: string, name: string): (...args: unknown[]) => unknown {
   const method: unknown = Reflect.get(target, key);
   if (typeof method !== 'function') throw missingMethod(name);
   return method as (...args: unknown[]) => unknown;
@@ -149,12 +149,12 @@ export function attempt<T>(method: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw failureOf(method, error);
+    throw toPluginError(method, error);
   }
 }
 
 /** Returns the error for a method that has thrown or rejected, although its contract does not allow that. */
-export function failureOf(method: string, error: unknown): SmaltiError {
+export function toPluginError(method: string, error: unknown): SmaltiError {
   if (error instanceof PluginMismatch) return error;
   const text = `${method} failed: ${messageOf(error)}`;
   return new PluginMismatch('PLUGIN_MISMATCH', text, { cause: error, details: { method } });

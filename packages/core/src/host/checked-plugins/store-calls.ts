@@ -4,7 +4,7 @@ import type { StoreCallback } from '../../contracts/storage/log-store.ts';
 import { InvariantError } from '../../errors/invariant.ts';
 import { type ErrorCode, messageOf, SmaltiError } from '../../errors/smalti-error.ts';
 import type { Timer } from '../../ports/clock.ts';
-import { failureOf, methodOf, type PluginGuard } from './plugin-guard.ts';
+import { bindMethod, type PluginGuard, toPluginError } from './plugin-guard.ts';
 
 /**
  * How many seconds `done` may take after the promise of an asynchronous method has resolved. The short limit applies if the method seems
@@ -72,10 +72,10 @@ export class StoreMethod {
       let error: SmaltiError | null = null;
       let result = value;
       try {
-        if (!isSuccess) error = storeErrorOf(this.#name, given);
+        if (!isSuccess) error = toStoreError(this.#name, given);
         else if (checked !== undefined) result = checked(value, this.#name);
       } catch (thrown) {
-        violated(failureOf(this.#name, thrown));
+        violated(toPluginError(this.#name, thrown));
         return;
       }
       finish(error, result);
@@ -87,7 +87,7 @@ export class StoreMethod {
     };
     const returned = (method: (...args: never[]) => unknown, promise?: { readonly value: unknown }): void => {
       if (isOver) return;
-      if (cannotReceive(method, args.length)) {
+      if (lacksParameter(method, args.length)) {
         violated(
           this.#mismatch(`must call done, which is its argument ${args.length + 1}, but does not take it`),
         );
@@ -106,7 +106,7 @@ export class StoreMethod {
       return;
     }
     try {
-      const method = methodOf(this.#target, this.#key, this.#name);
+      const method = bindMethod(this.#target, this.#key, this.#name);
       const result = method.call(this.#target, ...args, onDone);
       if (!isThenable(result)) returned(method);
       else
@@ -140,7 +140,7 @@ export class StoreMethod {
  *
  * @throws PluginMismatch if it is no error at all.
  */
-function storeErrorOf(method: string, given: unknown): SmaltiError {
+function toStoreError(method: string, given: unknown): SmaltiError {
   if (
     typeof given === 'string' ||
     storageCodeOf(given) !== null ||
@@ -158,7 +158,7 @@ export function watchFaults(
   listener: (error: SmaltiError) => void,
 ): void {
   const onFault = (error: unknown): void => listener(reportedError(guard.nameOf('onFault'), error));
-  if (store.onFault !== undefined && store.onFault !== null) guard.command(store, '', 'onFault')(onFault);
+  if (store.onFault !== undefined && store.onFault !== null) guard.wrapCommand(store, '', 'onFault')(onFault);
   guard.listen(listener);
 }
 
@@ -176,7 +176,7 @@ function storageCodeOf(error: unknown): ErrorCode | null {
 }
 
 /** Returns true if a function certainly has no access to the argument at `position`. TypeScript lets a method omit its last parameters. */
-function cannotReceive(method: (...args: never[]) => unknown, position: number): boolean {
+function lacksParameter(method: (...args: never[]) => unknown, position: number): boolean {
   if (method.length > position) return false;
   const source = Function.prototype.toString.call(method);
   return FIXED_PARAMETERS.test(source) && !/\barguments\b|\[native code\]/.test(source);

@@ -118,9 +118,9 @@ export class CheckpointViews {
    */
   open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
     if (checkpoint === null && this.#initialItems.length > 0) return new InitialView(this.#initialItems);
-    const view: StoredView = new StoredView(checkpoint, this.#treeOf(checkpoint?.root ?? null), {
+    const view: StoredView = new StoredView(checkpoint, this.#openTree(checkpoint?.root ?? null), {
       lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
-      earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#earlier(root),
+      earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#openEarlierTree(root),
       failed: (error) => this.report(error),
       released: () => this.#open.delete(view),
     });
@@ -160,14 +160,14 @@ export class CheckpointViews {
   }
 
   /** Returns the tree of a checkpoint that is known to be complete, or null. */
-  #earlier(name: ChunkName | null): StoredTree | null {
-    if (name === null) return this.#treeOf(null);
+  #openEarlierTree(name: ChunkName | null): StoredTree | null {
+    if (name === null) return this.#openTree(null);
     const isKept = ({ root }: { readonly root: ChunkName | null }): boolean => root === name;
     const found = [...this.#deps.store.manifests(), ...this.#open].some(isKept) ? this.find(name) : null;
-    return found === null ? null : this.#treeOf(found.root);
+    return found === null ? null : this.#openTree(found.root);
   }
 
-  #treeOf(root: CheckpointRoot | null): StoredTree {
+  #openTree(root: CheckpointRoot | null): StoredTree {
     const section = root?.sections.find(({ name }) => name === StateSection.machine);
     return new StoredTree(section ?? NO_ITEMS, root?.format ?? DEFAULT_CHECKPOINT_FORMAT, this.#source);
   }
@@ -221,12 +221,12 @@ class StoredView implements CheckpointView, StoredBase {
   }
 
   top(): Subtree {
-    const tree = this.#readable();
+    const tree = this.#requireTree();
     return new StoredSubtree(tree, tree.top as NodeRef);
   }
 
   changesSince(root: ChunkName | null): Iterable<ItemChange> | null {
-    this.#readable();
+    this.#requireTree();
     const earlier = this.#owner.earlier(root);
     return earlier === null ? null : this.#changes(earlier, this.#lease(root));
   }
@@ -240,7 +240,7 @@ class StoredView implements CheckpointView, StoredBase {
 
   *#changes(earlier: StoredTree, lease: SnapshotLease | null): Generator<ItemChange, void> {
     try {
-      const changes = changesBetween(earlier, this.#readable());
+      const changes = changesBetween(earlier, this.#requireTree());
       for (
         let next = this.#read(() => changes.next());
         next.done !== true;
@@ -260,7 +260,7 @@ class StoredView implements CheckpointView, StoredBase {
 
   /** Any failure, such as that of an allocation, is one of this node alone, and must not reach a command as an ordinary error. */
   #read<T>(read: (tree: StoredTree) => T): T {
-    const tree = this.#readable();
+    const tree = this.#requireTree();
     try {
       return read(tree);
     } catch (error) {
@@ -270,7 +270,7 @@ class StoredView implements CheckpointView, StoredBase {
     }
   }
 
-  #readable(): StoredTree {
+  #requireTree(): StoredTree {
     if (this.#tree === null) throw new Error(`the view of the checkpoint ${this.root} was released`);
     return this.#tree;
   }

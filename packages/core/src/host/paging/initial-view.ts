@@ -17,7 +17,7 @@ export class InitialView implements CheckpointView {
   }
 
   seek(key: Uint8Array): KeyPosition {
-    const items = this.#readable();
+    const items = this.#requireItems();
     let rank = 0;
     for (let end = items.length; rank < end; ) {
       const middle = (rank + end) >> 1;
@@ -31,7 +31,7 @@ export class InitialView implements CheckpointView {
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
-    return this.#readable().slice(from, to).map(copyItem);
+    return this.#requireItems().slice(from, to).map(copyItem);
   }
 
   /** The span has no chunks to reuse, so a checkpoint reads its items. */
@@ -47,7 +47,7 @@ export class InitialView implements CheckpointView {
     this.#items = null;
   }
 
-  #readable(): readonly SnapshotItem[] {
+  #requireItems(): readonly SnapshotItem[] {
     if (this.#items === null) throw new Error('the view of the initial state was released');
     return this.#items;
   }

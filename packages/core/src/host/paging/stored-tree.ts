@@ -11,7 +11,7 @@ import {
   type ExpectedChunk,
 } from '../../building-blocks/checkpoint/expected-chunk.ts';
 import type { CheckpointFormat } from '../../building-blocks/checkpoint/format.ts';
-import { joinedItem } from '../../building-blocks/checkpoint/split-item.ts';
+import { decodeSplitItem } from '../../building-blocks/checkpoint/split-item.ts';
 import type { Tree } from '../../building-blocks/checkpoint/tree-builder.ts';
 import { ByteReader } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
@@ -72,7 +72,7 @@ export class StoredTree {
   readonly top: NodeRef | null;
   readonly #source: ChunkSource;
   /** The leaf that a scan read last. Scans do not fill the cache, but they often ask for a leaf's items in several calls. */
-  #scanned: LeafNode | null = null;
+  #lastScannedLeaf: LeafNode | null = null;
 
   constructor({ top, items, bytes }: Tree, format: CheckpointFormat, source: ChunkSource) {
     this.format = format;
@@ -94,7 +94,7 @@ export class StoredTree {
     const at = this.#lastUpTo(node, node.leaf.items, key);
     const order = compareBytes(this.#keyAt(node, at), key);
     if (order !== 0) return { rank: rank + at + (order < 0 ? 1 : 0), value: undefined };
-    return { rank: rank + at, value: new Uint8Array(this.itemOf(node.leaf.entryAt(at), true).value) };
+    return { rank: rank + at, value: new Uint8Array(this.readItem(node.leaf.entryAt(at), true).value) };
   }
 
   /** Returns copies of the items `from`, inclusive, to `to`, exclusive. */
@@ -104,7 +104,7 @@ export class StoredTree {
       const { ref, start } = this.nodeAt(rank, 0);
       const { leaf } = this.node(ref) as LeafNode;
       for (const end = Math.min(to, start + leaf.items); rank < end; rank++) {
-        const { key, value } = this.itemOf(leaf.entryAt(rank - start));
+        const { key, value } = this.readItem(leaf.entryAt(rank - start));
         items.push({ key: new Uint8Array(key), value: new Uint8Array(value) });
       }
     }
@@ -141,13 +141,13 @@ export class StoredTree {
     const { name } = ref;
     const cached = cache.get(name) as TreeNode | undefined;
     if (cached !== undefined) return cached;
-    if (!keepsLeaf && this.#scanned?.name === name) return this.#scanned;
+    if (!keepsLeaf && this.#lastScannedLeaf?.name === name) return this.#lastScannedLeaf;
     const { chunk, below, size } = this.#read(ref);
     if (chunk.kind === 'leaf') {
       const node = { name, level: 0, size, keys: [], leaf: chunk };
       const bytes = VALUE_COST + size + ENTRY_COST * chunk.items + CHILD_COST * below.length;
       if (keepsLeaf) cache.add(name, node, bytes);
-      else this.#scanned = node;
+      else this.#lastScannedLeaf = node;
       return node;
     }
     const children = below as readonly NodeRef[];
@@ -160,7 +160,7 @@ export class StoredTree {
   }
 
   /** Returns the item of a leaf's entry. Its bytes may be those of the cache. @param keeps true to cache a split item. */
-  itemOf(entry: LeafEntry, keeps = false): InlineEntry {
+  readItem(entry: LeafEntry, keeps = false): InlineEntry {
     if ('key' in entry) return entry;
     const { cache } = this.#source;
     const cached = cache.get(entry.top) as InlineEntry | undefined;
@@ -168,7 +168,7 @@ export class StoredTree {
     const writer = new ByteWriter(entry.length);
     for (const segment of this.#segments({ kind: 'split', name: entry.top, length: entry.length }))
       writer.raw(segment);
-    const item = this.#decoded(entry, () => joinedItem(writer.finish()));
+    const item = this.#decodeOrFail(entry, () => decodeSplitItem(writer.finish()));
     if (keeps) cache.add(entry.top, item, VALUE_COST + entry.length);
     return item;
   }
@@ -208,10 +208,10 @@ export class StoredTree {
     const writer = new ByteWriter();
     for (const segment of this.#segments({ kind: 'split', name: entry.top, length: entry.length })) {
       writer.raw(segment);
-      const keyLength = this.#decoded(entry, () => new ByteReader(writer.finish()).u32());
+      const keyLength = this.#decodeOrFail(entry, () => new ByteReader(writer.finish()).u32());
       if (writer.length >= KEY_LENGTH_BYTES + keyLength) break;
     }
-    return this.#decoded(entry, () => joinedItem(writer.finish()).key);
+    return this.#decodeOrFail(entry, () => decodeSplitItem(writer.finish()).key);
   }
 
   *#segments(expected: ExpectedChunk): Generator<Uint8Array, void> {
@@ -220,7 +220,7 @@ export class StoredTree {
     for (const child of below) yield* this.#segments(child);
   }
 
-  #decoded<T>({ top }: SplitEntry, decode: () => T): T {
+  #decodeOrFail<T>({ top }: SplitEntry, decode: () => T): T {
     try {
       return decode();
     } catch (error) {

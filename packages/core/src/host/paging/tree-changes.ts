@@ -5,7 +5,7 @@ import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
 import type { NodeRef, StoredTree } from './stored-tree.ts';
 
 /** The rest of a tree in key order, as subtrees and entries. */
-class Remainder {
+class TreeCursor {
   readonly #tree: StoredTree;
   /** The next element is last. */
   readonly #stack: (NodeRef | LeafEntry)[];
@@ -43,7 +43,7 @@ class Remainder {
   peek(): SnapshotItem | undefined {
     const entry = this.#stack.pop() as LeafEntry | undefined;
     if (entry === undefined) return undefined;
-    const item = this.#tree.itemOf(entry);
+    const item = this.#tree.readItem(entry);
     this.#stack.push(item);
     return item;
   }
@@ -55,7 +55,7 @@ class Remainder {
 
 /** Yields copies of the items that differ between two trees, in key order. Subtrees with equal hashes are not read. */
 export function* changesBetween(from: StoredTree, to: StoredTree): Generator<ItemChange, void> {
-  const [before, after] = [new Remainder(from), new Remainder(to)];
+  const [before, after] = [new TreeCursor(from), new TreeCursor(to)];
   while (!before.isEmpty || !after.isEmpty) {
     if (before.name !== null && before.name === after.name) {
       before.skip();

@@ -15,12 +15,12 @@ const BYTES_FIELD = 'bytes';
  * A script's field is named by this prefix followed by the script's SHA-1 hash. The field holds the script's eviction position and its
  * source.
  */
-const SOURCE = 's';
+const SOURCE_PREFIX = 's';
 /**
  * Each script that may be evicted has another field, named by this prefix, its eviction position and its SHA-1 hash. These fields sort
  * oldest first, and before all other fields.
  */
-const EVICTABLE = '!';
+const EVICTABLE_PREFIX = '!';
 /** A script's eviction position is the index of the log entry that added it. A script that is never evicted has this value instead. */
 const PINNED = '-'.repeat(16);
 
@@ -39,7 +39,7 @@ export interface CachedScript {
 
 /** Returns the script with this SHA-1 hash, or null. */
 export function cachedScript({ system }: Database, sha: string): CachedScript | null {
-  const item = contentAt(system, CACHE_KEY, 'hash')?.get(SOURCE + sha);
+  const item = contentAt(system, CACHE_KEY, 'hash')?.get(SOURCE_PREFIX + sha);
   if (item === undefined) return null;
   return { source: textOf(item).slice(PINNED.length), pinned: textOf(item).startsWith(PINNED) };
 }
@@ -64,13 +64,13 @@ export function cacheScript(
     const excess = (): boolean => bytesIn(cache) + scriptBytes(source) > MAX_CACHE_BYTES;
     for (let count = cache.rank(BYTES_FIELD); count > 0; count--) {
       if (!excess() && (pinned || count < /* mark: script-cache-limit */ MAX_EVICTABLE_SCRIPTS)) break;
-      remove(cache, cache.at(0)?.[0].slice(EVICTABLE.length + PINNED.length) ?? '');
+      remove(cache, cache.at(0)?.[0].slice(EVICTABLE_PREFIX.length + PINNED.length) ?? '');
     }
     fits = !excess();
     if (!fits) return OK;
     const place = pinned ? PINNED : String(index).padStart(PINNED.length, '0');
-    cache.set(SOURCE + sha, place + source);
-    if (!pinned) cache.set(EVICTABLE + place + sha, '');
+    cache.set(SOURCE_PREFIX + sha, place + source);
+    if (!pinned) cache.set(EVICTABLE_PREFIX + place + sha, '');
     cache.set(BYTES_FIELD, String(bytesIn(cache) + scriptBytes(source)));
     return OK;
   });
@@ -81,7 +81,7 @@ export function cacheScript(
 export function cacheSize({ system }: Database): { readonly count: number; readonly bytes: number } {
   const cache = contentAt(system, CACHE_KEY, 'hash');
   if (cache === null) return { count: 0, bytes: 0 };
-  return { count: cache.size - cache.rank(SOURCE), bytes: bytesIn(cache) };
+  return { count: cache.size - cache.rank(SOURCE_PREFIX), bytes: bytesIn(cache) };
 }
 
 /** Removes all scripts. */
@@ -90,11 +90,11 @@ export function flushScripts({ system }: Database): void {
 }
 
 function remove(cache: Draft, sha: string): void {
-  const item = cache.get(SOURCE + sha);
+  const item = cache.get(SOURCE_PREFIX + sha);
   if (item === undefined) return;
   const text = textOf(item);
-  cache.delete(SOURCE + sha);
-  cache.delete(EVICTABLE + text.slice(0, PINNED.length) + sha);
+  cache.delete(SOURCE_PREFIX + sha);
+  cache.delete(EVICTABLE_PREFIX + text.slice(0, PINNED.length) + sha);
   cache.set(BYTES_FIELD, String(bytesIn(cache) - scriptBytes(text.slice(PINNED.length))));
 }
 

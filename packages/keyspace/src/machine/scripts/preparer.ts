@@ -30,11 +30,11 @@ export interface ScriptPreparerDeps {
 export class ScriptPreparer {
   readonly slowCommands?: { readonly since: number; readonly maxMs?: number | undefined };
   /** The last group time that a script has read, in microseconds. */
-  readonly #lastRead = { microseconds: 0 };
+  readonly #lastMicroseconds = { microseconds: 0 };
   readonly #deps: ScriptPreparerDeps;
   #engine: ScriptEngine | null = null;
   /** Replaces the script engine for one round of commands after loading the engine has failed. */
-  #failure: ScriptEngine | null = null;
+  #failingEngine: ScriptEngine | null = null;
   #loading = false;
 
   constructor(deps: ScriptPreparerDeps) {
@@ -47,15 +47,15 @@ export class ScriptPreparer {
   }
 
   isReady(loaded: () => void): boolean {
-    if (this.#engine !== null || this.#failure !== null) return true;
+    if (this.#engine !== null || this.#failingEngine !== null) return true;
     if (!this.#loading) void this.#load().then(loaded);
     return false;
   }
 
   fork(limits: ForkLimits): ScriptFork {
-    const engine = this.#engine ?? this.#failure ?? failing('it is not loaded');
-    this.#failure = null;
-    return new ScriptFork(this.#deps, engine, limits, this.#lastRead);
+    const engine = this.#engine ?? this.#failingEngine ?? failingEngine('it is not loaded');
+    this.#failingEngine = null;
+    return new ScriptFork(this.#deps, engine, limits, this.#lastMicroseconds);
   }
 
   async #load(): Promise<void> {
@@ -63,13 +63,13 @@ export class ScriptPreparer {
     try {
       this.#engine = await this.#deps.loadEngine();
     } catch (error) {
-      this.#failure = failing(String(error).replace(/[^ -~]+/g, ' '));
+      this.#failingEngine = failingEngine(String(error).replace(/[^ -~]+/g, ' '));
     }
     this.#loading = false;
   }
 }
 
-function failing(reason: string): ScriptEngine {
+function failingEngine(reason: string): ScriptEngine {
   const reply = (): string => `-ERR the leader cannot load the Lua interpreter: ${reason}\r\n`;
   return { compile: reply, run: reply };
 }

@@ -29,7 +29,7 @@ export class ScriptFork {
   readonly #deps: ScriptPreparerDeps;
   readonly #engine: ScriptEngine;
   readonly #limits: ForkLimits;
-  readonly #surroundings: ScriptServices;
+  readonly #services: ScriptServices;
   readonly #releases: (() => void)[] = [];
   /** The hash of the script that has started last. */
   #sha = '';
@@ -46,7 +46,7 @@ export class ScriptFork {
     this.#engine = engine;
     this.#limits = limits;
     const forkedAt = deps.now();
-    this.#surroundings = {
+    this.#services = {
       receiversOf: (message) => deps.receiversOf?.(message) ?? 0,
       atClose: (release) => this.#releases.push(release),
       // All commands of a fork have the timestamp that was reserved when it was made.
@@ -78,12 +78,12 @@ export class ScriptFork {
   ): { command: KvCommand; diverged: boolean; isSlow?: boolean } {
     const { inlineMs, maxMs } = this.#limits;
     const mayBeSlow = inlineMs !== undefined && this.#engine.pausable !== undefined;
-    const limits = this.#limitsOf(command, false, mayBeSlow ? inlineMs : maxMs);
+    const limits = this.#resolveLimits(command, false, mayBeSlow ? inlineMs : maxMs);
     const replaced = new Map<KvStep, ScriptEffects>();
     try {
       this.machine.apply(command, context, (request, target) => {
         this.#sha = request.sha;
-        const run = new ScriptRun(target, limits, this.#surroundings);
+        const run = new ScriptRun(target, limits, this.#services);
         // An engine does not time short scripts, but a transaction may have thousands.
         if (mayBeSlow && replaced.size > 0) run.checkTime();
         const effects = run.evaluate(request, this.#engine);
@@ -102,7 +102,7 @@ export class ScriptFork {
     if (this.#limits.maxMs === 0) return refusal(command, context, WAITED_TOO_LONG);
     const deps = this.#deps;
     const slice = new ScriptTimeSlice(deps);
-    const slices = this.#slices(command, context, slice);
+    const slices = this.#runInSlices(command, context, slice);
     deps.ranSlowly?.();
     try {
       for (let next = slices.next(); ; next = slices.next()) {
@@ -120,11 +120,15 @@ export class ScriptFork {
     this.machine.release();
   }
 
-  *#slices(command: KvCommand, context: ApplyContext, slice: ScriptTimeSlice): Generator<void, KvCommand> {
+  *#runInSlices(
+    command: KvCommand,
+    context: ApplyContext,
+    slice: ScriptTimeSlice,
+  ): Generator<void, KvCommand> {
     const engine = this.#engine.pausable?.(() => slice.isOver);
     const { maxMs, inlineMs = maxMs } = this.#limits;
     // A large transaction is slow whatever its scripts do, so it can reach an engine that cannot pause.
-    const given = this.#limitsOf(command, true, engine === undefined ? inlineMs : maxMs);
+    const given = this.#resolveLimits(command, true, engine === undefined ? inlineMs : maxMs);
     const isLate = (): boolean => {
       slice.check(MAX_SLICE_FACTOR * inlineMs);
       return given.isLate();
@@ -135,7 +139,7 @@ export class ScriptFork {
     for (let next = scripts.next(); !next.done; ) {
       const [request, target] = next.value;
       this.#sha = request.sha;
-      const run = new ScriptRun(target, limits, this.#surroundings);
+      const run = new ScriptRun(target, limits, this.#services);
       const effects =
         engine === undefined
           ? run.evaluate(request, this.#engine)
@@ -154,7 +158,7 @@ export class ScriptFork {
     return refusal(command, context, error.message);
   }
 
-  #limitsOf(command: KvCommand, isSlow: boolean, maxMs: number): ScriptLimits {
+  #resolveLimits(command: KvCommand, isSlow: boolean, maxMs: number): ScriptLimits {
     const { maxCommandBytes, inlineMs } = this.#limits;
     const given = command.limits ?? DEFAULT_LIMITS;
     const { work, allowance, spent, spare } = given;
@@ -165,7 +169,7 @@ export class ScriptFork {
         : null;
     return {
       // The leader does each write twice: once on the fork, and again when it applies the log entry. Only a slow script pauses in between.
-      work: isSlow ? this.#slowWork(command, others, given) : work / 2,
+      work: isSlow ? this.#slowWorkBudget(command, others, given) : work / 2,
       readWork: work,
       allowance,
       spent,
@@ -181,7 +185,7 @@ export class ScriptFork {
   }
 
   /** Returns the work that is left for the writes of a slow command's scripts, besides the `others` of a transaction. */
-  #slowWork(command: KvCommand, others: KvCommand | null, limits: KvLimits): number {
+  #slowWorkBudget(command: KvCommand, others: KvCommand | null, limits: KvLimits): number {
     // The gateway has charged the keys and arguments of the scripts, which replicas never see.
     const unseen = demandsOf(command).elements - (others === null ? 0 : demandsOf(others).elements);
     const otherWork = others === null ? 0 : Math.min(this.machine.workOf(others, limits), limits.work / 2);

@@ -67,7 +67,7 @@ export interface ScriptServices {
 }
 
 /** A compiled script that is about to run. */
-interface Opened {
+interface ReadyScript {
   readonly script: Script;
   readonly isCached: boolean;
 }
@@ -79,7 +79,7 @@ export class ScriptRun implements ScriptHost {
   readonly #limits: ScriptLimits;
   readonly #steps: KvStep[] = [];
   readonly #messages: ScriptEffects['messages'][number][] = [];
-  readonly #surroundings: ScriptServices;
+  readonly #services: ScriptServices;
   #memoryBefore: number;
   /** The maximum net growth of the state, in bytes, measured when the script ends. */
   readonly #allowance: number;
@@ -87,7 +87,7 @@ export class ScriptRun implements ScriptHost {
   #hasWritten = false;
 
   constructor(target: ScriptTarget, limits: ScriptLimits, surroundings: ScriptServices) {
-    this.#surroundings = surroundings;
+    this.#services = surroundings;
     this.machine = target.machine;
     this.#target = target;
     this.#limits = limits;
@@ -125,7 +125,7 @@ export class ScriptRun implements ScriptHost {
   #open(
     { mode, sha, source: given, keys, args, db = 0 }: ScriptRequest,
     engine: Pick<ScriptEngine, 'compile'>,
-  ): Opened | ScriptEffects {
+  ): ReadyScript | ScriptEffects {
     const cached = cachedScript(this.#target.database, sha);
     const source = given ?? cached?.source;
     if (source === undefined) return this.#effects(NO_SCRIPT);
@@ -140,11 +140,11 @@ export class ScriptRun implements ScriptHost {
     return { script, isCached: cached !== null };
   }
 
-  #finish({ script: { sha, source }, isCached }: Opened, reply: string): ScriptEffects {
+  #finish({ script: { sha, source }, isCached }: ReadyScript, reply: string): ScriptEffects {
     if (this.#grownBytes > this.#allowance) throw new ScriptAborted(OUT_OF_MEMORY.message);
     // Caching is optional, so it never makes a script fail.
-    const room = Math.min(this.#allowance - this.#grownBytes, this.#limits.entryBytes - reply.length);
-    return this.#effects(reply, !isCached && scriptBytes(source) <= room ? [sha, source, false] : null);
+    const freeBytes = Math.min(this.#allowance - this.#grownBytes, this.#limits.entryBytes - reply.length);
+    return this.#effects(reply, !isCached && scriptBytes(source) <= freeBytes ? [sha, source, false] : null);
   }
 
   run(step: KvStep): KvResult {
@@ -152,13 +152,13 @@ export class ScriptRun implements ScriptHost {
     const { bytes, elements, dependsOnState } = demandsOf(step as Parameters<typeof demandsOf>[0]);
     // As in Redis, a script gets a catchable out-of-memory error only if it has not written yet.
     if (bytes > 0 && this.isFull && !this.#hasWritten) return OUT_OF_MEMORY;
-    const room = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
-    if (room < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
+    const freeBytes = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
+    if (freeBytes < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
     const limits = this.#limits;
     const isSummed = isWrite || !limits.isSlow;
     let left = (isSummed ? limits.work : limits.readWork) - elements;
     if (isWrite && limits.isSlow) left -= WRITE_WORK;
-    if (dependsOnState && left >= 0) left -= this.#stateWork(step, left, room);
+    if (dependsOnState && left >= 0) left -= this.#stateWork(step, left, freeBytes);
     if (/* mark: script-work-left */ left < 0) throw tooMuchWork(isSummed);
     if (isSummed) limits.work = left;
     // Computing the encoded size also validates the step before it runs, so that the fork never holds a write that cannot be logged.
@@ -182,15 +182,15 @@ export class ScriptRun implements ScriptHost {
       this.#reserveEntry(1 + 2 * LENGTH_BYTES + channel.length + payload.length);
       this.#messages.push([kind, channel, payload]);
     }
-    return this.#surroundings.receiversOf(message);
+    return this.#services.receiversOf(message);
   }
 
   atClose(release: () => void): void {
-    this.#surroundings.atClose(release);
+    this.#services.atClose(release);
   }
 
   microseconds(): number {
-    return this.#surroundings.microseconds() - 1_000 * this.machine.leadMs;
+    return this.#services.microseconds() - 1_000 * this.machine.leadMs;
   }
 
   hasSpareTime(): boolean {

@@ -1,7 +1,7 @@
 import type { Database } from '../database.ts';
 import { ANSWER_TOO_LARGE, type KvError, type KvResult, type KvScored } from '../result.ts';
 import { itemBytes, type Listing, type Steps } from './listing.ts';
-import { pageOf } from './stream.ts';
+import { toPage } from './stream.ts';
 
 /** Returns the values as a result. As soon as they exceed the size limit for one log entry's answer, it stops and returns `ANSWER_TOO_LARGE`. */
 export function answerWith(database: Database, values: Steps<string | null>): KvResult {
@@ -23,7 +23,7 @@ export function answerScored(
 export function answerListing(database: Database, listing: Listing | KvError): KvResult {
   if (listing.kind === 'error') return listing;
   const found = collect<string | KvScored | null>(database, listing.steps());
-  return found === null ? ANSWER_TOO_LARGE : pageOf(listing.kind, found);
+  return found === null ? ANSWER_TOO_LARGE : toPage(listing.kind, found);
 }
 
 function collect<Item extends string | KvScored | null>(

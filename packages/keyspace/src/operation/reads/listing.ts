@@ -52,7 +52,7 @@ export function* limitSteps<Item>(steps: Steps<Item>, limit: number): Steps<Item
 }
 
 /** Runs all steps without interruption, and returns their items. */
-export function itemsOf<Item>(steps: Steps<Item>): Item[] {
+export function runToArray<Item>(steps: Steps<Item>): Item[] {
   const items: Item[] = [];
   for (const item of steps) if (item !== undefined) items.push(item);
   return items;

@@ -6,7 +6,7 @@ import { type Listing, type Steps, valueListing } from './listing.ts';
  * like any list. The first character of a token is its tag, and null stands for a missing value.
  */
 
-export type Token = string | null;
+export type ReplyToken = string | null;
 
 export const Tag = Object.freeze({
   /** Starts an array. The token holds the number of elements that follow. */
@@ -25,20 +25,22 @@ export const Tag = Object.freeze({
   error: '-',
 });
 
-export function arrayToken(length: number): Token {
+export function arrayToken(length: number): ReplyToken {
   return Tag.array + length;
 }
 
-export function integerToken(value: number | bigint | null): Token {
+export function integerToken(value: number | bigint | null): ReplyToken {
   return value === null ? null : Tag.integer + value;
 }
 
-export function textToken(text: string | null): Token {
+export function textToken(text: string | null): ReplyToken {
   return text === null ? null : Tag.text + text;
 }
 
 /** Yields a map. Each value is one token, or the tokens of a subtree. */
-export function* mapTokens(values: Readonly<Record<string, Token | Steps<Token>>>): Steps<Token> {
+export function* mapTokens(
+  values: Readonly<Record<string, ReplyToken | Steps<ReplyToken>>>,
+): Steps<ReplyToken> {
   const pairs = Object.entries(values);
   yield Tag.map + pairs.length;
   for (const [name, value] of pairs) {
@@ -48,10 +50,10 @@ export function* mapTokens(values: Readonly<Record<string, Token | Steps<Token>>
   }
 }
 
-export function nestedResult(tokens: readonly Token[]): KvResult {
+export function nestedResult(tokens: readonly ReplyToken[]): KvResult {
   return { kind: 'values', values: tokens };
 }
 
-export function nestedListing(steps: () => Steps<Token>): Listing {
+export function nestedListing(steps: () => Steps<ReplyToken>): Listing {
   return valueListing(null, steps);
 }

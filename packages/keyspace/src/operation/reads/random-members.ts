@@ -16,11 +16,11 @@ export function chooseRandomMembers(
   seed: number,
   count: number,
 ): Iterable<string> | null {
-  const draw = new CommandRandom(seed);
+  const random = new CommandRandom(seed);
   // The caller checks each member against the answer limit as it is produced.
-  if (count < 0) return any(found, draw, -count);
-  const most = Math.min(count, found.size);
-  return database.mayAnswer(most, 0) ? different(found, draw, most) : null;
+  if (count < 0) return pickWithRepeats(found, random, -count);
+  const max = Math.min(count, found.size);
+  return database.mayAnswer(max, 0) ? pickDistinct(found, random, max) : null;
 }
 
 /** A random choice of entries that can be streamed. */
@@ -52,11 +52,11 @@ export function sample(
 function* withRepetitions(
   { stored }: Content,
   time: number,
-  draw: CommandRandom,
+  random: CommandRandom,
   count: number,
 ): Steps<Entry> {
   for (let left = count; left > 0; ) {
-    const entry = stored.at(draw.below(stored.size));
+    const entry = stored.at(random.below(stored.size));
     const chosen = entry !== undefined && isLive(entry[1], time);
     if (chosen) left--;
     yield chosen ? entry : undefined;
@@ -66,28 +66,28 @@ function* withRepetitions(
 function* withoutRepetitions(
   { stored, size }: Content,
   time: number,
-  draw: CommandRandom,
+  random: CommandRandom,
   count: number,
 ): Steps<Entry> {
   if (count <= MAX_DIRECT_STEPS && size === stored.size) {
-    for (const rank of draw.several(count, size)) yield stored.at(rank);
+    for (const rank of random.distinctBelow(count, size)) yield stored.at(rank);
     return;
   }
   // Selection sampling (Knuth's algorithm S) takes one pass and no memory.
   let [wanted, unseen] = [count, size];
   for (const entry of stored.walk()) {
     if (wanted === 0) return;
-    const chosen = isLive(entry[1], time) && draw.below(unseen--) < wanted;
+    const chosen = isLive(entry[1], time) && random.below(unseen--) < wanted;
     if (chosen) wanted--;
     yield chosen ? entry : undefined;
   }
 }
 
-function different(found: Content, draw: CommandRandom, count: number): readonly string[] {
+function pickDistinct(found: Content, random: CommandRandom, count: number): readonly string[] {
   if (count >= found.size) return [...found.walk()].map(([member]) => member);
-  return draw.several(count, found.size).map((rank) => found.at(rank)?.[0] ?? '');
+  return random.distinctBelow(count, found.size).map((rank) => found.at(rank)?.[0] ?? '');
 }
 
-function* any(found: Content, draw: CommandRandom, count: number): Iterable<string> {
-  for (let left = count; left > 0; left--) yield found.at(draw.below(found.size))?.[0] ?? '';
+function* pickWithRepeats(found: Content, random: CommandRandom, count: number): Iterable<string> {
+  for (let left = count; left > 0; left--) yield found.at(random.below(found.size))?.[0] ?? '';
 }

@@ -70,10 +70,10 @@ export class KvStream {
         bytes += itemBytes(item);
       }
       if (++steps < MAX_PAGE_STEPS && bytes < MAX_PAGE_BYTES) continue;
-      yield pageOf(kind, items);
+      yield toPage(kind, items);
       [items, steps, bytes] = [[], 0, 0];
     }
-    if (items.length > 0) yield pageOf(kind, items);
+    if (items.length > 0) yield toPage(kind, items);
   }
 
   /** Releases the snapshot. The stream may not be used afterwards. */
@@ -95,11 +95,11 @@ export function smallResult(listing: Listing): KvPage | null {
     }
     if (++steps > MAX_DIRECT_STEPS || bytes > MAX_DIRECT_BYTES) return null;
   }
-  return pageOf(listing.kind, items);
+  return toPage(listing.kind, items);
 }
 
 /** @param items come from a listing of that kind. */
-export function pageOf(kind: Listing['kind'], items: readonly Item[]): KvPage {
+export function toPage(kind: Listing['kind'], items: readonly Item[]): KvPage {
   return kind === 'values'
     ? { kind, values: items as readonly (string | null)[] }
     : { kind, key: null, members: items as readonly (KvScored | null)[] };

@@ -3,14 +3,14 @@ import type { Database } from '../database.ts';
 import { OK } from '../result.ts';
 
 /** The last token is stored in a hash with one field, at a key that no lock or queue uses. */
-const LAST_KEY = 't';
-const LAST_FIELD = '';
+const LAST_TOKEN_KEY = 't';
+const LAST_TOKEN_FIELD = '';
 
 /**
  * The upper limit for tokens that are derived from group time. It will be reached in the year 2112. After that, each token is the
  * previous one plus one, so tokens remain exact integers.
  */
-const HIGHEST_OF_TIME = 2 ** 52;
+const MAX_TIME_TOKEN = 2 ** 52;
 
 /** The record of a lease or job starts with its token, which takes this many characters. */
 export const TOKEN_BYTES = 8;
@@ -39,11 +39,11 @@ export function decodeToken(text: string): number {
  */
 export function newToken(system: Database, count = 1): number {
   let token = 0;
-  system.change(LAST_KEY, 'hash', (kept) => {
-    const last = kept.get(LAST_FIELD);
+  system.change(LAST_TOKEN_KEY, 'hash', (kept) => {
+    const last = kept.get(LAST_TOKEN_FIELD);
     const next = last === undefined ? 1 : decodeToken(textOf(last)) + 1;
-    token = Math.max(next, Math.min(system.time * 1_000, HIGHEST_OF_TIME));
-    kept.set(LAST_FIELD, encodeToken(token + count - 1));
+    token = Math.max(next, Math.min(system.time * 1_000, MAX_TIME_TOKEN));
+    kept.set(LAST_TOKEN_FIELD, encodeToken(token + count - 1));
     return OK;
   });
   return token;

@@ -40,7 +40,7 @@ export const RECENT_CHANGE_LIMITS: ChangeLimits = { records: 4_096, bytes: 1024 
 const RECORD_BYTES = 128;
 
 /** A subscriber to the changes of a key. */
-interface Follower {
+interface Subscriber {
   readonly wake: () => void;
   /**
    * The collection type that a queued waiter needs; only the first waiter for a type is woken. Null for a watcher, which is always
@@ -55,7 +55,7 @@ interface Follower {
 }
 
 /** The changes of a transaction that may still be rolled back. */
-interface HeldChanges {
+interface UncommittedChanges {
   readonly changes: Pick<KeyChange, 'key' | 'member' | 'item' | 'type'>[];
   /** The number of changes at the start that the later ones will evict. Their values are not kept. */
   evicted: number;
@@ -64,7 +64,7 @@ interface HeldChanges {
 }
 
 /** The retained changes of one key. */
-interface Trail {
+interface KeyHistory {
   readonly changes: Fifo<Change>;
   /** The sequence number (`place`) of the last change that was evicted. */
   lost: number;
@@ -80,21 +80,21 @@ interface Trail {
 export class Changes {
   /** The limits may be raised at any time. */
   limits: ChangeLimits;
-  readonly #holds: (key: string, type: Type) => boolean;
+  readonly #hasType: (key: string, type: Type) => boolean;
   /** All retained changes, in order. */
-  readonly #order = new Fifo<KeyChange>();
-  /** An index of `#order` by key. It is updated only when it is read, because most changes are evicted before any reader asks. */
-  readonly #trails = new Map<string, Trail>();
-  /** The number of changes at the start of `#order` that are in `#trails`. */
+  readonly #retained = new Fifo<KeyChange>();
+  /** An index of `#retained` by key. It is updated only when it is read, because most changes are evicted before any reader asks. */
+  readonly #histories = new Map<string, KeyHistory>();
+  /** The number of changes at the start of `#retained` that are in `#histories`. */
   #indexed = 0;
-  readonly #followers = new Map<string, Set<Follower>>();
+  readonly #subscribers = new Map<string, Set<Subscriber>>();
   readonly #touched = new Set<string>();
-  #place = 0;
+  #sequence = 0;
   #bytes = 0;
   /** The sequence number at which the feed started or the state was last replaced. Earlier cursors are invalid for every key. */
-  #begun = 0;
+  #startSequence = 0;
   /** The newest change that the feed no longer retains. Its ordinal is infinite if the number of changes in that entry is unknown. */
-  #lost: Position;
+  #lastEvicted: Position;
   /** The position of the last change that was added. */
   readonly #last = { index: -1, ordinal: 0 };
   /**
@@ -103,7 +103,7 @@ export class Changes {
    */
   #replacedAt: number | null = null;
   #waking = false;
-  #held: HeldChanges | null = null;
+  #held: UncommittedChanges | null = null;
   readonly #now: () => number;
 
   /**
@@ -112,14 +112,14 @@ export class Changes {
    */
   constructor(now: () => number, holds: (key: string, type: Type) => boolean, limits = CHANGE_LIMITS) {
     this.#now = now;
-    this.#lost = { index: now(), ordinal: Number.POSITIVE_INFINITY };
-    this.#holds = holds;
+    this.#lastEvicted = { index: now(), ordinal: Number.POSITIVE_INFINITY };
+    this.#hasType = holds;
     this.limits = limits;
   }
 
   /** The sequence number of the last change. */
   get place(): number {
-    return this.#place;
+    return this.#sequence;
   }
 
   /**
@@ -129,8 +129,8 @@ export class Changes {
   placeAfter(index: number, ordinal = Number.POSITIVE_INFINITY): number | null {
     this.#inferInstalledIndex();
     const isPassed = (each: Position): boolean => !isAfter(each, { index, ordinal });
-    if (!isPassed(this.#lost)) return null;
-    return this.#place - this.#order.size + this.#order.countWhile(isPassed);
+    if (!isPassed(this.#lastEvicted)) return null;
+    return this.#sequence - this.#retained.size + this.#retained.countWhile(isPassed);
   }
 
   /**
@@ -141,10 +141,10 @@ export class Changes {
   placeToResume(key: string, index: number): number | null {
     const after = this.placeAfter(index);
     if (after === null) return null;
-    const changes = this.#indexedTrail(key)?.changes;
+    const changes = this.#indexedHistory(key)?.changes;
     const upTo = (last: number): number => changes?.countWhile((each) => each.index <= last) ?? 0;
     // Any of the entry's changes that are no longer retained may have affected this key.
-    const unknown = this.#lost.index === index ? this.#lost.ordinal + 1 : 0;
+    const unknown = this.#lastEvicted.index === index ? this.#lastEvicted.ordinal + 1 : 0;
     return unknown + upTo(index) - upTo(index - 1) <= 1 ? after : this.placeAfter(index, -1);
   }
 
@@ -153,8 +153,9 @@ export class Changes {
    * such change, and `lost` if a change after the cursor has been evicted.
    */
   next(key: string, place: number, newest = false): Change | 'lost' | null {
-    const trail = this.#indexedTrail(key);
-    if (place < /* mark: first-kept-change */ this.#begun || place < (trail?.lost ?? 0)) return 'lost';
+    const trail = this.#indexedHistory(key);
+    if (place < /* mark: first-kept-change */ this.#startSequence || place < (trail?.lost ?? 0))
+      return 'lost';
     if (trail === undefined) return null;
     const { changes } = trail;
     const change = changes.at(newest ? changes.size - 1 : changes.countWhile((each) => each.place <= place));
@@ -163,19 +164,19 @@ export class Changes {
 
   /** Returns true if every change after `place` is retained, for all keys, so a reader that starts following now has missed nothing. */
   keepsAllAfter(place: number): boolean {
-    return place >= Math.max(this.#begun, this.#place - this.#order.size);
+    return place >= Math.max(this.#startSequence, this.#sequence - this.#retained.size);
   }
 
   /** Returns an object whose identity stays the same until the followed key changes. Use it to cache data derived from the key. */
   stateOf(key: string): object {
-    const trail = this.#indexedTrail(key) ?? this.#trailOf(key);
+    const trail = this.#indexedHistory(key) ?? this.#ensureHistory(key);
     trail.state ??= {};
     return trail.state;
   }
 
   /** Calls `wake` at the end of each event loop turn in which the key changed. Returns a function that unsubscribes. */
   follow(key: string, wake: () => void): () => void {
-    return this.#join([key], { wake, type: null });
+    return this.#subscribe([key], { wake, type: null });
   }
 
   /**
@@ -186,7 +187,7 @@ export class Changes {
    * @deprecated Use {@link follow}, and order the waiters yourself.
    */
   wait(keys: readonly string[], type: Type, wake: () => void, queue?: string): () => void {
-    return this.#join(keys, { wake, type, queue });
+    return this.#subscribe(keys, { wake, type, queue });
   }
 
   /** Records a change to the key: see {@link Change}. */
@@ -196,16 +197,16 @@ export class Changes {
       return;
     }
     this.#inferInstalledIndex();
-    const place = ++this.#place;
+    const place = ++this.#sequence;
     const index = this.#now();
     const ordinal = index === this.#last.index ? this.#last.ordinal + 1 : 0;
     const change = { key, place, index, ordinal, member, type, item };
     this.#last.index = index;
     this.#last.ordinal = ordinal;
-    this.#order.add(change);
+    this.#retained.add(change);
     this.#bytes += recordBytes(change);
-    while (this.#order.size > this.limits.records || this.#bytes > this.limits.bytes) this.#drop();
-    if (this.#isFollowed(key)) this.#touch(key);
+    while (this.#retained.size > this.limits.records || this.#bytes > this.limits.bytes) this.#evictOldest();
+    if (this.#hasSubscribers(key)) this.#scheduleWake(key);
   }
 
   /**
@@ -222,7 +223,7 @@ export class Changes {
   }
 
   /** A short transaction can write a long value many times, so the buffer keeps no more values than the feed would. */
-  #buffer(held: HeldChanges, change: HeldChanges['changes'][number]): void {
+  #buffer(held: UncommittedChanges, change: UncommittedChanges['changes'][number]): void {
     const { changes } = held;
     changes.push(change);
     held.bytes += recordBytes(change);
@@ -240,21 +241,21 @@ export class Changes {
     if (held === null || !counts) return;
     for (const [i, { key, member, item, type }] of held.changes.entries()) {
       this.add(key, member, item, type);
-      if (i < held.evicted) while (this.#order.size > 0) this.#drop();
+      if (i < held.evicted) while (this.#retained.size > 0) this.#evictOldest();
     }
   }
 
   /** Records that the whole state was replaced, so all subscribers must read it again. */
   replaced(): void {
     if (this.#held !== null) this.hold();
-    while (this.#order.size > 0) this.#drop();
-    for (const trail of this.#trails.values()) trail.state = null;
-    this.#begun = ++this.#place;
+    while (this.#retained.size > 0) this.#evictOldest();
+    for (const trail of this.#histories.values()) trail.state = null;
+    this.#startSequence = ++this.#sequence;
     this.#replacedAt = this.#now();
     // A repair can apply the last entry again. If an entry itself replaces the state, no reader gets any of its changes.
     this.#last.index = -1;
-    this.#lost = { index: Number.POSITIVE_INFINITY, ordinal: Number.POSITIVE_INFINITY };
-    for (const key of this.#followers.keys()) this.#touch(key);
+    this.#lastEvicted = { index: Number.POSITIVE_INFINITY, ordinal: Number.POSITIVE_INFINITY };
+    for (const key of this.#subscribers.keys()) this.#scheduleWake(key);
   }
 
   /** Infers the log index of a newly installed state. That index is one less than the index of the next entry that is applied. */
@@ -263,80 +264,82 @@ export class Changes {
     const now = this.#now();
     if (this.#replacedAt === now) return;
     this.#replacedAt = null;
-    this.#lost = { index: now - 1, ordinal: Number.POSITIVE_INFINITY };
+    this.#lastEvicted = { index: now - 1, ordinal: Number.POSITIVE_INFINITY };
   }
 
-  #trailOf(key: string): Trail {
-    const trail = this.#trails.get(key) ?? { changes: new Fifo<Change>(), lost: 0, state: null };
-    this.#trails.set(key, trail);
+  #ensureHistory(key: string): KeyHistory {
+    const trail = this.#histories.get(key) ?? { changes: new Fifo<Change>(), lost: 0, state: null };
+    this.#histories.set(key, trail);
     return trail;
   }
 
   /** Brings the index up to date, and returns the key's retained changes. */
-  #indexedTrail(key: string): Trail | undefined {
-    while (this.#indexed < this.#order.size) {
-      const change = this.#order.at(this.#indexed++) as KeyChange;
-      const trail = this.#trailOf(change.key);
+  #indexedHistory(key: string): KeyHistory | undefined {
+    while (this.#indexed < this.#retained.size) {
+      const change = this.#retained.at(this.#indexed++) as KeyChange;
+      const trail = this.#ensureHistory(change.key);
       trail.changes.add(change);
       trail.state = null;
     }
-    return this.#trails.get(key);
+    return this.#histories.get(key);
   }
 
   /** The size check saves hashing every written key on a node without subscribers. */
-  #isFollowed(key: string): boolean {
-    return this.#followers.size > 0 && this.#followers.has(key);
+  #hasSubscribers(key: string): boolean {
+    return this.#subscribers.size > 0 && this.#subscribers.has(key);
   }
 
   /** Evicts the oldest change. */
-  #drop(): void {
-    const change = this.#order.shift() as KeyChange;
+  #evictOldest(): void {
+    const change = this.#retained.shift() as KeyChange;
     const { key, index, ordinal } = change;
     this.#bytes -= recordBytes(change);
-    // `#lost` never moves back: an entry that has replaced the state stays lost as a whole, because its ordinals differ between nodes.
-    if (/* mark: lost-moves-forward */ isAfter(change, this.#lost)) this.#lost = { index, ordinal };
-    const hasTrail = this.#trails.size > 0 && this.#trails.has(key);
-    if (!hasTrail && !this.#isFollowed(key)) return;
-    const trail = this.#trailOf(key);
+    // `#lastEvicted` never moves back: an entry that has replaced the state stays lost as a whole, because its ordinals differ between nodes.
+    if (/* mark: lost-moves-forward */ isAfter(change, this.#lastEvicted))
+      this.#lastEvicted = { index, ordinal };
+    const hasTrail = this.#histories.size > 0 && this.#histories.has(key);
+    if (!hasTrail && !this.#hasSubscribers(key)) return;
+    const trail = this.#ensureHistory(key);
     if (this.#indexed > 0) {
       this.#indexed -= 1;
       trail.changes.shift();
     } else trail.state = null;
     trail.lost = change.place;
-    this.#forget(key);
+    this.#dropIfUnused(key);
   }
 
   /**
    * Drops the key's change list if it is empty, unless a subscriber needs the list to detect evicted changes. New readers start after
    * all evicted changes.
    */
-  #forget(key: string): void {
-    if (this.#trails.get(key)?.changes.size === 0 && !this.#followers.has(key)) this.#trails.delete(key);
+  #dropIfUnused(key: string): void {
+    if (this.#histories.get(key)?.changes.size === 0 && !this.#subscribers.has(key))
+      this.#histories.delete(key);
   }
 
-  #join(keys: readonly string[], follower: Follower): () => void {
+  #subscribe(keys: readonly string[], follower: Subscriber): () => void {
     for (const key of keys) {
-      const all = this.#followers.get(key) ?? new Set();
-      this.#followers.set(key, all.add(follower));
+      const all = this.#subscribers.get(key) ?? new Set();
+      this.#subscribers.set(key, all.add(follower));
     }
     return () => {
-      for (const key of keys) this.#leave(key, follower);
+      for (const key of keys) this.#unsubscribe(key, follower);
     };
   }
 
-  #leave(key: string, follower: Follower): void {
-    const all = this.#followers.get(key);
+  #unsubscribe(key: string, follower: Subscriber): void {
+    const all = this.#subscribers.get(key);
     if (all?.delete(follower) !== true) return;
     // A departing waiter may not have consumed all the data, so the next waiter in the queue must check too.
     if (all.size > 0) {
-      if (follower.type !== null) this.#touch(key);
+      if (follower.type !== null) this.#scheduleWake(key);
       return;
     }
-    this.#followers.delete(key);
-    this.#forget(key);
+    this.#subscribers.delete(key);
+    this.#dropIfUnused(key);
   }
 
-  #touch(key: string): void {
+  #scheduleWake(key: string): void {
     this.#touched.add(key);
     if (this.#waking) return;
     this.#waking = true;
@@ -351,12 +354,12 @@ export class Changes {
     for (const key of keys) {
       const served = new Set<string>();
       // A subscriber that unsubscribes during this loop is not called.
-      for (const { type, wake, queue } of this.#followers.get(key) ?? []) {
+      for (const { type, wake, queue } of this.#subscribers.get(key) ?? []) {
         if (type !== null) {
           const name = type + (queue ?? '');
           if (served.has(name)) continue;
           served.add(name);
-          if (queue === undefined && !this.#holds(key, type)) continue;
+          if (queue === undefined && !this.#hasType(key, type)) continue;
         }
         wake();
       }

@@ -2,14 +2,14 @@
 export class Fifo<T> {
   #items: (T | undefined)[] = [];
   /** The number of consumed slots at the start of the array. */
-  #left = 0;
+  #head = 0;
 
   get size(): number {
-    return this.#items.length - this.#left;
+    return this.#items.length - this.#head;
   }
 
   at(index: number): T | undefined {
-    return this.#items[this.#left + index];
+    return this.#items[this.#head + index];
   }
 
   add(item: T): void {
@@ -17,12 +17,12 @@ export class Fifo<T> {
   }
 
   shift(): T | undefined {
-    const first = this.#items[this.#left];
+    const first = this.#items[this.#head];
     if (this.size === 0) return undefined;
-    this.#items[this.#left++] = undefined;
-    if (this.#left > 32 && this.#left * 2 > this.#items.length) {
-      this.#items = this.#items.slice(this.#left);
-      this.#left = 0;
+    this.#items[this.#head++] = undefined;
+    if (this.#head > 32 && this.#head * 2 > this.#items.length) {
+      this.#items = this.#items.slice(this.#head);
+      this.#head = 0;
     }
     return first;
   }

@@ -14,7 +14,7 @@ export interface Collection {
   readonly revision: number;
   /** When the key expires, in group time; null for never. */
   readonly at: KvInteger | null;
-  /** A packed string (see `FewEntries`) for a small collection, and a tree for a larger one. */
+  /** A packed string (see `PackedEntries`) for a small collection, and a tree for a larger one. */
   readonly entries: string | Tree;
   /**
    * A secondary index: all members of a sorted set by score, or the expiring fields of a hash by expiry. Its keys come from

@@ -6,16 +6,16 @@ const view = new DataView(new ArrayBuffer(8));
  * Encodes a number other than NaN as eight characters that sort with `<` as the numbers do; -0 equals 0. A suffix appended to these
  * characters breaks ties between equal numbers.
  */
-export function scoreOrder(score: number): string {
+export function sortableScore(score: number): string {
   // Adding 0 turns -0 into 0.
   view.setFloat64(0, score + 0);
   const negative = view.getUint8(0) >= 0x80;
   const high = view.getUint32(0);
   const low = view.getUint32(4);
-  return negative ? characters(~high, ~low) : characters(high | 0x8000_0000, low);
+  return negative ? packWords(~high, ~low) : packWords(high | 0x8000_0000, low);
 }
 
-function characters(high: number, low: number): string {
+function packWords(high: number, low: number): string {
   return String.fromCharCode(
     high >>> 24,
     (high >>> 16) & 0xff,
@@ -31,12 +31,12 @@ function characters(high: number, low: number): string {
 /** Encodes a score as the 8 characters that a sorted set stores before the member's value. The encoding is lossless, even for -0. */
 export function encodeScore(score: number): string {
   view.setFloat64(0, score, true);
-  return characters(view.getUint32(0), view.getUint32(4));
+  return packWords(view.getUint32(0), view.getUint32(4));
 }
 
 /** Encodes a safe integer of at least 0 as eight big-endian characters. */
 export function encodeUint64(value: number): string {
-  return characters(Math.floor(value / 2 ** 32), value >>> 0);
+  return packWords(Math.floor(value / 2 ** 32), value >>> 0);
 }
 
 /** Decodes the eight big-endian characters at offset `from`. The result is not a safe integer if their value is not. */
@@ -49,7 +49,7 @@ export function decodeUint64(text: string, from: number): number {
 /** Encodes an expiry time as eight characters. */
 export function encodeExpiry(at: KvInteger): string {
   view.setBigInt64(0, BigInt(at));
-  return characters(view.getUint32(0), view.getUint32(4));
+  return packWords(view.getUint32(0), view.getUint32(4));
 }
 
 /** Decodes the expiry time from the eight characters at offset `from`. */

@@ -2,14 +2,14 @@ import { DATA_TYPES, type DataType } from '../data-types.ts';
 import type { KvInteger } from '../values/integer.ts';
 import { EXPIRY_BYTES, expiryOf, isLive, type KvItem } from '../values/item.ts';
 import { type Collection, entryBytes } from './collection.ts';
-import { FewEntries } from './few-entries.ts';
-import { memberAt, scoreOrder } from './number-text.ts';
+import { memberAt, sortableScore } from './number-text.ts';
+import { PackedEntries } from './packed-entries.ts';
 import { Tree } from './tree.ts';
 import type { Draft, Entries, Entry, Pair, Type } from './types.ts';
 
 /** A collection is packed into one string while it stays within both of these limits. */
-const FEW_ENTRIES = 64;
-const FEW_BYTES = 1024;
+const MAX_PACKED_ENTRIES = 64;
+const MAX_PACKED_BYTES = 1024;
 /** The approximate memory of the tree nodes that a write has to copy while a snapshot shares them, averaged over many writes. */
 export const COPIED_BYTES = 256;
 
@@ -21,8 +21,8 @@ export function isUnexpired(collection: Collection, time: number): boolean {
 }
 
 /** Returns all entries, including expired fields. */
-export function entriesOf({ entries, size }: Collection): FewEntries | Tree {
-  return typeof entries === 'string' ? new FewEntries(entries, size) : entries;
+export function entriesOf({ entries, size }: Collection): PackedEntries | Tree {
+  return typeof entries === 'string' ? new PackedEntries(entries, size) : entries;
 }
 
 /** A collection opened for reading or writing at a given group time. Expired hash fields are hidden. */
@@ -42,13 +42,13 @@ export class OpenCollection implements Draft {
   readonly #dataType: DataType;
   readonly #time: number;
   readonly #generation: object;
-  #entries: FewEntries | Tree;
+  #entries: PackedEntries | Tree;
   /** For a packed collection, this index is built on demand. */
-  #order: FewEntries | Tree | null;
+  #order: PackedEntries | Tree | null;
   #bytes: number;
   #expiringBytes: number;
   /** False while no field of the hash has an expiry. */
-  #expires: boolean;
+  #hasExpiries: boolean;
   #written = false;
 
   /**
@@ -61,11 +61,11 @@ export class OpenCollection implements Draft {
     this.isNew = found === null;
     this.#time = time;
     this.#generation = generation;
-    this.#entries = found === null ? new FewEntries() : entriesOf(found);
+    this.#entries = found === null ? new PackedEntries() : entriesOf(found);
     this.#order = found?.order ?? null;
     this.#bytes = found?.bytes ?? 0;
     this.#expiringBytes = found?.expiringBytes ?? 0;
-    this.#expires = found !== null && found.nextExpiry !== null;
+    this.#hasExpiries = found !== null && found.nextExpiry !== null;
   }
 
   /** True if the collection was modified. */
@@ -74,7 +74,7 @@ export class OpenCollection implements Draft {
   }
 
   get size(): number {
-    return this.#entries.size - this.#due;
+    return this.#entries.size - this.#expiredCount;
   }
 
   get bytes(): number {
@@ -87,16 +87,16 @@ export class OpenCollection implements Draft {
 
   /** True if the hash has expired fields that are not removed yet. */
   get hasExpired(): boolean {
-    return this.#due > 0;
+    return this.#expiredCount > 0;
   }
 
   get order(): Entries {
-    this.#order ??= FewEntries.from(this.#places().map((place) => [place, '']));
+    this.#order ??= PackedEntries.from(this.#orderKeys().map((place) => [place, '']));
     return this.#order;
   }
 
   get nextExpiry(): KvInteger | null {
-    return this.#expiryAt(this.#due);
+    return this.#expiryAt(this.#expiredCount);
   }
 
   get(member: string): KvItem | undefined {
@@ -105,14 +105,14 @@ export class OpenCollection implements Draft {
   }
 
   at(rank: number): Entry | undefined {
-    if (this.#due === 0) return this.#entries.at(rank);
+    if (this.#expiredCount === 0) return this.#entries.at(rank);
     const [found] = rank < 0 ? [] : this.walk(rank);
     return found;
   }
 
   rank(member: string): number {
     const rank = this.#entries.rank(member);
-    if (this.#due === 0) return rank;
+    if (this.#expiredCount === 0) return rank;
     let live = 0;
     for (const [each] of this.walk()) {
       if (each >= member) break;
@@ -122,26 +122,26 @@ export class OpenCollection implements Draft {
   }
 
   walk(rank = 0, backwards = false): IterableIterator<Entry> {
-    return this.#due === 0 ? this.#entries.walk(rank, backwards) : this.#live(rank, backwards);
+    return this.#expiredCount === 0 ? this.#entries.walk(rank, backwards) : this.#live(rank, backwards);
   }
 
   set(member: string, item: KvItem): boolean {
-    this.#write();
-    if (this.#entries instanceof FewEntries && !this.#staysSmall(member, item))
-      this.#fill(this.#entries.walk());
+    this.#beginWrite();
+    if (this.#entries instanceof PackedEntries && !this.#staysSmall(member, item))
+      this.#buildTree(this.#entries.walk());
     const before = this.#entries.set(member, item);
-    if (before !== undefined) this.#forget(member, before);
-    this.#remember(member, item);
-    this.#note(member, item);
+    if (before !== undefined) this.#unindexEntry(member, before);
+    this.#indexEntry(member, item);
+    this.#recordChange(member, item);
     return before === undefined || !isLive(before, this.#time);
   }
 
   /** Like {@link set}, for loading a checkpoint: the member must sort after all others, and the change is not tracked. */
   append(member: string, item: KvItem): void {
-    this.#write();
+    this.#beginWrite();
     if (this.#entries instanceof Tree) {
       this.#entries.append(member, item);
-      this.#remember(member, item);
+      this.#indexEntry(member, item);
     } else this.set(member, item);
   }
 
@@ -159,16 +159,16 @@ export class OpenCollection implements Draft {
     const { size } = entries;
     let bytes = this.#bytes;
     for (const pair of pairs) bytes += entryBytes(pair[0], pair[1]);
-    const hasOrder = this.type === 'zset' || this.#expires;
+    const hasOrder = this.type === 'zset' || this.#hasExpiries;
     if (
       pairs.length > 1 &&
-      entries instanceof FewEntries &&
+      entries instanceof PackedEntries &&
       !hasOrder &&
       isSmall(size + pairs.length, bytes)
     ) {
-      this.#write();
+      this.#beginWrite();
       this.#bytes += entries.setAll(pairs);
-      for (const pair of pairs) this.#note(pair[0], pair[1]);
+      for (const pair of pairs) this.#recordChange(pair[0], pair[1]);
       return entries.size - size;
     }
     let added = 0;
@@ -178,7 +178,7 @@ export class OpenCollection implements Draft {
 
   delete(member: string): boolean {
     if (this.get(member) === undefined) return false;
-    this.#write();
+    this.#beginWrite();
     this.#remove(member);
     return true;
   }
@@ -191,27 +191,27 @@ export class OpenCollection implements Draft {
     this.#written = true;
     this.changed = null;
     this.replacedBytes += this.#bytes + this.#entries.size * COPIED_BYTES;
-    this.#fill(all);
+    this.#buildTree(all);
   }
 
-  #fill(all: Iterable<Entry>): void {
+  #buildTree(all: Iterable<Entry>): void {
     this.#entries = Tree.from(all, this.#generation);
     this.#bytes = 0;
     this.#expiringBytes = 0;
     for (const [member, item] of this.#entries.walk()) {
-      this.#count(member, item, 1);
-      this.#expires ||= expiryOf(item) !== null;
+      this.#countBytes(member, item, 1);
+      this.#hasExpiries ||= expiryOf(item) !== null;
     }
     this.#order = Tree.from(
-      this.#places().map((place) => [place, '']),
+      this.#orderKeys().map((place) => [place, '']),
       this.#generation,
     );
   }
 
-  /** Removes up to `most` expired fields, earliest first, and returns how many it removed. */
-  removeDue(most: number): number {
-    const count = Math.min(this.#due, most);
-    if (count > 0) this.#write();
+  /** Removes up to `max` expired fields, earliest first, and returns how many it removed. */
+  removeDue(max: number): number {
+    const count = Math.min(this.#expiredCount, max);
+    if (count > 0) this.#beginWrite();
     for (let left = count; left > 0; left--) {
       const member = memberAt(this.order.at(0)?.[0] ?? '');
       this.#remove(member);
@@ -226,8 +226,9 @@ export class OpenCollection implements Draft {
     const bytes = this.#bytes;
     // The choice between a packed string and a tree must depend only on the content, because replicas reach the same content by
     // different paths.
-    let entries = this.#entries instanceof FewEntries ? this.#entries.text : this.#entries;
-    if (typeof entries !== 'string' && isSmall(size, bytes)) entries = FewEntries.from(entries.walk()).text;
+    let entries = this.#entries instanceof PackedEntries ? this.#entries.text : this.#entries;
+    if (typeof entries !== 'string' && isSmall(size, bytes))
+      entries = PackedEntries.from(entries.walk()).text;
     const order = typeof entries === 'string' ? null : (this.#order as Tree);
     return {
       type: this.type,
@@ -243,13 +244,13 @@ export class OpenCollection implements Draft {
   }
 
   /** The number of expired fields that are not removed yet. They come first in the `order` index. */
-  get #due(): number {
-    return this.#expires ? this.order.rank(scoreOrder(this.#time + 1)) : 0;
+  get #expiredCount(): number {
+    return this.#hasExpiries ? this.order.rank(sortableScore(this.#time + 1)) : 0;
   }
 
   /** Returns the expiry of the hash field at `rank` among the expiring fields. */
   #expiryAt(rank: number): KvInteger | null {
-    const place = this.#expires ? this.order.at(rank) : undefined;
+    const place = this.#hasExpiries ? this.order.at(rank) : undefined;
     const item = place === undefined ? undefined : this.#entries.get(memberAt(place[0]));
     return item === undefined ? null : expiryOf(item);
   }
@@ -262,7 +263,7 @@ export class OpenCollection implements Draft {
     }
   }
 
-  #write(): void {
+  #beginWrite(): void {
     if (this.#written) return;
     this.#written = true;
     // Packed entries are private to this instance, but trees may be shared with a state snapshot.
@@ -272,11 +273,11 @@ export class OpenCollection implements Draft {
 
   #remove(member: string): void {
     const before = this.#entries.delete(member);
-    if (before !== undefined) this.#forget(member, before);
-    this.#note(member, null);
+    if (before !== undefined) this.#unindexEntry(member, before);
+    this.#recordChange(member, null);
   }
 
-  #note(member: string, item: KvItem | null): void {
+  #recordChange(member: string, item: KvItem | null): void {
     this.replacedBytes += COPIED_BYTES;
     if (this.changed === null || this.changed.length >= this.maxChanged) return;
     // Most writes change one entry, and the first `push` onto an empty array would allocate 17 slots.
@@ -284,23 +285,23 @@ export class OpenCollection implements Draft {
     else this.changed.push([member, item]);
   }
 
-  #count(member: string, item: KvItem, sign: 1 | -1): void {
+  #countBytes(member: string, item: KvItem, sign: 1 | -1): void {
     this.#bytes += sign * entryBytes(member, item);
     if (expiryOf(item) !== null) this.#expiringBytes += sign * (member.length + EXPIRY_BYTES);
   }
 
-  #remember(member: string, item: KvItem): void {
-    this.#count(member, item, 1);
+  #indexEntry(member: string, item: KvItem): void {
+    this.#countBytes(member, item, 1);
     const place = this.#dataType.orderOf(member, item);
     if (place === null) return;
-    this.#expires ||= this.type === 'hash';
+    this.#hasExpiries ||= this.type === 'hash';
     if (this.#order instanceof Tree) this.#order.set(place, '');
     else this.#order = null;
   }
 
   /** Removes an entry from the byte count and the `order` index. */
-  #forget(member: string, item: KvItem): void {
-    this.#count(member, item, -1);
+  #unindexEntry(member: string, item: KvItem): void {
+    this.#countBytes(member, item, -1);
     this.replacedBytes += entryBytes(member, item);
     const place = this.#dataType.orderOf(member, item);
     if (place === null) return;
@@ -309,9 +310,9 @@ export class OpenCollection implements Draft {
   }
 
   /** Returns the sorted keys of the `order` index. */
-  #places(): string[] {
+  #orderKeys(): string[] {
     const places: string[] = [];
-    if (this.type !== 'zset' && !this.#expires) return places;
+    if (this.type !== 'zset' && !this.#hasExpiries) return places;
     for (const [member, item] of this.#entries.walk()) {
       const place = this.#dataType.orderOf(member, item);
       if (place !== null) places.push(place);
@@ -322,5 +323,5 @@ export class OpenCollection implements Draft {
 
 /** Returns true if a collection of this size is packed into one string. */
 function isSmall(size: number, bytes: number): boolean {
-  return size <= FEW_ENTRIES && bytes <= FEW_BYTES;
+  return size <= MAX_PACKED_ENTRIES && bytes <= MAX_PACKED_BYTES;
 }

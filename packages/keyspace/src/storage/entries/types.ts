@@ -28,7 +28,7 @@ export type Pair = readonly [member: string, value: string];
 
 /** The content of a collection as operations see it, without expired entries. */
 export interface Content extends Entries {
-  /** For a sorted set, `scoreOrder(score) + member` for each member, which sorts by score and then by member. */
+  /** For a sorted set, `sortableScore(score) + member` for each member, which sorts by score and then by member. */
   readonly order: Entries;
   /** All entries, including the expired fields of a hash that are not removed yet. Access by rank never costs more than O(log n). */
   readonly stored: Entries;

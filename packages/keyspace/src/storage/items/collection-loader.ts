@@ -10,7 +10,7 @@ import type { DeadlineLoader } from './deadline-loader.ts';
 import { currentValue, readExpiry } from './value.ts';
 
 /** The collection whose items are being loaded. */
-interface Current {
+interface LoadingCollection {
   readonly type: Type;
   readonly revision: number;
   /** When the key expires. */
@@ -30,7 +30,7 @@ export class CollectionLoader {
   readonly #version: number;
   readonly #keyExpiries: DeadlineLoader;
   readonly #fieldExpiries: DeadlineLoader;
-  #current: Current | null = null;
+  #current: LoadingCollection | null = null;
 
   /**
    * @param version is the machine version of the checkpoint.
@@ -70,7 +70,7 @@ export class CollectionLoader {
     }
     const head = latin1Of(item.keyBytes, item.keyFrom, item.keyTo);
     if (current !== null && head < current.prefix) return false;
-    this.settle();
+    this.flush();
     if (this.lacksEntries) throw new DecodeError('a collection without entries', 0);
     this.#current = this.#begin(head, currentValue(item));
     if (this.#current.at !== null) this.#keyExpiries.add(this.#current.key, this.#current.at);
@@ -78,7 +78,7 @@ export class CollectionLoader {
   }
 
   /** Writes the entries received so far to the database that is being loaded. */
-  settle(): void {
+  flush(): void {
     const current = this.#current;
     const collection = current?.open?.close(current.revision, current.at) ?? null;
     if (current === null || collection === null) return;
@@ -86,7 +86,7 @@ export class CollectionLoader {
     this.#content.collections.append(current.key, collection, this.#fieldExpiries);
   }
 
-  #begin(text: string, value: Uint8Array): Current {
+  #begin(text: string, value: Uint8Array): LoadingCollection {
     const reader = new Latin1Reader(value);
     const number = reader.u8();
     const type = typeWithTag(number, this.#version);

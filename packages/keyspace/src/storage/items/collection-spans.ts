@@ -36,7 +36,7 @@ export function* collectionSpans(
   for (const leaf of collections.leaves()) {
     let layout = layouts.get(leaf);
     if (layout?.section !== section) {
-      layout = layoutOf(section, leaf);
+      layout = computeLayout(section, leaf);
       layouts.set(leaf, layout);
     }
     for (const piece of layout.pieces) {
@@ -48,10 +48,10 @@ export function* collectionSpans(
 
 /** Returns the number of snapshot items of the collections in a leaf. */
 export function itemsInLeaf(leaf: CollectionLeaf): number {
-  return (layouts.get(leaf) ?? layoutOf(0, leaf)).length;
+  return (layouts.get(leaf) ?? computeLayout(0, leaf)).length;
 }
 
-function layoutOf(section: number, { size, keys, items }: CollectionLeaf): LeafLayout {
+function computeLayout(section: number, { size, keys, items }: CollectionLeaf): LeafLayout {
   const pieces: (SnapshotSpan | LargeEntries)[] = [];
   let [length, inSpan] = [0, 0];
   for (const [i, { type, entries, size: count }] of items.slice(0, size).entries()) {

@@ -10,7 +10,7 @@ import { itemsInLeaf } from './collection-spans.ts';
 import { concatLatin1 } from './value.ts';
 
 /** The walk's position within the current collection. */
-interface Place {
+interface WalkPosition {
   readonly head: string;
   readonly collection: Collection;
   /** The number of the collection's items already consumed. */
@@ -26,7 +26,7 @@ export class CollectionWalk {
   #leaf: CollectionLeaf | undefined;
   /** The position of the next collection within the current leaf. */
   #nextInLeaf = 0;
-  #place: Place | null;
+  #place: WalkPosition | null;
   #at = 0;
 
   /** @param section is the first byte of the items' keys. */
@@ -34,7 +34,7 @@ export class CollectionWalk {
     this.#section = section;
     this.#leaves = collections.leaves();
     this.#leaf = this.#leaves.next().value;
-    this.#place = this.#nextPlace();
+    this.#place = this.#nextCollection();
   }
 
   /** The number of items already consumed. */
@@ -53,7 +53,7 @@ export class CollectionWalk {
         return;
       }
       left = this.#skipLeaves(left - ahead);
-      this.#place = this.#nextPlace();
+      this.#place = this.#nextCollection();
     }
   }
 
@@ -64,11 +64,11 @@ export class CollectionWalk {
     this.#at++;
     const item = place.done === 0 ? headItem(place) : this.#entryItem(place);
     place.done++;
-    if (place.done > place.collection.size) this.#place = this.#nextPlace();
+    if (place.done > place.collection.size) this.#place = this.#nextCollection();
     return item;
   }
 
-  #entryItem(place: Place): SnapshotItem {
+  #entryItem(place: WalkPosition): SnapshotItem {
     const { head, collection, done } = place;
     place.rest ??= entriesOf(collection).walk(done - 1);
     const next = place.rest.next();
@@ -89,7 +89,7 @@ export class CollectionWalk {
     }
   }
 
-  #nextPlace(): Place | null {
+  #nextCollection(): WalkPosition | null {
     if (this.#nextInLeaf === this.#leaf?.size)
       [this.#leaf, this.#nextInLeaf] = [this.#leaves.next().value, 0];
     if (this.#leaf === undefined) return null;
@@ -100,7 +100,7 @@ export class CollectionWalk {
 }
 
 /** Encodes the head item: the collection's type, revision and expiry. */
-function headItem({ head, collection: { type, revision, at } }: Place): SnapshotItem {
+function headItem({ head, collection: { type, revision, at } }: WalkPosition): SnapshotItem {
   const writer = new Latin1Writer(at === null ? 10 : 18).u8(DATA_TYPES[type].tag).i64(BigInt(revision));
   writer.u8(at === null ? 0 : 1);
   if (at !== null) writer.i64(BigInt(at));

@@ -20,25 +20,25 @@ const MIN_BLOCK_ENTRIES = MAX_BLOCK_ENTRIES / 4;
 const MAX_MERGED_ENTRIES = (MAX_BLOCK_ENTRIES * 3) / 4;
 /** A block's capacity may be at most twice its used bytes plus this amount. */
 const SPARE_BYTES = 512;
-const HEADS = 2 * MAX_BLOCK_ENTRIES + 1;
+const KEY_HEADS_START = 2 * MAX_BLOCK_ENTRIES + 1;
 const HEAD_BYTES = 4;
 /** The first byte of an item's key. */
-const KEY = 1;
-const KEY_TEXT = String.fromCharCode(KEY);
+const SECTION_BYTE = 1;
+const SECTION_TEXT = String.fromCharCode(SECTION_BYTE);
 /** The heap overhead of one pending write. */
-const NEWER_BYTES = 80;
+const PENDING_WRITE_BYTES = 80;
 /**
- * Shared blocks are copied at staggered times. Each block has one of `TURNS` thresholds for its pending writes, and the thresholds are
- * `TURN_BYTES` apart.
+ * Shared blocks are copied at staggered times. Each block has one of `STAGGER_STEPS` thresholds for its pending writes, and the thresholds are
+ * `STAGGER_BYTES` apart.
  */
-const TURNS = 8;
-const TURN_BYTES = 128;
+const STAGGER_STEPS = 8;
+const STAGGER_BYTES = 128;
 
 /** A pending write to a shared block, linked to the earlier pending writes. */
-interface Newer {
+interface PendingWrite {
   readonly at: number;
   readonly item: KvItem;
-  readonly before: Newer | null;
+  readonly before: PendingWrite | null;
   /** The heap bytes of this write and the earlier ones. */
   readonly bytes: number;
   /** A bitmask of the entries that have pending writes, with two entries per bit. Most lookups stop at this filter. */
@@ -58,31 +58,31 @@ export class Block {
   #size = 0;
   #bytes: HostBuffer;
   /**
-   * The offsets of each entry's key and value, followed by the end offset. From index {@link HEADS} on, the array holds the head of each
+   * The offsets of each entry's key and value, followed by the end offset. From index {@link KEY_HEADS_START} on, the array holds the head of each
    * key: its four bytes after the common prefix. The heads usually decide a comparison.
    */
-  #places: Uint32Array;
+  #offsets: Uint32Array;
   /** The length of the prefix that all keys share. */
-  #shared = 0;
+  #prefixLength = 0;
   /** The value of each entry whose value is too long for the buffer. */
-  #long: (string | undefined)[] | null = null;
+  #longValues: (string | undefined)[] | null = null;
   /** True while another block shares the buffer and the offsets, which are then read-only. */
   #isShared = false;
   /** The writes that are pending because the buffer is shared. */
-  #newer: Newer | null = null;
+  #pending: PendingWrite | null = null;
   /** The block copies its buffer once the pending writes reach this many bytes. */
   #copyAfterBytes = 0;
   /** The cached snapshot span. Null if the block was written since `span` was last called. */
   #span: (SnapshotSpan & { readonly section: number }) | null = null;
 
   /**
-   * @param room the expected size in bytes.
+   * @param capacity the expected size in bytes.
    * @param other a block with the same entries, whose buffer is shared.
    */
-  constructor(generation: Generation, room = 0, other: Block | null = null) {
+  constructor(generation: Generation, capacity = 0, other: Block | null = null) {
     this.era = generation;
-    this.#bytes = other === null ? allocateUnpooled(room) : other.#bytes;
-    this.#places = other === null ? new Uint32Array(HEADS + MAX_BLOCK_ENTRIES) : other.#places;
+    this.#bytes = other === null ? allocateUnpooled(capacity) : other.#bytes;
+    this.#offsets = other === null ? new Uint32Array(KEY_HEADS_START + MAX_BLOCK_ENTRIES) : other.#offsets;
   }
 
   /**
@@ -95,23 +95,24 @@ export class Block {
   copy(generation: Generation, turn: number, allowance: number): Block {
     const copy = new Block(generation, 0, this);
     copy.#size = this.#size;
-    copy.#shared = this.#shared;
-    copy.#long = this.#long;
+    copy.#prefixLength = this.#prefixLength;
+    copy.#longValues = this.#longValues;
     copy.#isShared = true;
-    copy.#newer = this.#newer;
+    copy.#pending = this.#pending;
     copy.#copyAfterBytes =
-      this.#newer === null
-        ? Math.min(allowance, this.#from(this.#size), FULL_BYTES) + (1 + (turn % TURNS)) * TURN_BYTES
+      this.#pending === null
+        ? Math.min(allowance, this.#entryStart(this.#size), FULL_BYTES) +
+          (1 + (turn % STAGGER_STEPS)) * STAGGER_BYTES
         : this.#copyAfterBytes;
     return copy;
   }
 
   /** Takes ownership of the buffer, which no other block may read any more. From now on the buffer is written in place. */
   own(): void {
-    const newer = this.#newer;
+    const newer = this.#pending;
     this.#isShared = false;
-    this.#newer = null;
-    if (newer !== null) this.#replaceAll(newer);
+    this.#pending = null;
+    if (newer !== null) this.#applyPending(newer);
   }
 
   get size(): number {
@@ -119,8 +120,8 @@ export class Block {
   }
 
   get bytes(): number {
-    this.#settle();
-    return this.#from(this.#size);
+    this.#unshare();
+    return this.#entryStart(this.#size);
   }
 
   /** The capacity in bytes. */
@@ -145,22 +146,23 @@ export class Block {
   find(key: string): number {
     const size = this.#size;
     if (size === 0) return -1;
-    const shared = this.#shared;
-    const alike = this.#alike(key);
+    const shared = this.#prefixLength;
+    const alike = this.#matchPrefix(key);
     if (alike < shared) {
       const isBefore = alike === key.length || key.charCodeAt(alike) < (this.#bytes[1 + alike] as number);
       return isBefore ? -1 : -1 - size;
     }
-    const places = this.#places;
-    const head = headOf(key, shared);
+    const places = this.#offsets;
+    const head = packKeyHead(key, shared);
     // Two fast paths: a key that is inserted in ascending order sorts after all others, and a key that is not latin1 cannot exist.
-    if (head > (places[HEADS + size - 1] as number) || head < 0) return -1 - size;
+    if (head > (places[KEY_HEADS_START + size - 1] as number) || head < 0) return -1 - size;
     let low = 0;
     let high = size;
     while (low < high) {
       const middle = (low + high) >> 1;
       const order =
-        head - (places[HEADS + middle] as number) || this.#compare(key, middle, shared + HEAD_BYTES);
+        head - (places[KEY_HEADS_START + middle] as number) ||
+        this.#compare(key, middle, shared + HEAD_BYTES);
       if (order === 0) return middle;
       if (order < 0) high = middle;
       else low = middle + 1;
@@ -169,49 +171,50 @@ export class Block {
   }
 
   keyAt(i: number): string {
-    return this.#bytes.latin1Slice(this.#from(i) + 1, this.#valueFrom(i));
+    return this.#bytes.latin1Slice(this.#entryStart(i) + 1, this.#valueStart(i));
   }
 
   itemAt(i: number): KvItem {
-    const newer = this.#newerAt(i);
+    const newer = this.#pendingAt(i);
     if (newer !== undefined) return newer;
     const at = this.expiryAt(i);
-    const value = this.#long?.[i] ?? this.#bytes.latin1Slice(this.#textFrom(i), this.#from(i + 1));
+    const value =
+      this.#longValues?.[i] ?? this.#bytes.latin1Slice(this.#textStart(i), this.#entryStart(i + 1));
     return at === null ? value : { value, at };
   }
 
   /** Returns the entry's expiry; null if it never expires. */
   expiryAt(i: number): KvInteger | null {
-    const newer = this.#newerAt(i);
+    const newer = this.#pendingAt(i);
     if (newer !== undefined) return expiryOf(newer);
-    const from = this.#valueFrom(i);
+    const from = this.#valueStart(i);
     return this.#bytes[from] === NO_EXPIRY ? null : compact(this.#bytes.readBigInt64LE(from + 1));
   }
 
   /** Returns the length of the entry's value. */
   lengthAt(i: number): number {
-    const newer = this.#newerAt(i);
+    const newer = this.#pendingAt(i);
     if (newer !== undefined) return textOf(newer).length;
-    return this.#long?.[i]?.length ?? this.#from(i + 1) - this.#textFrom(i);
+    return this.#longValues?.[i]?.length ?? this.#entryStart(i + 1) - this.#textStart(i);
   }
 
   /** Appends the entries from `first` up to, but excluding, `last` as snapshot items. The items are copies, unaffected by later writes. */
   addItems(first: number, last: number, found: SnapshotItem[]): void {
-    const [start, stop] = [this.#from(first), this.#from(last)];
+    const [start, stop] = [this.#entryStart(first), this.#entryStart(last)];
     const bytes = allocatePooled(stop - start);
     this.#bytes.copy(bytes, 0, start, stop);
     const { buffer } = bytes;
     const shift = bytes.byteOffset - start;
     for (let i = first; i < last; i++) {
-      const newer = this.#newerAt(i);
+      const newer = this.#pendingAt(i);
       if (newer !== undefined) {
-        found.push(textItem(KEY_TEXT, this.keyAt(i), newer));
+        found.push(textItem(SECTION_TEXT, this.keyAt(i), newer));
         continue;
       }
-      const [from, valueFrom, end] = [this.#from(i), this.#valueFrom(i), this.#from(i + 1)];
+      const [from, valueFrom, end] = [this.#entryStart(i), this.#valueStart(i), this.#entryStart(i + 1)];
       const key = new Uint8Array(buffer, shift + from, valueFrom - from);
       const value = new Uint8Array(buffer, shift + valueFrom, end - valueFrom);
-      const long = this.#long?.[i];
+      const long = this.#longValues?.[i];
       found.push({ key, value: long === undefined ? value : followedBy(value, long) });
     }
   }
@@ -219,12 +222,12 @@ export class Block {
   /** Inserts a key before the entry at index `i`. */
   insert(i: number, key: string, item: KvItem): void {
     this.#span = null;
-    this.#settle();
-    const from = this.#open(i, 1 + key.length, valueBytes(item));
-    this.#bytes[from] = KEY;
+    this.#unshare();
+    const from = this.#openGap(i, 1 + key.length, valueBytes(item));
+    this.#bytes[from] = SECTION_BYTE;
     writeText(this.#bytes, key, from + 1);
-    this.#came(i);
-    this.#long?.splice(i, 0, undefined);
+    this.#updatePrefix(i);
+    this.#longValues?.splice(i, 0, undefined);
     this.#write(i, item);
   }
 
@@ -233,8 +236,8 @@ export class Block {
     const last = this.#size - 1;
     if (last < 0) return true;
     const bytes = this.#bytes;
-    const from = this.#from(last);
-    const length = this.#valueFrom(last) - from;
+    const from = this.#entryStart(last);
+    const length = this.#valueStart(last) - from;
     const shared = Math.min(keyTo - keyFrom, length);
     for (let i = 1; i < shared; i++) {
       const difference = (keyBytes[keyFrom + i] as number) - (bytes[from + i] as number);
@@ -249,75 +252,78 @@ export class Block {
    */
   appendCurrent(item: ItemCursor, textFrom: number): void {
     this.#span = null;
-    this.#settle();
+    this.#unshare();
     const size = this.#size;
     const isLong = item.valueTo - textFrom >= LONG_TEXT;
     const packedTo = isLong ? textFrom : item.valueTo;
-    const from = this.#from(size);
+    const from = this.#entryStart(size);
     const valueFrom = from + item.keyTo - item.keyFrom;
     const end = valueFrom + packedTo - item.valueFrom;
-    if (end > this.#bytes.length) this.#move(from, end - from);
+    if (end > this.#bytes.length) this.#shiftBytes(from, end - from);
     const bytes = this.#bytes;
     // Every database stores its keys with the section byte of database 0.
-    bytes[from] = KEY;
+    bytes[from] = SECTION_BYTE;
     copyShort(item.keyBytes, item.keyFrom + 1, item.keyTo, bytes, from + 1);
     copyShort(item.valueBytes, item.valueFrom, packedTo, bytes, valueFrom);
-    this.#places[2 * size + 1] = valueFrom;
-    this.#places[2 * size + 2] = end;
+    this.#offsets[2 * size + 1] = valueFrom;
+    this.#offsets[2 * size + 2] = end;
     this.#size++;
-    if (isLong) this.#long ??= new Array<string | undefined>(size).fill(undefined);
-    this.#long?.push(isLong ? latin1Of(item.valueBytes, textFrom, item.valueTo) : undefined);
+    if (isLong) this.#longValues ??= new Array<string | undefined>(size).fill(undefined);
+    this.#longValues?.push(isLong ? latin1Of(item.valueBytes, textFrom, item.valueTo) : undefined);
   }
 
   /** Computes the common prefix of the keys, and their heads. */
   indexKeys(): void {
-    this.#settle();
-    this.#share(this.#alikeAt(0, this.#size - 1));
+    this.#unshare();
+    this.#setPrefixLength(this.#commonPrefix(0, this.#size - 1));
   }
 
   /** Replaces the value of the entry at index `i`. */
   replace(i: number, item: KvItem): void {
     this.#span = null;
     if (this.#isShared) {
-      if (this.#putsOff(item)) {
-        const before = this.#newer;
-        const bytes = (before?.bytes ?? 0) + NEWER_BYTES + textOf(item).length;
-        this.#newer = { at: i, item, before, bytes, places: (before?.places ?? 0) | (1 << i) };
+      if (this.#canDeferWrite(item)) {
+        const before = this.#pending;
+        const bytes = (before?.bytes ?? 0) + PENDING_WRITE_BYTES + textOf(item).length;
+        this.#pending = { at: i, item, before, bytes, places: (before?.places ?? 0) | (1 << i) };
         return;
       }
-      this.#settle();
+      this.#unshare();
     }
-    const end = this.#from(i + 1);
-    const more = this.#valueFrom(i) + valueBytes(item) - end;
+    const end = this.#entryStart(i + 1);
+    const more = this.#valueStart(i) + valueBytes(item) - end;
     if (more !== 0) {
-      this.#move(end, more);
-      for (let j = 2 * i + 2; j <= 2 * this.#size; j++) this.#places[j] = (this.#places[j] as number) + more;
+      this.#shiftBytes(end, more);
+      for (let j = 2 * i + 2; j <= 2 * this.#size; j++)
+        this.#offsets[j] = (this.#offsets[j] as number) + more;
     }
     this.#write(i, item);
   }
 
   remove(i: number): void {
     this.#span = null;
-    this.#settle();
-    const places = this.#places;
-    const less = this.#from(i + 1) - this.#from(i);
-    this.#move(this.#from(i + 1), -less);
+    this.#unshare();
+    const places = this.#offsets;
+    const less = this.#entryStart(i + 1) - this.#entryStart(i);
+    this.#shiftBytes(this.#entryStart(i + 1), -less);
     this.#size--;
     for (let j = 2 * i; j <= 2 * this.#size; j++) places[j] = (places[j + 2] as number) - less;
-    for (let j = HEADS + i; j < HEADS + this.#size; j++) places[j] = places[j + 1] as number;
-    this.#long?.splice(i, 1);
+    for (let j = KEY_HEADS_START + i; j < KEY_HEADS_START + this.#size; j++)
+      places[j] = places[j + 1] as number;
+    this.#longValues?.splice(i, 1);
   }
 
   /** Returns the entries from `from` up to, but excluding, `to` as a block that is writable in `generation`. */
-  part(from: number, to: number, generation: Generation, room = 0): Block {
-    this.#settle();
-    const [start, end] = [this.#from(from), this.#from(to)];
-    const part = new Block(generation, end - start + room);
+  part(from: number, to: number, generation: Generation, capacity = 0): Block {
+    this.#unshare();
+    const [start, end] = [this.#entryStart(from), this.#entryStart(to)];
+    const part = new Block(generation, end - start + capacity);
     this.#bytes.copy(part.#bytes, 0, start, end);
-    for (let i = 2 * from; i <= 2 * to; i++) part.#places[i - 2 * from] = (this.#places[i] as number) - start;
+    for (let i = 2 * from; i <= 2 * to; i++)
+      part.#offsets[i - 2 * from] = (this.#offsets[i] as number) - start;
     part.#size = to - from;
     part.indexKeys();
-    part.#long = this.#long?.slice(from, to) ?? null;
+    part.#longValues = this.#longValues?.slice(from, to) ?? null;
     return part;
   }
 
@@ -335,18 +341,19 @@ export class Block {
     const { bytes: start, size } = this;
     const all = this.part(0, size, generation, next.bytes);
     next.#bytes.copy(all.#bytes, start, 0, next.bytes);
-    for (let i = 0; i <= 2 * next.#size; i++) all.#places[2 * size + i] = start + (next.#places[i] as number);
+    for (let i = 0; i <= 2 * next.#size; i++)
+      all.#offsets[2 * size + i] = start + (next.#offsets[i] as number);
     all.#size += next.#size;
     all.indexKeys();
-    if (this.#long === null && next.#long === null) return all;
-    all.#long = Array.from({ length: all.#size }, (_, i) =>
-      i < size ? this.#long?.[i] : next.#long?.[i - size],
+    if (this.#longValues === null && next.#longValues === null) return all;
+    all.#longValues = Array.from({ length: all.#size }, (_, i) =>
+      i < size ? this.#longValues?.[i] : next.#longValues?.[i - size],
     );
     return all;
   }
 
-  #newerAt(i: number): KvItem | undefined {
-    for (let newer = this.#newer; newer !== null && (newer.places & (1 << i)) !== 0; newer = newer.before) {
+  #pendingAt(i: number): KvItem | undefined {
+    for (let newer = this.#pending; newer !== null && (newer.places & (1 << i)) !== 0; newer = newer.before) {
       if (newer.at === i) return newer.item;
     }
     return undefined;
@@ -356,65 +363,65 @@ export class Block {
    * Returns true if the write may stay pending. A write that stores or replaces a long value never stays pending, because the
    * overwritten long values would stay in memory.
    */
-  #putsOff(item: KvItem): boolean {
+  #canDeferWrite(item: KvItem): boolean {
     return (
-      (this.#newer?.bytes ?? 0) < this.#copyAfterBytes &&
-      this.#long === null &&
+      (this.#pending?.bytes ?? 0) < this.#copyAfterBytes &&
+      this.#longValues === null &&
       textOf(item).length < LONG_TEXT
     );
   }
 
   /** Gives a shared block its own buffer, and applies the pending writes. */
-  #settle(): void {
+  #unshare(): void {
     if (!this.#isShared) return;
-    const newer = this.#newer;
-    const used = this.#from(this.#size);
+    const newer = this.#pending;
+    const used = this.#entryStart(this.#size);
     let need = used;
     for (let each = newer; each !== null; each = each.before) {
-      need += Math.max(0, valueBytes(each.item) - this.#from(each.at + 1) + this.#valueFrom(each.at));
+      need += Math.max(0, valueBytes(each.item) - this.#entryStart(each.at + 1) + this.#valueStart(each.at));
     }
     const bytes = allocateUnpooled(need);
     this.#bytes.copy(bytes, 0, 0, used);
     this.#bytes = bytes;
-    this.#places = this.#places.slice();
-    this.#long = this.#long?.slice() ?? null;
+    this.#offsets = this.#offsets.slice();
+    this.#longValues = this.#longValues?.slice() ?? null;
     this.own();
   }
 
   /** Applies pending writes, oldest first. */
-  #replaceAll({ at, item, before }: Newer): void {
-    if (before !== null) this.#replaceAll(before);
+  #applyPending({ at, item, before }: PendingWrite): void {
+    if (before !== null) this.#applyPending(before);
     this.replace(at, item);
   }
 
   /** Returns the offset of entry `i`, or the end offset if `i` equals the size. */
-  #from(i: number): number {
-    return this.#places[2 * i] as number;
+  #entryStart(i: number): number {
+    return this.#offsets[2 * i] as number;
   }
 
-  #valueFrom(i: number): number {
-    return this.#places[2 * i + 1] as number;
+  #valueStart(i: number): number {
+    return this.#offsets[2 * i + 1] as number;
   }
 
-  #textFrom(i: number): number {
-    const from = this.#valueFrom(i);
+  #textStart(i: number): number {
+    const from = this.#valueStart(i);
     return from + (this.#bytes[from] === NO_EXPIRY ? NO_EXPIRY_HEAD : EXPIRES_HEAD);
   }
 
   /** Returns how many characters of the common prefix the key matches. */
-  #alike(key: string): number {
+  #matchPrefix(key: string): number {
     const bytes = this.#bytes;
-    const most = Math.min(key.length, this.#shared);
+    const max = Math.min(key.length, this.#prefixLength);
     // The first key starts at offset 1, after its kind byte.
-    for (let i = 0; i < most; i++) if (key.charCodeAt(i) !== bytes[1 + i]) return i;
-    return most;
+    for (let i = 0; i < max; i++) if (key.charCodeAt(i) !== bytes[1 + i]) return i;
+    return max;
   }
 
   /** Returns a negative number if `key` sorts before entry `i`, and a positive one if after. The first `known` characters are equal. */
   #compare(key: string, i: number, known: number): number {
     const bytes = this.#bytes;
-    const from = this.#from(i) + 1;
-    const length = this.#valueFrom(i) - from;
+    const from = this.#entryStart(i) + 1;
+    const length = this.#valueStart(i) - from;
     const shared = Math.min(key.length, length);
     for (let j = known; j < shared; j++) {
       const difference = key.charCodeAt(j) - (bytes[from + j] as number);
@@ -424,57 +431,58 @@ export class Block {
   }
 
   /** Returns the length of the common prefix of two entries' keys; 0 if the block is empty. */
-  #alikeAt(i: number, j: number): number {
+  #commonPrefix(i: number, j: number): number {
     if (j < 0) return 0;
     const bytes = this.#bytes;
-    const [one, other] = [this.#from(i) + 1, this.#from(j) + 1];
-    const most = Math.min(this.#valueFrom(i) - one, this.#valueFrom(j) - other);
-    for (let k = 0; k < most; k++) if (bytes[one + k] !== bytes[other + k]) return k;
-    return most;
+    const [one, other] = [this.#entryStart(i) + 1, this.#entryStart(j) + 1];
+    const max = Math.min(this.#valueStart(i) - one, this.#valueStart(j) - other);
+    for (let k = 0; k < max; k++) if (bytes[one + k] !== bytes[other + k]) return k;
+    return max;
   }
 
   /** Updates the common prefix after a key was inserted at `i`. The prefix may have become shorter. */
-  #came(i: number): void {
-    const alike = this.#alikeAt(i, i === 0 ? this.#size - 1 : 0);
-    if (alike < this.#shared || this.#size === 1) this.#share(alike);
-    else this.#head(i);
+  #updatePrefix(i: number): void {
+    const alike = this.#commonPrefix(i, i === 0 ? this.#size - 1 : 0);
+    if (alike < this.#prefixLength || this.#size === 1) this.#setPrefixLength(alike);
+    else this.#storeKeyHead(i);
   }
 
   /** Sets the length of the common prefix, and recomputes the head of each key. */
-  #share(length: number): void {
-    this.#shared = length;
-    for (let i = 0; i < this.#size; i++) this.#head(i);
+  #setPrefixLength(length: number): void {
+    this.#prefixLength = length;
+    for (let i = 0; i < this.#size; i++) this.#storeKeyHead(i);
   }
 
   /** Stores the head of key `i`: its four bytes after the common prefix. */
-  #head(i: number): void {
-    const [bytes, end] = [this.#bytes, this.#valueFrom(i)];
+  #storeKeyHead(i: number): void {
+    const [bytes, end] = [this.#bytes, this.#valueStart(i)];
     let head = 0;
-    let at = this.#from(i) + 1 + this.#shared;
+    let at = this.#entryStart(i) + 1 + this.#prefixLength;
     for (let j = 0; j < HEAD_BYTES; j++, at++) head = (head << 8) | (at < end ? (bytes[at] as number) : 0);
-    this.#places[HEADS + i] = head;
+    this.#offsets[KEY_HEADS_START + i] = head;
   }
 
-  /** Makes room for an entry at index `i`, and returns its offset. */
-  #open(i: number, keyBytes: number, valueLength: number): number {
-    const places = this.#places;
-    const from = this.#from(i);
+  /** Makes space for an entry at index `i`, and returns its offset. */
+  #openGap(i: number, keyBytes: number, valueLength: number): number {
+    const places = this.#offsets;
+    const from = this.#entryStart(i);
     const more = keyBytes + valueLength;
-    this.#move(from, more);
+    this.#shiftBytes(from, more);
     for (let j = 2 * this.#size; j >= 2 * i; j--) places[j + 2] = (places[j] as number) + more;
-    for (let j = HEADS + this.#size; j > HEADS + i; j--) places[j] = places[j - 1] as number;
+    for (let j = KEY_HEADS_START + this.#size; j > KEY_HEADS_START + i; j--)
+      places[j] = places[j - 1] as number;
     places[2 * i + 1] = from + keyBytes;
     this.#size++;
     return from;
   }
 
   /** Shifts the bytes from offset `from` onwards by `by`, which may be negative. */
-  #move(from: number, by: number): void {
+  #shiftBytes(from: number, by: number): void {
     const used = this.bytes;
     const need = used + by;
     // Shrink the buffer if much of it has become unused.
-    const most = by < 0 ? 2 * need + SPARE_BYTES : this.#bytes.length;
-    if (need <= this.#bytes.length && this.#bytes.length <= most) {
+    const max = by < 0 ? 2 * need + SPARE_BYTES : this.#bytes.length;
+    if (need <= this.#bytes.length && this.#bytes.length <= max) {
       if (from < used) this.#bytes.copyWithin(from + by, from, used);
       return;
     }
@@ -484,25 +492,25 @@ export class Block {
     this.#bytes = moved;
   }
 
-  /** Writes the value of entry `i`, for which room must have been made. */
+  /** Writes the value of entry `i`, for which space must have been made. */
   #write(i: number, item: KvItem): void {
     const [text, at] = [textOf(item), expiryOf(item)];
-    const from = this.#valueFrom(i);
+    const from = this.#valueStart(i);
     const bytes = this.#bytes;
     bytes[from] = at === null ? NO_EXPIRY : EXPIRES;
     if (at !== null) bytes.writeBigInt64LE(BigInt(at), from + 1);
     if (text.length < LONG_TEXT) {
       writeText(bytes, text, from + (at === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD));
-      if (this.#long !== null) this.#long[i] = undefined;
+      if (this.#longValues !== null) this.#longValues[i] = undefined;
     } else {
-      this.#long ??= new Array<string | undefined>(this.#size).fill(undefined);
-      this.#long[i] = text;
+      this.#longValues ??= new Array<string | undefined>(this.#size).fill(undefined);
+      this.#longValues[i] = text;
     }
   }
 }
 
 /** Packs four characters of the key into a number, padding with zeros. Returns -1 if one of them is not latin1. */
-function headOf(key: string, from: number): number {
+function packKeyHead(key: string, from: number): number {
   let head = 0;
   for (let i = from; i < from + HEAD_BYTES; i++) {
     const byte = i < key.length ? key.charCodeAt(i) : 0;

@@ -6,7 +6,7 @@ export class ItemReader {
   readonly #blocks: Iterator<Block, undefined>;
   #block: Block | undefined;
   /** The number of items already read from the current block. */
-  #done = 0;
+  #readInBlock = 0;
   #at = 0;
 
   constructor(blocks: Iterator<Block, undefined>, skipped: number) {
@@ -23,25 +23,25 @@ export class ItemReader {
   /** Skips `count` items. */
   skip(count: number): void {
     this.#at += count;
-    this.#done += count;
-    while (this.#block !== undefined && this.#done >= this.#block.size) {
-      this.#done -= this.#block.size;
+    this.#readInBlock += count;
+    while (this.#block !== undefined && this.#readInBlock >= this.#block.size) {
+      this.#readInBlock -= this.#block.size;
       this.#block = this.#blocks.next().value;
     }
   }
 
-  /** Appends up to `most` items to `found`. */
-  read(most: number, found: SnapshotItem[]): void {
-    let left = most;
+  /** Appends up to `max` items to `found`. */
+  read(max: number, found: SnapshotItem[]): void {
+    let left = max;
     while (left > 0 && this.#block !== undefined) {
-      const end = Math.min(this.#block.size, this.#done + left);
-      this.#block.addItems(this.#done, end, found);
-      left -= end - this.#done;
-      this.#at += end - this.#done;
-      this.#done = end;
+      const end = Math.min(this.#block.size, this.#readInBlock + left);
+      this.#block.addItems(this.#readInBlock, end, found);
+      left -= end - this.#readInBlock;
+      this.#at += end - this.#readInBlock;
+      this.#readInBlock = end;
       if (end < this.#block.size) return;
       this.#block = this.#blocks.next().value;
-      this.#done = 0;
+      this.#readInBlock = 0;
     }
   }
 }

@@ -8,7 +8,7 @@ import { Block } from './block.ts';
 import { ItemReader } from './item-reader.ts';
 
 /** A block and its key range: `from` is inclusive, and `to` is exclusive, or undefined for the last block. */
-interface Stretch {
+interface BlockRange {
   readonly block: Block;
   readonly from: string;
   readonly to: string | undefined;
@@ -30,7 +30,7 @@ export class PackedMap {
   #size = 0;
   #memory = 0;
   /** The block of the last lookup, which often holds the next key too. */
-  #near: Stretch | null = null;
+  #cachedRange: BlockRange | null = null;
   /** Incremented whenever a key is added or removed, or a block is copied. */
   #changes = 0;
 
@@ -64,20 +64,20 @@ export class PackedMap {
   release(): void {
     if (this.#tree === null) return;
     this.#tree = null;
-    this.#near = null;
+    this.#cachedRange = null;
     this.#changes++;
     this.#sharers.count--;
   }
 
   get(key: string): KvItem | undefined {
-    const { block } = this.#stretchOf(key);
+    const { block } = this.#findRange(key);
     const at = block.find(key);
     return at < 0 ? undefined : block.itemAt(at);
   }
 
   /** Returns the key's expiry: null for never, undefined if the key is absent. */
   expiry(key: string): KvInteger | null | undefined {
-    const { block } = this.#stretchOf(key);
+    const { block } = this.#findRange(key);
     const at = block.find(key);
     return at < 0 ? undefined : block.expiryAt(at);
   }
@@ -87,12 +87,12 @@ export class PackedMap {
    * @param spareHeap the heap bytes available for pending writes, which avoid copying shared blocks.
    */
   set(key: string, item: KvItem, spareHeap = 0): KvInteger | null | undefined {
-    const stretch = this.#toWrite(this.#stretchOf(key), spareHeap);
-    const { block } = stretch;
+    const range = this.#writableBlock(this.#findRange(key), spareHeap);
+    const { block } = range;
     const at = block.find(key);
     this.#memory += memoryOf(key.length, textOf(item).length, expiryOf(item) !== null);
     if (at < 0) {
-      this.#insert(stretch, -1 - at, key, item);
+      this.#insert(range, -1 - at, key, item);
       return undefined;
     }
     const before = block.expiryAt(at);
@@ -103,17 +103,17 @@ export class PackedMap {
 
   /** Removes the key, and returns its previous {@link expiry}. */
   delete(key: string): KvInteger | null | undefined {
-    const found = this.#stretchOf(key);
+    const found = this.#findRange(key);
     const at = found.block.find(key);
     if (at < 0) return undefined;
-    const stretch = this.#toWrite(found);
-    const { block } = stretch;
+    const range = this.#writableBlock(found);
+    const { block } = range;
     const before = block.expiryAt(at);
     this.#memory -= memoryOf(key.length, block.lengthAt(at), before !== null);
     block.remove(at);
     this.#size--;
     this.#changes++;
-    this.#tidy(stretch);
+    this.#dropOrMerge(range);
     return before;
   }
 
@@ -129,7 +129,7 @@ export class PackedMap {
 
   /** Returns true if all keys sort before the cursor's current key. */
   precedes(item: ItemCursor): boolean {
-    return this.#lastStretch().block.precedes(item);
+    return this.#lastRange().block.precedes(item);
   }
 
   /**
@@ -141,14 +141,14 @@ export class PackedMap {
    */
   appendFrom(item: ItemCursor, expiries: { add(key: string, at: KvInteger): void }): boolean {
     const section = currentSection(item);
-    let { block } = this.#toWrite(this.#lastStretch());
+    let { block } = this.#writableBlock(this.#lastRange());
     let [count, memory, hasMore] = [0, 0, true];
     for (; hasMore && currentSection(item) === section; hasMore = item.next()) {
       const at = currentExpiry(item);
       if (at !== null) expiries.add(currentKey(item), at);
       if (block.isFull) {
         block.indexKeys();
-        block = this.#after(this.#lastStretch(), currentKey(item));
+        block = this.#addBlockAfter(this.#lastRange(), currentKey(item));
       }
       const textFrom = item.valueFrom + (at === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD);
       block.appendCurrent(item, textFrom);
@@ -201,79 +201,79 @@ export class PackedMap {
   }
 
   *#walk<T>(from: string, give: (key: string, block: Block, at: number) => T): Generator<T, undefined> {
-    let { block, to } = this.#stretchOf(from);
-    let at = placeFrom(block, from);
+    let { block, to } = this.#findRange(from);
+    let at = lowerBound(block, from);
     for (;;) {
       while (at === block.size) {
         if (to === undefined) return;
         const next: string = to;
-        ({ block, to } = this.#stretchOf(next));
-        at = placeFrom(block, next);
+        ({ block, to } = this.#findRange(next));
+        at = lowerBound(block, next);
       }
       const changes = this.#changes;
       const key = block.keyAt(at);
       yield give(key, block, at);
       at++;
       if (changes === this.#changes) continue;
-      ({ block, to } = this.#stretchOf(key));
-      at = placeFrom(block, key) + (block.find(key) < 0 ? 0 : 1);
+      ({ block, to } = this.#findRange(key));
+      at = lowerBound(block, key) + (block.find(key) < 0 ? 0 : 1);
     }
   }
 
-  #stretchOf(key: string): Stretch {
-    const near = this.#near;
+  #findRange(key: string): BlockRange {
+    const near = this.#cachedRange;
     if (near !== null && near.from <= key && (near.to === undefined || key < near.to)) return near;
     const { leaf, at, edge } = this.#blocks.seek(key, false, true);
     const to = at < leaf.size ? leaf.keys[at] : edge;
     if (at > 0) {
-      this.#near = { block: leaf.items[at - 1] as Block, from: leaf.keys[at - 1] as string, to };
-      return this.#near;
+      this.#cachedRange = { block: leaf.items[at - 1] as Block, from: leaf.keys[at - 1] as string, to };
+      return this.#cachedRange;
     }
     // A tree leaf's first keys may have been deleted. The block for this key is then the last one in the previous leaf.
     const [from, block] = this.#blocks.entries(key, true).next().value as [string, Block];
-    this.#near = { block, from, to };
-    return this.#near;
+    this.#cachedRange = { block, from, to };
+    return this.#cachedRange;
   }
 
-  #lastStretch(): Stretch {
-    if (this.#near !== null && this.#near.to === undefined) return this.#near;
+  #lastRange(): BlockRange {
+    if (this.#cachedRange !== null && this.#cachedRange.to === undefined) return this.#cachedRange;
     const [from, block] = this.#blocks.entries(undefined, true).next().value as [string, Block];
-    this.#near = { block, from, to: undefined };
-    return this.#near;
+    this.#cachedRange = { block, from, to: undefined };
+    return this.#cachedRange;
   }
 
-  #toWrite(stretch: Stretch, spareHeap = 0): Stretch {
-    const { block } = stretch;
+  #writableBlock(range: BlockRange, spareHeap = 0): BlockRange {
+    const { block } = range;
     if (this.#sharers.count === 1) block.own();
     else if (block.era !== this.#generation) {
       const allowance = Math.floor(spareHeap / this.#blocks.size);
-      return this.#put(stretch, block.copy(this.#generation, this.#changes, allowance));
+      return this.#put(range, block.copy(this.#generation, this.#changes, allowance));
     }
-    return stretch;
+    return range;
   }
 
   /** Sets the block for a key range. */
-  #put({ from, to }: Stretch, block: Block): Stretch {
+  #put({ from, to }: BlockRange, block: Block): BlockRange {
     this.#blocks.set(from, block);
     this.#changes++;
-    this.#near = { block, from, to };
-    return this.#near;
+    this.#cachedRange = { block, from, to };
+    return this.#cachedRange;
   }
 
   /** Adds a block after the given one, for the keys starting at `from`. */
-  #after({ block, to }: Stretch, from: string): Block {
+  #addBlockAfter({ block, to }: BlockRange, from: string): Block {
     return this.#put({ block, from, to }, new Block(this.#generation, block.bytes)).block;
   }
 
-  #insert(stretch: Stretch, at: number, key: string, item: KvItem): void {
-    const { block } = stretch;
+  #insert(range: BlockRange, at: number, key: string, item: KvItem): void {
+    const { block } = range;
     this.#size++;
     this.#changes++;
     if (!block.isFull) {
       block.insert(at, key, item);
     } else if (at === block.size) {
       // Start a new block instead of splitting, so that keys inserted in order leave full blocks.
-      this.#after(stretch, key).insert(0, key, item);
+      this.#addBlockAfter(range, key).insert(0, key, item);
     } else {
       const middle = block.size >> 1;
       const [low, high] = [
@@ -281,32 +281,32 @@ export class PackedMap {
         block.part(middle, block.size, this.#generation),
       ];
       this.#blocks.set(high.keyAt(0), high);
-      this.#put({ ...stretch, to: high.keyAt(0) }, low);
+      this.#put({ ...range, to: high.keyAt(0) }, low);
       if (at <= middle) low.insert(at, key, item);
       else high.insert(at - middle, key, item);
     }
   }
 
   /** After a removal, drops the block if it is empty, or merges it with the next one if it is small. */
-  #tidy(stretch: Stretch): void {
-    const { block, from, to } = stretch;
+  #dropOrMerge(range: BlockRange): void {
+    const { block, from, to } = range;
     if (!block.isSmall) return;
     if (block.size === 0 && from !== '') {
       this.#blocks.delete(from);
-      this.#near = null;
+      this.#cachedRange = null;
       return;
     }
     const next = to === undefined ? undefined : this.#blocks.get(to);
     if (to === undefined || next === undefined || !block.takes(next)) return;
     this.#blocks.delete(to);
-    this.#put(stretch, block.joined(next, this.#generation));
+    this.#put(range, block.joined(next, this.#generation));
     // The cached key range is stale, because the block's range has grown.
-    this.#near = null;
+    this.#cachedRange = null;
   }
 }
 
 /** Returns the number of keys in the block that sort before `key`. */
-function placeFrom(block: Block, key: string): number {
+function lowerBound(block: Block, key: string): number {
   const at = block.find(key);
   return at < 0 ? -1 - at : at;
 }

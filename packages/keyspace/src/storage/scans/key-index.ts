@@ -2,7 +2,7 @@ import { KEY_BYTES_PER_STEP } from '../tree/index.ts';
 import { compareHashed, type Hashed, ScanOrder } from './scan-order.ts';
 
 /** How long the index is kept after the last scan, in milliseconds of group time. */
-const KEPT_MS = 600_000;
+const IDLE_TTL_MS = 600_000;
 
 /** The keys of a database, including those that have expired and are not removed yet. */
 export interface StoredKeys {
@@ -28,8 +28,8 @@ export class KeyIndex {
   readonly #stored: StoredKeys;
   #order: ScanOrder | null = null;
   /** The last key that {@link prepare} has indexed. Writes maintain the index only up to this key. */
-  #upTo: string | null = null;
-  #isWhole = false;
+  #indexedUpTo: string | null = null;
+  #isComplete = false;
   #usedAt = 0;
   #changes = 0;
   #origin: Origin | null = null;
@@ -41,7 +41,7 @@ export class KeyIndex {
   }
 
   /** Makes this the index of a new fork of the database that `index` belongs to. */
-  borrow(index: KeyIndex): void {
+  forkFrom(index: KeyIndex): void {
     this.#origin = { index, changes: index.#changes, added: new Set() };
   }
 
@@ -49,14 +49,14 @@ export class KeyIndex {
   add(key: string): void {
     this.#changes++;
     if (this.#origin !== null) this.#origin.added.add(key);
-    else if (this.#reaches(key)) this.#order?.add(key);
+    else if (this.#covers(key)) this.#order?.add(key);
     this.#undo?.push(key);
   }
 
   /** Records that a key was removed. */
   remove(key: string): void {
     this.#changes++;
-    if (this.#reaches(key)) this.#order?.remove(key);
+    if (this.#covers(key)) this.#order?.remove(key);
     this.#undo?.push(key);
   }
 
@@ -85,32 +85,32 @@ export class KeyIndex {
 
   /** Drops the index if it has not been used for a while. */
   expire(time: number): void {
-    if (this.#order !== null && time > this.#usedAt + KEPT_MS) this.#drop();
+    if (this.#order !== null && time > this.#usedAt + IDLE_TTL_MS) this.#drop();
   }
 
-  /** Indexes up to `most` more keys, or fewer if they are long. Returns true once the index is complete. */
-  prepare(most: number, time: number): boolean {
+  /** Indexes up to `max` more keys, or fewer if they are long. Returns true once the index is complete. */
+  prepare(max: number, time: number): boolean {
     this.#usedAt = time;
     const origin = this.#validOrigin();
-    if (origin !== null) return origin.index.prepare(most, time);
-    if (this.#isWhole) return true;
+    if (origin !== null) return origin.index.prepare(max, time);
+    if (this.#isComplete) return true;
     this.#order ??= new ScanOrder();
-    let left = most;
-    for (const key of this.#stored.from(this.#upTo)) {
-      if (key === this.#upTo) continue;
+    let left = max;
+    for (const key of this.#stored.from(this.#indexedUpTo)) {
+      if (key === this.#indexedUpTo) continue;
       if (left <= 0) return false;
       left -= 1 + Math.floor(key.length / KEY_BYTES_PER_STEP);
-      this.#upTo = key;
+      this.#indexedUpTo = key;
       this.#order.add(key);
     }
-    this.#isWhole = true;
+    this.#isComplete = true;
     return true;
   }
 
   /** Iterates from the hash `from`, or returns null if the index is not complete. A fork also yields keys that it has removed. */
   entries(from: number): IterableIterator<Hashed> | null {
     const origin = this.#validOrigin();
-    if (origin === null) return this.#isWhole ? (this.#order?.entries(from) ?? null) : null;
+    if (origin === null) return this.#isComplete ? (this.#order?.entries(from) ?? null) : null;
     const inherited = origin.index.entries(from);
     if (inherited === null) return null;
     this.#order ??= new ScanOrder();
@@ -128,14 +128,14 @@ export class KeyIndex {
     return this.#origin;
   }
 
-  #reaches(key: string): boolean {
-    return this.#isWhole || (this.#upTo !== null && key <= this.#upTo);
+  #covers(key: string): boolean {
+    return this.#isComplete || (this.#indexedUpTo !== null && key <= this.#indexedUpTo);
   }
 
   #drop(): void {
     this.#order = null;
-    this.#upTo = null;
-    this.#isWhole = false;
+    this.#indexedUpTo = null;
+    this.#isComplete = false;
     this.#origin = null;
     this.#undo = null;
   }

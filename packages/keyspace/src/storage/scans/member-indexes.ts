@@ -5,7 +5,7 @@ import type { KeyDiff } from '../tree/index.ts';
 import { ScanOrder, type ScanPage, scanPage } from './scan-order.ts';
 
 /** How long an index is kept after its last use, in milliseconds of group time. It keeps overwritten members in memory. */
-const KEPT_MS = 60_000;
+const IDLE_TTL_MS = 60_000;
 /** Beyond this many indexes, the complete one that was used least recently is dropped. The others stay, so that every scan can begin. */
 const MAX_INDEXES = 256;
 /** A page first moves its index by up to this many members. */
@@ -33,24 +33,24 @@ class MemberIndex {
     return this.#diff === null;
   }
 
-  /** Moves the index towards this version by up to `most` members. Returns true once the index has exactly its members. */
-  follow(collection: Collection, state: ScannedCollections, most: number): boolean {
-    if (!this.#advance(most)) return false;
+  /** Moves the index towards this version by up to `max` members. Returns true once the index has exactly its members. */
+  advanceTo(collection: Collection, state: ScannedCollections, max: number): boolean {
+    if (!this.#advance(max)) return false;
     if (collection.entries === this.#entries) return true;
     state.freezeOpenCollections();
     const entries = entriesOf(collection);
     const tree = entries instanceof Tree ? entries : Tree.from(entries.walk(), {});
     this.#diff = tree.diffFrom(this.#tree);
     [this.#entries, this.#tree, this.bytes] = [collection.entries, tree, collection.bytes];
-    return this.#advance(most);
+    return this.#advance(max);
   }
 
   page(from: number, count: number, maxBytes: number): ScanPage {
     return scanPage(this.#order.entries(from), count, maxBytes);
   }
 
-  #advance(most: number): boolean {
-    if (this.#diff?.advance(most, this.#order)) this.#diff = null;
+  #advance(max: number): boolean {
+    if (this.#diff?.advance(max, this.#order)) this.#diff = null;
     return this.#diff === null;
   }
 }
@@ -65,17 +65,17 @@ export class MemberIndexes {
   /** The key whose scan ended last. */
   #finished: string | null = null;
 
-  /** Indexes up to `most` more members of the collection that `state` has at the key. Returns true once the index is up to date. */
-  prepare(state: ScannedCollections, key: string, most: number): boolean {
+  /** Indexes up to `max` more members of the collection that `state` has at the key. Returns true once the index is up to date. */
+  prepare(state: ScannedCollections, key: string, max: number): boolean {
     const collection = state.collection(key);
     const index = this.#indexes.get(key) ?? new MemberIndex();
     this.#indexes.delete(key);
     if (collection === undefined) return true;
     if (key === this.#finished) this.#finished = null;
-    if (this.#indexes.size >= MAX_INDEXES) this.#makeRoom();
+    if (this.#indexes.size >= MAX_INDEXES) this.#evictIfFull();
     this.#indexes.set(key, index);
     index.usedAt = state.time;
-    return index.follow(collection, state, most);
+    return index.advanceTo(collection, state, max);
   }
 
   /** Returns members of the collection that `state` has at the key, starting at the hash `from`. Returns none until the index is complete. */
@@ -92,25 +92,25 @@ export class MemberIndexes {
   }
 
   /** Drops the key's index if the collection has shrunk to `bytes`, less than half, so that deleting data frees its memory. */
-  resized(key: string, bytes: number): void {
+  dropIfShrunk(key: string, bytes: number): void {
     if (this.#indexes.size > 0 && 2 * bytes < (this.#indexes.get(key)?.bytes ?? 0)) this.#indexes.delete(key);
   }
 
-  /** Calls {@link resized} for all indexes, after writes were discarded or the data was replaced. */
+  /** Calls {@link dropIfShrunk} for all indexes, after writes were discarded or the data was replaced. */
   prune(state: ScannedCollections): void {
-    for (const key of this.#indexes.keys()) this.resized(key, state.collection(key)?.bytes ?? 0);
+    for (const key of this.#indexes.keys()) this.dropIfShrunk(key, state.collection(key)?.bytes ?? 0);
   }
 
   /** Drops the indexes that have not been used for a while. */
   expire(time: number): void {
     if (this.#indexes.size === 0) return;
     for (const [key, { usedAt }] of this.#indexes) {
-      if (time <= usedAt + KEPT_MS) return;
+      if (time <= usedAt + IDLE_TTL_MS) return;
       this.#indexes.delete(key);
     }
   }
 
-  #makeRoom(): void {
+  #evictIfFull(): void {
     for (const [key, { isComplete }] of this.#indexes) {
       if (this.#indexes.size < MAX_INDEXES) return;
       if (isComplete) this.#indexes.delete(key);

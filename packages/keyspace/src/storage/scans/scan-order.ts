@@ -30,9 +30,9 @@ export class ScanOrder {
   /** The key in each slot, its hash, and the next slot of its bucket. The used slots have no gaps. */
   readonly #keys: string[] = [];
   #hashes = new Uint32Array(0);
-  #next = new Int32Array(0);
+  #nextSlots = new Int32Array(0);
   /** The first slot of each bucket. */
-  #first = new Int32Array(0);
+  #bucketHeads = new Int32Array(0);
   /** Shifting a hash right by this many bits gives its bucket. */
   #shift = 0;
 
@@ -48,9 +48,9 @@ export class ScanOrder {
   /** Removes the key if it is in the index. */
   remove(key: string): void {
     const [keys, hashes, hash] = [this.#keys, this.#hashes, hashOf(key)];
-    let slot = this.#first[hash >>> this.#shift] ?? NO_SLOT;
+    let slot = this.#bucketHeads[hash >>> this.#shift] ?? NO_SLOT;
     while (slot !== NO_SLOT && (hashes[slot] !== hash || keys[slot] !== key))
-      slot = this.#next[slot] as number;
+      slot = this.#nextSlots[slot] as number;
     if (slot === NO_SLOT) return;
     this.#unlink(slot);
     const last = keys.length - 1;
@@ -66,9 +66,13 @@ export class ScanOrder {
 
   /** Iterates in the order of {@link compareHashed}, starting at the hash `from`. The index must not be modified meanwhile. */
   *entries(from: number): IterableIterator<Hashed> {
-    for (let bucket = from >>> this.#shift; bucket < this.#first.length; bucket++) {
+    for (let bucket = from >>> this.#shift; bucket < this.#bucketHeads.length; bucket++) {
       const found: Hashed[] = [];
-      for (let slot = this.#first[bucket] as number; slot !== NO_SLOT; slot = this.#next[slot] as number) {
+      for (
+        let slot = this.#bucketHeads[bucket] as number;
+        slot !== NO_SLOT;
+        slot = this.#nextSlots[slot] as number
+      ) {
         const hash = this.#hashes[slot] as number;
         if (hash >= from) found.push([hash, this.#keys[slot] as string]);
       }
@@ -78,14 +82,14 @@ export class ScanOrder {
 
   #link(slot: number): void {
     const bucket = (this.#hashes[slot] as number) >>> this.#shift;
-    this.#next[slot] = this.#first[bucket] as number;
-    this.#first[bucket] = slot;
+    this.#nextSlots[slot] = this.#bucketHeads[bucket] as number;
+    this.#bucketHeads[bucket] = slot;
   }
 
   #unlink(slot: number): void {
-    let [links, at] = [this.#first, (this.#hashes[slot] as number) >>> this.#shift];
-    while (links[at] !== slot) [links, at] = [this.#next, links[at] as number];
-    links[at] = this.#next[slot] as number;
+    let [links, at] = [this.#bucketHeads, (this.#hashes[slot] as number) >>> this.#shift];
+    while (links[at] !== slot) [links, at] = [this.#nextSlots, links[at] as number];
+    links[at] = this.#nextSlots[slot] as number;
   }
 
   /** @param slots a power of two. */
@@ -93,9 +97,9 @@ export class ScanOrder {
     const used = this.#hashes.subarray(0, this.#keys.length);
     this.#hashes = new Uint32Array(slots);
     this.#hashes.set(used);
-    this.#next = new Int32Array(slots);
-    this.#first = new Int32Array(slots / SLOTS_PER_BUCKET).fill(NO_SLOT);
-    this.#shift = Math.clz32(this.#first.length) + 1;
+    this.#nextSlots = new Int32Array(slots);
+    this.#bucketHeads = new Int32Array(slots / SLOTS_PER_BUCKET).fill(NO_SLOT);
+    this.#shift = Math.clz32(this.#bucketHeads.length) + 1;
     for (let slot = 0; slot < used.length; slot++) this.#link(slot);
   }
 }

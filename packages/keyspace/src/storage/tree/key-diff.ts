@@ -1,7 +1,7 @@
 import type { OrderedTree } from './ordered-tree.ts';
 import type { TreeNode } from './tree-node.ts';
 
-type Part = string | TreeNode<string, unknown>;
+type NodeOrKey = string | TreeNode<string, unknown>;
 
 /** The height of a key, which is one level below its leaf. */
 const KEY_HEIGHT = -1;
@@ -9,8 +9,8 @@ const KEY_HEIGHT = -1;
 export const KEY_BYTES_PER_STEP = 256;
 
 /** The subtrees and keys of a tree that are still to be compared. The first in key order is on top. */
-class Remainder {
-  readonly #parts: Part[];
+class TreeCursor {
+  readonly #parts: NodeOrKey[];
   readonly #heights: number[];
 
   constructor(tree: OrderedTree<string, unknown> | null) {
@@ -18,7 +18,7 @@ class Remainder {
     this.#heights = tree === null ? [] : [tree.height];
   }
 
-  get top(): Part | undefined {
+  get top(): NodeOrKey | undefined {
     return this.#parts.length === 0 ? undefined : this.#parts[this.#parts.length - 1];
   }
 
@@ -26,7 +26,7 @@ class Remainder {
     return this.#heights.at(-1) ?? KEY_HEIGHT;
   }
 
-  pop(): Part | undefined {
+  pop(): NodeOrKey | undefined {
     this.#heights.pop();
     return this.#parts.pop();
   }
@@ -34,9 +34,9 @@ class Remainder {
   /** Replaces the node on top by its children or keys. */
   expand(): void {
     const { height } = this;
-    const { size, keys, items } = this.pop() as TreeNode<string, Part>;
+    const { size, keys, items } = this.pop() as TreeNode<string, NodeOrKey>;
     for (let at = size - 1; at >= 0; at--) {
-      this.#parts.push((height === 0 ? keys : items)[at] as Part);
+      this.#parts.push((height === 0 ? keys : items)[at] as NodeOrKey);
       this.#heights.push(height - 1);
     }
   }
@@ -53,19 +53,19 @@ export interface KeySink {
  * between them, and not on the size. Neither tree may be written until the comparison has ended.
  */
 export class KeyDiff {
-  readonly #before: Remainder;
-  readonly #after: Remainder;
+  readonly #before: TreeCursor;
+  readonly #after: TreeCursor;
 
   /** @param before null for an empty tree. */
   constructor(before: OrderedTree<string, unknown> | null, after: OrderedTree<string, unknown>) {
-    this.#before = new Remainder(before);
-    this.#after = new Remainder(after);
+    this.#before = new TreeCursor(before);
+    this.#after = new TreeCursor(after);
   }
 
-  /** Compares up to `most` more keys or nodes, or fewer if the keys are long. Returns true once the comparison has ended. */
-  advance(most: number, sink: KeySink): boolean {
+  /** Compares up to `max` more keys or nodes, or fewer if the keys are long. Returns true once the comparison has ended. */
+  advance(max: number, sink: KeySink): boolean {
     const [before, after] = [this.#before, this.#after];
-    for (let left = most; left > 0; left--) {
+    for (let left = max; left > 0; left--) {
       const old = before.top;
       const now = after.top;
       if (old === now) {

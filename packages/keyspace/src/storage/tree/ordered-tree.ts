@@ -15,7 +15,7 @@ type Inner<K, V> = TreeNode<K, Inner<K, V> | Leaf<K, V>>;
 type Node<K, V> = Inner<K, V> | Leaf<K, V>;
 
 /** The child index at each level on the path to the last written key. Updating the counts follows this path again. */
-const way = new Int32Array(32);
+const writePath = new Int32Array(32);
 
 /** An ordered map, implemented as a B+ tree. Clones take O(1), and share every node that neither side has written since. */
 export class OrderedTree<K, V> {
@@ -109,12 +109,12 @@ export class OrderedTree<K, V> {
       return before;
     }
     if (leaf.size === MAX_NODE_ITEMS) {
-      this.#makeRoom(key);
+      this.#splitFullNodes(key);
       return this.set(key, value);
     }
     leaf.insert(at, key, value);
     if (leaf === last && at <= this.#lastSlot) this.#lastSlot++;
-    this.#count(1);
+    this.#adjustCounts(1);
     return undefined;
   }
 
@@ -123,11 +123,11 @@ export class OrderedTree<K, V> {
     const leaf = this.#leafToWrite(undefined);
     if (leaf.size > 0 && !this.#order.isBefore(leaf.keys[leaf.size - 1] as K, key)) return false;
     if (leaf.size === MAX_NODE_ITEMS) {
-      this.#makeRoom(key);
+      this.#splitFullNodes(key);
       return this.append(key, value);
     }
     leaf.insert(leaf.size, key, value);
-    this.#count(1);
+    this.#adjustCounts(1);
     return true;
   }
 
@@ -138,10 +138,10 @@ export class OrderedTree<K, V> {
     if (at < 0 || !this.#order.same(leaf.keys[at] as K, key)) return undefined;
     const before = leaf.items[at];
     leaf.remove(at);
-    this.#count(-1);
+    this.#adjustCounts(-1);
     if (this.#height > 0 && leaf.size < MIN_NODE_ITEMS) {
       this.#lastLeaf = null;
-      this.#mend(this.#root as Inner<K, V>, this.#height);
+      this.#mergeUnderfull(this.#root as Inner<K, V>, this.#height);
       for (; this.#height > 0 && this.#root.size === 1; this.#height--) {
         this.#root = (this.#root as Inner<K, V>).items[0] as Node<K, V>;
       }
@@ -233,11 +233,11 @@ export class OrderedTree<K, V> {
 
   /** Returns the key's leaf, or the last leaf, after copying all shared nodes on the path to it. */
   #leafToWrite(key: K | undefined): Leaf<K, V> {
-    if (this.#root.era !== this.#generation) this.#root = this.#copied(this.#root);
+    if (this.#root.era !== this.#generation) this.#root = this.#copyNode(this.#root);
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
       const place = key === undefined ? node.size - 1 : this.#childAt(node, key);
-      way[level] = place;
+      writePath[level] = place;
       node = this.#childToWrite(node as Inner<K, V>, place);
     }
     return node as Leaf<K, V>;
@@ -246,30 +246,30 @@ export class OrderedTree<K, V> {
   #childToWrite({ items }: Inner<K, V>, place: number): Node<K, V> {
     const child = items[place] as Node<K, V>;
     if (child.era === this.#generation) return child;
-    const copy = this.#copied(child);
+    const copy = this.#copyNode(child);
     items[place] = copy;
     return copy;
   }
 
-  #copied(node: Node<K, V>): Node<K, V> {
+  #copyNode(node: Node<K, V>): Node<K, V> {
     this.#changes++;
     this.#lastLeaf = null;
     return (node as Leaf<K, V>).copy(this.#generation);
   }
 
   /** Adds `more`, which may be negative, to the counts on the path to the last written leaf. */
-  #count(more: number): void {
+  #adjustCounts(more: number): void {
     this.#changes++;
     let node = this.#root;
     node.count += more;
     for (let level = this.#height; level > 0; level--) {
-      node = (node as Inner<K, V>).items[way[level] as number] as Node<K, V>;
+      node = (node as Inner<K, V>).items[writePath[level] as number] as Node<K, V>;
       node.count += more;
     }
   }
 
   /** Splits the full nodes on the path to the key, top down, so that each parent has room for one more child. */
-  #makeRoom(key: K): void {
+  #splitFullNodes(key: K): void {
     if (this.#root.size === MAX_NODE_ITEMS) {
       const above = new TreeNode<K, Node<K, V>>(this.#generation, this.size);
       above.insert(0, this.#root.keys[0] as K, this.#root);
@@ -285,7 +285,7 @@ export class OrderedTree<K, V> {
       if (child.size === MAX_NODE_ITEMS) {
         // Split unevenly, so that keys inserted in order leave full nodes.
         const isNewest = isLast && this.#order.upTo(child.keys, MAX_NODE_ITEMS, key) === MAX_NODE_ITEMS;
-        this.#cut(
+        this.#splitChild(
           node,
           place,
           isNewest ? MAX_NODE_ITEMS - (level === 1 ? 1 : MIN_CHILDREN) : MAX_NODE_ITEMS / 2,
@@ -297,7 +297,7 @@ export class OrderedTree<K, V> {
     }
   }
 
-  #cut(parent: Inner<K, V>, place: number, from: number, isLeaf: boolean): void {
+  #splitChild(parent: Inner<K, V>, place: number, from: number, isLeaf: boolean): void {
     const child = parent.items[place] as Node<K, V>;
     const rest = (child as Inner<K, V>).cut(from);
     rest.count = isLeaf ? rest.size : countOf(rest);
@@ -306,10 +306,10 @@ export class OrderedTree<K, V> {
   }
 
   /** Merges underfull nodes, bottom up, on the path to the last written leaf. */
-  #mend(node: Inner<K, V>, level: number): void {
-    const place = way[level] as number;
+  #mergeUnderfull(node: Inner<K, V>, level: number): void {
+    const place = writePath[level] as number;
     const child = node.items[place] as Node<K, V>;
-    if (level > 1) this.#mend(child as Inner<K, V>, level - 1);
+    if (level > 1) this.#mergeUnderfull(child as Inner<K, V>, level - 1);
     if (child.size >= MIN_NODE_ITEMS) return;
     const first = Math.max(0, place - 1);
     const [one, next] = [this.#childToWrite(node, first), node.items[first + 1] as Node<K, V>];
@@ -317,7 +317,7 @@ export class OrderedTree<K, V> {
     const low = (level === 1 ? next : node).keys[level === 1 ? 0 : first + 1] as K;
     (one as Leaf<K, V>).join(next as Leaf<K, V>, low);
     node.remove(first + 1);
-    if (one.size > MAX_MERGED_ITEMS) this.#cut(node, first, one.size >> 1, level === 1);
+    if (one.size > MAX_MERGED_ITEMS) this.#splitChild(node, first, one.size >> 1, level === 1);
   }
 }
 

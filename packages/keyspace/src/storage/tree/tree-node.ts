@@ -59,17 +59,17 @@ export class TreeNode<K, T> {
       keys[i] = keys[i + 1] as K;
       items[i] = items[i + 1] as T;
     }
-    this.#drop(last);
+    this.#truncate(last);
   }
 
   /** Moves the items starting at `from` into a new node. The caller must update the counts. */
   cut(from: number): TreeNode<K, T> {
     const { size } = this;
     // If only the last items are split off, keys are arriving in order. They will fill the new node, so it gets full capacity.
-    const room = size - from <= 2 ? MAX_NODE_ITEMS : size - from + GROWTH_SLOTS;
-    const keys = part(this.keys, from, size, room);
-    const items = part(this.items, from, size, room);
-    this.#drop(from);
+    const capacity = size - from <= 2 ? MAX_NODE_ITEMS : size - from + GROWTH_SLOTS;
+    const keys = copyRange(this.keys, from, size, capacity);
+    const items = copyRange(this.items, from, size, capacity);
+    this.#truncate(from);
     return new TreeNode(this.era, 0, size - from, keys, items);
   }
 
@@ -88,7 +88,7 @@ export class TreeNode<K, T> {
   }
 
   /** Truncates the node to `size` items, and clears the references to the others. */
-  #drop(size: number): void {
+  #truncate(size: number): void {
     const { keys, items } = this;
     for (let i = size; i < this.size; i++) {
       keys[i] = undefined as K;
@@ -98,15 +98,15 @@ export class TreeNode<K, T> {
     if (keys.length > size + 2 * GROWTH_SLOTS) this.#resize(size + GROWTH_SLOTS);
   }
 
-  #resize(room: number): void {
-    this.keys = part(this.keys, 0, this.size, room);
-    this.items = part(this.items, 0, this.size, room);
+  #resize(capacity: number): void {
+    this.keys = copyRange(this.keys, 0, this.size, capacity);
+    this.items = copyRange(this.items, 0, this.size, capacity);
   }
 }
 
-/** Copies a range into an array of length `room`. `slice` leaves no spare capacity, and automatic growth leaves too much. */
-function part<T>(from: readonly T[], start: number, end: number, room: number): T[] {
-  const to = new Array<T>(room);
+/** Copies a range into an array of length `capacity`. `slice` leaves no spare capacity, and automatic growth leaves too much. */
+function copyRange<T>(from: readonly T[], start: number, end: number, capacity: number): T[] {
+  const to = new Array<T>(capacity);
   for (let i = start; i < end; i++) to[i - start] = from[i] as T;
   return to;
 }

@@ -3,10 +3,10 @@ import type { OrderedTree, Place } from './ordered-tree.ts';
 /** Iterates over the keys of a tree, forwards or backwards. */
 export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
   readonly #tree: OrderedTree<K, V>;
-  readonly #back: boolean;
+  readonly #isReverse: boolean;
   /** The last key returned, or the key to start at. */
   #key: K | undefined;
-  #isGiven = false;
+  #hasReturnedKey = false;
   #place: Place<K, V> | null = null;
   #at = 0;
   #changes = 0;
@@ -15,7 +15,7 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
   constructor(tree: OrderedTree<K, V>, from: K | undefined, back: boolean) {
     this.#tree = tree;
     this.#key = from;
-    this.#back = back;
+    this.#isReverse = back;
   }
 
   next(): IteratorResult<[key: K, value: V], undefined> {
@@ -25,10 +25,10 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
       return { done: true, value: undefined };
     }
     const { keys, items } = place.leaf;
-    const at = this.#back ? --this.#at : this.#at++;
+    const at = this.#isReverse ? --this.#at : this.#at++;
     const key = keys[at] as K;
     this.#key = key;
-    this.#isGiven = true;
+    this.#hasReturnedKey = true;
     return { done: false, value: [key, items[at] as V] };
   }
 
@@ -39,17 +39,18 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
   /** Returns the position of the next key, or null at the end. */
   #nextPlace(): Place<K, V> | null {
     let place = this.#place;
-    if (place === null || this.#changes !== this.#tree.changes) place = this.#seek(this.#key, this.#isGiven);
-    while (this.#at === (this.#back ? 0 : place.leaf.size)) {
+    if (place === null || this.#changes !== this.#tree.changes)
+      place = this.#seek(this.#key, this.#hasReturnedKey);
+    while (this.#at === (this.#isReverse ? 0 : place.leaf.size)) {
       if (place.edge === undefined) return null;
       // `edge` is a leaf's lower bound, so that leaf holds no earlier keys. A backward walk must therefore seek past `edge`.
-      place = this.#seek(place.edge, this.#back);
+      place = this.#seek(place.edge, this.#isReverse);
     }
     return place;
   }
 
   #seek(key: K | undefined, past: boolean): Place<K, V> {
-    const place = this.#tree.seek(key, this.#back, past);
+    const place = this.#tree.seek(key, this.#isReverse, past);
     this.#place = place;
     this.#at = place.at;
     this.#changes = this.#tree.changes;

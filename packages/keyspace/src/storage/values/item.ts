@@ -28,7 +28,7 @@ export function isLive(item: KvItem, time: number): boolean {
 }
 
 /** The overhead of each key in a block. */
-const PLACE_BYTES = 24;
+const KEY_OVERHEAD_BYTES = 24;
 /** The overhead of a value that is stored as a separate string. */
 const STRING_BYTES = 24;
 /** The overhead of an expiring key: the object that holds the time, and its slot in the expiry index. */
@@ -41,6 +41,6 @@ export const EXPIRY_BYTES = 104;
 export function memoryOf(keyLength: number, length: number, expires: boolean): number {
   const packed = keyLength + (length < LONG_TEXT ? length : 0);
   // Blocks allocate an eighth more as spare capacity.
-  const block = packed + (packed >> 3) + PLACE_BYTES;
+  const block = packed + (packed >> 3) + KEY_OVERHEAD_BYTES;
   return block + (length < LONG_TEXT ? 0 : length + STRING_BYTES) + (expires ? keyLength + EXPIRY_BYTES : 0);
 }

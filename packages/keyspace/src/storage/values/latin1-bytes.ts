@@ -172,7 +172,7 @@ const MAX_WORD_LENGTH = 12;
 /** Words are sliced from a window of this many decoded bytes, because one native call costs as much as several slices. */
 const WINDOW_BYTES = 256;
 /** The strings that {@link Latin1Reader.word} has last returned, by a hash of their bytes. */
-const words = new Array<string>(256).fill('');
+const wordCache = new Array<string>(256).fill('');
 
 /** Reads what {@link Latin1Writer} wrote. @throws DecodeError on anything else. */
 export class Latin1Reader {
@@ -273,12 +273,12 @@ export class Latin1Reader {
     this.#need(length);
     const [bytes, at] = [this.#bytes, this.#at];
     const slot = ((bytes[at] as number) * 31 + (bytes[at + length - 1] as number) * 7 + length) & 255;
-    const known = words[slot] as string;
+    const known = wordCache[slot] as string;
     let same = 0;
     if (known.length === length) while (same < length && known.charCodeAt(same) === bytes[at + same]) same++;
-    if (same < length) words[slot] = bytes.latin1Slice(at, at + length);
+    if (same < length) wordCache[slot] = bytes.latin1Slice(at, at + length);
     this.#at += length;
-    return words[slot] as string;
+    return wordCache[slot] as string;
   }
 
   /** Reads `length` bytes, or length-prefixed bytes if no length is given. The bytes are not copied. */

@@ -22,22 +22,22 @@ const KEEP_RUN_MS = 3_600_000;
 const MAX_RUN_RESULT_BYTES = 64 * 1024 * 1024;
 
 /** The count to which each state of a member belongs. The order is the stored format. */
-const COUNT_OF = {
+const COUNTER_BY_STATE = {
   unfinished: 'unfinished',
   returnedNothing: 'completed',
   completed: 'completed',
   dead: 'failed',
   cancelled: 'failed',
 } as const;
-export type MemberState = keyof typeof COUNT_OF;
-const MEMBER_STATES = Object.keys(COUNT_OF) as MemberState[];
+export type MemberState = keyof typeof COUNTER_BY_STATE;
+const MEMBER_STATES = Object.keys(COUNTER_BY_STATE) as MemberState[];
 
 export interface Member {
   readonly state: MemberState;
   readonly queue: string;
 }
 
-export interface Hold {
+export interface HeldJobEntry {
   readonly id: string;
   readonly queue: string;
   /** The job is not due before this group time, even if it is released earlier. */
@@ -101,13 +101,13 @@ export class BatchRun {
 
   /** Tickets grant names, so a run of another batch is not found. */
   static find(system: Database, { name, run }: RunReference): BatchRun | null {
-    const found = new BatchRun(system, run || Number(namesOf(system).text(name) ?? 0));
+    const found = new BatchRun(system, run || Number(runsByName(system).text(name) ?? 0));
     return name !== '' && found.record.name === name ? found : null;
   }
 
   static start(system: Database, name: string, keepMs = 0): BatchRun {
     const run = new BatchRun(system, newToken(system));
-    namesOf(system).set(name, String(run.id));
+    runsByName(system).set(name, String(run.id));
     run.#update((record) => {
       record.name = name;
       record.keepMs = keepMs;
@@ -152,7 +152,7 @@ export class BatchRun {
   }
 
   /** The held job that was put first. */
-  get firstHold(): Hold | null {
+  get firstHold(): HeldJobEntry | null {
     const id = this.#held.content?.at(0)?.[0];
     if (id === undefined) return null;
     const reader = new PackedReader(this.#held.text(id) ?? '');
@@ -181,8 +181,8 @@ export class BatchRun {
     if (result !== '' && (this.results.content?.bytes ?? 0) + result.length <= MAX_RUN_RESULT_BYTES)
       this.results.set(id, result);
     this.#update((record) => {
-      record[COUNT_OF[before.state]]--;
-      record[COUNT_OF[state]]++;
+      record[COUNTER_BY_STATE[before.state]]--;
+      record[COUNTER_BY_STATE[state]]++;
       record.references += references;
     });
   }
@@ -193,7 +193,7 @@ export class BatchRun {
     });
   }
 
-  hold({ id, queue, due, date }: Hold): void {
+  hold({ id, queue, due, date }: HeldJobEntry): void {
     this.#held.set(id, packedText(queue, due, date));
     if (this.#held.size === 1) /* mark: hold-sets-alarm */ this.renewAlarm();
   }
@@ -225,7 +225,7 @@ export class BatchRun {
   }
 
   remove(): void {
-    const [names, { name }] = [namesOf(this.#system), this.record];
+    const [names, { name }] = [runsByName(this.#system), this.record];
     if (names.text(name) === String(this.id)) names.delete(name);
     /* mark: removes-members */ this.members.clear();
     this.results.clear();
@@ -263,6 +263,6 @@ function retentionOf({ keepMs, phase }: RunRecord): number {
     : /* mark: run-retention */ KEEP_RUN_MS;
 }
 
-function namesOf(system: Database): StoredPart {
+function runsByName(system: Database): StoredPart {
   return new StoredPart(system, NAMES_KEY, 'hash');
 }

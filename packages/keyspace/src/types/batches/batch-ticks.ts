@@ -6,7 +6,7 @@ import { MoveBudget } from '../jobs/job-options.ts';
 import { queueKey } from '../jobs/queue-keys.ts';
 import { StoredPart } from '../jobs/stored-part.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
-import { BatchRun, type Hold } from './batch-run.ts';
+import { BatchRun, type HeldJobEntry } from './batch-run.ts';
 import { JobLinks } from './job-links.ts';
 
 /** The links of a deleted queue move to a key with this prefix. The key is also the name of their alarm. */
@@ -46,10 +46,10 @@ function removeOrphans(system: Database, key: string, budget: MoveBudget): void 
 /** Releases, fails or cancels held jobs, oldest first. The run must be cancelling, or have no unfinished member. */
 export function decideHeldJobs(system: Database, run: BatchRun, budget: MoveBudget): void {
   for (let hold = run.firstHold; hold !== null && !budget.isSpent; hold = run.firstHold)
-    decide(new StoredQueue(system, hold.queue, budget), run, hold, budget);
+    decideHeldJob(new StoredQueue(system, hold.queue, budget), run, hold, budget);
 }
 
-function decide(queue: StoredQueue, run: BatchRun, hold: Hold, budget: MoveBudget): void {
+function decideHeldJob(queue: StoredQueue, run: BatchRun, hold: HeldJobEntry, budget: MoveBudget): void {
   const { name, completed, failed, isCancelling } = run.record;
   const job = queue.find(hold.id);
   budget.charge(job?.payload.length);
@@ -58,7 +58,7 @@ function decide(queue: StoredQueue, run: BatchRun, hold: Hold, budget: MoveBudge
   if (job === null) return;
   if (isCancelling === 1) queue.cancel(job);
   else if (/* mark: failed-members */ failed === 0 || queue.links.of(job.id).runsAnyway)
-    queue.release(job, hold);
+    queue.releaseHold(job, hold);
   else queue.buryUnstarted(job, failureReason(name, failed, completed + failed));
 }
 

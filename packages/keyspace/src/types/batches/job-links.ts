@@ -1,6 +1,6 @@
 import type { Database } from '../../operation/database.ts';
 import type { StoredPart } from '../jobs/stored-part.ts';
-import { BatchRun, type Hold, type MemberState } from './batch-run.ts';
+import { BatchRun, type HeldJobEntry, type MemberState } from './batch-run.ts';
 import { decodeLinks, encodeLinks, type Links, type RunReference } from './views.ts';
 
 /** The links of a queue's jobs to batches. Each state transition of a linked job is reported to its runs here. */
@@ -27,7 +27,7 @@ export class JobLinks {
     this.#runOf(links.after)?.addReferences(ids.length);
   }
 
-  hold(hold: Hold): void {
+  hold(hold: HeldJobEntry): void {
     this.#runOf(this.of(hold.id).after)?.hold(hold);
   }
 

@@ -2,7 +2,7 @@ import type { Database } from '../../operation/database.ts';
 import { boolean, optional, position, text, type ValueOf } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvError, type KvResult, NO } from '../../operation/result.ts';
-import { each, type Touches } from '../../operation/touches.ts';
+import { type Touches, withRight } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { additionError, addJobs, enqueueFields } from '../jobs/add.ts';
 import { milliseconds, record } from '../jobs/fields.ts';
@@ -18,8 +18,8 @@ export const BAD_NAME = error(`ERR the name of a batch has 1 to ${MAX_BATCH_NAME
 const TOO_MANY_JOBS = error(
   `ERR this put can add at most ${MAX_LINKED_JOBS_PER_PUT} jobs: use several calls`,
 );
-const OWN_BATCH = error('ERR a job cannot wait for its own batch: batch and after must differ');
-const DEBOUNCED = error('ERR debounceMs cannot be combined with batch or after');
+const WAITS_FOR_OWN_BATCH = error('ERR a job cannot wait for its own batch: batch and after must differ');
+const DEBOUNCE_CONFLICT = error('ERR debounceMs cannot be combined with batch or after');
 
 export const runReference = record({ name: text, run: position });
 
@@ -38,7 +38,7 @@ type LinkedPut = { readonly [Name in keyof typeof fields]: ValueOf<(typeof field
 const LINKED_PUT = {
   touches: ({ name, batch, after }: LinkedPut): Touches => [
     ['put', name],
-    ...each('batch', namesOf(batch, after)),
+    ...withRight('batch', namesOf(batch, after)),
   ],
   grows: true,
   copiedBytes: ({ name, batch, after, trace, payloads }: LinkedPut) =>
@@ -75,7 +75,7 @@ export const putstrict = defineCommand({
   number: 207,
   since: 7,
   fallback: FALLBACKS.putstrict,
-  run: ({ system }, command) => addLinkedJobs(system, command, /* mark: strict-put */ wasCancelled),
+  run: ({ system }, command) => addLinkedJobs(system, command, /* mark: strict-put */ cancelledError),
 });
 
 /** Returns the result of a put into a cancelled run. */
@@ -103,8 +103,8 @@ function namesOf(...references: readonly (RunReference | null)[]): string[] {
 function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCancelled): Links | KvResult {
   const { batch, after, runsAnyway, payloads, dedupKeys } = command;
   if (namesOf(batch, after).some(isBadName)) return BAD_NAME;
-  if (batch?.name === after?.name) return OWN_BATCH;
-  if (command.replaces) return DEBOUNCED;
+  if (batch?.name === after?.name) return WAITS_FOR_OWN_BATCH;
+  if (command.replaces) return DEBOUNCE_CONFLICT;
   const [found, awaited] = [batch && BatchRun.find(system, batch), after && BatchRun.find(system, after)];
   if (
     batch !== null &&
@@ -116,7 +116,7 @@ function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCance
   if (after !== null && awaited === null) return notFound(system, after);
   if (batch !== null && batch.run !== 0 && found === null) return notFound(system, batch);
   if (awaited?.isCancelled && /* mark: refuses-after */ awaited.record.keepMs > 0)
-    return wasCancelled(awaited.view);
+    return cancelledError(awaited.view);
 
   const queue = new StoredQueue(system, command.name);
   const holders = (payloads.length > 0 ? payloads : dedupKeys).map((_, place) =>
@@ -148,7 +148,7 @@ function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCance
   };
 }
 
-function wasCancelled({ name, run }: RunReference): KvError {
+function cancelledError({ name, run }: RunReference): KvError {
   return error(
     `ERR no job was added: run ${run} of batch ${name} was cancelled; start a new run with batch.open()`,
   );

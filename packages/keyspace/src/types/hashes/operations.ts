@@ -143,7 +143,7 @@ const hincrby = defineCommand({
       if (before === null) return HOLDS_NO_INTEGER;
       const value = addIntegers(before, delta);
       if (value === null) return OVERFLOW;
-      hash.set(field, another(String(value), item));
+      hash.set(field, withSameExpiry(String(value), item));
       return { kind: 'integer', value };
     });
   },
@@ -170,7 +170,7 @@ const hincrbyfloat = defineCommand({
       if (before === null) return HOLDS_NO_FLOAT;
       const value = addDecimals(before, more);
       if (value === null) return NAN_OR_INFINITY;
-      hash.set(field, another(value, item));
+      hash.set(field, withSameExpiry(value, item));
       return { kind: 'value', value };
     });
   },
@@ -187,7 +187,7 @@ const hall = defineListQuery({
     const { time } = database;
     return database.read(key, 'hash', (hash) => {
       const length = (hash?.size ?? 0) * (what === 'both' ? 2 : 1);
-      return valueListing(length, () => textsOf(hash?.stored.walk() ?? [], time, what));
+      return valueListing(length, () => listTexts(hash?.stored.walk() ?? [], time, what));
     });
   },
 });
@@ -211,7 +211,7 @@ const hrandom = defineQuery({
     const { time } = database;
     const chosen = database.read(key, 'hash', (hash) => sample(database, hash, seed, Number(count)));
     if (chosen.kind === 'error') return chosen;
-    return valueListing(2 * chosen.length, () => textsOf(chosen.steps(), time, 'both'));
+    return valueListing(2 * chosen.length, () => listTexts(chosen.steps(), time, 'both'));
   },
 });
 
@@ -222,7 +222,7 @@ function* withValues(hash: Content | null, fields: Iterable<string>): Iterable<s
   }
 }
 
-function* textsOf(entries: Steps<Entry>, time: number, what: 'both' | 'fields' | 'values'): Steps<string> {
+function* listTexts(entries: Steps<Entry>, time: number, what: 'both' | 'fields' | 'values'): Steps<string> {
   for (const entry of entries) {
     if (entry === undefined || !isLive(entry[1], time)) {
       yield;
@@ -238,7 +238,7 @@ function valueIn(item: KvItem | undefined): string | null {
 }
 
 /** Returns an item with the new value and the previous expiry. */
-function another(value: string, before: KvItem | undefined): KvItem {
+function withSameExpiry(value: string, before: KvItem | undefined): KvItem {
   const at = before === undefined ? null : expiryOf(before);
   return at === null ? value : { value, at };
 }

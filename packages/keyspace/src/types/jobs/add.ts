@@ -4,10 +4,10 @@ import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvError, type KvResult, type KvScored, NO } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
-import { needs } from '../../operation/touches.ts';
+import { needsRight } from '../../operation/touches.ts';
 import type { Links } from '../batches/views.ts';
 import { FALLBACKS } from '../fallbacks.ts';
-import { DECLARED, DECLARED_KEY } from '../schedules/run-note.ts';
+import { DECLARED_ID, DECLARED_KEY } from '../schedules/run-note.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG } from './fields.ts';
 import type { Deadline } from './job-deadlines.ts';
@@ -30,7 +30,7 @@ const NOTES_BYTES = 64;
 /** Returns true if the queue's jobs must get the key of its declared schedule, so that a job which is put by hand overlaps no run. */
 function isScheduled(system: Database, queue: StoredQueue): boolean {
   const mayBe = system.version >= 5 && queue.name.startsWith(SCHEDULE_QUEUE_PREFIX);
-  return mayBe && queue.part('schedule').text(DECLARED) !== undefined;
+  return mayBe && queue.part('schedule').text(DECLARED_ID) !== undefined;
 }
 
 /** Adds jobs that are stored only in the `jobs` collection, without a secondary index. Returns the token from which their ids are made. */
@@ -68,7 +68,7 @@ const put = defineCommand({
   op: 'put',
   number: 112,
   since: 3,
-  touches: needs('put'),
+  touches: needsRight('put'),
   grows: true,
   batches: false,
   fields: { name: text, delay: milliseconds, payloads: list(text) },
@@ -88,7 +88,7 @@ const putjobs = defineCommand({
   op: 'putjobs',
   number: 118,
   since: 4,
-  touches: needs('put'),
+  touches: needsRight('put'),
   grows: true,
   batches: false,
   fields: { name: text, delay: milliseconds, terms: jobTerms, payloads: list(text) },
@@ -187,7 +187,7 @@ export function addJobs(
       header.hasAfter && (replaced === null || /* mark: debounce-keeps-hold */ queue.waitsForBatch(id));
     if (links !== null) queue.links.add(id, links);
     if (replaced !== null) queue.withdraw(replaced, job);
-    if (isHeld) queue.hold(job, due, date);
+    if (isHeld) queue.holdForBatch(job, due, date);
     else queue.enqueue(job, due);
     if (!isHeld && date > 0) queue.dates.add(id, date);
     if (deadline !== null) queue.deadlines.add(id, deadline);
@@ -213,7 +213,7 @@ const addjobs = defineCommand({
   op: 'addjobs',
   number: 212,
   since: 4,
-  touches: needs('put'),
+  touches: needsRight('put'),
   grows: true,
   batches: false,
   fields: additionFields,
@@ -236,7 +236,7 @@ const enqueue = defineCommand({
   op: 'enqueue',
   number: 233,
   since: 5,
-  touches: needs('put'),
+  touches: needsRight('put'),
   grows: true,
   copiedBytes: ({ trace, payloads }) => (trace === '' ? 0 : (trace.length + NOTES_BYTES) * payloads.length),
   batches: false,

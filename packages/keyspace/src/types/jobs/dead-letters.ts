@@ -48,7 +48,7 @@ export class DeadLetters {
       return false;
     const job = { id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload };
     if (header.isMember) queue.links.requeued(id);
-    if (/* mark: requeue-holds */ header.hasAfter) queue.hold(job, queue.time, 0);
+    if (/* mark: requeue-holds */ header.hasAfter) queue.holdForBatch(job, queue.time, 0);
     else queue.enqueue(job, queue.time);
     const notes = queue.notesOf(id);
     queue.setNotes(id, /* mark: requeued-notes */ { ...notes, errors: [] });

@@ -24,7 +24,7 @@ export class DedupKeys {
 
   /** Returns the id of the live job that has released the key after its start. */
   startedWith(dedupKey: string): string | undefined {
-    return this.#pairOf(dedupKey)?.startedId;
+    return this.#readStarted(dedupKey)?.startedId;
   }
 
   /** Takes a key for a job, for good or until the group time `until`. Returns the id of the job that holds the key afterwards. */
@@ -42,7 +42,7 @@ export class DedupKeys {
 
   /** Returns true if the job must wait for a started job. */
   isBehind({ id, header: { dedupKey } }: JobRecord): boolean {
-    return dedupKey !== '' && this.#pairOf(dedupKey) !== null && this.holderOf(dedupKey) === id;
+    return dedupKey !== '' && this.#readStarted(dedupKey) !== null && this.holderOf(dedupKey) === id;
   }
 
   /** Records whether a job that is behind a started job is due. */
@@ -55,7 +55,7 @@ export class DedupKeys {
     const { dedupKey } = job.header;
     if (dedupKey === '') return null;
     this.#release(job);
-    const pair = this.#pairOf(dedupKey);
+    const pair = this.#readStarted(dedupKey);
     if (pair?.startedId !== job.id) return null;
     this.#started.delete(dedupKey);
     return pair.dueId || null;
@@ -68,7 +68,7 @@ export class DedupKeys {
     return isHolder;
   }
 
-  #pairOf(dedupKey: string): { readonly startedId: string; readonly dueId: string } | null {
+  #readStarted(dedupKey: string): { readonly startedId: string; readonly dueId: string } | null {
     const text = this.#started.text(dedupKey);
     if (text === undefined) return null;
     const reader = new PackedReader(text);

@@ -15,7 +15,7 @@ const HAS_HEADER = 2 ** 31;
 
 /** Returns the id of the job at position `place` among the jobs of one `put`. Ids sort in the order in which jobs were put. */
 export function jobId(token: number, place: number): string {
-  return encodeExpiry(token) + countText(place);
+  return encodeExpiry(token) + encodeCount(place);
 }
 
 /** The random bytes that one id needs. */
@@ -23,12 +23,12 @@ export const RANDOM_ID_BYTES = COUNT_BYTES;
 
 /** Returns an id whose place is taken from the bytes for position `at` in `random`. No other job may have the same token. */
 export function randomJobId(token: number, random: string, at: number): string {
-  return jobId(token, countIn(random, at * RANDOM_ID_BYTES));
+  return jobId(token, decodeCount(random, at * RANDOM_ID_BYTES));
 }
 
 /** Formats an id as users see it. */
 export function formatJobId(id: string): string {
-  return `${decodeExpiry(id, 0)}-${countIn(id, TOKEN_BYTES)}`;
+  return `${decodeExpiry(id, 0)}-${decodeCount(id, TOKEN_BYTES)}`;
 }
 
 /** Parses what {@link formatJobId} returns; null for any other text. */
@@ -152,12 +152,12 @@ export interface JobRecord {
 
 export function encodeJob({ token, attempt, header, payload }: JobRecord): string {
   const text = encodeJobHeader(header);
-  const counts = text === EMPTY_HEADER ? countText(attempt) : countText(HAS_HEADER + attempt) + text;
+  const counts = text === EMPTY_HEADER ? encodeCount(attempt) : encodeCount(HAS_HEADER + attempt) + text;
   return encodeToken(token) + counts + payload;
 }
 
 export function decodeJob(id: string, text: string): JobRecord {
-  const count = countIn(text, TOKEN_BYTES);
+  const count = decodeCount(text, TOKEN_BYTES);
   const reader = new PackedReader(text, TOKEN_BYTES + COUNT_BYTES);
   const header = count < HAS_HEADER ? NO_HEADER : readHeader(reader);
   return { id, token: decodeToken(text), attempt: count % HAS_HEADER, header, payload: reader.rest() };
@@ -176,15 +176,15 @@ export interface DeadRecord {
 export function encodeDeadJob({ attempt, header, reason, error, payload }: DeadRecord): string {
   const text = encodeJobHeader(header);
   if (text === EMPTY_HEADER && error === '')
-    return countText(attempt) + countText(reason.length) + reason + payload;
-  return countText(HAS_HEADER + attempt) + text + packedText(reason, error) + payload;
+    return encodeCount(attempt) + encodeCount(reason.length) + reason + payload;
+  return encodeCount(HAS_HEADER + attempt) + text + packedText(reason, error) + payload;
 }
 
 export function decodeDeadJob(text: string): DeadRecord {
-  const count = countIn(text, 0);
+  const count = decodeCount(text, 0);
   if (count < HAS_HEADER) {
     const reader = new PackedReader(text, 2 * COUNT_BYTES);
-    const reason = reader.text(countIn(text, COUNT_BYTES));
+    const reason = reader.text(decodeCount(text, COUNT_BYTES));
     return { attempt: count, header: NO_HEADER, reason, error: '', payload: reader.rest() };
   }
   const reader = new PackedReader(text, COUNT_BYTES);
@@ -199,11 +199,11 @@ export function decodeDeadJob(text: string): DeadRecord {
 }
 
 /** Encodes a number from 0 to 2^32 - 1 in four characters. */
-function countText(count: number): string {
+function encodeCount(count: number): string {
   return String.fromCharCode(count >>> 24, (count >>> 16) & 0xff, (count >>> 8) & 0xff, count & 0xff);
 }
 
-function countIn(text: string, from: number): number {
+function decodeCount(text: string, from: number): number {
   let count = 0;
   for (let at = from; at < from + COUNT_BYTES; at++) count = count * 256 + text.charCodeAt(at);
   return count;

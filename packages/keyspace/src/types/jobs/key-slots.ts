@@ -14,7 +14,7 @@ export class KeySlots {
   }
 
   /** Gives the job a slot and returns true, or else adds the job to its key's wait queue. */
-  enter(key: string, id: string, maxSlots: number): boolean {
+  acquireOrWait(key: string, id: string, maxSlots: number): boolean {
     const used = this.used(key);
     const isFree = used < maxSlots && this.#firstWaiting(key) === null;
     if (isFree) this.#setUsed(key, used + 1);
@@ -27,12 +27,12 @@ export class KeySlots {
     const used = this.used(key);
     const id = used - freed < maxSlots ? this.#firstWaiting(key) : null;
     const taken = id === null ? 0 : 1;
-    if (id !== null) this.leaveLine(key, id);
+    if (id !== null) this.leaveWaitQueue(key, id);
     if (taken !== freed) this.#setUsed(key, used - freed + taken);
     return id;
   }
 
-  leaveLine(key: string, id: string): void {
+  leaveWaitQueue(key: string, id: string): void {
     this.#part.delete(packedText(key) + id);
   }
 

@@ -3,15 +3,15 @@ import { boolean, list, natural, oneOf, optional, position, text } from '../../o
 import { defineQuery } from '../../operation/operation.ts';
 import type { KvResult, KvScored } from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
-import { needs, type OwnNames, touchesAll } from '../../operation/touches.ts';
-import { memberAt, scoreOrder } from '../../storage/entries/number-text.ts';
+import { needsRight, type OwnNames, touchesAll } from '../../operation/touches.ts';
+import { memberAt, sortableScore } from '../../storage/entries/number-text.ts';
 import { scheduleWithRuns } from '../schedules/declared.ts';
 import { decodeScored } from '../sorted-sets/member.ts';
 import { TOO_MANY_IDS } from './fields.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { createdAt, type DeadRecord, decodeDeadJob, type JobRecord } from './job-record.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
-import { PARKED, PRIORITY_STEP, priorityBandOf, recordOf, StoredQueue } from './stored-queue.ts';
+import { decodeRecord, PARKED_SCORE, PRIORITY_STEP, priorityBandOf, StoredQueue } from './stored-queue.ts';
 import {
   JOB_STATES,
   type JobEventPage,
@@ -41,22 +41,22 @@ interface LiveJob {
 export function liveJob(queue: StoredQueue, id: string): LiveJob | null {
   const found = queue.jobs.scored(id) ?? queue.part('suspects').scored(id);
   if (found === undefined) return null;
-  const job = recordOf(found) as JobRecord;
-  const due = found.score === PARKED ? (queue.part('delayed').score(id) ?? 0) : found.score;
+  const job = decodeRecord(found) as JobRecord;
+  const due = found.score === PARKED_SCORE ? (queue.part('delayed').score(id) ?? 0) : found.score;
   return { job, due, state: due <= queue.time ? 'waiting' : job.token !== 0 ? 'running' : 'delayed' };
 }
 
-interface Found {
+interface FoundJob {
   readonly view: JobView;
   /** Null for a job that has completed or was cancelled. */
   readonly payload: string | null;
 }
 
-export function findJob(queue: StoredQueue, id: string): Found | null {
+export function findJob(queue: StoredQueue, id: string): FoundJob | null {
   const found = (
     { attempt, header, payload }: JobRecord | DeadRecord,
     rest: Pick<JobView, 'state'> & Partial<JobView>,
-  ): Found => {
+  ): FoundJob => {
     const { lostLeases, key, extras } = header;
     const keepsResult = extras.keepResultMs > 0;
     const { errors } = queue.notesOf(id);
@@ -75,7 +75,7 @@ export function findJob(queue: StoredQueue, id: string): Found | null {
     return found(job, {
       state,
       progress: queue.part('progress').text(id),
-      ...(state === 'delayed' && due !== PARKED ? { at: Math.min(due, queue.dates.dueOf(id)) } : {}),
+      ...(state === 'delayed' && due !== PARKED_SCORE ? { at: Math.min(due, queue.dates.dueOf(id)) } : {}),
       ...(queue.isCancelling(id) ? { isCancelling: true } : {}),
     });
   }
@@ -102,7 +102,7 @@ class PageBuilder {
     return this.#bytes >= MAX_PAGE_BYTES;
   }
 
-  add({ view, payload }: Found): void {
+  add({ view, payload }: FoundJob): void {
     this.#views.push(view);
     this.#payloads.push(payload);
     for (const each of [payload, view.progress, view.result, view.reason, view.error])
@@ -158,7 +158,7 @@ const cancelledjobs = defineQuery({
   op: 'cancelledjobs',
   number: 248,
   since: 5,
-  touches: needs('work'),
+  touches: needsRight('work'),
   step: false,
   fields: { name: text },
   run({ system }, { name }) {
@@ -170,14 +170,14 @@ const cancelledjobs = defineQuery({
 });
 
 /** A source of job ids. It is either a whole collection in id order, or the members whose scores are from `min` to just below `max`. */
-type Source = readonly [part: QueuePart, min?: number, max?: number];
+type IdSource = readonly [part: QueuePart, min?: number, max?: number];
 
 /** Returns the sources that contain all jobs in `state`. They may also contain a few jobs in other states. */
-function sourcesOf(state: JobState, time: number): readonly Source[] {
-  if (state === 'waiting') return [['suspects'], ['jobs', -PARKED, time + 1], ['jobs', PARKED]];
+function sourcesOf(state: JobState, time: number): readonly IdSource[] {
+  if (state === 'waiting') return [['suspects'], ['jobs', -PARKED_SCORE, time + 1], ['jobs', PARKED_SCORE]];
   if (state === 'delayed')
     return [
-      ['jobs', time + 1, PARKED],
+      ['jobs', time + 1, PARKED_SCORE],
       ['delayed', time + 1],
     ];
   return [[state === 'running' || state === 'dead' ? state : 'outcomes']];
@@ -186,7 +186,7 @@ function sourcesOf(state: JobState, time: number): readonly Source[] {
 /** Yields the ids of the sources with their cursors. A cursor is the number of a source, and a position in it. */
 function* idsIn(
   queue: StoredQueue,
-  sources: readonly Source[],
+  sources: readonly IdSource[],
   after: string,
 ): Iterable<readonly [id: string, cursor: string]> {
   for (const [number, [part, min, max]] of sources.entries()) {
@@ -194,8 +194,8 @@ function* idsIn(
     if (prefix < after.slice(0, 1)) continue;
     const { content } = queue.part(part);
     const entries = min === undefined ? content?.stored : content?.order;
-    const first = entries?.rank(min === undefined ? '' : scoreOrder(min)) ?? 0;
-    const end = max === undefined ? null : scoreOrder(max);
+    const first = entries?.rank(min === undefined ? '' : sortableScore(min)) ?? 0;
+    const end = max === undefined ? null : sortableScore(max);
     const resumed = after.startsWith(prefix) ? (entries?.rank(`${after.slice(1)}\0`) ?? 0) : 0;
     for (const [place] of entries?.walk(Math.max(first, resumed)) ?? []) {
       if (end !== null && place >= end) break;
@@ -209,7 +209,7 @@ const listjobs = defineQuery({
   op: 'listjobs',
   number: 221,
   since: 4,
-  touches: needs('work'),
+  touches: needsRight('work'),
   step: false,
   fields: { name: text, state: oneOf(JOB_STATES), after: text, count: natural },
   run({ system, time }, { name, state, after, count }) {
@@ -229,7 +229,7 @@ const jobevents = defineQuery({
   op: 'jobevents',
   number: 222,
   since: 4,
-  touches: needs('work'),
+  touches: needsRight('work'),
   step: false,
   fields: { name: text, after: position, count: natural },
   run({ system }, { name, after, count }) {
@@ -245,7 +245,7 @@ function viewOfQueue(system: Database, name: string): QueueView {
   const queue = new StoredQueue(system, name);
   const { jobs, time, settings } = queue;
   const [running, parked] = [queue.part('running'), queue.part('delayed')];
-  const later = (part: typeof jobs): number => part.countBelow(PARKED) - part.countBelow(time + 1);
+  const later = (part: typeof jobs): number => part.countBelow(PARKED_SCORE) - part.countBelow(time + 1);
   const leased = later(running);
   const delayed = later(jobs) - leased + parked.size - parked.countBelow(time + 1);
   return {
@@ -268,7 +268,7 @@ function oldestWaitingAt(queue: StoredQueue): number | null {
   const { jobs, time } = queue;
   const [delayed, dueSince] = [queue.part('delayed'), queue.part('dueSince')];
   let oldest = Math.min(
-    ...[dueSince, delayed, queue.part('suspects')].map((part) => part.scoredAt(0)?.score ?? PARKED),
+    ...[dueSince, delayed, queue.part('suspects')].map((part) => part.scoredAt(0)?.score ?? PARKED_SCORE),
   );
   // Look at the first ready job of each priority. A job whose lease has expired has returned to an earlier place, so it is skipped.
   for (let [rank, skipsLeft] = [0, MAX_JOBS_PER_ENTRY]; ; ) {
@@ -281,7 +281,7 @@ function oldestWaitingAt(queue: StoredQueue): number | null {
     rank = looksFurther ? rank + 1 : jobs.countBelow(band + PRIORITY_STEP);
   }
   // Before state machine version 6, nothing recorded since when a job waits for another, so the time of its put is the best estimate.
-  for (let [rank, left] = [jobs.countBelow(PARKED), MAX_PARKED_EXAMINED]; left > 0; rank++, left--) {
+  for (let [rank, left] = [jobs.countBelow(PARKED_SCORE), MAX_PARKED_EXAMINED]; left > 0; rank++, left--) {
     const id = jobs.scoredAt(rank)?.member;
     if (id !== undefined && delayed.text(id) === undefined && dueSince.text(id) === undefined)
       oldest = Math.min(oldest, createdAt(id));
@@ -294,7 +294,7 @@ const queuestats = defineQuery({
   op: 'queuestats',
   number: 223,
   since: 4,
-  touches: needs('inspect'),
+  touches: needsRight('inspect'),
   step: false,
   fields: { name: text },
   run: ({ system }, { name }) => json(viewOfQueue(system, name)),

@@ -33,7 +33,7 @@ export class QueueHistory {
   readonly #counters: StoredPart;
   readonly #events: StoredPart;
   readonly #outcomes: StoredPart;
-  #deferred: [completed: number, failed: number, dead: number] | null = null;
+  #deferredCounts: [completed: number, failed: number, dead: number] | null = null;
 
   constructor(system: Database, name: string) {
     this.#time = system.time;
@@ -48,18 +48,18 @@ export class QueueHistory {
   }
 
   /** Runs `work`, and stores the sum of all its counter updates with one write. */
-  countingOnce(work: () => void): void {
-    this.#deferred = [0, 0, 0];
+  batchCounts(work: () => void): void {
+    this.#deferredCounts = [0, 0, 0];
     work();
-    const sums = this.#deferred;
-    this.#deferred = null;
+    const sums = this.#deferredCounts;
+    this.#deferredCounts = null;
     if (sums.some((sum) => sum > 0)) this.count(...sums);
   }
 
   count(completed: number, failed: number, dead: number): void {
-    const sums = this.#deferred;
+    const sums = this.#deferredCounts;
     if (sums !== null) {
-      this.#deferred = [sums[0] + completed, sums[1] + failed, sums[2] + dead];
+      this.#deferredCounts = [sums[0] + completed, sums[1] + failed, sums[2] + dead];
       return;
     }
     const before = this.counters;

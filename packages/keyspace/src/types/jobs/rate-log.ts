@@ -30,7 +30,7 @@ export class RateLog {
   /** The number of jobs that may start now. */
   get allowance(): number {
     if (this.#limit === 0) return Number.POSITIVE_INFINITY;
-    const first = this.#item(this.#outdated);
+    const first = this.#item(this.#outdatedCount);
     return Math.max(0, this.#limit - (first === null ? 0 : this.#total - first.before));
   }
 
@@ -45,7 +45,7 @@ export class RateLog {
     if (this.#limit === 0 || jobs === 0) return;
     const last = this.#item(this.#part.size - 1);
     const total = last?.after ?? 0;
-    const outdated = Math.min(this.#outdated, MAX_REMOVED_BY_CHARGE);
+    const outdated = Math.min(this.#outdatedCount, MAX_REMOVED_BY_CHARGE);
     this.#part.change((log) => {
       for (let left = outdated; left > 0; left--) log.delete(log.at(0)?.[0] ?? '');
       const before = last?.time === this.#time ? last.before : total;
@@ -58,7 +58,7 @@ export class RateLog {
   }
 
   /** The number of rate log items that are older than the sliding window. */
-  get #outdated(): number {
+  get #outdatedCount(): number {
     return this.#part.content?.rank(encodeExpiry(Math.max(0, this.#time - this.#windowMs + 1))) ?? 0;
   }
 

@@ -2,7 +2,7 @@ import type { Database } from '../../operation/database.ts';
 import { atLeast, oneOf, position, text } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvResult, NO, YES } from '../../operation/result.ts';
-import { needs } from '../../operation/touches.ts';
+import { needsRight } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { milliseconds } from './fields.ts';
 import {
@@ -24,16 +24,16 @@ const STEPS_TOO_LARGE = error(
 );
 
 /** The fields that name a job's lease. */
-const lease = { name: text, id: text, token: atLeast(1, position) };
+const leaseFields = { name: text, id: text, token: atLeast(1, position) };
 
 /** Calls `change` with the job if the given token is the fencing token of the job's lease. The result is 1 in that case, and 0 otherwise. */
-function ifHeld(
+function withLeasedJob(
   system: Database,
   { name, id, token }: { readonly name: string; readonly id: string; readonly token: number },
   change: (queue: StoredQueue, job: JobRecord) => void,
 ): KvResult {
   const queue = new StoredQueue(system, name);
-  const job = queue.held(id, token);
+  const job = queue.findLeased(id, token);
   if (job === null) return NO;
   change(queue, job);
   return YES;
@@ -47,14 +47,14 @@ const settle = defineCommand({
   op: 'settle',
   number: 114,
   since: 3,
-  touches: needs('work'),
+  touches: needsRight('work'),
   priority: () => 'completion',
   completesJob: ({ how }) => how === 'done',
   reserve: ({ how, reason }) => (how === 'dead' && reason !== '' ? 'limited' : null),
   batches: false,
   client: { renews: { how: 'keep' } },
   fields: {
-    ...lease,
+    ...leaseFields,
     how: oneOf(['done', 'again', 'back', 'keep', 'dead']),
     delay: milliseconds,
     reason: text,
@@ -62,7 +62,7 @@ const settle = defineCommand({
   events: null,
   lighter: (command) => ({ ...command, op: 'settle', reason: '' }),
   run: ({ system, time }, command) =>
-    ifHeld(system, command, (queue, job) => {
+    withLeasedJob(system, command, (queue, job) => {
       const { how, delay, reason } = command;
       if (how === 'done') queue.complete(job, null);
       else if (how === 'dead') queue.bury(/* mark: buried-job */ job, reason, '');
@@ -80,17 +80,17 @@ const finish = defineCommand({
   op: 'finish',
   number: 213,
   since: 4,
-  touches: needs('work'),
+  touches: needsRight('work'),
   priority: () => 'completion',
   completesJob: () => true,
   grows: ({ result }) => result !== '',
   batches: false,
-  fields: { ...lease, result: text },
+  fields: { ...leaseFields, result: text },
   events: null,
   fallback: FALLBACKS.finish,
   lighter: FALLBACKS.finish,
   run: ({ system }, command) =>
-    ifHeld(system, command, (queue, job) =>
+    withLeasedJob(system, command, (queue, job) =>
       queue.complete(job, command.result.length > MAX_RESULT_BYTES ? null : command.result),
     ),
 });
@@ -103,17 +103,17 @@ const failjob = defineCommand({
   op: 'failjob',
   number: 242,
   since: 5,
-  touches: needs('work'),
+  touches: needsRight('work'),
   priority: () => 'completion',
   grows: true,
   step: false,
   batches: false,
-  fields: { ...lease, delay: milliseconds, reason: text },
+  fields: { ...leaseFields, delay: milliseconds, reason: text },
   events: null,
   fallback: FALLBACKS.failjob,
   lighter: FALLBACKS.failjob,
   run: ({ system, time }, command) =>
-    ifHeld(system, command, (queue, job) => {
+    withLeasedJob(system, command, (queue, job) => {
       const { delay, reason } = command;
       queue.setNotes(
         job.id,
@@ -131,17 +131,17 @@ const bury = defineCommand({
   op: 'bury',
   number: 120,
   since: 4,
-  touches: needs('work'),
+  touches: needsRight('work'),
   priority: () => 'completion',
   grows: true,
   step: false,
   batches: false,
-  fields: { ...lease, reason: text, error: text },
+  fields: { ...leaseFields, reason: text, error: text },
   events: null,
   fallback: FALLBACKS.bury,
   lighter: FALLBACKS.bury,
   run: ({ system }, command) =>
-    ifHeld(system, command, (queue, job) => queue.bury(job, command.reason, command.error)),
+    withLeasedJob(system, command, (queue, job) => queue.bury(job, command.reason, command.error)),
 });
 
 /** Stores a progress report of a running job, until the next report or the end of the job. */
@@ -149,15 +149,15 @@ const progress = defineCommand({
   op: 'progress',
   number: 214,
   since: 4,
-  touches: needs('work'),
+  touches: needsRight('work'),
   grows: true,
   step: false,
   batches: false,
-  fields: { ...lease, value: text },
+  fields: { ...leaseFields, value: text },
   events: null,
   run({ system }, command) {
     if (command.value.length > MAX_PROGRESS_BYTES) return PROGRESS_TOO_LONG;
-    return ifHeld(system, command, (queue, { id }) => queue.part('progress').set(id, command.value));
+    return withLeasedJob(system, command, (queue, { id }) => queue.part('progress').set(id, command.value));
   },
 });
 
@@ -166,16 +166,16 @@ const savestep = defineCommand({
   op: 'savestep',
   number: 253,
   since: 6,
-  touches: needs('work'),
+  touches: needsRight('work'),
   priority: () => 'completion',
   reserve: () => 'steps',
   step: false,
   batches: false,
-  fields: { ...lease, step: text, result: text },
+  fields: { ...leaseFields, step: text, result: text },
   events: null,
   run({ system }, { name, id, token, step, result }) {
     const queue = new StoredQueue(system, name);
-    if (/* mark: step-lease */ queue.held(id, token) === null) return NO;
+    if (/* mark: step-lease */ queue.findLeased(id, token) === null) return NO;
     const notes = queue.notesOf(id);
     const recorded = decodeSteps(notes);
     if (recorded.has(step)) return YES;

@@ -1,6 +1,6 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { type KvScored, OK } from '../../operation/result.ts';
-import { decodeScore, memberAt, scoreOrder } from '../../storage/entries/number-text.ts';
+import { decodeScore, memberAt, sortableScore } from '../../storage/entries/number-text.ts';
 import type { Content, Draft, Type } from '../../storage/entries/types.ts';
 import { type KvItem, textOf } from '../../storage/values/item.ts';
 import { decodeScored } from '../sorted-sets/member.ts';
@@ -58,7 +58,7 @@ export class StoredPart {
 
   /** Returns the number of members of a sorted set whose score is less than `score`. */
   countBelow(score: number): number {
-    return this.content?.order.rank(scoreOrder(score)) ?? 0;
+    return this.content?.order.rank(sortableScore(score)) ?? 0;
   }
 
   set(member: string, item: KvItem): void {

@@ -1,7 +1,7 @@
 import type { Database } from '../../operation/database.ts';
 import type { KvScored } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import type { Hold } from '../batches/batch-run.ts';
+import type { HeldJobEntry } from '../batches/batch-run.ts';
 import { JobLinks } from '../batches/job-links.ts';
 import { RunLog } from '../schedules/run-log.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
@@ -24,10 +24,10 @@ import { queuePart, type StoredPart } from './stored-part.ts';
 /** The score of a ready job is lower by this much for each level of priority. Group time stays below this constant until the year 2109. */
 export const PRIORITY_STEP = 2 ** 42;
 /** The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for another job. */
-export const PARKED = Number.POSITIVE_INFINITY;
+export const PARKED_SCORE = Number.POSITIVE_INFINITY;
 
 /** The collections that every state transition reads or changes. */
-const BATCH_PARTS: readonly QueuePart[] = ['progress', 'cancelling', 'notes', 'slots', 'running', 'jobs'];
+const COMMON_PARTS: readonly QueuePart[] = ['progress', 'cancelling', 'notes', 'slots', 'running', 'jobs'];
 
 /**
  * The state transitions of a queue's jobs, which all operations use. An instance serves one operation. The scores of `jobs` order the jobs
@@ -36,7 +36,7 @@ const BATCH_PARTS: readonly QueuePart[] = ['progress', 'cancelling', 'notes', 's
  * - a plain job that is ready or delayed has its due time;
  * - a ready job with a priority has its ready time, minus a multiple of {@link PRIORITY_STEP};
  * - a running job has the end of its lease, and is in `running` too;
- * - a job that is in `delayed`, waits for a slot of its key, or waits for a started job with its deduplication key, is {@link PARKED}.
+ * - a job that is in `delayed`, waits for a slot of its key, or waits for a started job with its deduplication key, is {@link PARKED_SCORE}.
  *
  * A job that gets a slot is ready from that moment, so the keys take turns and a saturated key is never scanned.
  *
@@ -74,7 +74,7 @@ export class StoredQueue {
   /** Runs the state transitions of many jobs. The collections that every transition changes are opened only once for the whole batch. */
   batch(work: () => void): void {
     const within = (inner: () => void, part: QueuePart) => () => this.part(part).change(inner);
-    this.history.countingOnce(BATCH_PARTS.reduce(within, work));
+    this.history.batchCounts(COMMON_PARTS.reduce(within, work));
   }
 
   get history(): QueueHistory {
@@ -131,13 +131,15 @@ export class StoredQueue {
   /** The number of jobs that the limit on the whole queue's concurrency allows to start. */
   get freeSlots(): number {
     const { queueConcurrency } = this.settings;
-    return queueConcurrency === 0 ? PARKED : Math.max(0, queueConcurrency - this.part('running').size);
+    return queueConcurrency === 0 ? PARKED_SCORE : Math.max(0, queueConcurrency - this.part('running').size);
   }
 
   /** The earliest time at which the settings allow a job to start. It may be 0. Infinity if only a write can allow it. */
   get nextStart(): number {
     const { isPaused, pausedUntil } = this.settings;
-    return isPaused || this.freeSlots === 0 ? PARKED : Math.max(pausedUntil, this.rate.blockedUntil ?? 0);
+    return isPaused || this.freeSlots === 0
+      ? PARKED_SCORE
+      : Math.max(pausedUntil, this.rate.blockedUntil ?? 0);
   }
 
   /**
@@ -157,17 +159,17 @@ export class StoredQueue {
    */
   get nextDue(): number | null {
     if (this.settings.isPaused) return null;
-    const firstOf = (part: StoredPart): number => part.scoredAt(0)?.score ?? PARKED;
+    const firstOf = (part: StoredPart): number => part.scoredAt(0)?.score ?? PARKED_SCORE;
     const head = Math.min(firstOf(this.jobs), this.dates.nextDue);
     const ready = Math.max(head < 0 ? this.time : head, this.nextStart);
     const due = Math.min(ready, firstOf(this.part('delayed')), firstOf(this.part('running')));
-    return due === PARKED ? null : Math.max(due, this.settings.pausedUntil);
+    return due === PARKED_SCORE ? null : Math.max(due, this.settings.pausedUntil);
   }
 
   /** The next time at which a delay or a lease ends, a deadline passes, or at which a dead job must be removed. Infinity if there is none. */
   get nextChange(): number {
     const nextIn = (part: StoredPart): number =>
-      part.scoredAt(part.countBelow(this.time + 1))?.score ?? PARKED;
+      part.scoredAt(part.countBelow(this.time + 1))?.score ?? PARKED_SCORE;
     return Math.min(
       nextIn(this.jobs),
       nextIn(this.part('delayed')),
@@ -178,7 +180,7 @@ export class StoredQueue {
 
   /** Makes sure that the group logs a tick at or soon after the group time `at`. */
   wakeAt(at: number): void {
-    if (/* mark: sets-no-alarm */ this.#system.version < 5 || at === PARKED) return;
+    if (/* mark: sets-no-alarm */ this.#system.version < 5 || at === PARKED_SCORE) return;
     const alarm = at > this.time ? coarseExpiry(at, ALARM_STEP_MS) : this.time;
     this.#alarm ??= alarmOf(this.#system, this.name);
     if (alarm >= this.#alarm) return;
@@ -198,7 +200,7 @@ export class StoredQueue {
 
   /** Looks up a job in the `jobs` collection. */
   find(id: string): JobRecord | null {
-    return recordOf(this.jobs.scored(id));
+    return decodeRecord(this.jobs.scored(id));
   }
 
   /** Returns true for a live or a dead job. */
@@ -207,11 +209,11 @@ export class StoredQueue {
   }
 
   waitsForBatch(id: string): boolean {
-    return this.part('delayed').score(id) === PARKED;
+    return this.part('delayed').score(id) === PARKED_SCORE;
   }
 
   /** Returns the job if `token` is the fencing token of its lease. */
-  held(id: string, token: number): JobRecord | null {
+  findLeased(id: string, token: number): JobRecord | null {
     const job = this.find(id);
     return job?.token === token ? job : null;
   }
@@ -219,7 +221,7 @@ export class StoredQueue {
   /** Returns the first job of `jobs` if it is due. It is ready, or its lease has expired. */
   firstDue(): JobRecord | null {
     const first = this.jobs.scoredAt(0);
-    return first !== undefined && first.score <= this.time ? recordOf(first) : null;
+    return first !== undefined && first.score <= this.time ? decodeRecord(first) : null;
   }
 
   /** Returns the first job of `running` if its lease has expired, or the first job of `delayed` if it is due. */
@@ -229,7 +231,7 @@ export class StoredQueue {
   }
 
   firstSuspect(): JobRecord | null {
-    return recordOf(this.part('suspects').scoredAt(0));
+    return decodeRecord(this.part('suspects').scoredAt(0));
   }
 
   /** Stores a job that is not leased. It can be taken from the time `due` on. */
@@ -243,7 +245,7 @@ export class StoredQueue {
       this.#endWait(job);
     }
     if (due > this.time && (needsSlot || isBehind || extras.priority > 0)) {
-      this.#store(job, PARKED);
+      this.#store(job, PARKED_SCORE);
       this.part('delayed').set(job.id, encodeScored(due, null));
     } else if (isBehind) {
       // The job must not hold a slot meanwhile, because the started job may need that slot for a retry.
@@ -251,7 +253,7 @@ export class StoredQueue {
       this.dedup.setDue(job, true);
     } else if (!needsSlot) {
       this.#store(job, due - /* mark: job-priority */ extras.priority * PRIORITY_STEP);
-    } else if (this.#slots.enter(key, job.id, this.#maxSlots(key))) {
+    } else if (this.#slots.acquireOrWait(key, job.id, this.#maxSlots(key))) {
       this.enqueue(withHeader(job, { hasSlot: true }), due);
     } else {
       this.#park(job, due);
@@ -260,14 +262,14 @@ export class StoredQueue {
   }
 
   /** Stores a job that waits for the batch in its links. It is delayed without an end, and has no place among the jobs of its key. */
-  hold(job: JobRecord, due: number, date: number): void {
-    this.#store(job, PARKED);
-    this.part('delayed').set(job.id, encodeScored(PARKED, null));
+  holdForBatch(job: JobRecord, due: number, date: number): void {
+    this.#store(job, PARKED_SCORE);
+    this.part('delayed').set(job.id, encodeScored(PARKED_SCORE, null));
     this.links.hold({ id: job.id, queue: this.name, due, date });
   }
 
   /** Ends a job's wait for a batch. The rest of its own delay still applies. */
-  release(job: JobRecord, { due, date }: Hold): void {
+  releaseHold(job: JobRecord, { due, date }: HeldJobEntry): void {
     this.part('delayed').delete(job.id);
     this.enqueue(job, Math.max(this.time, this.dates.correctedDue(due, date)));
     this.dates.add(job.id, date);
@@ -311,7 +313,7 @@ export class StoredQueue {
       this.#keyRates.setFront(key, job.id);
       this.enqueue(job, until);
     } else {
-      this.#returnToLine(job);
+      this.#returnToWaitQueue(job);
     }
     return true;
   }
@@ -323,7 +325,7 @@ export class StoredQueue {
   revokeExcessSlot(job: JobRecord): boolean {
     if (job.token !== 0 || !job.header.hasSlot) return false;
     const isExcess = this.#slots.used(job.header.key) > this.settings.keyConcurrency;
-    if (isExcess) this.#returnToLine(job);
+    if (isExcess) this.#returnToWaitQueue(job);
     return isExcess;
   }
 
@@ -349,7 +351,7 @@ export class StoredQueue {
    */
   retry(job: JobRecord, delayMs: number, reason: string): void {
     if (this.endIfCancelled(job)) return;
-    this.#record('failed', job, reason);
+    this.#recordEvent('failed', job, reason);
     const waiting = this.#endLease(job);
     const keepsSlot = delayMs === 0 || this.settings.keyConcurrency === /* mark: ordered-concurrency */ 1;
     /* mark: retried-job */ this.enqueue(
@@ -363,16 +365,16 @@ export class StoredQueue {
    * other jobs with the same concurrency key. The place is exact only to the time in the id: random ids use one microsecond each, so a
    * job of a large batch can return behind the rest of that batch. It keeps its concurrency slot, and with it its turn within its key.
    */
-  recover(job: JobRecord): void {
+  recoverExpired(job: JobRecord): void {
     if (this.endIfCancelled(job)) return;
-    this.#record('failed', job, 'the lease expired');
-    /* mark: recovered-job-waits */ this.#keepWait(job);
+    this.#recordEvent('failed', job, 'the lease expired');
+    /* mark: recovered-job-waits */ this.#saveWaitStart(job);
     this.enqueue(this.#endLease(job), Math.min(createdAt(job.id), this.time));
   }
 
   /** Moves a job to `suspects`, where it waits to be run in isolation. The job keeps its concurrency slot. */
-  setAside(job: JobRecord): void {
-    this.#keepWait(job);
+  moveToSuspects(job: JobRecord): void {
+    this.#saveWaitStart(job);
     this.jobs.delete(job.id);
     this.part('suspects').set(job.id, encodeScored(this.time, encodeJob(job)));
   }
@@ -380,7 +382,7 @@ export class StoredQueue {
   /** @param result the job's result, or null if the worker has not sent a result. */
   complete(job: JobRecord, result: string | null): void {
     this.#remove(job);
-    this.#record('completed', job, '');
+    this.#recordEvent('completed', job, '');
     this.history.keepOutcome(job, 'completed', result);
     if (job.header.isMember || job.header.hasAfter) this.links.completed(job.id, result);
     this.part('notes').delete(job.id);
@@ -390,7 +392,7 @@ export class StoredQueue {
   cancel(job: JobRecord): void {
     this.#leaveWaitQueues(job);
     this.#remove(job);
-    this.#record('cancelled', job, '');
+    this.#recordEvent('cancelled', job, '');
     this.history.keepOutcome(job, 'cancelled', null);
     if (job.header.isMember || job.header.hasAfter) /* mark: removed-job-links */ this.links.removed(job.id);
     this.part('notes').delete(job.id);
@@ -440,7 +442,7 @@ export class StoredQueue {
   bury(job: JobRecord, reason: string, error: string): void {
     if (this.endIfCancelled(job)) return;
     const dead = { ...this.#remove(job), reason, error };
-    this.#record('dead', job, reason);
+    this.#recordEvent('dead', job, reason);
     if (job.header.isMember || job.header.hasAfter) /* mark: dead-job-links */ this.links.died(job.id);
     this.deadLetters.add(job.id, dead);
   }
@@ -464,7 +466,7 @@ export class StoredQueue {
   #leaveWaitQueues(job: JobRecord): void {
     this.part('suspects').delete(job.id);
     this.part('delayed').delete(job.id);
-    this.#slots.leaveLine(job.header.key, job.id);
+    this.#slots.leaveWaitQueue(job.header.key, job.id);
     if (this.dedup.isBehind(job)) this.dedup.setDue(job, false);
   }
 
@@ -478,12 +480,12 @@ export class StoredQueue {
 
   /** Stores a job that has been due since `due`, but must wait for another job. */
   #park(job: JobRecord, due: number): void {
-    this.#store(job, PARKED);
+    this.#store(job, PARKED_SCORE);
     this.#beginWait(job, /* mark: parked-job-waits */ due);
   }
 
-  #returnToLine(job: JobRecord): void {
-    this.#keepWait(job);
+  #returnToWaitQueue(job: JobRecord): void {
+    this.#saveWaitStart(job);
     this.enqueue(this.#releaseSlot(job), this.time);
   }
 
@@ -495,7 +497,7 @@ export class StoredQueue {
   }
 
   /** Must be called before a job that is ready, or whose lease has expired, loses its score in `jobs`. */
-  #keepWait(job: JobRecord): void {
+  #saveWaitStart(job: JobRecord): void {
     const score = this.jobs.score(job.id) ?? this.time;
     this.#beginWait(job, score - priorityBandOf(score));
   }
@@ -545,7 +547,7 @@ export class StoredQueue {
     } while (this.settings.keyRateLimit === 0 && this.#admissions.charge());
   }
 
-  #record(type: 'completed' | 'failed' | 'dead' | 'cancelled', job: JobRecord, reason: string): void {
+  #recordEvent(type: 'completed' | 'failed' | 'dead' | 'cancelled', job: JobRecord, reason: string): void {
     const { history } = this;
     // Every job of a schedule has a key.
     const run = job.header.key === '' ? '' : this.notesOf(job.id).run;
@@ -570,6 +572,6 @@ export function withHeader(job: JobRecord, changes: Partial<JobHeader>): JobReco
   return { ...job, header: { ...job.header, ...changes } };
 }
 
-export function recordOf(found: KvScored | undefined): JobRecord | null {
+export function decodeRecord(found: KvScored | undefined): JobRecord | null {
   return found === undefined ? null : decodeJob(found.member, found.value ?? '');
 }

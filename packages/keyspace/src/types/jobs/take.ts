@@ -4,7 +4,7 @@ import { defineCommand } from '../../operation/operation.ts';
 import { type KvJob, type KvResult, type KvScored, NONE } from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { newToken } from '../../operation/system/token.ts';
-import { needs } from '../../operation/touches.ts';
+import { needsRight } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { jobTerms, milliseconds, TOO_MANY_IDS } from './fields.ts';
 import {
@@ -110,7 +110,7 @@ const take = defineCommand({
   op: 'take',
   number: 113,
   since: 3,
-  touches: needs('work'),
+  touches: needsRight('work'),
   shortens: true,
   step: false,
   // Each attempt can add to the queue's rate log and events, and one job can have any number of attempts.
@@ -121,7 +121,7 @@ const take = defineCommand({
   run({ system, time }, { name, lease, attempts, count }) {
     const queue = new StoredQueue(system, name);
     const leased = leaseJobs(system, queue, count, false, {
-      reap: (job) => queue.recover(job),
+      reap: (job) => queue.recoverExpired(job),
       divert(job) {
         const isSpent = job.attempt - job.header.lostLeases >= (job.header.terms.attempts || attempts);
         if (isSpent) queue.bury(job, '', '');
@@ -145,7 +145,7 @@ const takejobs = defineCommand({
   op: 'takejobs',
   number: 119,
   since: 4,
-  touches: needs('work'),
+  touches: needsRight('work'),
   step: false,
   shortens: true,
   reserve: () => 'draining',
@@ -170,7 +170,7 @@ const finishjobs = defineCommand({
   op: 'finishjobs',
   number: 226,
   since: 4,
-  touches: needs('work'),
+  touches: needsRight('work'),
   priority: () => 'completion',
   step: false,
   shortens: true,
@@ -189,7 +189,7 @@ const finishjobs = defineCommand({
     const lost: string[] = [];
     queue.batch(() => {
       for (const [id, token] of leases) {
-        const job = queue.held(id, token);
+        const job = queue.findLeased(id, token);
         if (job === null) lost.push(id);
         else queue.complete(job, job.header.isMember ? '' : null);
       }
@@ -224,9 +224,9 @@ function takeJobs(
       queue.bury(job, reason, '');
       return true;
     }
-    if (isExpired) queue.recover(job);
+    if (isExpired) queue.recoverExpired(job);
     if (/* mark: job-is-trusted */ !isSuspect(job, applying)) return isExpired;
-    queue.setAside({ ...job, token: 0 });
+    queue.moveToSuspects({ ...job, token: 0 });
     return true;
   };
   const leased = leaseJobs(system, queue, count, suspect, {
@@ -235,7 +235,10 @@ function takeJobs(
     leaseMs: (job) => effectiveTerms(job.header.terms, terms).leaseMs,
     prepare: (job) => (job.header.isTracked ? job : withHeader(job, { isTracked: true })),
   });
-  const [notes, links] = [textsOf(leased, queue.part('notes')), textsOf(leased, queue.part('links'))];
+  const [notes, links] = [
+    readJobTexts(leased, queue.part('notes')),
+    readJobTexts(leased, queue.part('links')),
+  ];
   return [
     {
       kind: 'jobs',
@@ -249,7 +252,7 @@ function takeJobs(
 }
 
 /** Returns what a collection holds for each job; `NONE` if it holds nothing for any. */
-function textsOf(jobs: readonly JobRecord[], part: StoredPart): KvResult {
+function readJobTexts(jobs: readonly JobRecord[], part: StoredPart): KvResult {
   const values = part.size === 0 ? [] : jobs.map(({ id }) => part.text(id) ?? null);
   return values.some((each) => each !== null) ? { kind: 'values', values } : NONE;
 }

@@ -5,8 +5,8 @@ import { boolean, list, natural, optional, text, type ValueOf } from '../../oper
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { answerListing } from '../../operation/reads/answer.ts';
 import { Heap } from '../../operation/reads/heap.ts';
-import { itemsOf, type Listing, type Steps } from '../../operation/reads/listing.ts';
-import { arrayToken, nestedListing, Tag, type Token, textToken } from '../../operation/reads/nested.ts';
+import { type Listing, runToArray, type Steps } from '../../operation/reads/listing.ts';
+import { arrayToken, nestedListing, type ReplyToken, Tag, textToken } from '../../operation/reads/nested.ts';
 import { error, KEY_TOO_LONG, type KvError, WRONG_TYPE } from '../../operation/result.ts';
 import type { Touches } from '../../operation/touches.ts';
 import type { KvCapture } from '../../storage/capture.ts';
@@ -104,7 +104,7 @@ const sortstore = defineCommand({
   run(database, command) {
     const listing = listSorted(database, command, lookupIn(database));
     if (listing.kind === 'error') return listing;
-    const [head, ...tokens] = itemsOf(listing.steps() as Steps<Token>);
+    const [head, ...tokens] = runToArray(listing.steps() as Steps<ReplyToken>);
     if (head?.startsWith(Tag.error)) return NOT_A_NUMBER;
     if (tokens.length > 0 && command.to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
     database.remove(command.to);
@@ -151,7 +151,7 @@ function lookupInCapture(capture: KvCapture): Lookup {
   };
 }
 
-function resolve(pattern: string, element: string, lookup: Lookup): string | null {
+function resolvePattern(pattern: string, element: string, lookup: Lookup): string | null {
   if (pattern === '#') return element;
   const star = pattern.indexOf('*');
   if (star < 0) return null;
@@ -162,7 +162,7 @@ function resolve(pattern: string, element: string, lookup: Lookup): string | nul
   return item === undefined ? null : textOf(item);
 }
 
-function countOf({ size }: Source, { offset, count }: Sort): number {
+function resultCount({ size }: Source, { offset, count }: Sort): number {
   return Math.max(0, Math.min(size - offset, count ?? size));
 }
 
@@ -178,24 +178,24 @@ function listSorted(database: Database, query: Sort, lookup: Lookup): Listing | 
   return { ...nestedListing(() => sortedTokens(source, query, lookup)), memory };
 }
 
-function* sortedTokens(source: Source, query: Sort, lookup: Lookup): Steps<Token> {
+function* sortedTokens(source: Source, query: Sort, lookup: Lookup): Steps<ReplyToken> {
   const { offset, descending } = query;
   const start = descending ? source.size - 1 - offset : offset;
   const elements = isSorted(query)
-    ? yield* inOrder(source, query, lookup)
+    ? yield* sortElements(source, query, lookup)
     : source.elements(start, descending);
   if (elements === null) return yield Tag.error + NOT_A_NUMBER.message;
   const patterns = query.get.length === 0 ? ['#'] : query.get;
-  let left = countOf(source, query);
+  let left = resultCount(source, query);
   yield arrayToken(left * patterns.length);
   for (const element of elements) {
     if (left-- === 0) return;
-    for (const pattern of patterns) yield textToken(resolve(pattern, element, lookup));
+    for (const pattern of patterns) yield textToken(resolvePattern(pattern, element, lookup));
   }
 }
 
 /** Sorts in steps, and returns the elements from the offset on; null if a weight is not a number. Equal weights are ordered by their elements. */
-function* inOrder(
+function* sortElements(
   source: Source,
   query: Sort,
   lookup: Lookup,
@@ -205,9 +205,15 @@ function* inOrder(
   const precedes = (a: Weighed, b: Weighed): boolean => (a[0] === b[0] ? a[1] < b[1] : a[0] < b[0]);
   const heap = new Heap<Weighed>(descending ? (a, b) => precedes(b, a) : precedes);
   for (const element of source.elements()) {
-    const value = by === null ? element : resolve(by, element, lookup);
+    const value = by === null ? element : resolvePattern(by, element, lookup);
     // A missing value sorts before the empty string.
-    const weight = alpha ? (value === null ? '' : by === null ? value : `.${value}`) : numberIn(value ?? '');
+    const weight = alpha
+      ? value === null
+        ? ''
+        : by === null
+          ? value
+          : `.${value}`
+      : parseWeight(value ?? '');
     if (weight === null) return null;
     heap.push([weight, element]);
     for (let bytes = value?.length ?? 0; bytes >= 0; bytes -= BYTES_PER_STEP) yield;
@@ -218,7 +224,7 @@ function* inOrder(
   })();
 }
 
-function numberIn(value: string): number | null {
+function parseWeight(value: string): number | null {
   if (value === '') return 0;
   if (DECIMAL.test(value)) return Number.isFinite(Number(value)) ? Number(value) : null;
   const sign = INFINITY.exec(value)?.[1];
@@ -233,7 +239,7 @@ function sortCost(database: Database, query: Sort, maxWork: number): Cost & { re
   const lookup = lookupIn(database);
   let [work, temporaryBytes, total, longest] = [0, 0, 0, 0];
   for (const element of source.elements()) {
-    const weight = query.by === null ? element : resolve(query.by, element, lookup);
+    const weight = query.by === null ? element : resolvePattern(query.by, element, lookup);
     temporaryBytes += ELEMENT_BYTES + (weight?.length ?? 0);
     work +=
       SORT_WORK +
@@ -241,7 +247,7 @@ function sortCost(database: Database, query: Sort, maxWork: number): Cost & { re
       ((query.by?.length ?? 0) + (weight?.length ?? 0)) / BYTES_PER_WORK;
     let bytes = 0;
     for (const pattern of patterns) {
-      const length = resolve(pattern, element, lookup)?.length ?? 0;
+      const length = resolvePattern(pattern, element, lookup)?.length ?? 0;
       bytes += ELEMENT_BYTES + length;
       work += LOOKUP_WORK + (pattern.length + element.length + length) / BYTES_PER_WORK;
       if (work > maxWork) return { work, bytes };
@@ -249,7 +255,7 @@ function sortCost(database: Database, query: Sort, maxWork: number): Cost & { re
     total += bytes;
     longest = Math.max(longest, bytes);
   }
-  return { work, temporaryBytes, bytes: Math.min(total, longest * countOf(source, query)) };
+  return { work, temporaryBytes, bytes: Math.min(total, longest * resultCount(source, query)) };
 }
 
 export const sortCommands = [sortstore] as const;

@@ -1,5 +1,5 @@
 import { removeMembers, shouldRebuild } from '../../operation/collections/remove-members.ts';
-import { rankOf, type Span, spanOf } from '../../operation/collections/span.ts';
+import { resolveRank, resolveSpan, type Span } from '../../operation/collections/span.ts';
 import {
   answerCost,
   type Cost,
@@ -17,7 +17,7 @@ import { emitChange, emitsOnKey, keyExists } from '../../operation/events.ts';
 import { integer, list, natural, oneOf, optional, text } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
-import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../../operation/reads/listing.ts';
+import { limitSteps, mapSteps, runToArray, type Steps, valueListing } from '../../operation/reads/listing.ts';
 import { ANSWER_TOO_LARGE, type KvResult, NO, NO_INDEX, NO_KEY, NONE, OK } from '../../operation/result.ts';
 import { movesKey, readsKey, writesKey, writesKeys } from '../../operation/touches.ts';
 import type { Content, Draft, Entry } from '../../storage/entries/types.ts';
@@ -63,13 +63,13 @@ const pop = defineCommand({
   },
   cost: (database, { keys, side, count }, maxWork) =>
     costAtFirst(database, keys, 'list', (found) =>
-      answerCost(walk(found, ranksAt(found, side, count ?? 1), false), maxWork, WRITE_WORK.list),
+      answerCost(walk(found, ranksAtEnd(found, side, count ?? 1), false), maxWork, WRITE_WORK.list),
     ),
   run(database, { keys, side, count }) {
     for (const key of keys) {
       const result = database.change(key, 'list', (found) => {
         if (found.size === 0) return NONE;
-        const taken = ranksAt(found, side, count ?? 1);
+        const taken = ranksAtEnd(found, side, count ?? 1);
         const values = elements(found, taken, side === 'right');
         const answer = answerWith(database, [key, ...values]);
         if (answer.kind !== 'error') removeRanks(found, taken);
@@ -94,7 +94,7 @@ const lset = defineCommand({
   run(database, { key, index, value }) {
     return database.change(key, 'list', (found) => {
       if (found.size === 0) return NO_KEY;
-      const entry = found.at(rankOf(index, found.size));
+      const entry = found.at(resolveRank(index, found.size));
       if (entry === undefined) return NO_INDEX;
       found.set(entry[0], value);
       return OK;
@@ -116,12 +116,12 @@ const linsert = defineCommand({
   fields: { key: text, where: oneOf(['before', 'after']), pivot: text, value: text },
   events: emitsOnKey('l', 'linsert'),
   cost: (database, { key, pivot }, maxWork) =>
-    costAt(database, key, 'list', (found) => search(found, pivot, 1, false, maxWork).cost),
+    costAt(database, key, 'list', (found) => searchCost(found, pivot, 1, false, maxWork).cost),
   run(database, { key, where, pivot, value }) {
     return database.change(key, 'list', (found) => {
       if (found.size === 0) return NO;
       if (!database.mayLook(found.size)) return ANSWER_TOO_LARGE;
-      const [rank] = itemsOf(limitSteps(ranksOf(found, pivot, 1), 1));
+      const [rank] = runToArray(limitSteps(findRanks(found, pivot, 1), 1));
       if (rank === undefined) return { kind: 'integer', value: -1 };
       insertAt(found, where === 'before' ? rank : rank + 1, [value]);
       return { kind: 'integer', value: found.size };
@@ -141,16 +141,16 @@ const lrem = defineCommand({
   events: emitsOnKey('l', 'lrem'),
   cost: (database, { key, count, value }, maxWork) =>
     costAt(database, key, 'list', (found) => {
-      const { matches, cost } = search(found, value, Math.abs(Number(count)), count < 0, maxWork);
+      const { matches, cost } = searchCost(found, value, Math.abs(Number(count)), count < 0, maxWork);
       return plusWork(removalCost('list', matches), cost.work);
     }),
   run(database, { key, count, value }) {
     return database.change(key, 'list', (found) => {
       if (!database.mayLook(found.size)) return ANSWER_TOO_LARGE;
-      const most = count === 0 ? found.size : Math.abs(Number(count));
+      const max = count === 0 ? found.size : Math.abs(Number(count));
       const members: string[] = [];
       for (const [member, item] of found.walk(count < 0 ? found.size - 1 : 0, count < 0)) {
-        if (item === value && members.push(member) === most) break;
+        if (item === value && members.push(member) === max) break;
       }
       removeMembers(found, members);
       return { kind: 'integer', value: members.length };
@@ -170,12 +170,12 @@ const ltrim = defineCommand({
   events: ({ key }, at) => emitChange({ ...at(key), isWritten: keyExists(at(key).before) }, 'l', 'ltrim'),
   cost: (database, { key, from, to }) =>
     costAt(database, key, 'list', ({ size }) => {
-      const kept = spanOf(from, to, size);
+      const kept = resolveSpan(from, to, size);
       return rangeRemovalCost('list', size - (kept.end - kept.from), size);
     }),
   run(database, { key, from, to }) {
     return database.change(key, 'list', (found) => {
-      const kept = spanOf(from, to, found.size);
+      const kept = resolveSpan(from, to, found.size);
       const { size } = found;
       if (shouldRebuild(found, size - (kept.end - kept.from))) {
         found.refill(entries(found, kept));
@@ -243,7 +243,7 @@ const splice = defineCommand({
   events: ({ key, values }, at) => emitChange(at(key), 'l', values.length > 0 ? 'linsert' : 'lrem'),
   cost: (database, { key, index, remove, values }, maxWork) =>
     costAt(database, key, 'list', (found) => {
-      const from = Math.max(0, rankOf(index, found.size));
+      const from = Math.max(0, resolveRank(index, found.size));
       const end = Math.min(found.size, from + remove);
       // An insertion in the middle of the list may reposition neighbouring elements to make room.
       const moved = from > 0 && end < found.size ? Math.min(found.size, values.length * MOVES_PER_INSERT) : 0;
@@ -253,7 +253,7 @@ const splice = defineCommand({
     }),
   run(database, { key, index, remove, values }) {
     return database.change(key, 'list', (found) => {
-      const from = rankOf(index, found.size);
+      const from = resolveRank(index, found.size);
       if (from < 0 || from > found.size) return NO_INDEX;
       const removed = { from, end: Math.min(found.size, from + remove) };
       const answer = answerWith(database, elements(found, removed, false));
@@ -277,7 +277,7 @@ const lswap = defineCommand({
   run(database, { key, a, b }) {
     return database.change(key, 'list', (found) => {
       if (found.size === 0) return NO_KEY;
-      const [first, second] = [found.at(rankOf(a, found.size)), found.at(rankOf(b, found.size))];
+      const [first, second] = [found.at(resolveRank(a, found.size)), found.at(resolveRank(b, found.size))];
       if (first === undefined || second === undefined) return NO_INDEX;
       found.set(first[0], second[1]);
       found.set(second[0], first[1]);
@@ -296,7 +296,7 @@ const lrange = defineListQuery({
   fields: { key: text, from: integer, to: integer },
   list(database, { key, from, to }) {
     return database.read(key, 'list', (found) => {
-      const span = spanOf(from, to, found?.size ?? 0);
+      const span = resolveSpan(from, to, found?.size ?? 0);
       return valueListing(span.end - span.from, () => (found === null ? [] : walk(found, span, false)));
     });
   },
@@ -315,20 +315,22 @@ const lfind = defineListQuery({
   cost: (database, { key, value, rank, count, most }, maxWork) =>
     costAt(database, key, 'list', (found) => {
       const wanted = count === 0 ? 0 : Math.abs(Number(rank)) - 1 + count;
-      const { matches, cost } = search(found, value, wanted, rank < 0, maxWork, most);
+      const { matches, cost } = searchCost(found, value, wanted, rank < 0, maxWork, most);
       return plusWork(itemsCost(count === 0 ? matches : Math.min(matches, count)), cost.work);
     }),
   list(database, { key, value, rank, count, most }) {
     return database.read(key, 'list', (found) => {
       if (found === null) return valueListing(0, () => []);
       if (!database.mayLook(found.size)) return ANSWER_TOO_LARGE;
-      return valueListing(null, () => mapSteps(limitSteps(ranksOf(found, value, rank, most), count), String));
+      return valueListing(null, () =>
+        mapSteps(limitSteps(findRanks(found, value, rank, most), count), String),
+      );
     });
   },
 });
 
 /** Returns the ranks of up to `count` elements at one end. */
-function ranksAt({ size }: Content, side: Side, count: number): Span {
+function ranksAtEnd({ size }: Content, side: Side, count: number): Span {
   return side === 'left'
     ? { from: 0, end: Math.min(size, count) }
     : { from: Math.max(0, size - count), end: size };
@@ -366,31 +368,31 @@ function removeRanks(found: Draft, ranks: Span): void {
 }
 
 /**
- * Returns the cost of searching for `wanted` elements that equal `value`, among the first `most` elements. For both `wanted` and `most`,
+ * Returns the cost of searching for `wanted` elements that equal `value`, among the first `max` elements. For both `wanted` and `max`,
  * 0 means no limit.
  */
-function search(
+function searchCost(
   found: Content,
   value: string,
   wanted: number,
   backwards: boolean,
   maxWork: number,
-  most = 0,
+  max = 0,
 ): { readonly matches: number; readonly cost: Cost } {
   let [examined, matches] = [0, 0];
   for (const [, item] of found.walk(backwards ? found.size - 1 : 0, backwards)) {
     examined += 1;
     if (item === value && ++matches === wanted) break;
-    if (examined === most || examined * SCAN_WORK > maxWork) break;
+    if (examined === max || examined * SCAN_WORK > maxWork) break;
   }
   return { matches, cost: { work: examined * SCAN_WORK } };
 }
 
-/** Yields the ranks of the elements that equal `value`, from the `rank`th match on, among the first `most` elements (0 for all). */
-function* ranksOf(found: Content, value: string, rank: KvInteger, most = 0): Steps<number> {
+/** Yields the ranks of the elements that equal `value`, from the `rank`th match on, among the first `max` elements (0 for all). */
+function* findRanks(found: Content, value: string, rank: KvInteger, max = 0): Steps<number> {
   const backwards = rank < 0;
   let passed = Math.abs(Number(rank)) - 1;
-  let [at, left] = [backwards ? found.size - 1 : 0, most === 0 ? found.size : most];
+  let [at, left] = [backwards ? found.size - 1 : 0, max === 0 ? found.size : max];
   for (const [, item] of found.walk(at, backwards)) {
     if (left-- === 0) return;
     yield item === value && passed-- <= 0 ? at : undefined;

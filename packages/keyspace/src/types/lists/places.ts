@@ -32,7 +32,7 @@ export function insertAt(list: Draft, rank: number, values: readonly string[]): 
 /** Pushes elements onto one end, in order: the tail if `side` is 1, and the head if it is -1. */
 export function push(list: Draft, values: readonly string[], side: 1 | -1): void {
   const end = list.at(side === 1 ? list.size - 1 : 0);
-  let place = end === undefined ? MIDDLE - side * PUSH_GAP : numberOf(end[0]);
+  let place = end === undefined ? MIDDLE - side * PUSH_GAP : decodePlace(end[0]);
   const last = place + side * PUSH_GAP * values.length;
   if (last < 0 || last > MAX) {
     const all = [...list.walk()].map(([, value]) => value);
@@ -41,7 +41,7 @@ export function push(list: Draft, values: readonly string[], side: 1 | -1): void
   }
   for (const value of values) {
     place += side * PUSH_GAP;
-    list.set(memberOf(place), value);
+    list.set(encodePlace(place), value);
   }
 }
 
@@ -50,7 +50,7 @@ function insertBetween(list: Draft, rank: number, values: readonly string[]): vo
   const step = Math.floor((behind - before) / (values.length + 1));
   if (step > 0) {
     values.forEach((value, at) => {
-      list.set(memberOf(before + (at + 1) * step), value);
+      list.set(encodePlace(before + (at + 1) * step), value);
     });
   } else if (values.length * MOVES_PER_INSERT > list.size) {
     const all = [...list.walk()].map(([, value]) => value);
@@ -63,30 +63,30 @@ function insertBetween(list: Draft, rank: number, values: readonly string[]): vo
 }
 
 function insertOne(list: Draft, rank: number, value: string): void {
-  if (placeAt(list, rank) - placeAt(list, rank - 1) === 1) makeRoom(list, placeAt(list, rank - 1));
+  if (placeAt(list, rank) - placeAt(list, rank - 1) === 1) respaceAround(list, placeAt(list, rank - 1));
   const [before, behind] = [placeAt(list, rank - 1), placeAt(list, rank)];
-  list.set(memberOf(before + Math.floor((behind - before) / 2)), value);
+  list.set(encodePlace(before + Math.floor((behind - before) / 2)), value);
 }
 
 /** Finds the smallest block of positions around `around` that is sparse enough, and spreads out its elements. */
-function makeRoom(list: Draft, around: number): void {
+function respaceAround(list: Draft, around: number): void {
   for (let power = 4; ; power++) {
     const size = 2 ** power;
     const start = around - (around % size);
-    const first = list.rank(memberOf(start));
-    const count = list.rank(memberOf(start + size)) - first;
+    const first = list.rank(encodePlace(start));
+    const count = list.rank(encodePlace(start + size)) - first;
     if (count + 1 > Math.floor(MAX_COUNTS[power] ?? 0)) continue;
     const step = Math.floor(size / (count + 1));
-    const moved = some(list, first, count);
+    const moved = takeEntries(list, first, count);
     for (const [member] of moved) list.delete(member);
     moved.forEach(([, value], at) => {
-      list.set(memberOf(start + (at + 1) * step), value);
+      list.set(encodePlace(start + (at + 1) * step), value);
     });
     return;
   }
 }
 
-function some(list: Draft, from: number, count: number): readonly Entry[] {
+function takeEntries(list: Draft, from: number, count: number): readonly Entry[] {
   const found: Entry[] = [];
   for (const entry of list.walk(from)) {
     if (found.length === count) break;
@@ -98,14 +98,14 @@ function some(list: Draft, from: number, count: number): readonly Entry[] {
 /** Replaces the list's elements, spacing them evenly around the middle position. */
 function spread(list: Draft, values: readonly Entry[1][]): void {
   const first = MIDDLE - Math.floor(values.length / 2) * PUSH_GAP;
-  list.refill(values.map((value, at) => [memberOf(first + at * PUSH_GAP), value] as const));
+  list.refill(values.map((value, at) => [encodePlace(first + at * PUSH_GAP), value] as const));
 }
 
 function placeAt(list: Draft, rank: number): number {
-  return numberOf(list.at(rank)?.[0] ?? '');
+  return decodePlace(list.at(rank)?.[0] ?? '');
 }
 
-function memberOf(place: number): string {
+function encodePlace(place: number): string {
   const high = Math.floor(place / 2 ** 32);
   const low = place >>> 0;
   return String.fromCharCode(
@@ -119,7 +119,7 @@ function memberOf(place: number): string {
   );
 }
 
-function numberOf(member: string): number {
+function decodePlace(member: string): number {
   let place = 0;
   for (let at = 0; at < member.length; at++) place = place * 256 + member.charCodeAt(at);
   return place;

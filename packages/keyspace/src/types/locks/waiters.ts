@@ -111,7 +111,8 @@ const lockturn = defineQuery({
 function firstAhead(system: Database, name: string, process: string | null, since: number): string | null {
   const waiters = contentAt(system, waitersKey(name), 'hash');
   let first: string | null = null;
-  let firstRank = process === null ? null : rankOf(system, name, process, since, Number.MAX_SAFE_INTEGER);
+  let firstRank =
+    process === null ? null : arrivalRank(system, name, process, since, Number.MAX_SAFE_INTEGER);
   for (const [other, item] of waiters?.walk() ?? []) {
     const rank = textOf(item);
     if (other !== process && (firstRank === null || rank < firstRank)) [first, firstRank] = [other, rank];
@@ -120,7 +121,7 @@ function firstAhead(system: Database, name: string, process: string | null, sinc
 }
 
 /** A rank is the arrival time, and then the log index of the registration, which orders arrivals within one millisecond. */
-function rankOf(system: Database, name: string, process: string, since: number, index: number): string {
+function arrivalRank(system: Database, name: string, process: string, since: number, index: number): string {
   const item = contentAt(system, waitersKey(name), 'hash')?.get(process);
   const known = item === undefined ? null : textOf(item);
   return known !== null && decodeExpiry(known, 0) === since
@@ -137,7 +138,7 @@ function register(
   ttl: number,
 ): void {
   if (process === null) return;
-  const value = since === null ? null : rankOf(system, name, process, since, system.index);
+  const value = since === null ? null : arrivalRank(system, name, process, since, system.index);
   system.change(waitersKey(name), 'hash', (waiters) => {
     if (value === null) waiters.delete(process);
     else waiters.set(process, { value, at: system.time + 2 * waiterRefreshMs(ttl) + MAX_CLAIM_MS });

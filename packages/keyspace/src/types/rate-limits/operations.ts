@@ -3,7 +3,7 @@ import { atLeast, natural, oneOf, optional, position, text } from '../../operati
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvResult } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import { needs } from '../../operation/touches.ts';
+import { needsRight } from '../../operation/touches.ts';
 import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../../storage/limits.ts';
@@ -26,7 +26,7 @@ function limiterKey(name: string): string {
   return `b${name}`;
 }
 
-function windowOf(windows: Content | null, key: string, time: number): Window {
+function readWindow(windows: Content | null, key: string, time: number): Window {
   const item = windows?.get(key);
   // The hash field's own expiry is rounded up, so use the exact end of the window, which is stored in the field's value.
   const end = item === undefined ? time : Number(decodeExpiry(textOf(item), 0));
@@ -50,7 +50,7 @@ const limit = defineCommand({
   op: 'limit',
   number: 210,
   since: 4,
-  touches: needs('limit'),
+  touches: needsRight('limit'),
   reserve: ({ how }) => (how === 'consume' ? 'counting' : null),
   step: false,
   batches: false,
@@ -69,7 +69,7 @@ const limit = defineCommand({
     if (name.length > MAX_NAME_BYTES) return NAME_TOO_LONG;
     if (key.length > MAX_KEY_BYTES) return KEY_TOO_LONG;
     return system.change(limiterKey(name), 'hash', (windows) => {
-      const before = windowOf(windows, key, time);
+      const before = readWindow(windows, key, time);
       const isRefundable = before.used > 0 && (window === null || window === before.end);
       if (how === 'consume' ? before.used + /* mark: cost-of-request */ cost > limit : !isRefundable)
         return answer(false, before, time);
@@ -90,12 +90,12 @@ const limitstate = defineQuery({
   op: 'limitstate',
   number: 211,
   since: 4,
-  touches: needs('limit'),
+  touches: needsRight('limit'),
   step: false,
   client: { hashFields: 'key' },
   fields: { name: text, key: text },
   run: ({ system, time }, { name, key }) =>
-    answer(false, windowOf(contentAt(system, limiterKey(name), 'hash'), key, time), time),
+    answer(false, readWindow(contentAt(system, limiterKey(name), 'hash'), key, time), time),
 });
 
 export const rateLimitCommands = [limit] as const;

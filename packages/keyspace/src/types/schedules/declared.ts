@@ -5,14 +5,14 @@ import { error, type KvResult, NO, YES } from '../../operation/result.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { decodeToken, encodeToken, newToken } from '../../operation/system/token.ts';
-import { needs } from '../../operation/touches.ts';
+import { needsRight } from '../../operation/touches.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
 import { milliseconds, NAME_TOO_LONG } from '../jobs/fields.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
-import { feedsQueue, INVALID_SPEC, isValidSpec, occurrence, stretch } from './fields.ts';
+import { INVALID_SPEC, isValidSpec, occurrence, occurrenceRange, scheduleTouches } from './fields.ts';
 import { type Firing, isOutdated, runOccurrence } from './firing.ts';
-import { DECLARED } from './run-note.ts';
+import { DECLARED_ID } from './run-note.ts';
 import {
   corrected,
   correctionOf,
@@ -33,20 +33,20 @@ import {
  * effect when the newer declaration has lapsed. Processes remember the token, so a declaration that lapses in an outage keeps its age.
  */
 
-const RECORD_FIELD = DECLARED;
+const RECORD_FIELD = DECLARED_ID;
 const MAX_DECLARATIONS = 64;
 
 const TOO_MANY_DECLARATIONS = error(
   `ERR a schedule has at most ${MAX_DECLARATIONS} different declarations at a time`,
 );
 
-export function scheduleRecordOf(queue: StoredQueue): ScheduleRecord | null {
+export function readScheduleRecord(queue: StoredQueue): ScheduleRecord | null {
   return JSON.parse(queue.part('schedule').text(RECORD_FIELD) ?? 'null');
 }
 
 export function scheduleWithRuns(queue: StoredQueue): ScheduleRecord | null {
-  const record = scheduleRecordOf(queue);
-  const runs = record === null ? [] : queue.runs.recent(DECLARED);
+  const record = readScheduleRecord(queue);
+  const runs = record === null ? [] : queue.runs.recent(DECLARED_ID);
   return record && { ...record, runs: runs.length === 0 ? undefined : runs };
 }
 
@@ -67,19 +67,19 @@ function store(queue: StoredQueue, record: ScheduleRecord): void {
   queue.part('schedule').set(RECORD_FIELD, json);
 }
 
-export function declarationsOf(queue: StoredQueue): ScheduleView['declarations'] {
+export function readDeclarations(queue: StoredQueue): ScheduleView['declarations'] {
   return [...(queue.part('schedule').content?.walk() ?? [])]
     .filter(([field]) => field !== RECORD_FIELD)
     .sort(([, a], [, b]) => decodeToken(textOf(b)) - decodeToken(textOf(a)))
     .map(([spec, item]) => ({ spec, since: decodeToken(textOf(item)), until: Number(expiryOf(item)) }));
 }
 
-function answer(system: Database, queue: StoredQueue, fired?: Fired): KvResult {
+function viewResult(system: Database, queue: StoredQueue, fired?: Fired): KvResult {
   const view: ScheduleView = {
     time: queue.time,
     leadMs: loggedLead(system) ?? undefined,
-    record: scheduleRecordOf(queue),
-    declarations: declarationsOf(queue),
+    record: readScheduleRecord(queue),
+    declarations: readDeclarations(queue),
     fired,
   };
   return { kind: 'value', value: JSON.stringify(view) };
@@ -121,7 +121,7 @@ function refresh(system: Database, queue: StoredQueue, { spec, since }: Declarat
   const fresh = newToken(system);
   const token = known === 0 ? fresh : Math.min(known, fresh);
   keepDeclared(queue, spec, token);
-  const record = scheduleRecordOf(queue);
+  const record = readScheduleRecord(queue);
   // A newer declaration may have lapsed in the same outage as this one, so its processes get time to return too.
   if (
     stored === undefined &&
@@ -137,7 +137,7 @@ function refresh(system: Database, queue: StoredQueue, { spec, since }: Declarat
 function start(system: Database, queue: StoredQueue, token: number, declaration: Declaration): void {
   const { spec, skipAfterMs, next, leadMs, replaces } = declaration;
   const now = queue.time - (leadMs ?? 0);
-  let record = scheduleRecordOf(queue);
+  let record = readScheduleRecord(queue);
   const correction = leadMs === undefined ? null : correctionOf(record, leadMs, queue.time);
   const isChange = record?.spec !== spec;
   if (!isChange && !correction?.isDue) return;
@@ -154,7 +154,7 @@ function start(system: Database, queue: StoredQueue, token: number, declaration:
     return;
   }
   if (!isReplacement && record?.next != null && record.next[0] <= now)
-    ({ record } = runOccurrence(system, queue, DECLARED, record, { at: record.next[0] }, now));
+    ({ record } = runOccurrence(system, queue, DECLARED_ID, record, { at: record.next[0] }, now));
   store(queue, { last: null, ...record, revision: token, spec, skipAfterMs, next, ...basis });
 }
 
@@ -170,9 +170,9 @@ function runDeclare({ system }: Database, declaration: Declaration): KvResult {
   const fields = queue.part('schedule');
   if (fields.text(spec) === undefined && fields.size > MAX_DECLARATIONS) return TOO_MANY_DECLARATIONS;
   const token = refresh(system, queue, declaration);
-  if (declarationsOf(queue)[0]?.spec === spec && !isOutdated(system, leadMs))
+  if (readDeclarations(queue)[0]?.spec === spec && !isOutdated(system, leadMs))
     start(system, queue, token, declaration);
-  return answer(system, queue);
+  return viewResult(system, queue);
 }
 
 interface DeclaredFiring extends Firing {
@@ -186,17 +186,17 @@ interface DeclaredFiring extends Firing {
 function runFire({ system, time }: Database, firing: DeclaredFiring): KvResult {
   const { name, revision, at, next, leadMs } = firing;
   const queue = new StoredQueue(system, name);
-  const found = scheduleRecordOf(queue);
+  const found = readScheduleRecord(queue);
   const now = time - (leadMs ?? 0);
   const isCurrent =
     found !== null &&
     /* mark: fires-same-revision */ found.revision === revision &&
     /* mark: fires-pending-occurrence */ found.next?.[0] === at &&
     !isOutdated(system, leadMs);
-  if (!isCurrent || at > now || (next !== null && next[0] <= at)) return answer(system, queue);
-  const { record, fired } = runOccurrence(system, queue, DECLARED, found, firing, now);
+  if (!isCurrent || at > now || (next !== null && next[0] <= at)) return viewResult(system, queue);
+  const { record, fired } = runOccurrence(system, queue, DECLARED_ID, found, firing, now);
   store(queue, { ...record, next, ...timeBasis(found, leadMs, time) });
-  return answer(system, queue, leadMs === undefined ? undefined : fired);
+  return viewResult(system, queue, leadMs === undefined ? undefined : fired);
 }
 
 const declarationFields = {
@@ -217,7 +217,7 @@ const declare = defineCommand({
   op: 'declare',
   number: 217,
   since: 4,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   reserve: () => 'limited',
   step: false,
   batches: false,
@@ -237,7 +237,7 @@ const calendardeclare = defineCommand({
   op: 'calendardeclare',
   number: 231,
   since: 5,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   reserve: () => 'limited',
   step: false,
   batches: false,
@@ -258,7 +258,7 @@ const fire = defineCommand({
   op: 'fire',
   number: 218,
   since: 4,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   reserve: () => 'limited',
   step: false,
   batches: false,
@@ -272,11 +272,11 @@ const calendarfire = defineCommand({
   op: 'calendarfire',
   number: 232,
   since: 5,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   reserve: () => 'limited',
   step: false,
   batches: false,
-  fields: { ...firingFields, leadMs: milliseconds, missed: stretch, overlap: oneOf(OVERLAPS) },
+  fields: { ...firingFields, leadMs: milliseconds, missed: occurrenceRange, overlap: oneOf(OVERLAPS) },
   events: null,
   run: runFire,
 });
@@ -286,7 +286,7 @@ const unschedule = defineCommand({
   op: 'unschedule',
   number: 219,
   since: 4,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   step: false,
   batches: false,
   fields: { name: text },
@@ -296,7 +296,7 @@ const unschedule = defineCommand({
     const fields = queue.part('schedule');
     if (fields.size === 0) return NO;
     fields.clear();
-    queue.runs.forget(DECLARED);
+    queue.runs.forget(DECLARED_ID);
     return YES;
   },
 });
@@ -306,10 +306,10 @@ const schedule = defineQuery({
   op: 'schedule',
   number: 225,
   since: 4,
-  touches: needs('inspect'),
+  touches: needsRight('inspect'),
   step: false,
   fields: { name: text },
-  run: ({ system }, { name }) => answer(system, new StoredQueue(system, name)),
+  run: ({ system }, { name }) => viewResult(system, new StoredQueue(system, name)),
 });
 
 export const scheduleCommands = [declare, calendardeclare, fire, calendarfire, unschedule] as const;

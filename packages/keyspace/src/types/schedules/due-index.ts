@@ -20,7 +20,7 @@ const INDEX_KEY = '#schedules';
 /** A hash with the lead of the last sweep, and the member at which it continues until it has ended. */
 const SWEEP_KEY = '#schedulesweep';
 const [LEAD_FIELD, CURSOR_FIELD] = ['lead', 'from'];
-const SWEPT_BY_ENTRY = 200;
+const MAX_SWEPT_PER_ENTRY = 200;
 
 /** The stored schedules that are due, and the time of the next one. */
 export interface DueSchedules {
@@ -31,7 +31,7 @@ export interface DueSchedules {
   readonly isSweeping: boolean;
 }
 
-export function storedRecordOf(system: Database, name: string, id: string): StoredScheduleRecord | null {
+export function readStoredRecord(system: Database, name: string, id: string): StoredScheduleRecord | null {
   return JSON.parse(queuePart(system, 'timetable', name).text(id) ?? 'null');
 }
 
@@ -46,17 +46,17 @@ export function setDue(system: Database, name: string, id: string, at: number | 
   });
 }
 
-/** Returns up to `most` schedules that are due at the calendar time `now`, the earliest first. */
-export function dueSchedules(system: Database, now: number, most: number): DueSchedules {
+/** Returns up to `max` schedules that are due at the calendar time `now`, the earliest first. */
+export function dueSchedules(system: Database, now: number, max: number): DueSchedules {
   const index = contentAt(system, INDEX_KEY, 'zset');
   const isSweeping = index !== null && sweepCursor(system) !== null;
   const due: DueSchedule[] = [];
   for (const [place] of index?.order.walk() ?? []) {
     const at = decodeScore(textOf(index?.get(memberAt(place)) ?? ''));
-    if (at > now || due.length === most) return { due, nextAt: at, isSweeping };
-    const [name, id] = namesIn(memberAt(place));
+    if (at > now || due.length === max) return { due, nextAt: at, isSweeping };
+    const [name, id] = parseMember(memberAt(place));
     const bytes = queuePart(system, 'templates', name).text(id)?.length ?? 0;
-    due.push({ name, id, record: storedRecordOf(system, name, id), bytes });
+    due.push({ name, id, record: readStoredRecord(system, name, id), bytes });
   }
   return { due, nextAt: Number.POSITIVE_INFINITY, isSweeping };
 }
@@ -70,10 +70,10 @@ export function sweep(system: Database): void {
   const index = contentAt(system, INDEX_KEY, 'zset');
   const members: (readonly [member: string, dueAt: number])[] = [];
   for (const [member, item] of index?.walk(index.rank(from)) ?? [])
-    if (members.push([member, decodeScore(textOf(item))]) > SWEPT_BY_ENTRY) break;
-  for (const [member, dueAt] of members.slice(0, SWEPT_BY_ENTRY)) {
-    const [name, id] = namesIn(member);
-    const record = storedRecordOf(system, name, id);
+    if (members.push([member, decodeScore(textOf(item))]) > MAX_SWEPT_PER_ENTRY) break;
+  for (const [member, dueAt] of members.slice(0, MAX_SWEPT_PER_ENTRY)) {
+    const [name, id] = parseMember(member);
+    const record = readStoredRecord(system, name, id);
     if (record === null) setDue(system, name, id, null);
     else if (
       dueAt > now &&
@@ -81,7 +81,7 @@ export function sweep(system: Database): void {
     )
       setDue(system, name, id, now);
   }
-  storeSweep(system, members[SWEPT_BY_ENTRY]?.[0] ?? null);
+  storeSweep(system, members[MAX_SWEPT_PER_ENTRY]?.[0] ?? null);
 }
 
 /**
@@ -112,7 +112,7 @@ function storeSweep(system: Database, cursor: string | null): void {
   });
 }
 
-function namesIn(member: string): readonly [name: string, id: string] {
+function parseMember(member: string): readonly [name: string, id: string] {
   const reader = new PackedReader(member);
   return [reader.text(), reader.rest()];
 }

@@ -12,9 +12,9 @@ export function isValidSpec(spec: string): boolean {
 }
 
 export const occurrence = optional(tuple(milliseconds, float));
-export const stretch = optional(tuple(milliseconds, milliseconds, atLeast(1, natural)));
+export const occurrenceRange = optional(tuple(milliseconds, milliseconds, atLeast(1, natural)));
 
-export const feedsQueue = ({ name }: { readonly name: string }): OwnNames => [
+export const scheduleTouches = ({ name }: { readonly name: string }): OwnNames => [
   ['put', name],
   ['work', name],
 ];

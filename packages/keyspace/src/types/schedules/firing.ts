@@ -4,7 +4,7 @@ import { addJobs } from '../jobs/add.ts';
 import { MAX_JOBS_PER_ENTRY } from '../jobs/job-options.ts';
 import { decodeJob, NO_HEADER } from '../jobs/job-record.ts';
 import type { StoredQueue } from '../jobs/stored-queue.ts';
-import { DECLARED, DECLARED_KEY, encodeRunNote } from './run-note.ts';
+import { DECLARED_ID, DECLARED_KEY, encodeRunNote } from './run-note.ts';
 import {
   alreadyRunUntil,
   type Fired,
@@ -82,7 +82,7 @@ export function addRun(
   isManual: boolean,
 ): string {
   const { header, payload } =
-    id === DECLARED
+    id === DECLARED_ID
       ? { header: NO_HEADER, payload: `{"scheduledAt":${at}}` }
       : decodeJob('', queue.part('templates').text(id) ?? '');
   const isLogged = system.version >= 5;
@@ -95,7 +95,7 @@ export function addRun(
       extras: header.extras,
       dedupUntil: 'finished',
       dedupMs: null,
-      keys: [id === DECLARED ? DECLARED_KEY : id],
+      keys: [id === DECLARED_ID ? DECLARED_KEY : id],
       dedupKeys: [],
       payloads: [payload],
       at: null,
@@ -111,10 +111,10 @@ export function addRun(
 }
 
 /** Cancels the jobs of earlier occurrences that have had no attempt, and returns their number. */
-function cancelWaitingRuns(queue: StoredQueue, id: string, most: number): number {
+function cancelWaitingRuns(queue: StoredQueue, id: string, max: number): number {
   let count = 0;
   // A started run may come first, and must not use up a limit of 1.
-  for (const jobId of queue.runs.unfinishedOccurrences(id, most + 1)) {
+  for (const jobId of queue.runs.unfinishedOccurrences(id, max + 1)) {
     const job = queue.find(jobId);
     if (job === null || /* mark: run-has-started */ job.attempt > 0) continue;
     queue.runs.markReplaced(id, jobId);

@@ -3,7 +3,7 @@ import { shortReason } from '../jobs/job-notes.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import type { QueuePart } from '../jobs/queue-keys.ts';
 import type { StoredPart } from '../jobs/stored-part.ts';
-import { DECLARED, decodeRunNote } from './run-note.ts';
+import { DECLARED_ID, decodeRunNote } from './run-note.ts';
 import { MAX_COUNTED_OCCURRENCES, type OccurrenceRange, RUN_OUTCOMES, type RunView } from './views.ts';
 
 const MAX_RECENT_RUNS = 10;
@@ -55,11 +55,11 @@ export class RunLog {
     return content === null ? 0 : content.rank(packedText(id) + AFTER_IDS) - content.rank(packedText(id));
   }
 
-  /** Returns the jobs of occurrences among the schedule's first `most` unfinished runs, oldest first. */
-  unfinishedOccurrences(id: string, most: number): string[] {
+  /** Returns the jobs of occurrences among the schedule's first `max` unfinished runs, oldest first. */
+  unfinishedOccurrences(id: string, max: number): string[] {
     const [prefix, { content }] = [packedText(id), this.#part('unfinished')];
     const jobIds: string[] = [];
-    let left = most;
+    let left = max;
     for (const [field, kind] of content?.walk(content.rank(prefix)) ?? []) {
       if (!field.startsWith(prefix) || left-- === 0) break;
       if (/* mark: run-is-occurrence */ textOf(kind) === OCCURRENCE) jobIds.push(field.slice(prefix.length));
@@ -82,7 +82,7 @@ export class RunLog {
     const [unfinished, field] = [this.#part('unfinished'), packedText(id) + jobId];
     const isReplaced = unfinished.text(field) === REPLACED;
     /* mark: run-is-finished */ unfinished.delete(field);
-    if (this.#part(id === DECLARED ? 'schedule' : 'timetable').text(id) === undefined) return;
+    if (this.#part(id === DECLARED_ID ? 'schedule' : 'timetable').text(id) === undefined) return;
     if (isReplaced) {
       this.skipped(id, [at, at, 1], 'overlap');
       return;

@@ -1,7 +1,7 @@
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 
 /** The id of the schedule that processes declare for a queue. The id of a stored schedule is never empty. */
-export const DECLARED = '';
+export const DECLARED_ID = '';
 
 /** The concurrency key of all jobs in the queue of a declared schedule, which keeps its runs from overlapping. */
 export const DECLARED_KEY = 'schedule';

@@ -14,17 +14,17 @@ import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvError, NO, NONE, YES } from '../../operation/result.ts';
 import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
-import { needs, touchesAll } from '../../operation/touches.ts';
+import { needsRight, touchesAll } from '../../operation/touches.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG, record } from '../jobs/fields.ts';
 import { MAX_JOB_KEY_BYTES, MAX_JOBS_PER_ENTRY, MAX_PRIORITY } from '../jobs/job-options.ts';
 import { decodeJob, encodeJob, NO_HEADER, RANDOM_ID_BYTES } from '../jobs/job-record.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
-import { setDue, storedRecordOf, sweep } from './due-index.ts';
-import { feedsQueue, INVALID_SPEC, isValidSpec, occurrence, stretch } from './fields.ts';
+import { readStoredRecord, setDue, sweep } from './due-index.ts';
+import { INVALID_SPEC, isValidSpec, occurrence, occurrenceRange, scheduleTouches } from './fields.ts';
 import { addRun, isOutdated, runOccurrence } from './firing.ts';
-import { DECLARED } from './run-note.ts';
+import { DECLARED_ID } from './run-note.ts';
 import {
   corrected,
   correctionOf,
@@ -71,7 +71,7 @@ function firingTimeOf({ next, isPaused }: StoredScheduleRecord): number | null {
   return /* mark: schedule-is-paused */ isPaused ? null : (next?.[0] ?? null);
 }
 
-const setting = record({
+const settingField = record({
   id: text,
   spec: text,
   skipAfterMs: optional(milliseconds),
@@ -80,8 +80,8 @@ const setting = record({
   payload: text,
 });
 
-function faultOf({ id, spec, extras, payload }: ValueOf<typeof setting>): KvError | null {
-  if (id === DECLARED || id.length > MAX_JOB_KEY_BYTES) return INVALID_ID;
+function validateSetting({ id, spec, extras, payload }: ValueOf<typeof settingField>): KvError | null {
+  if (id === DECLARED_ID || id.length > MAX_JOB_KEY_BYTES) return INVALID_ID;
   if (!isValidSpec(spec)) return INVALID_SPEC;
   if (extras.priority > MAX_PRIORITY) return PRIORITY_TOO_HIGH;
   return payload.length > MAX_SCHEDULE_VALUE_BYTES ? VALUE_TOO_LONG : null;
@@ -94,7 +94,7 @@ function startSpecAfter(before: StoredScheduleRecord | null, spec: string): stri
 }
 
 /** Returns false if the schedule is already stored like this. */
-function set(system: Database, queue: StoredQueue, given: ValueOf<typeof setting>): boolean {
+function set(system: Database, queue: StoredQueue, given: ValueOf<typeof settingField>): boolean {
   const { id, spec, skipAfterMs, terms, extras, payload } = given;
   const template = encodeJob({
     id: '',
@@ -105,7 +105,7 @@ function set(system: Database, queue: StoredQueue, given: ValueOf<typeof setting
   });
   const isNewTemplate = queue.part('templates').text(id) !== template;
   if (isNewTemplate) queue.part('templates').set(id, template);
-  const before = storedRecordOf(system, queue.name, id);
+  const before = readStoredRecord(system, queue.name, id);
   if (/* mark: same-stored-spec */ before?.spec === spec && before.skipAfterMs === skipAfterMs)
     return isNewTemplate;
   const { time } = system;
@@ -126,7 +126,7 @@ const setschedules = defineCommand({
   op: 'setschedules',
   number: 234,
   since: 5,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   grows: true,
   copiedBytes: ({ name, schedules }) =>
     schedules.reduce(
@@ -135,12 +135,12 @@ const setschedules = defineCommand({
     ),
   step: false,
   batches: false,
-  fields: { name: text, schedules: list(setting) },
+  fields: { name: text, schedules: list(settingField) },
   events: null,
   run({ system }, { name, schedules }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (schedules.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
-    const fault = schedules.map(faultOf).find((each) => each !== null);
+    const fault = schedules.map(validateSetting).find((each) => each !== null);
     if (fault !== undefined) return fault;
     const queue = new StoredQueue(system, name);
     return { kind: 'integer', value: schedules.filter((each) => set(system, queue, each)).length };
@@ -152,7 +152,7 @@ const deleteschedules = defineCommand({
   op: 'deleteschedules',
   number: 235,
   since: 5,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   step: false,
   batches: false,
   fields: { name: text, ids: list(text) },
@@ -178,13 +178,13 @@ const pauseschedule = defineCommand({
   op: 'pauseschedule',
   number: 205,
   since: 6,
-  touches: feedsQueue,
+  touches: scheduleTouches,
   step: false,
   batches: false,
   fields: { name: text, id: text, paused: boolean },
   events: null,
   run({ system, time }, { name, id, paused }) {
-    const found = storedRecordOf(system, name, id);
+    const found = readStoredRecord(system, name, id);
     if (found === null) return NONE;
     if (paused === (found.isPaused ?? false)) return NO;
     const change = paused ? { isPaused: paused } : { isPaused: undefined, resumedAt: time, changedAt: time };
@@ -193,21 +193,25 @@ const pauseschedule = defineCommand({
   },
 });
 
-const named = { name: text, id: text, revision: position };
-const move = record({ ...named, next: occurrence });
-const firing = record({
-  ...named,
+const identityFields = { name: text, id: text, revision: position };
+const moveField = record({ ...identityFields, next: occurrence });
+const firingField = record({
+  ...identityFields,
   at: milliseconds,
   next: occurrence,
-  missed: stretch,
+  missed: occurrenceRange,
   overlap: oneOf(OVERLAPS),
   random: text,
 });
-const delay = record({ ...named, ms: natural });
+const delayField = record({ ...identityFields, ms: natural });
 
 /** Gives a schedule that was changed, or whose calendar was corrected, its next occurrence. Any other keeps the one that it has. */
-function runMove(system: Database, leadMs: number, { name, id, revision, next }: ValueOf<typeof move>): void {
-  const found = storedRecordOf(system, name, id);
+function setNextOccurrence(
+  system: Database,
+  leadMs: number,
+  { name, id, revision, next }: ValueOf<typeof moveField>,
+): void {
+  const found = readStoredRecord(system, name, id);
   if (found === null) setDue(system, name, id, null);
   if (found?.revision !== revision) return;
   const correction = correctionOf(found, leadMs, system.time);
@@ -247,9 +251,9 @@ const fireschedules = defineCommand({
   batches: false,
   fields: {
     leadMs: milliseconds,
-    moves: list(move),
-    firings: list(firing),
-    delays: list(delay),
+    moves: list(moveField),
+    firings: list(firingField),
+    delays: list(delayField),
     bytes: natural,
   },
   events: null,
@@ -259,13 +263,13 @@ const fireschedules = defineCommand({
     if (isOutdated(system, leadMs)) return { kind: 'value', value: '[]' };
     const now = time - leadMs;
     sweep(system);
-    for (const each of moves) runMove(system, leadMs, each);
+    for (const each of moves) setNextOccurrence(system, leadMs, each);
     for (const { name, id, revision, ms } of delays)
-      if (storedRecordOf(system, name, id)?.revision === revision) setDue(system, name, id, now + ms);
+      if (readStoredRecord(system, name, id)?.revision === revision) setDue(system, name, id, now + ms);
     let [bytesLeft, replacementsLeft] = [bytes, MAX_JOBS_PER_ENTRY];
     const results = firings.map((each): Fired | null => {
       const { name, id, revision, at, next } = each;
-      const found = storedRecordOf(system, name, id);
+      const found = readStoredRecord(system, name, id);
       if (
         found === null ||
         /* mark: stored-is-changed */ found.revision !== revision ||
@@ -298,9 +302,9 @@ const runschedule = defineCommand({
   op: 'runschedule',
   number: 237,
   since: 5,
-  touches: feedsQueue,
-  grows: ({ id }) => id !== DECLARED,
-  reserve: ({ id }) => (id === DECLARED ? 'limited' : null),
+  touches: scheduleTouches,
+  grows: ({ id }) => id !== DECLARED_ID,
+  reserve: ({ id }) => (id === DECLARED_ID ? 'limited' : null),
   copiedBytes: ({ id }) => RUN_BYTES + ID_COPIES * id.length,
   step: false,
   batches: false,
@@ -313,7 +317,7 @@ const runschedule = defineCommand({
   run({ system }, { name, id, random }) {
     if (random.length !== RANDOM_ID_BYTES) return INVALID_RANDOM;
     const queue = new StoredQueue(system, name);
-    if (queue.part(id === DECLARED ? 'schedule' : 'timetable').text(id) === undefined) return NONE;
+    if (queue.part(id === DECLARED_ID ? 'schedule' : 'timetable').text(id) === undefined) return NONE;
     return { kind: 'value', value: addRun(system, queue, id, calendarTime(system), random, true) };
   },
 });
@@ -323,7 +327,7 @@ const storedschedules = defineQuery({
   op: 'storedschedules',
   number: 238,
   since: 5,
-  touches: needs('work'),
+  touches: needsRight('work'),
   step: false,
   fields: { name: text, from: text, count: natural },
   run({ system, time }, { name, from, count }) {

@@ -13,13 +13,13 @@ import { emitChange, emitStore, emitsOnKey } from '../../operation/events.ts';
 import { integer, list, natural, oneOf, optional, text } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery, defineQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
-import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../../operation/reads/listing.ts';
+import { limitSteps, mapSteps, runToArray, type Steps, valueListing } from '../../operation/reads/listing.ts';
 import { chooseRandomMembers, sample } from '../../operation/reads/random-members.ts';
 import { ANSWER_TOO_LARGE, NO, YES } from '../../operation/result.ts';
 import { movesKey, readsKey, readsKeys, storesAt, writesKey } from '../../operation/touches.ts';
 import { type Combination, combinationCost, combine, type Inputs, openSets } from './combine.ts';
 
-const how = oneOf(['inter', 'union', 'diff']);
+const combination = oneOf(['inter', 'union', 'diff']);
 
 /** Adds members; the result counts those that are new. */
 const sadd = defineCommand({
@@ -121,20 +121,20 @@ const sstore = defineCommand({
   touches: storesAt,
   grows: true,
   batches: false,
-  fields: { to: text, how, keys: list(text) },
+  fields: { to: text, how: combination, keys: list(text) },
   events: ({ to, how }, at) => emitStore(at(to), 's', `s${how}store`),
   cost(database, { to, how, keys }, maxWork) {
     const sets = openSets(database, how, keys);
     if ('kind' in sets) return FREE;
     return combinationCost(how, sets, maxWork, (left) =>
-      storeCost(database, to, 'set', membersOf(how, sets), left),
+      storeCost(database, to, 'set', combineMembers(how, sets), left),
     );
   },
   run(database, { to, how, keys }) {
     const sets = openSets(database, how, keys);
     if ('kind' in sets) return sets;
     const entries = mapSteps(combine(how, sets), ({ member }) => [member, ''] as const);
-    return putCollection(database, to, 'set', itemsOf(entries));
+    return putCollection(database, to, 'set', runToArray(entries));
   },
 });
 
@@ -147,12 +147,12 @@ const scombine = defineListQuery({
   number: 40,
   since: 3,
   touches: readsKeys,
-  fields: { how, keys: list(text), limit: natural },
+  fields: { how: combination, keys: list(text), limit: natural },
   cost(database, { how, keys, limit }, maxWork) {
     const sets = openSets(database, how, keys);
     if ('kind' in sets) return FREE;
     return combinationCost(how, sets, maxWork, (left) =>
-      answerCost(limitSteps(membersOf(how, sets), limit), left),
+      answerCost(limitSteps(combineMembers(how, sets), limit), left),
     );
   },
   list(database, { how, keys, limit }) {
@@ -162,7 +162,7 @@ const scombine = defineListQuery({
       const [set] = sets;
       return valueListing(set?.size ?? 0, () => mapSteps(set?.walk() ?? [], ([member]) => member));
     }
-    return valueListing(null, () => limitSteps(membersOf(how, sets), limit));
+    return valueListing(null, () => limitSteps(combineMembers(how, sets), limit));
   },
 });
 
@@ -207,7 +207,7 @@ const srandom = defineQuery({
   },
 });
 
-function membersOf(how: Combination, sets: Inputs): Steps<string> {
+function combineMembers(how: Combination, sets: Inputs): Steps<string> {
   return mapSteps(combine(how, sets), ({ member }) => member);
 }
 

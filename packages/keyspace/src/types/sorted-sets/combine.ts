@@ -61,14 +61,14 @@ export function openCombination(database: Database, combined: Combined): OpenCom
 }
 
 /** Yields the members of the combination in byte order. A member keeps the value from the first input that has one. */
-export function byMember(open: OpenCombination): Steps<KvScored> {
+export function combineByMember(open: OpenCombination): Steps<KvScored> {
   return mapSteps(combine(open.how, open.inputs), (match) => scoreMatch(open, match));
 }
 
 /** Lists the first `limit` members of the combination, from the lowest score up; 0 means all. */
 export function listByScore(open: OpenCombination, limit: number): Listing {
   const { how, inputs, unscored } = open;
-  const unordered = (): Steps<KvScored> => limitSteps(byMember(open), limit);
+  const unordered = (): Steps<KvScored> => limitSteps(combineByMember(open), limit);
   const [first = null, ...others] = inputs;
   if (how === 'diff') {
     // A difference keeps the scores of its first input, which is sorted already.
@@ -96,7 +96,7 @@ export function compareScored(a: KvScored, b: KvScored): number {
 }
 
 /** Converts members to the entries of a sorted set. */
-export function entriesOf(members: readonly KvScored[]): readonly Entry[] {
+export function toEntries(members: readonly KvScored[]): readonly Entry[] {
   return members.map(({ member, score, value }) => [member, encodeScored(score, value)]);
 }
 
@@ -106,7 +106,7 @@ function* sortInBatches(open: OpenCombination, batchSize: number): Steps<KvScore
   for (let more = true; more; ) {
     more = false;
     const batch = new Heap<KvScored>((a, b) => compareScored(a, b) > 0);
-    for (const each of byMember(open)) {
+    for (const each of combineByMember(open)) {
       yield;
       if (each === undefined || (last !== undefined && compareScored(each, last) <= 0)) continue;
       if (batch.size < batchSize) {

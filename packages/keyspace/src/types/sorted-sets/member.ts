@@ -4,11 +4,11 @@ import { type KvItem, textOf } from '../../storage/values/item.ts';
 
 const SCORE_BYTES = 8;
 /** Separates the score from the optional value. */
-const VALUE = '\x01';
+const VALUE_MARKER = '\x01';
 
 /** Encodes a member's score and value as a sorted set stores them. */
 export function encodeScored(score: number, value: string | null): string {
-  return encodeScore(score) + (value === null ? '' : VALUE + value);
+  return encodeScore(score) + (value === null ? '' : VALUE_MARKER + value);
 }
 
 /** Decodes a member's stored score and value. */

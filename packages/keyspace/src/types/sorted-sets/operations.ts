@@ -27,7 +27,7 @@ import {
 } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery, defineQuery } from '../../operation/operation.ts';
 import { answerScored } from '../../operation/reads/answer.ts';
-import { itemsOf, mapSteps, type Steps, scoredListing } from '../../operation/reads/listing.ts';
+import { mapSteps, runToArray, type Steps, scoredListing } from '../../operation/reads/listing.ts';
 import { chooseRandomMembers, sample } from '../../operation/reads/random-members.ts';
 import { ANSWER_TOO_LARGE, error, type KvResult, type KvScored, NONE } from '../../operation/result.ts';
 import { readsKey, readsKeys, storesAt, writesKey, writesKeys } from '../../operation/touches.ts';
@@ -35,9 +35,9 @@ import { DATA_TYPES } from '../../storage/data-types.ts';
 import { memberAt } from '../../storage/entries/number-text.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { combinationCost } from '../sets/combine.ts';
-import { byMember, compareScored, entriesOf, listByScore, openCombination } from './combine.ts';
+import { combineByMember, compareScored, listByScore, openCombination, toEntries } from './combine.ts';
 import { decodeScored, encodeScored } from './member.ts';
-import { type Found, findRange, type Range, range } from './range.ts';
+import { findRange, type Range, type ResolvedRange, range } from './range.ts';
 
 const NOT_A_NUMBER = error('ERR resulting score is not a number (NaN)');
 const direction = oneOf(['up', 'down']);
@@ -79,7 +79,7 @@ const zadd = defineCommand({
       let changed = 0;
       for (const { 0: score, 1: member, 2: value } of items) {
         const before = lookUp(set, member);
-        if (!may(when, before, score)) continue;
+        if (!maySetScore(when, before, score)) continue;
         const next = before !== null && (options.keep || before.score === score) ? before.score : score;
         const held = value ?? before?.value ?? null;
         if (before !== null && next === before.score && held === before.value) continue;
@@ -108,7 +108,7 @@ const zincrby = defineCommand({
       const score = (before?.score ?? 0) + delta;
       if (before !== null && when.nx) return NONE;
       if (Number.isNaN(score)) return NOT_A_NUMBER;
-      if (!may(when, before, score)) return NONE;
+      if (!maySetScore(when, before, score)) return NONE;
       if (before?.score !== score) set.set(member, encodeScored(score, before?.value ?? null));
       return { kind: 'float', value: score };
     });
@@ -152,11 +152,11 @@ const zremrange = defineCommand({
       const found = findRange(set, range);
       const count = found.end - found.from;
       if (shouldRebuild(set, count)) {
-        const before = membersOf(set, { ...found, from: 0, end: found.from }, false);
-        const after = membersOf(set, { ...found, from: found.end, end: set.size }, false);
+        const before = walkMembers(set, { ...found, from: 0, end: found.from }, false);
+        const after = walkMembers(set, { ...found, from: found.end, end: set.size }, false);
         set.refill([...before, ...after].sort().map((member) => [member, set.get(member) ?? '']));
       } else {
-        removeMembers(set, [...membersOf(set, found, false)]);
+        removeMembers(set, [...walkMembers(set, found, false)]);
       }
       return { kind: 'integer', value: count };
     });
@@ -195,7 +195,7 @@ const zpop = defineCommand({
 });
 
 /** The fields that describe a union, intersection or difference of sorted sets: see `Combined`. */
-const combined = {
+const combinationFields = {
   how: oneOf(['inter', 'union', 'diff']),
   keys: list(text),
   weights: list(float),
@@ -213,20 +213,20 @@ const zstore = defineCommand({
   touches: storesAt,
   grows: true,
   batches: false,
-  fields: { to: text, ...combined },
+  fields: { to: text, ...combinationFields },
   events: ({ to, how }, at) => emitStore(at(to), 'z', `z${how}store`),
   cost(database, { to, ...asked }, maxWork) {
     const open = openCombination(database, asked);
     if (open.kind === 'error') return FREE;
     return combinationCost(open.how, open.inputs, maxWork, (left) =>
-      storeCost(database, to, 'zset', byMember(open), left),
+      storeCost(database, to, 'zset', combineByMember(open), left),
     );
   },
   run(database, { to, ...asked }) {
     const open = openCombination(database, asked);
     return open.kind === 'error'
       ? open
-      : putCollection(database, to, 'zset', entriesOf(itemsOf(byMember(open))));
+      : putCollection(database, to, 'zset', toEntries(runToArray(combineByMember(open))));
   },
 });
 
@@ -242,24 +242,24 @@ const zstorerange = defineCommand({
   events: ({ to }, at) => emitStore(at(to), 'z', 'zrangestore'),
   cost: (database, { to, key, ...asked }, maxWork) =>
     costAt(database, key, 'zset', (set) => {
-      const page = pageOf(set, asked);
+      const page = resolvePage(set, asked);
       const work = sortingWork(page.end - page.from);
       if (work > maxWork) return { work };
-      const members = mapSteps(membersOf(set, page, false), (member) => lookUp(set, member) as KvScored);
+      const members = mapSteps(walkMembers(set, page, false), (member) => lookUp(set, member) as KvScored);
       return plusWork(storeCost(database, to, 'zset', members, maxWork - work), work);
     }),
   run(database, { to, key, ...asked }) {
     const found: KvScored[] = [];
     const result = database.read(key, 'zset', (set): KvResult => {
       if (set === null) return NONE;
-      const page = pageOf(set, asked);
+      const page = resolvePage(set, asked);
       if (!database.mayLook(page.end - page.from)) return ANSWER_TOO_LARGE;
-      for (const member of membersOf(set, page, false)) found.push(lookUp(set, member) as KvScored);
+      for (const member of walkMembers(set, page, false)) found.push(lookUp(set, member) as KvScored);
       return NONE;
     });
     if (result.kind === 'error') return result;
     found.sort((a, b) => (a.member < b.member ? -1 : 1));
-    return putCollection(database, to, 'zset', entriesOf(found));
+    return putCollection(database, to, 'zset', toEntries(found));
   },
 });
 
@@ -288,9 +288,9 @@ const zrange = defineListQuery({
   list(database, { key, range, direction, offset, count }) {
     return database.read(key, 'zset', (set) => {
       if (set === null) return scoredListing(0, () => []);
-      const page = pageOf(set, { range, direction, offset, count });
+      const page = resolvePage(set, { range, direction, offset, count });
       return scoredListing(page.end - page.from, () =>
-        lookUpAll(set, membersOf(set, page, direction === 'down')),
+        lookUpAll(set, walkMembers(set, page, direction === 'down')),
       );
     });
   },
@@ -302,17 +302,17 @@ const zcombine = defineQuery({
   number: 54,
   since: 3,
   touches: readsKeys,
-  fields: { ...combined, limit: natural },
+  fields: { ...combinationFields, limit: natural },
   cost(database, asked, maxWork) {
     const open = openCombination(database, asked);
     if (open.kind === 'error') return FREE;
     // All members are sorted, whatever the limit is.
-    return combinationCost(open.how, open.inputs, maxWork, (left) => answerCost(byMember(open), left));
+    return combinationCost(open.how, open.inputs, maxWork, (left) => answerCost(combineByMember(open), left));
   },
   run(database, { limit, ...asked }) {
     const open = openCombination(database, asked);
     if (open.kind === 'error') return open;
-    const members = itemsOf(byMember(open)).sort(compareScored);
+    const members = runToArray(combineByMember(open)).sort(compareScored);
     return answerScored(database, null, limit === 0 ? members : members.slice(0, limit));
   },
   list(database, { limit, ...asked }) {
@@ -383,7 +383,7 @@ function lookUp(set: Content, member: string): KvScored | null {
   return item === undefined ? null : decodeScored(member, item);
 }
 
-function may(when: When, before: KvScored | null, score: number): boolean {
+function maySetScore(when: When, before: KvScored | null, score: number): boolean {
   if (before === null) return !when.xx;
   return !when.nx && !(when.gt && score <= before.score) && !(when.lt && score >= before.score);
 }
@@ -396,20 +396,20 @@ interface Page {
   readonly count: number | null;
 }
 
-function pageOf(set: Content, { range, direction, offset, count }: Page): Found {
+function resolvePage(set: Content, { range, direction, offset, count }: Page): ResolvedRange {
   const down = direction === 'down';
   const { order, from, end } = findRange(set, range, down);
-  const most = Math.min(count ?? end - from, Math.max(0, end - from - offset));
-  const first = down ? end - offset - most : from + offset;
-  return { order, from: first, end: first + most };
+  const max = Math.min(count ?? end - from, Math.max(0, end - from - offset));
+  const first = down ? end - offset - max : from + offset;
+  return { order, from: first, end: first + max };
 }
 
 function membersAtEnd(set: Content, side: 'min' | 'max', count: number): Iterable<string> {
   const from = side === 'max' ? Math.max(0, set.size - count) : 0;
-  return membersOf(set, { order: set.order, from, end: Math.min(set.size, from + count) }, side === 'max');
+  return walkMembers(set, { order: set.order, from, end: Math.min(set.size, from + count) }, side === 'max');
 }
 
-function* membersOf(set: Content, { order, from, end }: Found, down: boolean): Iterable<string> {
+function* walkMembers(set: Content, { order, from, end }: ResolvedRange, down: boolean): Iterable<string> {
   let left = end - from;
   if (left <= 0) return;
   for (const [place] of order.walk(down ? end - 1 : from, down)) {

@@ -1,11 +1,11 @@
-import { type Span, spanOf } from '../../operation/collections/span.ts';
+import { resolveSpan, type Span } from '../../operation/collections/span.ts';
 import { type Field, flags, float, integer, oneOf, optional, text, tuple } from '../../operation/fields.ts';
-import { scoreOrder } from '../../storage/entries/number-text.ts';
+import { sortableScore } from '../../storage/entries/number-text.ts';
 import type { Content, Entries } from '../../storage/entries/types.ts';
 import type { KvInteger } from '../../storage/values/integer.ts';
 
 /** Says which bounds of a range are exclusive. */
-export interface Open {
+export interface ExclusiveBounds {
   readonly min: boolean;
   readonly max: boolean;
 }
@@ -14,9 +14,14 @@ export interface Open {
 export type Range =
   /** By rank, inclusive. Negative ranks count from the end. In descending order, rank 0 is the highest score. */
   | { readonly by: 'rank'; readonly from: KvInteger; readonly to: KvInteger }
-  | { readonly by: 'score'; readonly min: number; readonly max: number; readonly open: Open }
+  | { readonly by: 'score'; readonly min: number; readonly max: number; readonly open: ExclusiveBounds }
   /** By the byte order of the members; null means unbounded. */
-  | { readonly by: 'lex'; readonly min: string | null; readonly max: string | null; readonly open: Open };
+  | {
+      readonly by: 'lex';
+      readonly min: string | null;
+      readonly max: string | null;
+      readonly open: ExclusiveBounds;
+    };
 
 const by = oneOf(['rank', 'score', 'lex']);
 const open = flags(['min', 'max']);
@@ -52,25 +57,25 @@ export const range: Field<Range> = {
 };
 
 /** A resolved range: a span of ranks in the score index or, for `lex`, in the byte order of the members. */
-export interface Found extends Span {
+export interface ResolvedRange extends Span {
   readonly order: Entries;
 }
 
 /** @param down true if ranks count from the highest score. */
-export function findRange(set: Content, range: Range, down = false): Found {
+export function findRange(set: Content, range: Range, down = false): ResolvedRange {
   const { size } = set;
   switch (range.by) {
     case 'rank': {
-      const { from, end } = spanOf(range.from, range.to, size);
+      const { from, end } = resolveSpan(range.from, range.to, size);
       return { order: set.order, ...(down ? { from: size - end, end: size - from } : { from, end }) };
     }
     case 'score': {
-      const [min, max] = [scoreOrder(range.min), scoreOrder(range.max)];
-      const from = set.order.rank(range.open.min ? behind(min) : min);
+      const [min, max] = [sortableScore(range.min), sortableScore(range.max)];
+      const from = set.order.rank(range.open.min ? keyAfterScore(min) : min);
       return {
         order: set.order,
         from,
-        end: Math.max(from, set.order.rank(range.open.max ? max : behind(max))),
+        end: Math.max(from, set.order.rank(range.open.max ? max : keyAfterScore(max))),
       };
     }
     case 'lex': {
@@ -83,7 +88,7 @@ export function findRange(set: Content, range: Range, down = false): Found {
 }
 
 /** Returns the smallest string that sorts after all strings that start with this encoded score. */
-function behind(order: string): string {
+function keyAfterScore(order: string): string {
   let at = order.length - 1;
   while (order.charCodeAt(at) === 0xff) at--;
   return order.slice(0, at) + String.fromCharCode(order.charCodeAt(at) + 1);

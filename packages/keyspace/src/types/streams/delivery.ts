@@ -12,20 +12,20 @@ import {
   tuple,
 } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
-import { arrayToken, nestedResult, Tag, type Token, textToken } from '../../operation/reads/nested.ts';
+import { arrayToken, nestedResult, type ReplyToken, Tag, textToken } from '../../operation/reads/nested.ts';
 import { ANSWER_TOO_LARGE, type KvResult, NONE } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
-import { each, writesKey } from '../../operation/touches.ts';
-import { entryToken } from './entry.ts';
+import { withRight, writesKey } from '../../operation/touches.ts';
+import { entryReply } from './entry.ts';
 import { MAX_NAME_BYTES, NAME_TOO_LONG, noKeyOrGroup } from './groups.ts';
 import { formatId, idField, type StreamId } from './id.ts';
-import { firstOf } from './operations.ts';
+import { limitRanks } from './operations.ts';
 import { Progress } from './progress.ts';
 import {
   changeStream,
   type Group,
   lengthOf,
-  type Ranks,
+  type RankRange,
   readStream,
   type Stream,
   type StreamDraft,
@@ -65,7 +65,7 @@ const xreadgroup = defineCommand({
   number: 175,
   since: 4,
   touches: ({ streams }) =>
-    each(
+    withRight(
       'write',
       streams.map(([key]) => key),
     ),
@@ -86,7 +86,7 @@ const xreadgroup = defineCommand({
     let entries = 0;
     for (const [key, after] of command.streams)
       entries += streamCost(database, key, (stream) => ({
-        work: lengthOf(due(stream, command, after)),
+        work: lengthOf(findDeliverable(stream, command, after)),
       })).work;
     return { work: Math.min(entries, MAX_DELIVERED) * DELIVERY_WORK };
   },
@@ -99,18 +99,18 @@ const xreadgroup = defineCommand({
       );
       if (problem !== null) return problem;
     }
-    const tokens: Token[] = [];
+    const tokens: ReplyToken[] = [];
     let [served, left, isShortened] = [0, MAX_DELIVERED, false];
     for (const [key, after] of streams) {
       changeStream(database, key, (stream) => {
-        const all = due(stream, command, after);
+        const all = findDeliverable(stream, command, after);
         const ranks = { start: all.start, end: Math.min(all.end, all.start + left) };
         const entries = (after === null ? deliverNew : deliverAgain)(database, stream, command, ranks);
         isShortened ||= entries.length < lengthOf(all);
         // An empty list of pending entries tells the client that nothing is pending. So it must not be returned when entries exist but
         // did not fit in the answer.
         if (entries.length === 0 && (after === null || lengthOf(all) > 0)) return NONE;
-        stream.seeConsumer(group, consumer, database.time);
+        stream.touchConsumer(group, consumer, database.time);
         tokens.push(Tag.key + key, arrayToken(entries.length));
         for (const entry of entries) tokens.push(entry);
         served += 1;
@@ -179,16 +179,16 @@ const xclaim = defineCommand({
       const [form, amount] = command.delivered;
       const given = form === 'idle' ? now - Number(amount) : Number(groupTimeOf(database, amount));
       const time = given < 0 || (form === 'time' && amount < 0) || given > now ? now : given;
-      const claimed: Token[] = [];
+      const claimed: ReplyToken[] = [];
       for (const id of ids) {
         const [fields, pending] = [stream.fieldsOf(id), stream.pending(group, id)];
         if (fields === null) stream.deletePending(group, id);
         if (fields === null || (pending === null ? !force : now - pending.time < minIdleMs)) continue;
         const counted = (pending?.deliveries ?? 1n) + (idsOnly ? 0n : 1n);
         stream.setPending(group, { id, consumer, time, deliveries: BigInt(deliveries ?? counted) });
-        claimed.push(idsOnly ? idToken(id) : entryToken(id, fields));
+        claimed.push(idsOnly ? idToken(id) : entryReply(id, fields));
       }
-      if (claimed.length > 0) stream.seeConsumer(group, consumer, now);
+      if (claimed.length > 0) stream.touchConsumer(group, consumer, now);
       return nestedResult([arrayToken(claimed.length), ...claimed]);
     });
   },
@@ -211,11 +211,10 @@ const xautoclaim = defineCommand({
   cost: (database, { key, group, from, count }) =>
     streamCost(database, key, (stream) => {
       const pending = lengthOf(stream.pendingRanks(group, null, from));
-      const most = Math.min(count, MAX_AUTOCLAIMED);
+      const max = Math.min(count, MAX_AUTOCLAIMED);
       return {
         work:
-          Math.min(pending, most * EXAMINED_PER_CLAIM) * EXAMINE_WORK +
-          Math.min(pending, most) * DELIVERY_WORK,
+          Math.min(pending, max * EXAMINED_PER_CLAIM) * EXAMINE_WORK + Math.min(pending, max) * DELIVERY_WORK,
       };
     }),
   run(database, command) {
@@ -223,7 +222,7 @@ const xautoclaim = defineCommand({
     const count = Math.min(command.count, MAX_AUTOCLAIMED);
     return claimIn(database, command, (stream) => {
       const { time } = database;
-      const claimed: (readonly [id: StreamId, deliveries: bigint, token: Token])[] = [];
+      const claimed: (readonly [id: StreamId, deliveries: bigint, token: ReplyToken])[] = [];
       const dropped: StreamId[] = [];
       let [next, examined] = [0n, 0];
       for (const { id, time: deliveredAt, deliveries } of stream.pendingAt(
@@ -240,14 +239,14 @@ const xautoclaim = defineCommand({
           claimed.push([
             id,
             deliveries + (idsOnly ? 0n : 1n),
-            idsOnly ? idToken(id) : entryToken(id, fields),
+            idsOnly ? idToken(id) : entryReply(id, fields),
           ]);
         }
         next = 0n;
       }
       for (const id of dropped) stream.deletePending(group, id);
       for (const [id, deliveries] of claimed) stream.setPending(group, { id, consumer, time, deliveries });
-      if (claimed.length > 0) stream.seeConsumer(group, consumer, time);
+      if (claimed.length > 0) stream.touchConsumer(group, consumer, time);
       return nestedResult([
         arrayToken(3),
         idToken(next),
@@ -261,20 +260,22 @@ const xautoclaim = defineCommand({
 });
 
 /** Locates what `xreadgroup` delivers from one stream: new entries if `after` is null, and otherwise the consumer's pending entries. */
-function due(
+function findDeliverable(
   stream: Stream,
   { group, consumer, count }: Consumer & { readonly count: number },
   after: StreamId | null,
-): Ranks {
-  if (after !== null) return firstOf(stream.pendingRanks(group, consumer, after + 1n), count);
+): RankRange {
+  if (after !== null) return limitRanks(stream.pendingRanks(group, consumer, after + 1n), count);
   const cursor = stream.group(group);
-  return cursor === null ? { start: 0, end: 0 } : firstOf(stream.entryRanks(cursor.lastId + 1n), count);
+  return cursor === null ? { start: 0, end: 0 } : limitRanks(stream.entryRanks(cursor.lastId + 1n), count);
 }
 
 /** Returns the number of entries that are new to a consumer group; null if the key holds no stream with that group. */
 export function undeliveredCount(database: Database, key: string, group: string): number | null {
   const count = readStream(database, key, (stream) =>
-    stream?.group(group) == null ? null : lengthOf(due(stream, { group, consumer: '', count: 0 }, null)),
+    stream?.group(group) == null
+      ? null
+      : lengthOf(findDeliverable(stream, { group, consumer: '', count: 0 }, null)),
   );
   return typeof count === 'number' ? count : null;
 }
@@ -284,8 +285,8 @@ function deliverNew(
   database: Database,
   stream: StreamDraft,
   reader: Consumer & { readonly noAck: boolean },
-  ranks: Ranks,
-): Token[] {
+  ranks: RankRange,
+): ReplyToken[] {
   const { group, consumer, noAck } = reader;
   const entries: (readonly [StreamId, string])[] = [];
   for (const entry of stream.entries(ranks)) {
@@ -297,22 +298,27 @@ function deliverNew(
   const progress = new Progress(stream);
   stream.setGroup(
     group,
-    entries.reduce((before, [id]) => progress.after(before, id), cursor),
+    entries.reduce((before, [id]) => progress.afterDelivery(before, id), cursor),
   );
   if (!noAck)
     for (const [id] of entries)
       stream.setPending(group, { id, consumer, time: database.time, deliveries: 1n });
-  return entries.map(([id, fields]) => entryToken(id, fields));
+  return entries.map(([id, fields]) => entryReply(id, fields));
 }
 
-function deliverAgain(database: Database, stream: StreamDraft, { group }: Consumer, ranks: Ranks): Token[] {
-  const tokens: Token[] = [];
+function deliverAgain(
+  database: Database,
+  stream: StreamDraft,
+  { group }: Consumer,
+  ranks: RankRange,
+): ReplyToken[] {
+  const tokens: ReplyToken[] = [];
   for (const pending of [...stream.pendingAt(group, ranks)]) {
     const fields = stream.fieldsOf(pending.id);
     if (!database.mayAnswer(1, fields?.length ?? 0)) break;
     if (fields !== null)
       stream.setPending(group, { ...pending, time: database.time, deliveries: pending.deliveries + 1n });
-    tokens.push(entryToken(pending.id, fields ?? ''));
+    tokens.push(entryReply(pending.id, fields ?? ''));
   }
   return tokens;
 }
@@ -348,7 +354,7 @@ function nameBytes({ group, consumer }: Consumer): number {
   return 2 * (group.length + consumer.length);
 }
 
-export function idToken(id: StreamId): Token {
+export function idToken(id: StreamId): ReplyToken {
   return textToken(formatId(id));
 }
 

@@ -1,9 +1,9 @@
-import { Tag, type Token } from '../../operation/reads/nested.ts';
+import { type ReplyToken, Tag } from '../../operation/reads/nested.ts';
 import { ID_BYTES, unpackFields } from '../../storage/entries/stream-format.ts';
 import { decodeStreamId, encodeStreamId, formatId, type StreamId } from './id.ts';
 
 /** @param packed is empty for a pending entry that was deleted from the stream. */
-export function entryToken(id: StreamId, packed: string): Token {
+export function entryReply(id: StreamId, packed: string): ReplyToken {
   return Tag.entry + encodeStreamId(id) + packed;
 }
 

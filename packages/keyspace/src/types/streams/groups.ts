@@ -95,7 +95,7 @@ const xconsumeradd = defineCommand({
     changeGroup(database, key, group, (stream) => {
       if (consumer.length > MAX_NAME_BYTES) return NAME_TOO_LONG;
       if (stream.hasConsumer(group, consumer)) return NO;
-      stream.seeConsumer(group, consumer, database.time);
+      stream.touchConsumer(group, consumer, database.time);
       return YES;
     }),
 });

@@ -6,18 +6,18 @@ import {
   integerToken,
   mapTokens,
   nestedListing,
+  type ReplyToken,
   Tag,
-  type Token,
   textToken,
 } from '../../operation/reads/nested.ts';
 import { NO_KEY } from '../../operation/result.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
 import { readsKey } from '../../operation/touches.ts';
 import { idToken } from './delivery.ts';
-import { entryToken } from './entry.ts';
+import { entryReply } from './entry.ts';
 import { noKeyOrGroup, noSuchGroup } from './groups.ts';
 import { idField } from './id.ts';
-import { entryTokens, firstOf } from './operations.ts';
+import { entriesReply, limitRanks } from './operations.ts';
 import { Progress } from './progress.ts';
 import { lengthOf, type Pending, readStream, type Stream, streamCost } from './stream.ts';
 
@@ -46,7 +46,7 @@ const xpending = defineListQuery({
         yield* [arrayToken(4), integerToken(lengthOf(ranks))];
         if (lengthOf(ranks) === 0) return yield* [null, null, Tag.noArray];
         yield* stream.edgesOf(ranks).map(idToken);
-        yield* filtered(
+        yield* filteredReply(
           () => stream.consumers(group),
           0,
           ([name]) => {
@@ -88,10 +88,10 @@ const xpendingrange = defineListQuery({
     return readStream(database, key, (stream) => {
       if (stream?.group(group) == null) return noKeyOrGroup(key, group);
       const ranks = stream.pendingRanks(group, consumer, from, to);
-      const describe = (each: Pending): Token[] | null =>
-        time - each.time < minIdleMs ? null : pendingTokens({ ...each, time: time - each.time }, true);
+      const describe = (each: Pending): ReplyToken[] | null =>
+        time - each.time < minIdleMs ? null : pendingReply({ ...each, time: time - each.time }, true);
       return nestedListing(() =>
-        count === 0 ? [arrayToken(0)] : filtered(() => stream.pendingAt(group, ranks), count, describe),
+        count === 0 ? [arrayToken(0)] : filteredReply(() => stream.pendingAt(group, ranks), count, describe),
       );
     });
   },
@@ -107,7 +107,7 @@ const xinfo = defineListQuery({
   list(database, { key, full }) {
     const leadMs = loggedLead(database) ?? 0;
     return readStream(database, key, (stream) =>
-      stream === null ? NO_KEY : nestedListing(() => streamTokens(stream, full, leadMs)),
+      stream === null ? NO_KEY : nestedListing(() => streamInfoReply(stream, full, leadMs)),
     );
   },
 });
@@ -162,11 +162,11 @@ const xconsumers = defineListQuery({
 });
 
 /** Yields an array of the first `limit` items that `describe` accepts, where 0 means all. A first pass counts them. */
-function* filtered<Item>(
+function* filteredReply<Item>(
   items: () => Iterable<Item>,
   limit: number,
-  describe: (item: Item) => readonly Token[] | null,
-): Steps<Token> {
+  describe: (item: Item) => readonly ReplyToken[] | null,
+): Steps<ReplyToken> {
   let count = 0;
   for (const item of items()) {
     if (describe(item) !== null && ++count === limit) break;
@@ -181,7 +181,7 @@ function* filtered<Item>(
   }
 }
 
-function pendingTokens({ id, consumer, time, deliveries }: Pending, withConsumer: boolean): Token[] {
+function pendingReply({ id, consumer, time, deliveries }: Pending, withConsumer: boolean): ReplyToken[] {
   const tokens = [
     idToken(id),
     ...(withConsumer ? [textToken(consumer)] : []),
@@ -191,7 +191,7 @@ function pendingTokens({ id, consumer, time, deliveries }: Pending, withConsumer
   return [arrayToken(tokens.length), ...tokens];
 }
 
-function streamTokens(stream: Stream, full: number | null, leadMs: number): Steps<Token> {
+function streamInfoReply(stream: Stream, full: number | null, leadMs: number): Steps<ReplyToken> {
   const { length, meta, edges } = stream;
   const nodes = Math.ceil(length / ENTRIES_PER_NODE);
   const common = {
@@ -204,11 +204,11 @@ function streamTokens(stream: Stream, full: number | null, leadMs: number): Step
     'recorded-first-entry-id': idToken(edges[0]),
   };
   if (full !== null) {
-    const entries = entryTokens(stream, firstOf(stream.entryRanks(), full));
-    return mapTokens({ ...common, entries, groups: fullGroupTokens(stream, full, leadMs) });
+    const entries = entriesReply(stream, limitRanks(stream.entryRanks(), full));
+    return mapTokens({ ...common, entries, groups: fullGroupReply(stream, full, leadMs) });
   }
   const [first = null, last = null] =
-    length === 0 ? [] : edges.map((id) => entryToken(id, stream.fieldsOf(id) ?? ''));
+    length === 0 ? [] : edges.map((id) => entryReply(id, stream.fieldsOf(id) ?? ''));
   return mapTokens({
     ...common,
     groups: integerToken(lengthOf(stream.groupRanks)),
@@ -217,18 +217,18 @@ function streamTokens(stream: Stream, full: number | null, leadMs: number): Step
   });
 }
 
-function* fullGroupTokens(stream: Stream, count: number, leadMs: number): Steps<Token> {
+function* fullGroupReply(stream: Stream, count: number, leadMs: number): Steps<ReplyToken> {
   const pendingOf = (group: string, consumer: string | null) => {
     const all = stream.pendingRanks(group, consumer);
-    function* pending(): Steps<Token> {
-      const ranks = firstOf(all, count);
+    function* pending(): Steps<ReplyToken> {
+      const ranks = limitRanks(all, count);
       yield arrayToken(lengthOf(ranks));
       for (const each of stream.pendingAt(group, ranks))
-        yield* pendingTokens({ ...each, time: each.time - leadMs }, consumer === null);
+        yield* pendingReply({ ...each, time: each.time - leadMs }, consumer === null);
     }
     return { 'pel-count': integerToken(lengthOf(all)), pending: pending() };
   };
-  function* consumersOf(group: string): Steps<Token> {
+  function* consumersOf(group: string): Steps<ReplyToken> {
     yield arrayToken(lengthOf(stream.consumerRanks(group)));
     for (const [name, seenAt] of stream.consumers(group))
       yield* mapTokens({

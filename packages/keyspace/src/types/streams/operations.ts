@@ -15,17 +15,17 @@ import {
 } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery, defineQuery } from '../../operation/operation.ts';
 import type { Steps } from '../../operation/reads/listing.ts';
-import { arrayToken, nestedListing, Tag, type Token } from '../../operation/reads/nested.ts';
+import { arrayToken, nestedListing, type ReplyToken, Tag } from '../../operation/reads/nested.ts';
 import { error, type KvError, type KvResult, NO_KEY, NONE, OK } from '../../operation/result.ts';
 import { calendarTime } from '../../operation/system/calendar.ts';
-import { each, readsKey, writesKey } from '../../operation/touches.ts';
+import { readsKey, withRight, writesKey } from '../../operation/touches.ts';
 import { packFields } from '../../storage/entries/stream-format.ts';
-import { entryToken } from './entry.ts';
+import { entryReply } from './entry.ts';
 import { formatId, idField, MAX_STREAM_ID, type StreamId, streamId } from './id.ts';
 import {
   changeStream,
   lengthOf,
-  type Ranks,
+  type RankRange,
   readStream,
   type Stream,
   type StreamDraft,
@@ -40,8 +40,10 @@ export const MAX_TRIMMED_BY_ADD = 10_000;
  */
 const EXAMINE_COST_PER_REMOVAL = 8;
 
-const TOO_SMALL = error('ERR The ID specified in XADD is equal or smaller than the target stream top item');
-const EXHAUSTED = error('ERR The stream has exhausted the last possible ID, unable to add more items');
+const ID_TOO_SMALL = error(
+  'ERR The ID specified in XADD is equal or smaller than the target stream top item',
+);
+const IDS_EXHAUSTED = error('ERR The stream has exhausted the last possible ID, unable to add more items');
 
 /**
  * Which of the oldest entries to remove: those beyond the length `threshold`, or those before the ID `threshold`. At most `limit` are
@@ -112,7 +114,7 @@ const xtrim = defineCommand({
   cost: (database, { key, trim }) => trimCost(database, key, trim),
   run: (database, { key, trim }) =>
     changeStream(database, key, (stream) => {
-      const ranks = trimmed(stream, trim);
+      const ranks = selectTrimmed(stream, trim);
       stream.remove([ranks]);
       return { kind: 'integer', value: lengthOf(ranks) };
     }),
@@ -192,7 +194,11 @@ const xrange = defineListQuery({
       nestedListing(() => {
         if (stream === null) return [arrayToken(0)];
         if (count === 0) return [Tag.noArray];
-        return entryTokens(stream, firstOf(stream.entryRanks(from, to), count ?? 0, backwards), backwards);
+        return entriesReply(
+          stream,
+          limitRanks(stream.entryRanks(from, to), count ?? 0, backwards),
+          backwards,
+        );
       }),
     ),
 });
@@ -206,17 +212,17 @@ const xread = defineListQuery({
   number: 187,
   since: 4,
   touches: ({ streams }) =>
-    each(
+    withRight(
       'read',
       streams.map(([key]) => key),
     ),
   fields: { streams: list(tuple(text, optional(idField))), count: natural },
   list(database, { streams, count }) {
-    const found: (readonly [key: string, stream: Stream, ranks: Ranks])[] = [];
+    const found: (readonly [key: string, stream: Stream, ranks: RankRange])[] = [];
     for (const [key, after] of streams) {
       const problem = readStream(database, key, (stream) => {
         if (stream === null || after === null) return null;
-        const ranks = firstOf(stream.entryRanks(after + 1n), count);
+        const ranks = limitRanks(stream.entryRanks(after + 1n), count);
         if (lengthOf(ranks) > 0) found.push([key, stream, ranks]);
         return null;
       });
@@ -226,7 +232,7 @@ const xread = defineListQuery({
       yield found.length === 0 ? Tag.noArray : Tag.byKey + found.length;
       for (const [key, stream, ranks] of found) {
         yield Tag.key + key;
-        yield* entryTokens(stream, ranks);
+        yield* entriesReply(stream, ranks);
       }
     });
   },
@@ -253,13 +259,13 @@ const xcursor = defineQuery({
 type Add = { readonly [Name in keyof typeof addFields]: ValueOf<(typeof addFields)[Name]> };
 
 /** @param allowed receives the entries that `trim` selects, and returns how many of them to remove. */
-function add(database: Database, command: Add, allowed: (ranks: Ranks) => number): KvResult {
+function add(database: Database, command: Add, allowed: (ranks: RankRange) => number): KvResult {
   return changeStream(database, command.key, (stream) => {
     if (!stream.exists && !command.create) return NONE;
     const id = addEntry(stream, command, calendarTime(database));
     if (typeof id !== 'string') return id;
     if (command.trim !== null) {
-      const ranks = trimmed(stream, command.trim);
+      const ranks = selectTrimmed(stream, command.trim);
       stream.remove([{ start: ranks.start, end: ranks.start + allowed(ranks) }]);
     }
     return { kind: 'value', value: id };
@@ -281,16 +287,16 @@ function addEntry(stream: StreamDraft, command: Add, time: number): string | KvE
 
 /** `last` comes from the meta data and not from the newest entry, so the ID of a deleted entry is never used again. */
 function nextId({ generate, id }: Add, last: StreamId, time: number): StreamId | KvError {
-  if (last === MAX_STREAM_ID) return EXHAUSTED;
-  if (generate === 'no') return id > last ? id : TOO_SMALL;
+  if (last === MAX_STREAM_ID) return IDS_EXHAUSTED;
+  if (generate === 'no') return id > last ? id : ID_TOO_SMALL;
   const milliseconds = generate === 'auto' ? BigInt(Math.floor(time)) : id >> 64n;
   const first = streamId(milliseconds, 0n);
   const next = first > last ? first : last + 1n;
-  return generate === 'auto' || next >> 64n === milliseconds ? next : TOO_SMALL;
+  return generate === 'auto' || next >> 64n === milliseconds ? next : ID_TOO_SMALL;
 }
 
 /** The choice of entries to trim depends only on the stream's content, and not on the shape of the tree, which differs between replicas. */
-function trimmed(stream: Stream, { 0: by, 1: threshold, 2: unit, 3: limit }: StreamTrim): Ranks {
+function selectTrimmed(stream: Stream, { 0: by, 1: threshold, 2: unit, 3: limit }: StreamTrim): RankRange {
   // Most approximate trims remove nothing, which the size shows without a search: at least one member is not an entry.
   if (by === 'maxlen' && threshold > 0n && stream.size - 1 - Number(threshold) < unit)
     return { start: 0, end: 0 };
@@ -299,27 +305,27 @@ function trimmed(stream: Stream, { 0: by, 1: threshold, 2: unit, 3: limit }: Str
     by === 'maxlen'
       ? Math.max(0, lengthOf(all) - Number(threshold))
       : lengthOf(stream.entryRanks(0n, threshold - 1n));
-  const most = Math.min(excess, limit || excess);
-  return { start: all.start, end: all.start + (most === lengthOf(all) ? most : most - (most % unit)) };
+  const max = Math.min(excess, limit || excess);
+  return { start: all.start, end: all.start + (max === lengthOf(all) ? max : max - (max % unit)) };
 }
 
 function trimCost(database: Database, key: string, how: StreamTrim): Cost {
   return streamCost(database, key, (stream) =>
-    rangeRemovalCost('stream', lengthOf(trimmed(stream, how)), stream.size),
+    rangeRemovalCost('stream', lengthOf(selectTrimmed(stream, how)), stream.size),
   );
 }
 
 /** Returns the first `count` members in the direction of reading; all of them if `count` is 0. */
-export function firstOf(ranks: Ranks, count: number, backwards = false): Ranks {
+export function limitRanks(ranks: RankRange, count: number, backwards = false): RankRange {
   const { start, end } = ranks;
   if (count === 0 || count >= end - start) return ranks;
   return backwards ? { start: end - count, end } : { start, end: start + count };
 }
 
 /** Yields an array of entries. */
-export function* entryTokens(stream: Stream, ranks: Ranks, backwards = false): Steps<Token> {
+export function* entriesReply(stream: Stream, ranks: RankRange, backwards = false): Steps<ReplyToken> {
   yield arrayToken(lengthOf(ranks));
-  for (const [id, fields] of stream.entries(ranks, backwards)) yield entryToken(id, fields);
+  for (const [id, fields] of stream.entries(ranks, backwards)) yield entryReply(id, fields);
 }
 
 export const streamCommands = [xadd, xaddtrim, xtrim, xdel, xsetid] as const;

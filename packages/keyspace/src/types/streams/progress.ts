@@ -17,7 +17,7 @@ export class Progress {
   }
 
   /** Returns the state of the consumer group after the entry `id` was delivered to it. */
-  after(group: Group, id: StreamId): Group {
+  afterDelivery(group: Group, id: StreamId): Group {
     if (group.read !== null && !this.#hasGapFrom(id)) return { lastId: id, read: group.read + 1n };
     return { lastId: id, read: this.#meta.added === 0n ? group.read : this.#addedUpTo(id) };
   }

@@ -37,14 +37,14 @@ export interface Pending {
 }
 
 /** The members from rank `start` up to, but excluding, `end`. */
-export interface Ranks {
+export interface RankRange {
   readonly start: number;
   readonly end: number;
 }
 
 export const NEW_STREAM: Meta = Object.freeze({ lastId: 0n, maxDeletedId: 0n, added: 0n });
 
-export function lengthOf({ start, end }: Ranks): number {
+export function lengthOf({ start, end }: RankRange): number {
   return end - start;
 }
 
@@ -63,7 +63,7 @@ export class Stream {
 
   /** The number of entries. */
   get length(): number {
-    return lengthOf(this.#prefixed('e'));
+    return lengthOf(this.#prefixRanks('e'));
   }
 
   get meta(): Meta {
@@ -78,11 +78,11 @@ export class Stream {
 
   /** The IDs of the oldest and of the newest entry; 0 if there are no entries. */
   get edges(): readonly [first: StreamId, last: StreamId] {
-    return this.edgesOf(this.#prefixed('e'));
+    return this.edgesOf(this.#prefixRanks('e'));
   }
 
   /** Returns the first and the last ID in a range of entries or pending entries; 0 if there are none. */
-  edgesOf({ start, end }: Ranks): readonly [first: StreamId, last: StreamId] {
+  edgesOf({ start, end }: RankRange): readonly [first: StreamId, last: StreamId] {
     const idAt = (rank: number): StreamId => decodeStreamId(this.#content.at(rank)?.[0] ?? '');
     return start === end ? [0n, 0n] : [idAt(start), idAt(end - 1)];
   }
@@ -93,66 +93,67 @@ export class Stream {
   }
 
   /** Locates the entries of an inclusive range of IDs. */
-  entryRanks(from = 0n, to = MAX_STREAM_ID): Ranks {
-    return from === 0n && to === MAX_STREAM_ID ? this.#prefixed('e') : this.#between('e', from, to);
+  entryRanks(from = 0n, to = MAX_STREAM_ID): RankRange {
+    return from === 0n && to === MAX_STREAM_ID ? this.#prefixRanks('e') : this.#ranksBetween('e', from, to);
   }
 
-  *entries(ranks: Ranks, backwards = false): Generator<readonly [id: StreamId, fields: string]> {
+  *entries(ranks: RankRange, backwards = false): Generator<readonly [id: StreamId, fields: string]> {
     for (const [member, item] of this.walk(ranks, backwards)) yield [decodeStreamId(member), textOf(item)];
   }
 
   group(name: string): Group | null {
     const text = this.#text(`g${escaped(name)}`);
-    return text === null ? null : groupIn(text);
+    return text === null ? null : decodeGroup(text);
   }
 
-  get groupRanks(): Ranks {
-    return this.#prefixed('g');
+  get groupRanks(): RankRange {
+    return this.#prefixRanks('g');
   }
 
   *groups(): Generator<readonly [name: string, group: Group]> {
-    for (const [member, item] of this.walk(this.groupRanks)) yield [nameIn(member, 1), groupIn(textOf(item))];
+    for (const [member, item] of this.walk(this.groupRanks))
+      yield [decodeName(member, 1), decodeGroup(textOf(item))];
   }
 
   hasConsumer(group: string, consumer: string): boolean {
     return this.#text(consumerMember(group, consumer)) !== null;
   }
 
-  consumerRanks(group: string): Ranks {
-    return this.#prefixed(`c${escaped(group)}`);
+  consumerRanks(group: string): RankRange {
+    return this.#prefixRanks(`c${escaped(group)}`);
   }
 
   *consumers(group: string): Generator<readonly [name: string, seenAt: number]> {
     const from = 1 + escaped(group).length;
     for (const [member, item] of this.walk(this.consumerRanks(group)))
-      yield [nameIn(member, from), Number(decodeBigUint64(textOf(item), 0))];
+      yield [decodeName(member, from), Number(decodeBigUint64(textOf(item), 0))];
   }
 
   pending(group: string, id: StreamId): Pending | null {
     const text = this.#text(pendingPrefix(group, null) + encodeStreamId(id));
-    return text === null ? null : pendingIn(id, text);
+    return text === null ? null : decodePending(id, text);
   }
 
   /** Locates the pending entries of a group, or of one of its consumers, in an inclusive range of IDs. */
-  pendingRanks(group: string, consumer: string | null, from = 0n, to = MAX_STREAM_ID): Ranks {
-    return this.#between(pendingPrefix(group, consumer), from, to);
+  pendingRanks(group: string, consumer: string | null, from = 0n, to = MAX_STREAM_ID): RankRange {
+    return this.#ranksBetween(pendingPrefix(group, consumer), from, to);
   }
 
   /** @param ranks come from {@link pendingRanks} for that group. */
-  *pendingAt(group: string, ranks: Ranks): Generator<Pending> {
+  *pendingAt(group: string, ranks: RankRange): Generator<Pending> {
     for (const [member, item] of this.walk(ranks)) {
       const id = decodeStreamId(member);
-      const found = member.startsWith('p') ? pendingIn(id, textOf(item)) : this.pending(group, id);
+      const found = member.startsWith('p') ? decodePending(id, textOf(item)) : this.pending(group, id);
       if (found !== null) yield found;
     }
   }
 
   /** Locates all members that belong to a group, in order. */
-  ranksOfGroup(group: string): readonly Ranks[] {
-    return ['c', 'g', 'p', 'q'].map((kind) => this.#prefixed(kind + escaped(group)));
+  ranksOfGroup(group: string): readonly RankRange[] {
+    return ['c', 'g', 'p', 'q'].map((kind) => this.#prefixRanks(kind + escaped(group)));
   }
 
-  protected *walk({ start, end }: Ranks, backwards = false): Generator<Entry> {
+  protected *walk({ start, end }: RankRange, backwards = false): Generator<Entry> {
     let left = end - start;
     if (left <= 0) return;
     for (const entry of this.#content.walk(backwards ? end - 1 : start, backwards)) {
@@ -166,12 +167,12 @@ export class Stream {
     return item === undefined ? null : textOf(item);
   }
 
-  #prefixed(prefix: string): Ranks {
+  #prefixRanks(prefix: string): RankRange {
     const next = prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
     return { start: this.#content.rank(prefix), end: this.#content.rank(next) };
   }
 
-  #between(prefix: string, from: StreamId, to: StreamId): Ranks {
+  #ranksBetween(prefix: string, from: StreamId, to: StreamId): RankRange {
     if (from > to) return { start: 0, end: 0 };
     const content = this.#content;
     return {
@@ -233,7 +234,7 @@ export class StreamDraft extends Stream {
   }
 
   /** Creates the consumer if necessary, and records when it was seen. */
-  seeConsumer(group: string, consumer: string, time: number): void {
+  touchConsumer(group: string, consumer: string, time: number): void {
     this.#set([consumerMember(group, consumer)], [encodeBigUint64(BigInt(Math.floor(time)))]);
   }
 
@@ -265,7 +266,7 @@ export class StreamDraft extends Stream {
   }
 
   /** Removes members. @param ranges are in order, and do not overlap. */
-  remove(ranges: readonly Ranks[]): void {
+  remove(ranges: readonly RankRange[]): void {
     const count = ranges.reduce((sum, each) => sum + lengthOf(each), 0);
     if (count === 0) return;
     if (!shouldRebuild(this.#draft, count)) {
@@ -312,7 +313,7 @@ function escaped(name: string): string {
 }
 
 /** Returns the name that starts at `from` and fills the rest of the member. */
-function nameIn(member: string, from: number): string {
+function decodeName(member: string, from: number): string {
   return member.slice(from, -END.length).replaceAll('\0\xff', '\0');
 }
 
@@ -324,12 +325,12 @@ function pendingPrefix(group: string, consumer: string | null): string {
   return consumer === null ? `p${escaped(group)}` : `q${escaped(group)}${escaped(consumer)}`;
 }
 
-function groupIn(text: string): Group {
+function decodeGroup(text: string): Group {
   const read = decodeBigUint64(text, ID_BYTES);
   return { lastId: decodeStreamId(text, 0), read: read === 0n ? null : read - 1n };
 }
 
-function pendingIn(id: StreamId, text: string): Pending {
+function decodePending(id: StreamId, text: string): Pending {
   return {
     id,
     time: Number(decodeBigUint64(text, 0)),

@@ -18,7 +18,7 @@ import {
   integerToken,
   nestedListing,
   nestedResult,
-  type Token,
+  type ReplyToken,
 } from '../../operation/reads/nested.ts';
 import { type KvError, NO, STRING_TOO_LONG, WRONG_TYPE } from '../../operation/result.ts';
 import { readsKey, storesAt, writesKey } from '../../operation/touches.ts';
@@ -30,7 +30,7 @@ import { type BitField, bitField, fitToField, readField, writeField } from './bi
 /* Bit 0 is the most significant bit of the first byte, as in Redis. Bits beyond the end of a string are 0. */
 
 /** Examining this many bytes one by one is one unit of work, and one step of a listing. */
-const SCANNED_BYTES = 128;
+const SCANNED_BYTES_PER_WORK = 128;
 /** The work of one action of `bitfield`. */
 const ACTION_WORK = 8;
 
@@ -120,7 +120,7 @@ const bitop = defineCommand({
       database.remove(to);
       return NO;
     }
-    database.put(to, combined(how, texts, length), null);
+    database.put(to, combineBits(how, texts, length), null);
     return { kind: 'integer', value: length };
   },
 });
@@ -159,7 +159,7 @@ const bitcount = defineListQuery({
     if (typeof value !== 'string') return value;
     const isReversed = range.from < 0 && range.from > (range.to ?? -1);
     return nestedListing(() =>
-      isReversed ? [integerToken(0)] : countOnes(value, ...bitsOf(range, value.length)),
+      isReversed ? [integerToken(0)] : countOnes(value, ...resolveBitRange(range, value.length)),
     );
   },
 });
@@ -179,7 +179,7 @@ const bitpos = defineListQuery({
     const value = textAt(database, query.key);
     if (value === null) return nestedListing(() => [integerToken(query.bit ? -1 : 0)]);
     if (typeof value !== 'string') return value;
-    const [first, last] = bitsOf(query, value.length);
+    const [first, last] = resolveBitRange(query, value.length);
     const otherwise = !query.bit && query.to === null && first <= last ? last + 1 : -1;
     return nestedListing(() => findBit(value, first, last, query.bit, otherwise));
   },
@@ -211,7 +211,7 @@ function paddedBytes(
   return bytes;
 }
 
-function combined(
+function combineBits(
   how: 'and' | 'or' | 'xor' | 'not',
   [first = '', ...others]: readonly string[],
   length: number,
@@ -231,7 +231,7 @@ function combined(
 }
 
 /** Returns the first and the last bit of a range. The range is empty if the first is greater. */
-function bitsOf({ from, to, unit }: Range, length: number): [first: number, last: number] {
+function resolveBitRange({ from, to, unit }: Range, length: number): [first: number, last: number] {
   const scale = unit === 'bit' ? 1 : 8;
   const total = (8 * length) / scale;
   const resolved = (offset: number): number => Math.max(0, offset < 0 ? total + offset : offset);
@@ -239,8 +239,8 @@ function bitsOf({ from, to, unit }: Range, length: number): [first: number, last
 }
 
 function scanCost(database: Database, range: Range): Cost {
-  const [first, last] = bitsOf(range, lengthAt(database, range.key));
-  return { work: Math.max(0, last - first) / 8 / SCANNED_BYTES };
+  const [first, last] = resolveBitRange(range, lengthAt(database, range.key));
+  return { work: Math.max(0, last - first) / 8 / SCANNED_BYTES_PER_WORK };
 }
 
 /** Returns the bits of the byte `at` that are within the range. */
@@ -251,10 +251,10 @@ function maskAt(at: number, first: number, last: number): number {
   );
 }
 
-function* countOnes(value: string, first: number, last: number): Steps<Token> {
+function* countOnes(value: string, first: number, last: number): Steps<ReplyToken> {
   let count = 0;
-  for (let from = first; from <= last; from += 8 * SCANNED_BYTES) {
-    count += onesIn(value, from, Math.min(last, from + 8 * SCANNED_BYTES - 1));
+  for (let from = first; from <= last; from += 8 * SCANNED_BYTES_PER_WORK) {
+    count += onesIn(value, from, Math.min(last, from + 8 * SCANNED_BYTES_PER_WORK - 1));
     yield;
   }
   yield integerToken(count);
@@ -269,11 +269,17 @@ function onesIn(value: string, first: number, last: number): number {
   return count;
 }
 
-function* findBit(value: string, first: number, last: number, bit: boolean, otherwise: number): Steps<Token> {
+function* findBit(
+  value: string,
+  first: number,
+  last: number,
+  bit: boolean,
+  otherwise: number,
+): Steps<ReplyToken> {
   for (let at = first >>> 3; first <= last && at <= last >>> 3; at++) {
     const found = (value.charCodeAt(at) ^ (bit ? 0 : 0xff)) & maskAt(at, first, last);
     if (found !== 0) return yield integerToken(8 * at + Math.clz32(found) - 24);
-    if (at % SCANNED_BYTES === 0) yield;
+    if (at % SCANNED_BYTES_PER_WORK === 0) yield;
   }
   yield integerToken(otherwise);
 }

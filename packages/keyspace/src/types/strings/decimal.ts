@@ -36,7 +36,7 @@ export function addDecimals(a: Decimal | 'infinite', b: Decimal | 'infinite'): s
   const exponent = Math.min(a.exponent, b.exponent, -PLACES);
   const sum = a.digits * tenTo(a.exponent - exponent) + b.digits * tenTo(b.exponent - exponent);
   const units = rounded(sum, tenTo(-PLACES - exponent));
-  return units >= INFINITE || units <= -INFINITE ? null : textOf(units);
+  return units >= INFINITE || units <= -INFINITE ? null : formatDecimal(units);
 }
 
 function rounded(value: bigint, unit: bigint): bigint {
@@ -47,7 +47,7 @@ function rounded(value: bigint, unit: bigint): bigint {
   return value < 0n ? -result : result;
 }
 
-function textOf(units: bigint): string {
+function formatDecimal(units: bigint): string {
   const digits = String(units < 0n ? -units : units).padStart(PLACES + 1, '0');
   const part = digits.slice(-PLACES).replace(/0+$/, '');
   return `${units < 0n ? '-' : ''}${digits.slice(0, -PLACES)}${part === '' ? '' : `.${part}`}`;

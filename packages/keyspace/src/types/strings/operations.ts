@@ -45,7 +45,7 @@ import { appendText, overwriteText } from './splice-text.ts';
 /** From this length on, the cost of `append` includes copying the string. */
 const LONG_STRING_BYTES = 1_000_000;
 /** Copying this many bytes of a value counts as examining one collection entry. */
-const COPIED_BYTES = 1024;
+const COPIED_BYTES_PER_ENTRY = 1024;
 
 const emitsSets: EventRule<{ readonly items: readonly (readonly [string, string])[] }> = ({ items }, at) => {
   const seen = new Set<string>();
@@ -233,7 +233,7 @@ const setrange = defineCommand({
       const length = Math.max(before.length, offset + value.length);
       if (length > MAX_VALUE_BYTES) return STRING_TOO_LONG;
       const zeros = Math.max(0, offset - before.length);
-      if (!database.mayLook(Math.floor(length / COPIED_BYTES)) || !database.mayAnswer(0, zeros))
+      if (!database.mayLook(Math.floor(length / COPIED_BYTES_PER_ENTRY)) || !database.mayAnswer(0, zeros))
         return ANSWER_TOO_LARGE;
       database.put(key, overwriteText(before, offset, value), item === undefined ? null : expiryOf(item));
       return { kind: 'integer', value: length };

@@ -34,7 +34,7 @@ const LOG: readonly KvCommand[] = [
 ];
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 const exists = (machine: KvMachine, ...shas: string[]) => machine.query({ op: 'scriptexists', shas });
 
 it('the script operations keep their bytes, and lead to the same checkpoint items', () => {
@@ -44,7 +44,7 @@ it('the script operations keep their bytes, and lead to the same checkpoint item
   const items = snapshot.items(0, snapshot.length).map(({ key, value }) => [hex(key), hex(value)]);
   const actual = { log: LOG.map((each) => hex(kvCommands.encode(each))), items };
   expect(actual).toEqual(SAMPLE);
-  expect(SAMPLE.log.map((each) => kvCommands.decode(bytesOf(each)))).toEqual(LOG);
+  expect(SAMPLE.log.map((each) => kvCommands.decode(fromHex(each)))).toEqual(LOG);
   expect(LOG.map(needsVersion)).toEqual(LOG.map(() => 4));
 });
 
@@ -52,7 +52,7 @@ it('a checkpoint of version 4 opens with its script cache', () => {
   const machine = new KvMachine();
   const snapshot = machine.emptySnapshot(4);
   snapshot.append(
-    SAMPLE.items.map(([key = '', value = '']) => ({ key: bytesOf(key), value: bytesOf(value) })),
+    SAMPLE.items.map(([key = '', value = '']) => ({ key: fromHex(key), value: fromHex(value) })),
   );
   machine.installSnapshot(snapshot);
   expect(exists(machine, 'a', 'b', 'c')).toEqual({ kind: 'values', values: [null, '', ''] });

@@ -202,11 +202,11 @@ describe('a large read', () => {
       accesses();
       const stream = streamOf(machine.read(query));
       expect(accesses(), query.op).toBeLessThan(3 * MAX_DIRECT_STEPS);
-      let most = 0;
-      for (const _ of stream.count()) most = Math.max(most, accesses());
-      most = Math.max(most, accesses());
-      for (const _ of stream.pages()) most = Math.max(most, accesses());
-      expect(Math.max(most, accesses()), query.op).toBeLessThan(3 * MAX_PAGE_STEPS);
+      let max = 0;
+      for (const _ of stream.count()) max = Math.max(max, accesses());
+      max = Math.max(max, accesses());
+      for (const _ of stream.pages()) max = Math.max(max, accesses());
+      expect(Math.max(max, accesses()), query.op).toBeLessThan(3 * MAX_PAGE_STEPS);
       stream.release();
     }
   });

@@ -53,7 +53,7 @@ class Replica {
   }
 }
 
-function drawLog(random: SimRandom): Entry[] {
+function randomLog(random: SimRandom): Entry[] {
   return Array.from({ length: 12 }, (_, at) => ({
     steps: Array.from({ length: random.below(random.chance(0.3) ? 25 : 3) }, (_, step) =>
       random.chance(0.01) ? FLUSH : { key: KEYS[random.below(2)] as string, member: `${at + 1}/${step}` },
@@ -83,7 +83,7 @@ it('a position from any replica resumes exactly on any other, or is reported as 
   const wrong: string[] = [];
   for (let seed = 0; seed < 300 && wrong.length === 0; seed++) {
     const random = new SimRandom(seed);
-    const log = drawLog(random);
+    const log = randomLog(random);
     const replicas = [new Replica(random), new Replica(random), new Replica(random)];
     const delivered: Change[] = [];
     for (let turn = 0; turn < 40; turn++) {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Databases } from '../../../src/machine/databases.ts';
+import { EntryBudget } from '../../../src/machine/entry-budget.ts';
 import { LiveDatabases } from '../../../src/machine/live-database.ts';
 import { KvSnapshot } from '../../../src/machine/snapshot.ts';
-import { Turn } from '../../../src/machine/turn.ts';
 import { OK } from '../../../src/operation/result.ts';
-import { encodeScore, scoreOrder } from '../../../src/storage/entries/number-text.ts';
+import { encodeScore, sortableScore } from '../../../src/storage/entries/number-text.ts';
 import { type Content, TYPES, type Type } from '../../../src/storage/entries/types.ts';
 import { type KvItem, textOf } from '../../../src/storage/values/item.ts';
 
@@ -14,13 +14,13 @@ class DatabasePair {
   readonly databases = new Databases();
   readonly state = this.databases.main;
   readonly system = this.databases.system;
-  readonly turn = new Turn();
+  readonly turn = new EntryBudget();
   readonly database = new LiveDatabases(this.databases, this.turn).at(0);
   index = 0;
 
   begin(time: number): void {
     this.turn.begin(++this.index);
-    this.databases.moveTo(time, 3);
+    this.databases.advanceTime(time, 3);
   }
 
   snapshot(): KvSnapshot {
@@ -197,7 +197,7 @@ function expectEqual(pair: DatabasePair, { all }: Model, time: number): void {
           .map(([each]) => each),
       );
       if (type === 'zset') {
-        const places = wanted.map(([each, item]) => scoreOrder(scoreIn(item)) + each).sort(byBytes);
+        const places = wanted.map(([each, item]) => sortableScore(scoreIn(item)) + each).sort(byBytes);
         expect([...found.order.walk()].map(([place]) => place)).toEqual(places);
       }
       return OK;

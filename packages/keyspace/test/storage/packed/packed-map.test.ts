@@ -6,7 +6,7 @@ import { PackedMap } from '../../../src/storage/packed/index.ts';
 import { expiryOf, type KvItem, LONG_TEXT } from '../../../src/storage/values/item.ts';
 
 /** A packed map paired with a naive reference model. */
-class Pair {
+class MapWithModel {
   readonly packed: PackedMap;
   readonly plain: Map<string, KvItem>;
 
@@ -29,13 +29,13 @@ class Pair {
     this.plain.delete(key);
   }
 
-  ask(key: string): void {
+  checkReads(key: string): void {
     expect(this.packed.get(key)).toEqual(this.plain.get(key));
     expect(this.packed.expiry(key)).toBe(this.expiry(key));
   }
 
-  clone(): Pair {
-    return new Pair(this.packed.clone(), new Map(this.plain));
+  clone(): MapWithModel {
+    return new MapWithModel(this.packed.clone(), new Map(this.plain));
   }
 
   check(from: string): void {
@@ -67,13 +67,13 @@ function itemsFrom(map: PackedMap, first: number): SnapshotItem[] {
   return items;
 }
 
-function shown(items: readonly SnapshotItem[]): string {
+function formatItems(items: readonly SnapshotItem[]): string {
   return items.map(({ key, value }) => `${key.join()} ${value.join()}`).join('\n');
 }
 
 /** Returns a random key. Keys have long common prefixes or none, contain zero bytes and high bytes, and can be prefixes of each other. */
-function keyOf(random: SimRandom, most: number): string {
-  const number = random.below(most);
+function randomKey(random: SimRandom, max: number): string {
+  const number = random.below(max);
   const kinds = [
     String(number),
     `a-long-beginning-${String(number).padStart(7, '0')}`,
@@ -83,45 +83,45 @@ function keyOf(random: SimRandom, most: number): string {
   return (kinds[random.below(12)] ?? kinds[1] ?? '') + (random.below(8) === 0 ? '\0' : '');
 }
 
-function itemOf(random: SimRandom): KvItem {
+function randomItem(random: SimRandom): KvItem {
   const length = random.below(20) === 0 ? LONG_TEXT - 1 + random.below(3) : random.below(40);
   const value = String.fromCharCode(random.below(256)).repeat(length);
   if (random.below(4) > 0) return value;
   return { value, at: random.below(2) === 0 ? random.below(1_000) : 2n ** 62n };
 }
 
-it.each([100, 1_000])('matches a plain map, as do its copies, with up to %i keys', (most) => {
-  const random = new SimRandom(`packed ${most}`);
-  const pairs = [new Pair()];
+it.each([100, 1_000])('matches a plain map, as do its copies, with up to %i keys', (max) => {
+  const random = new SimRandom(`packed ${max}`);
+  const pairs = [new MapWithModel()];
   for (let step = 0; step < 1_500; step++) {
-    const pair = pairs[random.below(pairs.length)] as Pair;
-    const key = keyOf(random, most);
+    const pair = pairs[random.below(pairs.length)] as MapWithModel;
+    const key = randomKey(random, max);
     // The map alternately grows and shrinks.
-    if (random.below(10) < (step % 750 < 450 ? 7 : 2)) pair.set(key, itemOf(random));
+    if (random.below(10) < (step % 750 < 450 ? 7 : 2)) pair.set(key, randomItem(random));
     else pair.delete(key);
-    pair.ask(keyOf(random, most));
+    pair.checkReads(randomKey(random, max));
     if (step % 250 === 249) pairs.splice(random.below(3), 1, pair.clone());
-    if (step % 500 === 499) for (const each of pairs) each.check(keyOf(random, most));
+    if (step % 500 === 499) for (const each of pairs) each.check(randomKey(random, max));
   }
 });
 
 it('yields the same items whether strings were added before or after a copy', () => {
   const random = new SimRandom('copies');
-  const pairs = [new Pair()];
-  for (let i = 0; i < 250; i++) pairs[0]?.set(keyOf(random, 1_000), itemOf(random));
+  const pairs = [new MapWithModel()];
+  for (let i = 0; i < 250; i++) pairs[0]?.set(randomKey(random, 1_000), randomItem(random));
   for (let round = 0; round < 25; round++) {
-    const pair = (pairs[random.below(pairs.length)] as Pair).clone();
+    const pair = (pairs[random.below(pairs.length)] as MapWithModel).clone();
     const keys = [...pair.plain.keys()];
     // Mostly write strings to existing keys: a few in each block, or many in one.
-    const most = random.below(2) === 0 ? keys.length : 20;
+    const max = random.below(2) === 0 ? keys.length : 20;
     for (let left = random.below(80); left > 0; left--) {
-      const key = keys[random.below(most)] as string;
+      const key = keys[random.below(max)] as string;
       if (random.below(60) === 0) pair.delete(key);
-      else pair.set(random.below(60) === 0 ? keyOf(random, 1_000) : key, itemOf(random));
-      pair.ask(key);
+      else pair.set(random.below(60) === 0 ? randomKey(random, 1_000) : key, randomItem(random));
+      pair.checkReads(key);
     }
     pairs.splice(random.below(4), 1, pair);
-    const other = pairs[random.below(pairs.length)] as Pair;
+    const other = pairs[random.below(pairs.length)] as MapWithModel;
     const anew = new PackedMap();
     for (const [key, item] of other.plain) anew.set(key, item);
     expect(itemsFrom(other.packed, 0)).toEqual(itemsFrom(anew, 0));
@@ -132,19 +132,19 @@ it('yields the same items whether strings were added before or after a copy', ()
 
 it('matches a plain map, whichever of its copies are released', () => {
   const random = new SimRandom('released');
-  const pairs = [new Pair()];
-  for (let i = 0; i < 200; i++) pairs[0]?.set(keyOf(random, 400), itemOf(random));
+  const pairs = [new MapWithModel()];
+  for (let i = 0; i < 200; i++) pairs[0]?.set(randomKey(random, 400), randomItem(random));
   /** Items that were read, with their contents at that time. */
   const read: [SnapshotItem[], string][] = [];
   for (let round = 0; round < 120; round++) {
-    const pair = pairs[random.below(pairs.length)] as Pair;
+    const pair = pairs[random.below(pairs.length)] as MapWithModel;
     const keys = [...pair.plain.keys()];
     for (let left = random.below(25); left > 0; left--) {
       const key = keys[random.below(keys.length)] as string;
       if (random.below(40) === 0) pair.delete(key);
       else
         pair.set(
-          random.below(40) === 0 ? keyOf(random, 400) : key,
+          random.below(40) === 0 ? randomKey(random, 400) : key,
           'w'.repeat(random.below(40)) + round,
           1e6,
         );
@@ -153,33 +153,33 @@ it('matches a plain map, whichever of its copies are released', () => {
       pairs.push(pair.clone());
       continue;
     }
-    const [{ packed, sorted }] = pairs.splice(random.below(pairs.length), 1) as [Pair];
+    const [{ packed, sorted }] = pairs.splice(random.below(pairs.length), 1) as [MapWithModel];
     expect([...packed.entries()]).toEqual(sorted);
     const items = itemsFrom(packed, 0);
-    read.push([items, shown(items)]);
+    read.push([items, formatItems(items)]);
     // Releasing twice is the same as releasing once.
     packed.release();
     packed.release();
   }
   for (const pair of pairs) pair.check('');
-  for (const [items, then] of read) expect(shown(items)).toBe(then);
+  for (const [items, then] of read) expect(formatItems(items)).toBe(then);
 });
 
 it('yields the original items of a copy if a block is copied in the middle of a read', () => {
   const keys = Array.from({ length: 84 }, (_, i) => `key ${String(i).padStart(3, '0')}`);
-  const pair = new Pair();
+  const pair = new MapWithModel();
   for (const key of keys) pair.set(key, 'first');
   // The clone shares the second block's buffer, so the following writes are held as pending writes and not applied to that buffer.
   pair.clone();
   for (const key of keys.slice(64).filter((_, i) => i % 5 === 1)) pair.set(key, 'a longer one', 1e6);
   const { packed } = pair.clone();
-  const expected = shown(itemsFrom(packed, 0));
+  const expected = formatItems(itemsFrom(packed, 0));
   const [reader, items] = [packed.reader(), [] as SnapshotItem[]];
   reader.read(70, items);
   // The first block shrinks until it is merged with the second.
   for (const key of keys.slice(0, 60)) pair.delete(key);
   reader.read(14, items);
-  expect(shown(items)).toBe(expected);
+  expect(formatItems(items)).toBe(expected);
 });
 
 it('accepts any number of short strings beside a very long key while a copy is held', () => {
@@ -217,15 +217,15 @@ it('cannot be read once it is released, even by an open iterator', () => {
 it('yields each key once and in order, despite concurrent writes', () => {
   const random = new SimRandom('walk');
   const map = new PackedMap();
-  for (let i = 0; i < 1_000; i++) map.set(keyOf(random, 2_000), 'v');
+  for (let i = 0; i < 1_000; i++) map.set(randomKey(random, 2_000), 'v');
   const stays = [...map.keys()].filter((_, i) => i % 3 === 0);
   const given: string[] = [];
   for (const [key] of map.entries()) {
     given.push(key);
     for (let i = 0; i < 3; i++) {
-      const other = keyOf(random, 2_000);
+      const other = randomKey(random, 2_000);
       if (!stays.includes(other)) map.delete(other);
-      map.set(keyOf(random, 2_000), 'w');
+      map.set(randomKey(random, 2_000), 'w');
     }
     if (given.length % 50 === 0) map.clone();
   }

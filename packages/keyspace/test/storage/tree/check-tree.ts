@@ -11,18 +11,18 @@ export function checkTree<K, V>(tree: OrderedTree<K, V>, order: Order<K>): void 
   };
   const visit = (node: TreeNode<K, unknown>, level: number, low: K | null, high: K | null): void => {
     const { keys, items, size, count } = node;
-    state(size <= MAX_NODE_ITEMS && keys.length === items.length, 'a node has room');
+    assertThat(size <= MAX_NODE_ITEMS && keys.length === items.length, 'a node has room');
     // The rightmost nodes may be new, and so may be nearly empty.
-    state(high === null || size >= MIN_NODE_ITEMS, 'a node is not nearly empty');
-    state(node === tree.root || size >= (level > 0 ? 2 : 1), 'a node has neighbours');
+    assertThat(high === null || size >= MIN_NODE_ITEMS, 'a node is not nearly empty');
+    assertThat(node === tree.root || size >= (level > 0 ? 2 : 1), 'a node has neighbours');
     for (let i = size; i < keys.length; i++) {
-      state(keys[i] === undefined && items[i] === undefined, 'what has gone is let go of');
+      assertThat(keys[i] === undefined && items[i] === undefined, 'what has gone is let go of');
     }
     // The first key of an inner node is unused.
     const first = level > 0 ? 1 : 0;
     for (let i = first; i < size; i++) {
-      state(isOf(keys[i] as K, low, high), 'keys are where they are looked for');
-      state(i === first || order.isBefore(keys[i - 1] as K, keys[i] as K), 'keys are in order');
+      assertThat(isOf(keys[i] as K, low, high), 'keys are where they are looked for');
+      assertThat(i === first || order.isBefore(keys[i - 1] as K, keys[i] as K), 'keys are in order');
     }
     let found = size;
     if (level > 0) {
@@ -33,11 +33,11 @@ export function checkTree<K, V>(tree: OrderedTree<K, V>, order: Order<K>): void 
         found += child.count;
       }
     }
-    state(count === found, 'keys are counted');
+    assertThat(count === found, 'keys are counted');
   };
   visit(tree.root, tree.height, null, null);
 }
 
-function state(holds: boolean, what: string): void {
+function assertThat(holds: boolean, what: string): void {
   if (!holds) throw new Error(`it does not hold that ${what}`);
 }

@@ -5,7 +5,7 @@ import { Generation, OrderedTree, orderBy, textOrder } from '../../../src/storag
 import { checkTree } from './check-tree.ts';
 
 /** A tree paired with a naive reference model. */
-class Pair {
+class TreeWithModel {
   readonly tree: OrderedTree<string, number>;
   readonly map: Map<string, number>;
 
@@ -35,8 +35,8 @@ class Pair {
     if (isLast) this.map.set(key, value);
   }
 
-  copy(generation: Generation): Pair {
-    return new Pair(this.tree.of(generation), new Map(this.map));
+  copy(generation: Generation): TreeWithModel {
+    return new TreeWithModel(this.tree.of(generation), new Map(this.map));
   }
 
   check(): void {
@@ -45,7 +45,7 @@ class Pair {
   }
 
   /** Compares all read methods with the model, for the given key and index. */
-  ask(key: string, index: number): void {
+  checkReads(key: string, index: number): void {
     const { tree, sorted } = this;
     const rank = sorted.filter(([each]) => each < key).length;
     expect(tree.get(key)).toBe(this.map.get(key));
@@ -58,28 +58,28 @@ class Pair {
   }
 }
 
-function keyOf(random: SimRandom, most: number): string {
-  return String(random.below(most));
+function randomKey(random: SimRandom, max: number): string {
+  return String(random.below(max));
 }
 
 describe('an ordered tree', () => {
   it.each(oneIn(2, [1, 2, 3, 4]))('matches a sorted list, as do all its copies (seed %i)', (seed) => {
     const random = new SimRandom(seed);
-    const pairs = [new Pair()];
+    const pairs = [new TreeWithModel()];
     for (let round = 0; round < 50; round++) {
       const pair = random.pick(pairs);
       // The tree grows in some rounds and shrinks in others, at scattered keys or in one place.
       const grows = random.chance(0.55);
-      const most = random.pick([300, 3_000]);
-      const from = random.below(most);
+      const max = random.pick([300, 3_000]);
+      const from = random.below(max);
       for (let i = 0; i < 150; i++) {
-        const key = random.chance(0.5) ? keyOf(random, most) : String(from + i);
+        const key = random.chance(0.5) ? randomKey(random, max) : String(from + i);
         if (random.chance(grows ? 0.9 : 0.2)) pair.set(key, random.below(1_000));
         else pair.delete(key);
         checkTree(pair.tree, textOrder);
       }
-      pair.append(keyOf(random, most), 0);
-      pair.ask(keyOf(random, most), random.below(pair.map.size + 2) - 1);
+      pair.append(randomKey(random, max), 0);
+      pair.checkReads(randomKey(random, max), random.below(pair.map.size + 2) - 1);
       if (random.chance(0.3)) pairs.push(pair.copy(new Generation()));
       if (pairs.length > 4) pairs.shift();
       for (const each of pairs) each.check();
@@ -90,7 +90,7 @@ describe('an ordered tree', () => {
     'finds a key again while its leaf is shared, copied, split and merged (seed %i)',
     (seed) => {
       const random = new SimRandom(seed);
-      const pairs = [new Pair()];
+      const pairs = [new TreeWithModel()];
       const name = (number: number): string => String(number).padStart(3, '0');
       for (let round = 0; round < 400; round++) {
         const pair = random.pick(pairs);
@@ -137,7 +137,7 @@ describe('an ordered tree', () => {
     }
     for (const tree of [appended, set]) {
       checkTree(tree, numbers);
-      expect(leavesOf(tree)).toBeLessThan(10_000 / 60);
+      expect(countLeaves(tree)).toBeLessThan(10_000 / 60);
     }
   });
 
@@ -147,7 +147,7 @@ describe('an ordered tree', () => {
     for (let i = 0; i < 20_000; i++) tree.append(i, true);
     for (let i = 0; i < 20_000; i++) if (!random.chance(0.05)) tree.delete(i);
     checkTree(tree, numbers);
-    expect(leavesOf(tree)).toBeLessThan(tree.size / 16 + 1);
+    expect(countLeaves(tree)).toBeLessThan(tree.size / 16 + 1);
   });
 
   it('is copied only on the first write, and only along the path to the key', () => {
@@ -237,6 +237,6 @@ function levelsOf<K, V>(tree: OrderedTree<K, V>): OrderedTree<K, V>['root'][][] 
   return levels;
 }
 
-function leavesOf<K, V>(tree: OrderedTree<K, V>): number {
+function countLeaves<K, V>(tree: OrderedTree<K, V>): number {
   return levelsOf(tree).at(-1)?.length ?? 0;
 }

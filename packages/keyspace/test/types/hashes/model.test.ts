@@ -35,7 +35,7 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
 );
 
 /** Applies the command to a plain map. Returns a number or a string, or null for an error. */
-function follow(hash: Hash, command: KvCommand, time: number): number | string | null {
+function applyToModel(hash: Hash, command: KvCommand, time: number): number | string | null {
   const sizeBefore = hash.size;
   switch (command.op) {
     case 'hset': {
@@ -78,7 +78,7 @@ it('a hash matches a plain map for any commands, also after an install on anothe
       for (const [each, passed, moved] of all) {
         time += passed;
         for (const [field, { at }] of hash) if (at <= time) hash.delete(field);
-        const expected = follow(hash, each, time);
+        const expected = applyToModel(hash, each, time);
         const result = machine.apply(kvCommands.decode(kvCommands.encode(each)), { time });
         expect(result.kind === 'integer' || result.kind === 'value' ? result.value : null).toBe(expected);
         if (moved) {

@@ -25,11 +25,11 @@ const SAMPLE = {
 };
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 
 const put = { op: 'putjobs', name: 'q', delay: 0, terms: NO_TERMS, payloads: ['a', 'b'] } as const;
 const take = { op: 'takejobs', name: 'q', terms: NO_TERMS, count: 9, suspect: false } as const;
-const command = withRandomJobIds(put, { bytes: () => bytesOf('fffefdfc00010203') });
+const command = withRandomJobIds(put, { bytes: () => fromHex('fffefdfc00010203') });
 
 describe('jobs with random ids', () => {
   it('need version 5, keep their bytes, and lead to the same checkpoint items', () => {
@@ -38,7 +38,7 @@ describe('jobs with random ids', () => {
     const snapshot = machine.createSnapshot();
     const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
     expect({ command: hex(kvCommands.encode(command)), items }).toEqual(SAMPLE);
-    expect(kvCommands.decode(bytesOf(SAMPLE.command))).toEqual(command);
+    expect(kvCommands.decode(fromHex(SAMPLE.command))).toEqual(command);
     expect(needsVersion(command)).toBe(5);
   });
 
@@ -46,7 +46,7 @@ describe('jobs with random ids', () => {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(5);
     const items = SAMPLE.items.map((item) => item.split(' '));
-    snapshot.append(items.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
+    snapshot.append(items.map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })));
     machine.installSnapshot(snapshot);
     machine.apply({ ...put, payloads: ['c'] }, { time: 1_000 });
     const { jobs } = decodeTakenJobs(machine.apply(take, { time: 1_000 }));

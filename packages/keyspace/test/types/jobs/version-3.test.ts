@@ -71,7 +71,7 @@ function stateOf(machine: KvMachine, name: string): unknown {
   };
 }
 
-function wantedOf({ open, dead }: ModelQueue): unknown {
+function expectedState({ open, dead }: ModelQueue): unknown {
   const next = open.length === 0 ? null : Math.min(...open.map(({ due }) => due));
   const numbers = dead.map(({ number }) => number).sort((a, b) => a - b);
   return { next, open: open.length, dead: dead.length, numbers };
@@ -157,7 +157,7 @@ describe('a job queue', () => {
             expect(copy.memory).toBe(machine.memory);
             machine = copy;
           }
-          for (const [each, its] of queues) expect(stateOf(machine, each)).toEqual(wantedOf(its));
+          for (const [each, its] of queues) expect(stateOf(machine, each)).toEqual(expectedState(its));
         }
       }),
       { seed: 5, numRuns: 100 },

@@ -52,7 +52,7 @@ const LOG: readonly KvCommand[] = [
 ];
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 
 it('the queue, schedule and rate limit operations of version 4 keep their bytes, and lead to the same checkpoint items', () => {
   const machine = new KvMachine();
@@ -60,14 +60,14 @@ it('the queue, schedule and rate limit operations of version 4 keep their bytes,
   const snapshot = machine.createSnapshot();
   const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
   expect({ log: LOG.map((each) => hex(kvCommands.encode(each))), items }).toEqual(JOBS_SAMPLE);
-  expect(JOBS_SAMPLE.log.map((each) => kvCommands.decode(bytesOf(each)))).toEqual(LOG);
+  expect(JOBS_SAMPLE.log.map((each) => kvCommands.decode(fromHex(each)))).toEqual(LOG);
 });
 
 it('a checkpoint of version 4 opens with its keys, options, schedules and limits', () => {
   const machine = new KvMachine();
   const snapshot = machine.emptySnapshot(4);
   const items = JOBS_SAMPLE.items.map((item) => item.split(' '));
-  snapshot.append(items.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
+  snapshot.append(items.map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })));
   machine.installSnapshot(snapshot);
   const apply = (command: KvCommand) => machine.apply(command, { time: 4_000 });
   expect(decodeTakenJobs(apply(take)).jobs).toEqual([]);

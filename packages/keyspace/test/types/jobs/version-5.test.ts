@@ -7,7 +7,7 @@ import { QUEUES_SAMPLE } from './version-5.sample.ts';
 
 const name = 'q';
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 const many = <T>(length: number, each: (at: number) => T): T[] => Array.from({ length }, (_, at) => each(at));
 
 const add = (changes: object): KvCommand => ({
@@ -98,7 +98,7 @@ describe('the queue operations of version 5', () => {
     const snapshot = machine.createSnapshot();
     const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
     expect({ log: LOG.map((each) => hex(kvCommands.encode(each))), items }).toEqual(QUEUES_SAMPLE);
-    expect(QUEUES_SAMPLE.log.map((each) => kvCommands.decode(bytesOf(each)))).toEqual(LOG);
+    expect(QUEUES_SAMPLE.log.map((each) => kvCommands.decode(fromHex(each)))).toEqual(LOG);
     expect(LOG.filter(({ op }) => op !== 'takejobs' && op !== 'configure').map(needsVersion)).toEqual(
       many(9, () => 5),
     );
@@ -108,7 +108,7 @@ describe('the queue operations of version 5', () => {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(5);
     const items = QUEUES_SAMPLE.items.map((item) => item.split(' '));
-    snapshot.append(items.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
+    snapshot.append(items.map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })));
     machine.installSnapshot(snapshot);
     const taken = (time: number) => decodeTakenJobs(machine.apply(take(9), { time })).jobs;
     machine.apply(

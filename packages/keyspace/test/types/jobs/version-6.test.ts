@@ -6,7 +6,7 @@ import { QUEUE_PARTS } from '../../../src/types/jobs/queue-keys.ts';
 
 const name = 'q';
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 
 const add = (changes: object): KvCommand => ({
   op: 'addjobs',
@@ -88,7 +88,7 @@ describe('a queue at version 6', () => {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(6);
     const items = ITEMS.map((item) => item.split(' '));
-    snapshot.append(items.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
+    snapshot.append(items.map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })));
     machine.installSnapshot(snapshot);
     expect(oldestWaitingAt(machine)).toBe(1_150);
     const lease = { name, id: jobId(1_000_000, 0), token: 1_200_000 };

@@ -142,8 +142,8 @@ describe('a list', () => {
     const machine = new KvMachine();
     const values = [...'abcabca'];
     machine.apply({ op: 'push', key: 'l', side: 'right', when: 'always', values }, { time: 0 });
-    const find = (rank: number, count: number, most: number): unknown => {
-      return plain(machine.query({ op: 'lfind', key: 'l', value: 'a', rank, count, most }));
+    const find = (rank: number, count: number, max: number): unknown => {
+      return plain(machine.query({ op: 'lfind', key: 'l', value: 'a', rank, count, most: max }));
     };
     expect([find(1, 0, 0), find(2, 1, 0), find(-1, 2, 0), find(1, 0, 4), find(-1, 0, 3)]).toEqual([
       ['0', '3', '6'],

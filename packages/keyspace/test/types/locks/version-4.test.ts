@@ -43,7 +43,7 @@ const LOG: readonly KvCommand[] = [
 ];
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 
 function itemsOf(machine: KvMachine): string[][] {
   const snapshot = machine.createSnapshot();
@@ -53,7 +53,7 @@ function itemsOf(machine: KvMachine): string[][] {
 it('the lock and job operations of version 4 keep their bytes, and lead to the same checkpoint items', () => {
   const machine = new KvMachine();
   for (const [i, command] of LOG.entries()) machine.apply(command, { time: 1_000 + 200 * i, version: 4 });
-  expect(SAMPLE.log.map((each) => kvCommands.decode(bytesOf(each)))).toEqual(LOG);
+  expect(SAMPLE.log.map((each) => kvCommands.decode(fromHex(each)))).toEqual(LOG);
   expect(LOG.map((each) => hex(kvCommands.encode(each)))).toEqual(SAMPLE.log);
   expect(itemsOf(machine)).toEqual(SAMPLE.items);
 });
@@ -62,7 +62,7 @@ it('a checkpoint of version 4 opens with its waiters, suspects, options and erro
   const machine = new KvMachine();
   const snapshot = machine.emptySnapshot(4);
   snapshot.append(
-    SAMPLE.items.map(([key = '', value = '']) => ({ key: bytesOf(key), value: bytesOf(value) })),
+    SAMPLE.items.map(([key = '', value = '']) => ({ key: fromHex(key), value: fromHex(value) })),
   );
   machine.installSnapshot(snapshot);
   const apply = (command: KvCommand) => machine.apply(command, { time: 4_000 });

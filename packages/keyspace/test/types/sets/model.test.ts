@@ -32,7 +32,7 @@ function combined(sets: Sets, how: 'inter' | 'union' | 'diff', keys: readonly st
   return [...new Set(found)].sort();
 }
 
-function follow(sets: Sets, command: KvCommand): number {
+function applyToModel(sets: Sets, command: KvCommand): number {
   const at = (key: string): Set<string> => {
     sets[key] ??= new Set();
     return sets[key];
@@ -76,7 +76,7 @@ describe('sets', () => {
             expect(taken.length).toBe(Math.min(each.count ?? 1, set.size));
             for (const member of taken) expect(set.delete(member)).toBe(true);
           } else {
-            expect(result).toEqual({ kind: 'integer', value: follow(sets, each) });
+            expect(result).toEqual({ kind: 'integer', value: applyToModel(sets, each) });
           }
         }
         const found = machine.query({ op: 'scombine', how, keys, limit: 0 });
@@ -108,8 +108,8 @@ describe('random sampling', () => {
   it('is the same for the same seed, and uniform', () => {
     const counts = new Map<number, number>();
     for (let seed = 0; seed < 6_000; seed++) {
-      const drawn = new CommandRandom(seed).several(2, 4);
-      expect(drawn).toEqual(new CommandRandom(seed).several(2, 4));
+      const drawn = new CommandRandom(seed).distinctBelow(2, 4);
+      expect(drawn).toEqual(new CommandRandom(seed).distinctBelow(2, 4));
       const pair = (drawn[0] ?? 0) * 10 + (drawn[1] ?? 0);
       counts.set(pair, (counts.get(pair) ?? 0) + 1);
     }

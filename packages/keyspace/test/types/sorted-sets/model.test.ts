@@ -93,7 +93,7 @@ class Model {
         let updated = 0;
         for (const [score, member, value] of command.items) {
           const old = this.#find(member);
-          if (!this.#may(command.when, old, score)) continue;
+          if (!this.#maySetScore(command.when, old, score)) continue;
           const next = {
             member,
             score: old !== undefined && (keep || old.score === score) ? old.score : score,
@@ -109,7 +109,7 @@ class Model {
         const score = (old?.score ?? 0) + command.delta;
         if (old !== undefined && command.when.nx) return null;
         if (Number.isNaN(score)) return 'error';
-        if (!this.#may(command.when, old, score)) return null;
+        if (!this.#maySetScore(command.when, old, score)) return null;
         this.#set({ member: command.member, value: old?.value ?? null, score });
         return score;
       }
@@ -132,7 +132,11 @@ class Model {
     return this.#all.find((each) => each.member === member);
   }
 
-  #may(when: Record<'nx' | 'xx' | 'gt' | 'lt', boolean>, old: Scored | undefined, score: number): boolean {
+  #maySetScore(
+    when: Record<'nx' | 'xx' | 'gt' | 'lt', boolean>,
+    old: Scored | undefined,
+    score: number,
+  ): boolean {
     if (old === undefined) return !when.xx;
     return !when.nx && (!when.gt || score > old.score) && (!when.lt || score < old.score);
   }
@@ -153,11 +157,11 @@ function plain(result: KvResult): unknown {
 }
 
 /** Replaces -0 with 0, recursively. */
-function unsigned(value: unknown): unknown {
+function withoutNegativeZero(value: unknown): unknown {
   if (typeof value === 'number') return value + 0;
-  if (Array.isArray(value)) return value.map(unsigned);
+  if (Array.isArray(value)) return value.map(withoutNegativeZero);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, unsigned(each)]));
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, withoutNegativeZero(each)]));
 }
 
 describe('a sorted set', () => {
@@ -177,13 +181,13 @@ describe('a sorted set', () => {
             const result = machine.apply(kvCommands.decode(kvCommands.encode(each)), { time: 0 });
             const expected = model.apply(each);
             // 0 and -0 count as equal.
-            expect(unsigned(plain(result))).toEqual(unsigned(expected));
+            expect(withoutNegativeZero(plain(result))).toEqual(withoutNegativeZero(expected));
           }
           const found = model.select(range, direction === 'down');
           const page = found.slice(offset, count === null ? undefined : offset + count);
-          expect(unsigned(ask({ op: 'zrange', key: 'z', range, direction, offset, count }))).toEqual(
-            unsigned(page),
-          );
+          expect(
+            withoutNegativeZero(ask({ op: 'zrange', key: 'z', range, direction, offset, count })),
+          ).toEqual(withoutNegativeZero(page));
           expect(ask({ op: 'zcount', key: 'z', range })).toBe(model.select(range).length);
           for (const [rank, { member }] of model.all.entries()) {
             expect(ask({ op: 'zrank', key: 'z', member, direction: 'up' })).toBe(rank);

@@ -59,7 +59,7 @@ const LOG: readonly KvCommand[] = [
   },
 ];
 
-const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
+const fromHex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 
 it('the operations of streams, bits, sorting and databases keep their bytes, and lead to the same checkpoint items', () => {
   const machine = new KvMachine();
@@ -67,7 +67,7 @@ it('the operations of streams, bits, sorting and databases keep their bytes, and
     expect(machine.apply(command, { time: 1_000 + i }).kind).not.toBe('error');
   const log = LOG.map((each) => Buffer.from(kvCommands.encode(each)).toString('hex'));
   expect({ log, items: hexItems(machine) }).toEqual(DATA_SAMPLE);
-  expect(DATA_SAMPLE.log.map((each) => kvCommands.decode(bytesOf(each)))).toEqual(LOG);
+  expect(DATA_SAMPLE.log.map((each) => kvCommands.decode(fromHex(each)))).toEqual(LOG);
 });
 
 it('a checkpoint of version 4 opens with its streams and databases', () => {
@@ -76,7 +76,7 @@ it('a checkpoint of version 4 opens with its streams and databases', () => {
   snapshot.append(
     DATA_SAMPLE.items
       .map((item) => item.split(' '))
-      .map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })),
+      .map(([key, value]) => ({ key: fromHex(key), value: fromHex(value) })),
   );
   machine.installSnapshot(snapshot);
   const pending = {

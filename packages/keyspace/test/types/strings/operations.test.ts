@@ -30,7 +30,7 @@ function toCommand(step: Step): KvCommand {
 }
 
 /** Applies the step to a plain map of strings. */
-function follow(model: Map<string, string>, step: Step): void {
+function applyToModel(model: Map<string, string>, step: Step): void {
   const before = model.get(step.key);
   if (step.does === 'rename') {
     if (before === undefined || (step.when === 'nx' && model.has(step.to))) return;
@@ -53,7 +53,7 @@ describe('substrings and renames of strings', () => {
         const model = new Map<string, string>();
         for (const each of steps) {
           machine.apply(kvCommands.decode(kvCommands.encode(toCommand(each))), { time: 0 });
-          follow(model, each);
+          applyToModel(model, each);
         }
         expect([...machine.capture().entries()]).toEqual([...model].sort());
         const value = model.get('a') ?? '';

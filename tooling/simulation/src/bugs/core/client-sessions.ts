@@ -91,7 +91,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       'forgotten-begins-again': {
         what: 'H7: An expired session is reopened by a late copy of its first command',
         file: 'packages/core/src/building-blocks/client-session/session-table.ts',
-        find: '    this.#floor = Math.max(this.#floor, session.openedAt);\n',
+        find: '    this.#minOpenedAt = Math.max(this.#minOpenedAt, session.openedAt);\n',
         replace: '',
       },
     },

@@ -22,9 +22,9 @@ export const COLLECTIONS: readonly Bug[] = [
       what: 'The position of an element inserted into a list differs between replicas',
       seed: 8,
       file: 'packages/keyspace/src/types/lists/places.ts',
-      find: '      list.set(memberOf(before + (at + 1) * step), value);\n    });\n  } else if',
+      find: '      list.set(encodePlace(before + (at + 1) * step), value);\n    });\n  } else if',
       replace:
-        '      list.set(memberOf(before + (at + 1) * step - (step > 1 && (globalThis.inserts = (globalThis.inserts ?? 0) + 1) % 2 === 0 ? 1 : 0)), value);\n    });\n  } else if',
+        '      list.set(encodePlace(before + (at + 1) * step - (step > 1 && (globalThis.inserts = (globalThis.inserts ?? 0) + 1) % 2 === 0 ? 1 : 0)), value);\n    });\n  } else if',
     },
     'revisions-begin-anew': {
       what: 'A collection that was loaded from a checkpoint loses the index of its last write',
@@ -110,8 +110,8 @@ export const COLLECTIONS: readonly Bug[] = [
       'stream-trimmed-by-replica': {
         what: 'Approximate trimming removes different entries on each replica',
         file: 'packages/keyspace/src/types/streams/operations.ts',
-        find: 'most - (most % unit)',
-        replace: 'most - (most % (1 + ((globalThis.trims = (globalThis.trims ?? 0) + 1) % unit)))',
+        find: 'max - (max % unit)',
+        replace: 'max - (max % (1 + ((globalThis.trims = (globalThis.trims ?? 0) + 1) % unit)))',
       },
     },
   ),

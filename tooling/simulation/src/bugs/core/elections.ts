@@ -73,8 +73,8 @@ export const ELECTIONS: readonly Bug[] = [
       what: 'H35: A node with a copy of a directory in use is refused only in handshakes, which it cannot authenticate',
       seed: 4,
       file: 'packages/core/src/building-blocks/transport/bonding/bond-table.ts',
-      find: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== true',
-      replace: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== null',
+      find: 'this.#duplicates.get(bond)?.get(peer.boot)?.() !== true',
+      replace: 'this.#duplicates.get(bond)?.get(peer.boot)?.() !== null',
     },
   }),
   ...bugsFor(simulate, /^one group has one cluster:/, {

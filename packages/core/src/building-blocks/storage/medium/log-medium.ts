@@ -105,11 +105,11 @@ export function outlineOf(
     const { last, terms, configurations } = log;
     return { group, base, last, terms, configurations, hardState, lengths };
   };
-  if (!(Symbol.iterator in entries)) return forEachOf(entries, add).then(outline);
+  if (!(Symbol.iterator in entries)) return forEachEntry(entries, add).then(outline);
   for (const entry of entries) add(entry);
   return outline();
 }
 
-async function forEachOf(entries: AsyncIterable<Entry>, visit: (entry: Entry) => void): Promise<void> {
+async function forEachEntry(entries: AsyncIterable<Entry>, visit: (entry: Entry) => void): Promise<void> {
   for await (const entry of entries) visit(entry);
 }

@@ -42,6 +42,6 @@ export function closeQuietly(medium: LogMedium): Promise<void> {
 }
 
 /** Returns the error for a store or log that is closed. */
-export function closed(what: string): SmaltiError {
+export function closedError(what: string): SmaltiError {
   return new SmaltiError('STORAGE_CLOSED', `${what} is closed`, { outcome: 'not-applied' });
 }

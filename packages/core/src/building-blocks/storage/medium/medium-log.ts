@@ -13,20 +13,20 @@ import type { GroupId } from '../../../vocabulary/ids.ts';
 import { withShape } from '../../validation/shapes.ts';
 import { ENTRIES } from '../../validation/stored-shapes.ts';
 import type { LogChange } from './log-medium.ts';
-import { closed } from './medium-errors.ts';
+import { closedError } from './medium-errors.ts';
 import type { MediumQueue } from './medium-queue.ts';
 import type { OutlinedLog } from './outlined-log.ts';
 
 /** The `GroupLog` of a group whose entries are in a storage backend (`LogMedium`). */
 export class MediumLog implements GroupLog {
   readonly #log: OutlinedLog;
-  readonly #line: MediumQueue;
+  readonly #queue: MediumQueue;
   readonly #onClose: () => void;
   #closed = false;
 
   constructor(log: OutlinedLog, line: MediumQueue, onClose: () => void) {
     this.#log = log;
-    this.#line = line;
+    this.#queue = line;
     this.#onClose = onClose;
   }
 
@@ -63,34 +63,34 @@ export class MediumLog implements GroupLog {
   }
 
   write(write: LogWrite, done: StoreCallback): void {
-    if (this.#refused(done)) return;
+    if (this.#failIfClosed(done)) return;
     this.#log.check(write);
-    this.#change(() => this.#log.write(write), done);
+    this.#submitChange(() => this.#log.write(write), done);
   }
 
   prunePrefix(through: Index, done: StoreCallback): void {
-    if (this.#refused(done)) return;
+    if (this.#failIfClosed(done)) return;
     const { last } = this;
     if (through <= last.index) {
-      this.#change(() => this.#log.cut(through), done);
+      this.#submitChange(() => this.#log.compact(through), done);
       return;
     }
     const text = `the log of ${this.group} cannot be pruned up to ${through}: its last entry is ${last.index}`;
     const beyond = new SmaltiError('STORAGE_RANGE', text, { details: { index: through, last: last.index } });
-    this.#line.submit({ changes: [], done: (error) => done(error ?? beyond) });
+    this.#queue.submit({ changes: [], done: (error) => done(error ?? beyond) });
   }
 
   resetTo(cursor: Cursor, hardState: HardState, configuration: Entry | null, done: StoreCallback): void {
-    if (this.#refused(done)) return;
-    this.#change(() => this.#log.reset(cursor, hardState, configuration), done);
+    if (this.#failIfClosed(done)) return;
+    this.#submitChange(() => this.#log.reset(cursor, hardState, configuration), done);
   }
 
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void {
-    if (this.#refused(done)) return;
-    const { medium } = this.#line;
-    const { first: from, kept, fresh } = this.#log.choose(first, last, maxBytes);
+    if (this.#failIfClosed(done)) return;
+    const { medium } = this.#queue;
+    const { first: from, kept, fresh } = this.#log.selectForRead(first, last, maxBytes);
     if (from > kept) {
-      this.#line.answer(fresh, done);
+      this.#queue.deferResult(fresh, done);
       return;
     }
     const read = async (): Promise<readonly Entry[]> => {
@@ -100,36 +100,36 @@ export class MediumLog implements GroupLog {
       invariant(isWhole, `expected entries ${from} to ${kept} of ${this.group}, but found ${entries.length}`);
       return [...entries, ...fresh];
     };
-    this.#line.ask('read', read, done);
+    this.#queue.enqueueCall('read', read, done);
   }
 
   probe(bytes: number, done: StoreCallback): void {
-    if (this.#refused(done)) return;
-    this.#line.ask('makeRoom', () => this.#line.medium.makeRoom(bytes), done);
+    if (this.#failIfClosed(done)) return;
+    this.#queue.enqueueCall('makeRoom', () => this.#queue.medium.makeRoom(bytes), done);
   }
 
   close(done: StoreCallback): void {
-    if (this.#refused(done)) return;
+    if (this.#failIfClosed(done)) return;
     this.#closed = true;
     const end: StoreCallback = () => {
       this.#onClose();
       done(null);
     };
-    this.#line.submit({ changes: [], done: end });
+    this.#queue.submit({ changes: [], done: end });
   }
 
-  #change(make: () => readonly LogChange[], done: StoreCallback): void {
+  #submitChange(make: () => readonly LogChange[], done: StoreCallback): void {
     const undo = this.#log.begin();
     const changes = make();
     const onWritten: StoreCallback = (error) => {
-      if (error === null) this.#log.settle();
+      if (error === null) this.#log.markOldestDurable();
       done(error);
     };
-    this.#line.submit({ changes, undo, done: onWritten });
+    this.#queue.submit({ changes, undo, done: onWritten });
   }
 
-  #refused<T>(done: StoreCallback<T>): boolean {
-    if (this.#closed) this.#line.defer(() => done(closed(`the log of ${this.group}`), undefined as T));
+  #failIfClosed<T>(done: StoreCallback<T>): boolean {
+    if (this.#closed) this.#queue.defer(() => done(closedError(`the log of ${this.group}`), undefined as T));
     return this.#closed;
   }
 }

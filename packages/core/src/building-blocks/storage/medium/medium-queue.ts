@@ -3,7 +3,7 @@ import type { SmaltiError } from '../../../errors/smalti-error.ts';
 import type { Scheduler } from '../../../ports/clock.ts';
 import type { GroupId } from '../../../vocabulary/ids.ts';
 import type { LogChange, LogMedium } from './log-medium.ts';
-import { closed, closeQuietly, storageErrorOf } from './medium-errors.ts';
+import { closedError, closeQuietly, storageErrorOf } from './medium-errors.ts';
 
 /** A submitted operation, which is already visible but not yet durable. */
 export interface Submitted {
@@ -40,7 +40,7 @@ export class MediumQueue {
   #calls: QueuedCall[] = [];
   #working = false;
   /** The error for all further calls once the medium has failed or been closed. The medium is not called after that. */
-  #end: SmaltiError | null = null;
+  #terminalError: SmaltiError | null = null;
   #closing: Promise<void> | null = null;
 
   constructor(medium: LogMedium, scheduler: Pick<Scheduler, 'endOfTurn'>) {
@@ -57,16 +57,16 @@ export class MediumQueue {
    * Queues a call to the storage backend (medium). The call runs before all changes that are still queued, and before any that are
    * submitted later.
    */
-  ask<T>(method: keyof LogMedium, ask: () => Promise<T>, done: StoreCallback<T>): void {
+  enqueueCall<T>(method: keyof LogMedium, ask: () => Promise<T>, done: StoreCallback<T>): void {
     this.#calls.push({ method, ask, done });
     this.#wake();
   }
 
   /** Calls `done` asynchronously with a value that needs no call to the medium, or with the error if the medium has failed. */
-  answer<T>(value: T, done: StoreCallback<T>): void {
+  deferResult<T>(value: T, done: StoreCallback<T>): void {
     this.defer(() => {
-      if (this.#end === null) done(null, value);
-      else done(this.#end, undefined as T);
+      if (this.#terminalError === null) done(null, value);
+      else done(this.#terminalError, undefined as T);
     });
   }
 
@@ -78,7 +78,7 @@ export class MediumQueue {
   /** Closes the medium after all submitted operations have completed. */
   close(done: StoreCallback): void {
     const close = (): void => {
-      this.#end ??= closed(`the store at ${this.medium.location}`);
+      this.#terminalError ??= closedError(`the store at ${this.medium.location}`);
       this.#closing ??= closeQuietly(this.medium);
       void this.#closing.then(() => this.defer(() => done(null)));
     };
@@ -95,15 +95,15 @@ export class MediumQueue {
     while (this.#calls.length + this.#changes.length > 0) {
       const questions = this.#calls.splice(0);
       const batch = this.#changes.splice(0, this.#batchSize());
-      for (const question of questions) await this.#answer(question);
+      for (const question of questions) await this.#runQueuedCall(question);
       if (batch.length > 0) await this.#commit(batch);
     }
     this.#working = false;
   }
 
-  async #answer({ method, ask, done }: QueuedCall): Promise<void> {
+  async #runQueuedCall({ method, ask, done }: QueuedCall): Promise<void> {
     const { error, value } = await this.#call(method, ask);
-    await this.#turn(() => done(error, value as never));
+    await this.#atEndOfTurn(() => done(error, value as never));
   }
 
   async #commit(batch: readonly Submitted[]): Promise<void> {
@@ -111,7 +111,7 @@ export class MediumQueue {
     const { error } = await this.#call('commit', async () => {
       if (changes.length > 0) await this.medium.commit(changes);
     });
-    await this.#turn(() => {
+    await this.#atEndOfTurn(() => {
       // A failed batch also fails every operation submitted after it.
       const completed = error === null ? batch : [...batch, ...this.#changes.splice(0)];
       if (error !== null) for (const { undo } of completed.toReversed()) undo?.();
@@ -120,18 +120,18 @@ export class MediumQueue {
   }
 
   async #call<T>(method: keyof LogMedium, call: () => Promise<T>): Promise<Answer<T>> {
-    let error = this.#end;
+    let error = this.#terminalError;
     try {
       if (error === null) return { error, value: await call() };
     } catch (thrown) {
       error = storageErrorOf(thrown, this.medium.location, method);
-      if (error.code !== 'STORAGE_FULL') this.#end = error;
+      if (error.code !== 'STORAGE_FULL') this.#terminalError = error;
     }
     return { error, value: undefined as T };
   }
 
   /** Runs `work` at the end of the event loop turn, and resolves even if it throws. */
-  #turn(work: () => void): Promise<void> {
+  #atEndOfTurn(work: () => void): Promise<void> {
     return new Promise((resolve) => {
       this.defer(() => {
         resolve();

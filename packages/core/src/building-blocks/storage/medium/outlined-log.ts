@@ -10,7 +10,7 @@ import type { LogChange, LogOutline } from './log-medium.ts';
  * The entries selected for a read. Those from index `first` to index `kept` are in the storage backend (medium). The entries in `fresh`
  * come after them, and are in memory.
  */
-export interface Choice {
+export interface ReadSelection {
   readonly first: Index;
   readonly kept: Index;
   readonly fresh: readonly Entry[];
@@ -54,7 +54,7 @@ export class OutlinedLog extends LogIndex<Entry> {
   }
 
   /** Marks the oldest change in flight as durable. */
-  settle(): void {
+  markOldestDurable(): void {
     this.#inFlight.shift();
   }
 
@@ -78,10 +78,10 @@ export class OutlinedLog extends LogIndex<Entry> {
   }
 
   /** Removes the entries up to and including `through`, which must not be beyond the end of the log. */
-  cut(through: Index): readonly LogChange[] {
+  compact(through: Index): readonly LogChange[] {
     if (through <= this.base.index) return [];
     this.prune(through);
-    return [this.#begunAnew()];
+    return [this.#baseChange()];
   }
 
   /** Resets the log as described for `GroupLog.resetTo`. */
@@ -89,11 +89,11 @@ export class OutlinedLog extends LogIndex<Entry> {
     const from = offset(this.base.index, 1);
     const isHere = this.rebase(cursor, configuration && detached(configuration));
     const dropped: readonly LogChange[] = isHere ? [] : [{ kind: 'truncate', group: this.group, from }];
-    return [...dropped, this.#begunAnew(), this.#keepHardState(hardState)];
+    return [...dropped, this.#baseChange(), this.#keepHardState(hardState)];
   }
 
   /** Selects the entries of a range, clamped to the log: as many as fit in `maxBytes`, but at least one if any exists. */
-  choose(first: Index, last: Index, maxBytes: number): Choice {
+  selectForRead(first: Index, last: Index, maxBytes: number): ReadSelection {
     const from = Math.max(first, this.base.index + 1);
     const end = Math.min(last, this.last.index);
     let until = from - 1;
@@ -145,7 +145,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     return { kind: 'hard-state', group: this.group, hardState };
   }
 
-  #begunAnew(): LogChange {
+  #baseChange(): LogChange {
     const { group, base, configurations } = this;
     const configuration = configurations.find(({ index }) => index <= base.index) ?? null;
     return { kind: 'base', group, base, configuration };

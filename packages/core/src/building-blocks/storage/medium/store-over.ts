@@ -46,7 +46,7 @@ export async function storeOver(medium: LogMedium, given: StoreOver): Promise<Lo
   try {
     const loaded = withShape(await medium.load(), KEPT_LOGS, `load of ${medium.location}`) ?? null;
     if (loaded === null) method = 'commit';
-    const kept = loaded ?? (await begin(medium, given));
+    const kept = loaded ?? (await initializeMedium(medium, given));
     const { node } = kept.identity;
     if (node === given.node)
       return new MediumStore(new MediumQueue(medium, given.scheduler), kept, given.plugin);
@@ -58,7 +58,7 @@ export async function storeOver(medium: LogMedium, given: StoreOver): Promise<Lo
   }
 }
 
-async function begin(medium: LogMedium, { node, random }: StoreOver): Promise<KeptLogs> {
+async function initializeMedium(medium: LogMedium, { node, random }: StoreOver): Promise<KeptLogs> {
   const identity: StoreIdentity = { node, incarnation: toIncarnation(toHex(random.bytes(16))) };
   await medium.commit([{ kind: 'identity', identity }]);
   return { identity, record: new Uint8Array(0), logs: [] };
@@ -69,7 +69,7 @@ class MediumStore implements LogStore {
   readonly identity: StoreIdentity;
   readonly durable = true;
   readonly record: NodeRecord;
-  readonly #line: MediumQueue;
+  readonly #queue: MediumQueue;
   readonly #logs: Map<GroupId, OutlinedLog>;
   readonly #open = new Set<GroupId>();
 
@@ -77,7 +77,7 @@ class MediumStore implements LogStore {
     this.descriptor = { ...plugin, contract: 'log-store', contractVersion: CONTRACTS['log-store'] };
     this.identity = identity;
     this.record = recordIn(line, record);
-    this.#line = line;
+    this.#queue = line;
     this.#logs = new Map(logs.map((outline) => [outline.group, new OutlinedLog(outline)]));
   }
 
@@ -95,18 +95,18 @@ class MediumStore implements LogStore {
     const onWritten: StoreCallback = (error) => {
       if (error === null) this.#logs.set(group, log);
       else this.#open.delete(group);
-      const opened = error === null ? new MediumLog(log, this.#line, () => this.#open.delete(group)) : null;
+      const opened = error === null ? new MediumLog(log, this.#queue, () => this.#open.delete(group)) : null;
       // The log is null on an error, which the callback's type cannot express.
       done(error, opened as GroupLog);
     };
-    this.#line.submit({ changes, done: onWritten });
+    this.#queue.submit({ changes, done: onWritten });
   }
 
   /** Does nothing, because every fault of the storage backend (medium) is reported to the call that found it. */
   onFault(): void {}
 
   close(done: StoreCallback): void {
-    this.#line.close(done);
+    this.#queue.close(done);
   }
 }
 

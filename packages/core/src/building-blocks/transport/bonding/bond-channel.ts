@@ -43,11 +43,11 @@ export class BondChannel implements Bond {
   readonly openedHere: boolean;
   readonly host: ChannelHost;
   readonly pulse: Pulse;
-  readonly #head: Uint8Array;
+  readonly #frameHeader: Uint8Array;
   #bulkReady: boolean;
   #alive = true;
   /** The size of the last rejected message in each lane, or null once the sender has been notified that the lane is writable. */
-  readonly #refused: Record<Lane, number | null> = { control: null, bulk: null };
+  readonly #refusedBytes: Record<Lane, number | null> = { control: null, bulk: null };
 
   constructor(host: ChannelHost, channel: number, proven: HandshakeResult, openedHere: boolean) {
     this.host = host;
@@ -61,7 +61,7 @@ export class BondChannel implements Bond {
     // The side that accepted the bond must not send bulk data yet. Lanes are not ordered relative to each other, so its bulk data could
     // overtake the last handshake message.
     this.#bulkReady = openedHere;
-    this.#head = recordHead(RecordKind.data, channel);
+    this.#frameHeader = recordHead(RecordKind.data, channel);
   }
 
   get alive(): boolean {
@@ -70,20 +70,20 @@ export class BondChannel implements Bond {
 
   send(lane: Lane, bytes: Uint8Array, topic?: string): boolean {
     if (!this.#alive || bytes.length > this.host.limits.maxMessageBytes) return false;
-    if (!this.#hasRoom(lane, bytes.length)) {
-      this.#refused[lane] = bytes.length;
+    if (!this.#hasCapacity(lane, bytes.length)) {
+      this.#refusedBytes[lane] = bytes.length;
       this.host.refused(this);
       return false;
     }
     const link = this.host.unguardedLink ?? this.host.link;
-    if (topic === undefined) link.send(lane, this.#head, bytes);
-    else link.send(lane, this.#head, bytes, `${this.channel} ${topic}`);
+    if (topic === undefined) link.send(lane, this.#frameHeader, bytes);
+    else link.send(lane, this.#frameHeader, bytes, `${this.channel} ${topic}`);
     return true;
   }
 
   /** True if a sender is waiting for a lane to become writable. */
   get waits(): boolean {
-    return this.#alive && (this.#refused.control !== null || this.#refused.bulk !== null);
+    return this.#alive && (this.#refusedBytes.control !== null || this.#refusedBytes.bulk !== null);
   }
 
   queued(lane: Lane): number {
@@ -107,14 +107,14 @@ export class BondChannel implements Bond {
 
   /** Called when a lane has drained. Returns true if the message that the lane last rejected would now fit. */
   drained(lane: Lane): boolean {
-    const bytes = this.#refused[lane];
+    const bytes = this.#refusedBytes[lane];
     // If the message still does not fit, keep waiting: the link reports the lane again when it is empty.
-    if (!this.#alive || bytes === null || !this.#hasRoom(lane, bytes)) return false;
-    this.#refused[lane] = null;
+    if (!this.#alive || bytes === null || !this.#hasCapacity(lane, bytes)) return false;
+    this.#refusedBytes[lane] = null;
     return true;
   }
 
-  #hasRoom(lane: Lane, bytes: number): boolean {
+  #hasCapacity(lane: Lane, bytes: number): boolean {
     const { link, limits } = this.host;
     const bulk = lane === 'bulk';
     if (bulk && !this.#bulkReady) return false;

@@ -11,8 +11,8 @@ export class BondEventQueue {
   readonly #events: BondEvents;
   #waiting: (() => void)[] = [];
   #scheduled = false;
-  #inside = false;
-  #over = false;
+  #isDraining = false;
+  #isClosed = false;
 
   constructor(scheduler: Scheduler, events: BondEvents) {
     this.#scheduler = scheduler;
@@ -45,27 +45,27 @@ export class BondEventQueue {
   }
 
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
-    if (this.#over) return;
-    if (this.#inside || this.#waiting.length > 0) {
+    if (this.#isClosed) return;
+    if (this.#isDraining || this.#waiting.length > 0) {
       this.#post(() => this.#events.message(bond, lane, bytes));
       return;
     }
-    this.#inside = true;
+    this.#isDraining = true;
     try {
       this.#events.message(bond, lane, bytes);
     } finally {
-      this.#inside = false;
+      this.#isDraining = false;
     }
   }
 
   /** Drops queued events and delivers no more. */
   stop(): void {
-    this.#over = true;
+    this.#isClosed = true;
     this.#waiting = [];
   }
 
   #post(event: () => void): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     this.#waiting.push(event);
     if (this.#scheduled) return;
     this.#scheduled = true;
@@ -77,11 +77,11 @@ export class BondEventQueue {
     let next = 0;
     try {
       while (next < this.#waiting.length) {
-        this.#inside = true;
+        this.#isDraining = true;
         this.#waiting[next++]?.();
       }
     } finally {
-      this.#inside = false;
+      this.#isDraining = false;
       // If a handler threw, deliver the remaining events later.
       this.#waiting = this.#waiting.slice(next);
       this.#scheduled = this.#waiting.length > 0;

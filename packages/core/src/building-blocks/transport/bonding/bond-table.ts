@@ -16,7 +16,7 @@ export interface Attempt {
 }
 
 /** An outgoing handshake that is in progress, and competes with other handshakes with the same peer. */
-interface Rival {
+interface PendingHandshake {
   readonly attempt: Attempt;
   readonly since: number;
   /** True once another handshake with the same peer was rejected in favour of this one. */
@@ -29,7 +29,7 @@ const MAX_REMEMBERED = 1024;
  * The maximum number of duplicate processes that are tracked per bond. A duplicate is a process that claims the identity of the bond's
  * peer.
  */
-const MAX_DOUBLES = 16;
+const MAX_DUPLICATES = 16;
 
 /** Returns the peer's member key. There is at most one bond per key. */
 export function keyOfPeer(peer: PeerIdentity): MemberKey {
@@ -55,10 +55,10 @@ export function keyOfPeer(peer: PeerIdentity): MemberKey {
  */
 export class BondTable {
   readonly #bonds = new Map<MemberKey, BondChannel>();
-  readonly #attempts = new Map<MemberKey, Rival>();
-  readonly #ended = new Map<MemberKey, Uint8Array>();
+  readonly #attempts = new Map<MemberKey, PendingHandshake>();
+  readonly #endedBondIds = new Map<MemberKey, Uint8Array>();
   /** For each bond, the other processes that claimed its peer's identity, and whether the peer has answered a ping since. */
-  readonly #doubles = new WeakMap<BondChannel, Map<BootNonce, () => boolean>>();
+  readonly #duplicates = new WeakMap<BondChannel, Map<BootNonce, () => boolean>>();
   readonly #clock: Clock;
   readonly #priorityMs: number;
   #list: readonly BondChannel[] = [];
@@ -85,7 +85,7 @@ export class BondTable {
    */
   endOf(peer: PeerIdentity): BondRefused | null {
     const bond = this.#bonds.get(keyOfPeer(peer));
-    if (bond === undefined || this.#doubles.get(bond)?.get(peer.boot)?.() !== true) return null;
+    if (bond === undefined || this.#duplicates.get(bond)?.get(peer.boot)?.() !== true) return null;
     return new BondRefused(
       'ALREADY_BONDED',
       `${showProcess(peer)} has the same identity as ${showProcess(bond.peer)}, which is connected and alive: ` +
@@ -102,15 +102,15 @@ export class BondTable {
   approach(attempt: Attempt): Uint8Array {
     const key = keyOfPeer(attempt.peer);
     const bond = this.#bonds.get(key);
-    if (bond && bond.peer.boot !== attempt.peer.boot) throw this.#twoProcesses(bond, attempt.peer);
-    if (bond || this.#goesFirst(this.#attempts.get(key))) {
+    if (bond && bond.peer.boot !== attempt.peer.boot) throw this.#handleDuplicate(bond, attempt.peer);
+    if (bond || this.#hasPriority(this.#attempts.get(key))) {
       throw new BondRefused('ALREADY_BONDED', `already connected to ${attempt.peer.id}`, {
         quiet: true,
       });
     }
     this.#attempts.get(key)?.attempt.abandon();
     this.#attempts.set(key, { attempt, since: this.#clock.now(), contested: false });
-    return this.#ended.get(key) ?? NO_BOND;
+    return this.#endedBondIds.get(key) ?? NO_BOND;
   }
 
   /** Removes an outgoing handshake that has finished, with or without a bond. */
@@ -127,13 +127,13 @@ export class BondTable {
   admit(local: PeerIdentity, { peer }: HandshakeResult, previous: Uint8Array): void {
     const key = keyOfPeer(peer);
     const bond = this.#bonds.get(key);
-    if (bond && bond.peer.boot !== peer.boot) throw this.#twoProcesses(bond, peer);
+    if (bond && bond.peer.boot !== peer.boot) throw this.#handleDuplicate(bond, peer);
     const rival = this.#attempts.get(key);
     const gone = bond !== undefined && (!bond.openedHere || sameBytes(bond.bondId, previous));
     const lost =
       rival && (rival.attempt.peer.boot !== peer.boot || sameBytes(rival.attempt.bondId, previous));
     const mineStays = keyOfPeer(local) < key;
-    if ((bond && !gone) || (mineStays && !lost && this.#goesFirst(rival))) {
+    if ((bond && !gone) || (mineStays && !lost && this.#hasPriority(rival))) {
       bond?.host.probe();
       throw new BondRefused(
         'ALREADY_BONDED',
@@ -160,9 +160,10 @@ export class BondTable {
   /** Removes a bond that has ended, and remembers its id. */
   remove(bond: BondChannel): void {
     const key = keyOfPeer(bond.peer);
-    this.#ended.delete(key);
-    this.#ended.set(key, bond.bondId);
-    if (this.#ended.size > MAX_REMEMBERED) this.#ended.delete(this.#ended.keys().next().value as MemberKey);
+    this.#endedBondIds.delete(key);
+    this.#endedBondIds.set(key, bond.bondId);
+    if (this.#endedBondIds.size > MAX_REMEMBERED)
+      this.#endedBondIds.delete(this.#endedBondIds.keys().next().value as MemberKey);
     if (this.#bonds.get(key) !== bond) return;
     this.#bonds.delete(key);
     this.#list = [...this.#bonds.values()];
@@ -172,11 +173,11 @@ export class BondTable {
    * Handles a second process that claims a bonded peer's identity: pings the bonded process, and returns the refusal for the second
    * process.
    */
-  #twoProcesses(bond: BondChannel, peer: PeerIdentity): BondRefused {
-    const doubles = this.#doubles.get(bond) ?? new Map<BootNonce, () => boolean>();
-    this.#doubles.set(bond, doubles);
+  #handleDuplicate(bond: BondChannel, peer: PeerIdentity): BondRefused {
+    const doubles = this.#duplicates.get(bond) ?? new Map<BootNonce, () => boolean>();
+    this.#duplicates.set(bond, doubles);
     if (!doubles.has(peer.boot)) {
-      if (doubles.size === MAX_DOUBLES) doubles.delete(doubles.keys().next().value as BootNonce);
+      if (doubles.size === MAX_DUPLICATES) doubles.delete(doubles.keys().next().value as BootNonce);
       doubles.set(peer.boot, bond.host.ask?.() ?? (() => false));
     }
     bond.host.probe();
@@ -189,7 +190,7 @@ export class BondTable {
   }
 
   /** Returns true if an outgoing handshake (`rival`) has priority over another handshake with the same peer. */
-  #goesFirst(rival: Rival | undefined): boolean {
+  #hasPriority(rival: PendingHandshake | undefined): boolean {
     if (!rival) return false;
     if (rival.contested && this.#clock.now() - rival.since >= this.#priorityMs) return false;
     rival.contested = true;

@@ -28,8 +28,8 @@ export class Dial {
   #bondedAt = 0;
   #stopped = false;
   /** The peer whose bond makes redialling unnecessary, or null. */
-  #rest: MemberKey | null = null;
-  #isOwn = false;
+  #bondedPeer: MemberKey | null = null;
+  #isOwnAddress = false;
 
   constructor(deps: DialDeps) {
     this.address = deps.address;
@@ -42,7 +42,7 @@ export class Dial {
 
   /** The bonded peer at this address, `self` if the address leads to this node, or null. */
   get node(): MemberKey | 'self' | null {
-    return this.#isOwn ? 'self' : this.#rest;
+    return this.#isOwnAddress ? 'self' : this.#bondedPeer;
   }
 
   start(): void {
@@ -51,17 +51,17 @@ export class Dial {
 
   /** Schedules a retry after a failed attempt. */
   failed(): void {
-    this.#isOwn = false;
-    this.#rest = null;
+    this.#isOwnAddress = false;
+    this.#bondedPeer = null;
     const { limits, random } = this.#deps;
     const longest = backoffMs(limits.redialMinMs, this.#failures++, limits.redialMaxMs);
-    this.#again(withJitter(longest, random));
+    this.#scheduleRedial(withJitter(longest, random));
   }
 
   /** Pauses dialling, because there is a bond with the node at this address, made by this dial or otherwise. */
   rests(key: MemberKey): void {
-    this.#isOwn = false;
-    this.#rest = key;
+    this.#isOwnAddress = false;
+    this.#bondedPeer = key;
     this.#deps.reached();
     this.#bondedAt = this.#deps.clock.now();
   }
@@ -72,19 +72,19 @@ export class Dial {
    */
   restsElsewhere(key: MemberKey): void {
     this.rests(key);
-    this.#again(RECHECK_ADDRESS_MS);
+    this.#scheduleRedial(RECHECK_ADDRESS_MS);
   }
 
   /** Called when the address leads to this node itself. */
   reachedOneself(): void {
-    this.#isOwn = true;
-    this.#rest = null;
-    this.#again(RECHECK_ADDRESS_MS);
+    this.#isOwnAddress = true;
+    this.#bondedPeer = null;
+    this.#scheduleRedial(RECHECK_ADDRESS_MS);
   }
 
   /** Called when a bond has ended. Resumes dialling if that bond was the reason why this dial was paused. */
   bondEnded(key: MemberKey): void {
-    if (this.#rest !== key || this.#stopped) return;
+    if (this.#bondedPeer !== key || this.#stopped) return;
     // Only a bond that has stayed up for a while resets the backoff. A flapping peer must not be redialled at full speed.
     const { clock, limits } = this.#deps;
     if (clock.now() - this.#bondedAt >= limits.redialMaxMs) this.#failures = 0;
@@ -97,7 +97,7 @@ export class Dial {
     this.#timer = null;
   }
 
-  #again(delayMs: number): void {
+  #scheduleRedial(delayMs: number): void {
     if (this.#stopped) return;
     this.#timer?.cancel();
     this.#timer = this.#deps.clock.setTimer(delayMs, () => {

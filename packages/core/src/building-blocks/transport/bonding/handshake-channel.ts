@@ -24,8 +24,8 @@ export class HandshakeChannel {
   #group: AttachedGroup | null;
   #attempt: Attempt | null = null;
   /** If set, the bond is ended for this reason as soon as it is established. */
-  #ends: BondRefused | null = null;
-  #over = false;
+  #endReason: BondRefused | null = null;
+  #isFinished = false;
 
   private constructor(session: LinkSession, channel: number, group: AttachedGroup | null, dial: Dial | null) {
     const { clock, hasher, random, limits } = session.board.parts;
@@ -40,7 +40,7 @@ export class HandshakeChannel {
           hasher,
           random,
           binding,
-          approach: (peer, bondId) => this.#approach(group, peer, bondId),
+          approach: (peer, bondId) => this.#registerAttempt(group, peer, bondId),
         })
       : new Acceptor<AttachedGroup>({
           candidates: session.board.groups,
@@ -48,11 +48,11 @@ export class HandshakeChannel {
           random,
           binding,
           admit: (group, proven, previous) => {
-            this.#ends = group.table.endOf(proven.peer);
-            if (this.#ends === null) group.table.admit(group.credentials.local(), proven, previous);
+            this.#endReason = group.table.endOf(proven.peer);
+            if (this.#endReason === null) group.table.admit(group.credentials.local(), proven, previous);
           },
         });
-    this.#timer = clock.setTimer(limits.handshakeMs, () => this.#tooLate(limits.handshakeMs));
+    this.#timer = clock.setTimer(limits.handshakeMs, () => this.#onTimeout(limits.handshakeMs));
   }
 
   /** Creates the channel for an outgoing handshake. */
@@ -85,8 +85,8 @@ export class HandshakeChannel {
       const group = this.#group;
       if (!group || group.closed)
         throw new BondRefused('DEPARTED', 'the node is leaving the group or shutting down');
-      if (this.#ends !== null) {
-        this.#dismiss(this.#ends);
+      if (this.#endReason !== null) {
+        this.#endAfterAuth(this.#endReason);
         return;
       }
       this.#finish();
@@ -115,7 +115,7 @@ export class HandshakeChannel {
     this.#finish();
   }
 
-  #approach(group: AttachedGroup, peer: PeerIdentity, bondId: Uint8Array): Uint8Array {
+  #registerAttempt(group: AttachedGroup, peer: PeerIdentity, bondId: Uint8Array): Uint8Array {
     const attempt: Attempt = {
       peer,
       bondId,
@@ -124,14 +124,14 @@ export class HandshakeChannel {
         this.#fail(new BondRefused('ALREADY_BONDED', why, { quiet: true }), true);
       },
     };
-    this.#ends = group.table.endOf(peer);
-    if (this.#ends !== null) return new Uint8Array(BOND_ID_BYTES);
+    this.#endReason = group.table.endOf(peer);
+    if (this.#endReason !== null) return new Uint8Array(BOND_ID_BYTES);
     const previous = group.table.approach(attempt);
     this.#attempt = attempt;
     return previous;
   }
 
-  #tooLate(ms: number): void {
+  #onTimeout(ms: number): void {
     this.refuse(
       'HANDSHAKE_TIMEOUT',
       `the handshake timed out after ${ms} ms: the peer is overloaded, paused, or not a Smalti node`,
@@ -143,15 +143,15 @@ export class HandshakeChannel {
   }
 
   /** Ends the bond right after mutual authentication, so that the peer can trust the reason. No local group sees the bond. */
-  #dismiss(refused: BondRefused): void {
+  #endAfterAuth(refused: BondRefused): void {
     this.#session.send(RecordKind.end, this.channel, encodeEnd(refused.code, refused.told));
     this.#fail(refused, false);
   }
 
   /** Marks the handshake as finished. Returns false if it had already finished. */
   #finish(): boolean {
-    if (this.#over) return false;
-    this.#over = true;
+    if (this.#isFinished) return false;
+    this.#isFinished = true;
     this.#timer.cancel();
     if (this.#attempt) this.#group?.table.settled(this.#attempt);
     return true;
@@ -172,11 +172,11 @@ export class HandshakeChannel {
     // A quiet (unreported) refusal that arrives before the challenge has only one cause: the acceptor has recognized that this process
     // dialled itself.
     if (quiet && code === 'ALREADY_BONDED' && claimed === null) this.#dial?.reachedOneself();
-    else this.#rest(claimed);
+    else this.#pauseDial(claimed);
     this.#session.failed(this);
   }
 
-  #rest(claimed: PeerIdentity | null): void {
+  #pauseDial(claimed: PeerIdentity | null): void {
     const dial = this.#dial;
     if (!dial || !this.#group) return;
     const bond = claimed && this.#group.table.get(keyOfPeer(claimed));

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../ports/clock.ts';
 import type { BondLimits } from './limits.ts';
 
 /** The operations that the keepalive needs from a link. */
-export interface Watched {
+export interface MonitoredLink {
   received(): number;
   ping(): void;
   dead(silentMs: number): void;
@@ -15,7 +15,7 @@ export interface Watched {
 export class KeepAlive {
   readonly #clock: Clock;
   readonly #limits: BondLimits;
-  readonly #link: Watched;
+  readonly #link: MonitoredLink;
   #timer: Timer | null = null;
   #probe: Timer | null = null;
   #received = 0;
@@ -23,7 +23,7 @@ export class KeepAlive {
   #tickedAt = 0;
   #isFrameArriving = false;
 
-  constructor(clock: Clock, limits: BondLimits, link: Watched) {
+  constructor(clock: Clock, limits: BondLimits, link: MonitoredLink) {
     this.#clock = clock;
     this.#limits = limits;
     this.#link = link;

@@ -29,10 +29,10 @@ export interface PulseHost {
 export class LinkPulses {
   readonly #clock: Clock;
   readonly #host: PulseHost;
-  readonly #beating = new Map<number, Pulse>();
+  readonly #active = new Map<number, Pulse>();
   #timer: Timer | null = null;
   #everyMs = Number.POSITIVE_INFINITY;
-  #sent = 0;
+  #lastSequence = 0;
 
   constructor(clock: Clock, host: PulseHost) {
     this.#clock = clock;
@@ -64,11 +64,11 @@ export class LinkPulses {
     const reader = new ByteReader(body);
     if (reader.u8() !== VERSION) return;
     const sequence = reader.varint();
-    if (sequence === 0 || sequence > this.#sent)
+    if (sequence === 0 || sequence > this.#lastSequence)
       throw new DecodeError('a reply to a keepalive that was not sent', 1);
     const objections = new Set(readChannels(reader, this.#host.maxChannels));
     const now = this.#clock.now();
-    for (const [channel, pulse] of this.#beating) {
+    for (const [channel, pulse] of this.#active) {
       if (pulse.firstNamed === 0 || pulse.firstNamed > sequence) continue;
       if (!objections.has(channel)) {
         pulse.answeredAt = now;
@@ -81,18 +81,18 @@ export class LinkPulses {
 
   /** Stops listing a bond in outgoing pulses, because it has ended. */
   ended(channel: number): void {
-    this.#beating.delete(channel);
+    this.#active.delete(channel);
   }
 
   stop(): void {
     this.#timer?.cancel();
     this.#timer = null;
-    this.#beating.clear();
+    this.#active.clear();
   }
 
   #begin(channel: number, pulse: Pulse, everyMs: number): void {
     if (this.#host.find(channel) !== pulse) return;
-    this.#beating.set(channel, pulse);
+    this.#active.set(channel, pulse);
     if (this.#timer !== null && everyMs >= this.#everyMs) return;
     this.#timer?.cancel();
     this.#everyMs = everyMs;
@@ -108,15 +108,15 @@ export class LinkPulses {
     const left = every - (this.#clock.now() % every);
     // If the timer fired slightly early, do not send another pulse right away.
     const wait = left < every / 4 ? left + every : left;
-    this.#timer = this.#clock.setTimer(wait, () => this.#beat());
+    this.#timer = this.#clock.setTimer(wait, () => this.#sendPulse());
   }
 
-  #beat(): void {
+  #sendPulse(): void {
     this.#timer = null;
     const now = this.#clock.now();
-    const sequence = this.#sent + 1;
+    const sequence = this.#lastSequence + 1;
     const named: number[] = [];
-    for (const [channel, pulse] of this.#beating) {
+    for (const [channel, pulse] of this.#active) {
       if (now >= pulse.beatUntil) {
         this.#forget(channel, pulse);
         continue;
@@ -125,13 +125,13 @@ export class LinkPulses {
       named.push(channel);
     }
     if (named.length === 0) return;
-    this.#sent = sequence;
+    this.#lastSequence = sequence;
     this.#host.pulse(encode(sequence, named));
     this.#arm();
   }
 
   #forget(channel: number, pulse: Pulse): void {
-    this.#beating.delete(channel);
+    this.#active.delete(channel);
     pulse.still();
   }
 }
@@ -145,10 +145,10 @@ function encode(sequence: number, channels: readonly number[]): Uint8Array {
   return writer.finish();
 }
 
-function readChannels(reader: ByteReader, most: number): number[] {
+function readChannels(reader: ByteReader, max: number): number[] {
   const count = reader.varint();
-  if (count > most)
-    throw new DecodeError(`a keepalive for ${count} bonds, but at most ${most} exist`, reader.offset);
+  if (count > max)
+    throw new DecodeError(`a keepalive for ${count} bonds, but at most ${max} exist`, reader.offset);
   const channels: number[] = [];
   for (let left = count; left > 0; left--) channels.push(reader.varint());
   reader.end();

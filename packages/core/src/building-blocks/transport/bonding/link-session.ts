@@ -17,7 +17,7 @@ import { MAX_HEAD_BYTES, RecordKind, readRecord, recordHead } from './record.ts'
 import type { Switchboard } from './switchboard.ts';
 
 /** An unauthenticated peer's link is closed after this many failed handshakes. */
-const MAX_FAILURES_OF_A_STRANGER = 8;
+const MAX_FAILURES_BEFORE_AUTH = 8;
 /** Pings go unanswered while this many bytes are queued, so that a peer that pings without reading cannot exhaust memory. */
 const MAX_WAITING_FOR_PONG = 64 * 1024;
 const NOTHING = new Uint8Array(0);
@@ -40,19 +40,19 @@ export class LinkSession implements LinkEvents, ChannelHost {
    * The bonds under backpressure. They are tracked separately to avoid scanning all bonds: a link drains after nearly every write, and
    * may have thousands of bonds.
    */
-  readonly #crowded = new Set<BondChannel>();
+  readonly #backpressured = new Set<BondChannel>();
   /** When each lane's incomplete frame began to arrive or was last reported. Null between frames. */
   readonly #arrivingSince: Record<Lane, number | null> = { control: null, bulk: null };
   #link: Link | null = null;
   #unguardedLink: Link | null = null;
   #hasLinkFailed = false;
   #phase: 'connecting' | 'open' | 'ending' | 'closed' = 'connecting';
-  #proven = false;
+  #isAuthenticated = false;
   #failures = 0;
   #lastChannel = 0;
   #pings = 0;
   #pongs = 0;
-  #waiting: { group: AttachedGroup; dial: Dial }[] = [];
+  #awaitingPong: { group: AttachedGroup; dial: Dial }[] = [];
   /** The timeout for the link to connect, to authenticate, or to get a new bond after losing its last bond. */
   #deadline: Timer | null = null;
 
@@ -128,7 +128,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
 
   /** True if this link was dialled and can take another bond. */
   get takesMore(): boolean {
-    const used = this.#channels.size + this.#waiting.length;
+    const used = this.#channels.size + this.#awaitingPong.length;
     return (this.#phase === 'connecting' || this.#phase === 'open') && used < this.limits.maxBondsPerLink;
   }
 
@@ -138,7 +138,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#link = guardedLink(link, this.board.parts.random, (method, error) =>
       this.#linkFailed(method, error),
     );
-    this.#arm();
+    this.#armDeadline();
     if (!this.#dialled) {
       this.#phase = 'open';
       this.#keepAlive.start();
@@ -148,7 +148,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   /** Starts a group's handshake as soon as the link is connected. */
   open(group: AttachedGroup, dial: Dial): void {
     if (this.#phase === 'connecting') {
-      this.#waiting.push({ group, dial });
+      this.#awaitingPong.push({ group, dial });
       return;
     }
     this.#lastChannel += 1;
@@ -160,16 +160,16 @@ export class LinkSession implements LinkEvents, ChannelHost {
   opened(): void {
     if (this.#phase !== 'connecting') return;
     this.#phase = 'open';
-    this.#arm();
+    this.#armDeadline();
     this.#keepAlive.start();
-    for (const { group, dial } of this.#waiting.splice(0)) {
+    for (const { group, dial } of this.#awaitingPong.splice(0)) {
       if (!dial.stopped && !group.closed) this.open(group, dial);
     }
-    this.#settle();
+    this.#handleIdle();
   }
 
   arriving(lane: Lane): void {
-    if (this.#phase !== 'open' || !this.#proven) return;
+    if (this.#phase !== 'open' || !this.#isAuthenticated) return;
     const now = this.board.parts.clock.now();
     this.#arrivingSince[lane] ??= now;
     if (now - this.#arrivingSince[lane] < SLOW_FRAME_MS) return;
@@ -183,32 +183,32 @@ export class LinkSession implements LinkEvents, ChannelHost {
     if (this.#phase !== 'open') return;
     this.#arrivingSince[lane] = null;
     try {
-      this.#take(lane, bytes);
+      this.#handleFrame(lane, bytes);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      const code = this.#proven ? 'BAD_MESSAGE' : 'BAD_HANDSHAKE';
+      const code = this.#isAuthenticated ? 'BAD_MESSAGE' : 'BAD_HANDSHAKE';
       const detail = `malformed frame on the link: ${error.message}: check that both nodes run compatible releases, and that no proxy modifies the traffic`;
-      if (!this.#proven && !this.#dialled) this.board.turnedAway(code, detail, this.address);
+      if (!this.#isAuthenticated && !this.#dialled) this.board.turnedAway(code, detail, this.address);
       this.end(code, detail);
     }
   }
 
   drained(lane: Lane): void {
-    for (const bond of this.#crowded) {
+    for (const bond of this.#backpressured) {
       const drained = bond.drained(lane);
-      if (!bond.waits) this.#crowded.delete(bond);
+      if (!bond.waits) this.#backpressured.delete(bond);
       if (drained) this.#bondOn(bond.channel)?.group.line.writable(bond, lane);
     }
   }
 
   refused(bond: BondChannel): void {
-    this.#crowded.add(bond);
+    this.#backpressured.add(bond);
   }
 
   closed(code: Refusal['code'], detail: string): void {
     if (this.#phase === 'closed') return;
     const isUnreported =
-      !this.#proven &&
+      !this.#isAuthenticated &&
       !this.#dialled &&
       this.#channels.size === 0 &&
       code !== 'DEPARTED' &&
@@ -256,7 +256,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   endBond(bond: BondChannel, code: Refusal['code'], detail: string): void {
     this.send(RecordKind.end, bond.channel, encodeEnd(code, detail));
     this.#removeBond(bond, code, detail);
-    this.#settle();
+    this.#handleIdle();
   }
 
   /** Sends a frame on the control lane. */
@@ -267,16 +267,16 @@ export class LinkSession implements LinkEvents, ChannelHost {
   /** Called when a handshake has ended without a bond. */
   failed(channel: HandshakeChannel): void {
     this.#channels.delete(channel.channel);
-    if (!this.#proven && !this.#dialled && ++this.#failures >= MAX_FAILURES_OF_A_STRANGER) {
+    if (!this.#isAuthenticated && !this.#dialled && ++this.#failures >= MAX_FAILURES_BEFORE_AUTH) {
       this.end('TOO_MANY', 'too many handshakes failed on one connection');
     }
-    this.#settle();
+    this.#handleIdle();
   }
 
   /** Called when a handshake has ended with a bond. */
   succeeded(channel: HandshakeChannel, bond: BondChannel, group: AttachedGroup, secret: Uint8Array): void {
     this.#channels.set(channel.channel, { bond, group });
-    this.#proven = true;
+    this.#isAuthenticated = true;
     this.#deadline?.cancel();
     this.#deadline = null;
     this.link.proven(channel.channel, secret);
@@ -284,7 +284,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     group.bonded(bond);
   }
 
-  #take(lane: Lane, bytes: Uint8Array): void {
+  #handleFrame(lane: Lane, bytes: Uint8Array): void {
     const { kind, channel: number, body } = readRecord(bytes);
     const channel = this.#channels.get(number);
     if (kind === RecordKind.data && channel && 'bond' in channel) {
@@ -303,19 +303,19 @@ export class LinkSession implements LinkEvents, ChannelHost {
       this.#pongs += 1;
       return;
     }
-    if (this.#proven && (kind === RecordKind.pulse || kind === RecordKind.pulseAnswer)) {
+    if (this.#isAuthenticated && (kind === RecordKind.pulse || kind === RecordKind.pulseAnswer)) {
       if (kind === RecordKind.pulse) this.pulses.received(body);
       else this.pulses.answered(body);
       return;
     }
     if (kind > RecordKind.pong) throw new DecodeError(`unknown frame kind ${kind}`, 0);
-    if (channel === undefined) this.#takeUnknown(kind, number, body);
-    else if ('bond' in channel) this.#takeBonded(kind, channel, body);
+    if (channel === undefined) this.#handleUnknownChannel(kind, number, body);
+    else if ('bond' in channel) this.#handleBondFrame(kind, channel, body);
     else if (kind === RecordKind.handshake) channel.receive(body);
     else throw new DecodeError('a message for a bond that does not exist', 0);
   }
 
-  #takeUnknown(kind: number, number: number, body: Uint8Array): void {
+  #handleUnknownChannel(kind: number, number: number, body: Uint8Array): void {
     // Ignore frames that were in flight when their channel ended.
     if (number <= this.#lastChannel) return;
     if (this.#dialled || kind !== RecordKind.handshake)
@@ -333,7 +333,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     } else channel.receive(body);
   }
 
-  #takeBonded(
+  #handleBondFrame(
     kind: number,
     { bond, group }: { bond: BondChannel; group: AttachedGroup },
     body: Uint8Array,
@@ -348,7 +348,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
         ? decodeEnd(body)
         : { code: 'LINK_LOST' as const, detail: 'the peer closed the bond during its handshake' };
     this.#removeBond(bond, code, detail);
-    this.#settle();
+    this.#handleIdle();
   }
 
   #removeBond(bond: BondChannel, code: Refusal['code'], detail: string): void {
@@ -369,7 +369,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
       if ('bond' in channel) this.#removeBond(channel.bond, code, detail);
       else channel.lost(code, detail);
     }
-    for (const { group, dial } of this.#waiting.splice(0)) {
+    for (const { group, dial } of this.#awaitingPong.splice(0)) {
       if (dial.stopped || group.closed) continue;
       this.board.refusals.dialled(group, { code, detail, address: this.address, claimed: null });
       dial.failed();
@@ -377,10 +377,10 @@ export class LinkSession implements LinkEvents, ChannelHost {
   }
 
   /** Handles a link without channels. The dialling side closes it, and the accepting side waits a while for another handshake. */
-  #settle(): void {
+  #handleIdle(): void {
     if (this.#phase !== 'open' || this.#channels.size > 0) return;
     if (!this.#dialled) {
-      if (this.#deadline === null) this.#arm();
+      if (this.#deadline === null) this.#armDeadline();
       return;
     }
     this.board.parts.scheduler.endOfTurn(() => {
@@ -388,7 +388,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     });
   }
 
-  #arm(): void {
+  #armDeadline(): void {
     this.#deadline?.cancel();
     const { handshakeMs } = this.limits;
     this.#deadline = this.board.parts.clock.setTimer(handshakeMs, () => {
@@ -398,12 +398,12 @@ export class LinkSession implements LinkEvents, ChannelHost {
           'HANDSHAKE_TIMEOUT',
           `${this.address} did not respond within ${handshakeMs} ms: check the address, and any firewall or proxy in between`,
         );
-      else if (!this.#proven && !this.#dialled) this.#tooSlow(handshakeMs);
+      else if (!this.#isAuthenticated && !this.#dialled) this.#onDeadline(handshakeMs);
       else if (this.#channels.size === 0) this.end('DEPARTED', 'the link is idle');
     });
   }
 
-  #tooSlow(handshakeMs: number): void {
+  #onDeadline(handshakeMs: number): void {
     const detail = `the peer did not authenticate within ${handshakeMs} ms: only Smalti nodes can connect here`;
     if (this.#channels.size === 0) this.board.turnedAway('HANDSHAKE_TIMEOUT', detail, this.address);
     this.end('HANDSHAKE_TIMEOUT', detail);

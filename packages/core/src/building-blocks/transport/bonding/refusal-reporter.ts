@@ -4,7 +4,7 @@ import type { Logger } from '../../../ports/logger.ts';
 import type { AttachedGroup } from './attached-group.ts';
 
 const MAX_BURST_WARNINGS = 32;
-const PER_SECOND = 8;
+const WARNINGS_PER_SECOND = 8;
 /** A node with the wrong key retries for hours, so the same reason is logged as a warning only once in this interval. */
 const REPEAT_WARNING_MS = 60_000;
 /** A peer that cannot be reached is probably starting or restarting. The failure is logged as a warning only after this time. */
@@ -48,7 +48,10 @@ export class RefusalReporter {
   /** Reports an incoming handshake that either side refused. If `group` is null, the target is unknown and all groups are notified. */
   came(group: AttachedGroup | null, refusal: Refusal): void {
     const now = this.#clock.now();
-    this.#tokens = Math.min(MAX_BURST_WARNINGS, this.#tokens + ((now - this.#filledAt) / 1000) * PER_SECOND);
+    this.#tokens = Math.min(
+      MAX_BURST_WARNINGS,
+      this.#tokens + ((now - this.#filledAt) / 1000) * WARNINGS_PER_SECOND,
+    );
     this.#filledAt = now;
     if (this.#tokens < 1) {
       this.#suppressed += 1;

@@ -6,7 +6,7 @@ import { BondRefused } from '../refusals.ts';
 import { chooseGroup, commonProtocol, groupsOf, keysOf, refuseForeign, refuseOneself } from './checks.ts';
 import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Prove } from './messages.ts';
 import type { HandshakeResult, HandshakeStep } from './opener.ts';
-import { bondIdOf, proofOf, secretOf } from './transcript.ts';
+import { computeProof, deriveBondId, deriveSecret } from './transcript.ts';
 
 /** The dependencies of an acceptor. `C` is the caller's type for a group. */
 export interface AcceptorDeps<C extends { readonly credentials: BondCredentials }> {
@@ -37,7 +37,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
   #state: Challenged<C> | null = null;
   #claimed: PeerIdentity | null = null;
   #candidate: C | null = null;
-  #over = false;
+  #isFinished = false;
 
   constructor(deps: AcceptorDeps<C>) {
     this.#deps = deps;
@@ -62,12 +62,12 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     try {
       if (message.kind === 'refuse')
         throw new BondRefused(message.code, message.detail, { quiet: message.quiet });
-      if (!this.#over && message.kind === 'open' && this.#state === null) {
+      if (!this.#isFinished && message.kind === 'open' && this.#state === null) {
         return { reply: this.#challenge(message), proven: null };
       }
-      if (!this.#over && message.kind === 'prove' && this.#state !== null) {
+      if (!this.#isFinished && message.kind === 'prove' && this.#state !== null) {
         const step = this.#verify(message, this.#state);
-        this.#over = true;
+        this.#isFinished = true;
         return step;
       }
       throw new BondRefused(
@@ -75,13 +75,13 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
         `unexpected handshake message "${message.kind}": the peer has a bug, or the traffic was tampered with`,
       );
     } catch (error) {
-      this.#over = true;
+      this.#isFinished = true;
       throw error;
     }
   }
 
   #challenge(open: Open): Challenge {
-    const { candidate, group } = this.#find(open);
+    const { candidate, group } = this.#findGroup(open);
     this.#candidate = candidate;
     this.#claimed = open.identity;
     const local = candidate.credentials.local();
@@ -96,7 +96,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     return challenge;
   }
 
-  #find(open: Open): { candidate: C; group: GroupId | null } {
+  #findGroup(open: Open): { candidate: C; group: GroupId | null } {
     this.#claimed = open.identity;
     const others = new Set<string>();
     let ofNetwork = false;
@@ -132,7 +132,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     const { hasher, binding } = this.#deps;
     const conversation = { open, challenge, previous: prove.previous, binding };
     const key = keysOf(candidate.credentials).find((each) => {
-      const expected = proofOf(hasher, 'opener', each, conversation);
+      const expected = computeProof(hasher, 'opener', each, conversation);
       // Compare every proof, so that timing does not reveal which one matched.
       return prove.proofs.map((proof) => hasher.equal(proof, expected)).includes(true);
     });
@@ -150,11 +150,11 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       peer: open.identity,
       group: challenge.group,
       protocol: commonProtocol(local, open.identity),
-      bondId: bondIdOf(hasher, open, challenge),
-      secret: secretOf(hasher, key, conversation),
+      bondId: deriveBondId(hasher, open, challenge),
+      secret: deriveSecret(hasher, key, conversation),
     };
     this.#deps.admit(candidate, proven, prove.previous);
-    return { reply: { kind: 'bonded', proof: proofOf(hasher, 'acceptor', key, conversation) }, proven };
+    return { reply: { kind: 'bonded', proof: computeProof(hasher, 'acceptor', key, conversation) }, proven };
   }
 }
 

@@ -123,33 +123,33 @@ function readBody(reader: ByteReader, kind: HandshakeMessage['kind']): Handshake
         network: toNetworkId(reader.text(64)),
         groups: readGroups(reader),
         identity: readIdentity(reader),
-        nonce: copy(reader, NONCE_BYTES),
+        nonce: readCopy(reader, NONCE_BYTES),
       };
     case 'challenge':
       return {
         kind,
         group: toGroupId(toHex(reader.raw(32))),
         identity: readIdentity(reader),
-        nonce: copy(reader, NONCE_BYTES),
+        nonce: readCopy(reader, NONCE_BYTES),
       };
     case 'prove': {
-      const previous = copy(reader, BOND_ID_BYTES);
-      const proofs = Array.from({ length: count(reader, MAX_KEYS, 'proofs') }, () =>
-        copy(reader, PROOF_BYTES),
+      const previous = readCopy(reader, BOND_ID_BYTES);
+      const proofs = Array.from({ length: readCount(reader, MAX_KEYS, 'proofs') }, () =>
+        readCopy(reader, PROOF_BYTES),
       );
       return { kind, previous, proofs };
     }
     case 'bonded':
-      return { kind, proof: copy(reader, PROOF_BYTES) };
+      return { kind, proof: readCopy(reader, PROOF_BYTES) };
     case 'refuse': {
       const { code, detail } = readRefusal(reader);
-      return { kind, code, detail, quiet: flag(reader) };
+      return { kind, code, detail, quiet: readFlag(reader) };
     }
   }
 }
 
 function readGroups(reader: ByteReader): GroupId[] {
-  const groups = Array.from({ length: count(reader, MAX_GROUP_IDS, 'groups') }, () =>
+  const groups = Array.from({ length: readCount(reader, MAX_GROUP_IDS, 'groups') }, () =>
     toGroupId(toHex(reader.raw(32))),
   );
   if (new Set(groups).size < groups.length) throw new DecodeError('duplicate group id', reader.offset);
@@ -168,8 +168,8 @@ function readIdentity(reader: ByteReader): PeerIdentity {
   const id = toPeerId(reader.text(64));
   const incarnation = toIncarnation(toHex(reader.raw(16)));
   const boot = toBootNonce(toHex(reader.raw(8)));
-  const cluster = flag(reader) ? toClusterId(toHex(reader.raw(16))) : null;
-  const bootstrapping = flag(reader);
+  const cluster = readFlag(reader) ? toClusterId(toHex(reader.raw(16))) : null;
+  const bootstrapping = readFlag(reader);
   const at = reader.offset;
   const address = reader.text(MAX_ADDRESS_CHARS);
   if (!ADDRESS.test(address)) throw new DecodeError('an address with invalid characters', at);
@@ -195,20 +195,20 @@ export function readRefusal(reader: ByteReader): { code: Refusal['code']; detail
   return { code, detail: reader.text(MAX_DETAIL_BYTES).replace(UNPRINTABLE, '?') };
 }
 
-function count(reader: ByteReader, most: number, what: string): number {
+function readCount(reader: ByteReader, max: number, what: string): number {
   const at = reader.offset;
   const value = reader.u8();
-  if (value < 1 || value > most) throw new DecodeError(`${value} ${what}, but 1 to ${most} are allowed`, at);
+  if (value < 1 || value > max) throw new DecodeError(`${value} ${what}, but 1 to ${max} are allowed`, at);
   return value;
 }
 
-function flag(reader: ByteReader): boolean {
+function readFlag(reader: ByteReader): boolean {
   const at = reader.offset;
   const value = reader.u8();
   if (value > 1) throw new DecodeError('invalid boolean', at);
   return value === 1;
 }
 
-function copy(reader: ByteReader, length: number): Uint8Array {
+function readCopy(reader: ByteReader, length: number): Uint8Array {
   return Uint8Array.from(reader.raw(length));
 }

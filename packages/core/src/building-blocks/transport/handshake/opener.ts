@@ -5,7 +5,7 @@ import type { GroupId } from '../../../vocabulary/ids.ts';
 import { BondRefused } from '../refusals.ts';
 import { commonProtocol, groupsOf, keysOf, refuseForeign, refuseOneself } from './checks.ts';
 import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Prove } from './messages.ts';
-import { bondIdOf, proofOf, secretOf } from './transcript.ts';
+import { computeProof, deriveBondId, deriveSecret } from './transcript.ts';
 
 /** The result of a successful handshake. */
 export interface HandshakeResult {
@@ -48,8 +48,8 @@ export class Opener {
   readonly #local: PeerIdentity;
   readonly #open: Open;
   #challenge: Challenge | null = null;
-  #previous: Uint8Array | null = null;
-  #over = false;
+  #previousBondId: Uint8Array | null = null;
+  #isFinished = false;
 
   constructor(deps: OpenerDeps) {
     const { credentials } = deps;
@@ -71,12 +71,12 @@ export class Opener {
 
   /** The id that the bond will have, or null until the challenge has arrived. */
   get bondId(): Uint8Array | null {
-    return this.#challenge && bondIdOf(this.#deps.hasher, this.#open, this.#challenge);
+    return this.#challenge && deriveBondId(this.#deps.hasher, this.#open, this.#challenge);
   }
 
   /** True while this side has sent its proof and waits for the peer's. */
   get proving(): boolean {
-    return this.#previous !== null && !this.#over;
+    return this.#previousBondId !== null && !this.#isFinished;
   }
 
   /** The first message. */
@@ -93,12 +93,12 @@ export class Opener {
     try {
       if (message.kind === 'refuse')
         throw new BondRefused(message.code, message.detail, { quiet: message.quiet });
-      if (!this.#over && message.kind === 'challenge' && this.#challenge === null) {
-        return { reply: this.#answer(message), proven: null };
+      if (!this.#isFinished && message.kind === 'challenge' && this.#challenge === null) {
+        return { reply: this.#answerChallenge(message), proven: null };
       }
-      if (!this.#over && message.kind === 'bonded' && this.#challenge && this.#previous) {
-        const proven = this.#verify(message.proof, this.#challenge, this.#previous);
-        this.#over = true;
+      if (!this.#isFinished && message.kind === 'bonded' && this.#challenge && this.#previousBondId) {
+        const proven = this.#verify(message.proof, this.#challenge, this.#previousBondId);
+        this.#isFinished = true;
         return { reply: null, proven };
       }
       throw new BondRefused(
@@ -106,12 +106,12 @@ export class Opener {
         `unexpected handshake message "${message.kind}": the peer has a bug, or the traffic was tampered with`,
       );
     } catch (error) {
-      this.#over = true;
+      this.#isFinished = true;
       throw error;
     }
   }
 
-  #answer(challenge: Challenge): Prove {
+  #answerChallenge(challenge: Challenge): Prove {
     const { hasher, credentials, binding } = this.#deps;
     const peer = challenge.identity;
     this.#challenge = challenge;
@@ -119,10 +119,10 @@ export class Opener {
     this.#checkGroup(challenge);
     refuseForeign(this.#local, peer);
     commonProtocol(this.#local, peer);
-    const previous = this.#deps.approach(peer, bondIdOf(hasher, this.#open, challenge));
+    const previous = this.#deps.approach(peer, deriveBondId(hasher, this.#open, challenge));
     const conversation = { open: this.#open, challenge, previous, binding };
-    this.#previous = previous;
-    const proofs = keysOf(credentials).map((key) => proofOf(hasher, 'opener', key, conversation));
+    this.#previousBondId = previous;
+    const proofs = keysOf(credentials).map((key) => computeProof(hasher, 'opener', key, conversation));
     return { kind: 'prove', previous, proofs };
   }
 
@@ -143,7 +143,7 @@ export class Opener {
     const { hasher, credentials, binding } = this.#deps;
     const conversation = { open: this.#open, challenge, previous, binding };
     const key = keysOf(credentials).find((each) =>
-      hasher.equal(proof, proofOf(hasher, 'acceptor', each, conversation)),
+      hasher.equal(proof, computeProof(hasher, 'acceptor', each, conversation)),
     );
     if (!key) {
       throw new BondRefused(
@@ -156,8 +156,8 @@ export class Opener {
       peer: challenge.identity,
       group: challenge.group,
       protocol: commonProtocol(this.#local, challenge.identity),
-      bondId: bondIdOf(hasher, this.#open, challenge),
-      secret: secretOf(hasher, key, conversation),
+      bondId: deriveBondId(hasher, this.#open, challenge),
+      secret: deriveSecret(hasher, key, conversation),
     };
   }
 }

@@ -30,7 +30,7 @@ function transcript(label: string, conversation: Conversation): Uint8Array {
 }
 
 /** Computes one side's authentication proof with one key. */
-export function proofOf(
+export function computeProof(
   hasher: Hasher,
   prover: 'opener' | 'acceptor',
   key: Uint8Array,
@@ -40,11 +40,11 @@ export function proofOf(
 }
 
 /** Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the authenticated connection. */
-export function secretOf(hasher: Hasher, key: Uint8Array, conversation: Conversation): Uint8Array {
+export function deriveSecret(hasher: Hasher, key: Uint8Array, conversation: Conversation): Uint8Array {
   return hasher.hmacSha256(key, transcript('secret of the bond', conversation));
 }
 
 /** Derives the bond's id, which is not secret. */
-export function bondIdOf(hasher: Hasher, open: Open, challenge: Challenge): Uint8Array {
+export function deriveBondId(hasher: Hasher, open: Open, challenge: Challenge): Uint8Array {
   return hasher.sha256(open.nonce, challenge.nonce).slice(0, BOND_ID_BYTES);
 }

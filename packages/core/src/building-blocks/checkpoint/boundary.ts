@@ -1,6 +1,6 @@
 import type { CheckpointFormat } from './format.ts';
 
-const WHOLE = 0x1_0000_0000;
+const HASH_RANGE = 0x1_0000_0000;
 
 /**
  * Hashes a key's CRC-32 and a tree level to a number from 0 to 2^32 - 1, which decides whether a chunk boundary follows the key. Only the
@@ -20,7 +20,7 @@ export function boundaryHash(keyCrc: number, level: number): number {
 
 /**
  * Returns true if a chunk boundary follows the entry just added. `entryBytes` is the entry's size, `nodeBytes` is the size of the Merkle
- * tree node including the entry, and `draw` is the entry's hash from `boundaryHash`.
+ * tree node including the entry, and `hash` is the entry's hash from `boundaryHash`.
  *
  * The probability is proportional to the entry's size, so nodes have the same average size for long and short entries. The probability
  * doubles once the node exceeds the target size. That narrows the size distribution, and few nodes reach `maxBytes`, where the boundary
@@ -28,12 +28,12 @@ export function boundaryHash(keyCrc: number, level: number): number {
  * began. With a higher factor, boundaries would take longer to realign after an insertion or deletion.
  */
 export function isBoundaryAfter(
-  draw: number,
+  hash: number,
   entryBytes: number,
   nodeBytes: number,
   { minBytes, targetBytes }: CheckpointFormat,
 ): boolean {
   if (nodeBytes < minBytes) return false;
-  const chance = entryBytes * (nodeBytes < targetBytes ? 1 : 2);
-  return draw * (targetBytes - minBytes) < chance * WHOLE;
+  const weight = entryBytes * (nodeBytes < targetBytes ? 1 : 2);
+  return hash * (targetBytes - minBytes) < weight * HASH_RANGE;
 }

@@ -14,8 +14,8 @@ import { backend } from '../backend.ts';
 
 /** The default one-way latency between a process and the group, in milliseconds. */
 const ONE_WAY_MS = 2;
-const AGAIN_MS = 20;
-const BORN = 1_000_000;
+const RETRY_MS = 20;
+const START_TIME = 1_000_000;
 
 /** A process of a group. */
 export interface Process {
@@ -44,7 +44,7 @@ export interface Process {
  * A simulated group on virtual time. A single state machine stands in for the replicated log, and the processes can be paused, killed
  * and cut off.
  */
-export class LockBench {
+export class LockHarness {
   readonly sim = new Simulation({ seed: 3, microtaskTurns: backend.microtaskTurns });
   readonly machine = new KvMachine();
   readonly log: KvCommand['op'][] = [];
@@ -53,7 +53,7 @@ export class LockBench {
   #jumpedMs = 0;
 
   get time(): number {
-    return BORN + this.#jumpedMs + Math.floor(this.sim.now);
+    return START_TIME + this.#jumpedMs + Math.floor(this.sim.now);
   }
 
   /** Moves group time ahead, as a leader does when the wall clocks have been set forward. */
@@ -83,7 +83,7 @@ export class LockBench {
       warnings: [],
     };
     const member = {
-      client: this.#clientOf(process),
+      client: this.#createClient(process),
       machine: this.machine,
       process: process.node.process,
       version: () => this.version,
@@ -92,7 +92,7 @@ export class LockBench {
     const collections = new backend.Collections({
       ...chosen,
       execute: (command, options) => {
-        if (process.fails !== null) return Promise.reject(errorOf(process.fails));
+        if (process.fails !== null) return Promise.reject(createError(process.fails));
         const send = () => chosen.execute(command, options);
         return process.intercept?.(command, send) ?? send();
       },
@@ -121,7 +121,7 @@ export class LockBench {
     });
   }
 
-  #clientOf(process: Omit<Process, 'collections'>): KeyspaceClient {
+  #createClient(process: Omit<Process, 'collections'>): KeyspaceClient {
     const { machine, sim } = this;
     const { node } = process;
     const at = () => ({ index: this.log.length, term: 1 }) as never;
@@ -131,7 +131,7 @@ export class LockBench {
           let isOver = false;
           const fail = (code: ErrorCode) => {
             isOver = true;
-            reject(errorOf(code));
+            reject(createError(code));
           };
           if (process.end.signal.aborted) return fail('GROUP_CLOSED');
           if (signal?.aborted) return fail('ABORTED');
@@ -157,7 +157,7 @@ export class LockBench {
                 resolve({ result, at: at() });
               });
             } else if (!isOver && node.running) {
-              sim.schedule(AGAIN_MS, 'command', () => isOver || arrive());
+              sim.schedule(RETRY_MS, 'command', () => isOver || arrive());
             }
           };
           // Changes of the shared state machine also wake a process that is paused or dead. That process must not act on the changes.
@@ -185,7 +185,7 @@ export class LockBench {
   }
 }
 
-function errorOf(code: ErrorCode): SmaltiError {
+function createError(code: ErrorCode): SmaltiError {
   return new SmaltiError(code, code, { outcome: 'unknown' });
 }
 
@@ -198,16 +198,22 @@ export function untilAborted({ signal }: { readonly signal: AbortSignal }): Prom
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
 }
 
-/** Returns a test bench with three processes. */
-export function three(): { readonly bench: LockBench; readonly sim: Simulation } & Readonly<
+/** Returns a test harness with three processes. */
+export function threeProcesses(): { readonly harness: LockHarness; readonly sim: Simulation } & Readonly<
   Record<'a' | 'b' | 'c', Process>
 > {
-  const bench = new LockBench();
-  return { bench, sim: bench.sim, a: bench.process('a'), b: bench.process('b'), c: bench.process('c') };
+  const harness = new LockHarness();
+  return {
+    harness,
+    sim: harness.sim,
+    a: harness.process('a'),
+    b: harness.process('b'),
+    c: harness.process('c'),
+  };
 }
 
 /** Marks a promise as handled, so that a test can expect its rejection later. */
-export function later<T>(promise: Promise<T>): Promise<T> {
+export function markHandled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
   return promise;
 }

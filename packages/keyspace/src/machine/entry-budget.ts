@@ -4,18 +4,18 @@
  */
 export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The overhead that is charged for each value. */
-const VALUE_BYTES = 16;
+const VALUE_OVERHEAD_BYTES = 16;
 /** The total number of collection entries that one log entry may examine, not counting its first call of `mayLook`. */
 const MAX_EXAMINED_ENTRIES = 1_000_000;
 
 /** The log entry being applied, or the query being answered, and its remaining budget. */
-export class Turn {
+export class EntryBudget {
   /** The machine version that is active at the command being applied. */
   version = 1;
   #index = 0;
-  #bytes = 0;
-  /** A lower bound on `#bytes`, the remaining answer budget. Only the first item of the answer may take the budget below this bound. */
-  #floor = 0;
+  #bytesLeft = 0;
+  /** A lower bound on `#bytesLeft`, the remaining answer budget. Only the first item of the answer may take the budget below this bound. */
+  #minBytesLeft = 0;
   #examineBudget = 0;
   #hasExamined = false;
 
@@ -26,24 +26,24 @@ export class Turn {
 
   begin(index: number): void {
     this.#index = index;
-    this.#bytes = MAX_ANSWER_BYTES;
-    this.#floor = 0;
+    this.#bytesLeft = MAX_ANSWER_BYTES;
+    this.#minBytesLeft = 0;
     this.#examineBudget = MAX_EXAMINED_ENTRIES;
     this.#hasExamined = false;
   }
 
   /** Runs `work` with a fresh budget, and leaves the entry's budget as it was. */
-  apart<Result>(work: () => Result): Result {
-    const bytes = this.#bytes;
-    const floor = this.#floor;
+  withFreshBudget<Result>(work: () => Result): Result {
+    const bytes = this.#bytesLeft;
+    const floor = this.#minBytesLeft;
     const examineBudget = this.#examineBudget;
     const hasExamined = this.#hasExamined;
     this.begin(this.#index);
     try {
       return work();
     } finally {
-      this.#bytes = bytes;
-      this.#floor = floor;
+      this.#bytesLeft = bytes;
+      this.#minBytesLeft = floor;
       this.#examineBudget = examineBudget;
       this.#hasExamined = hasExamined;
     }
@@ -51,14 +51,14 @@ export class Turn {
 
   /** Limits the answer to `bytes`, except that its first item may be longer. */
   shortenAnswer(bytes: number): void {
-    this.#floor = Math.max(0, MAX_ANSWER_BYTES - bytes);
+    this.#minBytesLeft = Math.max(0, MAX_ANSWER_BYTES - bytes);
   }
 
-  /** Reserves room in the answer. Returns false if the values do not fit. */
+  /** Reserves space in the answer. Returns false if the values do not fit. */
   mayAnswer(bytes: number, values = 0): boolean {
-    const all = bytes + VALUE_BYTES * values;
-    if (all > this.#bytes - (this.#bytes === MAX_ANSWER_BYTES ? 0 : this.#floor)) return false;
-    this.#bytes -= all;
+    const all = bytes + VALUE_OVERHEAD_BYTES * values;
+    if (all > this.#bytesLeft - (this.#bytesLeft === MAX_ANSWER_BYTES ? 0 : this.#minBytesLeft)) return false;
+    this.#bytesLeft -= all;
     return true;
   }
 

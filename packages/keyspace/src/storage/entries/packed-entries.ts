@@ -4,8 +4,8 @@ import { decodeExpiry, encodeExpiry } from './number-text.ts';
 import type { Entries, Entry, Pair } from './types.ts';
 
 /** Numbers below this take one character, with the top bit clear. Larger ones, up to 16,383, take two. */
-const SHORT = 0x80;
-const EXPIRY = 8;
+const ONE_CHAR_LIMIT = 0x80;
+const EXPIRY_BYTES = 8;
 
 /**
  * The entries of a small collection, packed into one string. This takes far less memory than a string for each member and value, and a
@@ -14,7 +14,7 @@ const EXPIRY = 8;
  * An entry is a length-prefixed member, a length-prefixed value and an optional expiry. The lowest bit of the second length is set if the
  * expiry is present.
  */
-export class FewEntries implements Entries {
+export class PackedEntries implements Entries {
   #text: string;
   #size: number;
   /** The member of the last search, because a write usually follows a read of the same member. Null once the text has changed. */
@@ -30,11 +30,11 @@ export class FewEntries implements Entries {
   }
 
   /** Packs entries that are already sorted. */
-  static from(all: Iterable<Entry>): FewEntries {
+  static from(all: Iterable<Entry>): PackedEntries {
     const parts: string[] = [];
     for (const [member, item] of all) parts.push(entryText(member, item));
     // `join` produces a flat string. Concatenation would produce a rope that retains all the pieces.
-    return new FewEntries(parts.join(''), parts.length);
+    return new PackedEntries(parts.join(''), parts.length);
   }
 
   get text(): string {
@@ -149,23 +149,26 @@ export class FewEntries implements Entries {
   }
 
   #endOf(entry: number): number {
-    return valueEnd(this.#text, this.#valueOf(entry));
+    return valueEnd(this.#text, this.#valueOffset(entry));
   }
 
   /** Returns the offset of the length prefix of the entry's value. */
-  #valueOf(entry: number): number {
+  #valueOffset(entry: number): number {
     const length = numberAt(this.#text, entry);
     return entry + widthOf(length) + length;
   }
 
   #entryAt(entry: number): Entry {
     const text = this.#text;
-    return [text.slice(entry + widthOf(numberAt(text, entry)), this.#valueOf(entry)), this.#itemAt(entry)];
+    return [
+      text.slice(entry + widthOf(numberAt(text, entry)), this.#valueOffset(entry)),
+      this.#itemAt(entry),
+    ];
   }
 
   #itemAt(entry: number): KvItem {
     const text = this.#text;
-    const value = this.#valueOf(entry);
+    const value = this.#valueOffset(entry);
     const number = numberAt(text, value);
     const from = value + widthOf(number);
     const end = from + (number >> 1);
@@ -177,7 +180,7 @@ export class FewEntries implements Entries {
 /** Returns the offset behind the value, and its expiry, whose length prefix is at `value`. */
 function valueEnd(text: string, value: number): number {
   const number = numberAt(text, value);
-  return value + widthOf(number) + (number >> 1) + (number & 1) * EXPIRY;
+  return value + widthOf(number) + (number >> 1) + (number & 1) * EXPIRY_BYTES;
 }
 
 /** Returns a stably sorted copy. For so few pairs, an insertion sort is several times faster than `Array.prototype.sort`. */
@@ -201,15 +204,15 @@ function entryText(member: string, item: KvItem): string {
 }
 
 function numberText(number: number): string {
-  if (number < SHORT) return String.fromCharCode(number);
-  return String.fromCharCode(SHORT | (number & 0x7f), number >> 7);
+  if (number < ONE_CHAR_LIMIT) return String.fromCharCode(number);
+  return String.fromCharCode(ONE_CHAR_LIMIT | (number & 0x7f), number >> 7);
 }
 
 function numberAt(text: string, at: number): number {
   const first = text.charCodeAt(at);
-  return first < SHORT ? first : (first & 0x7f) | (text.charCodeAt(at + 1) << 7);
+  return first < ONE_CHAR_LIMIT ? first : (first & 0x7f) | (text.charCodeAt(at + 1) << 7);
 }
 
 function widthOf(number: number): number {
-  return number < SHORT ? 1 : 2;
+  return number < ONE_CHAR_LIMIT ? 1 : 2;
 }

@@ -13,19 +13,19 @@ export interface JoinerOptions extends Entries {
 }
 
 /** By default, the joiner must install a checkpoint. */
-export type BenchOptions = SyncBenchOptions &
+export type HarnessOptions = SyncBenchOptions &
   JoinerOptions & {
     readonly checkpoints?: readonly Checkpoint[];
     readonly options?: SnapshotSyncOptions;
   };
 
 /** A node that fetches a checkpoint, and several that serve it. */
-export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderOptions> {
+export class Harness extends SyncBench<SnapshotSyncMessage, Provider, ProviderOptions> {
   readonly checkpoints: readonly Checkpoint[];
   readonly options: SnapshotSyncOptions;
   readonly joiner: Joiner;
 
-  constructor(options: BenchOptions) {
+  constructor(options: HarnessOptions) {
     super(options);
     this.checkpoints = options.checkpoints ?? [];
     const newest = this.checkpoints.at(-1);

@@ -1,22 +1,22 @@
 /** The maximum size of the headers prepended to an outgoing message. Those headers identify the message's sync strategy and its group. */
-const HEAD_ROOM_BYTES = 160;
+const HEADROOM_BYTES = 160;
 
 /** The arrays whose headroom is still unused. */
-const free = new WeakSet<Uint8Array>();
+const unusedHeadroom = new WeakSet<Uint8Array>();
 
 /**
  * Allocates an array for a large message, with headroom in front of it. Lower layers can then prepend their headers without copying the
  * message: see {@link prependHeader}.
  */
 export function allocateWithHeadroom(length: number): Uint8Array {
-  const bytes = new Uint8Array(HEAD_ROOM_BYTES + length).subarray(HEAD_ROOM_BYTES);
-  free.add(bytes);
+  const bytes = new Uint8Array(HEADROOM_BYTES + length).subarray(HEADROOM_BYTES);
+  unusedHeadroom.add(bytes);
   return bytes;
 }
 
 /** Returns true if `bytes` has enough unused headroom that {@link prependHeader} can prepend a header without copying. */
 export function hasHeadroom(head: number, bytes: Uint8Array): boolean {
-  return bytes.byteOffset >= head && free.has(bytes);
+  return bytes.byteOffset >= head && unusedHeadroom.has(bytes);
 }
 
 /**
@@ -25,12 +25,12 @@ export function hasHeadroom(head: number, bytes: Uint8Array): boolean {
  */
 export function prependHeader(head: Uint8Array, bytes: Uint8Array): Uint8Array {
   const length = head.length + bytes.length;
-  const isFree = hasHeadroom(head.length, bytes) && free.delete(bytes);
+  const isFree = hasHeadroom(head.length, bytes) && unusedHeadroom.delete(bytes);
   const whole = isFree
     ? new Uint8Array(bytes.buffer, bytes.byteOffset - head.length, length)
     : new Uint8Array(length);
   whole.set(head);
-  if (isFree) free.add(whole);
+  if (isFree) unusedHeadroom.add(whole);
   else whole.set(bytes, head.length);
   return whole;
 }

@@ -9,14 +9,14 @@ import {
 import { type LogReplayOptions, logReplay } from '../src/index.ts';
 import type { LogReplayMessage } from '../src/messages.ts';
 
-export type BenchOptions = SyncBenchOptions & JoinerOptions & { readonly options?: LogReplayOptions };
+export type HarnessOptions = SyncBenchOptions & JoinerOptions & { readonly options?: LogReplayOptions };
 
 /** A node that fetches entries, and several that serve them. */
-export class Bench extends SyncBench<LogReplayMessage> {
+export class Harness extends SyncBench<LogReplayMessage> {
   readonly joiner: BenchJoiner<LogReplayMessage>;
   readonly options: LogReplayOptions;
 
-  constructor(options: BenchOptions) {
+  constructor(options: HarnessOptions) {
     super(options);
     // The catch-up throttle is off by default. Tests of a busy group turn it on.
     this.options = { busyBytesPerSecond: 0, ...options.options };

@@ -40,7 +40,7 @@ export class ManualClock implements Clock {
     return { cancel: () => void this.#timers.delete(timer) };
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     const end = this.#now + ms;
     for (;;) {
       const [next] = [...this.#timers].sort((a, b) => a.at - b.at);
@@ -91,19 +91,19 @@ export class ManualLink implements Link {
   }
 
   /** Delivers a handshake message from the peer on a channel. */
-  say(channel: number, message: HandshakeMessage): void {
+  deliver(channel: number, message: HandshakeMessage): void {
     this.events?.frame('control', Uint8Array.from([0, channel, ...encodeHandshake(message)]));
   }
 
   /** Returns the last handshake message sent on a channel. */
-  heard(channel: number): HandshakeMessage | null {
+  lastSent(channel: number): HandshakeMessage | null {
     const last = this.sent.findLast((frame) => frame[0] === 0 && frame[1] === channel);
     return last ? decodeHandshake(last.subarray(2)) : null;
   }
 }
 
 /** A switchboard with one group. The test plays all peers. */
-export class Board implements BondEvents {
+export class SwitchboardHarness implements BondEvents {
   readonly clock = new ManualClock();
   readonly board: Switchboard;
   readonly group: TransportGroup;

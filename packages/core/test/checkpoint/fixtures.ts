@@ -91,7 +91,7 @@ export function cutAll(
 }
 
 /** Runs a walk to its end, and returns its result and the items. */
-export function drive<T>(
+export function runWalk<T>(
   walk: Walk<T>,
   get: (name: ChunkName) => Uint8Array | null,
 ): { result: T; items: SnapshotItem[] } {
@@ -108,8 +108,8 @@ export function drive<T>(
   return { result: step.value, items };
 }
 
-export function itemsOf({ tree, chunks }: CutTree, format: CheckpointFormat = FORMAT): SnapshotItem[] {
-  return drive(walkTree(tree, format, nodeHasher), (name) => chunks.get(name) ?? null).items;
+export function readItems({ tree, chunks }: CutTree, format: CheckpointFormat = FORMAT): SnapshotItem[] {
+  return runWalk(walkTree(tree, format, nodeHasher), (name) => chunks.get(name) ?? null).items;
 }
 
 /** Returns the total size of the chunks that are in `after` but not in `before`. */
