@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type BenchProvider, damaged, makeLog, TIMING } from '@smalti/sync-harness';
+import { damaged, type HarnessProvider, makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { LogReplayMessage } from '../src/messages.ts';
 import { Harness } from './harness.ts';
@@ -11,7 +11,7 @@ function setUp() {
 }
 
 /** The faults that can be injected into a sync provider. Only a provider that sends false data keeps causing harm. */
-const FAULTS: Readonly<Record<string, (provider: BenchProvider<LogReplayMessage>) => void>> = {
+const FAULTS: Readonly<Record<string, (provider: HarnessProvider<LogReplayMessage>) => void>> = {
   killed: (provider) => provider.leave(),
   restarted: (provider) => {
     provider.leave();

@@ -1,26 +1,26 @@
 import {
-  BenchJoiner,
-  BenchProvider,
+  HarnessJoiner,
+  HarnessProvider,
   type JoinerOptions,
   type ProviderOptions,
-  SyncBench,
-  type SyncBenchOptions,
+  SyncHarness,
+  type SyncHarnessOptions,
 } from '@smalti/sync-harness';
 import { type LogReplayOptions, logReplay } from '../src/index.ts';
 import type { LogReplayMessage } from '../src/messages.ts';
 
-export type HarnessOptions = SyncBenchOptions & JoinerOptions & { readonly options?: LogReplayOptions };
+export type HarnessOptions = SyncHarnessOptions & JoinerOptions & { readonly options?: LogReplayOptions };
 
 /** A node that fetches entries, and several that serve them. */
-export class Harness extends SyncBench<LogReplayMessage> {
-  readonly joiner: BenchJoiner<LogReplayMessage>;
+export class Harness extends SyncHarness<LogReplayMessage> {
+  readonly joiner: HarnessJoiner<LogReplayMessage>;
   readonly options: LogReplayOptions;
 
   constructor(options: HarnessOptions) {
     super(options);
     // The catch-up throttle is off by default. Tests of a busy group turn it on.
     this.options = { busyBytesPerSecond: 0, ...options.options };
-    this.joiner = new BenchJoiner(this, options);
+    this.joiner = new HarnessJoiner(this, options);
   }
 
   strategy() {
@@ -28,8 +28,8 @@ export class Harness extends SyncBench<LogReplayMessage> {
   }
 
   /** Creates a sync provider whose log holds the source entries: committed up to `last`, and pruned before `first`. */
-  protected make(name: string, options: ProviderOptions = {}): BenchProvider<LogReplayMessage> {
-    return new BenchProvider(this, name, options);
+  protected make(name: string, options: ProviderOptions = {}): HarnessProvider<LogReplayMessage> {
+    return new HarnessProvider(this, name, options);
   }
 
   /** Runs until the joiner's log reaches `index`. */

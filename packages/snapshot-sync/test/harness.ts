@@ -1,7 +1,7 @@
 import type { PeerId } from '@smalti/core';
 import { type SimNode, simHasher } from '@smalti/simulator';
 import { MemorySnapshotStore, type MemorySnapshots } from '@smalti/storage-memory';
-import { type JoinerOptions as Entries, SyncBench, type SyncBenchOptions } from '@smalti/sync-harness';
+import { type JoinerOptions as Entries, SyncHarness, type SyncHarnessOptions } from '@smalti/sync-harness';
 import { type SnapshotSyncMessage, type SnapshotSyncOptions, snapshotSync } from '../src/index.ts';
 import type { Checkpoint } from './checkpoint-at.ts';
 import { Joiner } from './joiner.ts';
@@ -13,14 +13,14 @@ export interface JoinerOptions extends Entries {
 }
 
 /** By default, the joiner must install a checkpoint. */
-export type HarnessOptions = SyncBenchOptions &
+export type HarnessOptions = SyncHarnessOptions &
   JoinerOptions & {
     readonly checkpoints?: readonly Checkpoint[];
     readonly options?: SnapshotSyncOptions;
   };
 
 /** A node that fetches a checkpoint, and several that serve it. */
-export class Harness extends SyncBench<SnapshotSyncMessage, Provider, ProviderOptions> {
+export class Harness extends SyncHarness<SnapshotSyncMessage, Provider, ProviderOptions> {
   readonly checkpoints: readonly Checkpoint[];
   readonly options: SnapshotSyncOptions;
   readonly joiner: Joiner;

@@ -11,7 +11,7 @@ import {
 import { DamagedChunk, verifyCheckpoint } from '@smalti/core/checkpoint';
 import { simHasher } from '@smalti/simulator';
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
-import { BenchJoiner } from '@smalti/sync-harness';
+import { HarnessJoiner } from '@smalti/sync-harness';
 import type { SnapshotSyncMessage } from '../src/index.ts';
 import type { Harness, JoinerOptions } from './harness.ts';
 
@@ -21,7 +21,7 @@ const MAX_PUT_BYTES = 16 * 1024 * 1024;
 const MAX_LEASES = 16;
 
 /** The lagging node, with a checkpoint store and the checks that the runtime makes. */
-export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
+export class Joiner extends HarnessJoiner<SnapshotSyncMessage> {
   store: MemorySnapshotStore;
   /** The errors with which the next installs fail. */
   refuseInstalls: SmaltiError[] = [];

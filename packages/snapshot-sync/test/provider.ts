@@ -1,5 +1,5 @@
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
-import { BenchProvider, type ProviderOptions as Entries } from '@smalti/sync-harness';
+import { type ProviderOptions as Entries, HarnessProvider } from '@smalti/sync-harness';
 import type { SnapshotSyncMessage } from '../src/index.ts';
 import type { Checkpoint } from './checkpoint-at.ts';
 import type { Harness } from './harness.ts';
@@ -10,7 +10,7 @@ export interface ProviderOptions extends Entries {
 }
 
 /** A node that serves checkpoints. */
-export class Provider extends BenchProvider<SnapshotSyncMessage> {
+export class Provider extends HarnessProvider<SnapshotSyncMessage> {
   readonly store: MemorySnapshotStore;
   readonly #harness: Harness;
 

@@ -22,7 +22,7 @@ import {
 import type { Scheduled, SimNode } from '@smalti/simulator';
 import { createLogView } from './log-view.ts';
 import { framer, identityOf } from './source.ts';
-import type { SyncBench, TypedMessage } from './sync-harness.ts';
+import type { SyncHarness, TypedMessage } from './sync-harness.ts';
 
 export interface JoinerOptions {
   /** The index that the sync session must reach. Default: the end of the source log. */
@@ -42,7 +42,7 @@ const MAX_APPENDS = 1024;
 const MAX_APPEND_BYTES = 64 * 1024 * 1024;
 
 /** The lagging node, which also makes the checks that a real node's runtime would make. */
-export class BenchJoiner<M extends TypedMessage> {
+export class HarnessJoiner<M extends TypedMessage> {
   readonly id: PeerId = identityOf('joiner').id;
   readonly log: GroupLog;
   position: number;
@@ -74,10 +74,10 @@ export class BenchJoiner<M extends TypedMessage> {
   #writingBytes = 0;
   #wake: Scheduled | null = null;
   #wakeAt = Number.POSITIVE_INFINITY;
-  readonly #harness: SyncBench<M>;
+  readonly #harness: SyncHarness<M>;
   protected readonly node: SimNode;
 
-  constructor(harness: SyncBench<M>, options: JoinerOptions) {
+  constructor(harness: SyncHarness<M>, options: JoinerOptions) {
     const { held = [], phantoms = [], position, ceiling, mustInstall = false } = options;
     this.#harness = harness;
     const { node, log } = harness.openLog('joiner', [...held, ...phantoms]);

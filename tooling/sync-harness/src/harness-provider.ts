@@ -15,7 +15,7 @@ import {
 import type { SimNode } from '@smalti/simulator';
 import { createLogView } from './log-view.ts';
 import { identityOf } from './source.ts';
-import type { SyncBench, TypedMessage } from './sync-harness.ts';
+import type { SyncHarness, TypedMessage } from './sync-harness.ts';
 
 /** The part of the source log that a sync provider has. Default: all of it. */
 export interface ProviderOptions {
@@ -27,7 +27,7 @@ export interface ProviderOptions {
 }
 
 /** A serving node, with the switches that tests need. */
-export class BenchProvider<M extends TypedMessage> {
+export class HarnessProvider<M extends TypedMessage> {
   readonly id: PeerId;
   readonly log: GroupLog;
   bonded = true;
@@ -58,13 +58,13 @@ export class BenchProvider<M extends TypedMessage> {
   chunksRead = 0;
   provider: SyncProvider<AnyStateMachine, M>;
   #waiting: (() => void)[] = [];
-  readonly #harness: SyncBench<M>;
+  readonly #harness: SyncHarness<M>;
   readonly #node: SimNode;
   readonly #snapshots: SnapshotView | null;
 
   /** @param store the provider's checkpoint store, if it has one. */
   constructor(
-    harness: SyncBench<M>,
+    harness: SyncHarness<M>,
     name: string,
     options: ProviderOptions,
     store: SnapshotStore | null = null,

@@ -13,8 +13,8 @@ import {
 } from '@smalti/core';
 import { type SimNode, Simulation, simHasher } from '@smalti/simulator';
 import { memoryStore } from '@smalti/storage-memory';
-import type { BenchJoiner } from './harness-joiner.ts';
-import type { BenchProvider, ProviderOptions } from './harness-provider.ts';
+import type { HarnessJoiner } from './harness-joiner.ts';
+import type { HarnessProvider, ProviderOptions } from './harness-provider.ts';
 import { group, identityOf, network } from './source.ts';
 
 export const TIMING = { heartbeatMs: 50, electionMs: 500 };
@@ -35,7 +35,7 @@ export interface Conditions {
   doubled?: number;
 }
 
-export interface SyncBenchOptions {
+export interface SyncHarnessOptions {
   readonly source: readonly Entry[];
   readonly seed?: number;
   readonly conditions?: Conditions;
@@ -52,9 +52,9 @@ export interface Delivered<M> {
 }
 
 /** A test harness with one lagging node (the joiner) and several sync providers, on virtual time. */
-export abstract class SyncBench<
+export abstract class SyncHarness<
   M extends TypedMessage,
-  P extends BenchProvider<M> = BenchProvider<M>,
+  P extends HarnessProvider<M> = HarnessProvider<M>,
   Options extends ProviderOptions = ProviderOptions,
 > {
   readonly sim: Simulation;
@@ -62,7 +62,7 @@ export abstract class SyncBench<
   readonly conditions: Conditions;
   readonly maxMessageBytes: number;
   readonly providers = new Map<PeerId, P>();
-  abstract readonly joiner: BenchJoiner<M>;
+  abstract readonly joiner: HarnessJoiner<M>;
   /** All delivered messages, in order. */
   readonly delivered: Delivered<M>[] = [];
   /** The logged warnings. */
@@ -72,7 +72,7 @@ export abstract class SyncBench<
   anchor: Anchor | null = null;
   #codec: Codec<M> | null = null;
 
-  constructor({ source, seed = 1, conditions = {}, leader = 'leader', maxMessageBytes }: SyncBenchOptions) {
+  constructor({ source, seed = 1, conditions = {}, leader = 'leader', maxMessageBytes }: SyncHarnessOptions) {
     this.sim = new Simulation({ seed });
     this.source = source;
     this.conditions = conditions;
