@@ -1,0 +1,127 @@
+import { type Bug, bugsFor } from '../bug.ts';
+import { CLIENTS, forced, SLOW_COMMANDS } from './forced-plan.ts';
+
+const ITERATOR = 'packages/core/src/building-blocks/closable-iterator.ts';
+const TURN = 'packages/collections/src/locks/contention-turn.ts';
+const CHANGES = 'packages/keyspace/src/storage/changes/changes.ts';
+const SUBSCRIPTIONS = 'packages/client/src/subscriptions.ts';
+
+/** Bugs in transactions, watches, scripts and restores. */
+export const DATA_BUGS: readonly Bug[] = [
+  ...bugsFor(forced(['transactions'], ['stampede']), /attempts|without a fault/, {
+    'conflicts-take-no-lock': {
+      what: 'A process that keeps losing a conflict never takes the fair lock',
+      marks: { 'conflict-count': '0' },
+    },
+    'conflicts-do-not-queue': {
+      what: 'Transactions of one process that conflict do not take turns',
+      file: TURN,
+      find: '    await place.untilFirst(this.deadline);\n',
+      replace: '',
+    },
+  }),
+  ...bugsFor(forced(['watches'], ['compaction', 'compaction', 'partition']), /the next change in the log/, {
+    'at-skips-the-rest': {
+      what: 'Resuming from at skips the rest of a write with several changes',
+      marks: { 'resumed-write': 'changes.placeAfter(index)' },
+    },
+    'ordinals-restart': {
+      what: 'All changes of one write have the same position',
+      file: CHANGES,
+      find: 'index === this.#last.index ? this.#last.ordinal + 1 : 0',
+      replace: '0',
+    },
+    'snapshot-goes-unnoticed': {
+      what: 'A running watch does not notice that a snapshot has replaced the state',
+      marks: { 'first-kept-change': '-Infinity' },
+    },
+    'resumes-on-a-stale-node': {
+      what: 'A watch resumes before its process has applied the position',
+      marks: { 'applied-at-resume': 'Infinity' },
+      symptom: /the next change in the log|older state/,
+    },
+    'return-hangs': {
+      what: 'The return() of a watch waits for the next change',
+      file: ITERATOR,
+      find: '    this.close();\n    await this.#cleanup;',
+      replace: '    await this.#source?.return?.(undefined);\n    this.close();',
+      symptom: /return\(\) of a watch/,
+    },
+  }),
+  ...bugsFor(
+    forced(['watches'], ['lost-replies'], CLIENTS),
+    /the next change in the log is|the log implies/,
+    {
+      'watch-resumes-now': {
+        what: 'A watch continues from the present after a reconnect',
+        marks: { 'watch-starts-now': 'subscriptions.link.isUp' },
+      },
+      'watch-resumes-at-its-start': {
+        what: 'A watch does not record the changes that it has received',
+        file: SUBSCRIPTIONS,
+        find: 'this.position = { index, ordinal };',
+        replace: '',
+        also: [
+          { file: SUBSCRIPTIONS, find: 'if (index >= this.position.index) this', replace: 'if (false) this' },
+        ],
+        symptom: /the next change in the log is/,
+      },
+    },
+  ),
+  ...bugsFor(
+    forced(['watches'], ['pause'], { hasArchive: true }, { restores: true }),
+    /^watches-miss-nothing:/,
+    {
+      'watch-resumes-in-other-history': {
+        what: 'A watch resumes after a restore at a position of the old cluster',
+        seed: 2,
+        marks: { 'position-is-foreign': 'false' },
+      },
+    },
+  ),
+  ...bugsFor(
+    forced(['registers'], ['wrong-clock'], { hasArchive: true, durable: 1 }),
+    /^backups-restore: the time of entry \d+ selects/,
+    {
+      'stale-clock-hides-time': {
+        what: 'A restore to a time ends where a stale clock was corrected, and has the later writes',
+        seed: 2,
+        marks: { 'is-correction': 'false', 'time-is-certain': 'true' },
+      },
+    },
+  ),
+  ...bugsFor(
+    forced(['registers'], [], { hasArchive: true }, { copies: true }),
+    /the archive shows one history/,
+    {
+      'fork-inside-segments': {
+        what: 'Two logs count as one history if the ends of their segments fit together',
+        marks: { 'first-entries': '[]', 'differing-segments': '[]' },
+      },
+    },
+  ),
+  ...bugsFor(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
+    'watch-resumes-in-dropped-entry': {
+      what: 'A watch resumes in the middle of an entry whose first changes the node has dropped',
+      marks: { 'lost-moves-forward': 'true' },
+    },
+  }),
+  ...bugsFor(forced(['slow-commands'], ['leader-change'], SLOW_COMMANDS), /^linearizable:/, {
+    'slow-script-misses-writes': {
+      what: 'Other writes commit while a slow script runs, and its effects overwrite them',
+      marks: { 'holds-log': 'null', 'fork-is-useless': 'false' },
+      also: [
+        { file: 'packages/raft/src/engine/engine.ts', find: ' || isPast(core, input.position)', replace: '' },
+        { file: 'packages/keyspace/src/machine/machine.ts', find: 'return MISPLACED_EFFECTS;', replace: ';' },
+      ],
+    },
+  }),
+  ...bugsFor(forced(['slow-commands'], ['interrupted-split'], SLOW_COMMANDS), /state machine failed/, {
+    'split-command-outlives-leader': {
+      what: "The first entries of a deposed leader's split command are joined with those of the next leader",
+      file: 'packages/raft/src/machine/run-assembly.ts',
+      find: 'if (goesOn) return null;',
+      replace: 'return null;',
+    },
+  }),
+];

@@ -1,0 +1,43 @@
+import type { Plan, Shape } from '../../product/plan.ts';
+
+const MEMBERS: Shape = {
+  durable: 3,
+  ephemeral: 0,
+  clients: 0,
+  isEmbedded: true,
+  machineVersion: null,
+  tuning: 'quick',
+  hasArchive: false,
+  maxDelayMs: 10,
+  hasBalancer: false,
+  credential: undefined,
+  hasGreedyHolder: false,
+  hasMemoryLimit: false,
+  hasQueueControls: false,
+};
+export const CLIENTS: Partial<Shape> = { clients: 3, isEmbedded: false };
+export const SLOW_COMMANDS: Partial<Shape> = { tuning: 'small', hasSlowCommands: true };
+
+/**
+ * Returns a run whose plan is given instead of drawn, so that its first seeds reach the bug, and a new workload or fault changes none of
+ * them. A solo fault is injected as often as it is listed.
+ */
+export function forced(
+  workloads: string[],
+  faults: string[],
+  shape: Partial<Shape> = {},
+  rest: Partial<Plan> = {},
+) {
+  const plan = {
+    workloads,
+    faults,
+    shape: { ...MEMBERS, ...shape },
+    lanes: 1,
+    isLiveness: false,
+    restores: false,
+  };
+  return async (seed: number): Promise<string[]> => {
+    const { violation } = await (await import('../../product/run.ts')).runPlan({ ...plan, ...rest, seed });
+    return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
+  };
+}

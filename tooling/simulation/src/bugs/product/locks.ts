@@ -1,0 +1,164 @@
+import { type Bug, bugsFor } from '../bug.ts';
+import { CLIENTS, forced } from './forced-plan.ts';
+
+const CLAIM = 'packages/collections/src/locks/claim.ts';
+const HELD = 'packages/collections/src/locks/held.ts';
+const SHUTDOWN = 'packages/collections/src/waiting/shutdown.ts';
+const LOCAL_WAITERS = 'packages/collections/src/locks/waiters.ts';
+const LEASES = 'packages/keyspace/src/types/locks/leases.ts';
+const WAITERS = 'packages/keyspace/src/types/locks/waiters.ts';
+const TYPED_CALLS = 'packages/node/src/gateway/typed-calls.ts';
+
+/** Bugs in locks, leases and their release at a close. */
+export const LOCK_BUGS: readonly Bug[] = [
+  ...bugsFor(
+    forced(['locks'], ['close', 'hasty-close', 'close', 'hasty-close']),
+    /while its work was running/,
+    {
+      'tokens-begin-anew': {
+        what: 'Fencing tokens count the holders that a lock has had since it was free',
+        marks: { 'new-token': 'holders.size + 1' },
+        symptom: /fencing token \d+ came after/,
+      },
+      'one-too-many': {
+        what: 'A lock grants one more permit than it has',
+        file: LEASES,
+        find: 'holders.size >= permits',
+        replace: 'holders.size > permits',
+        also: [{ file: WAITERS, find: '?? 0) < permits', replace: '?? 0) <= permits' }],
+        symptom: /the log has \d holders/,
+      },
+      'close-releases-at-once': {
+        what: 'A call of close() releases locks while their work drains',
+        marks: { 'stops-at-close': '() => void this.release()' },
+      },
+      'close-stops-renewals': {
+        what: 'Locks are not renewed during close()',
+        seed: 2,
+        file: HELD,
+        find: '    this.#checkLease();\n    if (signal.aborted) return;',
+        replace: '    this.#checkLease();\n    if (signal.aborted || this.#shutdown.closing.aborted) return;',
+        symptom: /(lost|expired) .*without a fault/,
+      },
+      'timeout-releases': {
+        what: 'The close timeout releases the locks of work that still runs',
+        file: HELD,
+        find: '      shutdown.begin(),',
+        replace: '      shutdown.begin(),\n      onAbort([shutdown.timedOut], () => void claim.release()),',
+      },
+      'drain-has-no-locks': {
+        what: 'Draining work cannot take a lock',
+        file: SHUTDOWN,
+        find: '    this.#closing.abort(reason);',
+        replace: '    this.#closing.abort(reason);\n    this.#drained.abort(reason);',
+        symptom: /draining work could not use the API/,
+      },
+      'releases-overtake': {
+        what: 'A release overtakes the unawaited writes of its holder',
+        file: TYPED_CALLS,
+        find: "if (priority === 'renewal')",
+        replace: "if (priority !== 'normal')",
+        symptom: /an unawaited write/,
+      },
+      'fastest-wins': {
+        what: 'A free lock goes to the first request that reaches the log',
+        marks: { 'waiter-ahead': 'null' },
+        symptom: /overtook|starved/,
+      },
+      'next-loses-rank': {
+        what: 'The second waiter of a process counts as arriving when it becomes the first',
+        file: LOCAL_WAITERS,
+        find: '    if (!place.isFirst()) await place.untilFirst(deadline);',
+        replace:
+          '    if (!place.isFirst()) await place.untilFirst(deadline);\n    waiter.since = this.#client.time();',
+        symptom: /overtook|starved/,
+      },
+    },
+  ),
+  ...bugsFor(
+    forced(['locks'], ['burst', 'clock-jump', 'dead-waiter', 'burst', 'dead-waiter']),
+    /at once|without a fault/,
+    {
+      'time-jump-ends-leases': {
+        what: 'A leader does not log a jump of group time',
+        file: 'packages/raft/src/engine/time/time-jumps.ts',
+        find: 'if (stamp <= ceiling) return null;',
+        replace: 'if (stamp <= ceiling + 3_600_000) return null;',
+      },
+      'renewals-queue': {
+        what: 'Renewals wait behind a burst',
+        marks: { 'renewal-lane': 'this.#ordered.execute(command, options, true)' },
+        symptom: /(lost|expired) .*without a fault/,
+      },
+      'dead-waiter-stays': {
+        what: 'A dead waiter is not evicted when its turn comes',
+        seed: 2,
+        marks: { 'waiter-has-turn': 'false' },
+        symptom: /stayed free/,
+      },
+    },
+  ),
+  ...bugsFor(
+    forced(['locks'], ['pause'], { maxDelayMs: 40 }, { lanes: 3 }),
+    /at once|token that is not valid/,
+    {
+      'counts-from-the-answer': {
+        what: 'A holder counts its lease from the answer instead of the request',
+        file: CLAIM,
+        find: 'this.terms.where), until };',
+        replace: 'this.terms.where), until: this.client.clock.now() + this.terms.ttlMs };',
+      },
+      'renews-what-was-lost': {
+        what: 'A late renewal acquires the lock again, with a token that its holder does not know',
+        marks: { 'renewal-of-lost-lease': "''" },
+        symptom: /a renewal revived/,
+      },
+    },
+  ),
+  ...bugsFor(forced(['locks'], ['pause', 'burst', 'burst'], CLIENTS), /at once|token that is not valid/, {
+    'clock-stops-in-sleep': {
+      what: 'The time for which a client has slept does not count against its leases',
+      marks: { 'slept-time': '0' },
+    },
+    'renewals-wait-in-line': {
+      what: 'A client sends lease renewals behind its other calls',
+      marks: { 'is-renewal': 'false' },
+      symptom: /(lost|expired).* without a fault/,
+    },
+  }),
+  ...bugsFor(
+    forced(['locks'], ['wrong-clock'], { ...CLIENTS, durable: 1 }),
+    /^(one-lock-holder|leases-last):/,
+    {
+      'sole-voter-logs-no-jump': {
+        what: 'A sole voter that restarts with a wrong clock ends the leases of its clients',
+        marks: { 'leases-are-orphaned': 'true' },
+      },
+    },
+  ),
+  ...bugsFor(
+    forced(['jobs'], ['close', 'hasty-close', 'hasty-close', 'hasty-close', 'hasty-close']),
+    /was charged/,
+    {
+      'close-aborts-jobs': {
+        what: 'The signal of a job aborts when close() begins',
+        marks: { 'aborts-job': 'shutdown.closing' },
+        symptom: /signal of job \d+ aborted/,
+      },
+      'timeout-frees-jobs': {
+        what: 'The close timeout hands a job that still runs to the next worker at once',
+        marks: { 'rest-of-lease': '0' },
+        symptom: /ran again within its lease/,
+      },
+      'close-charges-attempt': {
+        what: 'A job that a shutdown interrupts is charged an attempt',
+        marks: { 'hands-back': "'again'" },
+      },
+      'close-acknowledges': {
+        what: 'A job that the close timeout interrupts is acknowledged',
+        marks: { 'interrupted-job': 'lease.done({})' },
+        symptom: /unfinished job was acknowledged/,
+      },
+    },
+  ),
+];
