@@ -48,7 +48,7 @@ export class SectorFile {
   }
 
   /** The total size of the file's allocated blocks. */
-  get allocatedBytes(): number {
+  get occupied(): number {
     return this.#blocks.size * BLOCK_BYTES;
   }
 
@@ -58,7 +58,7 @@ export class SectorFile {
   }
 
   /** Returns the size of the new blocks that a write to this range would need. */
-  bytesToAllocate(offset: number, length: number): number {
+  lacking(offset: number, length: number): number {
     let missing = 0;
     for (let block = Math.floor(offset / BLOCK_BYTES); block * BLOCK_BYTES < offset + length; block++) {
       if (!this.#blocks.has(block)) missing += BLOCK_BYTES;
@@ -138,7 +138,7 @@ export class SectorFile {
   }
 
   /** Applies a failed sync: the changes up to `upTo` stay in the cache, and no later sync writes them. */
-  failSync(upTo: number): void {
+  forsake(upTo: number): void {
     for (const change of [...this.#lengths, ...[...this.#unsynced.values()].flat()]) {
       if (change.id <= upTo) change.orphan = true;
     }

@@ -132,7 +132,7 @@ export class SimDisk implements Disk {
   get used(): number {
     let used = 0;
     for (const file of new Set([...this.#names.files().values(), ...this.#openFiles.keys()]))
-      used += file.allocatedBytes;
+      used += file.occupied;
     return used;
   }
 

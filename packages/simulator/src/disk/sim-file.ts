@@ -22,9 +22,7 @@ export class SimFile implements DiskFile {
     const content = this.#content;
     const effect = (): void => {
       const { copyOnWrite } = this.#disk;
-      const needed = copyOnWrite
-        ? blockBytes(offset, bytes.length)
-        : content.bytesToAllocate(offset, bytes.length);
+      const needed = copyOnWrite ? blockBytes(offset, bytes.length) : content.lacking(offset, bytes.length);
       this.#disk.reserve(this.path, needed);
       content.write(this.#disk.placeOf(offset), bytes);
     };
@@ -61,7 +59,7 @@ export class SimFile implements DiskFile {
     const effect = (): void => {
       if (!this.#disk.ignoreSync) content.commit(upTo);
     };
-    this.#submit({ kind: 'sync', path: this.path, effect, failed: () => content.failSync(upTo) }, done);
+    this.#submit({ kind: 'sync', path: this.path, effect, failed: () => content.forsake(upTo) }, done);
   }
 
   writeAndSync(offset: number, bytes: Uint8Array, done: DiskCallback): void {
@@ -75,7 +73,7 @@ export class SimFile implements DiskFile {
     checkRange(0, length);
     const content = this.#content;
     const effect = (): void => {
-      this.#disk.reserve(this.path, content.bytesToAllocate(0, length));
+      this.#disk.reserve(this.path, content.lacking(0, length));
       content.allocate(length);
     };
     this.#submit({ kind: 'allocate', path: this.path, length, changes: true, effect }, done);
