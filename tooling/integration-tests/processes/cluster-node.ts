@@ -73,8 +73,8 @@ export class ClusterNode {
   #program: Program | null = null;
 
   /** @param flags the flags other than the addresses and directories in `location`. */
-  constructor(place: NodeLocation, flags: readonly string[]) {
-    this.location = place;
+  constructor(location: NodeLocation, flags: readonly string[]) {
+    this.location = location;
     this.#flags = flags;
   }
 

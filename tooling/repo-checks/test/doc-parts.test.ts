@@ -7,7 +7,7 @@ const check = (...lines: string[]) =>
   checkExcerpts({ path: 'docs/planted.md', text: lines.join('\n') }, (path) => files[path]).map(format);
 const part = (path: string, ...lines: string[]) => [`\`\`\`ts of ${path}`, ...lines, '```'];
 
-describe('checkParts', () => {
+describe('checkExcerpts', () => {
   it('accepts a file that is shown whole, in parts, with anything between them', () => {
     expect(
       check(

@@ -5,7 +5,7 @@ import { format } from '../src/repository.ts';
 const document = (...lines: string[]) => ({ path: 'docs/planted.md', text: lines.join('\n') });
 const check = (...lines: string[]) => checkExamples(extractExamples(document(...lines))).map(format);
 
-describe('examplesOf', () => {
+describe('extractExamples', () => {
   it('extracts the blocks marked ts and ts run, with their line numbers', () => {
     const text = document(
       '# Title',
@@ -36,7 +36,7 @@ describe('examplesOf', () => {
   });
 });
 
-describe('commentsOf', () => {
+describe('extractComments', () => {
   const source = (...lines: string[]) => lines.join('\n');
 
   it('extracts the text of doc comments, keeping line numbers', () => {

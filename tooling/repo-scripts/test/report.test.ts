@@ -47,7 +47,7 @@ describe('countReport', () => {
   });
 });
 
-describe('failuresOf', () => {
+describe('listFailures', () => {
   it('names each test that failed, with its error', () => {
     const red = '\u001b[31mexpected 1 to be 2\u001b[39m\n    at adds (a.test.ts:3:5)';
     const failing = { fullName: 'a sum adds', status: 'failed', failureMessages: [red] };

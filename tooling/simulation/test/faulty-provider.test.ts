@@ -34,8 +34,8 @@ describe('a faulty checkpoint provider', () => {
   it('sends the messages of its strategy until it is set to lie', () => {
     const faulty = new FaultyProvider();
     const say = createSender(faulty);
-    const oracle = answer(1, 1, bytes(1, 2), bytes(3));
-    expect(say(oracle)).toEqual([oracle]);
+    const honest = answer(1, 1, bytes(1, 2), bytes(3));
+    expect(say(honest)).toEqual([honest]);
     expect(faulty.lieCount).toBe(0);
   });
 
@@ -44,8 +44,8 @@ describe('a faulty checkpoint provider', () => {
     const say = createSender(faulty);
     say(answer(1, 1, bytes(7, 7, 7)));
     faulty.lie = lie;
-    const oracle = answer(1, 2, bytes(1, 2, 3, 4, 5, 6), bytes(3, 4, 5, 6, 7, 8));
-    expect(say(oracle)).not.toEqual([oracle]);
+    const honest = answer(1, 2, bytes(1, 2, 3, 4, 5, 6), bytes(3, 4, 5, 6, 7, 8));
+    expect(say(honest)).not.toEqual([honest]);
     expect(faulty.lieCount).toBe(1);
   });
 
@@ -54,8 +54,8 @@ describe('a faulty checkpoint provider', () => {
     const say = createSender(faulty);
     say(answer(1, 1, bytes(7)));
     faulty.lie = 'old session';
-    const oracle = answer(2, 9, bytes(1));
-    expect(say(oracle)).toEqual([answer(1, 9, bytes(7)), oracle]);
+    const honest = answer(2, 9, bytes(1));
+    expect(say(honest)).toEqual([answer(1, 9, bytes(7)), honest]);
     const offer = {
       type: 'offer',
       nonce: 2,

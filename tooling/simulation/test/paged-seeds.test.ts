@@ -43,13 +43,13 @@ describe('paged nodes violate no invariant', () => {
 });
 
 it('a failed read of a view switches off no check of the node', async () => {
-  const truths: Oracle[] = [];
+  const oracles: Oracle[] = [];
   const outcome = await runPlan(drawPaged(pagedSeed(40)), [
     (oracle) => {
-      truths.push(oracle);
-      return { name: 'keeps the truth' };
+      oracles.push(oracle);
+      return { name: 'captures the oracle' };
     },
   ]);
-  expect([outcome.violation, [...(truths[0] as Oracle).checkpoints.corruptNodes]]).toEqual([null, []]);
+  expect([outcome.violation, [...(oracles[0] as Oracle).checkpoints.corruptNodes]]).toEqual([null, []]);
   expect(outcome.counts.faults['paged state damaged']).toBeGreaterThan(0);
 });

@@ -140,7 +140,7 @@ describe('the status of a node is accurate', () => {
     const [id = '', incarnation = ''] = String(key).split('@');
     const last = scenario.storedLog.last;
     scenario.oracle.supportedVersions.set('n2', 1);
-    const oracle = {
+    const accurate = {
       id,
       incarnation,
       role: 'follower',
@@ -153,11 +153,11 @@ describe('the status of a node is accurate', () => {
       machineVersion: { inForce: 1, newest: 1 },
       trouble: null,
     } as unknown as GroupStatus;
-    reportStatus(scenario, 'n2', 100, { ...oracle, ...lie });
+    reportStatus(scenario, 'n2', 100, { ...accurate, ...lie });
   };
 
   it.each([
-    ['the truth', {}, null],
+    ['an accurate status', {}, null],
     ['that it leads', { role: 'leader' }, 'which n1 leads'],
     ['another leader', { leader: 'n3' }, 'n3 leads term 2'],
     ['that it has no vote', { voter: false }, 'it is no voter'],

@@ -28,7 +28,7 @@ export interface LoadTask {
 export interface LoadFigures {
   readonly operations: number;
   readonly ms: number;
-  /** The latency histogram: see {@link Steps}. For a pipeline, the latency is that of all its commands. */
+  /** The latency histogram: see {@link Histogram}. For a pipeline, the latency is that of all its commands. */
   readonly steps: readonly (number | null)[];
   /** The CPU time of the measured processes, in core-milliseconds. */
   readonly cpuMs: number;

@@ -26,7 +26,7 @@ export function findMutationPoints(): ReadonlyMap<string, string> {
   return files;
 }
 
-/** Returns the source with the operand at a mutation point replaced. @throws Error if the mark precedes no expression. */
+/** Returns the source with the operand at a mutation point replaced. @throws Error if the point precedes no expression. */
 export function replaceAtPoint(source: string, name: string, replacement: string): string {
   const mark = [...source.matchAll(POINT_COMMENT)].find((match) => match[1] === name);
   const start = (mark?.index ?? 0) + (mark?.[0].length ?? 0);

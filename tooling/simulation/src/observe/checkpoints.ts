@@ -45,9 +45,9 @@ export class Checkpoints {
   /** For each node, the index after which its state is corrupt. */
   readonly #flipIndexes = new Map<string, number>();
 
-  /** @param pendingPoisonOf see {@link Skips.heldBy}. */
-  constructor(heldBy: (node: string) => Position | null) {
-    this.#pendingPoisonOf = heldBy;
+  /** @param pendingPoisonOf see {@link Skips.pendingPoisonOf}. */
+  constructor(pendingPoisonOf: (node: string) => Position | null) {
+    this.#pendingPoisonOf = pendingPoisonOf;
   }
 
   /** The nodes whose state is corrupt. */
