@@ -465,7 +465,7 @@ describe('the limits of a queue', () => {
 describe('a busy worker', () => {
   it.each([{}, { key: 'k' }])('needs one round trip for each job with the options %j', async (options) => {
     const { sim, a } = threeProcesses();
-    a.wayMs = 50;
+    a.oneWayMs = 50;
     await sim.complete(queueOf(a).putAll([...'abcdef'], options));
     const starts: number[] = [];
     void queueOf(a).work(() => starts.push(sim.now));

@@ -8,7 +8,7 @@ describe('a contended lock', () => {
     'with %i permits is granted in order of arrival, across processes near to the leader and far from it',
     async (permits) => {
       const { sim, a, b, c } = threeProcesses();
-      [a.wayMs, b.wayMs, c.wayMs] = [0.1, 2, 5];
+      [a.oneWayMs, b.oneWayMs, c.oneWayMs] = [0.1, 2, 5];
       const blockers = await sim.complete(
         Promise.all(Array.from({ length: permits }, () => lockOf(a, permits).acquire())),
       );
@@ -53,7 +53,7 @@ describe('a contended lock', () => {
 
   it('is not monopolized by a fast process, whether that waits or polls', async () => {
     const { sim, a, b, c } = threeProcesses();
-    [a.wayMs, b.wayMs, c.wayMs] = [0.1, 0.1, 10];
+    [a.oneWayMs, b.oneWayMs, c.oneWayMs] = [0.1, 0.1, 10];
     let [turns, isOver] = [0, false];
     const loops = [() => lockOf(a).acquire(), () => lockOf(b).tryAcquire()].map(async (take) => {
       while (!isOver) {
@@ -202,10 +202,10 @@ it('a release does not count as a loss, and the lock is renewed while the releas
   const { harness, sim, a, b } = threeProcesses();
   const lock = ({ collections }: Process) => collections.lock('x', { ttlMs: 1_000 });
   const held = await sim.complete(lock(a).acquire());
-  a.wayMs = 3_000;
+  a.oneWayMs = 3_000;
   const released = held.release();
   await sim.settle();
-  a.wayMs = 2;
+  a.oneWayMs = 2;
   await sim.complete(lock(b).acquire());
   expect(sim.now).toBeGreaterThan(3_000);
   expect(harness.log.indexOf('release')).toBeLessThan(harness.log.lastIndexOf('lock'));

@@ -30,7 +30,7 @@ export interface Process {
   /** Abort this to make the process leave the group. */
   readonly end: AbortController;
   /** The one-way latency between this process and the group, in milliseconds. */
-  wayMs: number;
+  oneWayMs: number;
   /** Commands other than renewals are sent after this many milliseconds, as if they were queued behind a burst of writes. */
   backlogMs: number;
   /** The timeout of each renewal that the process has sent. */
@@ -76,7 +76,7 @@ export class LockHarness {
       fails: null,
       intercept: null as Process['intercept'],
       end: new AbortController(),
-      wayMs: ONE_WAY_MS,
+      oneWayMs: ONE_WAY_MS,
       backlogMs: 0,
       renewalTimeoutsMs: [],
       knowsTime: true,
@@ -151,7 +151,7 @@ export class LockHarness {
           const arrive = (): void => {
             if (!process.isCut) {
               const result = this.#apply(sent);
-              node.process.post(process.wayMs, 'answer', () => {
+              node.process.post(process.oneWayMs, 'answer', () => {
                 deadline.cancel();
                 signal?.removeEventListener('abort', abort);
                 resolve({ result, at: at() });
@@ -161,9 +161,9 @@ export class LockHarness {
             }
           };
           // Changes of the shared state machine also wake a process that is paused or dead. That process must not act on the changes.
-          const { wayMs } = process;
+          const { oneWayMs } = process;
           const waitMs = priorityOf(command) === 'renewal' ? 0 : process.backlogMs;
-          node.process.post(waitMs, 'send', () => sim.schedule(wayMs, 'command', arrive));
+          node.process.post(waitMs, 'send', () => sim.schedule(oneWayMs, 'command', arrive));
         }),
       downgrades: true,
       query: async (query) => ({ result: machine.query(query), at: at() }),

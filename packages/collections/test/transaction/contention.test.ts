@@ -31,7 +31,7 @@ it.each(methods)(
       harness.version = version;
       // With state machine version 4, the latencies are so high that all calls together take longer than the default timeout. Version 3 is
       // tested with lower latencies, because it lacks the fair lock that allows calls to wait that long.
-      [a.wayMs, b.wayMs, c.wayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
+      [a.oneWayMs, b.oneWayMs, c.oneWayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
       let tries = 0;
       await sim.complete(
         Promise.all(
@@ -48,7 +48,7 @@ it.each(methods)(
   'a distant process gets its %s through while a near one writes without a pause',
   async (_, add) => {
     const { sim, a, b } = threeProcesses();
-    [a.wayMs, b.wayMs] = [0.2, 10];
+    [a.oneWayMs, b.oneWayMs] = [0.2, 10];
     let isOver = false;
     const loops = Array.from({ length: 4 }, async () => {
       while (!isOver) await add(a, () => {});

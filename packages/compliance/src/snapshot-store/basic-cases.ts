@@ -196,8 +196,8 @@ export const basicCases: readonly SnapshotStoreCase[] = [
     async run(fixture) {
       const store = await fixture.open();
       const { manifest, chunks } = checkpoint(1);
-      const underWay = Promise.all([fixture.put(store, chunks), fixture.commit(store, manifest)]);
-      await Promise.all([underWay, fixture.close(store)]);
+      const inFlight = Promise.all([fixture.put(store, chunks), fixture.commit(store, manifest)]);
+      await Promise.all([inFlight, fixture.close(store)]);
       const [name] = chunks.keys();
       await failsWith(fixture.get(store, name as ChunkName), 'STORAGE_CLOSED', 'a get after close');
       await failsWith(fixture.put(store, chunks), 'STORAGE_CLOSED', 'a put after close');

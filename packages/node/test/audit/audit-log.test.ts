@@ -71,8 +71,8 @@ describe('the audit log of a node', () => {
   });
 
   it('continues if the file cannot be written, warns once, and retries', async () => {
-    const inTheWay = join(directory, `${NODE_FILES.audit}.new`);
-    mkdirSync(inTheWay);
+    const obstacle = join(directory, `${NODE_FILES.audit}.new`);
+    mkdirSync(obstacle);
     const audit = await AuditLog.open(directory, 'n1', deps);
     audit.record(removal);
     await expect.poll(() => timers.length).toBe(1);
@@ -82,7 +82,7 @@ describe('the audit log of a node', () => {
       ['warn', expect.stringContaining('(EISDIR); the write will be retried'), { code: 'EISDIR' }],
     ]);
     expect(audit.entries).toHaveLength(1);
-    rmdirSync(inTheWay);
+    rmdirSync(obstacle);
     timers.shift()?.();
     await audit.close();
     expect(readFileSync(join(directory, NODE_FILES.audit), 'utf8').split('\n')).toHaveLength(2);
