@@ -28,7 +28,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   constructor(strategies: readonly AnyStrategy[], outer: SyncContext<Machine, ChildMessage>) {
     this.#strategies = strategies;
     this.#providers = strategies.map((strategy, i) => {
-      const cx = this.#contexts(outer as Context)[i] as never;
+      const cx = this.#getChildContexts(outer as Context)[i] as never;
       const provider = requireSync(strategy, 'createProvider', strategy.createProvider(cx));
       if (typeof provider === 'object' && provider !== null) return provider;
       throw wrongResult(`createProvider of ${strategy.name}`, provider, 'a provider');
@@ -47,7 +47,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   }
 
   receive({ child, message }: ChildMessage, sender: PeerId, outer: Context): boolean {
-    const cx = this.#contexts(outer)[child] as never;
+    const cx = this.#getChildContexts(outer)[child] as never;
     return (
       requireSync(this.#strategies[child], 'receive', this.#providers[child]?.receive(message, sender, cx)) ??
       false
@@ -73,7 +73,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
 
   marker(bytes: Uint8Array, at: Cursor, snapshot: Snapshot | null, outer: Context): void {
     const child = bytes[0] ?? -1;
-    const cx = this.#contexts(outer)[child] as never;
+    const cx = this.#getChildContexts(outer)[child] as never;
     requireSync(
       this.#strategies[child],
       'marker',
@@ -83,7 +83,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
 
   completed(tag: string, outcome: Settled, outer: Context): void {
     const { child, own } = parseTag(tag);
-    const cx = this.#contexts(outer)[child] as never;
+    const cx = this.#getChildContexts(outer)[child] as never;
     const [strategy, provider] = [this.#strategies[child], this.#providers[child]];
     if (provider?.completed === undefined) warnOfFailure(strategy, own, outcome, outer.logger);
     else requireSync(strategy, 'completed', provider.completed(own, outcome, cx));
@@ -106,7 +106,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
     const faults: unknown[] = [];
     for (const [i, provider] of this.#providers.entries()) {
       try {
-        const cx = (outer && this.#contexts(outer)[i]) as never;
+        const cx = (outer && this.#getChildContexts(outer)[i]) as never;
         answers.push(requireSync(this.#strategies[i], method, work(provider, cx)));
       } catch (error) {
         faults.push(error);
@@ -116,7 +116,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
     return answers;
   }
 
-  #contexts(outer: Context): readonly never[] {
+  #getChildContexts(outer: Context): readonly never[] {
     if (this.#cachedContexts?.outer !== outer) {
       const contexts = this.#strategies.map((_, i) => childContext(outer, i, this.#lifecycle));
       this.#cachedContexts = { outer, contexts };

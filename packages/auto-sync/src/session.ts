@@ -52,24 +52,24 @@ export interface AutoSessionDeps {
  */
 export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   readonly #deps: AutoSessionDeps;
-  readonly #began: number;
+  readonly #startedAt: number;
   /** The candidates, or only the chosen child once there is one. */
   #candidates: Candidate[];
   #chosen: Candidate | null = null;
   readonly #failures: string[] = [];
-  readonly #tried = new Set<number>();
+  readonly #triedChildren = new Set<number>();
 
   constructor(deps: AutoSessionDeps, cx: Context) {
     this.#deps = deps;
-    this.#began = cx.clock.now();
-    this.#candidates = deps.order.flatMap((child) => this.#open(child, cx) ?? []);
+    this.#startedAt = cx.clock.now();
+    this.#candidates = deps.order.flatMap((child) => this.#openChild(child, cx) ?? []);
   }
 
   poll(cx: Context): SessionPoll {
     if (this.#chosen === null) this.#choose(cx);
     const candidate = this.#chosen;
     // Either estimates are still outstanding, or no child could start.
-    if (candidate === null) return this.#candidates.length > 0 ? 'pending' : this.#exhausted();
+    if (candidate === null) return this.#candidates.length > 0 ? 'pending' : this.#allFailedResult();
     let failed: SmaltiError;
     try {
       const answer = requireSync(candidate.strategy, 'poll', candidate.session.poll(candidate.cx));
@@ -116,12 +116,12 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   }
 
   close(closeContext: SyncCloseContext<ChildMessage>): void {
-    for (const candidate of this.#candidates) close(candidate, closeContext);
+    for (const candidate of this.#candidates) closeChild(candidate, closeContext);
     this.#candidates = [];
   }
 
   /** Creates a child session. If that throws, records the child as failed and returns null. */
-  #open(child: number, outer: Context): Candidate | null {
+  #openChild(child: number, outer: Context): Candidate | null {
     const strategy = this.#deps.strategies[child] as AnyStrategy;
     const life: Lifecycle = { over: false, installing: false };
     const cx = childContext(outer, child, life);
@@ -139,7 +139,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
       return { child, strategy, session, cx, life, cost: null };
     } catch (error) {
       life.over = true;
-      this.#tried.add(child);
+      this.#triedChildren.add(child);
       this.#failures.push(`${strategy.name} cannot start: ${errorMessage(error)}`);
       return null;
     }
@@ -148,7 +148,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   /** Chooses a child once all have estimated their cost, or after an election timeout. */
   #choose(cx: Context): void {
     for (const candidate of this.#candidates) candidate.cost = estimateCost(candidate, cx);
-    const late = cx.clock.now() - this.#began >= cx.timing.electionMs;
+    const late = cx.clock.now() - this.#startedAt >= cx.timing.electionMs;
     const open = this.#candidates.filter(
       ({ session, cost }) => session.estimate !== undefined && cost === null,
     );
@@ -160,14 +160,14 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     const ranked = [...this.#candidates].sort((a, b) => weigh(a) - weigh(b));
     const [best] = ranked;
     if (best === undefined) return;
-    for (const candidate of this.#candidates) if (candidate !== best) close(candidate, cx);
-    this.#adopt(best, ranked.map(describe).join('; '), cx);
+    for (const candidate of this.#candidates) if (candidate !== best) closeChild(candidate, cx);
+    this.#adopt(best, ranked.map(describeCost).join('; '), cx);
   }
 
   #adopt(candidate: Candidate, reason: string, cx: Context): void {
     this.#chosen = candidate;
     this.#candidates = [candidate];
-    this.#tried.add(candidate.child);
+    this.#triedChildren.add(candidate.child);
     cx.logger.info(`catching up with ${candidate.strategy.name} (${reason})`, {
       way: candidate.strategy.name,
     });
@@ -177,19 +177,21 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   #fallBack(candidate: Candidate, failed: SmaltiError, cx: Context): SessionPoll {
     const { name } = candidate.strategy;
     this.#failures.push(`${name}: ${errorMessage(failed)}`);
-    close(candidate, cx);
+    closeChild(candidate, cx);
     this.#candidates = [];
-    const left = candidate.life.installing ? [] : this.#deps.order.filter((child) => !this.#tried.has(child));
+    const left = candidate.life.installing
+      ? []
+      : this.#deps.order.filter((child) => !this.#triedChildren.has(child));
     for (const child of left) {
-      const next = this.#open(child, cx);
+      const next = this.#openChild(child, cx);
       if (next === null) continue;
       this.#adopt(next, `${name} failed: ${errorMessage(failed)}`, cx);
       return 'again';
     }
-    return this.#exhausted(failed);
+    return this.#allFailedResult(failed);
   }
 
-  #exhausted(cause?: SmaltiError): SessionPoll {
+  #allFailedResult(cause?: SmaltiError): SessionPoll {
     return { failed: new SmaltiError('CANNOT_SYNC', this.#failures.join('; '), { cause }) };
   }
 }
@@ -210,7 +212,7 @@ function estimateCost(candidate: Candidate, cx: Context): SyncCost | null {
   }
 }
 
-function close(
+function closeChild(
   { life, strategy, session, child }: Candidate,
   closeContext: SyncCloseContext<ChildMessage>,
 ): void {
@@ -239,7 +241,7 @@ function feasibilityRank({ cost }: Candidate): number {
   return cost === null || cost.impossible === null ? 0 : 1;
 }
 
-function describe({ strategy, cost }: Candidate): string {
+function describeCost({ strategy, cost }: Candidate): string {
   if (cost === null) return `${strategy.name} gives no cost estimate`;
   return `${strategy.name}: ${cost.impossible ?? `about ${cost.bytes} bytes`}`;
 }

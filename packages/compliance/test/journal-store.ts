@@ -93,9 +93,9 @@ class JournalStore implements LogStore {
   readonly #file: DiskFile;
   readonly #states: Map<GroupId, GroupState>;
   #queue: QueuedWrite[] = [];
-  #whenIdle: (() => void)[] = [];
+  #idleCallbacks: (() => void)[] = [];
   #endOffset: number;
-  #writing = false;
+  #isWriting = false;
 
   constructor(
     ports: SimPorts,
@@ -144,14 +144,14 @@ class JournalStore implements LogStore {
   }
 
   whenIdle(work: () => void): void {
-    if (this.#writing) this.#whenIdle.push(work);
+    if (this.#isWriting) this.#idleCallbacks.push(work);
     else this.defer(work);
   }
 
   submit(queued: QueuedWrite): void {
     this.#queue.push(queued);
-    if (!this.#writing) this.defer(() => this.#writeNext());
-    this.#writing = true;
+    if (!this.#isWriting) this.defer(() => this.#writeNext());
+    this.#isWriting = true;
   }
 
   probe(bytes: number, done: StoreCallback): void {
@@ -169,12 +169,12 @@ class JournalStore implements LogStore {
   #writeNext(): void {
     const queued = this.#queue.shift();
     if (queued === undefined) {
-      this.#writing = false;
-      for (const work of this.#whenIdle.splice(0)) work();
+      this.#isWriting = false;
+      for (const work of this.#idleCallbacks.splice(0)) work();
       return;
     }
     const { log, change, done } = queued;
-    const record = encode(log.group, change);
+    const record = encodeRecord(log.group, change);
     const finish: DiskCallback = (error) => {
       if (error !== null) {
         this.#fail(queued, toError(error));
@@ -316,7 +316,7 @@ async function openIdentity(disk: Disk, { random }: SimPorts, node: PeerId): Pro
 }
 
 /** Encodes a record: length, CRC, length of the JSON, the JSON, and the frames. */
-function encode(group: GroupId, change: Change): Uint8Array {
+function encodeRecord(group: GroupId, change: Change): Uint8Array {
   const entries =
     change.kind === 'write'
       ? (change.write.entries ?? [])

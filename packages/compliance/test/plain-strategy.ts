@@ -144,7 +144,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
   #pendingRequest: { readonly peer: PeerId; readonly question: PendingRequest; readonly at: number } | null =
     null;
   #appendsInFlight = 0;
-  #hoard: Entry[] = [];
+  #hoardedEntries: Entry[] = [];
   #believed = 0;
   #bytes = 0;
   #pinnedPeer: PeerId | null = null;
@@ -190,7 +190,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
       asked.question.id !== message.id
     )
       return;
-    const entries = this.#read(message.frames, cx);
+    const entries = this.#decodeEntries(message.frames, cx);
     const begins = entries?.[0]?.index;
     const fits = this.#bugs.believesAnyRun || begins === asked.question.first;
     if (entries === null || entries.length === 0 || !fits) {
@@ -198,11 +198,11 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
       return;
     }
     this.#pendingRequest = null;
-    this.#hoard.push(...entries);
-    const end = this.#hoard.at(-1) as Entry;
+    this.#hoardedEntries.push(...entries);
+    const end = this.#hoardedEntries.at(-1) as Entry;
     if (this.#bugs.buffersEverything && end.index < cx.position.index) return;
-    const run = this.#hoard;
-    this.#hoard = [];
+    const run = this.#hoardedEntries;
+    this.#hoardedEntries = [];
     this.#believed += this.#bugs.believesAnyRun ? entries.length : 0;
     this.#append(run, cx);
   }
@@ -226,7 +226,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     });
   }
 
-  #read(frames: Uint8Array, cx: Context): readonly Entry[] | null {
+  #decodeEntries(frames: Uint8Array, cx: Context): readonly Entry[] | null {
     if (this.#bugs.aboveCeiling) return readFrames(frames);
     try {
       return cx.verify(frames);
@@ -246,7 +246,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     const now = cx.clock.now();
     const peer = this.#choosePeer(cx, now);
     if (peer === undefined) return;
-    const first = (this.#hoard.at(-1)?.index ?? cx.verified.index) + 1;
+    const first = (this.#hoardedEntries.at(-1)?.index ?? cx.verified.index) + 1;
     const last = cx.ceiling + (this.#bugs.aboveCeiling ? 1000 : 0);
     const id = 1 + Math.floor(cx.random.next() * 1_000_000_000);
     const question: PendingRequest = { kind: 'get', id, first, last };

@@ -51,7 +51,7 @@ export interface Bugs {
 
 const OPS = ['put', 'take'] as const;
 
-const strictCommands: Codec<ShelfCommand> = {
+const strictCommandCodec: Codec<ShelfCommand> = {
   encode: ({ op, shelf, bytes }) =>
     new ByteWriter()
       .u8(OPS.indexOf(op) + 1)
@@ -68,11 +68,11 @@ const strictCommands: Codec<ShelfCommand> = {
   },
 };
 
-const looseCommands: Codec<ShelfCommand> = {
-  encode: strictCommands.encode,
+const looseCommandCodec: Codec<ShelfCommand> = {
+  encode: strictCommandCodec.encode,
   decode(encoded) {
     try {
-      return strictCommands.decode(encoded);
+      return strictCommandCodec.decode(encoded);
     } catch {
       return { op: 'take', shelf: '?', bytes: new Uint8Array(0) };
     }
@@ -117,23 +117,23 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
   readonly results = textCodec;
   readonly #bugs: Bugs;
   #shelves = new Map<string, Uint8Array>();
-  #puts = 0;
-  readonly #moving: SnapshotItem[] = [];
+  #putCount = 0;
+  readonly #sharedSnapshotItems: SnapshotItem[] = [];
 
   constructor(bugs: Bugs = {}) {
     this.#bugs = bugs;
-    this.commands = bugs.readsAnything ? looseCommands : strictCommands;
+    this.commands = bugs.readsAnything ? looseCommandCodec : strictCommandCodec;
   }
 
   apply({ op, shelf, bytes }: ShelfCommand, _context: ApplyContext): string {
     const bugs = this.#bugs;
     globalApplyCount += 1;
     if (op === 'take') return this.#take(shelf);
-    this.#puts += 1;
+    this.#putCount += 1;
     this.#shelves.set(shelf, bugs.keepsBytes ? bytes : Uint8Array.from(bytes));
     if (bugs.ownRandomness) return String(Math.random() < 0.5);
     if (bugs.wallClock) return String(Math.floor(Date.now() / 86_400_000));
-    return bugs.shared ? String(globalApplyCount) : String(this.#puts);
+    return bugs.shared ? String(globalApplyCount) : String(this.#putCount);
   }
 
   applyBatch(commands: readonly ShelfCommand[], contexts: readonly ApplyContext[]): (string | Error)[] {
@@ -150,18 +150,18 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
   }
 
   query(shelf: string): string {
-    if (this.#bugs.countsQueries) this.#puts += 1;
-    return `${this.#shelves.get(shelf) ?? 'nothing'} ${this.#puts}`;
+    if (this.#bugs.countsQueries) this.#putCount += 1;
+    return `${this.#shelves.get(shelf) ?? 'nothing'} ${this.#putCount}`;
   }
 
   createSnapshot(_version?: number): Snapshot {
     const items = [...this.#shelves].map(([shelf, value]) => ({ key: textCodec.encode(`s${shelf}`), value }));
-    const count = { key: textCodec.encode('n'), value: new ByteWriter().varint(this.#puts).finish() };
+    const count = { key: textCodec.encode('n'), value: new ByteWriter().varint(this.#putCount).finish() };
     const all = this.#bugs.forgetsCount ? items : [count, ...items];
     if (!this.#bugs.leaksOrder) all.sort((a, b) => Buffer.compare(a.key, b.key));
     if (!this.#bugs.snapshotsMove) return new ShelfSnapshot(all);
-    this.#moving.splice(0, this.#moving.length, ...all);
-    return new ShelfSnapshot(this.#moving);
+    this.#sharedSnapshotItems.splice(0, this.#sharedSnapshotItems.length, ...all);
+    return new ShelfSnapshot(this.#sharedSnapshotItems);
   }
 
   emptySnapshot(_version?: number): Snapshot {
@@ -182,16 +182,16 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
 
   installSnapshot(snapshot: Snapshot): void {
     if (!this.#bugs.installsOver) this.#shelves = new Map();
-    if (!this.#bugs.forgetsCount) this.#puts = 0;
+    if (!this.#bugs.forgetsCount) this.#putCount = 0;
     for (const { key, value } of snapshot.items(0, snapshot.length)) {
       const name = textCodec.decode(key);
-      if (name === 'n') this.#puts = new ByteReader(value).varint();
+      if (name === 'n') this.#putCount = new ByteReader(value).varint();
       else this.#shelves.set(name.slice(1), Uint8Array.from(value));
     }
   }
 
   #take(shelf: string): string {
-    if (this.#bugs.changesOnReject) this.#puts += 1;
+    if (this.#bugs.changesOnReject) this.#putCount += 1;
     if (!this.#shelves.delete(shelf)) {
       if (this.#bugs.throwsOtherError) throw new Error('nothing is there');
       throw new RejectCommand('EMPTY', `nothing is on ${shelf.length > 9 ? 'it' : shelf}`);

@@ -1,7 +1,7 @@
 import type { StateMachineAbility, StateMachineFactory } from '../src/index.ts';
 import { type Bugs, type ShelfCommand, ShelfMachine } from './shelf-machine.ts';
 
-const NAMES = ['a', 'b', 'aa', 'é', ''];
+const SHELF_NAMES = ['a', 'b', 'aa', 'é', ''];
 export const ABILITIES: readonly StateMachineAbility[] = ['rejects', 'batches', 'snapshot'];
 
 /** Returns a factory for shelf state machines, optionally with planted bugs. */
@@ -14,8 +14,8 @@ export function shelves(
     create: () => new ShelfMachine(bugs),
     command: (random) =>
       random.chance(0.7)
-        ? { op: 'put', shelf: random.pick(NAMES), bytes: random.bytes(random.below(9)) }
-        : { op: 'take', shelf: random.pick(NAMES), bytes: new Uint8Array(0) },
-    query: (random) => random.pick(NAMES),
+        ? { op: 'put', shelf: random.pick(SHELF_NAMES), bytes: random.bytes(random.below(9)) }
+        : { op: 'take', shelf: random.pick(SHELF_NAMES), bytes: new Uint8Array(0) },
+    query: (random) => random.pick(SHELF_NAMES),
   };
 }

@@ -66,19 +66,19 @@ class VersionedShelves extends ShelfMachine {
   }
 }
 
-function isCount(key: Uint8Array): boolean {
+function isCountKey(key: Uint8Array): boolean {
   return textCodec.decode(key) === 'n';
 }
 
 function toNewFormat(value: Uint8Array, key: Uint8Array): Uint8Array {
-  if (!isCount(key)) return value;
+  if (!isCountKey(key)) return value;
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setFloat64(0, new ByteReader(value).varint());
   return bytes;
 }
 
 function toOldFormat(value: Uint8Array, key: Uint8Array): Uint8Array {
-  if (!isCount(key)) return value;
+  if (!isCountKey(key)) return value;
   const padded = new Uint8Array(8);
   padded.set(value.subarray(0, 8));
   return new ByteWriter().varint(new DataView(padded.buffer).getFloat64(0) | 0).finish();

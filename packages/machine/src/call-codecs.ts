@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, SmaltiError } from '@smalti/core';
 import { INPUT_CHECK } from '@smalti/core/internal';
-import { inputCheck, outcomeOf } from './call-input.ts';
+import { createInputCheck, outcomeOf } from './call-input.ts';
 import type { HandlerTable, Operation } from './handler-table.ts';
 import type { MachineCommand, MachineDefinition } from './types.ts';
 import { inputCodec, valueCodec } from './value-codec.ts';
@@ -25,14 +25,14 @@ export function createCodecs(table: HandlerTable): MachineDefinition['codecs'] {
       decode(bytes) {
         const reader = new ByteReader(bytes);
         const name = reader.text();
-        operationNamed(table, 'query', name);
+        requireOperation(table, 'query', name);
         return { name, input: readInput(reader) };
       },
     },
     results: valueCodec,
   };
-  Object.defineProperty(codecs.commands, INPUT_CHECK, { value: inputCheck('command', table.commands) });
-  Object.defineProperty(codecs.queries, INPUT_CHECK, { value: inputCheck('query', table.queries) });
+  Object.defineProperty(codecs.commands, INPUT_CHECK, { value: createInputCheck('command', table.commands) });
+  Object.defineProperty(codecs.queries, INPUT_CHECK, { value: createInputCheck('query', table.queries) });
   return codecs;
 }
 
@@ -61,7 +61,7 @@ function checkKnown(table: HandlerTable, { name, since, input }: MachineCommand)
 }
 
 /** @throws SmaltiError `BAD_OPTION` if the machine has no such command or query. */
-export function operationNamed(table: HandlerTable, kind: 'command' | 'query', name: string): Operation {
+export function requireOperation(table: HandlerTable, kind: 'command' | 'query', name: string): Operation {
   const operations = kind === 'command' ? table.commands : table.queries;
   const operation = operations.get(name);
   if (operation !== undefined) return operation;

@@ -6,12 +6,12 @@ import type { Operation } from './handler-table.ts';
 import type { InputSchema, SchemaIssue } from './types.ts';
 import { inputCodec } from './value-codec.ts';
 
-type Kind = 'command' | 'query';
+type CallKind = 'command' | 'query';
 /** The encoded output of a schema, or the reason why there is none. */
-type Output = Uint8Array | SmaltiError;
+type SchemaOutput = Uint8Array | SmaltiError;
 
-interface Target {
-  readonly kind: Kind;
+interface CallTarget {
+  readonly kind: CallKind;
   readonly name: string;
   readonly schema: InputSchema | undefined;
 }
@@ -22,17 +22,17 @@ const MAX_ISSUES = 10;
 const MAX_ISSUE_LENGTH = 300;
 
 /** Validates and encodes an input in the caller. The result also carries the input before the schema, for a client to send. */
-export function encodeInput(target: Target, value: unknown): Uint8Array {
+export function encodeInput(target: CallTarget, value: unknown): Uint8Array {
   // This comes first, because a schema may change its argument.
-  const given = target.schema === undefined ? UNCHANGED : encoded(target, value);
+  const given = target.schema === undefined ? UNCHANGED : tryEncode(target, value);
   const input = runSchema(target, value, (issues) => issues);
   if (input instanceof SmaltiError) throw input;
   if (given instanceof SmaltiError) return input;
-  return Object.defineProperty(input, GIVEN_INPUT, { value: isSame(given, input) ? UNCHANGED : given });
+  return Object.defineProperty(input, GIVEN_INPUT, { value: equalsBytes(given, input) ? UNCHANGED : given });
 }
 
 /** Returns a node's check of clients' calls. It never yields what its schema makes of the changed output of a client's schema. */
-export function inputCheck(kind: Kind, operations: ReadonlyMap<string, Operation>): InputCheck {
+export function createInputCheck(kind: CallKind, operations: ReadonlyMap<string, Operation>): InputCheck {
   return ({ name, input }, given) => {
     // A command that this node lacks has a newer version than the node, and is refused for that reason.
     const target = { kind, name, schema: operations.get(name)?.schema };
@@ -40,32 +40,34 @@ export function inputCheck(kind: Kind, operations: ReadonlyMap<string, Operation
     if (given === null) {
       // Even a rejection proves nothing: a schema that parses a string into a number rejects its own output.
       const again = runSchemaOnBytes(target, input, input);
-      return isSame(again, input) ? { input } : { rejection: again instanceof SmaltiError ? again : null };
+      return equalsBytes(again, input)
+        ? { input }
+        : { rejection: again instanceof SmaltiError ? again : null };
     }
     const output = runSchemaOnBytes(target, given.length === 0 ? input : given, input);
-    if (given.length > 0 && !isSame(output, input)) {
+    if (given.length > 0 && !equalsBytes(output, input)) {
       // The schemas differ. The client's may convert a unit or add a default that this node's only validates.
       const again = runSchemaOnBytes(target, input, input);
-      if (isSame(again, input)) return { input };
-      if (again instanceof SmaltiError && isSame(output, given)) throw again;
+      if (equalsBytes(again, input)) return { input };
+      if (again instanceof SmaltiError && equalsBytes(output, given)) throw again;
     }
     if (output instanceof SmaltiError) throw output;
     return { input: output };
   };
 }
 
-export function outcomeOf(kind: Kind) {
+export function outcomeOf(kind: CallKind) {
   return kind === 'command' ? 'not-applied' : 'none';
 }
 
 /** Runs the schema on encoded input. A caller's `Buffer` is decoded as a `Uint8Array`, so both are tried to get the `expected` output. */
-function runSchemaOnBytes(target: Target, bytes: Uint8Array, expected: Uint8Array): Output {
-  const plain = tryRunSchema(target, decoded(target, bytes));
-  if (isSame(plain, expected)) return plain;
-  const holder = { value: decoded(target, bytes) };
+function runSchemaOnBytes(target: CallTarget, bytes: Uint8Array, expected: Uint8Array): SchemaOutput {
+  const plain = tryRunSchema(target, decodeInput(target, bytes));
+  if (equalsBytes(plain, expected)) return plain;
+  const holder = { value: decodeInput(target, bytes) };
   if (!convertToBuffers(holder)) return plain;
   const buffered = tryRunSchema(target, holder.value);
-  return plain instanceof SmaltiError || isSame(buffered, expected) ? buffered : plain;
+  return plain instanceof SmaltiError || equalsBytes(buffered, expected) ? buffered : plain;
 }
 
 /** Replaces each `Uint8Array` in a decoded value. Returns false if there is none. */
@@ -79,16 +81,16 @@ function convertToBuffers(parent: object): boolean {
   return hasBytes;
 }
 
-function tryRunSchema(target: Target, value: unknown): Output {
+function tryRunSchema(target: CallTarget, value: unknown): SchemaOutput {
   try {
     return runSchema(target, value, plainIssues);
   } catch (cause) {
-    return invalid(target, 'BAD_OPTION', "its schema threw an exception: see the node's log", { cause });
+    return inputError(target, 'BAD_OPTION', "its schema threw an exception: see the node's log", { cause });
   }
 }
 
 /** @param shown selects what an error shows of the issues. @throws whatever the schema throws. */
-function runSchema(target: Target, value: unknown, shown: typeof plainIssues): Output {
+function runSchema(target: CallTarget, value: unknown, shown: typeof plainIssues): SchemaOutput {
   const { kind, name, schema } = target;
   const validation = schema?.['~standard'].validate(value) ?? { value };
   if ('then' in validation) {
@@ -96,13 +98,13 @@ function runSchema(target: Target, value: unknown, shown: typeof plainIssues): O
     const text = `the schema of the ${kind} ${name} is asynchronous, which would reorder calls: use a synchronous schema`;
     return new SmaltiError('BAD_OPTION', text, { outcome: outcomeOf(kind) });
   }
-  if (validation.issues === undefined) return encoded(target, validation.value);
+  if (validation.issues === undefined) return tryEncode(target, validation.value);
   const issues = shown(validation.issues);
   const texts = issues.map((issue) => {
     const place = pathKeys(issue).map(String).join('.');
     return place === '' ? issue.message : `${place}: ${issue.message}`;
   });
-  return invalid(target, 'BAD_OPTION', texts.join('; '), { details: { issues } });
+  return inputError(target, 'BAD_OPTION', texts.join('; '), { details: { issues } });
 }
 
 /** Keeps only the standard fields, because the issues of a library can be circular. */
@@ -118,28 +120,28 @@ function pathKeys({ path = [] }: SchemaIssue): PropertyKey[] {
   return Array.from(path, (part) => (typeof part === 'object' ? part.key : part));
 }
 
-function encoded(target: Target, value: unknown): Output {
+function tryEncode(target: CallTarget, value: unknown): SchemaOutput {
   try {
     return inputCodec.encode(value);
   } catch (cause) {
-    return invalid(target, 'ENCODING', (cause as Error).message, { cause });
+    return inputError(target, 'ENCODING', (cause as Error).message, { cause });
   }
 }
 
-function decoded(target: Target, bytes: Uint8Array): unknown {
+function decodeInput(target: CallTarget, bytes: Uint8Array): unknown {
   try {
     return inputCodec.decode(bytes);
   } catch (error) {
-    throw invalid(target, 'ENCODING', (error as Error).message);
+    throw inputError(target, 'ENCODING', (error as Error).message);
   }
 }
 
-function isSame(output: Output, bytes: Uint8Array): boolean {
+function equalsBytes(output: SchemaOutput, bytes: Uint8Array): boolean {
   return ArrayBuffer.isView(output) && compareBytes(output, bytes) === 0;
 }
 
-function invalid(
-  { kind, name }: Target,
+function inputError(
+  { kind, name }: CallTarget,
   code: 'BAD_OPTION' | 'ENCODING',
   why: string,
   more: { readonly cause?: unknown; readonly details?: Record<string, unknown> } = {},

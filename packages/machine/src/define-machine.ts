@@ -1,7 +1,7 @@
-import { createCodecs, operationNamed } from './call-codecs.ts';
+import { createCodecs, requireOperation } from './call-codecs.ts';
 import { encodeInput } from './call-input.ts';
 import { HandlerMachine } from './handler-machine.ts';
-import { handlerTable } from './handler-table.ts';
+import { createHandlerTable } from './handler-table.ts';
 import type {
   CallsOf,
   MachineCommand,
@@ -13,7 +13,7 @@ import type {
 } from './types.ts';
 
 /** Identifies the encoding of values, commands and snapshot items. It is part of the machine's signature. */
-const FORMAT = 'defined/1';
+const ENCODING_ID = 'defined/1';
 
 /** Declares a sorted map from strings to values of the type `V`, for the `state` of {@link defineMachine}. */
 export function mapOf<V>(): MapDeclaration<V> {
@@ -42,9 +42,9 @@ export function mapOf<V>(): MapDeclaration<V> {
 export function defineMachine<State extends StateDeclaration, Commands, Queries = Record<never, never>>(
   declaration: MachineDeclaration<State, Commands, Queries>,
 ): MachineDefinition<Commands, Queries> {
-  const table = handlerTable(declaration as MachineDeclaration<unknown, unknown, unknown>);
+  const table = createHandlerTable(declaration as MachineDeclaration<unknown, unknown, unknown>);
   // The signature is part of the group id, so it includes neither the version nor the handlers.
-  const signature = `${table.name}/${FORMAT}`;
+  const signature = `${table.name}/${ENCODING_ID}`;
   const codecs = createCodecs(table);
   return Object.assign(() => new HandlerMachine(table, signature, codecs), {
     signature,
@@ -52,11 +52,11 @@ export function defineMachine<State extends StateDeclaration, Commands, Queries 
     commandNames: [...table.commands.keys()] as (keyof Commands & string)[],
     queryNames: [...table.queries.keys()] as (keyof Queries & string)[],
     command(name: string, input: unknown): MachineCommand {
-      const { schema, since } = operationNamed(table, 'command', name);
+      const { schema, since } = requireOperation(table, 'command', name);
       return { name, input: encodeInput({ kind: 'command', name, schema }, input), since };
     },
     query(name: string, input: unknown): MachineQuery {
-      const { schema } = operationNamed(table, 'query', name);
+      const { schema } = requireOperation(table, 'query', name);
       return { name, input: encodeInput({ kind: 'query', name, schema }, input) };
     },
   });

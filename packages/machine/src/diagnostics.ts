@@ -7,21 +7,21 @@ import type { HandlerTable } from './handler-table.ts';
 export class Diagnostics implements MachineDiagnostics {
   /** The name of the last command, if its handler failed. */
   failedCommand: string | null = null;
-  readonly #table: HandlerTable;
-  readonly #capture: () => Snapshot;
-  readonly #warned = new Set<string>();
+  readonly #handlerTable: HandlerTable;
+  readonly #takeSnapshot: () => Snapshot;
+  readonly #warnedSubjects = new Set<string>();
   #logger: Pick<Logger, 'warn'> | null = null;
 
   constructor(table: HandlerTable, capture: () => Snapshot) {
-    this.#table = table;
-    this.#capture = capture;
+    this.#handlerTable = table;
+    this.#takeSnapshot = capture;
   }
 
   readonly warn = (subject: string, text: string): void => {
-    if (this.#logger === null || this.#warned.has(subject)) return;
-    this.#warned.add(subject);
+    if (this.#logger === null || this.#warnedSubjects.has(subject)) return;
+    this.#warnedSubjects.add(subject);
     try {
-      this.#logger.warn(`${this.#table.name}: ${text}`);
+      this.#logger.warn(`${this.#handlerTable.name}: ${text}`);
     } catch {
       // The exception of a logger would reach the handler on this replica alone.
     }
@@ -32,8 +32,8 @@ export class Diagnostics implements MachineDiagnostics {
   }
 
   checkMaps(): void {
-    for (const [name, size] of storedMaps(this.#capture())) {
-      if (this.#table.maps.includes(name)) continue;
+    for (const [name, size] of countKeysByMap(this.#takeSnapshot())) {
+      if (this.#handlerTable.maps.includes(name)) continue;
       const text = `the stored map ${name} has ${size} ${size === 1 ? 'key' : 'keys'}, but is not declared in state, so no handler can read it. Declare it again. To rename or remove a map, copy or clear it in a command`;
       this.warn(`map ${name}`, text);
     }
@@ -47,7 +47,7 @@ export class Diagnostics implements MachineDiagnostics {
 }
 
 /** Returns the size of each map that has keys, and releases the snapshot. Bisecting by rank reads fewer chunks than seeking by key. */
-function storedMaps(snapshot: Snapshot): Map<string, number> {
+function countKeysByMap(snapshot: Snapshot): Map<string, number> {
   const sizes = new Map<string, number>();
   const nameAt = (rank: number): string => {
     const { key } = snapshot.items(rank, rank + 1)[0] as SnapshotItem;

@@ -7,7 +7,7 @@ import {
   type Snapshot,
 } from '@smalti/core';
 import { BEFORE_READ, DIAGNOSTICS } from '@smalti/core/internal';
-import { operationNamed } from './call-codecs.ts';
+import { requireOperation } from './call-codecs.ts';
 import { Diagnostics } from './diagnostics.ts';
 import type { Handler, HandlerTable } from './handler-table.ts';
 import { HandlerScope, MapReader, MapWriter } from './machine-map.ts';
@@ -17,7 +17,8 @@ import type { DefinedMachine, MachineCommand, MachineDefinition, MachineQuery } 
 import { inputCodec } from './value-codec.ts';
 
 /** Rejections are stored in client sessions, and so in checkpoints. This text must never change, or replicas would differ. */
-const NEEDS_VERSION = 'the command needs a newer version of the state machine: upgrade all members first';
+const NEEDS_VERSION_MESSAGE =
+  'the command needs a newer version of the state machine: upgrade all members first';
 
 /** Runs the handlers of a defined machine on one replica. */
 export class HandlerMachine implements DefinedMachine {
@@ -64,7 +65,7 @@ export class HandlerMachine implements DefinedMachine {
 
   apply({ name, since, input }: MachineCommand, { time, at, version }: ApplyContext): unknown {
     // Check the version before looking up the handler, so that replicas give the same result whether or not their code has the command.
-    if (/* mark: command-since */ since > version) throw new RejectCommand('version', NEEDS_VERSION);
+    if (/* mark: command-since */ since > version) throw new RejectCommand('version', NEEDS_VERSION_MESSAGE);
     const run = this.#findHandler('command', name, /* mark: handler-version */ version);
     const scope = new HandlerScope(this.#store, this.#diagnostics.warn);
     let rejection: RejectCommand | null = null;
@@ -131,7 +132,7 @@ export class HandlerMachine implements DefinedMachine {
   }
 
   #findHandler(kind: 'command' | 'query', name: string, version: number): Handler {
-    const handler = operationNamed(this.#table, kind, name).handlers.find((each) => each.since <= version);
+    const handler = requireOperation(this.#table, kind, name).handlers.find((each) => each.since <= version);
     if (handler === undefined) throw new RangeError(`${name} has no handler at version ${version}`);
     return handler.run;
   }

@@ -24,11 +24,11 @@ export interface HandlerTable {
   readonly queries: ReadonlyMap<string, Operation>;
 }
 
-const MACHINE_NAME = /^[\x21-\x7e]{1,128}$/;
-const MEMBER_NAME = /^[\p{L}_$][\p{L}\p{N}_$.:-]{0,127}$/u;
+const MACHINE_NAME_PATTERN = /^[\x21-\x7e]{1,128}$/;
+const MEMBER_NAME_PATTERN = /^[\p{L}_$][\p{L}\p{N}_$.:-]{0,127}$/u;
 
 /** Checks a declaration, also for programs without type checking. @throws SmaltiError `BAD_OPTION`. */
-export function handlerTable(declaration: MachineDeclaration<unknown, unknown, unknown>): HandlerTable {
+export function createHandlerTable(declaration: MachineDeclaration<unknown, unknown, unknown>): HandlerTable {
   checkKeys('the argument', declaration, [
     'name',
     'version',
@@ -38,7 +38,7 @@ export function handlerTable(declaration: MachineDeclaration<unknown, unknown, u
     'queries',
   ]);
   const { name, state, commands, queries = {} } = declaration;
-  if (typeof name !== 'string' || !MACHINE_NAME.test(name))
+  if (typeof name !== 'string' || !MACHINE_NAME_PATTERN.test(name))
     throw invalid('name must be 1 to 128 ASCII characters without spaces, such as example.com/bank');
   const { newest: version, oldest: oldestVersion } = checkedVersions(declaration);
   const maps = parseMembers('state', state).map(([map, declared]) => {
@@ -106,7 +106,7 @@ function checkedHandler(path: string, handler: unknown): Handler {
 
 function parseMembers(path: string, members: unknown): [string, unknown][] {
   if (!isOptionsObject(members)) throw invalid(`${path} must be an object`);
-  const bad = Object.keys(members).find((name) => !MEMBER_NAME.test(name));
+  const bad = Object.keys(members).find((name) => !MEMBER_NAME_PATTERN.test(name));
   if (bad !== undefined)
     throw invalid(`${path} has the invalid name ${JSON.stringify(bad)}: use a JavaScript identifier`);
   return Object.entries(members);

@@ -69,9 +69,9 @@ export class HandlerScope {
   readonly warn: (subject: string, text: string) => void;
   readonly #beforeRead: (() => void) | undefined;
   #store: Store | PagedState | null;
-  readonly #undo: [key: string, previous: string | undefined][] = [];
+  readonly #undoLog: [key: string, previous: string | undefined][] = [];
   /** Undoes the writes to a paged state, whose previous values may be on disk and need not fit in memory. */
-  #restore: (() => void) | null = null;
+  #restoreSavepoint: (() => void) | null = null;
 
   constructor(store: Store | PagedState, warn: HandlerScope['warn'], beforeRead?: () => void) {
     this.#store = store;
@@ -91,7 +91,7 @@ export class HandlerScope {
     const { store } = this;
     if (store instanceof PagedState) return this.#ensureSavepoint(store).put(key, value);
     const previous = store.put(key, value);
-    /* mark: records-undo */ this.#undo.push([key, previous]);
+    /* mark: records-undo */ this.#undoLog.push([key, previous]);
     return previous !== undefined;
   }
 
@@ -109,12 +109,12 @@ export class HandlerScope {
   }
 
   rollBack(): void {
-    this.#restore?.();
-    for (const [key, previous] of this.#undo.reverse()) this.store.put(key, previous);
+    this.#restoreSavepoint?.();
+    for (const [key, previous] of this.#undoLog.reverse()) this.store.put(key, previous);
   }
 
   #ensureSavepoint(state: PagedState): PagedState {
-    this.#restore ??= state.savepoint();
+    this.#restoreSavepoint ??= state.savepoint();
     return state;
   }
 
@@ -124,7 +124,7 @@ export class HandlerScope {
 }
 
 /** No WTF-8 text contains this byte, so it sorts after every key with a given prefix. */
-const AFTER_ALL = '\xff';
+const PREFIX_END = '\xff';
 
 const KEY_RANGE_OPTIONS = ['prefix', 'from', 'reverse'];
 const SCAN_OPTION_TYPES = new Map([
@@ -148,7 +148,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   get size(): number {
-    return this.scope.store.count(this.#prefix, this.#prefix + AFTER_ALL);
+    return this.scope.store.count(this.#prefix, this.#prefix + PREFIX_END);
   }
 
   has(key: string): boolean {
@@ -161,15 +161,15 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   *keys(range?: KeyRange): IterableIterator<string> {
-    for (const [key] of this.#keyRange('keys', range)) yield this.#decodeKey(key);
+    for (const [key] of this.#entriesInRange('keys', range)) yield this.#decodeKey(key);
   }
 
   *values(range?: KeyRange): IterableIterator<unknown> {
-    for (const [, value] of this.#keyRange('values', range)) yield decodeValue(value);
+    for (const [, value] of this.#entriesInRange('values', range)) yield decodeValue(value);
   }
 
   *entries(range?: KeyRange): IterableIterator<[key: string, value: unknown]> {
-    for (const [key, value] of this.#keyRange('entries', range))
+    for (const [key, value] of this.#entriesInRange('entries', range))
       yield [this.#decodeKey(key), decodeValue(value)];
   }
 
@@ -207,9 +207,9 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   /** A mistake in the range causes only a warning, because logged commands must keep their results. */
-  #keyRange(method: string, range: KeyRange = {}): Iterable<[string, string]> {
+  #entriesInRange(method: string, range: KeyRange = {}): Iterable<[string, string]> {
     const entries = this.#storedEntries(range);
-    const ignored = describeIgnored(range);
+    const ignored = describeIgnoredOptions(range);
     if (ignored !== null) {
       const call = `${this.#name}.${method}`;
       const text = `${call} ignores ${ignored}, and may select more keys than intended: it takes { prefix, from, reverse }. Use scan for to and limit, and change a command only in a new version`;
@@ -220,7 +220,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
 
   *#storedEntries({ prefix = '', from, reverse = false }: ScanRange): Iterable<[string, string]> {
     const low = this.storeKey(prefix);
-    const high = low + AFTER_ALL;
+    const high = low + PREFIX_END;
     const edge = reverse ? high : low;
     const wanted = from === undefined ? edge : this.storeKey(from);
     const isBeforeEdge = reverse ? wanted > edge : wanted < edge;
@@ -256,7 +256,7 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
 
   clear(): void {
     const prefix = this.storeKey('');
-    this.scope.clear(prefix, prefix + AFTER_ALL);
+    this.scope.clear(prefix, prefix + PREFIX_END);
   }
 
   /** The key is copied, because a concatenated or sliced string would keep its sources in memory. */
@@ -265,7 +265,7 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
   }
 }
 
-function describeIgnored(range: unknown): string | null {
+function describeIgnoredOptions(range: unknown): string | null {
   if (!isOptionsObject(range)) return 'an argument that is not an object';
   const unknown = Object.keys(range).find((key) => !KEY_RANGE_OPTIONS.includes(key));
   return unknown === undefined ? null : `the option ${unknown}`;

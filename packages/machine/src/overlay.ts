@@ -47,10 +47,10 @@ export class Overlay {
   /** A deletion is recorded only if it hides an item of the view. */
   #changes = new OrderedTree<string, Change>(textOrder);
   /** The changed keys that make the state one item longer than the view without its cleared ranges, and those that make it one shorter. */
-  #added = new OrderedTree<string, true>(textOrder);
-  #removed = new OrderedTree<string, true>(textOrder);
+  #addedKeys = new OrderedTree<string, true>(textOrder);
+  #removedKeys = new OrderedTree<string, true>(textOrder);
   /** Sorted and disjoint. Changes within a range were made after it was cleared. */
-  #cleared: readonly ClearedRange[] = [];
+  #clearedRanges: readonly ClearedRange[] = [];
 
   constructor(view: CheckpointView | null) {
     this.view = view;
@@ -58,7 +58,7 @@ export class Overlay {
 
   get length(): number {
     const viewLength = this.view?.length ?? 0;
-    return viewLength - this.#clearedBefore(viewLength) + this.#added.size - this.#removed.size;
+    return viewLength - this.#countClearedBefore(viewLength) + this.#addedKeys.size - this.#removedKeys.size;
   }
 
   clone(): Overlay {
@@ -66,9 +66,9 @@ export class Overlay {
     copy.serial = this.serial;
     copy.bytes = this.bytes;
     copy.#changes = this.#changes.clone();
-    copy.#added = this.#added.clone();
-    copy.#removed = this.#removed.clone();
-    copy.#cleared = this.#cleared;
+    copy.#addedKeys = this.#addedKeys.clone();
+    copy.#removedKeys = this.#removedKeys.clone();
+    copy.#clearedRanges = this.#clearedRanges;
     return copy;
   }
 
@@ -83,7 +83,7 @@ export class Overlay {
   put(key: string, value: string | undefined): boolean {
     const place = this.#changes.get(key) ?? this.seekInView(key);
     const existed = this.#has(key, place);
-    this.#record(key, { value, rank: place.rank, isInView: place.isInView, serial: ++this.serial });
+    this.#recordChange(key, { value, rank: place.rank, isInView: place.isInView, serial: ++this.serial });
     return existed;
   }
 
@@ -94,14 +94,19 @@ export class Overlay {
     this.serial += 1;
     for (const [key] of this.#changes.entries(from)) {
       if (key >= to) break;
-      this.#forget(key);
+      this.#forgetChange(key);
     }
-    this.#addRange(range);
+    this.#addClearedRange(range);
   }
 
   /** Returns the number of keys that sort before `key`. */
   rankOf(key: string, viewRank = this.seekInView(key).rank): number {
-    return viewRank - this.#clearedBefore(viewRank) + this.#added.rankOf(key) - this.#removed.rankOf(key);
+    return (
+      viewRank -
+      this.#countClearedBefore(viewRank) +
+      this.#addedKeys.rankOf(key) -
+      this.#removedKeys.rankOf(key)
+    );
   }
 
   /** Looks a key up in the view. */
@@ -119,7 +124,7 @@ export class Overlay {
   /** Returns the nearest rank of the view from `rank` on, in the given direction, that is in no cleared range. */
   skipCleared(rank: number, reverse: boolean): number {
     let next = rank;
-    for (const { fromRank, toRank } of reverse ? this.#cleared.toReversed() : this.#cleared)
+    for (const { fromRank, toRank } of reverse ? this.#clearedRanges.toReversed() : this.#clearedRanges)
       if (fromRank <= next && next < toRank) next = reverse ? fromRank - 1 : toRank;
     return next;
   }
@@ -135,7 +140,7 @@ export class Overlay {
       rank = end;
     };
     const advance = (end: number): void => {
-      for (const { fromRank, toRank } of this.#cleared) {
+      for (const { fromRank, toRank } of this.#clearedRanges) {
         if (fromRank >= end || toRank <= rank) continue;
         keep(fromRank);
         rank = toRank;
@@ -160,9 +165,9 @@ export class Overlay {
     const { serial } = this;
     moved.serial = serial;
     if (serial === stored.serial) return moved;
-    for (const { from, to, fromRank, toRank } of this.#cleared) {
-      if (stored.#cleared.some((range) => range.from <= from && to <= range.to)) continue;
-      moved.#addRange({
+    for (const { from, to, fromRank, toRank } of this.#clearedRanges) {
+      if (stored.#clearedRanges.some((range) => range.from <= from && to <= range.to)) continue;
+      moved.#addClearedRange({
         from,
         to,
         fromRank: stored.rankOf(from, fromRank),
@@ -170,7 +175,7 @@ export class Overlay {
       });
     }
     const keep = (key: string, change: Change): void =>
-      moved.#record(key, {
+      moved.#recordChange(key, {
         ...change,
         rank: stored.rankOf(key, change.rank),
         isInView: stored.#has(key, change),
@@ -189,46 +194,47 @@ export class Overlay {
     return change === undefined ? isInView && !this.#isCleared(key) : change.value !== undefined;
   }
 
-  #record(key: string, change: Change): void {
+  #recordChange(key: string, change: Change): void {
     const hidesItem = change.isInView && !this.#isCleared(key);
     const isDeleted = change.value === undefined;
     if (isDeleted && !hidesItem) {
-      this.#forget(key);
+      this.#forgetChange(key);
       return;
     }
     this.bytes += memoryOf(key, change) - memoryOf(key, this.#changes.set(key, change));
-    if (!hidesItem) this.#added.set(key, true);
-    else if (isDeleted) this.#removed.set(key, true);
-    else if (this.#removed.size > 0) this.#removed.delete(key);
+    if (!hidesItem) this.#addedKeys.set(key, true);
+    else if (isDeleted) this.#removedKeys.set(key, true);
+    else if (this.#removedKeys.size > 0) this.#removedKeys.delete(key);
   }
 
-  #forget(key: string): void {
+  #forgetChange(key: string): void {
     this.bytes -= memoryOf(key, this.#changes.delete(key));
-    this.#added.delete(key);
-    this.#removed.delete(key);
+    this.#addedKeys.delete(key);
+    this.#removedKeys.delete(key);
   }
 
   /** Merges the range with those that it overlaps. */
-  #addRange(range: ClearedRange): void {
+  #addClearedRange(range: ClearedRange): void {
     if (range.fromRank === range.toRank) return;
-    const before = this.#cleared.filter(({ to }) => to <= range.from);
-    const after = this.#cleared.filter(({ from }) => from >= range.to);
-    const overlapping = this.#cleared.slice(before.length, this.#cleared.length - after.length);
+    const before = this.#clearedRanges.filter(({ to }) => to <= range.from);
+    const after = this.#clearedRanges.filter(({ from }) => from >= range.to);
+    const overlapping = this.#clearedRanges.slice(before.length, this.#clearedRanges.length - after.length);
     const [first = range, last = range] = [overlapping[0], overlapping.at(-1)];
     const { from, fromRank } = first.from < range.from ? first : range;
     const { to, toRank } = last.to > range.to ? last : range;
-    this.#cleared = [...before, { from, to, fromRank, toRank }, ...after];
+    this.#clearedRanges = [...before, { from, to, fromRank, toRank }, ...after];
     this.bytes += RANGE_BYTES * (1 - overlapping.length);
   }
 
   #isCleared(key: string): boolean {
-    return this.#cleared.some(({ from, to }) => from <= key && key < to);
+    return this.#clearedRanges.some(({ from, to }) => from <= key && key < to);
   }
 
   /** Returns the number of the view's items before `rank` that are in a cleared range. */
-  #clearedBefore(rank: number): number {
+  #countClearedBefore(rank: number): number {
     let count = 0;
-    for (const { fromRank, toRank } of this.#cleared) count += Math.max(0, Math.min(toRank, rank) - fromRank);
+    for (const { fromRank, toRank } of this.#clearedRanges)
+      count += Math.max(0, Math.min(toRank, rank) - fromRank);
     return count;
   }
 }

@@ -3,8 +3,8 @@ import { binaryToBytes, fromCharCodes } from './binary-string.ts';
 import { Overlay, type Piece } from './overlay.ts';
 
 /** The number of states that read each view. The last one releases it. */
-const readers = new WeakMap<CheckpointView, number>();
-let captures = 0;
+const readerCountByView = new WeakMap<CheckpointView, number>();
+let captureCount = 0;
 
 /**
  * A paged state with keys and values as binary strings, or a snapshot of one. A state and its snapshots form a history. When one snapshot
@@ -85,7 +85,7 @@ export class PagedState implements Snapshot {
   /** Returns a snapshot in O(1). */
   capture(): PagedState {
     const snapshot = new PagedState();
-    snapshot.#ordinal = ++captures;
+    snapshot.#ordinal = ++captureCount;
     snapshot.#joinHistory(this);
     return snapshot;
   }
@@ -162,10 +162,10 @@ export class PagedState implements Snapshot {
     const [before, { view }] = [this.#overlay.view, overlay];
     this.#overlay = overlay;
     this.#pieces = null;
-    if (view !== null) readers.set(view, (readers.get(view) ?? 0) + 1);
+    if (view !== null) readerCountByView.set(view, (readerCountByView.get(view) ?? 0) + 1);
     if (before === null) return;
-    const left = (readers.get(before) ?? 1) - 1;
-    readers.set(before, left);
+    const left = (readerCountByView.get(before) ?? 1) - 1;
+    readerCountByView.set(before, left);
     if (left === 0) before.release();
   }
 }
@@ -173,7 +173,7 @@ export class PagedState implements Snapshot {
 /** A position among the items of an overlay's view, which passes over cleared ranges. */
 class ViewCursor {
   readonly view: CheckpointView | null;
-  readonly #step: 1 | -1;
+  readonly #direction: 1 | -1;
   #rank: number;
   #item: { readonly rank: number; readonly entry: readonly [key: string, value: string] } | undefined;
 
@@ -181,13 +181,13 @@ class ViewCursor {
   constructor(overlay: Overlay, key: string, isPast: boolean, reverse: boolean) {
     const { rank, isInView } = overlay.seekInView(key);
     this.view = overlay.view;
-    this.#step = reverse ? -1 : 1;
-    if (isInView) this.#rank = isPast ? rank + this.#step : rank;
+    this.#direction = reverse ? -1 : 1;
+    if (isInView) this.#rank = isPast ? rank + this.#direction : rank;
     else this.#rank = reverse ? rank - 1 : rank;
   }
 
   peek(overlay: Overlay): readonly [key: string, value: string] | undefined {
-    const rank = overlay.skipCleared(this.#rank, this.#step < 0);
+    const rank = overlay.skipCleared(this.#rank, this.#direction < 0);
     this.#rank = rank;
     if (this.view === null || rank < 0 || rank >= this.view.length) return undefined;
     if (this.#item?.rank !== rank) {
@@ -198,7 +198,7 @@ class ViewCursor {
   }
 
   skip(): void {
-    this.#rank += this.#step;
+    this.#rank += this.#direction;
   }
 }
 

@@ -24,10 +24,10 @@ const Tag = {
 const MAX_VALUE_DEPTH = 64;
 /** The nesting limit of inputs. It is lower, so that a handler can store any input inside a value of its own. */
 const MAX_INPUT_DEPTH = 32;
-const BIGINT = /^(0|-?[1-9a-f][0-9a-f]*)$/;
+const BIGINT_PATTERN = /^(0|-?[1-9a-f][0-9a-f]*)$/;
 
-const float = new DataView(new ArrayBuffer(8));
-const floatBytes = new Uint8Array(float.buffer);
+const floatView = new DataView(new ArrayBuffer(8));
+const floatBytes = new Uint8Array(floatView.buffer);
 
 /**
  * Encodes the values and results of a defined machine: undefined, null, booleans, numbers, bigints, strings, `Uint8Array`, `Date`, arrays
@@ -63,14 +63,14 @@ function write(writer: ByteWriter, value: unknown, depth: number): void {
   else if (typeof value === 'bigint') writeText(writer.u8(Tag.bigint), value.toString(16));
   else if (typeof value === 'string') writeText(writer.u8(Tag.string), value);
   else if (typeof value === 'object') writeObject(writer, value, depth);
-  else throw unsupported(typeof value);
+  else throw unsupportedTypeError(typeof value);
 }
 
 function writeNumber(writer: ByteWriter, value: number): void {
   if (Number.isNaN(value)) writer.u8(Tag.nan);
   else if (isInteger(value)) writer.u8(value < 0 ? Tag.negativeInteger : Tag.integer).varint(Math.abs(value));
   else {
-    float.setFloat64(0, value);
+    floatView.setFloat64(0, value);
     writer.u8(Tag.float).raw(floatBytes);
   }
 }
@@ -97,7 +97,7 @@ function writeObject(writer: ByteWriter, value: object, depth: number): void {
   } else {
     const prototype: object | null = Object.getPrototypeOf(value);
     if (prototype !== null && Object.getPrototypeOf(prototype) !== null)
-      throw unsupported(prototype.constructor.name || type);
+      throw unsupportedTypeError(prototype.constructor.name || type);
     const keys = Object.keys(value).sort();
     writer.u8(Tag.object).varint(keys.length);
     for (const key of keys) {
@@ -107,7 +107,7 @@ function writeObject(writer: ByteWriter, value: object, depth: number): void {
   }
 }
 
-function unsupported(type: string): TypeError {
+function unsupportedTypeError(type: string): TypeError {
   return new TypeError(
     `cannot encode a value of type ${type}: use plain objects, arrays, strings, numbers, bigints, booleans, null, Date or Uint8Array`,
   );
@@ -148,7 +148,7 @@ function readNumber(reader: ByteReader, tag: number): number {
     if (magnitude > 0) return -magnitude;
   } else if (tag === Tag.float) {
     floatBytes.set(reader.raw(8));
-    const value = float.getFloat64(0);
+    const value = floatView.getFloat64(0);
     if (!Number.isNaN(value) && !isInteger(value)) return value;
   }
   throw new DecodeError(`invalid value with tag ${tag}`, reader.offset);
@@ -165,7 +165,7 @@ function readText(reader: ByteReader): string {
 
 function readBigint(reader: ByteReader): bigint {
   const hex = readText(reader);
-  if (!BIGINT.test(hex)) throw new DecodeError('invalid bigint', reader.offset);
+  if (!BIGINT_PATTERN.test(hex)) throw new DecodeError('invalid bigint', reader.offset);
   return hex.startsWith('-') ? -BigInt(`0x${hex.slice(1)}`) : BigInt(`0x${hex}`);
 }
 

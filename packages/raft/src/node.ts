@@ -18,9 +18,9 @@ import {
   diagnosticsOf,
 } from '@smalti/core/internal';
 import {
-  type CheckedCheckpoints,
   type CheckpointOwner,
-  checkCheckpoints,
+  checkCheckpointPlugins,
+  type ResolvedCheckpointOptions,
   resolveCheckpointOptions,
   resolvePaging,
 } from './api/checkpoint-options.ts';
@@ -45,7 +45,7 @@ import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
 import { checkVersions } from './machine/active-version.ts';
 import { autopilot } from './members/policy.ts';
-import { checkVoters } from './members/voter-count.ts';
+import { checkVoterCount } from './members/voter-count.ts';
 import { RollbackDetector } from './rollback/rollback-detector.ts';
 
 /** The default interval between two generations while the data directory is being written, in milliseconds. */
@@ -73,9 +73,9 @@ class Node implements SmaltiNode {
   readonly #groups = new Map<GroupId, Promise<AnyGroup>>();
   #resolveFailed: (error: SmaltiError) => void = () => {};
   #fault: SmaltiError | null = null;
-  #closing: Promise<void> | null = null;
+  #closePromise: Promise<void> | null = null;
   readonly #runtimes = new Set<{ fail(error: SmaltiError): void }>();
-  readonly #clusters: StoredClusters;
+  readonly #storedClusters: StoredClusters;
   readonly #rollbackDetector: RollbackDetector;
   /** Resolves when the generation for this start of the node is on disk, or could not be written. */
   #firstGenerationStored: Promise<void> | null = null;
@@ -88,25 +88,25 @@ class Node implements SmaltiNode {
       ...given,
       store: checkedLogStore(given.store, given.platform),
       transport: checkedTransport(given.transport, given.platform, (error) => {
-        if (this.#closing === null) this.#stop(error);
+        if (this.#closePromise === null) this.#stopWithError(error);
         else given.platform.logger.error(error.message, { code: error.code });
       }),
     };
     this.#options = options;
-    this.#clusters = new StoredClusters(options.store, options.platform.hasher);
+    this.#storedClusters = new StoredClusters(options.store, options.platform.hasher);
     const { clock, random } = options.platform;
     const everyMs = options.markEveryMs ?? GENERATION_INTERVAL_MS;
     if (!(everyMs > 0 && everyMs < Number.POSITIVE_INFINITY)) {
       const text = `markEveryMs must be a number of milliseconds above 0, not ${everyMs}`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'markEveryMs' } });
     }
-    const fail = (error: SmaltiError): void => this.#stop(error);
+    const fail = (error: SmaltiError): void => this.#stopWithError(error);
     this.#rollbackDetector = new RollbackDetector(options.store.record, { clock, random, everyMs, fail });
     this.boot = options.boot ?? (toHex(options.platform.random.bytes(8)) as BootNonce);
     this.failed = new Promise((resolve) => {
       this.#resolveFailed = resolve;
     });
-    options.store.onFault((error) => this.#stop(error));
+    options.store.onFault((error) => this.#stopWithError(error));
   }
 
   get id(): PeerId {
@@ -138,25 +138,25 @@ class Node implements SmaltiNode {
     join: JoinOptions<Command, Query, Result>,
   ): Promise<Group<Command, Query, Result>> {
     if (this.#fault !== null) throw this.#fault;
-    if (this.#closing !== null) throw new SmaltiError('GROUP_CLOSED', 'the node was closed');
+    if (this.#closePromise !== null) throw new SmaltiError('GROUP_CLOSED', 'the node was closed');
     checkDescriptor(join.machine.descriptor, 'state-machine');
     checkVersions(join.machine);
     const machine = CheckedMachine.of(join.machine);
     machine.checkMethods();
     checkStrategies(join.sync);
-    if (join.checkpoints !== undefined) checkCheckpoints(machine, join.checkpoints);
+    if (join.checkpoints !== undefined) checkCheckpointPlugins(machine, join.checkpoints);
     const groups = this.#deriveGroupIds(join);
     const slot = this.#chooseStoredGroupId(groups);
     const known = groups.map((id) => this.#groups.get(id)).find((group) => group !== undefined);
     if (known !== undefined) return known as Promise<Group<Command, Query, Result>>;
-    const opening = this.#logOperationQueue.then(() => this.#open(join, machine, groups, slot));
+    const opening = this.#logOperationQueue.then(() => this.#openGroup(join, machine, groups, slot));
     this.#logOperationQueue = opening.catch(() => {});
     this.#groups.set(slot, opening);
     opening.catch(() => this.#groups.delete(slot));
     return opening;
   }
 
-  async #open<C, Q, R>(
+  async #openGroup<C, Q, R>(
     join: JoinOptions<C, Q, R>,
     machine: CheckedMachine<C, Q, R>,
     groups: GroupId[],
@@ -170,7 +170,7 @@ class Node implements SmaltiNode {
     const contacts = parseJoinAddresses(join);
     const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
     checkDiscovery(join);
-    if (voters !== null) checkVoters(voters);
+    if (voters !== null) checkVoterCount(voters);
     if (bootstrap && !named.has(this.id)) {
       const text = `peers lists ${[...named.keys()].join(', ')}, but must also list this node, ${this.id}, to bootstrap`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'peers' } });
@@ -203,7 +203,7 @@ class Node implements SmaltiNode {
     try {
       // An earlier start may have created this empty log, and then stopped because of another log in the store. So check the other logs
       // again.
-      if (!isNew && log.last.index === 0) await this.#clusters.scan((id) => this.#groups.has(id));
+      if (!isNew && log.last.index === 0) await this.#storedClusters.scan((id) => this.#groups.has(id));
       if (join.namedBy !== undefined && log.base.index > 0) requireCheckpointStrategy(join.sync);
       restored = await this.#restore(log, checkpoints, machine);
       await this.#firstGenerationStored;
@@ -247,23 +247,23 @@ class Node implements SmaltiNode {
       ephemeral,
       ticket: join.ticket,
       preference,
-      hasLogOfCluster: (other) => this.#clusters.holds(other, slot),
+      hasLogOfCluster: (other) => this.#storedClusters.holds(other, slot),
       cluster,
       timing,
       leaseMs,
       limits,
       checkpoints,
-      onFault: (error) => this.#stop(error),
+      onFault: (error) => this.#stopWithError(error),
     });
     const facade = new GroupFacade<C, Q, R>(runtime, platform.clock, (closing) => {
       this.#groups.delete(slot);
       this.#runtimes.delete(runtime);
       runtime.generations.end();
-      this.#clusters.closed(slot);
+      this.#storedClusters.closed(slot);
       this.#logOperationQueue = Promise.allSettled([this.#logOperationQueue, closing]);
     });
     this.#runtimes.add(runtime);
-    this.#clusters.opened(slot, () => runtime.cluster);
+    this.#storedClusters.opened(slot, () => runtime.cluster);
     checkpoints?.store.onFault?.((error) => runtime.fail(error));
     try {
       runtime.start(restored);
@@ -278,9 +278,9 @@ class Node implements SmaltiNode {
 
   /** Reads the store's other logs before a new one is created. @throws SmaltiError `STORAGE_FOREIGN`. */
   async #checkOtherLogs(join: GroupNames, slot: GroupId): Promise<void> {
-    await this.#clusters.scan((id) => this.#groups.has(id));
+    await this.#storedClusters.scan((id) => this.#groups.has(id));
     const other = refuseLogUnderOtherId(join, slot, {
-      closed: this.#clusters.initialized.filter((id) => !this.#groups.has(id)),
+      closed: this.#storedClusters.initialized.filter((id) => !this.#groups.has(id)),
       groupIdInputs: this.#rollbackDetector.groupIdInputs,
       derive: (names) => this.#deriveGroupIds(names),
     });
@@ -295,7 +295,7 @@ class Node implements SmaltiNode {
   /** Loads the state from which a joined group starts. */
   async #restore(
     log: GroupLog,
-    checkpoints: CheckedCheckpoints | null,
+    checkpoints: ResolvedCheckpointOptions | null,
     machine: AnyStateMachine,
   ): Promise<Restored> {
     if (checkpoints === null || !isSnapshotStateMachine(machine)) return { type: 'log' };
@@ -317,8 +317,8 @@ class Node implements SmaltiNode {
   }
 
   /** A fatal error in one group stops the whole node, because all groups share its store and identity. */
-  #stop(error: SmaltiError): void {
-    if (this.#fault !== null || this.#closing !== null) return;
+  #stopWithError(error: SmaltiError): void {
+    if (this.#fault !== null || this.#closePromise !== null) return;
     this.#fault = error;
     this.#rollbackDetector.stop();
     for (const runtime of this.#runtimes) runtime.fail(error);
@@ -326,8 +326,8 @@ class Node implements SmaltiNode {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close();
-    return this.#closing;
+    this.#closePromise ??= this.#close();
+    return this.#closePromise;
   }
 
   /** Closes everything even if a step fails: a store left open would keep the directory locked for the next node. */

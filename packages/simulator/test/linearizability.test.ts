@@ -9,7 +9,7 @@ import {
   type SequentialModel,
   SimRandom,
 } from '../src/index.ts';
-import { hasOrder } from './brute-force.ts';
+import { hasLinearization } from './brute-force.ts';
 
 type KvOperation = Operation<KvInput, KvOutput>;
 
@@ -91,7 +91,7 @@ describe('checkLinearizability', () => {
     ],
   ];
   it.each(right)('accepts %s', (_, history) => {
-    expect([outcomeOf(history), hasOrder(kvModel, history)]).toEqual(['linearizable', true]);
+    expect([outcomeOf(history), hasLinearization(kvModel, history)]).toEqual(['linearizable', true]);
   });
 
   const wrong: [string, KvOperation[]][] = [
@@ -120,13 +120,13 @@ describe('checkLinearizability', () => {
     ],
   ];
   it.each(wrong)('refuses %s', (_, history) => {
-    expect([outcomeOf(history), hasOrder(kvModel, history)]).toEqual(['violation', false]);
+    expect([outcomeOf(history), hasLinearization(kvModel, history)]).toEqual(['violation', false]);
   });
 
   it('agrees with trying every order, on small histories with open operations, ties and several keys', () => {
     fc.assert(
       fc.property(smallHistory, (history) => {
-        const expected = hasOrder(kvModel, history) ? 'linearizable' : 'violation';
+        const expected = hasLinearization(kvModel, history) ? 'linearizable' : 'violation';
         expect(outcomeOf(history)).toBe(expected);
         expect(checkLinearizability(bareModel, history).outcome).toBe(expected);
       }),
@@ -157,7 +157,7 @@ describe('checkLinearizability', () => {
       const read = history.findIndex(({ input, output }) => input.op === 'get' && output !== undefined);
       if (read < 0) continue;
       const spoiled = history.with(read, { ...(history[read] as KvOperation), output: String(seed % 3) });
-      const right = hasOrder(kvModel, spoiled);
+      const right = hasLinearization(kvModel, spoiled);
       expect([seed, outcomeOf(spoiled)]).toEqual([seed, right ? 'linearizable' : 'violation']);
       if (!right) found++;
     }

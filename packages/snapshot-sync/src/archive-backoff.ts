@@ -12,10 +12,10 @@ const MAX_FAILURES = 3;
 export class ArchiveBackoff {
   #failures = 0;
   #suspensions = 0;
-  #until = Number.NEGATIVE_INFINITY;
+  #suspendedUntil = Number.NEGATIVE_INFINITY;
 
   isSuspended(now: number): boolean {
-    return now < this.#until;
+    return now < this.#suspendedUntil;
   }
 
   succeeded(): void {
@@ -30,9 +30,9 @@ export class ArchiveBackoff {
 
   /** Returns the duration of the suspension, in milliseconds. */
   suspend(now: number): number {
-    if (now - this.#until > MAX_BACKOFF_MS) this.#suspensions = 0;
+    if (now - this.#suspendedUntil > MAX_BACKOFF_MS) this.#suspensions = 0;
     const ms = backoffMs(MIN_BACKOFF_MS, this.#suspensions++, MAX_BACKOFF_MS);
-    this.#until = now + ms;
+    this.#suspendedUntil = now + ms;
     this.#failures = 0;
     return ms;
   }

@@ -38,22 +38,22 @@ interface Task<T> {
 export class ArchiveFetcher {
   readonly #archive: ChunkArchive;
   readonly #backoff: ArchiveBackoff;
-  readonly #readBytes: number;
+  readonly #bytesPerRead: number;
   /** The checkpoint for which the archive's index was requested. */
   #root: ChunkName | null = null;
-  #opening: Task<ArchivedChunks> | null = null;
+  #indexTask: Task<ArchivedChunks> | null = null;
   /** When the loading of the archive's index last made progress, or null if it has made progress since the last poll. */
-  #openingProgressAt: number | null = null;
-  #chunks: ArchivedChunks | null = null;
+  #indexProgressAt: number | null = null;
+  #archiveIndex: ArchivedChunks | null = null;
   /** The chunks that were taken from the fetch plan, but not requested yet. */
   readonly #queue = new Set<ChunkName>();
   readonly #reads = new Map<ChunkRead, Task<readonly (Uint8Array | null)[]>>();
   /** The chunks that the archive failed to deliver. Only peers are asked for them. */
-  readonly #failed = new Set<ChunkName>();
+  readonly #failedChunks = new Set<ChunkName>();
   #deliveredAt = Number.NEGATIVE_INFINITY;
   #polledAt = 0;
   /** For the current rate period: how long reads were in flight, and how many bytes they delivered. */
-  #period = { ms: 0, bytes: 0 };
+  #ratePeriod = { ms: 0, bytes: 0 };
 
   /**
    * @param windowBytes the session's memory limit. The responses in flight, including the unneeded bytes between chunks, use at most a
@@ -62,7 +62,7 @@ export class ArchiveFetcher {
   constructor(archive: ChunkArchive, backoff: ArchiveBackoff, windowBytes: number) {
     this.#archive = archive;
     this.#backoff = backoff;
-    this.#readBytes = Math.min(MAX_READ_BYTES, windowBytes / 4 / MAX_READS);
+    this.#bytesPerRead = Math.min(MAX_READ_BYTES, windowBytes / 4 / MAX_READS);
   }
 
   /** Returns the milliseconds since the archive last delivered a chunk. */
@@ -75,61 +75,61 @@ export class ArchiveFetcher {
     if (this.#root !== missingChunks.anchor.root) {
       this.close();
       this.#root = missingChunks.anchor.root;
-      this.#chunks = null;
+      this.#archiveIndex = null;
     }
-    this.#finishOpening(missingChunks, cx);
+    this.#finishIndexLoad(missingChunks, cx);
     this.#finishReads(missingChunks, cx);
     // Wait for the checkpoint's root chunk, which comes from a peer and identifies the cluster.
     if (missingChunks.root === null || this.#backoff.isSuspended(now)) return;
-    for (const name of this.#failed) if (!missingChunks.needs(name)) this.#failed.delete(name);
-    if (this.#chunks === null) this.#open(missingChunks.root.cluster, missingChunks, cx);
-    else this.#read(this.#chunks, missingChunks, cx);
+    for (const name of this.#failedChunks) if (!missingChunks.needs(name)) this.#failedChunks.delete(name);
+    if (this.#archiveIndex === null) this.#loadIndex(missingChunks.root.cluster, missingChunks, cx);
+    else this.#startReads(this.#archiveIndex, missingChunks, cx);
   }
 
   /** Aborts all requests. */
   close(): void {
-    for (const task of [this.#opening, ...this.#reads.values()]) task?.abort.abort();
-    this.#opening = null;
+    for (const task of [this.#indexTask, ...this.#reads.values()]) task?.abort.abort();
+    this.#indexTask = null;
     this.#reads.clear();
     this.#queue.clear();
   }
 
   /** Loads the archive's index. While the loading makes progress, no chunk is requested from peers. */
-  #open(cluster: ClusterId, missingChunks: MissingChunks, cx: SessionContext): void {
+  #loadIndex(cluster: ClusterId, missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
-    if (this.#opening === null) {
+    if (this.#indexTask === null) {
       if (missingChunks.wanted === 0) return;
       const { root } = missingChunks.anchor;
       const progress = (): void => {
-        this.#openingProgressAt = null;
+        this.#indexProgressAt = null;
       };
       progress();
-      this.#opening = start(cx, (signal) => this.#archive.open(cluster, root, signal, progress));
+      this.#indexTask = startTask(cx, (signal) => this.#archive.open(cluster, root, signal, progress));
     }
-    this.#openingProgressAt ??= now;
-    const until = Math.min(this.#openingProgressAt + timeoutMs(cx), this.#opening.startedAt + MAX_HOLD_MS);
+    this.#indexProgressAt ??= now;
+    const until = Math.min(this.#indexProgressAt + timeoutMs(cx), this.#indexTask.startedAt + MAX_HOLD_MS);
     if (now < until) {
       this.#fillQueue(missingChunks, () => true);
       cx.wakeAfter(until - now);
     } else this.#releaseQueue(missingChunks);
   }
 
-  #finishOpening(missingChunks: MissingChunks, cx: SessionContext): void {
-    const outcome = this.#opening?.outcome ?? null;
+  #finishIndexLoad(missingChunks: MissingChunks, cx: SessionContext): void {
+    const outcome = this.#indexTask?.outcome ?? null;
     if (outcome === null) return;
-    this.#opening = null;
+    this.#indexTask = null;
     this.#releaseQueue(missingChunks);
-    if ('value' in outcome) this.#chunks = outcome.value;
+    if ('value' in outcome) this.#archiveIndex = outcome.value;
     else this.#suspend(messageOf(outcome.error), missingChunks, cx);
   }
 
-  #read(chunks: ArchivedChunks, missingChunks: MissingChunks, cx: SessionContext): void {
-    this.#fillQueue(missingChunks, (name) => !this.#failed.has(name) && chunks.has(name));
+  #startReads(chunks: ArchivedChunks, missingChunks: MissingChunks, cx: SessionContext): void {
+    this.#fillQueue(missingChunks, (name) => !this.#failedChunks.has(name) && chunks.has(name));
     const free = missingChunks.full ? 0 : MAX_READS - this.#reads.size;
     if (free > 0 && this.#queue.size > 0) {
-      for (const read of chunks.plan(this.#queue, this.#readBytes).slice(0, free)) {
+      for (const read of chunks.plan(this.#queue, this.#bytesPerRead).slice(0, free)) {
         for (const name of read.names) this.#queue.delete(name);
-        const task = start(cx, (signal) => read.run(signal));
+        const task = startTask(cx, (signal) => read.run(signal));
         this.#reads.set(read, task);
       }
     }
@@ -139,7 +139,7 @@ export class ArchiveFetcher {
 
   #finishReads(missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
-    if (this.#reads.size > 0) this.#period.ms += now - this.#polledAt;
+    if (this.#reads.size > 0) this.#ratePeriod.ms += now - this.#polledAt;
     this.#polledAt = now;
     for (const [read, { startedAt, abort, outcome }] of this.#reads) {
       if (outcome === null && now - startedAt < timeoutMs(cx)) continue;
@@ -150,9 +150,9 @@ export class ArchiveFetcher {
       } else if ('error' in outcome) this.#fail(read.names, outcome.error, missingChunks, cx);
       else this.#acceptChunks(read, outcome.value, missingChunks, cx);
     }
-    if (this.#period.ms < RATE_PERIOD_MS) return;
-    const rate = Math.round((1_000 * this.#period.bytes) / this.#period.ms);
-    this.#period = { ms: 0, bytes: 0 };
+    if (this.#ratePeriod.ms < RATE_PERIOD_MS) return;
+    const rate = Math.round((1_000 * this.#ratePeriod.bytes) / this.#ratePeriod.ms);
+    this.#ratePeriod = { ms: 0, bytes: 0 };
     if (rate < MIN_BYTES_PER_SECOND) this.#suspend(`it delivers only ${rate} bytes/s`, missingChunks, cx);
   }
 
@@ -166,7 +166,7 @@ export class ArchiveFetcher {
     for (const [i, name] of names.entries()) {
       const bytes = chunks[i] ?? null;
       if (bytes === null || missingChunks.arrived(name, bytes) === 'damaged') bad.push(name);
-      else this.#period.bytes += bytes.length;
+      else this.#ratePeriod.bytes += bytes.length;
     }
     if (bad.length < names.length) {
       this.#deliveredAt = cx.clock.now();
@@ -177,7 +177,7 @@ export class ArchiveFetcher {
 
   #fail(names: readonly ChunkName[], error: unknown, missingChunks: MissingChunks, cx: SessionContext): void {
     for (const name of names) {
-      this.#failed.add(name);
+      this.#failedChunks.add(name);
       missingChunks.requeue(name);
     }
     const reason = messageOf(error);
@@ -191,7 +191,7 @@ export class ArchiveFetcher {
     cx.logger.warn('the archive is not usable: fetching from peers', { reason, retryAfterMs });
     for (const { names } of this.#reads.keys()) for (const name of names) missingChunks.requeue(name);
     this.#releaseQueue(missingChunks);
-    this.#period = { ms: 0, bytes: 0 };
+    this.#ratePeriod = { ms: 0, bytes: 0 };
     this.close();
   }
 
@@ -210,7 +210,7 @@ export class ArchiveFetcher {
  * Starts a task. The task ends as soon as it is aborted, even if `work` ignores the signal, because the runtime limits a session's
  * pending tasks.
  */
-function start<T>(cx: SessionContext, work: (signal: AbortSignal) => Promise<T>): Task<T> {
+function startTask<T>(cx: SessionContext, work: (signal: AbortSignal) => Promise<T>): Task<T> {
   const task: Task<T> = { startedAt: cx.clock.now(), abort: new AbortController(), outcome: null };
   const { signal } = task.abort;
   const aborted = new Promise<void>((resolve) => onAbort([signal], () => resolve()));

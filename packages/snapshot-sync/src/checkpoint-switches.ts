@@ -5,13 +5,13 @@ const MAX_FUTILE_SWITCHES = 3;
 
 /** Detects when switching to newer checkpoints does not converge. */
 export class CheckpointSwitches {
-  readonly #began: number;
+  readonly #startedAt: number;
   #missingBytes = Number.POSITIVE_INFINITY;
   #futileSwitches = 0;
   #switches = 0;
 
   constructor(now: number) {
-    this.#began = now;
+    this.#startedAt = now;
   }
 
   /** Records a switch to the newest checkpoint, with `missing` bytes of the previous one still unfetched. */
@@ -24,7 +24,7 @@ export class CheckpointSwitches {
   /** Returns the error to fail with if the session cannot converge, or null. */
   convergenceError(fetchedBytes: number, now: number): SmaltiError | null {
     if (this.#futileSwitches < MAX_FUTILE_SWITCHES) return null;
-    const seconds = Math.max(1, now - this.#began) / 1000;
+    const seconds = Math.max(1, now - this.#startedAt) / 1000;
     const [rate, every] = [Math.round(fetchedBytes / seconds), Math.round(seconds / this.#switches)];
     const needed = Math.round((fetchedBytes + this.#missingBytes) / seconds);
     const message =

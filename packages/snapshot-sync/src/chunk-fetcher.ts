@@ -39,7 +39,7 @@ export class ChunkFetcher {
   /** The number of chunks received from each peer. */
   readonly sources = new Map<PeerId, number>();
   /** The number of rounds of `ask` messages since a peer last had the checkpoint. */
-  #rounds = 0;
+  #askRounds = 0;
   /** The time since which no responding peer has had the missing chunks, or null. */
   #unservedSince: number | null = null;
   /** True once chunks are also requested from the peers that offer only other checkpoints. */
@@ -99,7 +99,7 @@ export class ChunkFetcher {
 
   poll(missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
-    for (const peer of this.#peers.meet(cx.bonds).left) this.#forget(peer, missingChunks);
+    for (const peer of this.#peers.meet(cx.bonds).left) this.#forgetPeer(peer, missingChunks);
     for (const peer of this.#peers.bonded)
       if (this.#requests.arriving(peer, cx.arrivingAt?.(peer), now)) this.#peers.slow(peer, now);
     for (const request of this.#requests.expire(now)) {
@@ -110,7 +110,7 @@ export class ChunkFetcher {
       if (this.#requests.find(id) === undefined) this.#namesByRequest.delete(id);
     this.#throttle.notice(cx.ceiling, now);
     this.#hedge(missingChunks, cx);
-    this.#plan(missingChunks, cx);
+    this.#planRequests(missingChunks, cx);
     this.#askForOffers(cx);
     this.#trackUnserved(missingChunks, now);
     this.#widenRepair(missingChunks, cx);
@@ -222,17 +222,17 @@ export class ChunkFetcher {
     for (const request of this.#requests.worthHedging(now)) {
       const names = (this.#namesByRequest.get(request.id) ?? []).filter((name) => missingChunks.needs(name));
       if (names.length === 0) continue;
-      const peer = this.#choose(new Set([request.peer]), cx);
+      const peer = this.#choosePeer(new Set([request.peer]), cx);
       if (peer !== null) this.#send(peer, names, request.id, cx);
     }
   }
 
   /** Divides the missing chunks among the peers. */
-  #plan(missingChunks: MissingChunks, cx: SessionContext): void {
+  #planRequests(missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
     const full = new Set<PeerId>();
     while (missingChunks.wanted > 0 && this.#throttle.waitMs(now) === 0) {
-      const peer = this.#choose(full, cx);
+      const peer = this.#choosePeer(full, cx);
       if (peer === null) return;
       const each = Math.ceil(missingChunks.wanted / this.#peers.servers(0, now).length);
       const max = Math.min(Math.max(MIN_BATCH_CHUNKS, each), MAX_NAMES);
@@ -249,7 +249,7 @@ export class ChunkFetcher {
   }
 
   /** Chooses the peer for the next request, with the leader as the last resort. */
-  #choose(except: ReadonlySet<PeerId>, cx: SessionContext): PeerId | null {
+  #choosePeer(except: ReadonlySet<PeerId>, cx: SessionContext): PeerId | null {
     const now = cx.clock.now();
     const leader = cx.leader();
     // While offers are still arriving, do not give all the work to the first peer that responded, or any to the leader.
@@ -285,13 +285,13 @@ export class ChunkFetcher {
     const now = cx.clock.now();
     const { heartbeatMs, electionMs } = cx.timing;
     const urgent = this.#peers.servers(0, now).length === 0;
-    if (!urgent) this.#rounds = 0;
-    const minMs = backoffMs(heartbeatMs, this.#rounds, 2 * electionMs);
+    if (!urgent) this.#askRounds = 0;
+    const minMs = backoffMs(heartbeatMs, this.#askRounds, 2 * electionMs);
     const peers = this.#peers.toAsk(now, 2 * electionMs, minMs, urgent);
     for (const peer of peers) {
       if (cx.sendTo(peer, { type: 'ask', nonce: this.#nonce })) this.#peers.asked(peer, now);
     }
-    if (urgent && peers.length > 0) this.#rounds += 1;
+    if (urgent && peers.length > 0) this.#askRounds += 1;
   }
 
   #trackUnserved(missingChunks: MissingChunks, now: number): void {
@@ -303,7 +303,7 @@ export class ChunkFetcher {
       able.every((peer) => this.#missingByPeer.has(peer)) &&
       (missingChunks.wanted > 0 || live.length > 0) &&
       !missingChunks.full &&
-      live.every((request) => this.#isFutile(request));
+      live.every((request) => this.#peerLacksAll(request));
     const unserved = answered.length > 0 && (able.length === 0 || stuck);
     this.#unservedSince = unserved ? (this.#unservedSince ?? now) : null;
   }
@@ -317,7 +317,7 @@ export class ChunkFetcher {
   }
 
   /** Returns true if the peer has already reported that it lacks every chunk of the request. */
-  #isFutile({ id, peer }: Request): boolean {
+  #peerLacksAll({ id, peer }: Request): boolean {
     const lacks = this.#missingByPeer.get(peer);
     return this.#namesByRequest.get(id)?.every((name) => lacks?.has(name)) ?? true;
   }
@@ -346,7 +346,7 @@ export class ChunkFetcher {
   }
 
   /** Requeues the requests of a peer that has disconnected. */
-  #forget(peer: PeerId, missingChunks: MissingChunks): void {
+  #forgetPeer(peer: PeerId, missingChunks: MissingChunks): void {
     for (const request of this.#requests.drop(peer)) this.#requeue(request, missingChunks);
     this.#missingByPeer.delete(peer);
     this.#offers.delete(peer);

@@ -18,7 +18,7 @@ const MAX_OPEN = 2;
 const MAX_READS = 240;
 /** The maximum number of concurrent reads for one response. */
 const MAX_READS_PER_REPLY = 120;
-const NOTHING = new Uint8Array(0);
+const EMPTY_CHUNK = new Uint8Array(0);
 
 interface PeerState {
   nonce: number;
@@ -28,7 +28,7 @@ interface PeerState {
 }
 
 /** A response whose chunks are being read. */
-interface Job {
+interface ReplyJob {
   readonly state: PeerState;
   readonly fetch: Fetch;
   /** The maximum size of the response. This much memory is reserved until the real size is known. */
@@ -44,11 +44,11 @@ export class ChunkServer {
   readonly #settings: Settings;
   /** The peers, in round-robin order. */
   readonly #peers = new Map<PeerId, PeerState>();
-  readonly #jobs = new Set<Job>();
+  readonly #jobs = new Set<ReplyJob>();
   readonly #pace = new Pace();
   readonly #pacing = new ResponsePacing();
-  #bytes = 0;
-  #reads = 0;
+  #replyBytes = 0;
+  #readsInFlight = 0;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -58,7 +58,7 @@ export class ChunkServer {
   registerSession(peer: PeerId, nonce: number): void {
     const state = this.#peers.get(peer);
     if (state?.nonce === nonce) return;
-    if (state !== undefined) this.#drop(state);
+    if (state !== undefined) this.#dropPeerQueues(state);
     this.#peers.set(peer, { nonce, queue: [], reading: 0, kept: [] });
   }
 
@@ -74,7 +74,7 @@ export class ChunkServer {
     for (const [peer, state] of this.#peers) {
       if (bonded.has(peer)) this.#send(peer, state, cx);
       else {
-        this.#drop(state);
+        this.#dropPeerQueues(state);
         this.#peers.delete(peer);
       }
     }
@@ -90,8 +90,8 @@ export class ChunkServer {
     this.#jobs.clear();
   }
 
-  #drop(state: PeerState): void {
-    for (const { bytes } of state.kept) this.#bytes -= bytes;
+  #dropPeerQueues(state: PeerState): void {
+    for (const { bytes } of state.kept) this.#replyBytes -= bytes;
     state.kept = [];
     state.queue = [];
   }
@@ -101,7 +101,7 @@ export class ChunkServer {
       // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message) && cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
       state.kept.shift();
-      this.#bytes -= reply.bytes;
+      this.#replyBytes -= reply.bytes;
     }
   }
 
@@ -119,13 +119,13 @@ export class ChunkServer {
         const bound = Math.min(fetch.maxBytes, this.#settings.batchBytes);
         const pauseMs = this.#pace.waitMs(cx.clock.now());
         if (pauseMs > 0) cx.wakeAfter(Math.max(1, pauseMs));
-        if (pauseMs > 0 || this.#reads >= MAX_READS) return;
-        if (this.#bytes > 0 && this.#bytes + bound > this.#settings.servedBytes) return;
+        if (pauseMs > 0 || this.#readsInFlight >= MAX_READS) return;
+        if (this.#replyBytes > 0 && this.#replyBytes + bound > this.#settings.servedBytes) return;
         if (!this.#pacing.admit(cx)) return;
         state.queue.shift();
         state.reading += 1;
-        this.#bytes += bound;
-        const job: Job = { state, fetch, bound, chunks: [], at: 0, reads: 0, bytes: 0 };
+        this.#replyBytes += bound;
+        const job: ReplyJob = { state, fetch, bound, chunks: [], at: 0, reads: 0, bytes: 0 };
         this.#jobs.add(job);
         this.#read(job, snapshots, cx);
         this.#peers.delete(peer);
@@ -135,16 +135,16 @@ export class ChunkServer {
     }
   }
 
-  #read(job: Job, snapshots: SnapshotView, cx: Context): void {
+  #read(job: ReplyJob, snapshots: SnapshotView, cx: Context): void {
     const { names } = job.fetch;
-    while (job.at < names.length && job.reads < MAX_READS_PER_REPLY && this.#reads < MAX_READS) {
+    while (job.at < names.length && job.reads < MAX_READS_PER_REPLY && this.#readsInFlight < MAX_READS) {
       if (job.bytes >= job.bound) break;
       const place = job.at++;
       job.reads += 1;
-      this.#reads += 1;
+      this.#readsInFlight += 1;
       snapshots.get(names[place] as ChunkName, (error, bytes) => {
         job.reads -= 1;
-        this.#reads -= 1;
+        this.#readsInFlight -= 1;
         if (error !== null)
           cx.logger.warn('could not read a chunk for a peer', { part: names[place], error });
         job.chunks[place] = bytes;
@@ -154,23 +154,23 @@ export class ChunkServer {
           this.#read(job, snapshots, cx);
           return;
         }
-        this.#finish(job, cx);
+        this.#finishReply(job, cx);
         cx.wakeAfter(0);
       });
     }
   }
 
-  #finish(job: Job, cx: Context): void {
+  #finishReply(job: ReplyJob, cx: Context): void {
     if (!this.#jobs.delete(job)) return;
     const { state, fetch } = job;
     state.reading -= 1;
-    this.#bytes -= job.bound;
+    this.#replyBytes -= job.bound;
     const current = [...this.#peers.values()].includes(state) && state.nonce === fetch.nonce;
     if (!current) return;
     const { chunks, bytes } = chunksThatFit(job, cx.maxMessageBytes - CHUNKS_OVERHEAD_BYTES);
     const { nonce, id } = fetch;
     this.#pace.spend(bytes, this.#settings.servedBytesPerSecond, cx.clock.now());
-    this.#bytes += bytes;
+    this.#replyBytes += bytes;
     const message: SnapshotSyncMessage = { type: 'parts', nonce, id, parts: chunks };
     state.kept.push({ message, bytes, since: cx.clock.now() });
   }
@@ -178,7 +178,7 @@ export class ChunkServer {
 
 /** Returns the leading chunks that fit in both the request's byte limit and one message, and always the first chunk. */
 function chunksThatFit(
-  { chunks, bound }: Job,
+  { chunks, bound }: ReplyJob,
   mostOfMessage: number,
 ): { chunks: Uint8Array[]; bytes: number } {
   const fit: Uint8Array[] = [];
@@ -186,7 +186,7 @@ function chunksThatFit(
   let weight = 0;
   for (const chunk of chunks) {
     // A chunk too large for any message is reported as missing.
-    const next = chunk === null || chunk.length + CHUNK_OVERHEAD_BYTES > mostOfMessage ? NOTHING : chunk;
+    const next = chunk === null || chunk.length + CHUNK_OVERHEAD_BYTES > mostOfMessage ? EMPTY_CHUNK : chunk;
     if (fit.length > 0 && bytes + next.length > bound) break;
     if (weight + next.length + CHUNK_OVERHEAD_BYTES > mostOfMessage) break;
     fit.push(next);

@@ -10,7 +10,7 @@ const RENEWALS_PER_LEASE = 4;
 export class LeaseKeeper {
   readonly #nonce: number;
   readonly #everyMs: number;
-  readonly #sent = new Map<
+  readonly #lastRenewals = new Map<
     PeerId,
     { readonly anchor: Anchor; readonly at: number; readonly progress: number }
   >();
@@ -25,17 +25,17 @@ export class LeaseKeeper {
   poll(anchor: Anchor, peers: readonly PeerId[], progress: number, cx: SessionContext): void {
     const now = cx.clock.now();
     for (const peer of peers) {
-      const sent = this.#sent.get(peer);
+      const sent = this.#lastRenewals.get(peer);
       const fresh = sent?.anchor.root === anchor.root;
       if (fresh && (sent.progress === progress || now - sent.at < this.#everyMs)) continue;
-      if (this.#send(peer, anchor, false, cx)) this.#sent.set(peer, { anchor, at: now, progress });
+      if (this.#send(peer, anchor, false, cx)) this.#lastRenewals.set(peer, { anchor, at: now, progress });
     }
   }
 
   /** Releases the session's leases. A lease on an unreachable peer expires by itself. */
   release(closeContext: SyncCloseContext<SnapshotSyncMessage>): void {
-    for (const [peer, { anchor }] of this.#sent) this.#send(peer, anchor, true, closeContext);
-    this.#sent.clear();
+    for (const [peer, { anchor }] of this.#lastRenewals) this.#send(peer, anchor, true, closeContext);
+    this.#lastRenewals.clear();
   }
 
   #send(

@@ -163,7 +163,7 @@ function toProto(message: Exclude<SnapshotSyncMessage, ChunksMessage>): object {
 /** A decoded message has every field. Fields that were not sent have their zero values. */
 type WithAllFields<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
-function required<T extends object>(value: T | null | undefined): WithAllFields<T> {
+function requireBody<T extends object>(value: T | null | undefined): WithAllFields<T> {
   if (value === null || value === undefined) throw new DecodeError('a message without a body', 0);
   return value as WithAllFields<T>;
 }
@@ -171,12 +171,12 @@ function required<T extends object>(value: T | null | undefined): WithAllFields<
 function parseBody(message: Decoded): SnapshotSyncMessage {
   switch (message.body) {
     case 'ask':
-      return { type: 'ask', nonce: positive(required(message.ask).nonce, 'nonce') };
+      return { type: 'ask', nonce: requirePositive(requireBody(message.ask).nonce, 'nonce') };
     case 'offer': {
-      const { nonce, checkpoints } = required(message.offer);
+      const { nonce, checkpoints } = requireBody(message.offer);
       if (checkpoints.length > MAX_OFFERED) throw new DecodeError(`${checkpoints.length} checkpoints`, 0);
       const offered = checkpoints.map((each) => {
-        const { index, term, root, bytes, tailBytes } = required(each);
+        const { index, term, root, bytes, tailBytes } = requireBody(each);
         return {
           at: parseCursor(index, term),
           root: parseName(root),
@@ -184,27 +184,27 @@ function parseBody(message: Decoded): SnapshotSyncMessage {
           ...(tailBytes > 0 ? { tailBytes } : {}),
         };
       });
-      return { type: 'offer', nonce: positive(nonce, 'nonce'), checkpoints: offered };
+      return { type: 'offer', nonce: requirePositive(nonce, 'nonce'), checkpoints: offered };
     }
     case 'fetch': {
-      const fetch = required(message.fetch);
-      const maxBytes = positive(fetch.maxBytes, 'maxBytes');
+      const fetch = requireBody(message.fetch);
+      const maxBytes = requirePositive(fetch.maxBytes, 'maxBytes');
       return { type: 'fetch', ...parseIds(fetch), names: parseNames(fetch.names), maxBytes };
     }
     case 'parts': {
-      const answer = required(message.parts);
+      const answer = requireBody(message.parts);
       const { parts: chunks } = answer;
       if (chunks.length === 0 || chunks.length > MAX_NAMES)
         throw new DecodeError(`${chunks.length} chunks`, 0);
       return { type: 'parts', ...parseIds(answer), parts: chunks };
     }
     case 'lease': {
-      const { nonce, index, term, root, release } = required(message.lease);
+      const { nonce, index, term, root, release } = requireBody(message.lease);
       const at = parseCursor(index, term);
-      return { type: 'lease', nonce: positive(nonce, 'nonce'), at, root: parseName(root), release };
+      return { type: 'lease', nonce: requirePositive(nonce, 'nonce'), at, root: parseName(root), release };
     }
     case 'entries':
-      return { type: 'entries', message: entryCodec.decode(required(message.entries)) };
+      return { type: 'entries', message: entryCodec.decode(requireBody(message.entries)) };
     default:
       throw new DecodeError('a message with an unknown body', 0);
   }
@@ -215,16 +215,16 @@ function parseIds({ nonce, id }: { readonly nonce: number; readonly id: number }
   nonce: number;
   id: number;
 } {
-  return { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
+  return { nonce: requirePositive(nonce, 'nonce'), id: requirePositive(id, 'id') };
 }
 
-function positive(value: number, what: string): number {
+function requirePositive(value: number, what: string): number {
   if (value < 1) throw new DecodeError(`${what} is ${value}`, 0);
   return value;
 }
 
 function parseCursor(index: number, term: number): Cursor {
-  return { index: toIndex(positive(index, 'index')), term: toTerm(term) };
+  return { index: toIndex(requirePositive(index, 'index')), term: toTerm(term) };
 }
 
 function parseName(bytes: Uint8Array): ChunkName {

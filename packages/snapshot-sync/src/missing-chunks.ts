@@ -39,7 +39,7 @@ const LEASE_MS = 110_000;
 const MAX_ROOTS = 8;
 
 /** The result of receiving a chunk. */
-export type Arrival = 'good' | 'unneeded' | 'damaged';
+export type ArrivalResult = 'good' | 'unneeded' | 'damaged';
 
 /**
  * Tracks the chunks of one checkpoint that this node lacks. It walks the inner nodes of the Merkle tree, from the local store where
@@ -63,13 +63,13 @@ export class MissingChunks {
   /** True once stored leaves are no longer trusted. Every chunk is then read. */
   #readsAllChunks = false;
   /** The chunks that installs have reported missing. */
-  readonly #repaired = new Set<ChunkName>();
-  #repairs = 0;
+  readonly #repairedChunks = new Set<ChunkName>();
+  #repairCount = 0;
   /** The chunks taken from the fetch plan but not yet obtained, with the memory reserved for each. */
-  readonly #needed = new Map<ChunkName, number>();
+  readonly #neededChunks = new Map<ChunkName, number>();
   #neededBytes = 0;
   /** The needed chunks that have not been requested from a peer. */
-  readonly #wanted = new WantedChunks();
+  readonly #unrequested = new WantedChunks();
   /** The needed chunks that may be in the local store. */
   #localCandidates: ChunkName[] = [];
   #localReads = 0;
@@ -119,14 +119,14 @@ export class MissingChunks {
 
   /** The number of chunks that have not been requested. */
   get wanted(): number {
-    return this.#wanted.size;
+    return this.#unrequested.size;
   }
 
   /** True if a chunk is known to be missing from the local store, and no local read is in progress. */
   get needsPeers(): boolean {
     return (
       this.#localReads + this.#localCandidates.length === 0 &&
-      this.#needed.size + this.#reportedMissing.size > 0
+      this.#neededChunks.size + this.#reportedMissing.size > 0
     );
   }
 
@@ -142,15 +142,15 @@ export class MissingChunks {
   }
 
   needs(name: ChunkName): boolean {
-    return this.#needed.has(name) || this.#reportedMissing.has(name);
+    return this.#neededChunks.has(name) || this.#reportedMissing.has(name);
   }
 
   /** Switches to another checkpoint. Chunks already stored are kept. */
   moveTo(anchor: Anchor): void {
     this.#anchor = anchor;
     this.#readsAllChunks = false;
-    this.#repaired.clear();
-    this.#repairs = 0;
+    this.#repairedChunks.clear();
+    this.#repairCount = 0;
     if (this.#rootLeases.length === MAX_ROOTS) this.#rootLeases.shift()?.release();
     this.#rootLeases.push(this.#store.lease(anchor.root, this.#cx.clock.now() + LEASE_MS));
     this.#resetPlan();
@@ -175,10 +175,10 @@ export class MissingChunks {
       const [name] = this.#plan.take(1);
       if (name === undefined) break;
       const cost = this.#costOf(name);
-      this.#needed.set(name, cost);
+      this.#neededChunks.set(name, cost);
       this.#neededBytes += cost;
       if (this.#store.has(name)) this.#localCandidates.push(name);
-      else this.#wanted.add(name);
+      else this.#unrequested.add(name);
     }
     while (this.#localReads < MAX_LOCAL_READS && this.#readNextLocal());
   }
@@ -206,29 +206,29 @@ export class MissingChunks {
     const names: ChunkName[] = [];
     if (this.full) return names;
     let left = bytes;
-    for (const name of this.#wanted) {
+    for (const name of this.#unrequested) {
       if (names.length >= max) break;
       if (!may(name)) continue;
       left -= this.#plan.root === null ? MAX_ROOT_BYTES : this.#plan.likelyBytes(name);
       if (left < 0 && names.length > 0) break;
       names.push(name);
     }
-    for (const name of names) this.#wanted.delete(name);
+    for (const name of names) this.#unrequested.delete(name);
     return names;
   }
 
   /** Requeues a chunk whose request failed. */
   requeue(name: ChunkName): void {
-    if (this.needs(name)) this.#wanted.requeue(name);
+    if (this.needs(name)) this.#unrequested.requeue(name);
   }
 
   /** Verifies a received chunk and queues it for storing. */
-  arrived(name: ChunkName, bytes: Uint8Array): Arrival {
+  arrived(name: ChunkName, bytes: Uint8Array): ArrivalResult {
     if (!this.needs(name)) return 'unneeded';
     if (this.#reportedMissing.has(name) && !isNameOf(name, bytes, this.#hasher)) return 'damaged';
-    if (this.#needed.has(name) && !this.#add(name, bytes)) return 'damaged';
+    if (this.#neededChunks.has(name) && !this.#addToPlan(name, bytes)) return 'damaged';
     this.#reportedMissing.delete(name);
-    this.#wanted.delete(name);
+    this.#unrequested.delete(name);
     this.#batch.set(name, bytes);
     this.#batchBytes += bytes.length;
     this.fetchedBytes += bytes.length;
@@ -254,12 +254,12 @@ export class MissingChunks {
   /** Fetches the chunks that an install reported missing, even if the store claims to have them. */
   repair(chunks: readonly ChunkName[]): void {
     // A store that fails every read would otherwise receive the whole checkpoint.
-    const repeated = chunks.find((chunk) => this.#repaired.has(chunk));
-    for (const chunk of chunks) this.#repaired.add(chunk);
-    if (repeated === undefined && ++this.#repairs <= MAX_REPAIRS) {
+    const repeated = chunks.find((chunk) => this.#repairedChunks.has(chunk));
+    for (const chunk of chunks) this.#repairedChunks.add(chunk);
+    if (repeated === undefined && ++this.#repairCount <= MAX_REPAIRS) {
       for (const chunk of new Set(chunks)) {
         this.#reportedMissing.add(chunk);
-        this.#wanted.add(chunk);
+        this.#unrequested.add(chunk);
       }
       return;
     }
@@ -273,9 +273,9 @@ export class MissingChunks {
 
   #resetPlan(): void {
     this.#plan = this.#newPlan();
-    this.#needed.clear();
+    this.#neededChunks.clear();
     this.#neededBytes = 0;
-    this.#wanted.clear();
+    this.#unrequested.clear();
     this.#localCandidates = [];
     this.#localReads = 0;
     this.#reportedMissing.clear();
@@ -299,14 +299,14 @@ export class MissingChunks {
     this.#store.get(name, (_, bytes) => {
       if (this.#plan !== plan) return;
       this.#localReads -= 1;
-      if (bytes !== null && this.#add(name, bytes)) this.reused += 1;
+      if (bytes !== null && this.#addToPlan(name, bytes)) this.reused += 1;
       else this.requeue(name);
     });
     return true;
   }
 
   /** Adds a chunk to the fetch plan. Returns false if the chunk fails verification. */
-  #add(name: ChunkName, bytes: Uint8Array): boolean {
+  #addToPlan(name: ChunkName, bytes: Uint8Array): boolean {
     try {
       this.#plan.add(name, bytes);
     } catch (error) {
@@ -317,8 +317,8 @@ export class MissingChunks {
         this.#fail(`the checkpoint is invalid: ${error.message}`, error);
       return false;
     }
-    this.#neededBytes -= this.#needed.get(name) ?? 0;
-    this.#needed.delete(name);
+    this.#neededBytes -= this.#neededChunks.get(name) ?? 0;
+    this.#neededChunks.delete(name);
     return true;
   }
 

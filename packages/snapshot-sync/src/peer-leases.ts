@@ -16,7 +16,7 @@ const MAX_LEASES = 12;
 /** The maximum number of peers whose last session's start time is remembered. */
 const MAX_REMEMBERED = 1_024;
 
-interface Held {
+interface HeldLease {
   readonly nonce: number;
   readonly lease: SnapshotLease;
   readonly offered: Offered;
@@ -29,7 +29,7 @@ interface Held {
  */
 export class PeerLeases {
   readonly #settings: Settings;
-  readonly #held = new Map<PeerId, Held>();
+  readonly #leaseByPeer = new Map<PeerId, HeldLease>();
   /** When each peer's session took its first lease. This outlives the lease, so that `maxLeaseMs` cannot be reset. */
   readonly #firstLeases = new Map<PeerId, { readonly nonce: number; readonly at: number }>();
 
@@ -40,7 +40,7 @@ export class PeerLeases {
   take(message: Lease, sender: PeerId, cx: Context): void {
     const now = cx.clock.now();
     this.#dropEnded(now);
-    const held = this.#held.get(sender);
+    const held = this.#leaseByPeer.get(sender);
     const same = held?.nonce === message.nonce && held.lease.root === message.root;
     if (message.release) {
       if (same) this.release(sender);
@@ -52,8 +52,8 @@ export class PeerLeases {
     if (held !== undefined && same) {
       // The checkpoint may have been superseded since it was leased, and then counts against the limit on leased bytes. Earlier leases
       // have priority.
-      if (this.#bytesUpTo(sender, newest) > this.#maxBytes(cx)) {
-        this.#refuse(sender, held.offered, cx);
+      if (this.#leasedBytes(sender, newest) > this.#maxBytes(cx)) {
+        this.#warnOfRefusal(sender, held.offered, cx);
         return;
       }
       held.until = Math.min(now + leaseMs, this.#firstLeasedAt(sender, message.nonce, now) + maxLeaseMs);
@@ -65,33 +65,33 @@ export class PeerLeases {
     if (manifest === undefined || cx.snapshots === null) return;
     const offered = { at: manifest.anchor, root: manifest.root, bytes: manifest.bytes };
     // The newest checkpoint is kept anyway, so leasing it is free.
-    const all = manifest.root === newest ? 0 : this.#bytesUpTo(null, newest, offered);
-    if (this.#held.size >= MAX_LEASES || all > this.#maxBytes(cx)) {
-      this.#refuse(sender, offered, cx);
+    const all = manifest.root === newest ? 0 : this.#leasedBytes(null, newest, offered);
+    if (this.#leaseByPeer.size >= MAX_LEASES || all > this.#maxBytes(cx)) {
+      this.#warnOfRefusal(sender, offered, cx);
       return;
     }
     const until = Math.min(now + leaseMs, this.#firstLeasedAt(sender, message.nonce, now) + maxLeaseMs);
     if (until <= now) return;
     const lease = cx.snapshots.lease(message.root, until);
     const { nonce } = message;
-    this.#held.set(sender, { nonce, lease, offered, until });
+    this.#leaseByPeer.set(sender, { nonce, lease, offered, until });
   }
 
   release(peer: PeerId): void {
-    this.#held.get(peer)?.lease.release();
-    this.#held.delete(peer);
+    this.#leaseByPeer.get(peer)?.lease.release();
+    this.#leaseByPeer.delete(peer);
   }
 
   /** Returns the checkpoint leased to that peer, or null. Its manifest may have been dropped since. */
   keptFor(peer: PeerId, now: number): Offered | null {
     this.#dropEnded(now);
-    return this.#held.get(peer)?.offered ?? null;
+    return this.#leaseByPeer.get(peer)?.offered ?? null;
   }
 
   /** Returns the lowest index of any leased checkpoint, or null. */
   lowest(now: number): Index | null {
     this.#dropEnded(now);
-    const indices = [...this.#held.values()].map(({ offered }) => offered.at.index);
+    const indices = [...this.#leaseByPeer.values()].map(({ offered }) => offered.at.index);
     return indices.length === 0 ? null : (Math.min(...indices) as Index);
   }
 
@@ -99,9 +99,9 @@ export class PeerLeases {
    * Returns the bytes of leased checkpoints, excluding the newest and counting each once. It sums the leases in order of arrival, up to
    * the lease of the peer `last`, or all leases if `last` is null. It also counts the checkpoint `besides`.
    */
-  #bytesUpTo(last: PeerId | null, newest: ChunkName | null, besides: Offered | null = null): number {
+  #leasedBytes(last: PeerId | null, newest: ChunkName | null, besides: Offered | null = null): number {
     const kept = new Map<ChunkName, number>();
-    for (const [peer, { offered }] of this.#held) {
+    for (const [peer, { offered }] of this.#leaseByPeer) {
       kept.set(offered.root, offered.bytes);
       if (peer === last) break;
     }
@@ -120,7 +120,7 @@ export class PeerLeases {
     return scalesLeasedBytes ? Math.max(leasedBytes, 2 * newestBytes) : leasedBytes;
   }
 
-  #refuse(peer: PeerId, { at }: Offered, cx: Context): void {
+  #warnOfRefusal(peer: PeerId, { at }: Offered, cx: Context): void {
     const fields = { peer, index: at.index, most: this.#maxBytes(cx) };
     cx.logger.warn(
       'not retaining a checkpoint for a peer: the limit on retained checkpoints has been reached',
@@ -139,6 +139,6 @@ export class PeerLeases {
   }
 
   #dropEnded(now: number): void {
-    for (const [peer, { until }] of this.#held) if (until <= now) this.release(peer);
+    for (const [peer, { until }] of this.#leaseByPeer) if (until <= now) this.release(peer);
   }
 }

@@ -18,14 +18,14 @@ type EntryContext = SyncProviderContext<AnyStateMachine, EntryMessage>;
 /** Serves this node's checkpoint chunks and the entries after them, and retains both for sessions that hold a lease. */
 export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, SnapshotSyncMessage> {
   readonly #chunkServer: ChunkServer;
-  readonly #entries: EntryServer;
+  readonly #entryServer: EntryServer;
   readonly #leases: PeerLeases;
   /** The peers whose offer could not be sent yet, with their session nonces. */
   readonly #unsentOffers = new Map<PeerId, number>();
 
   constructor(settings: Settings) {
     this.#chunkServer = new ChunkServer(settings);
-    this.#entries = new EntryServer(entrySettings(settings));
+    this.#entryServer = new EntryServer(entrySettings(settings));
     this.#leases = new PeerLeases(settings);
   }
 
@@ -33,7 +33,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
     switch (message.type) {
       case 'ask':
         this.#chunkServer.registerSession(sender, message.nonce);
-        this.#offer(sender, message.nonce, cx);
+        this.#sendOffer(sender, message.nonce, cx);
         return true;
       case 'fetch':
         this.#chunkServer.enqueueFetch(message, sender, cx.clock.now());
@@ -42,7 +42,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
         this.#leases.take(message, sender, cx);
         return true;
       case 'entries':
-        return this.#entries.receive(message.message, sender, entryContext(cx));
+        return this.#entryServer.receive(message.message, sender, entryContext(cx));
       default:
         return false;
     }
@@ -52,10 +52,10 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
     const bonded = new Set(cx.bonds.map(({ id }) => id));
     for (const [peer, nonce] of [...this.#unsentOffers]) {
       this.#unsentOffers.delete(peer);
-      if (bonded.has(peer)) this.#offer(peer, nonce, cx);
+      if (bonded.has(peer)) this.#sendOffer(peer, nonce, cx);
     }
     this.#chunkServer.poll(cx);
-    return this.#entries.poll(entryContext(cx));
+    return this.#entryServer.poll(entryContext(cx));
   }
 
   /** Allows compaction up to the newest agreed checkpoint, or up to an older one that a peer's sync session has leased. */
@@ -67,10 +67,10 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
 
   close(): void {
     this.#chunkServer.close();
-    this.#entries.close();
+    this.#entryServer.close();
   }
 
-  #offer(peer: PeerId, nonce: number, cx: Context): void {
+  #sendOffer(peer: PeerId, nonce: number, cx: Context): void {
     const manifests = cx.snapshots?.manifests() ?? [];
     const checkpoints: Offered[] = manifests
       .slice(1 - MAX_OFFERED)

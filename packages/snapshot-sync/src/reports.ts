@@ -12,7 +12,7 @@ const WARM_UP_SHARE = 1 / 100;
 
 /** Reports a session's progress whenever it changes. */
 export class Reports {
-  readonly #rate = new RateMeter();
+  readonly #rateMeter = new RateMeter();
   #lastReport = '';
   #chunksReused = 0;
   #peakHeldBytes = 0;
@@ -29,7 +29,7 @@ export class Reports {
     const { total, added, reused } = missingChunks.bytes;
     // The first requests each fetch one level of the tree. Their rate does not predict the rate of the whole transfer.
     if (total > 0 && missingChunks.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
-      this.#rate.record(missingChunks.fetchedBytes, cx.clock.now());
+      this.#rateMeter.record(missingChunks.fetchedBytes, cx.clock.now());
     this.#chunksReused = missingChunks.reused;
     this.#peakHeldBytes = missingChunks.peakHeldBytes;
     this.#chunksByPeer = new Map(fetcher.sources);
@@ -47,7 +47,7 @@ export class Reports {
       partsReused: missingChunks.reused,
       peers,
       sources: this.#chunksByPeer,
-      remainingMs: total === 0 ? null : this.#rate.remainingMs(total - done + tailBytes),
+      remainingMs: total === 0 ? null : this.#rateMeter.remainingMs(total - done + tailBytes),
       mostHeldBytes: missingChunks.peakHeldBytes,
     });
   }

@@ -31,15 +31,15 @@ const MAX_REFUSALS = 3;
 export class SnapshotSyncSession implements SyncSession<AnyStateMachine, SnapshotSyncMessage> {
   readonly #settings: Settings;
   readonly #fetcher: ChunkFetcher;
-  readonly #archive: ArchiveFetcher | null;
-  readonly #leases: LeaseKeeper;
-  readonly #switches: CheckpointSwitches;
-  readonly #reports = new Reports();
-  readonly #began: number;
+  readonly #archiveFetcher: ArchiveFetcher | null;
+  readonly #leaseKeeper: LeaseKeeper;
+  readonly #switchTracker: CheckpointSwitches;
+  readonly #reporter = new Reports();
+  readonly #startedAt: number;
   #phase: Phase = 'asking';
   #missingChunks: MissingChunks | null = null;
-  #tail: Tail | null = null;
-  #refusals = 0;
+  #tailFetcher: Tail | null = null;
+  #installRefusals = 0;
   /** The earliest time at which an install is retried. */
   #retryAt = 0;
   #progress = 0;
@@ -48,15 +48,15 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   constructor(settings: Settings, cx: SessionContext, archive: ArchiveFetcher | null) {
     const nonce = 1 + Math.floor(cx.random.next() * (Number.MAX_SAFE_INTEGER - 1));
     this.#settings = settings;
-    this.#began = cx.clock.now();
+    this.#startedAt = cx.clock.now();
     this.#fetcher = new ChunkFetcher(settings, nonce, cx);
-    this.#archive = archive;
-    this.#leases = new LeaseKeeper(nonce, settings.leaseMs);
-    this.#switches = new CheckpointSwitches(this.#began);
+    this.#archiveFetcher = archive;
+    this.#leaseKeeper = new LeaseKeeper(nonce, settings.leaseMs);
+    this.#switchTracker = new CheckpointSwitches(this.#startedAt);
   }
 
   receive(message: SnapshotSyncMessage, sender: PeerId, cx: SessionContext): void {
-    if (message.type === 'entries') this.#tail?.receive(message.message, sender, cx);
+    if (message.type === 'entries') this.#tailFetcher?.receive(message.message, sender, cx);
     const missingChunks = this.#missingChunks;
     if (missingChunks === null) return;
     if (message.type === 'offer') this.#fetcher.handleOffer(message, sender, missingChunks, cx);
@@ -64,7 +64,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   }
 
   unreadable(sender: PeerId, cx: SessionContext): void {
-    this.#tail?.unreadable(sender, cx);
+    this.#tailFetcher?.unreadable(sender, cx);
     if (this.#missingChunks !== null) this.#fetcher.unreadable(sender, this.#missingChunks, cx);
   }
 
@@ -91,16 +91,16 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   /** Releases the leases on peers however the session ends. Usually the engine ends the session right after the install. */
   close(closeContext: SyncCloseContext<SnapshotSyncMessage>): void {
-    this.#archive?.close();
-    this.#leases.release(closeContext);
+    this.#archiveFetcher?.close();
+    this.#leaseKeeper.release(closeContext);
   }
 
   poll(cx: SessionContext): SessionPoll {
-    if (this.#tail === null && this.#missingChunks === null) this.#begin(cx);
-    const end = this.#tail === null ? this.#fetch(cx) : this.#pollTail(this.#tail, cx);
+    if (this.#tailFetcher === null && this.#missingChunks === null) this.#begin(cx);
+    const end = this.#tailFetcher === null ? this.#fetch(cx) : this.#pollTail(this.#tailFetcher, cx);
     if (this.#missingChunks !== null && end === 'pending') {
       this.#renewLeases(this.#missingChunks, cx);
-      this.#reports.send(this.#phase, this.#missingChunks, this.#fetcher, this.#tail, cx);
+      this.#reporter.send(this.#phase, this.#missingChunks, this.#fetcher, this.#tailFetcher, cx);
     }
     return end;
   }
@@ -116,7 +116,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
       );
     } else if (anchor !== null) {
       this.#missingChunks = new MissingChunks(this.#settings, anchor, snapshots, cx);
-    } else if (cx.clock.now() - this.#began >= this.#settings.fetchTimeoutMs) {
+    } else if (cx.clock.now() - this.#startedAt >= this.#settings.fetchTimeoutMs) {
       this.#fail('a checkpoint must be installed, but no leader has announced one');
     } else {
       cx.wakeAfter(cx.timing.electionMs);
@@ -125,7 +125,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   #beginTail(cx: SessionContext): void {
     this.#phase = 'replaying';
-    this.#tail = new Tail(this.#settings, cx, this.#missingChunks?.bytes.total ?? 0, this.#reports);
+    this.#tailFetcher = new Tail(this.#settings, cx, this.#missingChunks?.bytes.total ?? 0, this.#reporter);
   }
 
   #fetch(cx: SessionContext): SessionPoll {
@@ -134,7 +134,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     this.#switchIfStalled(missingChunks, cx);
     if (this.#phase !== 'installing') {
       missingChunks.fill();
-      this.#archive?.poll(missingChunks, cx);
+      this.#archiveFetcher?.poll(missingChunks, cx);
       this.#fetcher.poll(missingChunks, cx);
       missingChunks.flush();
       if (missingChunks.bytes.added > 0 || this.#fetcher.busy.length > 0) this.#phase = 'fetching';
@@ -155,7 +155,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     const now = clock.now();
     const unserved = Math.min(
       this.#fetcher.unservedMs(now),
-      this.#archive?.idleMs(now) ?? Number.POSITIVE_INFINITY,
+      this.#archiveFetcher?.idleMs(now) ?? Number.POSITIVE_INFINITY,
     );
     const younger = anchor !== null && anchor.at.index > missingChunks.anchor.at.index;
     if (younger && (missingChunks.bytes.added === 0 || unserved >= 2 * timing.electionMs)) {
@@ -169,10 +169,10 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   #switchCheckpoint(missingChunks: MissingChunks, anchor: Anchor, cx: SessionContext): void {
     const from = missingChunks.anchor.at.index;
     cx.logger.info('switching to a newer checkpoint', { from, to: anchor.at.index });
-    if (missingChunks.bytes.added > 0) this.#switches.record(missingChunks.missingBytes);
-    this.#failure = this.#switches.convergenceError(missingChunks.fetchedBytes, cx.clock.now());
+    if (missingChunks.bytes.added > 0) this.#switchTracker.record(missingChunks.missingBytes);
+    this.#failure = this.#switchTracker.convergenceError(missingChunks.fetchedBytes, cx.clock.now());
     missingChunks.moveTo(anchor);
-    this.#refusals = 0;
+    this.#installRefusals = 0;
     this.#fetcher.switchCheckpoint(missingChunks, cx.clock.now());
     cx.wakeAfter(0);
   }
@@ -203,10 +203,11 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   #onInstallRefused(missingChunks: MissingChunks, error: SmaltiError, cx: SessionContext): void {
     const { anchor } = cx;
-    this.#refusals += 1;
+    this.#installRefusals += 1;
     if (anchor !== null && anchor.root !== missingChunks.anchor.root)
       this.#switchCheckpoint(missingChunks, anchor, cx);
-    else if (this.#refusals >= MAX_REFUSALS) this.#fail(`the install was refused: ${error.message}`, error);
+    else if (this.#installRefusals >= MAX_REFUSALS)
+      this.#fail(`the install was refused: ${error.message}`, error);
     else {
       this.#retryAt = cx.clock.now() + cx.timing.electionMs;
       cx.wakeAfter(cx.timing.electionMs);
@@ -224,7 +225,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     cx.logger.info('cannot catch up from log entries alone: switching to a checkpoint', {
       at: anchor.at.index,
     });
-    this.#tail = null;
+    this.#tailFetcher = null;
     this.#phase = 'fetching';
     if (this.#missingChunks === null)
       this.#missingChunks = new MissingChunks(this.#settings, anchor, cx.snapshots, cx);
@@ -242,7 +243,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (progress > this.#progress || isBusy) missingChunks.renew();
     this.#progress = Math.max(this.#progress, progress);
     const beat = isBusy ? cx.clock.now() : this.#progress;
-    this.#leases.poll(missingChunks.anchor, this.#fetcher.servers(missingChunks.anchor.root), beat, cx);
+    this.#leaseKeeper.poll(missingChunks.anchor, this.#fetcher.servers(missingChunks.anchor.root), beat, cx);
   }
 
   #describeUnserved(missingChunks: MissingChunks): string {

@@ -16,22 +16,22 @@ export class Tail {
   constructor(settings: Settings, cx: SessionContext, before: number, reports: Reports) {
     this.#reports = reports;
     this.#checkpointBytes = before;
-    this.#session = new EntrySession(entrySettings(settings), this.#context(cx));
+    this.#session = new EntrySession(entrySettings(settings), this.#createEntryContext(cx));
   }
 
   poll(cx: SessionContext): SessionPoll {
-    return this.#session.poll(this.#context(cx));
+    return this.#session.poll(this.#createEntryContext(cx));
   }
 
   receive(message: EntryMessage, sender: PeerId, cx: SessionContext): void {
-    this.#session.receive(message, sender, this.#context(cx));
+    this.#session.receive(message, sender, this.#createEntryContext(cx));
   }
 
   unreadable(sender: PeerId, cx: SessionContext): void {
-    this.#session.unreadable(sender, this.#context(cx));
+    this.#session.unreadable(sender, this.#createEntryContext(cx));
   }
 
-  #context(cx: SessionContext): EntryContext {
+  #createEntryContext(cx: SessionContext): EntryContext {
     return overrideContext<EntryContext>(cx, {
       sendTo: (peer, message) => cx.sendTo(peer, { type: 'entries', message }),
       report: (progress) => this.#reports.sendTail(progress, this.#checkpointBytes, cx),

@@ -4,34 +4,34 @@ import type { ChunkName } from '@smalti/core';
 export class WantedChunks {
   /** Retries go first, because a reader that streams the checkpoint is blocked on them. */
   readonly #retries = new Set<ChunkName>();
-  readonly #fresh = new Set<ChunkName>();
+  readonly #neverRequested = new Set<ChunkName>();
 
   get size(): number {
-    return this.#retries.size + this.#fresh.size;
+    return this.#retries.size + this.#neverRequested.size;
   }
 
   add(name: ChunkName): void {
-    if (!this.#retries.has(name)) this.#fresh.add(name);
+    if (!this.#retries.has(name)) this.#neverRequested.add(name);
   }
 
   /** Requeues a chunk whose request failed. */
   requeue(name: ChunkName): void {
-    this.#fresh.delete(name);
+    this.#neverRequested.delete(name);
     this.#retries.add(name);
   }
 
   delete(name: ChunkName): void {
     this.#retries.delete(name);
-    this.#fresh.delete(name);
+    this.#neverRequested.delete(name);
   }
 
   clear(): void {
     this.#retries.clear();
-    this.#fresh.clear();
+    this.#neverRequested.clear();
   }
 
   *[Symbol.iterator](): IterableIterator<ChunkName> {
     yield* this.#retries;
-    yield* this.#fresh;
+    yield* this.#neverRequested;
   }
 }

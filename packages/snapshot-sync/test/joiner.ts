@@ -35,7 +35,7 @@ export class Joiner extends HarnessJoiner<SnapshotSyncMessage> {
   maxConcurrentPuts = 0;
   /** Called at each put. */
   onPut = (): void => {};
-  #putting = 0;
+  #puttingBytes = 0;
   /** The session's leases and their expiry times. */
   #leases = new Map<SnapshotLease, number>();
   readonly #harness: Harness;
@@ -60,7 +60,7 @@ export class Joiner extends HarnessJoiner<SnapshotSyncMessage> {
     super.crash();
     this.store.crash();
     this.store = this.#harness.openStore(this.node, [], this.store.data);
-    this.#putting = 0;
+    this.#puttingBytes = 0;
     this.#leases.clear();
   }
 
@@ -70,12 +70,12 @@ export class Joiner extends HarnessJoiner<SnapshotSyncMessage> {
       manifests: () => store.manifests(),
       has: (name) => store.has(name),
       get: (name, done) => store.get(name, this.answer(done)),
-      lease: (root, until) => this.#lease(root, until),
+      lease: (root, until) => this.#takeLease(root, until),
       put: (chunks, done) => this.#put(chunks, this.answer(done)),
     };
   }
 
-  #lease(root: ChunkName | null, until: number): SnapshotLease {
+  #takeLease(root: ChunkName | null, until: number): SnapshotLease {
     const { now } = this.#harness.sim;
     for (const [lease, end] of this.#leases) if (end <= now) this.#leases.delete(lease);
     invariant(this.#leases.size < MAX_LEASES, 'a session has so many leases at most');
@@ -97,14 +97,14 @@ export class Joiner extends HarnessJoiner<SnapshotSyncMessage> {
 
   #put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
     const bytes = [...chunks.values()].reduce((sum, { length }) => sum + length, 0);
-    const within = this.#putting === 0 || this.#putting + bytes <= MAX_PUT_BYTES;
+    const within = this.#puttingBytes === 0 || this.#puttingBytes + bytes <= MAX_PUT_BYTES;
     invariant(within, 'a session has so much under way at most');
-    this.#putting += bytes;
-    this.maxConcurrentPuts = Math.max(this.maxConcurrentPuts, this.#putting);
+    this.#puttingBytes += bytes;
+    this.maxConcurrentPuts = Math.max(this.maxConcurrentPuts, this.#puttingBytes);
     this.onPut();
     const { store } = this;
     const reported: StoreCallback = (error) => {
-      this.#putting -= bytes;
+      this.#puttingBytes -= bytes;
       done(error);
     };
     this.#harness.sim.schedule(this.putMs, 'put', () => store.put(chunks, reported));

@@ -17,7 +17,7 @@ export interface Received<Message> {
 }
 
 /** The members of a session's context that an async session uses unchanged. */
-type PassedThrough<Machine extends AnyStateMachine, Message> = Omit<
+type InheritedContext<Machine extends AnyStateMachine, Message> = Omit<
   SyncSessionContext<Machine, Message>,
   'append' | 'install' | 'start' | 'wakeAfter'
 >;
@@ -28,7 +28,7 @@ type PassedThrough<Machine extends AnyStateMachine, Message> = Omit<
  * with that error.
  */
 export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
-  extends Readonly<PassedThrough<Machine, Message>> {
+  extends Readonly<InheritedContext<Machine, Message>> {
   /** Resolves when the entries are durable. Rejects with `SYNC_REFUSED` or with a fault of the storage. */
   append(entries: readonly Entry[]): Promise<void>;
   /** Resolves when the checkpoint has replaced the state. */
@@ -44,28 +44,28 @@ export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   sleep(ms: number): Promise<void>;
 }
 
-interface Waiting {
+interface PendingPromise {
   readonly resolve: (value: never) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /** Converts callbacks to promises, and rejects the pending ones when the session ends. */
 export class PendingPromises {
-  readonly #waiting = new Set<Waiting>();
-  #ended: SmaltiError | null = null;
+  readonly #waiting = new Set<PendingPromise>();
+  #endError: SmaltiError | null = null;
 
   get ended(): SmaltiError | null {
-    return this.#ended;
+    return this.#endError;
   }
 
   /** Returns a promise that `begin` settles through its callback. If `begin` throws, the promise rejects. */
   make<T>(begin: (settle: (error: unknown, value: T) => void) => void): Promise<T> {
     const promise = new Promise<T>((resolve, reject) => {
-      if (this.#ended !== null) {
-        reject(this.#ended);
+      if (this.#endError !== null) {
+        reject(this.#endError);
         return;
       }
-      const waiting: Waiting = { resolve, reject };
+      const waiting: PendingPromise = { resolve, reject };
       this.#waiting.add(waiting);
       try {
         begin((error, value) => {
@@ -84,9 +84,9 @@ export class PendingPromises {
   }
 
   end(): void {
-    if (this.#ended !== null) return;
-    this.#ended = new SmaltiError('CONTEXT_REVOKED', 'the session has ended');
-    for (const { reject } of this.#waiting) reject(this.#ended);
+    if (this.#endError !== null) return;
+    this.#endError = new SmaltiError('CONTEXT_REVOKED', 'the session has ended');
+    for (const { reject } of this.#waiting) reject(this.#endError);
     this.#waiting.clear();
   }
 }
@@ -95,14 +95,14 @@ export class PendingPromises {
 export class Inbox<Message> {
   readonly #limit: number;
   readonly #queued: Received<Message>[] = [];
-  readonly #takers: ((received: Received<Message> | null) => void)[] = [];
+  readonly #waitingReceivers: ((received: Received<Message> | null) => void)[] = [];
 
   constructor(limit: number) {
     this.#limit = limit;
   }
 
   put(received: Received<Message>): void {
-    const taker = this.#takers.shift();
+    const taker = this.#waitingReceivers.shift();
     if (taker !== undefined) taker(received);
     else if (this.#queued.length < this.#limit) this.#queued.push(received);
   }
@@ -114,11 +114,11 @@ export class Inbox<Message> {
       taker(kept);
       return () => {};
     }
-    this.#takers.push(taker);
+    this.#waitingReceivers.push(taker);
     return () => {
-      const at = this.#takers.indexOf(taker);
+      const at = this.#waitingReceivers.indexOf(taker);
       if (at === -1) return;
-      this.#takers.splice(at, 1);
+      this.#waitingReceivers.splice(at, 1);
       taker(null);
     };
   }
@@ -128,7 +128,7 @@ export class Inbox<Message> {
 export const lastReports = new WeakMap<object, SyncProgress>();
 
 /** Creates the context of an async session. */
-export function asyncContext<Machine extends AnyStateMachine, Message>(
+export function createAsyncContext<Machine extends AnyStateMachine, Message>(
   cx: SyncSessionContext<Machine, Message>,
   promises: PendingPromises,
   inbox: Inbox<Message>,

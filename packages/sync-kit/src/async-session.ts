@@ -8,7 +8,7 @@ import {
   type SyncSession,
   type SyncSessionContext,
 } from '@smalti/core';
-import { type AsyncSessionContext, asyncContext, Inbox, PendingPromises } from './async-context.ts';
+import { type AsyncSessionContext, createAsyncContext, Inbox, PendingPromises } from './async-context.ts';
 import { Sleepers } from './sleepers.ts';
 
 export interface AsyncSessionOptions {
@@ -17,7 +17,7 @@ export interface AsyncSessionOptions {
 }
 
 const MAX_QUEUED = 256;
-const TAG = 'session';
+const TASK_TAG = 'session';
 
 /**
  * Creates a sync session from one async function, for use in `StateSync.createSession`. The function must resolve to the durable end of the
@@ -42,7 +42,7 @@ class AsyncSession<Machine extends AnyStateMachine, Message> implements SyncSess
   readonly #promises = new PendingPromises();
   readonly #sleepers = new Sleepers();
   readonly #inbox: Inbox<Message>;
-  readonly #stop = new AbortController();
+  readonly #abortController = new AbortController();
   #started = false;
   #outcome: Settled | null = null;
 
@@ -58,8 +58,11 @@ class AsyncSession<Machine extends AnyStateMachine, Message> implements SyncSess
     if (this.#outcome !== null) return toSessionPoll(this.#outcome);
     if (!this.#started) {
       this.#started = true;
-      const cx = asyncContext(context, this.#promises, this.#inbox, this.#sleepers);
-      context.start((signal) => this.#run(cx, AbortSignal.any([signal, this.#stop.signal])), TAG);
+      const cx = createAsyncContext(context, this.#promises, this.#inbox, this.#sleepers);
+      context.start(
+        (signal) => this.#run(cx, AbortSignal.any([signal, this.#abortController.signal])),
+        TASK_TAG,
+      );
     }
     const now = context.clock.now();
     this.#sleepers.wake(now);
@@ -77,12 +80,12 @@ class AsyncSession<Machine extends AnyStateMachine, Message> implements SyncSess
   }
 
   completed(tag: string, outcome: Settled): void {
-    if (tag === TAG) this.#outcome = outcome;
+    if (tag === TASK_TAG) this.#outcome = outcome;
   }
 
   close(): void {
     this.#promises.end();
-    this.#stop.abort(this.#promises.ended);
+    this.#abortController.abort(this.#promises.ended);
   }
 }
 

@@ -66,18 +66,21 @@ export async function importItems(
   checkAgreed(anchor, context.anchor);
   const { snapshots } = context;
   if (snapshots === null) {
-    throw refused('this node keeps no checkpoints, or its log is durable and its checkpoint store is not');
+    throw refusedError(
+      'this node keeps no checkpoints, or its log is durable and its checkpoint store is not',
+    );
   }
   await new CheckpointImport(context, snapshots, anchor, new Uint8Array(rootChunk)).run(sections);
 }
 
 /** Refuses, before any item is read, an anchor that no leader can have announced. The runtime's `install` checks the older ones. */
 function checkAgreed(anchor: Anchor | null, newest: Anchor | null): asserts anchor is Anchor {
-  if (newest === null) throw refused('there is no agreed root, because no leader has announced a checkpoint');
-  if (!anchor) throw refused('no agreed root was given; pass context.anchor');
+  if (newest === null)
+    throw refusedError('there is no agreed root, because no leader has announced a checkpoint');
+  if (!anchor) throw refusedError('no agreed root was given; pass context.anchor');
   if (anchor.at.index >= newest.at.index && anchor.root !== newest.root) {
     const agreed = `the newest is ${newest.root} at ${newest.at.index}`;
-    throw refused(`${anchor.root} at ${anchor.at.index} is not an agreed root; ${agreed}`);
+    throw refusedError(`${anchor.root} at ${anchor.at.index} is not an agreed root; ${agreed}`);
   }
 }
 
@@ -92,7 +95,7 @@ class CheckpointImport {
   readonly #promises = new PendingPromises();
   #batch = new Map<ChunkName, Uint8Array>();
   #batchBytes = 0;
-  #writing: Promise<void> = Promise.resolve();
+  #pendingPut: Promise<void> = Promise.resolve();
   /** The bytes of the chunks that are still to be built, and of those that were built since the last report. */
   #remainingBytes: number;
   #unreportedBytes = 0;
@@ -115,7 +118,7 @@ class CheckpointImport {
         await this.#context.sleep(Math.min(timing.electionMs, LEASE_MS / 4));
         if (this.#promises.ended !== null) return;
         lease.renew(clock.now() + LEASE_MS);
-        if (this.#unreportedBytes > 0) this.#report('importing');
+        if (this.#unreportedBytes > 0) this.#reportProgress('importing');
       }
     };
     try {
@@ -132,29 +135,29 @@ class CheckpointImport {
     for await (const [name, items] of sections) {
       const section = known.find((each) => each.name === name);
       if (section === undefined) {
-        throw refusedSection(name, `is unknown; the root lists ${known.map((each) => each.name).join(', ')}`);
+        throw sectionError(name, `is unknown; the root lists ${known.map((each) => each.name).join(', ')}`);
       }
-      if (!missing.delete(section)) throw refusedSection(name, 'was given twice');
+      if (!missing.delete(section)) throw sectionError(name, 'was given twice');
       await this.#importSection(section, items);
     }
     const [absent] = missing;
-    if (absent !== undefined) throw refusedSection(absent.name, 'is missing');
-    this.#add(this.#anchor.root, this.#rootChunk);
-    await this.#put();
-    await this.#writing;
-    this.#report('installing');
+    if (absent !== undefined) throw sectionError(absent.name, 'is missing');
+    this.#addChunk(this.#anchor.root, this.#rootChunk);
+    await this.#flushBatch();
+    await this.#pendingPut;
+    this.#reportProgress('installing');
     await this.#context.install(this.#anchor);
   }
 
   async #importSection(section: Section, items: ImportedSection[1]): Promise<void> {
     const differs = (how: string): SmaltiError =>
-      refusedSection(section.name, `does not match its hash in the agreed root: ${how}`);
+      sectionError(section.name, `does not match its hash in the agreed root: ${how}`);
     let builtBytes = 0;
     const builder = new TreeBuilder(this.#root.format, this.#context.hasher, ({ name, bytes }) => {
       builtBytes += bytes.length;
       // A source that never ends must not fill the disk.
       if (builtBytes > section.bytes) throw differs(`its chunks exceed ${section.bytes} bytes`);
-      this.#add(name, bytes);
+      this.#addChunk(name, bytes);
     });
     let previous: Uint8Array | null = null;
     for await (const item of items) {
@@ -162,9 +165,9 @@ class CheckpointImport {
       const key = checkedKey(section.name, item, previous);
       previous = key;
       for (const _ of builder.add({ key, value: item.value })) {
-        if (this.#batchBytes >= PUT_BYTES) await this.#put();
+        if (this.#batchBytes >= PUT_BYTES) await this.#flushBatch();
       }
-      if (this.#batchBytes >= PUT_BYTES) await this.#put();
+      if (this.#batchBytes >= PUT_BYTES) await this.#flushBatch();
     }
     if (builder.items !== section.items) {
       throw differs(`it has ${builder.items} items instead of ${section.items}`);
@@ -174,7 +177,7 @@ class CheckpointImport {
   }
 
   /** Adds a chunk to the batch even if the store has it, because the lease protects only chunks that are put. */
-  #add(name: ChunkName, bytes: Uint8Array): void {
+  #addChunk(name: ChunkName, bytes: Uint8Array): void {
     this.#batch.set(name, bytes);
     this.#batchBytes += bytes.length;
     this.#remainingBytes -= bytes.length;
@@ -182,20 +185,20 @@ class CheckpointImport {
   }
 
   /** Waits for the previous put, and starts the next. */
-  async #put(): Promise<void> {
-    await this.#writing;
-    this.#report('importing');
+  async #flushBatch(): Promise<void> {
+    await this.#pendingPut;
+    this.#reportProgress('importing');
     const batch = this.#batch;
     this.#batch = new Map();
     this.#batchBytes = 0;
-    this.#writing = this.#promises.make((settle) => this.#snapshots.put(batch, (error) => settle(error)));
+    this.#pendingPut = this.#promises.make((settle) => this.#snapshots.put(batch, (error) => settle(error)));
   }
 
   /**
    * Continues from the session's last report, because the runtime sees progress only in a `bytesDone` above all earlier ones. Bytes count
    * before their section is verified, because a large section takes longer than the runtime waits for progress.
    */
-  #report(phase: string): void {
+  #reportProgress(phase: string): void {
     const context = this.#context;
     const last = lastReports.get(context) ?? { bytesDone: 0, partsReused: 0, peers: [], sources: new Map() };
     const bytesDone = last.bytesDone + this.#unreportedBytes;
@@ -214,10 +217,10 @@ function verifyRoot(anchor: Anchor, rootChunk: Uint8Array, { hasher }: ImportCon
   try {
     root = openRoot(anchor.root, rootChunk, hasher);
   } catch (error) {
-    throw error instanceof DamagedChunk ? refused(`${mismatch}: ${error.message}`) : error;
+    throw error instanceof DamagedChunk ? refusedError(`${mismatch}: ${error.message}`) : error;
   }
   if (root.anchor.index !== anchor.at.index || root.anchor.term !== anchor.at.term) {
-    throw refused(`${mismatch}: it was taken at ${showCursor(root.anchor)}`);
+    throw refusedError(`${mismatch}: it was taken at ${showCursor(root.anchor)}`);
   }
   return root;
 }
@@ -225,19 +228,19 @@ function verifyRoot(anchor: Anchor, rootChunk: Uint8Array, { hasher }: ImportCon
 /** Validates an item, and returns a copy of its key, which must outlast the source's buffer. */
 function checkedKey(section: string, item: SnapshotItem, previous: Uint8Array | null): Uint8Array {
   if (!ArrayBuffer.isView(item?.key) || !ArrayBuffer.isView(item.value)) {
-    throw refusedSection(section, 'has an item whose key or value is not a Uint8Array');
+    throw sectionError(section, 'has an item whose key or value is not a Uint8Array');
   }
   if (previous !== null && compareBytes(previous, item.key) >= 0) {
     const [key, before] = [item.key, previous].map((bytes) => toHex(bytes.subarray(0, 40)));
-    throw refusedSection(section, `has items out of order: key 0x${key} came after 0x${before}`);
+    throw sectionError(section, `has items out of order: key 0x${key} came after 0x${before}`);
   }
   return new Uint8Array(item.key);
 }
 
-function refusedSection(section: string, problem: string): SmaltiError {
-  return refused(`section ${JSON.stringify(section)} ${problem}`, { section });
+function sectionError(section: string, problem: string): SmaltiError {
+  return refusedError(`section ${JSON.stringify(section)} ${problem}`, { section });
 }
 
-function refused(reason: string, details: Readonly<Record<string, unknown>> = {}): SmaltiError {
+function refusedError(reason: string, details: Readonly<Record<string, unknown>> = {}): SmaltiError {
   return new SmaltiError('SYNC_REFUSED', `cannot import the checkpoint: ${reason}`, { details });
 }

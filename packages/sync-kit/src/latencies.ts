@@ -3,13 +3,13 @@ const SAMPLES = 128;
 /** Keeps the last 128 response times. */
 export class Latencies {
   readonly #samples: number[] = [];
-  #at = 0;
+  #nextSlot = 0;
   /** The sorted samples, or null after a new sample. They are cached because percentiles are read on every event loop turn. */
   #sorted: readonly number[] | null = null;
 
   record(ms: number): void {
-    this.#samples[this.#at] = ms;
-    this.#at = (this.#at + 1) % SAMPLES;
+    this.#samples[this.#nextSlot] = ms;
+    this.#nextSlot = (this.#nextSlot + 1) % SAMPLES;
     this.#sorted = null;
   }
 

@@ -2,9 +2,9 @@
 export class RateMeter {
   readonly #decayMs: number;
   #total = 0;
-  #at: number | null = null;
-  #perMs = 0;
-  #seenMs = 0;
+  #lastSampleAt: number | null = null;
+  #ratePerMs = 0;
+  #observedMs = 0;
 
   /** @param memoryMs default: 5,000. */
   constructor(memoryMs = 5_000) {
@@ -13,17 +13,17 @@ export class RateMeter {
 
   /** Records the total at time `now`. A total that has decreased becomes the new baseline. */
   record(total: number, now: number): void {
-    if (this.#at === null || total < this.#total) {
-      this.#at = now;
+    if (this.#lastSampleAt === null || total < this.#total) {
+      this.#lastSampleAt = now;
       this.#total = total;
       return;
     }
-    const passed = now - this.#at;
+    const passed = now - this.#lastSampleAt;
     if (passed <= 0) return;
     const weight = 1 - Math.exp(-passed / this.#decayMs);
-    this.#perMs += ((total - this.#total) / passed - this.#perMs) * weight;
-    this.#seenMs += passed;
-    this.#at = now;
+    this.#ratePerMs += ((total - this.#total) / passed - this.#ratePerMs) * weight;
+    this.#observedMs += passed;
+    this.#lastSampleAt = now;
     this.#total = total;
   }
 
@@ -31,7 +31,7 @@ export class RateMeter {
   remainingMs(left: number): number | null {
     if (left <= 0) return 0;
     // The average starts at zero, so correct its bias while the observed time is short.
-    const seen = 1 - Math.exp(-this.#seenMs / this.#decayMs);
-    return this.#perMs > 0 ? Math.round((left * seen) / this.#perMs) : null;
+    const seen = 1 - Math.exp(-this.#observedMs / this.#decayMs);
+    return this.#ratePerMs > 0 ? Math.round((left * seen) / this.#ratePerMs) : null;
   }
 }

@@ -38,9 +38,9 @@ const MIN_FAST_RESPONSE_BYTES = 64 * 1024;
 export class RequestTable {
   readonly #timeouts: RequestTimeouts;
   readonly #latencies = new Latencies();
-  readonly #live = new Map<number, Request>();
-  readonly #late = new Map<number, Request>();
-  readonly #hedged = new Set<number>();
+  readonly #liveRequests = new Map<number, Request>();
+  readonly #lateRequests = new Map<number, Request>();
+  readonly #hedgedIds = new Set<number>();
   readonly #lastResponseAt = new Map<PeerId, number>();
   readonly #arrivingAt = new Map<PeerId, number>();
   /** When the request was sent that each peer's latest large response answered. */
@@ -53,13 +53,13 @@ export class RequestTable {
 
   /** The requests in flight, in the order they were sent. */
   get live(): readonly Request[] {
-    return [...this.#live.values()];
+    return [...this.#liveRequests.values()];
   }
 
   /** The maximum total size of the responses to requests in flight. */
   get bytes(): number {
     let bytes = 0;
-    for (const request of this.#live.values()) bytes += request.bytes;
+    for (const request of this.#liveRequests.values()) bytes += request.bytes;
     return bytes;
   }
 
@@ -70,17 +70,17 @@ export class RequestTable {
 
   /** Returns the number of requests in flight to a peer. */
   inFlight(peer: PeerId): number {
-    return count(this.#live.values(), peer);
+    return countForPeer(this.#liveRequests.values(), peer);
   }
 
   /** Returns the number of late (timed-out) requests that a peer may still answer. */
   late(peer: PeerId): number {
-    return count(this.#late.values(), peer);
+    return countForPeer(this.#lateRequests.values(), peer);
   }
 
   /** Returns true if the peer has a late (timed-out) request for `position` that was sent after `since`. */
   owes(peer: PeerId, position: number, since: number): boolean {
-    for (const { span, sentAt, ...request } of this.#late.values()) {
+    for (const { span, sentAt, ...request } of this.#lateRequests.values()) {
       if (request.peer === peer && sentAt > since && holds(span, position)) return true;
     }
     return false;
@@ -88,15 +88,15 @@ export class RequestTable {
 
   add(request: Omit<Request, 'id' | 'hedgeOf'>, hedgeOf: number | null = null): Request {
     const added: Request = { ...request, id: ++this.#lastId, hedgeOf };
-    this.#live.set(added.id, added);
+    this.#liveRequests.set(added.id, added);
     // Allow at most two requests per span. A third would only add to the load that is slowing the first two.
-    if (hedgeOf !== null) this.#hedged.add(hedgeOf).add(added.id);
+    if (hedgeOf !== null) this.#hedgedIds.add(hedgeOf).add(added.id);
     return added;
   }
 
   /** Returns the request with this id, whether in flight or timed out. Returns undefined if it was answered, dropped or never made. */
   find(id: number): Request | undefined {
-    return this.#live.get(id) ?? this.#late.get(id);
+    return this.#liveRequests.get(id) ?? this.#lateRequests.get(id);
   }
 
   /**
@@ -112,7 +112,7 @@ export class RequestTable {
   /** Records a response of `bytes` bytes. Returns true if the request had not timed out. */
   answered(request: Request, now: number, bytes = 0): boolean {
     if (bytes >= MIN_FAST_RESPONSE_BYTES) this.#largeRequestAt.set(request.peer, request.sentAt);
-    const inTime = this.#live.has(request.id);
+    const inTime = this.#liveRequests.has(request.id);
     this.#forget(request.id);
     this.#lastResponseAt.set(request.peer, now);
     this.#latencies.record(now - request.sentAt);
@@ -121,7 +121,7 @@ export class RequestTable {
 
   /** Marks the requests that have timed out as late, and returns them. */
   expire(now: number): Request[] {
-    for (const [id, request] of this.#late) {
+    for (const [id, request] of this.#lateRequests) {
       if (now - request.sentAt >= this.#timeouts.capMs && now >= this.#arrivingUntil(request.peer))
         this.#forget(id);
     }
@@ -140,7 +140,7 @@ export class RequestTable {
   /** Removes all requests to a peer that will not answer. Returns those that were in flight. */
   drop(peer: PeerId): Request[] {
     const dropped = this.live.filter((request) => request.peer === peer);
-    for (const request of [...dropped, ...this.#late.values()]) {
+    for (const request of [...dropped, ...this.#lateRequests.values()]) {
       if (request.peer === peer) this.#forget(request.id);
     }
     this.#lastResponseAt.delete(peer);
@@ -151,10 +151,10 @@ export class RequestTable {
 
   /** Returns the requests that are slow enough to hedge, oldest first. */
   worthHedging(now: number): Request[] {
-    const after = this.#hedgeAfter();
+    const after = this.#hedgeDelayMs();
     return this.live.filter(
       (request) =>
-        now - request.sentAt >= after && !this.#hedged.has(request.id) && this.#mayHedge(request, now),
+        now - request.sentAt >= after && !this.#hedgedIds.has(request.id) && this.#mayHedge(request, now),
     );
   }
 
@@ -172,18 +172,18 @@ export class RequestTable {
 
   /** Returns the next time at which a request times out or becomes worth hedging, or null. */
   nextAt(now: number): number | null {
-    const after = this.#hedgeAfter();
+    const after = this.#hedgeDelayMs();
     let next: number | null = null;
-    for (const request of this.#live.values()) {
+    for (const request of this.#liveRequests.values()) {
       const hedgeAt = request.sentAt + after;
-      const hedging = !this.#hedged.has(request.id) && hedgeAt > now;
+      const hedging = !this.#hedgedIds.has(request.id) && hedgeAt > now;
       const at = hedging ? Math.min(hedgeAt, this.#deadline(request)) : this.#deadline(request);
       if (next === null || at < next) next = at;
     }
     return next;
   }
 
-  #hedgeAfter(): number {
+  #hedgeDelayMs(): number {
     return Math.max(this.#timeouts.hedgeMs, 4 * (this.#latencies.percentile(0.95) ?? 0));
   }
 
@@ -204,25 +204,26 @@ export class RequestTable {
 
   #makeLate(request: Request): void {
     this.#forget(request.id);
-    this.#late.set(request.id, request);
-    for (const id of this.#late.keys()) {
-      if (this.#late.size <= MAX_LATE) break;
-      this.#late.delete(id);
+    this.#lateRequests.set(request.id, request);
+    for (const id of this.#lateRequests.keys()) {
+      if (this.#lateRequests.size <= MAX_LATE) break;
+      this.#lateRequests.delete(id);
     }
   }
 
   #forget(id: number): void {
     const request = this.find(id);
-    this.#live.delete(id);
-    this.#late.delete(id);
-    this.#hedged.delete(id);
+    this.#liveRequests.delete(id);
+    this.#lateRequests.delete(id);
+    this.#hedgedIds.delete(id);
     // The other request of the hedged pair is now alone, so it may be hedged again.
-    const twin = request?.hedgeOf ?? [...this.#live.values()].find(({ hedgeOf }) => hedgeOf === id)?.id;
-    if (twin !== undefined) this.#hedged.delete(twin);
+    const twin =
+      request?.hedgeOf ?? [...this.#liveRequests.values()].find(({ hedgeOf }) => hedgeOf === id)?.id;
+    if (twin !== undefined) this.#hedgedIds.delete(twin);
   }
 }
 
-function count(requests: Iterable<Request>, peer: PeerId): number {
+function countForPeer(requests: Iterable<Request>, peer: PeerId): number {
   let found = 0;
   for (const request of requests) if (request.peer === peer) found++;
   return found;

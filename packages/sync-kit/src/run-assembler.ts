@@ -22,25 +22,25 @@ interface BufferedRun<Item> extends Run<Item> {
  * no other item counts towards the limit.
  */
 export class RunAssembler<Item> {
-  readonly #budget: number;
+  readonly #budgetBytes: number;
   readonly #sizeOf: (item: Item) => number;
   /** The buffered runs, in ascending order. */
-  #held: BufferedRun<Item>[] = [];
-  #next: number;
+  #bufferedRuns: BufferedRun<Item>[] = [];
+  #nextIndex: number;
   #heldBytes = 0;
   #takenBytes = 0;
   #peakBytes = 0;
 
   /** @param budget in bytes, as `sizeOf` counts them. */
   constructor(next: number, budget: number, sizeOf: (item: Item) => number) {
-    this.#next = next;
-    this.#budget = budget;
+    this.#nextIndex = next;
+    this.#budgetBytes = budget;
     this.#sizeOf = sizeOf;
   }
 
   /** The position that is taken next. */
   get next(): number {
-    return this.#next;
+    return this.#nextIndex;
   }
 
   /** The bytes that are buffered, plus the bytes that were taken and not yet released. */
@@ -60,12 +60,12 @@ export class RunAssembler<Item> {
 
   /** The buffered ranges, in ascending order. */
   get spans(): readonly Span[] {
-    return this.#held.map(({ first, last }) => ({ first, last }));
+    return this.#bufferedRuns.map(({ first, last }) => ({ first, last }));
   }
 
   /** Returns the item at `position`, if it is buffered. */
   at(position: number): Item | undefined {
-    const run = this.#held.find(({ first, last }) => position >= first && position <= last);
+    const run = this.#bufferedRuns.find(({ first, last }) => position >= first && position <= last);
     return run?.items[position - run.first];
   }
 
@@ -74,11 +74,11 @@ export class RunAssembler<Item> {
    * the number of items added.
    */
   offer({ first, items, source }: Run<Item>): number {
-    const whole = { first: Math.max(first, this.#next), last: first + items.length - 1 };
+    const whole = { first: Math.max(first, this.#nextIndex), last: first + items.length - 1 };
     let added = 0;
     for (const hole of holesOf(whole, this.spans)) {
       const wanted = items.slice(hole.first - first, hole.last - first + 1);
-      const fitting = this.#fit(hole.first, wanted);
+      const fitting = this.#prefixThatFits(hole.first, wanted);
       if (fitting.items.length > 0) this.#insert({ ...fitting, first: hole.first, source });
       added += fitting.items.length;
       if (fitting.items.length < wanted.length) break;
@@ -88,26 +88,26 @@ export class RunAssembler<Item> {
 
   /** Returns the run at `next`, if it is buffered. */
   peek(): Run<Item> | undefined {
-    const run = this.#held[0];
-    return run?.first === this.#next ? run : undefined;
+    const run = this.#bufferedRuns[0];
+    return run?.first === this.#nextIndex ? run : undefined;
   }
 
   /** Takes the run at `next`; its bytes count towards the limit until they are released. */
   take(): { readonly run: Run<Item>; readonly bytes: number } | undefined {
-    const run = this.#held[0];
-    if (run?.first !== this.#next) return undefined;
-    this.#held.shift();
+    const run = this.#bufferedRuns[0];
+    if (run?.first !== this.#nextIndex) return undefined;
+    this.#bufferedRuns.shift();
     this.#heldBytes -= run.bytes;
     this.#takenBytes += run.bytes;
-    this.#next = run.last + 1;
+    this.#nextIndex = run.last + 1;
     return { run, bytes: run.bytes };
   }
 
   /** Drops the run at `next`, for example because it has turned out to be invalid. */
   discard(): void {
-    const run = this.#held[0];
-    if (run?.first !== this.#next) return;
-    this.#held.shift();
+    const run = this.#bufferedRuns[0];
+    if (run?.first !== this.#nextIndex) return;
+    this.#bufferedRuns.shift();
     this.#heldBytes -= run.bytes;
   }
 
@@ -118,9 +118,9 @@ export class RunAssembler<Item> {
 
   /** Sets `next`. Moving forwards drops the items before it. Move backwards to refetch after a rejected append. */
   moveTo(next: number): void {
-    this.#next = next;
-    const held = this.#held;
-    this.#held = [];
+    this.#nextIndex = next;
+    const held = this.#bufferedRuns;
+    this.#bufferedRuns = [];
     this.#heldBytes = 0;
     for (const run of held) {
       if (run.last < next) continue;
@@ -135,16 +135,19 @@ export class RunAssembler<Item> {
   }
 
   /** Returns the longest prefix of the items that fits. */
-  #fit(first: number, items: readonly Item[]): { readonly items: readonly Item[]; readonly bytes: number } {
+  #prefixThatFits(
+    first: number,
+    items: readonly Item[],
+  ): { readonly items: readonly Item[]; readonly bytes: number } {
     const all = this.#totalBytes(items);
     this.#evictToFit(first, all);
-    if (this.bytes + all <= this.#budget) return { items, bytes: all };
+    if (this.bytes + all <= this.#budgetBytes) return { items, bytes: all };
     let count = 0;
     let bytes = 0;
     for (const item of items) {
       const size = this.#sizeOf(item);
-      const alone = first === this.#next && count === 0 && this.bytes === 0;
-      if (this.bytes + bytes + size > this.#budget && !alone) break;
+      const alone = first === this.#nextIndex && count === 0 && this.bytes === 0;
+      if (this.bytes + bytes + size > this.#budgetBytes && !alone) break;
       count++;
       bytes += size;
     }
@@ -152,17 +155,21 @@ export class RunAssembler<Item> {
   }
 
   #evictToFit(first: number, bytes: number): void {
-    for (let last = this.#held.at(-1); last !== undefined && last.first > first; last = this.#held.at(-1)) {
-      if (this.bytes + bytes <= this.#budget) return;
-      this.#held.pop();
+    for (
+      let last = this.#bufferedRuns.at(-1);
+      last !== undefined && last.first > first;
+      last = this.#bufferedRuns.at(-1)
+    ) {
+      if (this.bytes + bytes <= this.#budgetBytes) return;
+      this.#bufferedRuns.pop();
       this.#heldBytes -= last.bytes;
     }
   }
 
   #insert(run: Omit<BufferedRun<Item>, 'last'>): void {
-    const after = this.#held.findIndex(({ first }) => first > run.first);
+    const after = this.#bufferedRuns.findIndex(({ first }) => first > run.first);
     const held = { ...run, last: run.first + run.items.length - 1 };
-    this.#held.splice(after === -1 ? this.#held.length : after, 0, held);
+    this.#bufferedRuns.splice(after === -1 ? this.#bufferedRuns.length : after, 0, held);
     this.#heldBytes += run.bytes;
     this.#peakBytes = Math.max(this.#peakBytes, this.bytes);
   }

@@ -30,7 +30,7 @@ function refuse(why: string): never {
   throw new DecodeError(why, 0);
 }
 
-function atMost(limit: number, list: readonly unknown[], what: string): void {
+function checkCount(limit: number, list: readonly unknown[], what: string): void {
   if (list.length > limit) refuse(`${list.length} ${what}, at most ${limit} are allowed`);
 }
 
@@ -40,10 +40,10 @@ function checkQuestionSize({ bytes }: { readonly bytes: Uint8Array }): void {
 }
 
 const CHECKS: Checks = {
-  forward: ({ envelopes }) => atMost(MAX_FORWARDED, envelopes, 'forwarded commands'),
-  syncOffers: ({ offers }) => atMost(MAX_OFFERS, offers, 'offered strategies'),
-  memberRequest: ({ changes }) => atMost(MAX_MEMBER_CHANGES, changes, 'changes'),
-  memberReply: ({ addresses }) => atMost(MAX_ADDRESSES, addresses, 'addresses'),
+  forward: ({ envelopes }) => checkCount(MAX_FORWARDED, envelopes, 'forwarded commands'),
+  syncOffers: ({ offers }) => checkCount(MAX_OFFERS, offers, 'offered strategies'),
+  memberRequest: ({ changes }) => checkCount(MAX_MEMBER_CHANGES, changes, 'changes'),
+  memberReply: ({ addresses }) => checkCount(MAX_ADDRESSES, addresses, 'addresses'),
 
   catchUp({ rowFirsts: { length }, rowTerms, anchorRoot }) {
     if (length !== rowTerms.length || length > MAX_TERM_ROWS) {
@@ -64,7 +64,7 @@ const CHECKS: Checks = {
   greeting({ knownMark, knownNonce, founders }) {
     if (knownNonce.length !== (knownMark === 0 ? 0 : NONCE_BYTES))
       refuse(`a hello message with mark ${knownMark} and a nonce of ${knownNonce.length} bytes`);
-    atMost(MAX_MEMBERS, founders, 'founders');
+    checkCount(MAX_MEMBERS, founders, 'founders');
   },
 
   mark({ number, nonce, of }) {

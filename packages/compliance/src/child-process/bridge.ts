@@ -27,18 +27,18 @@ function writeReply(reply: Reply): void {
   Atomics.notify(mailbox.state, 0);
 }
 
-let thrown: string | null = null;
+let childErrorText: string | null = null;
 child.on('message', (message) => {
-  if (thrown !== null) return;
+  if (childErrorText !== null) return;
   const reply = message as Reply;
   if (reply.type === 'threw') {
-    thrown = reply.text;
+    childErrorText = reply.text;
     child.kill('SIGKILL');
   } else if (reply.type === 'answer') writeReply(reply);
   else parentPort?.postMessage(reply);
 });
 child.on('exit', (code, signal) => {
-  const how = thrown === null ? `exited with ${signal ?? code}` : `threw ${thrown}`;
+  const how = childErrorText === null ? `exited with ${signal ?? code}` : `threw ${childErrorText}`;
   const reply: Reply = { type: 'exited', how };
   // Also wake a caller that is blocked on a reply.
   writeReply(reply);

@@ -50,12 +50,12 @@ export function serveLogStore(store: ServedLogStore | OpenLogStore): void {
   process.on('disconnect', () => process.exit());
   // The parent kills this process when it receives the error, so the error always arrives before the exit.
   process.on('uncaughtException', (error) => sendReply({ type: 'threw', text: inspect(error) }));
-  open(store, JSON.parse(process.argv[2] ?? '{}') as ChildOptions).then(serve, (error: unknown) =>
+  openServedStore(store, JSON.parse(process.argv[2] ?? '{}') as ChildOptions).then(serve, (error: unknown) =>
     sendReply({ type: 'refused', error: packError(error) }),
   );
 }
 
-async function open(
+async function openServedStore(
   store: ServedLogStore | OpenLogStore,
   { directory, node, options }: ChildOptions,
 ): Promise<LogStore> {

@@ -2,7 +2,7 @@ import type { GroupLog, HardState, LogStore } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { check } from '../suite/expect.ts';
 import { NODE, testGroupId } from './entries.ts';
-import { formatHardState, type LogStoreFixture } from './fixture.ts';
+import { hardStateTuple, type LogStoreFixture } from './fixture.ts';
 import { applyChange, type Change, EMPTY, formatEntry, formatLog, type GroupState, submit } from './model.ts';
 
 /** Tracks the changes to one group's log since the store was opened. */
@@ -10,8 +10,8 @@ export class ExpectedLog {
   /** The states after 0, 1, 2, … submitted changes. */
   #states: GroupState[];
   /** The number of changes that have completed. */
-  #completed = 0;
-  #submitted: Change[] = [];
+  #completedCount = 0;
+  #submittedChanges: Change[] = [];
 
   constructor(state: GroupState) {
     this.#states = [state];
@@ -22,19 +22,19 @@ export class ExpectedLog {
   }
 
   get inFlight(): number {
-    return this.#states.length - 1 - this.#completed;
+    return this.#states.length - 1 - this.#completedCount;
   }
 
   /** Submits a change, and checks that changes complete in order and without errors. */
   submit(log: GroupLog, change: Change, problems: string[]): void {
     this.#states.push(applyChange(this.current, change));
-    this.#submitted.push(change);
+    this.#submittedChanges.push(change);
     const number = this.#states.length - 1;
     submit(log, change, (error) => {
       if (error !== null) problems.push(`change ${number} failed: ${error.code}: ${error.message}`);
-      if (number !== this.#completed + 1)
-        problems.push(`change ${number} completed after change ${this.#completed}`);
-      this.#completed = number;
+      if (number !== this.#completedCount + 1)
+        problems.push(`change ${number} completed after change ${this.#completedCount}`);
+      this.#completedCount = number;
     });
   }
 
@@ -46,22 +46,22 @@ export class ExpectedLog {
   async checkRecovered(fixture: LogStoreFixture, log: GroupLog): Promise<void> {
     const entries = await fixture.readAll(log);
     const found = formatLog(log.base, entries);
-    const allowed = this.#states.slice(this.#completed);
+    const allowed = this.#states.slice(this.#completedCount);
     const match = allowed.find(({ base, entries }) => formatLog(base, entries) === found);
     check(match !== undefined, this.#describeMismatch(found, allowed));
     const hardState = this.#recoverHardState(log.hardState, allowed);
     // Check through the log's getters that the configurations match the recovered entries.
     fixture.expectVisible(log, match);
     this.#states = [{ ...match, hardState }];
-    this.#completed = 0;
-    this.#submitted = [];
+    this.#completedCount = 0;
+    this.#submittedChanges = [];
   }
 
   #recoverHardState(found: HardState, allowed: readonly GroupState[]): HardState {
-    const shown = (hardState: HardState): string => JSON.stringify(formatHardState(hardState).slice(0, 2));
+    const shown = (hardState: HardState): string => JSON.stringify(hardStateTuple(hardState).slice(0, 2));
     const states = allowed.map(({ hardState }) => hardState);
     const ballot = states.some((state) => shown(state) === shown(found));
-    const words = states.map((state) => JSON.stringify(formatHardState(state))).join(' or ');
+    const words = states.map((state) => JSON.stringify(hardStateTuple(state))).join(' or ');
     check(
       ballot,
       `term and vote are ${shown(found)} after a crash, but the allowed values are ${words} (H5)`,
@@ -75,7 +75,7 @@ export class ExpectedLog {
 
   #describeMismatch(found: string, allowed: readonly GroupState[]): string {
     const lines = allowed.map((state, i) => {
-      const change = i === 0 ? null : this.#submitted[this.#completed + i - 1];
+      const change = i === 0 ? null : this.#submittedChanges[this.#completedCount + i - 1];
       return `  ${formatLog(state.base, state.entries)}${change ? ` (after a ${describeChange(change)} in flight)` : ''}`;
     });
     return `after a crash the log is\n  ${found}\nbut the allowed logs are\n${lines.join('\n')}`;
@@ -86,7 +86,7 @@ export class ExpectedLog {
 export class CrashRun {
   readonly random: SimRandom;
   readonly #fixture: LogStoreFixture;
-  readonly #groups: ExpectedLog[];
+  readonly #expectedLogs: ExpectedLog[];
   readonly #problems: string[] = [];
   #logs: GroupLog[] = [];
   #store: LogStore | undefined;
@@ -94,16 +94,16 @@ export class CrashRun {
   constructor(fixture: LogStoreFixture, seed: number, groups: number) {
     this.random = new SimRandom(`crash run ${seed}`);
     this.#fixture = fixture;
-    this.#groups = Array.from({ length: groups }, () => new ExpectedLog(EMPTY));
+    this.#expectedLogs = Array.from({ length: groups }, () => new ExpectedLog(EMPTY));
   }
 
   /** Returns a group's state, including all submitted changes. */
   state(group: number): GroupState {
-    return (this.#groups[group] as ExpectedLog).current;
+    return (this.#expectedLogs[group] as ExpectedLog).current;
   }
 
   get inFlight(): number {
-    return this.#groups.reduce((sum, { inFlight }) => sum + inFlight, 0);
+    return this.#expectedLogs.reduce((sum, { inFlight }) => sum + inFlight, 0);
   }
 
   /** Opens the store, and checks that the recovered contents are a state that the contract allows. */
@@ -116,7 +116,7 @@ export class CrashRun {
       'the incarnation is different after a crash',
     );
     this.#logs = [];
-    for (const [number, expected] of this.#groups.entries()) {
+    for (const [number, expected] of this.#expectedLogs.entries()) {
       const log = await this.#fixture.openGroup(this.#store, testGroupId(number));
       await expected.checkRecovered(this.#fixture, log);
       this.#logs.push(log);
@@ -124,7 +124,7 @@ export class CrashRun {
   }
 
   submit(group: number, change: Change): void {
-    (this.#groups[group] as ExpectedLog).submit(this.#logs[group] as GroupLog, change, this.#problems);
+    (this.#expectedLogs[group] as ExpectedLog).submit(this.#logs[group] as GroupLog, change, this.#problems);
   }
 
   /** Runs exactly until all submitted changes have completed. */

@@ -77,8 +77,8 @@ export class LogStoreFixture {
   async expect(log: GroupLog, state: GroupState): Promise<void> {
     this.expectVisible(log, state);
     same(
-      formatHardState(log.hardState),
-      formatHardState(state.hardState),
+      hardStateTuple(log.hardState),
+      hardStateTuple(state.hardState),
       'the hard state (term, vote, commit, doubt)',
     );
     same(formatLog(log.base, await this.readAll(log)), formatLog(state.base, state.entries), 'the log');
@@ -117,7 +117,7 @@ export class LogStoreFixture {
 }
 
 /** Returns the hard state as an array, so that comparisons ignore key order. */
-export function formatHardState({ term, vote, commit, doubt }: HardState): unknown[] {
+export function hardStateTuple({ term, vote, commit, doubt }: HardState): unknown[] {
   return [term, vote, commit, doubt];
 }
 

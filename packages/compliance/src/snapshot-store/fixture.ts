@@ -64,7 +64,7 @@ export class SnapshotStoreFixture {
 
   /** Asserts that the store has exactly these manifests. */
   expectManifests(store: SnapshotStore, manifests: readonly Manifest[]): void {
-    same(store.manifests().map(showManifest), manifests.map(showManifest), 'the manifests, oldest first');
+    same(store.manifests().map(manifestTuple), manifests.map(manifestTuple), 'the manifests, oldest first');
   }
 
   /** Submits an operation and runs until it calls back. The callback must run once, and not synchronously. */
@@ -84,6 +84,6 @@ export class SnapshotStoreFixture {
   }
 }
 
-function showManifest({ anchor, root, format, bytes, agreed }: Manifest): unknown[] {
+function manifestTuple({ anchor, root, format, bytes, agreed }: Manifest): unknown[] {
   return [anchor.index, anchor.term, root, format, bytes, agreed];
 }

@@ -3,9 +3,9 @@ import { CheckedMachine, checkDescriptor, decodeTrusted, versionsOf } from '@sma
 import { SimRandom } from '@smalti/simulator';
 import {
   checkDecodesOrThrows,
+  checkRejectsRandomBytes,
+  checkRoundTrip,
   damagedVariants,
-  rejectsRandomBytes,
-  roundTrips,
 } from '../suite/codec-checks.ts';
 import { check, same } from '../suite/expect.ts';
 import type { MachineCase } from './case-list.ts';
@@ -232,11 +232,11 @@ export const basicCases: readonly MachineCase[] = [
       const replica = new Replica(factory);
       const { commands, queries, results } = replica.machine;
       for (let i = 0; i < 100; i++) {
-        roundTrips(commands, commands.encode(factory.command(random)), 'a command');
-        roundTrips(withTrustedDecoding(queries), queries.encode(factory.query(random)), 'a query');
+        checkRoundTrip(commands, commands.encode(factory.command(random)), 'a command');
+        checkRoundTrip(withTrustedDecoding(queries), queries.encode(factory.query(random)), 'a query');
       }
       replica.run(randomHistory(factory, seed, HISTORY_STEPS), (_, result) => {
-        roundTrips(withTrustedDecoding(results), results.encode(result as never), 'a result');
+        checkRoundTrip(withTrustedDecoding(results), results.encode(result as never), 'a result');
       });
     },
   },
@@ -253,7 +253,7 @@ export const basicCases: readonly MachineCase[] = [
         const query = queries.encode(factory.query(random));
         for (const worse of damagedVariants(query, random)) checkDecodesOrThrows(queries, worse);
       }
-      rejectsRandomBytes(commands, random);
+      checkRejectsRandomBytes(commands, random);
     },
   },
   {

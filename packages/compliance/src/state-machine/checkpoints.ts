@@ -27,7 +27,7 @@ export class Checkpoints {
   /** While this is true, no chunk can be read. */
   isUnreadable = false;
   readonly #chunks = new Map<ChunkName, Uint8Array>();
-  readonly #opened: CheckpointView[] = [];
+  readonly #openedViews: CheckpointView[] = [];
   readonly #manifests: Manifest[] = [];
 
   constructor(cacheBytes: number) {
@@ -41,7 +41,7 @@ export class Checkpoints {
 
   /** The number of views that have not been released. */
   get openViews(): number {
-    return this.#opened.filter(isOpen).length;
+    return this.#openedViews.filter(isOpen).length;
   }
 
   /** Stores the items. Those in the spans of a view are not read. A private checkpoint gets no manifest. */
@@ -58,7 +58,7 @@ export class Checkpoints {
   /** @param isRepair true if `changesSince` must return null. */
   open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
     const view = this.views.open(checkpoint, isRepair);
-    this.#opened.push(view);
+    this.#openedViews.push(view);
     return view;
   }
 }

@@ -16,7 +16,7 @@ import { Checkpoints, isOpen } from './checkpoints.ts';
 import type { StateMachineFactory } from './factory.ts';
 import type { Step } from './history.ts';
 
-const QUERIES = 100;
+const QUERY_COUNT = 100;
 const MAX_FINISHING_CALLS = 100_000;
 /** A cache that holds all chunks of a test. */
 export const CACHE_BYTES = 1 << 24;
@@ -85,7 +85,7 @@ export class Replica<C, Q, R> {
   /** Renders all observable state as text. */
   render(seed: number): string {
     const random = new SimRandom(`queries ${seed}`);
-    const answers = Array.from({ length: QUERIES }, () => this.#runQuery(this.#factory.query(random)));
+    const answers = Array.from({ length: QUERY_COUNT }, () => this.#runQuery(this.#factory.query(random)));
     const deadline = this.machine.nextDeadline?.() ?? null;
     const items = this.#factory.abilities.includes('snapshot') ? this.items().map(formatItem) : [];
     return JSON.stringify([answers, deadline, items]);

@@ -14,7 +14,7 @@ function olderFactory(factory: AnyMachineFactory): AnyMachineFactory {
 }
 
 /** Generates a log of the older release's commands, at the newest version that the older release supports. */
-function oldLog(older: AnyMachineFactory, seed: number): Step[] {
+function olderReleaseLog(older: AnyMachineFactory, seed: number): Step[] {
   const { newest: version } = versionsOf(older.create());
   return randomHistory(older, seed, HISTORY_STEPS).map(({ command, context }) => ({
     command,
@@ -55,7 +55,7 @@ export const versionCases: readonly MachineCase[] = [
     run(factory, seed) {
       const older = olderFactory(factory);
       const [old, young] = [new Replica(older), new Replica(factory)];
-      for (const [i, step] of oldLog(older, seed).entries()) {
+      for (const [i, step] of olderReleaseLog(older, seed).entries()) {
         same(
           young.run([step]),
           old.run([step]),
@@ -78,7 +78,7 @@ export const versionCases: readonly MachineCase[] = [
     seeded: true,
     run(factory, seed) {
       const older = olderFactory(factory);
-      const steps = oldLog(older, seed);
+      const steps = olderReleaseLog(older, seed);
       const [old, long, joiner] = [new Replica(older), new Replica(factory), new Replica(factory)];
       const half = steps.slice(0, HISTORY_STEPS / 2);
       old.run(half);

@@ -32,7 +32,7 @@ export type AnyFactory = StateSyncFactory<any>;
 // biome-ignore lint/suspicious/noExplicitAny: as above
 export type AnyStrategy = StateSync<AnyStateMachine, any>;
 
-const KEY = new TextEncoder().encode('the key of a group of the suite');
+const GROUP_KEY = new TextEncoder().encode('the key of a group of the suite');
 /** Short timeouts, so that leaders can change often. */
 export const HEARTBEAT_MS = 50;
 const TIMING = { heartbeatMs: HEARTBEAT_MS, electionMinMs: 250, electionMaxMs: 500 };
@@ -96,8 +96,8 @@ export class SyncCluster {
   readonly #options: ClusterOptions;
   readonly #causes: FailureCauses;
   readonly #hub: Hub;
-  readonly #disks = new Map<string, MemoryData>();
-  readonly #checkpoints = new Map<string, MemorySnapshots>();
+  readonly #logDataByNode = new Map<string, MemoryData>();
+  readonly #snapshotsByNode = new Map<string, MemorySnapshots>();
 
   constructor(factory: AnyFactory, options: ClusterOptions, causes: FailureCauses) {
     const { seed = 1, messageBytes = MESSAGE_BYTES, network } = options;
@@ -176,9 +176,9 @@ export class SyncCluster {
     const old = this.members.get(id);
     const ports = old === undefined ? sim.ports : sim.restart();
     this.#hub.kill(id);
-    const data = this.#disks.get(id);
+    const data = this.#logDataByNode.get(id);
     const store = memoryStore({ ...ports, node: toPeerId(id), ...(data && { data }) });
-    this.#disks.set(id, store.data);
+    this.#logDataByNode.set(id, store.data);
     const logs: GroupLog[] = [];
     const msPerKib = this.#options.diskMsPerKib?.(id) ?? 0;
     const paced: LogStore = pacedStore(store, ports.clock, msPerKib, (log) => logs.push(log));
@@ -189,7 +189,7 @@ export class SyncCluster {
     const machine = new Ledger();
     const group = await this.sim.complete(
       node.join<Item, number, number>({
-        keys: [KEY],
+        keys: [GROUP_KEY],
         machine,
         sync: [this.observer.wrap(this.#createStrategy(id), id)],
         peers: Object.fromEntries(this.ids.map((peer) => [peer, peer])),
@@ -209,9 +209,9 @@ export class SyncCluster {
 
   #openSnapshotStore(id: string, { clock, scheduler }: SimNode['ports']): MemorySnapshotStore | null {
     if (this.#options.checkpoints !== true) return null;
-    const data = this.#checkpoints.get(id);
+    const data = this.#snapshotsByNode.get(id);
     const store = new MemorySnapshotStore({ clock, scheduler, hasher: simHasher, ...(data && { data }) });
-    this.#checkpoints.set(id, store.data);
+    this.#snapshotsByNode.set(id, store.data);
     return store;
   }
 
@@ -233,8 +233,8 @@ export class SyncCluster {
   /** Kills a node and erases its disk. It restarts as a new incarnation under the same name. */
   wipe(id: string): void {
     this.kill(id);
-    this.#disks.delete(id);
-    this.#checkpoints.delete(id);
+    this.#logDataByNode.delete(id);
+    this.#snapshotsByNode.delete(id);
   }
 
   /** Prunes all of a node's committed entries except the newest, bypassing its runtime, to imitate badly timed compaction. */

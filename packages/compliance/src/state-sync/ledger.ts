@@ -24,7 +24,7 @@ function generatePadding(number: number, bytes: number): Uint8Array {
   });
 }
 
-const items: Codec<Item> = {
+const itemCodec: Codec<Item> = {
   encode({ number, bytes }) {
     return new ByteWriter().varint(number).raw(generatePadding(number, bytes)).finish();
   },
@@ -59,12 +59,12 @@ class LedgerSnapshot implements Snapshot {
         .u64(from + i)
         .finish()
         .toReversed(),
-      value: items.encode(item),
+      value: itemCodec.encode(item),
     }));
   }
 
   append(more: readonly SnapshotItem[]): void {
-    for (const { value } of more) this.list.push(items.decode(value));
+    for (const { value } of more) this.list.push(itemCodec.decode(value));
     this.#length += more.length;
   }
 
@@ -80,7 +80,7 @@ export class Ledger implements SnapshotStateMachine<Item, number, number> {
     contractVersion: 1,
   } as const;
   readonly signature = 'smalti/compliance-ledger/1';
-  readonly commands = items;
+  readonly commands = itemCodec;
   readonly queries = countCodec;
   readonly results = countCodec;
   numbers: number[] = [];

@@ -2,9 +2,9 @@ import type { Codec } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import {
   checkDecodesOrThrows,
+  checkRejectsRandomBytes,
+  checkRoundTrip,
   damagedVariants,
-  rejectsRandomBytes,
-  roundTrips,
 } from '../suite/codec-checks.ts';
 import { check, same } from '../suite/expect.ts';
 import type { SyncCase } from './case-list.ts';
@@ -61,7 +61,7 @@ export const messageCases: readonly SyncCase[] = [
       const strategy = fixture.factory.create('n1');
       for (const { version, bytes } of await sampleMessages(fixture)) {
         const codec = strategy.messages(version);
-        roundTrips(codec, bytes, 'a message');
+        checkRoundTrip(codec, bytes, 'a message');
       }
     },
   },
@@ -76,7 +76,7 @@ export const messageCases: readonly SyncCase[] = [
         for (const worse of damagedVariants(bytes, random)) checkDecodesOrThrows(codec, worse);
       }
       const codec = strategy.messages(strategy.wireVersions.max) as Codec<unknown>;
-      rejectsRandomBytes(codec, random);
+      checkRejectsRandomBytes(codec, random);
     },
   },
 ];

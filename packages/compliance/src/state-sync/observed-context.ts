@@ -1,5 +1,5 @@
 /** The lifecycle state of a sync provider or sync session. */
-export interface Observed {
+export interface ObservedLifecycle {
   readonly node: string;
   readonly role: 'provider' | 'session';
   /** True once the provider or session has been closed. */
@@ -13,8 +13,8 @@ export interface Observed {
  *
  * A sync session or provider sees the same context object for its whole life, so each context always gets the same wrapper.
  */
-export function observedContext<C extends object>(
-  seen: Observed,
+export function createContextWrapper<C extends object>(
+  seen: ObservedLifecycle,
   host: { wrong(what: string): void; failed(where: string, error: unknown): void },
   instead: (context: C) => Readonly<Record<string, unknown>> = () => ({}),
 ): <T extends object>(context: T) => T {

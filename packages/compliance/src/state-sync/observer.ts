@@ -12,7 +12,7 @@ import type {
   SyncSessionContext,
 } from '@smalti/core';
 import type { FailureCauses } from './causes.ts';
-import { type Observed, observedContext } from './observed-context.ts';
+import { createContextWrapper, type ObservedLifecycle } from './observed-context.ts';
 import { type Piece, splitIntoPieces } from './pieces.ts';
 import { progressProblem } from './progress.ts';
 
@@ -23,7 +23,7 @@ type Provider = SyncProvider<AnyStateMachine, Any>;
 type SessionContext = SyncSessionContext<AnyStateMachine, Any>;
 
 /** The observations of one sync session. */
-export class ObservedSession implements Observed {
+export class ObservedSession implements ObservedLifecycle {
   readonly node: string;
   readonly startedAt: number;
   readonly role = 'session';
@@ -69,18 +69,18 @@ export interface ObserverDeps {
 export class Observer {
   readonly sessions: ObservedSession[] = [];
   readonly problems: string[] = [];
-  readonly #surroundings: ObserverDeps;
-  readonly #ended: { readonly seen: Observed; readonly isAlive: () => boolean }[] = [];
+  readonly #deps: ObserverDeps;
+  readonly #closedInstances: { readonly seen: ObservedLifecycle; readonly isAlive: () => boolean }[] = [];
   /** The content-defined chunks (pieces) of each received message. */
   readonly #pieces = new WeakMap<object, readonly Piece[]>();
 
   constructor(surroundings: ObserverDeps) {
-    this.#surroundings = surroundings;
+    this.#deps = surroundings;
   }
 
   /** Wraps a strategy for observation. */
   wrap(strategy: StateSync<AnyStateMachine, Any>, node: string): StateSync<AnyStateMachine, Any> {
-    const isAlive = this.#surroundings.isAlive(node);
+    const isAlive = this.#deps.isAlive(node);
     return {
       descriptor: strategy.descriptor,
       name: strategy.name,
@@ -88,14 +88,14 @@ export class Observer {
       signature: strategy.signature,
       messages: (version) => this.#measuringCodec(strategy.messages(version)),
       createProvider: (context) => {
-        const seen: Observed = { node, role: 'provider', isClosed: false, inFlight: 0 };
-        const observe = observedContext(seen, this.#host(isAlive));
+        const seen: ObservedLifecycle = { node, role: 'provider', isClosed: false, inFlight: 0 };
+        const observe = createContextWrapper(seen, this.#createHostHooks(isAlive));
         return this.#wrapProvider(strategy.createProvider(observe(context)), seen, observe, isAlive);
       },
       createSession: (context, position, leaderCommit, entries) => {
-        const seen = new ObservedSession(node, this.#surroundings.now());
+        const seen = new ObservedSession(node, this.#deps.now());
         this.sessions.push(seen);
-        const observe = observedContext<SessionContext>(seen, this.#host(isAlive), (cx) =>
+        const observe = createContextWrapper<SessionContext>(seen, this.#createHostHooks(isAlive), (cx) =>
           this.#wrapRequests(cx, seen),
         );
         const session = strategy.createSession(observe(context), position, leaderCommit, entries);
@@ -106,7 +106,7 @@ export class Observer {
 
   /** Reports closed sync providers and sessions whose work is still running. Read this getter after they have had time to stop. */
   get leaks(): readonly string[] {
-    return this.#ended.flatMap(({ seen, isAlive }) =>
+    return this.#closedInstances.flatMap(({ seen, isAlive }) =>
       seen.inFlight > 0 && isAlive()
         ? [
             `a ${seen.role} on ${seen.node} has ended, but work that it started is still running: observe its signal`,
@@ -115,13 +115,13 @@ export class Observer {
     );
   }
 
-  #host(isAlive: () => boolean) {
+  #createHostHooks(isAlive: () => boolean) {
     return {
       wrong: (what: string): void => {
         if (isAlive()) this.problems.push(what);
       },
       failed: (where: string, error: unknown): void => {
-        if (isAlive()) this.#surroundings.causes.error(where, error);
+        if (isAlive()) this.#deps.causes.error(where, error);
       },
     };
   }
@@ -140,7 +140,7 @@ export class Observer {
 
   #wrapProvider(
     inner: Provider,
-    seen: Observed,
+    seen: ObservedLifecycle,
     observe: <T extends object>(context: T) => T,
     isAlive: () => boolean,
   ): Provider {
@@ -195,9 +195,9 @@ export class Observer {
     };
   }
 
-  #recordClosed(seen: Observed, isAlive: () => boolean): void {
+  #recordClosed(seen: ObservedLifecycle, isAlive: () => boolean): void {
     seen.isClosed = true;
-    this.#ended.push({ seen, isAlive });
+    this.#closedInstances.push({ seen, isAlive });
   }
 
   #onPolled(seen: ObservedSession, answer: SessionPoll, { verified, position }: SessionContext): void {
@@ -228,7 +228,7 @@ export class Observer {
         const bytes = entries.reduce((all, { frame }) => all + frame.length, 0);
         cx.append(entries, (error, value) => {
           if (error === null) seen.durableBytes += bytes;
-          else this.#surroundings.causes.error(`the session on ${seen.node}: append failed with`, error);
+          else this.#deps.causes.error(`the session on ${seen.node}: append failed with`, error);
           done(error, value);
         });
       },

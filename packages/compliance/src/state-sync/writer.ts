@@ -10,7 +10,7 @@ const PAUSE_MS = 20;
 export class Writer {
   readonly #cluster: SyncCluster;
   readonly #acknowledged = new Set<number>();
-  #next = 0;
+  #lastNumber = 0;
   #isRunning = false;
 
   constructor(cluster: SyncCluster) {
@@ -66,8 +66,8 @@ export class Writer {
   }
 
   #nextNumber(): number {
-    this.#next += 1;
-    return this.#next;
+    this.#lastNumber += 1;
+    return this.#lastNumber;
   }
 
   #scheduleWrite(bytes: number, pauseMs: number): void {

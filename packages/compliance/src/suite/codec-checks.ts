@@ -22,7 +22,7 @@ export function damagedVariants(bytes: Uint8Array, random: SimRandom): Uint8Arra
 }
 
 /** Asserts that decoding and re-encoding gives the same bytes. */
-export function roundTrips<T>(codec: Codec<T>, bytes: Uint8Array, what: string): void {
+export function checkRoundTrip<T>(codec: Codec<T>, bytes: Uint8Array, what: string): void {
   same([...codec.encode(codec.decode(Uint8Array.from(bytes)))], [...bytes], `${what}, after a round trip`);
 }
 
@@ -49,7 +49,7 @@ export function misreads<T>(codec: Codec<T>, bytes: Uint8Array): boolean {
 }
 
 /** Asserts that the codec rarely misreads random bytes. */
-export function rejectsRandomBytes<T>(codec: Codec<T>, random: SimRandom): void {
+export function checkRejectsRandomBytes<T>(codec: Codec<T>, random: SimRandom): void {
   let misread = 0;
   for (let i = 0; i < 500; i++) if (misreads(codec, random.bytes(random.below(64)))) misread += 1;
   check(misread < 50, `decode accepted random bytes ${misread} times out of 500`);

@@ -47,9 +47,9 @@ async function denies(validator: TicketValidator, ticket: string, now: number, w
   check(ticket.length < 16 || !String(error).includes(ticket), `the error for ${what} contains the ticket`);
 }
 
-type Run = (harness: TicketValidatorHarness, now: number) => Promise<void>;
+type CaseBody = (harness: TicketValidatorHarness, now: number) => Promise<void>;
 
-const CASES: readonly (readonly [id: string, title: string, run: Run])[] = [
+const CASES: readonly (readonly [id: string, title: string, run: CaseBody])[] = [
   [
     'descriptor',
     'declares the ticket-validator contract',

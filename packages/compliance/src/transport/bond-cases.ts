@@ -3,7 +3,7 @@ import { check, same } from '../suite/expect.ts';
 import type { TransportCase } from './case-list.ts';
 import { type Member, testGroupId } from './member.ts';
 
-const text = (value: string): Uint8Array => new TextEncoder().encode(value);
+const utf8 = (value: string): Uint8Array => new TextEncoder().encode(value);
 
 /** Cases for establishing and closing bonds (peer connections). */
 export const bondCases: readonly TransportCase[] = [
@@ -21,8 +21,8 @@ export const bondCases: readonly TransportCase[] = [
       same([a.bond('b').protocol, b.bond('a').protocol], [3, 3], 'the protocol');
       same([a.bond('b').group, b.bond('a').group], [testGroupId(1), testGroupId(1)], 'the group');
       for (const lane of ['control', 'bulk'] as const) {
-        await sendWhenWritable(fixture, a, 'b', lane, text(`from a, ${lane}`));
-        await sendWhenWritable(fixture, b, 'a', lane, text(`from b, ${lane}`));
+        await sendWhenWritable(fixture, a, 'b', lane, utf8(`from a, ${lane}`));
+        await sendWhenWritable(fixture, b, 'a', lane, utf8(`from b, ${lane}`));
       }
       await fixture.until('all arrived', () => a.received.length === 2 && b.received.length === 2);
       const seen = b.received.map(({ lane, bytes }) => `${lane}: ${new TextDecoder().decode(bytes)}`).sort();
@@ -160,13 +160,13 @@ export const bondCases: readonly TransportCase[] = [
     async run(fixture) {
       const [a, b] = await fixture.pair();
       const first = a.bond('b');
-      for (let i = 0; i < 200; i++) a.send('b', 'control', text('old'));
+      for (let i = 0; i < 200; i++) a.send('b', 'control', utf8('old'));
       fixture.breakLinks();
       await fixture.until('both are notified', () => a.closedBonds.length >= 1 && b.closedBonds.length >= 1);
       same(a.closedBonds[0]?.reason.code, 'LINK_LOST', 'the reason');
-      check(!first.send('control', text('old')), 'the old bond should reject messages');
+      check(!first.send('control', utf8('old')), 'the old bond should reject messages');
       await fixture.until('another bond', () => a.peers.length === 1 && b.peers.length === 1);
-      for (let i = 0; i < 10; i++) a.send('b', 'control', text('new'));
+      for (let i = 0; i < 10; i++) a.send('b', 'control', utf8('new'));
       const on = b.bond('a');
       const fresh = (): string[] =>
         b.received.filter(({ bond }) => bond === on).map(({ bytes }) => new TextDecoder().decode(bytes));

@@ -8,13 +8,14 @@ export const declaredCases: readonly TransportCase[] = [
     title: 'is not tested for abilities that it did not declare',
     async run(fixture) {
       await fixture.start('a');
-      if (!fixture.abilities.includes('kill')) await refusedFor('kill', () => fixture.kill('a'));
-      if (!fixture.abilities.includes('break')) await refusedFor('break', async () => fixture.breakLinks());
+      if (!fixture.abilities.includes('kill')) await checkNeedsAbility('kill', () => fixture.kill('a'));
+      if (!fixture.abilities.includes('break'))
+        await checkNeedsAbility('break', async () => fixture.breakLinks());
     },
   },
 ];
 
-async function refusedFor(ability: string, want: () => Promise<void>): Promise<void> {
+async function checkNeedsAbility(ability: string, want: () => Promise<void>): Promise<void> {
   try {
     await want();
   } catch (error) {

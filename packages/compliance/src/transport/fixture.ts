@@ -11,7 +11,7 @@ export class TransportFixture {
   readonly abilities: readonly TransportAbility[];
   readonly members: Member[] = [];
   readonly #transports = new Map<string, Transport>();
-  readonly #waiting = new Set<() => void>();
+  readonly #waiters = new Set<() => void>();
 
   constructor(harness: TransportHarness, abilities: readonly TransportAbility[]) {
     this.harness = harness;
@@ -27,7 +27,7 @@ export class TransportFixture {
 
   /** Returns the address of a running node. */
   addressOf(name: string): string {
-    return this.#node(name).address;
+    return this.#transportOf(name).address;
   }
 
   /** Opens a group on a node. */
@@ -38,9 +38,9 @@ export class TransportFixture {
   /** Opens a group on a node, with a member name that differs from the node's. */
   joinAs(node: string, name: string, options: MemberOptions): Member {
     const changed = (): void => {
-      for (const recheck of [...this.#waiting]) recheck();
+      for (const recheck of [...this.#waiters]) recheck();
     };
-    const member = new Member(this.#node(node), name, options, changed);
+    const member = new Member(this.#transportOf(node), name, options, changed);
     this.members.push(member);
     return member;
   }
@@ -78,7 +78,7 @@ export class TransportFixture {
     const wait = new Promise<void>((resolve, reject) => {
       const end = (settle: () => void): void => {
         timer.cancel();
-        this.#waiting.delete(recheck);
+        this.#waiters.delete(recheck);
         settle();
       };
       const recheck = (): void => {
@@ -93,7 +93,7 @@ export class TransportFixture {
           ),
         );
       });
-      this.#waiting.add(recheck);
+      this.#waiters.add(recheck);
       recheck();
     });
     await this.harness.drive(wait);
@@ -115,7 +115,7 @@ export class TransportFixture {
     check(this.abilities.includes(ability), `this needs the ability ${ability}: declare it`);
   }
 
-  #node(name: string): Transport {
+  #transportOf(name: string): Transport {
     const transport = this.#transports.get(name);
     check(transport !== undefined, `node ${name} runs`);
     return transport;

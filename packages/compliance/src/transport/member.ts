@@ -60,7 +60,7 @@ export class Member implements BondEvents {
   readonly #liveBonds = new Set<Bond>();
   readonly #onChange: () => void;
   #isInEvent = false;
-  #calling = false;
+  #isInCall = false;
   #closed = false;
   /** The contract violation found in an event, or null. It is reported when the case next waits. */
   violation: string | null = null;
@@ -106,11 +106,11 @@ export class Member implements BondEvents {
 
   /** Calls the transport, and checks that no event is emitted synchronously. */
   call<T>(work: (group: TransportGroup) => T): T {
-    this.#calling = true;
+    this.#isInCall = true;
     try {
       return work(this.group);
     } finally {
-      this.#calling = false;
+      this.#isInCall = false;
     }
   }
 
@@ -174,7 +174,7 @@ export class Member implements BondEvents {
   #recordEvent(event: () => void): void {
     if (this.#closed) this.#recordViolation('an event after the group was closed');
     if (this.#isInEvent) this.#recordViolation('a reentrant event');
-    if (this.#calling) this.#recordViolation('a synchronous event during a call to the transport');
+    if (this.#isInCall) this.#recordViolation('a synchronous event during a call to the transport');
     this.#isInEvent = true;
     event();
     this.#isInEvent = false;

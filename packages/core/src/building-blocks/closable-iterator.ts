@@ -21,22 +21,22 @@ const DONE = Object.freeze({ done: true, value: undefined } as const);
  * its `finally` if it was never started. Here every way of ending aborts {@link closed} synchronously, and settles the pending calls.
  */
 export class ClosableIterator<T> implements AsyncIterableIterator<T>, AsyncDisposable, Disposable {
-  readonly #open: (iterator: ClosableIterator<T>) => IteratorSource<T>;
-  readonly #closed = new AbortController();
+  readonly #openSource: (iterator: ClosableIterator<T>) => IteratorSource<T>;
+  readonly #abortOnClose = new AbortController();
   readonly #waiters = new Set<Waiter<T>>();
   #source: IteratorSource<T> | undefined;
   /** The error that the next call of `next` rejects with. */
   #failure: { readonly error: unknown } | null = null;
-  #cleanup: Promise<unknown> | undefined;
+  #cleanupPromise: Promise<unknown> | undefined;
 
   /** @param open is called at the first `next`, unless the iterator has closed. If it throws, that `next` rejects. */
   constructor(open: (iterator: ClosableIterator<T>) => IteratorSource<T>) {
-    this.#open = open;
+    this.#openSource = open;
   }
 
   /** Aborts when the iterator ends, for any reason. Its owner releases resources and stops waiting on this signal. */
   get closed(): AbortSignal {
-    return this.#closed.signal;
+    return this.#abortOnClose.signal;
   }
 
   next(): Promise<IteratorResult<T>> {
@@ -49,7 +49,7 @@ export class ClosableIterator<T> implements AsyncIterableIterator<T>, AsyncDispo
       const waiter = { resolve, reject };
       this.#waiters.add(waiter);
       try {
-        this.#source ??= this.#open(this);
+        this.#source ??= this.#openSource(this);
         if (!this.closed.aborted) this.#pull(this.#source, waiter);
       } catch (error) {
         this.fail(error);
@@ -59,7 +59,7 @@ export class ClosableIterator<T> implements AsyncIterableIterator<T>, AsyncDispo
 
   async return(value?: unknown): Promise<IteratorResult<T>> {
     this.close();
-    await this.#cleanup;
+    await this.#cleanupPromise;
     return { done: true, value: await value };
   }
 
@@ -113,10 +113,10 @@ export class ClosableIterator<T> implements AsyncIterableIterator<T>, AsyncDispo
   #end(): void {
     if (this.closed.aborted) return;
     // A reason is given, because the default reason captures a stack trace.
-    this.#closed.abort(null);
+    this.#abortOnClose.abort(null);
     const returned = this.#source?.return?.(undefined).catch(() => {});
     // A generator's `return` would wait for its pending `next`.
-    if (this.#waiters.size === 0) this.#cleanup = returned;
+    if (this.#waiters.size === 0) this.#cleanupPromise = returned;
     for (const waiter of this.#waiters) waiter.resolve(DONE);
     this.#waiters.clear();
   }

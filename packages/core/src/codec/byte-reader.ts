@@ -38,15 +38,15 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#bytes[this.#take(1)] as number;
+    return this.#bytes[this.#advance(1)] as number;
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4), true);
+    return this.#view.getUint32(this.#advance(4), true);
   }
 
   u64(): number {
-    return readSafeInteger(this.#view, this.#take(8));
+    return readSafeInteger(this.#view, this.#advance(8));
   }
 
   varint(): number {
@@ -70,12 +70,12 @@ export class ByteReader {
 
   /** Skips `length` bytes. */
   skip(length: number): void {
-    this.#take(length);
+    this.#advance(length);
   }
 
   /** Reads `length` bytes and returns a view, not a copy. */
   raw(length: number): Uint8Array {
-    const at = this.#take(length);
+    const at = this.#advance(length);
     return this.#bytes.subarray(at, at + length);
   }
 
@@ -108,7 +108,7 @@ export class ByteReader {
     return this.#cachedView;
   }
 
-  #take(length: number): number {
+  #advance(length: number): number {
     const at = this.#offset;
     if (length > this.#bytes.length - at) {
       throw new DecodeError(`${length} bytes expected, ${this.#bytes.length - at} are left`, at);

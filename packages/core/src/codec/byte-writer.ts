@@ -12,9 +12,9 @@ export class ByteWriter {
   /** Created lazily, because many outputs have no fixed-width numbers. */
   #cachedView: DataView | null = null;
   /** The offset of the piece being written. Earlier pieces were returned by `cut`. */
-  #start = 0;
+  #pieceStart = 0;
   /** Where the next byte goes. */
-  #length = 0;
+  #offset = 0;
   readonly #capacity: number;
 
   constructor(capacity = 64) {
@@ -23,28 +23,28 @@ export class ByteWriter {
   }
 
   get length(): number {
-    return this.#length - this.#start;
+    return this.#offset - this.#pieceStart;
   }
 
   u8(value: number): this {
     this.#ensureCapacity(1);
-    this.#bytes[this.#length] = value;
-    this.#length += 1;
+    this.#bytes[this.#offset] = value;
+    this.#offset += 1;
     return this;
   }
 
   u32(value: number): this {
     this.#ensureCapacity(4);
-    this.#view.setUint32(this.#length, value, true);
-    this.#length += 4;
+    this.#view.setUint32(this.#offset, value, true);
+    this.#offset += 4;
     return this;
   }
 
   /** Writes a non-negative safe integer as 8 bytes. @throws RangeError for any other value. */
   u64(value: number): this {
     this.#ensureCapacity(8);
-    writeSafeInteger(this.#view, this.#length, value);
-    this.#length += 8;
+    writeSafeInteger(this.#view, this.#offset, value);
+    this.#offset += 8;
     return this;
   }
 
@@ -54,10 +54,10 @@ export class ByteWriter {
     this.#ensureCapacity(8);
     let rest = value;
     while (rest > 0x7f) {
-      this.#bytes[this.#length++] = (rest % 0x80) | 0x80;
+      this.#bytes[this.#offset++] = (rest % 0x80) | 0x80;
       rest = Math.floor(rest / 0x80);
     }
-    this.#bytes[this.#length++] = rest;
+    this.#bytes[this.#offset++] = rest;
     return this;
   }
 
@@ -65,9 +65,9 @@ export class ByteWriter {
   raw(bytes: Uint8Array): this {
     const { length } = bytes;
     this.#ensureCapacity(length);
-    if (length > SHORT_BYTES) this.#bytes.set(bytes, this.#length);
-    else for (let i = 0; i < length; i++) this.#bytes[this.#length + i] = bytes[i] as number;
-    this.#length += length;
+    if (length > SHORT_BYTES) this.#bytes.set(bytes, this.#offset);
+    else for (let i = 0; i < length; i++) this.#bytes[this.#offset + i] = bytes[i] as number;
+    this.#offset += length;
     return this;
   }
 
@@ -83,7 +83,7 @@ export class ByteWriter {
 
   /** Returns a view of the bytes written. Write nothing more afterwards, unless you are done with the view and call {@link reset}. */
   finish(): Uint8Array {
-    return this.#bytes.subarray(this.#start, this.#length);
+    return this.#bytes.subarray(this.#pieceStart, this.#offset);
   }
 
   /**
@@ -92,7 +92,7 @@ export class ByteWriter {
    */
   cut(): Uint8Array {
     const written = this.finish();
-    this.#start = this.#length;
+    this.#pieceStart = this.#offset;
     return written;
   }
 
@@ -101,7 +101,7 @@ export class ByteWriter {
    * `capacity` bytes.
    */
   reset(capacity = 0): this {
-    this.#length = this.#start;
+    this.#offset = this.#pieceStart;
     this.#ensureCapacity(capacity);
     return this;
   }
@@ -118,27 +118,27 @@ export class ByteWriter {
     const { length } = text;
     this.#ensureCapacity(1 + length);
     const bytes = this.#bytes;
-    const start = this.#length + 1;
+    const start = this.#offset + 1;
     for (let i = 0; i < length; i++) {
       const unit = text.charCodeAt(i);
       if (unit > 0x7f) return false;
       bytes[start + i] = unit;
     }
     bytes[start - 1] = length;
-    this.#length = start + length;
+    this.#offset = start + length;
     return true;
   }
 
   #ensureCapacity(more: number): void {
-    const need = this.#length + more;
+    const need = this.#offset + more;
     if (need <= this.#bytes.length) return;
     const { length } = this;
-    const usual = this.#start === 0 ? 2 * this.#bytes.length : this.#capacity;
+    const usual = this.#pieceStart === 0 ? 2 * this.#bytes.length : this.#capacity;
     const grown = new Uint8Array(Math.max(length + more, usual));
     grown.set(this.finish());
     this.#bytes = grown;
-    this.#start = 0;
-    this.#length = length;
+    this.#pieceStart = 0;
+    this.#offset = length;
     this.#cachedView = null;
   }
 }

@@ -9,20 +9,20 @@ export interface Codec<T> {
   decode(bytes: Uint8Array): T;
 }
 
-const needNoCopies = new WeakSet<object>();
+const copyFreeCodecs = new WeakSet<object>();
 
 /**
  * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode` receives. The runtime then
  * saves the copies.
  */
 export function withoutCopies<T>(codec: Codec<T>): Codec<T> {
-  needNoCopies.add(codec);
+  copyFreeCodecs.add(codec);
   return codec;
 }
 
 /** Returns false for a codec that was passed to {@link withoutCopies}. */
 export function needsCopies(codec: Codec<unknown>): boolean {
-  return !needNoCopies.has(codec);
+  return !copyFreeCodecs.has(codec);
 }
 
 /** Passes bytes through unchanged. */

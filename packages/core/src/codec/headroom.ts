@@ -2,7 +2,7 @@
 const HEADROOM_BYTES = 160;
 
 /** The arrays whose headroom is still unused. */
-const unusedHeadroom = new WeakSet<Uint8Array>();
+const arraysWithHeadroom = new WeakSet<Uint8Array>();
 
 /**
  * Allocates an array for a large message, with headroom in front of it. Lower layers can then prepend their headers without copying the
@@ -10,13 +10,13 @@ const unusedHeadroom = new WeakSet<Uint8Array>();
  */
 export function allocateWithHeadroom(length: number): Uint8Array {
   const bytes = new Uint8Array(HEADROOM_BYTES + length).subarray(HEADROOM_BYTES);
-  unusedHeadroom.add(bytes);
+  arraysWithHeadroom.add(bytes);
   return bytes;
 }
 
 /** Returns true if `bytes` has enough unused headroom that {@link prependHeader} can prepend a header without copying. */
 export function hasHeadroom(head: number, bytes: Uint8Array): boolean {
-  return bytes.byteOffset >= head && unusedHeadroom.has(bytes);
+  return bytes.byteOffset >= head && arraysWithHeadroom.has(bytes);
 }
 
 /**
@@ -25,12 +25,12 @@ export function hasHeadroom(head: number, bytes: Uint8Array): boolean {
  */
 export function prependHeader(head: Uint8Array, bytes: Uint8Array): Uint8Array {
   const length = head.length + bytes.length;
-  const isFree = hasHeadroom(head.length, bytes) && unusedHeadroom.delete(bytes);
+  const isFree = hasHeadroom(head.length, bytes) && arraysWithHeadroom.delete(bytes);
   const whole = isFree
     ? new Uint8Array(bytes.buffer, bytes.byteOffset - head.length, length)
     : new Uint8Array(length);
   whole.set(head);
-  if (isFree) unusedHeadroom.add(whole);
+  if (isFree) arraysWithHeadroom.add(whole);
   else whole.set(bytes, head.length);
   return whole;
 }

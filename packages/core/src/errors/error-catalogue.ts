@@ -16,7 +16,7 @@ export interface ErrorDescription {
   readonly advice: string;
 }
 
-const UNUSED = 'No release raises this code. It remains for programs that refer to it.';
+const UNUSED_CODE_TEXT = 'No release raises this code. It remains for programs that refer to it.';
 
 /** What each error code means, and what to do about it. */
 export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
@@ -202,9 +202,9 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
     advice:
       'Start the node with `--join` and the address of a member. With `smalti recover`, do what the message says.',
   },
-  TWO_BOOTSTRAPS: { about: 'starting', meaning: UNUSED, advice: '' },
-  NOT_BLANK: { about: 'starting', meaning: UNUSED, advice: '' },
-  BAD_GENESIS: { about: 'starting', meaning: UNUSED, advice: '' },
+  TWO_BOOTSTRAPS: { about: 'starting', meaning: UNUSED_CODE_TEXT, advice: '' },
+  NOT_BLANK: { about: 'starting', meaning: UNUSED_CODE_TEXT, advice: '' },
+  BAD_GENESIS: { about: 'starting', meaning: UNUSED_CODE_TEXT, advice: '' },
 
   STORAGE_LOCKED: {
     about: 'storage',

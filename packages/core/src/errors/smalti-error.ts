@@ -111,7 +111,7 @@ export type ErrorCode =
  */
 export class RejectCommand extends Error {
   static {
-    brand(RejectCommand, 'RejectCommand', isReleased);
+    brand(RejectCommand, 'RejectCommand', isUnbrandedRejection);
   }
 
   override readonly name = 'RejectCommand';
@@ -128,7 +128,7 @@ export class RejectCommand extends Error {
  * Recognizes a `RejectCommand` from release 0.1.0, which has no brand symbol. Mistaking it for another error would stop the state
  * machine permanently.
  */
-function isReleased(value: object): boolean {
+function isUnbrandedRejection(value: object): boolean {
   return value instanceof Error && value.name === 'RejectCommand' && 'reason' in value;
 }
 

@@ -84,7 +84,7 @@ const SPLIT_FLAG = 16;
 
 /** @param writer a writer to share between many envelopes. By default each envelope gets its own. */
 export function encodeEnvelope(envelope: CommandEnvelope, writer?: ByteWriter): Uint8Array {
-  const out = writer?.reset() ?? new ByteWriter(MAX_ENVELOPE_BYTES + bytesIn(envelope));
+  const out = writer?.reset() ?? new ByteWriter(MAX_ENVELOPE_BYTES + commandLength(envelope));
   switch (envelope.type) {
     case 'plain':
       out.u8(PLAIN | (envelope.of === 1 ? 0 : RUN_FLAG));
@@ -108,7 +108,7 @@ export function encodeEnvelope(envelope: CommandEnvelope, writer?: ByteWriter): 
   return out.cut();
 }
 
-function bytesIn(envelope: CommandEnvelope): number {
+function commandLength(envelope: CommandEnvelope): number {
   return 'command' in envelope ? envelope.command.length : 0;
 }
 
@@ -130,7 +130,7 @@ function writeCommand(
   writer.raw(command);
 }
 
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+const HEX_BY_BYTE = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
 /**
  * Decodes an envelope. Its command is a view into `bytes`.
@@ -153,7 +153,7 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
   switch (type) {
     case 'plain': {
       let origin = '';
-      for (const byte of reader.raw(8)) origin += HEX[byte];
+      for (const byte of reader.raw(8)) origin += HEX_BY_BYTE[byte];
       const request = reader.varint();
       const { part, of } = readPart(reader, isRun);
       return { type, origin, request, part, of, command: reader.raw(reader.remaining) };
@@ -161,7 +161,7 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
     case 'command': {
       const session = readKey(reader, bytes);
       const sequence = reader.varint();
-      const through = readThrough(reader, sequence, opens);
+      const through = readAckedSequence(reader, sequence, opens);
       if (sequence === 0) throw new DecodeError('a command has no sequence number', reader.offset);
       const opening = opens ? reader.varint() : null;
       if (!isRun) {
@@ -175,7 +175,7 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
     case 'fill': {
       const session = readKey(reader, bytes);
       const sequence = reader.varint();
-      const through = readThrough(reader, sequence, opens);
+      const through = readAckedSequence(reader, sequence, opens);
       const opening = opens ? reader.varint() : null;
       reader.end();
       if (sequence === 0 && opening === null) throw new DecodeError('an empty fill command', 0);
@@ -195,7 +195,7 @@ function readKey(reader: ByteReader, bytes: Uint8Array): SessionKey {
   return sessionKeyAt(bytes, at);
 }
 
-function readThrough(reader: ByteReader, sequence: number, opens: boolean): number {
+function readAckedSequence(reader: ByteReader, sequence: number, opens: boolean): number {
   const through = Math.max(0, sequence - 1) - reader.varint();
   if (through < 0 || (opens && sequence > 1)) {
     throw new DecodeError(

@@ -24,7 +24,7 @@ export const FRAME_HEADER_BYTES = 36;
 /** The largest payload an entry may have: 16 MiB. Groups set a smaller limit for commands. */
 export const MAX_PAYLOAD_BYTES = 16 * 1024 * 1024;
 
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 const CHECKSUMMED_FROM = 8;
 
 /** An entry that has no index, term or stamp yet. */
@@ -37,12 +37,12 @@ export interface EntryDraft {
 export class Framer {
   readonly cluster: ClusterId;
   readonly #hasher: Hasher;
-  readonly #seed: number;
+  readonly #crcSeed: number;
 
   constructor(cluster: ClusterId, hasher: Hasher) {
     this.cluster = cluster;
     this.#hasher = hasher;
-    this.#seed = hasher.crc32(fromHex(cluster));
+    this.#crcSeed = hasher.crc32(fromHex(cluster));
   }
 
   /**
@@ -65,7 +65,7 @@ export class Framer {
       writeSafeInteger(view, at + 16, term);
       writeSafeInteger(view, at + 24, stamp);
       view.setUint8(at + 32, kind);
-      view.setUint8(at + 33, FORMAT);
+      view.setUint8(at + 33, FORMAT_VERSION);
       bytes.set(payload, at + FRAME_HEADER_BYTES);
       const frame = bytes.subarray(at, end);
       view.setUint32(at + 4, this.#crc(frame), true);
@@ -96,7 +96,7 @@ export class Framer {
   }
 
   #crc(frame: Uint8Array): number {
-    return this.#hasher.crc32(frame.subarray(CHECKSUMMED_FROM), this.#seed);
+    return this.#hasher.crc32(frame.subarray(CHECKSUMMED_FROM), this.#crcSeed);
   }
 }
 
@@ -117,9 +117,9 @@ export function readFrames(bytes: Uint8Array): Entry[] {
     const end = at + FRAME_HEADER_BYTES + length;
     if (length > MAX_PAYLOAD_BYTES) throw new DecodeError(`invalid entry length ${length}`, at);
     if (end > bytes.length) throw new DecodeError('an entry is truncated in its payload', at);
-    if (view.getUint8(at + 33) !== FORMAT) {
+    if (view.getUint8(at + 33) !== FORMAT_VERSION) {
       throw new DecodeError(
-        `unsupported entry format ${view.getUint8(at + 33)}; expected ${FORMAT}`,
+        `unsupported entry format ${view.getUint8(at + 33)}; expected ${FORMAT_VERSION}`,
         at + 33,
       );
     }

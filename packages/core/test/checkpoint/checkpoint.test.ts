@@ -26,16 +26,16 @@ import {
   cutAll,
   cutTree,
   FORMAT,
+  formatItems,
   header,
   item,
-  noise,
   runWalk,
-  SMALL,
-  show,
+  SMALL_FORMAT,
+  seededBytes,
 } from './fixtures.ts';
 
 const items = Array.from({ length: 3000 }, (_, i) => item(i));
-const sessions = [{ key: textCodec.encode('c1'), value: noise(9000, 4) }];
+const sessions = [{ key: textCodec.encode('c1'), value: seededBytes(9000, 4) }];
 
 function fetchAll(
   root: ChunkName,
@@ -80,7 +80,7 @@ describe('a walk over split items', () => {
       fc.property(lengths, (all) => {
         const given = all.map((length, i) => ({
           key: textCodec.encode(`${1_000 + i}`),
-          value: noise(length, i),
+          value: seededBytes(length, i),
         }));
         const cut = cutTree(given, DEFAULT_CHECKPOINT_FORMAT);
         const seen: SnapshotItem[] = [];
@@ -99,7 +99,7 @@ describe('a walk over split items', () => {
             step = walk.next(step.value.get.map((name) => cut.chunks.get(name) ?? null));
           }
         }
-        expect(show(seen)).toEqual(show(given));
+        expect(formatItems(seen)).toEqual(formatItems(given));
         // Expect a few read requests for each group of items, and one read request for each batch of segments.
         const bytes = all.reduce((sum, length) => sum + length, 0);
         expect(gets).toBeLessThan(8 + 4 * Math.ceil(bytes / (128 * 1024)) + all.length / 4);
@@ -111,11 +111,15 @@ describe('a walk over split items', () => {
 
 describe('a checkpoint', () => {
   it('does not depend on step sizes or item batching', () => {
-    const whole = cutAll({ machine: items, sessions }, SMALL, () => 1e9);
+    const whole = cutAll({ machine: items, sessions }, SMALL_FORMAT, () => 1e9);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 20_000 }), { minLength: 1, maxLength: 20 }), (steps) => {
         let turn = 0;
-        const cut = cutAll({ sessions, machine: items }, SMALL, () => steps[turn++ % steps.length] as number);
+        const cut = cutAll(
+          { sessions, machine: items },
+          SMALL_FORMAT,
+          () => steps[turn++ % steps.length] as number,
+        );
         expect(cut.checkpoint).toEqual(whole.checkpoint);
         expect(cut.order).toEqual(whole.order);
       }),
@@ -184,7 +188,7 @@ describe('a checkpoint', () => {
       (name) => chunks.get(name) ?? null,
     );
     expect(result).toEqual(checkpoint.root);
-    expect(show(all)).toEqual(show([...items.slice(0, 700), ...sessions]));
+    expect(formatItems(all)).toEqual(formatItems([...items.slice(0, 700), ...sessions]));
     for (const damaged of chunks.keys()) {
       for (const bytes of [null, new Uint8Array(3), chunks.get(checkpoint.name) as Uint8Array]) {
         if (bytes === chunks.get(damaged)) continue;
@@ -274,7 +278,7 @@ describe('a chunk plan', () => {
 
   it('gives the exact size of each chunk it takes, except for nodes with children', () => {
     const long = [item(1, 0, 1_000), item(2, 0, 2_000), item(3, 0, 90_000)];
-    const { checkpoint, chunks } = cutAll({ machine: long }, SMALL);
+    const { checkpoint, chunks } = cutAll({ machine: long }, SMALL_FORMAT);
     const plan = new ChunkPlan({ root: checkpoint.name, hasher: nodeHasher, whole: () => false });
     const kinds: string[] = [];
     for (let [name] = plan.take(1); name !== undefined; [name] = plan.take(1)) {
@@ -283,7 +287,7 @@ describe('a chunk plan', () => {
       const { kind } = chunk;
       const isNode = chunk.kind === 'inner' || (chunk.kind === 'leaf' && chunk.splits.length > 0);
       if (kind !== 'root') {
-        expect(plan.likelyBytes(name)).toBe(isNode ? SMALL.targetBytes : bytes.length);
+        expect(plan.likelyBytes(name)).toBe(isNode ? SMALL_FORMAT.targetBytes : bytes.length);
         expect(plan.mayNameOthers(name)).toBe(isNode || kind === 'segments');
       }
       kinds.push(kind);
@@ -297,7 +301,7 @@ describe('a chunk plan', () => {
     const subset = fc.subarray(items.slice(0, 400), { minLength: 0 });
     fc.assert(
       fc.property(subset, subset, (a, b) => {
-        const [from, to] = [cutAll({ machine: a }, SMALL), cutAll({ machine: b }, SMALL)];
+        const [from, to] = [cutAll({ machine: a }, SMALL_FORMAT), cutAll({ machine: b }, SMALL_FORMAT)];
         const fetched: Chunks = new Map();
         fetchAll(to.checkpoint.name, to.chunks, fetched, (name) => from.chunks.has(name));
         const missing = [...to.chunks.keys()].filter((name) => !from.chunks.has(name));
@@ -373,7 +377,7 @@ describe('a root', () => {
       { ...root, anchor: { ...root.anchor, term: (root.anchor.term + 1) as never } },
       { ...root, machine: { ...root.machine, version: 3 } },
       { ...root, configuration: textCodec.encode('others count') },
-      { ...root, format: SMALL },
+      { ...root, format: SMALL_FORMAT },
       { ...root, sections: [] },
     ];
     expect(new Set(variants.map((each) => Buffer.from(encodeRoot(each)).toString('hex'))).size).toBe(7);
@@ -390,20 +394,20 @@ describe('a root', () => {
   });
 
   it('has a format that every replica can read from the marker', () => {
-    expect(decodeFormat(encodeFormat(SMALL))).toEqual(SMALL);
+    expect(decodeFormat(encodeFormat(SMALL_FORMAT))).toEqual(SMALL_FORMAT);
     for (const wrong of [
       { version: 2 },
       { minBytes: 255 },
-      { targetBytes: SMALL.minBytes },
-      { maxBytes: SMALL.targetBytes },
+      { targetBytes: SMALL_FORMAT.minBytes },
+      { maxBytes: SMALL_FORMAT.targetBytes },
       { maxBytes: 524_289 },
       { maxBytes: 500.5 },
     ]) {
-      expect(() => encodeFormat({ ...SMALL, ...wrong })).toThrow(RangeError);
+      expect(() => encodeFormat({ ...SMALL_FORMAT, ...wrong })).toThrow(RangeError);
       expect(
         () =>
           new CheckpointCutter({
-            header: header({ ...SMALL, ...wrong }),
+            header: header({ ...SMALL_FORMAT, ...wrong }),
             sections: new Map([['machine', itemSource(items)]]),
             hasher: nodeHasher,
           }),

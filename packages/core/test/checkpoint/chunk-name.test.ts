@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { isNameOf, nameOfChunk } from '../../src/building-blocks/checkpoint/index.ts';
 import type { ChunkName } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { cutTree, item, noise } from './fixtures.ts';
+import { cutTree, item, seededBytes } from './fixtures.ts';
 
 /** Returns a hasher that counts its work. */
 function countingHasher() {
@@ -20,7 +20,7 @@ function countingHasher() {
 describe('the name of a chunk', () => {
   it('is computed once per array, and again for an equal copy', () => {
     const { hasher, count } = countingHasher();
-    const bytes = noise(2_000, 1);
+    const bytes = seededBytes(2_000, 1);
     const name = nameOfChunk(bytes, nodeHasher);
     for (let i = 0; i < 3; i++) expect(isNameOf(name, bytes, hasher)).toBe(true);
     expect(count()).toBe(1);
@@ -35,8 +35,8 @@ describe('the name of a chunk', () => {
 
   it('never matches another name, even when cached', () => {
     const { hasher } = countingHasher();
-    const bytes = noise(100, 2);
-    const other = nameOfChunk(noise(100, 3), nodeHasher);
+    const bytes = seededBytes(100, 2);
+    const other = nameOfChunk(seededBytes(100, 3), nodeHasher);
     expect(isNameOf(other, bytes, hasher)).toBe(false);
     expect(isNameOf(nameOfChunk(bytes, nodeHasher), bytes, hasher)).toBe(true);
     expect(isNameOf(other, bytes, hasher)).toBe(false);

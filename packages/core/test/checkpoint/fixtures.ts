@@ -23,7 +23,7 @@ import { nodeHasher } from '../node-hasher.ts';
 
 export const FORMAT: CheckpointFormat = DEFAULT_CHECKPOINT_FORMAT;
 /** A format with chunks so small that a few items produce a tree of several levels. */
-export const SMALL: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
+export const SMALL_FORMAT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
 
 export function header(format: CheckpointFormat = FORMAT): CheckpointHeader {
   return {
@@ -38,7 +38,7 @@ export function header(format: CheckpointFormat = FORMAT): CheckpointHeader {
 }
 
 /** Returns pseudorandom bytes. The same seed produces the same bytes. */
-export function noise(length: number, seed: number): Uint8Array {
+export function seededBytes(length: number, seed: number): Uint8Array {
   let state = (seed * 2654435761 + 12345) >>> 0;
   return new Uint8Array(length).map(() => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
@@ -49,7 +49,7 @@ export function noise(length: number, seed: number): Uint8Array {
 /** Returns an item whose key and value together have 100 bytes by default. */
 export function item(i: number, version = 0, bytes = 100): SnapshotItem {
   const key = textCodec.encode(`key:${String(i).padStart(10, '0')}`);
-  return { key, value: noise(bytes - key.length, i * 7919 + version) };
+  return { key, value: seededBytes(bytes - key.length, i * 7919 + version) };
 }
 
 export type Chunks = Map<ChunkName, Uint8Array>;
@@ -113,17 +113,17 @@ export function readItems({ tree, chunks }: CutTree, format: CheckpointFormat = 
 }
 
 /** Returns the total size of the chunks that are in `after` but not in `before`. */
-export function newBytes(before: Chunks, after: Chunks): number {
+export function addedBytes(before: Chunks, after: Chunks): number {
   let bytes = 0;
   for (const [name, chunk] of after) if (!before.has(name)) bytes += chunk.length;
   return bytes;
 }
 
 export function bytesOf(chunks: Chunks): number {
-  return newBytes(new Map(), chunks);
+  return addedBytes(new Map(), chunks);
 }
 
-export function show(items: readonly SnapshotItem[]): string[] {
+export function formatItems(items: readonly SnapshotItem[]): string[] {
   return items.map(
     ({ key, value }) => `${Buffer.from(key).toString('hex')}=${Buffer.from(value).toString('hex')}`,
   );

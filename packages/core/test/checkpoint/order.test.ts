@@ -10,7 +10,7 @@ import { nameOfChunk } from '../../src/building-blocks/checkpoint/chunk-name.ts'
 import { DamagedChunk, walkTree } from '../../src/building-blocks/checkpoint/index.ts';
 import { ByteWriter, compareBytes } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { cutTree, item, runWalk, SMALL } from './fixtures.ts';
+import { cutTree, item, runWalk, SMALL_FORMAT } from './fixtures.ts';
 
 const short = fc.uint8Array({ max: 3 });
 
@@ -43,7 +43,7 @@ describe('items', () => {
 
   it('must be in key order across leaves, even if all hashes are valid', () => {
     const items = Array.from({ length: 9 }, (_, i) => item(i));
-    const { tree, chunks } = cutTree(items, SMALL);
+    const { tree, chunks } = cutTree(items, SMALL_FORMAT);
     const top = decodeChunk(chunks.get(tree.top as never) as Uint8Array);
     if (top.kind !== 'inner') throw new Error('the items fit into one leaf');
     const writer = new ByteWriter().u8(ChunkKind.inner).u8(top.level);
@@ -51,7 +51,7 @@ describe('items', () => {
     const bytes = writer.finish();
     const name = nameOfChunk(bytes, nodeHasher);
     const turned = new Map([...chunks, [name, bytes]]);
-    const walk = walkTree({ ...tree, top: name }, SMALL, nodeHasher);
+    const walk = walkTree({ ...tree, top: name }, SMALL_FORMAT, nodeHasher);
     let error: unknown = null;
     try {
       runWalk(walk, (chunk) => turned.get(chunk) ?? null);

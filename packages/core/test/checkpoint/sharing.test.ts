@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotItem } from '../../src/index.ts';
-import { bytesOf, cutTree, FORMAT, item, newBytes } from './fixtures.ts';
+import { addedBytes, bytesOf, cutTree, FORMAT, item } from './fixtures.ts';
 
 const ITEMS = 30_000;
 const base = Array.from({ length: ITEMS }, (_, i) => item(i));
@@ -11,7 +11,7 @@ const total = bytesOf(before.chunks);
 
 /** Returns the size of the chunks that a change rewrites, as a fraction of the checkpoint's total size. */
 function cost(items: readonly SnapshotItem[]): number {
-  return newBytes(before.chunks, cutTree(items).chunks) / total;
+  return addedBytes(before.chunks, cutTree(items).chunks) / total;
 }
 
 describe('the data shared by two states', () => {
@@ -33,7 +33,8 @@ describe('the data shared by two states', () => {
   it('is everything except one path and a few neighbours when one item changes', () => {
     // On each of the tree's three levels, the node that contains the change is rewritten. So are the following nodes, until the chunk
     // boundaries realign.
-    const bytes = (items: readonly SnapshotItem[]): number => newBytes(before.chunks, cutTree(items).chunks);
+    const bytes = (items: readonly SnapshotItem[]): number =>
+      addedBytes(before.chunks, cutTree(items).chunks);
     for (let i = 0; i < ITEMS; i += often(9001, 3001)) {
       expect(bytes(base.with(i, item(i, 1)))).toBeLessThanOrEqual(3 * FORMAT.maxBytes);
       expect(bytes(base.filter((_, n) => n !== i))).toBeLessThanOrEqual(12 * FORMAT.maxBytes);
@@ -64,7 +65,7 @@ describe('the data shared by two states', () => {
             .sort(([a], [b]) => a - b)
             .map(([n, each]) => (n % 2 === 0 ? each : { ...each, key: new Uint8Array([...each.key, 0]) }));
           const next = cutTree(items);
-          fresh += newBytes(last.chunks, next.chunks);
+          fresh += addedBytes(last.chunks, next.chunks);
           all += bytesOf(next.chunks);
           last = next;
         }

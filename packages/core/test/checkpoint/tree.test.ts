@@ -16,7 +16,17 @@ import {
 import { ByteWriter } from '../../src/codec/byte-writer.ts';
 import { type ChunkName, compareBytes, type SnapshotItem, textCodec } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { bytesOf, cutTree, FORMAT, item, newBytes, noise, readItems, SMALL, show } from './fixtures.ts';
+import {
+  addedBytes,
+  bytesOf,
+  cutTree,
+  FORMAT,
+  formatItems,
+  item,
+  readItems,
+  SMALL_FORMAT,
+  seededBytes,
+} from './fixtures.ts';
 
 /** Items of all lengths, including ones that are split, in canonical order. */
 const states = fc
@@ -29,7 +39,7 @@ const states = fc
   )
   .map((list) =>
     list
-      .map(({ key, length }, i) => ({ key, value: noise(length, i) }))
+      .map(({ key, length }, i) => ({ key, value: seededBytes(length, i) }))
       .sort((a, b) => compareBytes(a.key, b.key)),
   );
 
@@ -61,11 +71,11 @@ describe('the tree of a checkpoint', () => {
   it('is the same with reused memory, if chunks are consumed before the reuse', () => {
     fc.assert(
       fc.property(states, (items) => {
-        const { tree, chunks } = cutTree(items, SMALL);
+        const { tree, chunks } = cutTree(items, SMALL_FORMAT);
         const memory = new ReusedChunkMemory();
         const copies = new Map<ChunkName, Uint8Array>();
         let open: CutChunk[] = [];
-        const builder = new TreeBuilder(SMALL, nodeHasher, (chunk) => open.push(chunk), memory);
+        const builder = new TreeBuilder(SMALL_FORMAT, nodeHasher, (chunk) => open.push(chunk), memory);
         const take = (): void => {
           for (const { name, bytes } of open) copies.set(name, Uint8Array.from(bytes));
           open = [];
@@ -85,11 +95,11 @@ describe('the tree of a checkpoint', () => {
   it('holds the input items, with every chunk within its size limits', () => {
     fc.assert(
       fc.property(states, (items) => {
-        const cut = cutTree(items, SMALL);
-        expect(show(readItems(cut, SMALL))).toEqual(show(items));
+        const cut = cutTree(items, SMALL_FORMAT);
+        expect(formatItems(readItems(cut, SMALL_FORMAT))).toEqual(formatItems(items));
         for (const chunk of cut.chunks.values()) {
           const bounds = decodeChunk(chunk).kind === 'segment' ? SEGMENT_BOUNDS : 1;
-          expect(chunk.length).toBeLessThanOrEqual(bounds * SMALL.maxBytes);
+          expect(chunk.length).toBeLessThanOrEqual(bounds * SMALL_FORMAT.maxBytes);
         }
         expect(cut.tree.items).toBe(items.length);
         expect(cut.tree.bytes).toBeGreaterThanOrEqual(bytesOf(cut.chunks));
@@ -105,7 +115,7 @@ describe('the tree of a checkpoint', () => {
         fc.integer({ min: 1, max: 255 }),
         fc.boolean(),
         (items, where, xor, cut) => {
-          for (const bytes of cutTree(items, SMALL).chunks.values()) {
+          for (const bytes of cutTree(items, SMALL_FORMAT).chunks.values()) {
             expect(Buffer.from(reencode(bytes)).equals(bytes)).toBe(true);
             const other = cut ? bytes.slice(0, where % bytes.length) : Uint8Array.from(bytes);
             if (!cut) other[where % other.length] = (other[where % other.length] as number) ^ xor;
@@ -149,32 +159,35 @@ describe('the tree of a checkpoint', () => {
     }
     const unsigned = [Uint8Array.of(0x7f), Uint8Array.of(0x80), Uint8Array.of(0x80, 0)];
     const items = unsigned.map((key) => ({ key, value: key }));
-    expect(show(readItems(cutTree(items)))).toEqual(show(items));
+    expect(formatItems(readItems(cutTree(items)))).toEqual(formatItems(items));
   });
 
   it('splits an item that exceeds a chunk, exactly at the limit', () => {
     // The key has 4 bytes, and the value's length prefix has 2. So the item takes 7 bytes besides its value, and the leaf adds 1 more.
     const key = textCodec.encode('edge');
-    const fits: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 8, 1) };
-    const exceeds: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 7, 1) };
+    const fits: SnapshotItem = { key, value: seededBytes(FORMAT.maxBytes - 8, 1) };
+    const exceeds: SnapshotItem = { key, value: seededBytes(FORMAT.maxBytes - 7, 1) };
     expect([...cutTree([fits]).chunks.values()].map(({ length }) => length)).toEqual([FORMAT.maxBytes]);
     expect(cutTree([exceeds]).chunks.size).toBeGreaterThan(1);
-    for (const each of [fits, exceeds]) expect(show(readItems(cutTree([each])))).toEqual(show([each]));
+    for (const each of [fits, exceeds])
+      expect(formatItems(readItems(cutTree([each])))).toEqual(formatItems([each]));
   });
 
   it('splits keys and values of several megabytes, and shares their unchanged segments', () => {
-    const value = noise(3_000_000, 5);
+    const value = seededBytes(3_000_000, 5);
     const long: SnapshotItem[] = [
-      { key: noise(700_000, 3).fill(1, 0, 1), value: noise(10, 1) },
+      { key: seededBytes(700_000, 3).fill(1, 0, 1), value: seededBytes(10, 1) },
       { key: textCodec.encode('long'), value },
     ];
     const before = cutTree(long);
-    expect(show(readItems(before))).toEqual(show(long));
+    expect(formatItems(readItems(before))).toEqual(formatItems(long));
     const changed = value.slice();
     changed[1_500_000] = (changed[1_500_000] as number) ^ 1;
     const after = cutTree([long[0] as SnapshotItem, { key: textCodec.encode('long'), value: changed }]);
     // The new chunks are one segment, the two segment lists above it, and the leaf.
-    expect(newBytes(before.chunks, after.chunks)).toBeLessThanOrEqual((SEGMENT_BOUNDS + 3) * FORMAT.maxBytes);
+    expect(addedBytes(before.chunks, after.chunks)).toBeLessThanOrEqual(
+      (SEGMENT_BOUNDS + 3) * FORMAT.maxBytes,
+    );
   });
 
   it('keeps an item in one segment if it fits', () => {
@@ -184,10 +197,10 @@ describe('the tree of a checkpoint', () => {
       [max, 2],
       [max + 1, 4],
     ] as const) {
-      const each = { key: textCodec.encode('one'), value: noise(length - 3, 1) };
+      const each = { key: textCodec.encode('one'), value: seededBytes(length - 3, 1) };
       const cut = cutTree([each]);
       expect(cut.chunks.size).toBe(chunks);
-      expect(show(readItems(cut))).toEqual(show([each]));
+      expect(formatItems(readItems(cut))).toEqual(formatItems([each]));
     }
   });
 

@@ -17,7 +17,7 @@ import {
 } from '../../src/index.ts';
 import { CheckpointViews } from '../../src/internal.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { type Chunks, cutAll, FORMAT, header, item, noise, SMALL } from './fixtures.ts';
+import { type Chunks, cutAll, FORMAT, header, item, SMALL_FORMAT, seededBytes } from './fixtures.ts';
 
 /** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
 const LOW_FANOUT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 };
@@ -41,7 +41,7 @@ class ViewStore {
     this.views = new CheckpointViews({ store, hasher: nodeHasher, cacheBytes });
   }
 
-  open(items: readonly SnapshotItem[], format = SMALL, isRepair = false): CheckpointView {
+  open(items: readonly SnapshotItem[], format = SMALL_FORMAT, isRepair = false): CheckpointView {
     const { checkpoint, chunks } = cutAll({ machine: items }, format);
     for (const [name, bytes] of chunks) this.chunks.set(name, bytes);
     return this.views.open(checkpoint, isRepair);
@@ -110,7 +110,7 @@ describe('a view', () => {
   it('finds keys that are longer than a segment', () => {
     const items = [1, 2, 3].map((i) => ({
       key: new Uint8Array(5_000).fill(i, 4_999),
-      value: noise(9_000, i),
+      value: seededBytes(9_000, i),
     }));
     const view = new ViewStore().open(items);
     expect(items.map(({ key }) => view.seek(key))).toEqual(items.map(({ value }, rank) => ({ rank, value })));
@@ -146,7 +146,7 @@ describe('a view', () => {
     const store = new ViewStore(0);
     const items = evenItems(60, mixedSizes);
     store.open(items);
-    const checkpoint = cutAll({ machine: items }, SMALL).checkpoint;
+    const checkpoint = cutAll({ machine: items }, SMALL_FORMAT).checkpoint;
     for (const [name, bytes] of [...store.chunks].filter(([each]) => each !== checkpoint.name)) {
       if (fault === 'missing') store.chunks.delete(name);
       else
@@ -241,11 +241,11 @@ describe('a checkpoint over a view', () => {
     const store = new ViewStore();
     const items = evenItems(4);
     const [one, other] = [store.open(items), store.open(items)];
-    expect(() => cutOver(items, [one.span(0, 2), other.span(2, 4)], SMALL)).toThrow('two views');
-    expect(() => cutOver(items, [one.span(2, 4), one.span(0, 2)], SMALL)).toThrow('ascending order');
+    expect(() => cutOver(items, [one.span(0, 2), other.span(2, 4)], SMALL_FORMAT)).toThrow('two views');
+    expect(() => cutOver(items, [one.span(2, 4), one.span(0, 2)], SMALL_FORMAT)).toThrow('ascending order');
     const span = one.span(0, 4);
     one.release();
-    expect(() => cutOver(items, [span], SMALL)).toThrow('was released');
+    expect(() => cutOver(items, [span], SMALL_FORMAT)).toThrow('was released');
   });
 });
 
@@ -254,7 +254,7 @@ describe('the changes since another checkpoint', () => {
     const before = evenItems(300, mixedSizes);
     const store = new ViewStore();
     const old = store.open(before, LOW_FANOUT);
-    const property = fc.property(edits(300), fc.constantFrom(LOW_FANOUT, SMALL), (changes, format) => {
+    const property = fc.property(edits(300), fc.constantFrom(LOW_FANOUT, SMALL_FORMAT), (changes, format) => {
       const view = store.open(edited(old, before, changes).items, format);
       const expected = [...changes]
         .filter(([key, bytes]) => bytes > 0 || (key % 2 === 0 && key < 600))
@@ -283,7 +283,7 @@ describe('the changes since another checkpoint', () => {
     const store = new ViewStore();
     const old = store.open(evenItems(5));
     const view = store.open(evenItems(6));
-    expect(store.open(evenItems(6), SMALL, true).changesSince(old.root)).toBeNull();
+    expect(store.open(evenItems(6), SMALL_FORMAT, true).changesSince(old.root)).toBeNull();
     old.release();
     expect(view.changesSince(old.root)).toBeNull();
     store.manifests.push({ root: old.root } as Manifest);

@@ -101,14 +101,14 @@ export interface PagingOptions {
 }
 
 /** The validated limits of paging, and the views of a group. */
-export interface Paging extends Required<PagingOptions> {
+export interface ResolvedPaging extends Required<PagingOptions> {
   readonly views: CheckpointViews;
 }
 
 /** Validated checkpoint options, with defaults filled in. */
-export interface CheckedCheckpoints extends Required<Omit<CheckpointOptions, 'paging'>> {
+export interface ResolvedCheckpointOptions extends Required<Omit<CheckpointOptions, 'paging'>> {
   /** Null if the whole state is in memory. */
-  readonly paging: Paging | null;
+  readonly paging: ResolvedPaging | null;
   /** Whether the log may be compacted. False if the log is durable but the checkpoints might not survive a restart. */
   readonly compactsLog: boolean;
   /** Which thresholds were left at their defaults. These grow with the size of the state. */
@@ -116,7 +116,7 @@ export interface CheckedCheckpoints extends Required<Omit<CheckpointOptions, 'pa
 }
 
 /** @throws PluginMismatch `PLUGIN_MISMATCH` if the machine does not support snapshots, or the store is not a snapshot store. */
-export function checkCheckpoints(machine: AnyStateMachine, { store }: CheckpointOptions): void {
+export function checkCheckpointPlugins(machine: AnyStateMachine, { store }: CheckpointOptions): void {
   checkDescriptor(store.descriptor, 'snapshot-store');
   const { name } = machine.descriptor;
   if (isSnapshotStateMachine(machine)) {
@@ -139,7 +139,7 @@ export function resolvePaging(
   given: CheckpointOptions | undefined,
   machine: AnyCheckedMachine,
   hasher: Hasher,
-): Paging | null {
+): ResolvedPaging | null {
   const { name } = machine.descriptor;
   const mismatch = (text: string) =>
     new PluginMismatch('PLUGIN_MISMATCH', text, { details: { option: 'paging' } });
@@ -173,10 +173,10 @@ export function resolvePaging(
 export function resolveCheckpointOptions(
   given: CheckpointOptions,
   log: Pick<LogStore, 'durable'>,
-  paging: Paging | null = null,
-): CheckedCheckpoints {
+  paging: ResolvedPaging | null = null,
+): ResolvedCheckpointOptions {
   const { store } = given;
-  const checked: CheckedCheckpoints = {
+  const checked: ResolvedCheckpointOptions = {
     store,
     paging,
     compactsLog: !log.durable || (store.durable ?? store.manifests().length > 0),

@@ -100,7 +100,7 @@ export function errorWithCause(
     : callError(code, `${text}; ${why.message}`, outcome, why);
 }
 
-export function offline(why: SmaltiError | null): GroupError {
+export function offlineError(why: SmaltiError | null): GroupError {
   const awaited = why?.details.isCatchingUp === true ? 'this node to catch up' : 'a leader';
   const text = `timed out waiting for ${awaited}; the command was not sent`;
   return errorWithCause('OFFLINE', text, 'not-applied', why);
@@ -113,7 +113,7 @@ export function readTimedOut(awaited: string, why: SmaltiError | null): GroupErr
   return new GroupError('TIMEOUT', text, { retryable: true, cause: why ?? undefined, details });
 }
 
-export function notYetError(timeoutMs: number, why: SmaltiError | null): GroupError {
+export function waitTimeoutError(timeoutMs: number, why: SmaltiError | null): GroupError {
   return errorWithCause('TIMEOUT', `timed out after ${timeoutMs} ms waiting for the condition`, 'none', why);
 }
 
@@ -144,7 +144,7 @@ export function sequenceConsumed(id: CommandId | null): GroupError {
   return commandError('OVERTAKEN', text, 'not-applied', id);
 }
 
-export function replyGone(id: CommandId | null): GroupError {
+export function replyGoneError(id: CommandId | null): GroupError {
   const text = `sequence number ${id?.sequence} of the client session was already used, and its reply has been discarded`;
   return commandError('REPLY_GONE', text, 'unknown', id);
 }
@@ -163,7 +163,7 @@ export function unreadableOnLeader(reason: string, outcome: Outcome, id: Command
   return commandError('UNKNOWN_OUTCOME', `${text}. An earlier leader may have logged it`, outcome, id);
 }
 
-export function outOfOrder(next: number, outcome: Outcome, id: CommandId | null): GroupError {
+export function outOfOrderError(next: number, outcome: Outcome, id: CommandId | null): GroupError {
   const text = `the client session expects sequence number ${next}, but got ${id?.sequence}: the command was not applied`;
   return commandError('OUT_OF_ORDER', text, outcome, id);
 }
@@ -180,7 +180,7 @@ export function sessionUnknown(outcome: Outcome, id: CommandId | null): GroupErr
 }
 
 /** If only some commands of an atomic batch were rejected, the others took effect, and a retry would apply them twice. */
-export function rejected(reason: RejectCommand, refused: readonly number[], of: number): GroupError {
+export function rejectedError(reason: RejectCommand, refused: readonly number[], of: number): GroupError {
   const whole = refused.length === of;
   const text = whole
     ? reason.message
@@ -304,7 +304,7 @@ export function quarantinedError(
   outcome: Outcome,
   id: CommandId | null = null,
 ): GroupError {
-  if (damage === null) return diverged(at, outcome, id);
+  if (damage === null) return divergedError(at, outcome, id);
   const text =
     `this node has no state, and serves no requests until the checkpoint at ${showCursor(at)} or a newer one ` +
     `is installed: try another node (${damage.message})`;
@@ -312,47 +312,51 @@ export function quarantinedError(
 }
 
 /** This node's state differs from the majority's. */
-export function diverged(at: Cursor, outcome: Outcome, id: CommandId | null = null): GroupError {
+export function divergedError(at: Cursor, outcome: Outcome, id: CommandId | null = null): GroupError {
   const text = `this node's state diverged from the majority at ${showCursor(at)}, and it serves no requests until it is repaired: try another node`;
   return commandError('DIVERGED', text, outcome, outcome === 'unknown' ? id : null);
 }
 
-export function closed(outcome: Outcome, id: CommandId | null = null): GroupError {
+export function groupClosedError(outcome: Outcome, id: CommandId | null = null): GroupError {
   const text = 'the group was closed on this node';
   return commandError('GROUP_CLOSED', text, outcome, outcome === 'unknown' ? id : null);
 }
 
-export function handleClosed(): GroupError {
+export function handleClosedError(): GroupError {
   return callError('GROUP_CLOSED', 'the handle was closed', 'not-applied');
 }
 
 /** This node has been removed from the group. @param isRequested true if this node has asked for that. */
-export function removed(at: Index, isRequested: boolean): GroupError {
+export function removedError(at: Index, isRequested: boolean): GroupError {
   const text = `this node was removed from the group by entry ${at}: to rejoin, it needs an empty directory and the join option`;
   return new GroupError('REMOVED', text, { outcome: 'none', retryable: false, details: { isRequested } });
 }
 
 /** Returns false if the group has ended with `why` because this node has closed it, or has asked for its own removal. */
-export function isFailure(why: SmaltiError): boolean {
+export function isUnrequestedEnd(why: SmaltiError): boolean {
   return why.code !== 'GROUP_CLOSED' && why.details?.isRequested !== true;
 }
 
 /** The error for a call on a node that has been removed. */
-export function wasRemoved(why: SmaltiError, outcome: Outcome, id: CommandId | null = null): GroupError {
+export function callAfterRemovalError(
+  why: SmaltiError,
+  outcome: Outcome,
+  id: CommandId | null = null,
+): GroupError {
   return commandError('REMOVED', why.message, outcome, outcome === 'unknown' ? id : null, why);
 }
 
 /** The state at the wanted index is unavailable: later entries were applied, or a checkpoint install skipped it. */
-export function indexPassed(wanted: Index, { index: applied }: Cursor): GroupError {
+export function indexPassedError(wanted: Index, { index: applied }: Cursor): GroupError {
   const text = `index ${wanted} has passed: ${applied} is applied, and older states are not kept`;
   return new GroupError('INDEX_PASSED', text, { details: { index: wanted, applied } });
 }
 
-export function aborted(outcome: Outcome, id: CommandId | null = null): SmaltiError {
+export function callAbortedError(outcome: Outcome, id: CommandId | null = null): SmaltiError {
   return abortedError({ outcome, details: outcome === 'unknown' && id !== null ? { id } : {} }, GroupError);
 }
 
-export function stopped(cause: SmaltiError, outcome: Outcome, id: CommandId | null = null): GroupError {
+export function stoppedError(cause: SmaltiError, outcome: Outcome, id: CommandId | null = null): GroupError {
   const text = `this node has stopped: ${cause.message}`;
   return commandError('STOPPED', text, outcome, outcome === 'unknown' ? id : null, cause);
 }
@@ -363,7 +367,7 @@ export function waitAborted(why: SmaltiError | null): GroupError {
 }
 
 /** A peer sees two live processes with this node's data directory, or with copies of it. */
-export function startedTwice(peer: PeerId, detail: string): SmaltiError {
+export function startedTwiceError(peer: PeerId, detail: string): SmaltiError {
   const text =
     `${peer} is connected to another process with this node's data directory or a copy of it, so this ` +
     `process has stopped participating: ${detail}`;

@@ -1,9 +1,9 @@
 import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { checkOptionsObject } from '@smalti/core/internal';
-import { aborted } from './errors.ts';
+import { callAbortedError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 
-const CALL_OPTIONS = { signal: true, timeoutMs: true } as const;
+const KNOWN_CALL_OPTIONS = { signal: true, timeoutMs: true } as const;
 
 /**
  * Rejects options of a wrong shape, and an infinite, negative or non-numeric timeout, before a call starts. Unknown options are ignored.
@@ -12,7 +12,7 @@ const CALL_OPTIONS = { signal: true, timeoutMs: true } as const;
  * @throws SmaltiError `BAD_OPTION`.
  */
 export function checkCallOptions(options: CallOptions, outcome: Outcome = 'none'): void {
-  checkOptionsObject('', options, CALL_OPTIONS, outcome);
+  checkOptionsObject('', options, KNOWN_CALL_OPTIONS, outcome);
   const { signal, timeoutMs } = options;
   checkSignal(signal, outcome);
   if (timeoutMs === undefined || (Number.isFinite(timeoutMs) && timeoutMs >= 0)) return;
@@ -54,7 +54,7 @@ export function waitFor<T>(
   return new Promise((resolve, reject) => {
     checkCallOptions(options);
     const { signal, timeoutMs } = options;
-    if (signal?.aborted) return reject(aborted('none'));
+    if (signal?.aborted) return reject(callAbortedError('none'));
     let isOver = false;
     let stop = (): void => {};
     let timer: Timer | null = null;
@@ -81,7 +81,7 @@ export function waitFor<T>(
     if (timeoutMs !== undefined)
       timer = (clock.continuous ?? clock).setTimer(timeoutMs, () => fail(ends.timeoutError()));
     if (signal !== undefined)
-      unsubscribe = onAbort([signal], () => fail(ends.abortError?.() ?? aborted(ends.outcome)));
+      unsubscribe = onAbort([signal], () => fail(ends.abortError?.() ?? callAbortedError(ends.outcome)));
   });
 }
 

@@ -19,7 +19,7 @@ export class BootstrapWarning {
   onBootstrapImminent(): void {
     if (this.#stage !== 'idle') return;
     this.#stage = 'expected';
-    this.#whenObtained((text) => {
+    this.#withWarning((text) => {
       if (this.#stage !== 'expected') return;
       this.text = text;
       this.#context.note('warn', `a new cluster would start empty, although ${text}`);
@@ -30,12 +30,12 @@ export class BootstrapWarning {
   onBootstrapped(cluster: ClusterId, isNew: boolean): void {
     this.#stage = 'over';
     if (!isNew) return;
-    this.#whenObtained((text) =>
+    this.#withWarning((text) =>
       this.#context.note('warn', `the new cluster ${cluster} has started empty, although ${text}`),
     );
   }
 
-  #whenObtained(use: (text: string) => void): void {
+  #withWarning(use: (text: string) => void): void {
     const failed = (error: unknown): void =>
       this.#context.note('warn', `option bootstrapWarning failed: ${String(error)}`);
     if (this.#fetchWarning === undefined) return;

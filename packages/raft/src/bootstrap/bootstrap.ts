@@ -97,9 +97,9 @@ export class Bootstrap {
   #timer: Timer | null = null;
   /** Runs while this node waits for a cluster that does not name it to add it. */
   #invitationTimer: Timer | null = null;
-  #writing = false;
+  #isWriting = false;
   /** The genesis entry received from a peer, until it is written. */
-  #received: GenesisEntry | null = null;
+  #receivedGenesis: GenesisEntry | null = null;
   #waitStatus: FoundingStatus | null = null;
   /** True once a cluster has been found that has no member with this node's id. */
   #isUnlisted = false;
@@ -129,7 +129,7 @@ export class Bootstrap {
   check(): void {
     const { preference, bootstrap, configuredPeers, platform, bootstrapDelayMs } = this.#options;
     const { self } = this.#context;
-    if (!this.#deps.mayBootstrap || this.#writing || this.#received !== null) return;
+    if (!this.#deps.mayBootstrap || this.#isWriting || this.#receivedGenesis !== null) return;
     const candidate = {
       id: memberId(self),
       incarnation: memberIncarnation(self),
@@ -167,7 +167,7 @@ export class Bootstrap {
   #scheduleCheck(afterMs: number, work: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#options.platform.clock.setTimer(afterMs, () => {
-      if (!this.#writing && !this.#deps.isEnded()) work();
+      if (!this.#isWriting && !this.#deps.isEnded()) work();
     });
   }
 
@@ -204,7 +204,7 @@ export class Bootstrap {
    * @param isMember true if the peer's cluster now has a member with this node's id.
    */
   received(sender: PeerId, group: GroupId, bytes: Uint8Array, isMember: boolean): void {
-    if (this.#writing) return;
+    if (this.#isWriting) return;
     let genesisEntry: GenesisEntry;
     try {
       genesisEntry = openGenesisEntry(bytes, this.#options.platform.hasher);
@@ -239,7 +239,7 @@ export class Bootstrap {
       if (/* mark: may-be-invited */ members.length === 1 && this.#options.configuredPeers.size > 1) {
         this.#invitationTimer ??= this.#options.platform.clock.setTimer(INVITATION_MS, () => {
           this.#invitationTimer = null;
-          if (!this.#writing && !this.#deps.isEnded()) this.#handleNotListed(sender, genesis.cluster);
+          if (!this.#isWriting && !this.#deps.isEnded()) this.#handleNotListed(sender, genesis.cluster);
         });
       } else this.#handleNotListed(sender, genesis.cluster);
       return;
@@ -251,7 +251,7 @@ export class Bootstrap {
       this.#context.note('warn', text);
     }
     this.#invitationTimer?.cancel();
-    this.#received = genesisEntry;
+    this.#receivedGenesis = genesisEntry;
     this.#writeGenesisEntry(genesisEntry);
   }
 
@@ -278,14 +278,14 @@ export class Bootstrap {
   }
 
   #writeGenesisEntry(genesisEntry: GenesisEntry): void {
-    this.#writing = true;
+    this.#isWriting = true;
     const hardState = { term: 1 as Term, vote: null, commit: 0 as Index, doubt: false };
     this.#options.log.write({ entries: [genesisEntry.entry], hardState }, (error) => {
       if (error === null) {
         this.#deps.onBootstrapped(genesisEntry);
         return;
       }
-      this.#writing = false;
+      this.#isWriting = false;
       if (error.code === 'STORAGE_FULL') this.#retryWriteLater(error);
       else this.#context.fail(error);
     });
@@ -295,8 +295,8 @@ export class Bootstrap {
   #retryWriteLater(error: SmaltiError): void {
     this.#context.note('warn', `cannot write the genesis entry: ${error.message}`);
     this.#scheduleCheck(RETRY_DELAY_MS, () => {
-      if (this.#received === null) this.check();
-      else this.#writeGenesisEntry(this.#received);
+      if (this.#receivedGenesis === null) this.check();
+      else this.#writeGenesisEntry(this.#receivedGenesis);
     });
   }
 }

@@ -12,14 +12,14 @@ export class DiscoveredAddresses {
   readonly #clock: Clock;
   readonly #intervalMs: number;
   readonly #isNeeded: () => boolean;
-  readonly #changed: () => void;
+  readonly #onChanged: () => void;
   /** The result of the last successful lookup. */
   addresses: readonly string[] = [];
   /** Why `addresses` may be out of date, or null if the last lookup succeeded. */
   problem: string | null = 'the first lookup has not finished';
   /** Either the delay until the next lookup, or the timeout of the current one. */
   #timer: Timer | null = null;
-  #lookup: AbortController | null = null;
+  #lookupAbort: AbortController | null = null;
 
   /** @param changed called after each lookup. */
   constructor(
@@ -35,22 +35,22 @@ export class DiscoveredAddresses {
     this.#clock = clock;
     this.#intervalMs = everyMs;
     this.#isNeeded = isNeeded;
-    this.#changed = changed;
+    this.#onChanged = changed;
   }
 
   /** Looks the addresses up now, and then periodically. */
   poll(): void {
     if (!this.#isNeeded()) {
-      this.#finish([], null);
+      this.#finishLookup([], null);
       return;
     }
     const lookup = new AbortController();
     const finish = (addresses: readonly string[], problem: string | null): void => {
-      if (this.#lookup === lookup) this.#finish(addresses, problem);
+      if (this.#lookupAbort === lookup) this.#finishLookup(addresses, problem);
     };
     const fail = (why: string): void =>
       finish(this.addresses, `discovery by ${this.#discovery.descriptor.name} failed: ${why}`);
-    this.#lookup = lookup;
+    this.#lookupAbort = lookup;
     this.#timer = this.#clock.setTimer(LOOKUP_TIMEOUT_MS, () => {
       fail(`timed out after ${LOOKUP_TIMEOUT_MS} ms`);
       lookup.abort();
@@ -62,8 +62,8 @@ export class DiscoveredAddresses {
   }
 
   close(): void {
-    const lookup = this.#lookup;
-    this.#lookup = null;
+    const lookup = this.#lookupAbort;
+    this.#lookupAbort = null;
     this.#timer?.cancel();
     lookup?.abort();
   }
@@ -78,13 +78,13 @@ export class DiscoveredAddresses {
     return [...new Set(found)].sort().slice(0, MAX_DISCOVERED_ADDRESSES);
   }
 
-  #finish(addresses: readonly string[], problem: string | null): void {
+  #finishLookup(addresses: readonly string[], problem: string | null): void {
     if (problem !== null && problem !== this.problem) this.#context.note('warn', problem);
-    this.#lookup = null;
+    this.#lookupAbort = null;
     this.#timer?.cancel();
     this.#timer = this.#clock.setTimer(this.#intervalMs, () => this.poll());
     this.addresses = addresses;
     this.problem = problem;
-    this.#changed();
+    this.#onChanged();
   }
 }

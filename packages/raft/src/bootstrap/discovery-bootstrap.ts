@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS, memberId, memberIncarnation } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
-import { callError, closed } from '../api/errors.ts';
+import { callError, groupClosedError } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
 import { Retry } from '../async/retry.ts';
@@ -72,11 +72,11 @@ export class DiscoveryBootstrap {
   readonly #deps: DiscoveryDeps;
   readonly discovered: DiscoveredAddresses;
   /** Repeats the checks while this node is uninitialized, because a dial that reaches an already connected node causes no event. */
-  readonly #retry: Retry;
-  readonly #permissions = new Set<InitPermission>();
-  readonly #offers = new Map<Bond, GenesisOffer>();
+  readonly #recheckTimer: Retry;
+  readonly #initPermissions = new Set<InitPermission>();
+  readonly #genesisOffers = new Map<Bond, GenesisOffer>();
   /** The discovered addresses whose dial has failed at least once. */
-  readonly #refused = new Set<string>();
+  readonly #failedAddresses = new Set<string>();
   /** The deadline for choosing a cluster while dials are outstanding; null until a peer offers a cluster. */
   #choiceDeadline: number | null = null;
   #hasChosen = false;
@@ -87,7 +87,7 @@ export class DiscoveryBootstrap {
     this.#options = options;
     this.#context = context;
     this.#deps = deps;
-    this.#retry = new Retry(platform.clock, timing.heartbeatMs, () => deps.check());
+    this.#recheckTimer = new Retry(platform.clock, timing.heartbeatMs, () => deps.check());
     // A node with a leader has the members' addresses in its log. A restored node goes on looking for the old cluster.
     const isNeeded = (): boolean =>
       /* mark: restored-node-looks */ deps.isForming() ||
@@ -100,7 +100,8 @@ export class DiscoveryBootstrap {
       isNeeded,
       () => {
         const { addresses } = this.discovered;
-        for (const address of this.#refused) if (!addresses.includes(address)) this.#refused.delete(address);
+        for (const address of this.#failedAddresses)
+          if (!addresses.includes(address)) this.#failedAddresses.delete(address);
         deps.dial(addresses);
         deps.check();
       },
@@ -112,14 +113,14 @@ export class DiscoveryBootstrap {
   }
 
   refused({ address }: Refusal): void {
-    if (this.discovered.addresses.includes(address)) this.#refused.add(address);
+    if (this.discovered.addresses.includes(address)) this.#failedAddresses.add(address);
   }
 
   /** Handles a genesis entry from a peer. */
   offered(bond: Bond, body: GenesisMessage): void {
     const { clock, hasher } = this.#options.platform;
     try {
-      this.#offers.set(bond, { body, cluster: openGenesisEntry(body.entry, hasher).genesis.cluster });
+      this.#genesisOffers.set(bond, { body, cluster: openGenesisEntry(body.entry, hasher).genesis.cluster });
       this.#choiceDeadline ??= clock.now() + this.#options.timing.electionMaxMs;
     } catch (error) {
       this.#context.note(
@@ -132,16 +133,20 @@ export class DiscoveryBootstrap {
   /** Joins the offered cluster once the discovered nodes have had time to answer, unless they belong to different clusters. */
   chooseCluster(): void {
     const { bonds, nodeAt } = this.#deps;
-    this.#retry.schedule();
-    for (const bond of this.#offers.keys())
-      if (bonds.get(keyOfBond(bond)) !== bond) this.#offers.delete(bond);
-    const [first] = this.#offers;
+    this.#recheckTimer.schedule();
+    for (const bond of this.#genesisOffers.keys())
+      if (bonds.get(keyOfBond(bond)) !== bond) this.#genesisOffers.delete(bond);
+    const [first] = this.#genesisOffers;
     if (first === undefined) this.#choiceDeadline = null;
-    if (first === undefined || this.#hasChosen || /* mark: discovered-clusters */ this.#clusters().length > 1)
+    if (
+      first === undefined ||
+      this.#hasChosen ||
+      /* mark: discovered-clusters */ this.#peerClusterIds().length > 1
+    )
       return;
     const { addresses, problem } = this.discovered;
     const isSettled =
-      problem === null && addresses.every((each) => this.#refused.has(each) || nodeAt(each) !== null);
+      problem === null && addresses.every((each) => this.#failedAddresses.has(each) || nodeAt(each) !== null);
     if (!isSettled && this.#options.platform.clock.now() < (this.#choiceDeadline ?? 0)) return;
     this.#hasChosen = true;
     this.#deps.accept(first[0], first[1].body);
@@ -151,7 +156,7 @@ export class DiscoveryBootstrap {
   decideBootstrap(): BootstrapDecision {
     const nodes = this.#collectDiscoveredNodes();
     const discovered = typeof nodes === 'string' ? [] : [...nodes.keys()].sort();
-    const obstacle = typeof nodes === 'string' ? nodes : this.#disagreement(discovered);
+    const obstacle = typeof nodes === 'string' ? nodes : this.#describeDisagreement(discovered);
     const permitted = this.#isPermitted(discovered.join(), obstacle === null);
     this.#deps.presences.announce({
       discovered,
@@ -159,7 +164,7 @@ export class DiscoveryBootstrap {
       observer: this.#options.preference === 'observer',
     });
     const decision =
-      obstacle === null && typeof nodes !== 'string' ? this.#decide(nodes) : waitDecision(obstacle ?? '');
+      obstacle === null && typeof nodes !== 'string' ? this.#decide(nodes) : decideToWait(obstacle ?? '');
     this.#waitReason = decision.type === 'bootstraps' ? 'this node is about to bootstrap' : decision.why;
     return decision;
   }
@@ -180,30 +185,30 @@ export class DiscoveryBootstrap {
       { outcome: 'unknown', timeoutError: late },
       (resolve, reject) => {
         const permission = { nodes: null, resolve, reject };
-        this.#permissions.add(permission);
+        this.#initPermissions.add(permission);
         this.#deps.check();
-        return () => this.#permissions.delete(permission);
+        return () => this.#initPermissions.delete(permission);
       },
     );
   }
 
   /** Called when this node belongs to a cluster. */
   onBootstrapped(cluster: ClusterId): void {
-    this.#retry.close();
-    this.#offers.clear();
+    this.#recheckTimer.close();
+    this.#genesisOffers.clear();
     this.#deps.presences.announce({ discovered: [], permitted: false, observer: false });
-    for (const permission of [...this.#permissions]) permission.resolve(cluster);
+    for (const permission of [...this.#initPermissions]) permission.resolve(cluster);
   }
 
   close(): void {
-    this.#retry.close();
+    this.#recheckTimer.close();
     this.discovered.close();
-    for (const permission of [...this.#permissions]) permission.reject(closed('unknown'));
+    for (const permission of [...this.#initPermissions]) permission.reject(groupClosedError('unknown'));
   }
 
   /** Returns the ids of the clusters that connected peers belong to. */
-  #clusters(): ClusterId[] {
-    const offered = [...this.#offers.values()].map(({ cluster }) => cluster);
+  #peerClusterIds(): ClusterId[] {
+    const offered = [...this.#genesisOffers.values()].map(({ cluster }) => cluster);
     return [
       ...new Set([...offered, ...this.#deps.bonds.peers.flatMap(({ cluster }) => cluster ?? [])]),
     ].sort();
@@ -214,7 +219,7 @@ export class DiscoveryBootstrap {
     const { addresses, problem } = this.discovered;
     const pinned = this.#options.cluster;
     if (pinned !== null) return problem ?? `waiting to discover a member of cluster ${pinned}`;
-    const clusters = this.#clusters();
+    const clusters = this.#peerClusterIds();
     if (clusters.length > 1)
       return `the discovered nodes belong to different clusters, ${clusters.join(' and ')}: choose one with cluster (--cluster)`;
     if (clusters.length === 1) return `joining cluster ${clusters[0]}`;
@@ -234,7 +239,7 @@ export class DiscoveryBootstrap {
   }
 
   /** Returns why these nodes cannot bootstrap together, or null. */
-  #disagreement(discovered: readonly MemberKey[]): string | null {
+  #describeDisagreement(discovered: readonly MemberKey[]): string | null {
     const { self } = this.#context;
     const { presences } = this.#deps;
     if (new Set(discovered.map(memberId)).size < discovered.length)
@@ -244,7 +249,7 @@ export class DiscoveryBootstrap {
     );
     if (other !== undefined)
       return `${memberId(other)} has not discovered the same nodes, or runs an older release`;
-    const [count, needed] = [this.#voters(discovered).length, this.#options.voters ?? DEFAULT_VOTERS];
+    const [count, needed] = [this.#chooseVoters(discovered).length, this.#options.voters ?? DEFAULT_VOTERS];
     return count < needed
       ? `discovery has found ${count} of the ${needed} voters that a new cluster needs`
       : null;
@@ -256,11 +261,11 @@ export class DiscoveryBootstrap {
    */
   #isPermitted(nodes: string, agree: boolean): boolean {
     // If a connected peer already belongs to a cluster, the `init` calls resolve when this node has joined that cluster.
-    if (this.#clusters().length > 0) {
-      for (const permission of this.#permissions) permission.nodes ??= '';
+    if (this.#peerClusterIds().length > 0) {
+      for (const permission of this.#initPermissions) permission.nodes ??= '';
       return false;
     }
-    for (const permission of [...this.#permissions]) {
+    for (const permission of [...this.#initPermissions]) {
       if (agree) permission.nodes ??= nodes;
       if (permission.nodes === null || (permission.nodes === nodes && nodes !== '')) continue;
       const text =
@@ -268,7 +273,8 @@ export class DiscoveryBootstrap {
       permission.reject(callError('ABORTED', text, 'unknown'));
     }
     return (
-      nodes !== '' && (this.#options.autoInit || [...this.#permissions].some((each) => each.nodes === nodes))
+      nodes !== '' &&
+      (this.#options.autoInit || [...this.#initPermissions].some((each) => each.nodes === nodes))
     );
   }
 
@@ -280,16 +286,16 @@ export class DiscoveryBootstrap {
       warning.onBootstrapImminent();
       const found = `found ${keys.length} nodes and no cluster`;
       const init = 'run smalti init, or call members.init(), once';
-      return waitDecision(
+      return decideToWait(
         warning.text === null
           ? `${found}: to create a new one, ${init}`
           : `${found}. To create an empty one, ${init}; but ${warning.text}`,
       );
     }
-    const voters = this.#voters(keys);
+    const voters = this.#chooseVoters(keys);
     const [bootstrapper = self] = voters;
     if (bootstrapper !== self)
-      return waitDecision(`waiting for ${memberId(bootstrapper)} to bootstrap the cluster`);
+      return decideToWait(`waiting for ${memberId(bootstrapper)} to bootstrap the cluster`);
     return {
       type: 'bootstraps',
       members: voters.map((key) => this.#createMember(key, nodes.get(key) ?? '')),
@@ -297,7 +303,7 @@ export class DiscoveryBootstrap {
   }
 
   /** Returns the initial voters among these sorted keys. The other nodes join afterwards. */
-  #voters(keys: readonly MemberKey[]): MemberKey[] {
+  #chooseVoters(keys: readonly MemberKey[]): MemberKey[] {
     const { preference, voters } = this.#options;
     const isObserver = (key: MemberKey): boolean =>
       key === this.#context.self ? preference === 'observer' : this.#deps.presences.stateOf(key).observer;
@@ -313,6 +319,6 @@ export class DiscoveryBootstrap {
   }
 }
 
-function waitDecision(why: string): BootstrapDecision {
+function decideToWait(why: string): BootstrapDecision {
   return { type: 'waits', missing: [], why };
 }

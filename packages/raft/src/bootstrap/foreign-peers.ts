@@ -44,7 +44,7 @@ export class ForeignPeers {
   /** When the probe at startup gives up on silent peers; null before and after the probe. */
   #probeUntil: number | null = null;
   #hasBegun = false;
-  #suspension: string | null = null;
+  #suspensionReason: string | null = null;
 
   constructor(options: Options, context: Context, deps: ForeignPeersDeps) {
     const { configuredPeers, identity, platform, timing } = options;
@@ -59,7 +59,7 @@ export class ForeignPeers {
 
   /** The reason why this node must not lead, or null. */
   get suspension(): string | null {
-    return this.#suspension;
+    return this.#suspensionReason;
   }
 
   /** The probed addresses at which a node of another cluster answers. */
@@ -74,10 +74,10 @@ export class ForeignPeers {
     const [address] = this.foreign;
     return address === undefined
       ? null
-      : `${foreignText(address)}. Correct the address; or, if one cluster replaces the other, ${WIPE_OLD_NODES_ADVICE}`;
+      : `${describeForeignPeer(address)}. Correct the address; or, if one cluster replaces the other, ${WIPE_OLD_NODES_ADVICE}`;
   }
 
-  get #addresses(): readonly string[] {
+  get #addressesToProbe(): readonly string[] {
     if (!this.#deps.isForming()) return this.#configuredAddresses;
     const discovered = /* mark: probed-discoveries */ this.#deps.discovered()?.addresses ?? [];
     return [
@@ -98,7 +98,7 @@ export class ForeignPeers {
   /** Starts the probe. Called when the engine exists, before it can campaign. */
   begin(): void {
     const discovers = this.#deps.isForming() && this.#deps.discovered() !== null;
-    if (this.#addresses.length === 0 && !discovers) return;
+    if (this.#addressesToProbe.length === 0 && !discovers) return;
     this.#hasBegun = true;
     if (this.#isSoleVoter())
       this.#probeUntil = this.#options.platform.clock.now() + DEFAULT_BOND_LIMITS.handshakeMs;
@@ -107,7 +107,7 @@ export class ForeignPeers {
   }
 
   refused(refusal: Refusal): void {
-    if (!this.#addresses.includes(refusal.address)) return;
+    if (!this.#addressesToProbe.includes(refusal.address)) return;
     this.#refusals.set(refusal.address, refusal);
     this.check();
   }
@@ -115,12 +115,12 @@ export class ForeignPeers {
   /** Called whenever a peer connection starts or ends. */
   check(): void {
     if (!this.#hasBegun) return;
-    const unconnected = this.#addresses.filter((address) => this.#deps.nodeAt(address) === null);
+    const unconnected = this.#addressesToProbe.filter((address) => this.#deps.nodeAt(address) === null);
     for (const address of this.#refusals.keys())
       if (!unconnected.includes(address)) this.#refusals.delete(address);
     const [foreign] = this.foreign;
     const conflict =
-      foreign !== undefined && this.#isSoleVoter() ? conflictText(foreign, this.#deps.isForming()) : null;
+      foreign !== undefined && this.#isSoleVoter() ? describeConflict(foreign, this.#deps.isForming()) : null;
     if (this.#probeUntil === null) {
       this.#suspend(conflict);
       return;
@@ -156,18 +156,18 @@ export class ForeignPeers {
   }
 
   #suspend(reason: string | null): void {
-    if (reason === this.#suspension) return;
-    this.#suspension = reason;
+    if (reason === this.#suspensionReason) return;
+    this.#suspensionReason = reason;
     this.#deps.suspend(reason);
   }
 }
 
-function foreignText(address: string): string {
+function describeForeignPeer(address: string): string {
   return `the peer at ${address} belongs to another cluster`;
 }
 
-function conflictText(address: string, isRestored: boolean): string {
-  const conflict = `${foreignText(address)}, so both would grant the same locks`;
+function describeConflict(address: string, isRestored: boolean): string {
+  const conflict = `${describeForeignPeer(address)}, so both would grant the same locks`;
   return isRestored
     ? `this node is the only voter of a restored cluster, and ${conflict}. To replace that cluster, ${WIPE_OLD_NODES_ADVICE}. Restore only one node`
     : `this node is the only voter of its cluster, and ${conflict}. Keep the data of one node, and start ` +

@@ -2,16 +2,17 @@ import { type GroupId, SmaltiError } from '@smalti/core';
 import type { GroupNames } from '../api/group.ts';
 import { coversGroup, type GroupIdInputs } from '../rollback/generation-record.ts';
 
-const REPLAY = 'smalti/log-replay/1';
-const SNAPSHOT = 'smalti/snapshot-sync/1';
+const REPLAY_SIGNATURE = 'smalti/log-replay/1';
+const SNAPSHOT_SIGNATURE = 'smalti/snapshot-sync/1';
 /**
  * The usual combinations of sync strategies, tried for directories that earlier releases wrote. Those releases did not record how the
  * group id was derived.
  */
-const USUAL_STRATEGIES = [[REPLAY], [SNAPSHOT], [REPLAY, SNAPSHOT]].flatMap((each) => [
-  each,
-  [`smalti/auto-sync/1(${each.join(' ')})`],
-]);
+const USUAL_STRATEGIES = [
+  [REPLAY_SIGNATURE],
+  [SNAPSHOT_SIGNATURE],
+  [REPLAY_SIGNATURE, SNAPSHOT_SIGNATURE],
+].flatMap((each) => [each, [`smalti/auto-sync/1(${each.join(' ')})`]]);
 /** To recognize a stored group id, all subsets of at most this many sync strategies are tried. */
 const MAX_GUESSED_STRATEGIES = 8;
 

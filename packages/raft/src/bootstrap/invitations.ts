@@ -30,10 +30,10 @@ export class Invitations {
   readonly #deps: InvitationsDeps;
   readonly #retry: Retry;
   /** Null unless this node was restored and its cluster is still forming. */
-  #record: RestoreRecord | null = null;
+  #restoreRecord: RestoreRecord | null = null;
   /** The ids of the other nodes that are or were committed members. */
-  readonly #joined = new Set<string>();
-  #isAsking = false;
+  readonly #joinedIds = new Set<string>();
+  #isInviting = false;
   #lastFailure = '';
 
   constructor(options: Options, context: Context, deps: InvitationsDeps) {
@@ -48,41 +48,41 @@ export class Invitations {
 
   /** True if this node was restored, and its cluster is still forming. */
   get isForming(): boolean {
-    return this.#record !== null;
+    return this.#restoreRecord !== null;
   }
 
   /** Called once, if the log already belongs to a cluster when the node starts. */
   start(cluster: ClusterId): void {
     const { restored } = this.#options;
     if (restored?.cluster !== cluster) return;
-    this.#record = restored;
-    for (const id of /* mark: recorded-members */ restored.joined) this.#joined.add(id);
+    this.#restoreRecord = restored;
+    for (const id of /* mark: recorded-members */ restored.joined) this.#joinedIds.add(id);
   }
 
   /** Returns true if this node has yet to add the node with this id. */
   awaits(id: PeerId): boolean {
     if (!this.isForming || id === memberId(this.#context.self)) return false;
-    return /* mark: invitee-is-listed */ this.#options.configuredPeers.has(id) && !this.#joined.has(id);
+    return /* mark: invitee-is-listed */ this.#options.configuredPeers.has(id) && !this.#joinedIds.has(id);
   }
 
   /** Called whenever a peer connection starts or ends, or the configuration changes. */
   check(): void {
-    const record = this.#record;
+    const record = this.#restoreRecord;
     const { self, consensus } = this.#context;
     if (record === null || consensus.view === null) return;
-    const before = this.#joined.size;
-    for (const id of consensus.view.allTimeMemberIds()) if (id !== memberId(self)) this.#joined.add(id);
+    const before = this.#joinedIds.size;
+    for (const id of consensus.view.allTimeMemberIds()) if (id !== memberId(self)) this.#joinedIds.add(id);
     if (/* mark: cluster-has-formed */ this.#hasFormed()) {
-      this.#record = null;
+      this.#restoreRecord = null;
       record.end();
       return;
     }
-    if (this.#joined.size > before) record.update([...this.#joined].sort());
+    if (this.#joinedIds.size > before) record.update([...this.#joinedIds].sort());
     if (this.#nextInvitee() !== undefined) this.#retry.schedule();
   }
 
   close(): void {
-    this.#record = null;
+    this.#restoreRecord = null;
     this.#retry.close();
   }
 
@@ -90,7 +90,7 @@ export class Invitations {
   #hasFormed(): boolean {
     const { self, consensus } = this.#context;
     const peers = [...this.#options.configuredPeers.keys()].filter((id) => id !== memberId(self));
-    if (peers.length > 0) return peers.every((id) => this.#joined.has(id));
+    if (peers.length > 0) return peers.every((id) => this.#joinedIds.has(id));
     return !consensus.changing && !hasQuorum(consensus.configuration, (key) => key === self);
   }
 
@@ -102,11 +102,11 @@ export class Invitations {
   #inviteNext(): void {
     const { view } = this.#context.consensus;
     const peer = this.#nextInvitee();
-    if (peer === undefined || this.#isAsking || view === null || view.leader === null || view.changing)
+    if (peer === undefined || this.#isInviting || view === null || view.leader === null || view.changing)
       return;
     const { id, incarnation } = peer;
     const address = this.#options.configuredPeers.get(id) ?? '';
-    this.#isAsking = true;
+    this.#isInviting = true;
     void this.#deps
       .invite({ id, incarnation, address, preference: 'normal' }, view.configurationIndex)
       .then(
@@ -118,7 +118,7 @@ export class Invitations {
         },
       )
       .then(() => {
-        this.#isAsking = false;
+        this.#isInviting = false;
       });
   }
 }

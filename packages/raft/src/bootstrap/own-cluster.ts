@@ -53,7 +53,7 @@ export interface OwnClusterDeps extends InvitationsDeps {
  */
 export class OwnCluster {
   readonly foreignPeers: ForeignPeers;
-  readonly #discovery: DiscoveryBootstrap | null;
+  readonly #discoveryBootstrap: DiscoveryBootstrap | null;
   readonly #invitations: Invitations;
   readonly #warning: BootstrapWarning;
   readonly #options: RuntimeOptions;
@@ -77,9 +77,9 @@ export class OwnCluster {
     this.foreignPeers = new ForeignPeers(options, context, {
       ...deps,
       isForming,
-      discovered: () => this.#discovery?.discovered ?? null,
+      discovered: () => this.#discoveryBootstrap?.discovered ?? null,
     });
-    this.#discovery =
+    this.#discoveryBootstrap =
       options.discovery === null
         ? null
         : new DiscoveryBootstrap(options.discovery, options, context, {
@@ -90,7 +90,7 @@ export class OwnCluster {
             dial: (addresses) =>
               deps.dial([...addresses, .../* mark: foreign-addresses */ this.foreignPeers.foreign]),
             check: () => this.check(),
-            accept: (bond, body) => this.#accept(bond, body),
+            accept: (bond, body) => this.#acceptGenesis(bond, body),
           });
   }
 
@@ -153,12 +153,12 @@ export class OwnCluster {
     if (bootstrap) this.#context.note('info', 'the cluster already exists: --bootstrap is ignored');
     this.#invitations.start(cluster);
     this.#adoptCluster(genesisEntry);
-    this.#discovery?.onBootstrapped(cluster);
+    this.#discoveryBootstrap?.onBootstrapped(cluster);
   }
 
   /** Called once, when the group is attached to its transport. */
   open(): void {
-    this.#discovery?.start();
+    this.#discoveryBootstrap?.start();
     this.check();
   }
 
@@ -167,20 +167,20 @@ export class OwnCluster {
     this.#invitations.check();
     this.foreignPeers.check();
     if (this.#bootstrap === null) return;
-    this.#discovery?.chooseCluster();
+    this.#discoveryBootstrap?.chooseCluster();
     this.#bootstrap?.check();
   }
 
   /** Handles a failed connection. */
   refused(refusal: Refusal): void {
     this.foreignPeers.refused(refusal);
-    this.#discovery?.refused(refusal);
+    this.#discoveryBootstrap?.refused(refusal);
   }
 
   /** Implements `Members.init`. */
   async init(options: CallOptions): Promise<ClusterId> {
     if (this.#genesisEntry !== null) return this.#genesisEntry.genesis.cluster;
-    if (this.#discovery !== null) return this.#discovery.init(options);
+    if (this.#discoveryBootstrap !== null) return this.#discoveryBootstrap.init(options);
     const text =
       'init needs discovery: start this node with discover (--discover). Nodes with peers bootstrap without init';
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
@@ -189,14 +189,14 @@ export class OwnCluster {
   /** Handles a genesis entry from a peer. */
   received(bond: Bond, body: GenesisMessage): void {
     if (this.#bootstrap === null) return;
-    if (this.#discovery === null || this.#options.cluster !== null) this.#accept(bond, body);
+    if (this.#discoveryBootstrap === null || this.#options.cluster !== null) this.#acceptGenesis(bond, body);
     else {
-      this.#discovery.offered(bond, body);
+      this.#discoveryBootstrap.offered(bond, body);
       this.check();
     }
   }
 
-  #accept(bond: Bond, { entry, member = false }: GenesisMessage): void {
+  #acceptGenesis(bond: Bond, { entry, member = false }: GenesisMessage): void {
     this.#bootstrap?.received(bond.peer.id, bond.group, entry, member);
   }
 
@@ -227,7 +227,7 @@ export class OwnCluster {
   /** Cancels a pending bootstrap. */
   close(): void {
     this.#bootstrap?.close();
-    this.#discovery?.close();
+    this.#discoveryBootstrap?.close();
     this.#invitations.close();
     this.foreignPeers.close();
   }
@@ -250,13 +250,13 @@ export class OwnCluster {
         cluster: this.#genesisEntry?.genesis.cluster ?? null,
         bootstrapping: this.#options.bootstrap && this.#mayBootstrap && this.#genesisEntry === null,
         address: transport.address,
-        protocol: { min: this.#oldestProtocol, max: GROUP_PROTOCOL },
+        protocol: { min: this.#minPeerProtocol, max: GROUP_PROTOCOL },
       }),
     };
   }
 
   /** Older nodes cannot decode a configuration with an extension, so they must not receive this node's log. */
-  get #oldestProtocol(): number {
+  get #minPeerProtocol(): number {
     return this.#context.consensus.configuration.extension === undefined
       ? OLDEST_GROUP_PROTOCOL
       : MIN_EXTENSION_PROTOCOL;
@@ -272,8 +272,8 @@ export class OwnCluster {
   #createBootstrap(): Bootstrap {
     const { bonds, oldestVersion, initialMembersListedBy } = this.#deps;
     return new Bootstrap(this.#options, this.#context, {
-      mayBootstrap: this.#mayBootstrap || this.#discovery !== null,
-      discoveryDecision: () => this.#discovery?.decideBootstrap() ?? null,
+      mayBootstrap: this.#mayBootstrap || this.#discoveryBootstrap !== null,
+      discoveryDecision: () => this.#discoveryBootstrap?.decideBootstrap() ?? null,
       machineVersion: oldestVersion,
       onImminent: () => this.#warning.onBootstrapImminent(),
       connectedPeers: () =>
@@ -289,7 +289,7 @@ export class OwnCluster {
         this.#warning.onBootstrapped(genesisEntry.genesis.cluster, members.includes(this.#context.self));
         this.#adoptCluster(genesisEntry);
         for (const [, bond] of bonds.entries()) this.sendGenesisEntry(bond);
-        this.#discovery?.onBootstrapped(genesisEntry.genesis.cluster);
+        this.#discoveryBootstrap?.onBootstrapped(genesisEntry.genesis.cluster);
       },
     });
   }

@@ -11,12 +11,12 @@ export class StoredClusters {
   readonly #store: LogStore;
   readonly #hasher: Hasher;
   /** The values are functions because an open group may learn its cluster later. */
-  readonly #joined = new Map<GroupId, () => ClusterId | null>();
+  readonly #openGroupClusters = new Map<GroupId, () => ClusterId | null>();
   /**
    * One configuration entry from each log that is not open, or null for an empty log. A compacted log may lack the genesis entry, which
    * names the cluster. But any entry identifies its cluster, because its checksum covers the cluster id.
    */
-  readonly #samples = new Map<GroupId, Entry | null>();
+  readonly #closedLogEntries = new Map<GroupId, Entry | null>();
 
   constructor(store: LogStore, hasher: Hasher) {
     this.#store = store;
@@ -24,21 +24,21 @@ export class StoredClusters {
   }
 
   opened(slot: GroupId, clusterNow: () => ClusterId | null): void {
-    this.#samples.delete(slot);
-    this.#joined.set(slot, clusterNow);
+    this.#closedLogEntries.delete(slot);
+    this.#openGroupClusters.set(slot, clusterNow);
   }
 
   closed(slot: GroupId): void {
-    const cluster = this.#joined.get(slot)?.() ?? null;
-    this.#joined.set(slot, () => cluster);
+    const cluster = this.#openGroupClusters.get(slot)?.() ?? null;
+    this.#openGroupClusters.set(slot, () => cluster);
   }
 
   /** Reads the logs that are not open. Those for which `passed` is true are about to be opened, and are skipped. */
   async scan(passed: (slot: GroupId) => boolean): Promise<void> {
     for (const slot of this.#store.groups) {
-      if (this.#joined.has(slot) || this.#samples.has(slot) || passed(slot)) continue;
+      if (this.#openGroupClusters.has(slot) || this.#closedLogEntries.has(slot) || passed(slot)) continue;
       const log = await awaitCallback<GroupLog>((done) => this.#store.openGroup(slot, done));
-      this.#samples.set(slot, log.configurations[0] ?? null);
+      this.#closedLogEntries.set(slot, log.configurations[0] ?? null);
       await awaitCallback((done) => log.close(done));
     }
   }
@@ -46,7 +46,7 @@ export class StoredClusters {
   /** The groups whose logs are known to have entries. */
   get initialized(): readonly GroupId[] {
     return this.#store.groups.filter(
-      (slot) => (this.#joined.get(slot)?.() ?? this.#samples.get(slot)) != null,
+      (slot) => (this.#openGroupClusters.get(slot)?.() ?? this.#closedLogEntries.get(slot)) != null,
     );
   }
 
@@ -54,8 +54,10 @@ export class StoredClusters {
   holds(cluster: ClusterId, own: GroupId): boolean {
     const framer = new Framer(cluster, this.#hasher);
     return (
-      [...this.#joined].some(([slot, known]) => slot !== own && known() === cluster) ||
-      [...this.#samples].some(([slot, entry]) => slot !== own && entry !== null && framer.verify(entry))
+      [...this.#openGroupClusters].some(([slot, known]) => slot !== own && known() === cluster) ||
+      [...this.#closedLogEntries].some(
+        ([slot, entry]) => slot !== own && entry !== null && framer.verify(entry),
+      )
     );
   }
 }

@@ -38,10 +38,10 @@ interface ExceededLimit {
  */
 class PendingLimits {
   readonly #limits: Readonly<Record<'all' | 'pressing', Readonly<Amount>>>;
-  readonly #names: Readonly<Record<Unit, LimitName>>;
+  readonly #limitNames: Readonly<Record<Unit, LimitName>>;
 
   constructor(limits: Limits, calls: LimitName, bytes: LimitName) {
-    this.#names = { calls, bytes };
+    this.#limitNames = { calls, bytes };
     const all = { calls: limits[calls], bytes: limits[bytes] };
     const less = (max: number): number => max - Math.floor(max * RESERVED_SHARE);
     this.#limits = { all, pressing: { calls: less(all.calls), bytes: less(all.bytes) } };
@@ -64,7 +64,7 @@ class PendingLimits {
     const limit = limits[unit];
     const inUse = waiting[unit];
     const excess = unit === 'calls' ? 1 : inUse + bytes - limit;
-    return { unit, bound: this.#names[unit], limit, inUse, excess };
+    return { unit, bound: this.#limitNames[unit], limit, inUse, excess };
   }
 }
 
@@ -74,16 +74,16 @@ const ZERO_AMOUNT: Readonly<Amount> = { calls: 0, bytes: 0 };
 class PendingCounter implements Amount {
   calls = 0;
   bytes = 0;
-  readonly #rates: Readonly<Record<Unit, DrainRate>>;
+  readonly #drainRates: Readonly<Record<Unit, DrainRate>>;
   readonly #drained: Amount = { calls: 0, bytes: 0 };
 
   constructor(clock: Clock) {
-    this.#rates = { calls: new DrainRate(clock), bytes: new DrainRate(clock) };
+    this.#drainRates = { calls: new DrainRate(clock), bytes: new DrainRate(clock) };
   }
 
   acquire(bytes: number): void {
-    if (this.calls === 0) this.#rates.calls.recordNonEmpty();
-    if (this.bytes === 0) this.#rates.bytes.recordNonEmpty();
+    if (this.calls === 0) this.#drainRates.calls.recordNonEmpty();
+    if (this.bytes === 0) this.#drainRates.bytes.recordNonEmpty();
     this.calls += 1;
     this.bytes += bytes;
   }
@@ -97,8 +97,8 @@ class PendingCounter implements Amount {
 
   updateRates(): void {
     const { calls, bytes } = this.#drained;
-    if (calls > 0) this.#rates.calls.recordDrained(calls);
-    if (bytes > 0) this.#rates.bytes.recordDrained(bytes);
+    if (calls > 0) this.#drainRates.calls.recordDrained(calls);
+    if (bytes > 0) this.#drainRates.bytes.recordDrained(bytes);
     this.#drained.calls = 0;
     this.#drained.bytes = 0;
   }
@@ -106,12 +106,12 @@ class PendingCounter implements Amount {
   /** Estimates the milliseconds until `amount` has drained. */
   estimateDrainMs(unit: Unit, amount: number): number {
     this.updateRates();
-    return this.#rates[unit].estimateDrainMs(amount);
+    return this.#drainRates[unit].estimateDrainMs(amount);
   }
 }
 
-const COMMANDS = 'the command queue of this group';
-const READS = 'the read queue of this group';
+const COMMAND_QUEUE_LABEL = 'the command queue of this group';
+const READ_QUEUE_LABEL = 'the read queue of this group';
 
 /** A caller that waits for capacity. */
 interface Waiter {
@@ -134,14 +134,14 @@ export class Admission {
   readonly #clock: Clock;
   readonly #handleLimits: PendingLimits;
   readonly #groupLimits: PendingLimits;
-  readonly #commands: PendingCounter;
-  readonly #reads: PendingCounter;
+  readonly #commandCounter: PendingCounter;
+  readonly #readCounter: PendingCounter;
   readonly #waiters = new Set<Waiter>();
   #isWakeScheduled = false;
   #closeError: SmaltiError | null = null;
   readonly #backlog: Pick<Backlog, 'isFull' | 'refusal' | 'timeoutError'>;
   /** Whether the backlog of uncommitted entries was full at the end of the last event loop turn. */
-  #isFull = false;
+  #wasBacklogFull = false;
 
   /** @param offlineReason explains a timeout. */
   constructor(
@@ -155,13 +155,13 @@ export class Admission {
     this.#offlineReason = offlineReason;
     this.#handleLimits = new PendingLimits(limits, 'maxHandlePending', 'maxHandleBytes');
     this.#groupLimits = new PendingLimits(limits, 'maxPending', 'maxPendingBytes');
-    this.#commands = new PendingCounter(clock);
-    this.#reads = new PendingCounter(clock);
+    this.#commandCounter = new PendingCounter(clock);
+    this.#readCounter = new PendingCounter(clock);
   }
 
   /** The bytes of pending commands. */
   get bytes(): number {
-    return this.#commands.bytes;
+    return this.#commandCounter.bytes;
   }
 
   /**
@@ -173,20 +173,20 @@ export class Admission {
    * @throws Overloaded if the command does not fit. Nothing is counted then.
    */
   admit(share: Amount | null, bytes: number, timeoutMs: number | null): void {
-    const waiting = this.#commands;
+    const waiting = this.#commandCounter;
     if (share !== null && !this.#handleLimits.hasCapacity(share, bytes, false))
-      throw this.#handleOverloadedError(share, bytes);
+      throw this.#perHandleLimitError(share, bytes);
     const pressing = share !== null && share.calls > 0;
     if (!this.#groupLimits.hasCapacity(waiting, bytes, pressing)) {
       const outcome = share === null ? 'unknown' : 'not-applied';
       throw this.#overloadedError(
-        COMMANDS,
+        COMMAND_QUEUE_LABEL,
         waiting,
         this.#groupLimits.findExceededLimit(waiting, bytes, pressing),
         outcome,
       );
     }
-    if (this.#isFull && timeoutMs !== null) {
+    if (this.#wasBacklogFull && timeoutMs !== null) {
       const refusal = this.#backlog.refusal(waiting.calls + 1, timeoutMs);
       if (refusal !== null) throw refusal;
     }
@@ -197,8 +197,8 @@ export class Admission {
   canAdmitCommand(share: Amount, bytes: number, timeoutMs: number): boolean {
     return (
       this.#handleLimits.hasCapacity(share, bytes, false) &&
-      this.#groupLimits.hasCapacity(this.#commands, bytes, share.calls > 0) &&
-      !(this.#isFull && this.#backlog.refusal(this.#commands.calls + 1, timeoutMs) !== null)
+      this.#groupLimits.hasCapacity(this.#commandCounter, bytes, share.calls > 0) &&
+      !(this.#wasBacklogFull && this.#backlog.refusal(this.#commandCounter.calls + 1, timeoutMs) !== null)
     );
   }
 
@@ -206,57 +206,61 @@ export class Admission {
   canAdmitRead(share: Amount): boolean {
     return (
       this.#handleLimits.hasCapacity(share, 0, false) &&
-      this.#groupLimits.hasCapacity(this.#reads, 0, share.calls > 0)
+      this.#groupLimits.hasCapacity(this.#readCounter, 0, share.calls > 0)
     );
   }
 
   /** Counts an internal command, which has no handle and is never rejected. */
   acquire(bytes: number): void {
-    this.#commands.acquire(bytes);
+    this.#commandCounter.acquire(bytes);
   }
 
   /** Returns an overload error if a full backlog is holding back the pending commands, or null. */
   backlogError(): SmaltiError | null {
-    return this.#backlog.timeoutError(this.#commands.calls);
+    return this.#backlog.timeoutError(this.#commandCounter.calls);
   }
 
   /** Returns true if the backlog could not take `more` additional commands. */
   #isBacklogged(more: number): boolean {
-    return this.#backlog.refusal(this.#commands.calls + more, DEFAULT_CALL_TIMEOUT_MS) !== null;
+    return this.#backlog.refusal(this.#commandCounter.calls + more, DEFAULT_CALL_TIMEOUT_MS) !== null;
   }
 
   /** Releases the capacity of a settled command. */
   release(share: Amount | null, bytes: number): void {
-    this.#release(share, this.#commands, bytes);
+    this.#release(share, this.#commandCounter, bytes);
   }
 
   /** Releases `bytes` of a command that is still pending. */
   releaseBytes(share: Amount | null, bytes: number): void {
     if (share !== null) share.bytes -= bytes;
-    this.#commands.bytes -= bytes;
+    this.#commandCounter.bytes -= bytes;
     this.scheduleWakeUp();
   }
 
   /** Admits a read. @throws Overloaded if it does not fit. */
   admitRead(share: Amount): void {
-    const waiting = this.#reads;
-    if (!this.#handleLimits.hasCapacity(share, 0, false)) throw this.#handleOverloadedError(share, 0);
+    const waiting = this.#readCounter;
+    if (!this.#handleLimits.hasCapacity(share, 0, false)) throw this.#perHandleLimitError(share, 0);
     const pressing = share.calls > 0;
     if (!this.#groupLimits.hasCapacity(waiting, 0, pressing))
-      throw this.#overloadedError(READS, waiting, this.#groupLimits.findExceededLimit(waiting, 0, pressing));
+      throw this.#overloadedError(
+        READ_QUEUE_LABEL,
+        waiting,
+        this.#groupLimits.findExceededLimit(waiting, 0, pressing),
+      );
     this.#acquire(share, waiting, 0);
   }
 
   /** Releases the capacity of a finished read. */
   releaseRead(share: Amount): void {
-    this.#release(share, this.#reads, 0);
+    this.#release(share, this.#readCounter, 0);
   }
 
   /** Called at the end of each event loop turn. */
   endTurn(): void {
-    this.#commands.updateRates();
-    this.#reads.updateRates();
-    this.#isFull = this.#backlog.isFull;
+    this.#commandCounter.updateRates();
+    this.#readCounter.updateRates();
+    this.#wasBacklogFull = this.#backlog.isFull;
     this.scheduleWakeUp();
   }
 
@@ -280,9 +284,9 @@ export class Admission {
    * Creates the error for a handle that has reached its limit. The retry estimate assumes that the handle gets its share of the group's
    * drain rate.
    */
-  #handleOverloadedError(share: Amount, bytes: number): Overloaded {
+  #perHandleLimitError(share: Amount, bytes: number): Overloaded {
     const full = this.#handleLimits.findExceededLimit(share, bytes, false);
-    const waiting = this.#commands[full.unit] > 0 ? this.#commands : this.#reads;
+    const waiting = this.#commandCounter[full.unit] > 0 ? this.#commandCounter : this.#readCounter;
     const part = Math.max(1, waiting[full.unit] / full.inUse);
     return this.#overloadedError('the queue of this handle', waiting, full, 'not-applied', part);
   }
@@ -310,12 +314,12 @@ export class Admission {
       );
     return waitFor<void>(this.#clock, options, { outcome: 'none', timeoutError: late }, (resolve, reject) => {
       const { bytes = 0 } = options;
-      checkBytes(bytes);
+      checkByteCount(bytes);
       if (this.#closeError !== null) throw this.#closeError;
       const pressing = pending.calls > 0;
       const capacity =
         this.#handleLimits.hasCapacity(pending, bytes, false) &&
-        this.#groupLimits.hasCapacity(this.#commands, bytes, pressing);
+        this.#groupLimits.hasCapacity(this.#commandCounter, bytes, pressing);
       if (this.#waiters.size === 0 && capacity && !this.#isBacklogged(1))
         return resolveImmediately(resolve, undefined);
       let isLetIn = false;
@@ -372,12 +376,19 @@ export class Admission {
       const pressing = share.calls + mine.calls > 0;
       // A smaller call must not overtake a larger one, which could otherwise starve.
       if (pressing && full) continue;
-      if (!this.#groupLimits.hasCapacity(this.#commands, bytes, pressing, promisedTo(this.#commands))) {
+      if (
+        !this.#groupLimits.hasCapacity(
+          this.#commandCounter,
+          bytes,
+          pressing,
+          promisedTo(this.#commandCounter),
+        )
+      ) {
         if (!pressing) return;
         full = true;
         continue;
       }
-      promise(this.#commands, bytes);
+      promise(this.#commandCounter, bytes);
       promise(share, bytes);
       more += 1;
       waiter.settle(null);
@@ -386,7 +397,7 @@ export class Admission {
 }
 
 /** Rejects an invalid size, for which there would never be capacity. @throws SmaltiError `BAD_OPTION`. */
-function checkBytes(bytes: number): void {
+function checkByteCount(bytes: number): void {
   if (Number.isFinite(bytes) && bytes >= 0) return;
   const text = `option bytes is ${String(bytes)}, but must be a finite number of at least 0`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'none', details: { option: 'bytes', value: bytes } });

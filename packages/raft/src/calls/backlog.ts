@@ -15,7 +15,7 @@ const RATE_WINDOW_MS = 2_000;
 /** A backlog that has lasted for less than this many milliseconds counts as a burst, and causes no rejections. */
 const BURST_MS = 1_000;
 /** Only this share of a timeout is budgeted for queueing: the entry must still commit, and the rate may drop. */
-const SHARE_OF_DEADLINE = 3 / 4;
+const QUEUEING_TIME_SHARE = 3 / 4;
 
 /** The capacity for new proposals. There is none if either value is 0 or less. */
 export interface Capacity {
@@ -39,9 +39,9 @@ export class Backlog {
   #fullSince: number | null = null;
   #batches: { readonly last: Index; readonly bytes: number }[] = [];
   #bytes = 0;
-  #last = 0;
+  #lastIndex = 0;
   /** The last commit index seen. Null while this node does not lead. */
-  #commit: Index | null = null;
+  #commitIndex: Index | null = null;
 
   constructor(clock: Clock, limits: Pick<GroupLimits, 'maxUncommitted' | 'maxUncommittedBytes'>) {
     this.#clock = clock;
@@ -50,17 +50,17 @@ export class Backlog {
     this.#appendRate = new DrainRate(clock, RATE_WINDOW_MS);
   }
 
-  get #entries(): number {
-    return this.#commit === null ? 0 : this.#last - this.#commit;
+  get #entryCount(): number {
+    return this.#commitIndex === null ? 0 : this.#lastIndex - this.#commitIndex;
   }
 
   /** Called once per event loop turn while this node leads. */
   update(last: Index, commit: Index): void {
-    if (this.#entries === 0) this.#commitRate.recordNonEmpty();
-    else if (this.#commit !== null && commit > this.#commit)
-      this.#commitRate.recordDrained(commit - this.#commit);
-    this.#last = last;
-    this.#commit = commit;
+    if (this.#entryCount === 0) this.#commitRate.recordNonEmpty();
+    else if (this.#commitIndex !== null && commit > this.#commitIndex)
+      this.#commitRate.recordDrained(commit - this.#commitIndex);
+    this.#lastIndex = last;
+    this.#commitIndex = commit;
     let settled = 0;
     for (const batch of this.#batches) {
       if (batch.last > commit) break;
@@ -72,8 +72,8 @@ export class Backlog {
 
   /** Resets the backlog after this node has stopped leading. */
   reset(): void {
-    if (this.#commit === null) return;
-    this.#commit = null;
+    if (this.#commitIndex === null) return;
+    this.#commitIndex = null;
     this.setFull(false);
     this.#batches = [];
     this.#bytes = 0;
@@ -87,7 +87,7 @@ export class Backlog {
     for (const entry of entries) bytes += entryMemoryBytes(entry);
     this.#batches.push({ last: last.index, bytes });
     this.#bytes += bytes;
-    this.#last = last.index;
+    this.#lastIndex = last.index;
   }
 
   /** Sets whether this node has commands that wait for log capacity, either locally or because the leader refused them. */
@@ -111,7 +111,7 @@ export class Backlog {
 
   get capacity(): Capacity {
     return {
-      entries: this.#maxEntries - this.#entries,
+      entries: this.#maxEntries - this.#entryCount,
       bytes: this.#limits.maxUncommittedBytes - this.#bytes,
     };
   }
@@ -135,12 +135,12 @@ export class Backlog {
 
   /** Estimates how many calls can be committed within `timeoutMs` at the recent rate; infinity if the rate is unknown. */
   #estimateCommitsWithin(timeoutMs: number): number {
-    return this.#appendRate.estimateDrainedWithin(timeoutMs * SHARE_OF_DEADLINE);
+    return this.#appendRate.estimateDrainedWithin(timeoutMs * QUEUEING_TIME_SHARE);
   }
 
   #overloadedError(waiting: number, timeoutMs: number): Overloaded {
     const retryAfterMs = clampRetryAfterMs(this.#appendRate.estimateDrainMs(waiting / 2));
-    if (this.#commit === null) {
+    if (this.#commitIndex === null) {
       // A follower does not know the leader's backlog, only the rate at which its forwarded commands are accepted.
       const taken = this.#estimateCommitsWithin(timeoutMs);
       const limit = Number.isFinite(taken) ? Math.floor(taken) : 0;
@@ -150,7 +150,7 @@ export class Backlog {
     const byBytes = this.capacity.bytes <= 0;
     const facts = byBytes
       ? { bound: 'maxUncommittedBytes', limit: this.#limits.maxUncommittedBytes, inUse: this.#bytes }
-      : { bound: 'maxUncommitted', limit: this.#maxEntries, inUse: this.#entries };
+      : { bound: 'maxUncommitted', limit: this.#maxEntries, inUse: this.#entryCount };
     return new Overloaded('the backlog of uncommitted entries', { ...facts, retryAfterMs });
   }
 

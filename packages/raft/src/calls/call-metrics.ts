@@ -9,12 +9,12 @@ interface MetricNames {
   readonly successLabels: Readonly<Record<string, string>>;
 }
 
-const COMMANDS: MetricNames = {
+const COMMAND_METRICS: MetricNames = {
   count: 'group.commands',
   ms: 'group.command_ms',
   successLabels: { outcome: 'applied' },
 };
-const READS: MetricNames = {
+const READ_METRICS: MetricNames = {
   count: 'group.reads',
   ms: 'group.read_ms',
   successLabels: { outcome: 'answered' },
@@ -48,7 +48,7 @@ class CallKindMetrics {
       return;
     }
     if (since !== this.#batchStartedAt || this.#batchCount === 0) {
-      this.#reportRepeats();
+      this.#flushDurations();
       this.#batchStartedAt = since;
       this.#batchDurationMs = this.#platform.clock.now() - since;
     }
@@ -56,13 +56,13 @@ class CallKindMetrics {
   }
 
   report(): void {
-    this.#reportRepeats();
+    this.#flushDurations();
     if (this.#unreportedSuccesses === 0) return;
     this.#platform.meter.count(this.#names.count, this.#unreportedSuccesses, this.#names.successLabels);
     this.#unreportedSuccesses = 0;
   }
 
-  #reportRepeats(): void {
+  #flushDurations(): void {
     if (this.#batchCount === 0) return;
     this.#platform.meter.observeMany?.(this.#names.ms, this.#batchDurationMs, this.#batchCount);
     this.#unreportedSuccesses += this.#batchCount;
@@ -82,26 +82,26 @@ export class CallMetrics {
   readonly commands: CallKindMetrics;
   readonly reads: CallKindMetrics;
   readonly #context: Context;
-  #now: number | null = null;
+  #cachedNow: number | null = null;
 
   constructor(context: Context) {
     this.#context = context;
-    this.commands = new CallKindMetrics(context, COMMANDS);
-    this.reads = new CallKindMetrics(context, READS);
+    this.commands = new CallKindMetrics(context, COMMAND_METRICS);
+    this.reads = new CallKindMetrics(context, READ_METRICS);
   }
 
   /** The start time for all calls in this event loop turn. */
   get now(): number {
-    if (this.#now === null) {
-      this.#now = this.#context.platform.clock.now();
+    if (this.#cachedNow === null) {
+      this.#cachedNow = this.#context.platform.clock.now();
       this.#context.wake();
     }
-    return this.#now;
+    return this.#cachedNow;
   }
 
   /** Called at the end of each event loop turn. */
   endTurn(): void {
-    this.#now = null;
+    this.#cachedNow = null;
   }
 
   /** Updates the meter. Called once per event loop turn, after the urgent work. */

@@ -40,20 +40,20 @@ export function checkedPreparer<Command>(
       }
     },
     fork(limits) {
-      if (notReady !== null) return brokenFork(notReady.error);
+      if (notReady !== null) return createThrowingFork(notReady.error);
       try {
         const fork = synchronous(preparer.fork(limits), 'preparer.fork');
         if (typeof fork?.prepare !== 'function') throw wrongResult('preparer.fork', fork, 'a MachineFork');
         return checkedFork(fork, report);
       } catch (error) {
         report('preparer.fork', error);
-        return brokenFork(error);
+        return createThrowingFork(error);
       }
     },
   };
 }
 
-function brokenFork<Command>(error: unknown): MachineFork<Command> {
+function createThrowingFork<Command>(error: unknown): MachineFork<Command> {
   const fail = (): never => {
     throw error;
   };

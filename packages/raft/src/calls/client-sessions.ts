@@ -58,7 +58,7 @@ export class OwnSession extends ClientSession {
   readonly #openingIndex: Index;
   #lastSequence = 0;
   #appliedSequence = 0;
-  readonly #retainedResults = new Set<number>();
+  readonly #retainedSequences = new Set<number>();
 
   /** @param applied this node's current applied index. */
   constructor(key: SessionKey, applied: Index) {
@@ -111,18 +111,18 @@ export class OwnSession extends ClientSession {
 
   /** Keeps the result of a command whose caller got an unknown outcome, and may still request the result. */
   retainResult(sequence: number): void {
-    this.#retainedResults.add(sequence);
+    this.#retainedSequences.add(sequence);
   }
 
   /** Allows the result to be dropped, because its outcome has been requested. */
   releaseResult(sequence: number): void {
-    this.#retainedResults.delete(sequence);
+    this.#retainedSequences.delete(sequence);
   }
 
   #acknowledgedThrough(): number {
     let through = this.#appliedSequence;
-    for (const kept of this.#retainedResults) {
-      if (this.#lastSequence - kept > KEEP_RESULT_COMMANDS) this.#retainedResults.delete(kept);
+    for (const kept of this.#retainedSequences) {
+      if (this.#lastSequence - kept > KEEP_RESULT_COMMANDS) this.#retainedSequences.delete(kept);
       else through = Math.min(through, kept - 1);
     }
     return through;

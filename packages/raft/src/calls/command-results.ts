@@ -1,5 +1,11 @@
 import { type Cursor, type Index, RejectCommand, type SmaltiError } from '@smalti/core';
-import { outOfOrder, rejected, replyGone, sequenceConsumed, unreadableResult } from '../api/errors.ts';
+import {
+  outOfOrderError,
+  rejectedError,
+  replyGoneError,
+  sequenceConsumed,
+  unreadableResult,
+} from '../api/errors.ts';
 import type { CommandResult } from '../machine/pending-commands.ts';
 import { commandIdOf, type Request, type Settlement } from './request.ts';
 
@@ -23,13 +29,13 @@ export function toRequestEnd(request: Request, result: CommandResult): RequestEn
         settlement: null,
       };
     case 'gone':
-      return { error: replyGone(commandIdOf(request)), settlement: null };
+      return { error: replyGoneError(commandIdOf(request)), settlement: null };
     case 'out-of-order': {
       // The command may still be applied once its predecessors arrive, if another copy of it was sent or if this request only asks for
       // its outcome.
       const mayCome = request.mayHaveCopyInFlight || request.kind.type === 'fill';
       const outcome = mayCome ? 'unknown' : 'not-applied';
-      return { error: outOfOrder(result.next, outcome, commandIdOf(request)), settlement: null };
+      return { error: outOfOrderError(result.next, outcome, commandIdOf(request)), settlement: null };
     }
   }
 }
@@ -41,5 +47,5 @@ function toAppliedRequestEnd(at: Cursor, results: readonly unknown[]): RequestEn
   }
   const refused = results.flatMap((result, part) => (result instanceof RejectCommand ? [part] : []));
   const reason = results[refused[0] ?? 0] as RejectCommand;
-  return { error: rejected(reason, refused, results.length), settlement: null };
+  return { error: rejectedError(reason, refused, results.length), settlement: null };
 }

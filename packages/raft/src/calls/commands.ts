@@ -12,9 +12,9 @@ import {
 import { type CommandId, type SessionKey, sessionKeyAt, sessionKeyOf } from '@smalti/core/client-session';
 import { DEFAULT_CALL_TIMEOUT_MS, encodeEnvelope, InFlightMap } from '@smalti/core/internal';
 import {
-  aborted,
+  callAbortedError,
   commandOvertaken,
-  offline,
+  offlineError,
   sessionUnknown,
   unknownOutcome,
   unreadableOnLeader,
@@ -35,7 +35,7 @@ import {
   encodePlainRun,
   encodeSessionRun,
   outcomeOf,
-  outcomeOfUnknown,
+  outcomeWithoutSession,
   Request,
   type RequestKind,
   type Settle,
@@ -79,16 +79,16 @@ export class Commands implements PendingCommands {
   readonly #barriers: SessionBarriers | null;
   readonly #pending = new InFlightMap<number, Request>();
   #queue: Request[] = [];
-  #sweepAt = SWEEP_THRESHOLD;
+  #sweepAtLength = SWEEP_THRESHOLD;
   readonly #sessions = new OpenSessions();
   readonly #closeRequests = new Map<SessionKey, Request>();
   readonly #deadlines: Deadlines<Request>;
   /** The term of the last applied entry. */
   term = 0 as Term;
   #lastRequestNumber = 0;
-  readonly #envelopes = new ByteWriter(ENVELOPE_BUFFER_BYTES);
+  readonly #envelopeWriter = new ByteWriter(ENVELOPE_BUFFER_BYTES);
   /** True if a command was sent in this event loop turn. */
-  #isAwake = false;
+  #hasSentThisTurn = false;
   /** The default deadline for commands that are sent in this event loop turn without a timeout of their own. */
   #defaultDeadline = 0;
 
@@ -161,42 +161,42 @@ export class Commands implements PendingCommands {
     settle: Settle,
   ): Request {
     const { signal, timeoutMs } = options;
-    if (signal?.aborted) throw aborted(kind.type === 'fill' ? 'unknown' : 'not-applied');
+    if (signal?.aborted) throw callAbortedError(kind.type === 'fill' ? 'unknown' : 'not-applied');
     if (kind.type === 'fill') this.#sessions.checkOutcomeRequest(kind.id);
     const { limits } = this.#context;
     const only = commands.length === 1 && kind.type !== 'feed' ? commands[0] : undefined;
     const bytes = checkAndCountBytes(commands, kind, limits, only !== undefined && options.large);
     const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
     this.#admission.admit(calls?.pending ?? null, bytes, inMs);
-    const request = this.#add(commands, kind, calls, bytes, settle);
+    const request = this.#addRequest(commands, kind, calls, bytes, settle);
     if (only !== undefined && (only.length > limits.maxCommandBytes || this.#preparer?.wants(only))) {
       request.unprepared = true;
       this.#unpreparedCount += 1;
     }
     if (this.#barriers?.holds(request) !== true) this.#enqueue(request);
-    if (!this.#isAwake) this.#wake();
+    if (!this.#hasSentThisTurn) this.#wake();
     request.deadline =
       timeoutMs === undefined ? this.#defaultDeadline : this.#deadlines.deadlineAfter(timeoutMs);
     if (signal !== undefined) {
       request.unlisten = onAbort([signal], () =>
-        this.#giveUp(request, aborted(outcomeOf(request), commandIdOf(request))),
+        this.#giveUp(request, callAbortedError(outcomeOf(request), commandIdOf(request))),
       );
     }
     return request;
   }
 
   #wake(): void {
-    this.#isAwake = true;
+    this.#hasSentThisTurn = true;
     this.#defaultDeadline = this.#deadlines.deadlineAfter(DEFAULT_CALL_TIMEOUT_MS);
     this.#context.wake();
   }
 
   /** Called at the end of each event loop turn. */
   endTurn(): void {
-    this.#isAwake = false;
+    this.#hasSentThisTurn = false;
   }
 
-  #add(
+  #addRequest(
     commands: readonly Uint8Array[],
     kind: RequestKind,
     calls: HandleCalls | null,
@@ -210,9 +210,9 @@ export class Commands implements PendingCommands {
   }
 
   #enqueue(request: Request): void {
-    if (this.#queue.length >= this.#sweepAt) {
+    if (this.#queue.length >= this.#sweepAtLength) {
       this.#queue = this.#queue.filter(({ state }) => state === 'queued');
-      this.#sweepAt = 2 * this.#queue.length + SWEEP_THRESHOLD;
+      this.#sweepAtLength = 2 * this.#queue.length + SWEEP_THRESHOLD;
     }
     this.#queue.push(request);
   }
@@ -360,14 +360,18 @@ export class Commands implements PendingCommands {
       const place = { session: session.key, sequence };
       if (kind.type === 'fill')
         return [encodeEnvelope({ type: 'fill', ...place, through: 0, opening: kind.opening })];
-      return encodeSessionRun({ ...place, through: kind.through, opening: null }, commands, this.#envelopes);
+      return encodeSessionRun(
+        { ...place, through: kind.through, opening: null },
+        commands,
+        this.#envelopeWriter,
+      );
     }
     invariant(calls !== null, 'a handle gives its commands their numbers');
     const { clock } = this.#context.platform;
     const own = calls.session.sessionAt((clock.continuous ?? clock).now(), this.#beginSession);
     const place = own.next();
     this.#awaitSequence(request, own, place.sequence);
-    return encodeSessionRun(place, commands, this.#envelopes);
+    return encodeSessionRun(place, commands, this.#envelopeWriter);
   }
 
   /** Starts a new session for a handle, replacing `instead`. */
@@ -428,7 +432,7 @@ export class Commands implements PendingCommands {
     }
     const asking = this.#takeWaiting(session, sequence);
     for (const request of asking) if (request.kind.type === 'session') session.addWaiter(request, sequence);
-    this.#endUnknown(asking.filter(({ kind }) => kind.type !== 'session'));
+    this.#failSessionUnknown(asking.filter(({ kind }) => kind.type !== 'session'));
     this.#dropFinishedSession(session);
   }
 
@@ -437,9 +441,9 @@ export class Commands implements PendingCommands {
     return session.takeWaiters(sequence) as Request[];
   }
 
-  #endUnknown(requests: readonly Request[]): void {
+  #failSessionUnknown(requests: readonly Request[]): void {
     for (const request of requests) {
-      this.#finish(request, sessionUnknown(outcomeOfUnknown(request), commandIdOf(request)), null);
+      this.#finish(request, sessionUnknown(outcomeWithoutSession(request), commandIdOf(request)), null);
     }
   }
 
@@ -489,7 +493,7 @@ export class Commands implements PendingCommands {
 
   #endOwnSession(own: OwnSession): void {
     own.isEnded = true;
-    for (const number of [...own.waiting.keys()]) this.#endUnknown(this.#takeWaiting(own, number));
+    for (const number of [...own.waiting.keys()]) this.#failSessionUnknown(this.#takeWaiting(own, number));
     this.#sessions.delete(own.key);
   }
 
@@ -539,7 +543,7 @@ export class Commands implements PendingCommands {
     const isCertain = outcomeOf(request) === 'not-applied';
     const offlineReason = this.#context.offlineReason();
     const why = isCertain
-      ? (this.#admission.backlogError() ?? offline(offlineReason))
+      ? (this.#admission.backlogError() ?? offlineError(offlineReason))
       : unknownOutcome(commandIdOf(request), offlineReason);
     this.#giveUp(request, why);
   }
@@ -580,7 +584,7 @@ export class Commands implements PendingCommands {
   closeSession(key: SessionKey): void {
     if (this.#closeRequests.has(key)) return;
     this.#admission.acquire(0);
-    const request = this.#add([], { type: 'close', session: key }, null, 0, () => {});
+    const request = this.#addRequest([], { type: 'close', session: key }, null, 0, () => {});
     this.#enqueue(request);
     this.#closeRequests.set(key, request);
     this.#context.wake();

@@ -7,7 +7,7 @@ const WINDOW_MS = 500;
 export class DrainRate {
   readonly #clock: Clock;
   readonly #windowMs: number;
-  #window = 0;
+  #windowNumber = 0;
   #currentAmount = 0;
   #previousAmount = 0;
   #drainedAt: number;
@@ -52,16 +52,16 @@ export class DrainRate {
   #recentAmount(): number {
     const time = this.#clock.now();
     this.#advanceWindow(time);
-    const into = time - this.#window * this.#windowMs;
+    const into = time - this.#windowNumber * this.#windowMs;
     // Add the share of the previous window that lies within the last `windowMs`.
     return this.#currentAmount + (this.#previousAmount * Math.max(0, this.#windowMs - into)) / this.#windowMs;
   }
 
   #advanceWindow(time: number): void {
     const window = Math.floor(time / this.#windowMs);
-    if (window === this.#window) return;
-    this.#previousAmount = window === this.#window + 1 ? this.#currentAmount : 0;
+    if (window === this.#windowNumber) return;
+    this.#previousAmount = window === this.#windowNumber + 1 ? this.#currentAmount : 0;
     this.#currentAmount = 0;
-    this.#window = window;
+    this.#windowNumber = window;
   }
 }

@@ -37,7 +37,7 @@ export class Forwarding {
   readonly #backlog: Pick<Backlog, 'setFull' | 'recordAppended'>;
   readonly #retry: Pick<Retry, 'schedule'>;
   readonly #maxBytes: number;
-  readonly #sent = new Map<number, ForwardedBatch>();
+  readonly #sentBatches = new Map<number, ForwardedBatch>();
   #lastBatchId = 0;
   /** The batch number that was skipped after the last refusal. */
   #skippedBatchId = 0;
@@ -64,7 +64,7 @@ export class Forwarding {
 
   /** The number of unanswered forwarded batches, for tests of the limit. */
   get unanswered(): number {
-    return this.#sent.size;
+    return this.#sentBatches.size;
   }
 
   /** Called at the end of each event loop turn. */
@@ -74,13 +74,13 @@ export class Forwarding {
     // Without a leader, commands are not waiting for log capacity, so the backlog no longer counts as full.
     if (leader === null) this.#backlog.setFull(false);
     if (leader === null || this.#isPaused) return;
-    while (this.#sent.size < this.#maxInFlight) {
+    while (this.#sentBatches.size < this.#maxInFlight) {
       const requests = Number.isFinite(this.#maxInFlight)
         ? this.#commands.dequeue(SLOW_START.entries, Math.min(SLOW_START.bytes, this.#maxBytes))
         : this.#commands.dequeue(MAX_BATCH_ENTRIES, this.#maxBytes);
       if (requests.length === 0) {
         // The backlog is no longer full if the refused commands have since been accepted or abandoned, or if slow start has ended.
-        if (this.#sent.size === 0 || !Number.isFinite(this.#maxInFlight)) this.#backlog.setFull(false);
+        if (this.#sentBatches.size === 0 || !Number.isFinite(this.#maxInFlight)) this.#backlog.setFull(false);
         return;
       }
       const id = this.#lastBatchId + 1;
@@ -91,13 +91,13 @@ export class Forwarding {
       }
       this.#lastBatchId = id;
       this.#commands.recordSent(requests, term);
-      this.#sent.set(id, { to: leader, term, requests });
+      this.#sentBatches.set(id, { to: leader, term, requests });
     }
   }
 
   /** Handles the leader's reply. `first` is the index of the first command, or 0 for a refusal. */
   handleReply(from: MemberKey, term: Term, id: number, first: Index, cause: RefusalCause = {}): void {
-    const forward = this.#sent.get(id);
+    const forward = this.#sentBatches.get(id);
     if (forward === undefined || forward.to !== from || forward.term !== term) return;
     if (first === 0) {
       if (cause.full) this.#backlog.setFull(true);
@@ -110,9 +110,9 @@ export class Forwarding {
       this.#maxInFlight =
         2 * this.#maxInFlight < SLOW_START.forwards ? 2 * this.#maxInFlight : Number.POSITIVE_INFINITY;
     // Replies may be coalesced, so accepting this batch implies that the earlier batches were accepted too.
-    for (const [earlier, { requests }] of this.#sent) {
+    for (const [earlier, { requests }] of this.#sentBatches) {
       if (earlier > id) continue;
-      this.#sent.delete(earlier);
+      this.#sentBatches.delete(earlier);
       this.#backlog.recordAppended(requests.length);
     }
     this.#commands.recordAppended(forward.requests, first, term);
@@ -121,9 +121,9 @@ export class Forwarding {
   /** Requeues a refused batch and all later ones. None of their commands can be in the log. */
   #requeueRefused(id: number): void {
     const back: Request[] = [];
-    for (const [later, { requests }] of this.#sent) {
+    for (const [later, { requests }] of this.#sentBatches) {
       if (later < id) continue;
-      this.#sent.delete(later);
+      this.#sentBatches.delete(later);
       back.push(...requests.filter(({ state }) => state === 'sent'));
     }
     this.#commands.requeue(back);
@@ -148,7 +148,7 @@ export class Forwarding {
 
   /** Requeues session commands for the next leader, since the previous one may or may not have received them. */
   leaderLost(): void {
-    this.#sent.clear();
+    this.#sentBatches.clear();
     this.#commands.requeueAfterLeaderLoss();
     this.#backlog.setFull(false);
     this.#isPaused = false;

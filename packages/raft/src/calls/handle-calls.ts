@@ -34,12 +34,12 @@ export class HandleCalls {
   readonly session = new HandleSession();
   /** The handle's pending calls, as counted by `Admission`. */
   readonly pending: Amount = { calls: 0, bytes: 0 };
-  #writes = 0;
+  #writeCount = 0;
   /** All writes up to this number have settled, as have those in `#settledOutOfOrder`. */
   #settledThrough = 0;
   readonly #settledOutOfOrder = new Set<number>();
   #reads: OrderedRead[] = [];
-  #head = 0;
+  #readsHead = 0;
   /** The number of strong reads so far. */
   readCount = 0;
   /** Callbacks that wait until no command is pending. */
@@ -47,13 +47,13 @@ export class HandleCalls {
 
   /** True while any command is pending. */
   get isWriting(): boolean {
-    return this.#settledThrough < this.#writes;
+    return this.#settledThrough < this.#writeCount;
   }
 
   /** Registers a command. @returns its number, from 1. */
   registerWrite(): number {
-    this.#writes += 1;
-    return this.#writes;
+    this.#writeCount += 1;
+    return this.#writeCount;
   }
 
   /** Records that a command has settled, successfully or not. */
@@ -80,7 +80,7 @@ export class HandleCalls {
   registerRead(read: OrderedRead): void {
     this.readCount += 1;
     read.number = this.readCount;
-    read.writesBefore = this.#writes;
+    read.writesBefore = this.#writeCount;
     this.#reads.push(read);
   }
 
@@ -118,17 +118,17 @@ export class HandleCalls {
   }
 
   #firstPendingRead(): OrderedRead | undefined {
-    while (this.#head < this.#reads.length) {
-      const read = this.#reads[this.#head];
+    while (this.#readsHead < this.#reads.length) {
+      const read = this.#reads[this.#readsHead];
       if (read !== undefined && !read.done) return read;
-      this.#head += 1;
-      if (this.#head > 1024 && this.#head * 2 > this.#reads.length) {
-        this.#reads = this.#reads.slice(this.#head);
-        this.#head = 0;
+      this.#readsHead += 1;
+      if (this.#readsHead > 1024 && this.#readsHead * 2 > this.#reads.length) {
+        this.#reads = this.#reads.slice(this.#readsHead);
+        this.#readsHead = 0;
       }
     }
     this.#reads = [];
-    this.#head = 0;
+    this.#readsHead = 0;
     return undefined;
   }
 }

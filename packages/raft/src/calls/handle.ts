@@ -7,7 +7,7 @@ import {
   type StateMachine,
 } from '@smalti/core';
 import { copyOf, DEFAULT_CALL_TIMEOUT_MS, isBytes } from '@smalti/core/internal';
-import { callError, handleClosed } from '../api/errors.ts';
+import { callError, handleClosedError } from '../api/errors.ts';
 import type {
   Answer,
   AskOptions,
@@ -65,7 +65,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const since = callMetrics.now;
     // This is the hottest call, so it creates a single promise and awaits nothing.
     return new Promise((resolve, reject) => {
-      this.#start([command], false, options, (error, settlement) => {
+      this.#startRequest([command], false, options, (error, settlement) => {
         callMetrics.commands.recordCall(since, error);
         if (settlement === null) reject(error);
         else resolve(toExecuted(settlement));
@@ -103,7 +103,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       checkCallOptions(options);
       const isLocal = this.#isFreshEnough(consistency);
       if (isLocal && this.#port.machine.isChanging !== true) {
-        const refusal = this.#refusal('none');
+        const refusal = this.#refusalError('none');
         if (refusal !== null) reject(refusal);
         else resolve(this.#queryMachine(query));
         return;
@@ -119,7 +119,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   submit(command: Command, done: Done<Executed<Result>>, options: CommandOptions = {}): void {
     const { callMetrics } = this.#port;
     const since = callMetrics.now;
-    this.#start([command], false, options, (error, settlement) => {
+    this.#startRequest([command], false, options, (error, settlement) => {
       callMetrics.commands.recordCall(since, error);
       if (settlement === null) {
         this.#invokeCallback(done, error, null);
@@ -142,7 +142,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const answer = (): void => {
       let found: Answer<Result>;
       try {
-        const refusal = this.#refusal('none');
+        const refusal = this.#refusalError('none');
         if (refusal !== null) throw refusal;
         found = this.#queryMachine(query);
       } catch (error) {
@@ -153,9 +153,9 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       this.#invokeCallback(done, null, found);
     };
     try {
-      const refusal = this.#refusal('none');
+      const refusal = this.#refusalError('none');
       if (refusal !== null) throw refusal;
-      if (this.#closed) throw handleClosed();
+      if (this.#closed) throw handleClosedError();
       checkCallOptions(options);
       if (this.#isFreshEnough(options.consistency ?? 'strong')) {
         if (port.machine.isChanging === true) {
@@ -175,7 +175,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   ready(options: ReadyOptions = {}): Promise<void> {
-    const refusal = this.#refusal('none');
+    const refusal = this.#refusalError('none');
     return refusal === null ? this.#port.admission.ready(this.#calls, options) : Promise.reject(refusal);
   }
 
@@ -188,7 +188,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   /** Returns why this node rejects calls, or null. */
-  #refusal(outcome: Outcome): SmaltiError | null {
+  #refusalError(outcome: Outcome): SmaltiError | null {
     const { health } = this.#port;
     return health.acceptsCalls ? null : health.refusal(outcome);
   }
@@ -254,7 +254,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const { callMetrics } = this.#port;
     const since = callMetrics.now;
     return new Promise((resolve, reject) => {
-      this.#start(commands, feed, options, (error, settlement) => {
+      this.#startRequest(commands, feed, options, (error, settlement) => {
         // A command sent with `feed` is not counted, because its outcome is not awaited.
         if (!feed) callMetrics.commands.recordCall(since, error);
         if (settlement === null) reject(error);
@@ -263,17 +263,17 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     });
   }
 
-  #start(commands: readonly Command[], feed: boolean, options: CommandOptions, settle: Settle): void {
+  #startRequest(commands: readonly Command[], feed: boolean, options: CommandOptions, settle: Settle): void {
     const port = this.#port;
     try {
-      const refusal = this.#refusal('not-applied');
+      const refusal = this.#refusalError('not-applied');
       if (refusal !== null) throw refusal;
-      if (this.#closed) throw handleClosed();
+      if (this.#closed) throw handleClosedError();
       checkCallOptions(options, 'not-applied');
       if (!Array.isArray(commands))
         throw callError('BAD_OPTION', 'the commands must be an array', 'not-applied');
       const kind = feed ? FEED_KIND : chooseRequestKind(options);
-      const bytes = commands.map((command) => encode(port.machine.commands, command));
+      const bytes = commands.map((command) => encodeCommand(port.machine.commands, command));
       port.commands.send(bytes, kind, this.#calls, options, settle);
     } catch (error) {
       port.platform.scheduler.endOfTurn(() => settle(error as SmaltiError, null));
@@ -294,7 +294,7 @@ function chooseRequestKind({ as, through = 0, first = false }: CommandOptions): 
 }
 
 /** Encodes a command on the caller's node and checks that it decodes, because every committed command must be decodable. */
-function encode<Command>(codec: Codec<Command>, command: Command): Uint8Array {
+function encodeCommand<Command>(codec: Codec<Command>, command: Command): Uint8Array {
   try {
     const bytes = codec.encode(command);
     // Replicas decode a copy of the bytes, so check a copy here too if they are empty. `jsonCodec` accepts an empty array only if it is

@@ -5,7 +5,7 @@ import { MAX_BATCH_BYTES } from '../api/defaults.ts';
 import type { Capacity } from './backlog.ts';
 import type { PreparedRound } from './prepared-round.ts';
 
-const EMPTY: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
+const EMPTY_DRAFT: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 /** The memory that a parked envelope needs in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
 
@@ -133,7 +133,7 @@ export class ParkedSessions {
     state.queues.set(session, queue);
     state.bytes += payload.length + OVERHEAD_BYTES;
     round.skip();
-    return EMPTY;
+    return EMPTY_DRAFT;
   }
 
   #remove(session: SessionKey, count: number): void {

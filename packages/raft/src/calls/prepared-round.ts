@@ -117,7 +117,7 @@ class ForkedRound implements PreparedRound {
   readonly #fork: LogEndFork;
   readonly #endsAt: number;
   /** Ticks and plain commands are applied to the fork only when a later command is prepared. */
-  #deferred: (() => void)[];
+  #deferredApplies: (() => void)[];
   #index: Index;
   #entriesLeft: number;
   #bytesLeft: number;
@@ -134,7 +134,7 @@ class ForkedRound implements PreparedRound {
     this.#entriesLeft = capacity.entries;
     this.#bytesLeft = Math.min(MAX_BATCH_BYTES, capacity.bytes);
     this.#endsAt = deps.platform.clock.now() + MAX_ROUND_MS;
-    this.#deferred = [() => fork.applyTicks()];
+    this.#deferredApplies = [() => fork.applyTicks()];
   }
 
   next(payload: Uint8Array): Uint8Array | null | 'slow' {
@@ -153,7 +153,7 @@ class ForkedRound implements PreparedRound {
       appended = prepared ?? payload;
     } else if (envelope.type === 'plain' || sessions.take(envelope, index)) {
       const { commands } = this.#deps.options.machine;
-      this.#deferred.push(() =>
+      this.#deferredApplies.push(() =>
         machine.apply(commands.decode(envelope.command), this.#fork.contextAt(index)),
       );
     }
@@ -173,7 +173,7 @@ class ForkedRound implements PreparedRound {
 
   /** Applies the deferred entries to the fork. Returns false if the round cannot prepare another command. */
   #applyDeferred(): boolean {
-    for (const apply of this.#deferred.splice(0)) {
+    for (const apply of this.#deferredApplies.splice(0)) {
       if (!this.#mayRun()) return false;
       try {
         apply();

@@ -60,21 +60,21 @@ export class Proposals {
   readonly #commands: Commands;
   readonly #backlog: Backlog;
   readonly #beforeAppend: BeforeAppend;
-  readonly #replies: ForwardReplies;
+  readonly #replySender: ForwardReplies;
   /** Null if the group has no preparer. */
   readonly #slowCommands: SlowCommands | null;
   /**
    * Preparation rounds start alternately with forwarded commands and with this node's own commands, so that neither kind can use up the
    * time of every round.
    */
-  #forwardedFirst = false;
-  #forwarded: ForwardedBatch[] = [];
+  #isForwardedFirst = false;
+  #forwardedBatches: ForwardedBatch[] = [];
   #forwardedBytes = 0;
-  #accepted = 0;
+  #lastBatchSerial = 0;
   /** The term of the last accepted batch. */
   #lastAcceptedTerm: Term | null = null;
   /** The last refused forwarded batch of each sender. */
-  readonly #refused = new Map<MemberKey, { readonly term: Term; readonly id: number }>();
+  readonly #lastRefusedBatch = new Map<MemberKey, { readonly term: Term; readonly id: number }>();
 
   constructor(
     context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'send' | 'note' | 'wake'>,
@@ -88,37 +88,37 @@ export class Proposals {
     this.#commands = commands;
     this.#backlog = backlog;
     this.#beforeAppend = beforeAppend;
-    this.#replies = new ForwardReplies((to, body) => context.send(to, body));
+    this.#replySender = new ForwardReplies((to, body) => context.send(to, body));
   }
 
   /** Queues or refuses a batch of commands that a follower forwarded. */
   receive(from: MemberKey, term: Term, id: number, envelopes: readonly Uint8Array[]): void {
     const { consensus, limits } = this.#context;
-    const refused = this.#refused.get(from);
+    const refused = this.#lastRefusedBatch.get(from);
     const mayTake =
       !(refused?.term === term && refused.id + 1 === /* mark: follows-refusal */ id) &&
-      !this.#replies.hasUnsentRefusal(from) &&
+      !this.#replySender.hasUnsentRefusal(from) &&
       consensus.leads &&
       consensus.term === term &&
       envelopes.length > 0;
     // The last accepted batch may exceed the limit.
     const full =
       this.#forwardedBytes >= limits.maxPendingBytes ||
-      (this.#forwarded.length > 0 && !hasCapacity(this.#backlog.capacity));
+      (this.#forwardedBatches.length > 0 && !hasCapacity(this.#backlog.capacity));
     if (!mayTake || full) {
       this.#refuse({ from, term, id }, mayTake ? { full } : {});
       return;
     }
-    this.#refused.delete(from);
+    this.#lastRefusedBatch.delete(from);
     this.#lastAcceptedTerm = term;
     let bytes = 0;
     for (const envelope of envelopes) bytes += envelope.length + OVERHEAD_BYTES;
     const unprepared = envelopes.some((envelope) => this.#slowCommands?.rounds.needsPreparation(envelope));
-    this.#forwarded.push({
+    this.#forwardedBatches.push({
       sender: from,
       from,
       id,
-      serial: ++this.#accepted,
+      serial: ++this.#lastBatchSerial,
       term,
       envelopes: ownPieces(envelopes),
       bytes,
@@ -134,26 +134,26 @@ export class Proposals {
    * no longer waits for earlier replies.
    */
   forget(peer: MemberKey): void {
-    this.#refused.delete(peer);
-    this.#replies.forget(peer);
-    for (const foreign of this.#forwarded) if (foreign.from === peer) foreign.from = null;
+    this.#lastRefusedBatch.delete(peer);
+    this.#replySender.forget(peer);
+    for (const foreign of this.#forwardedBatches) if (foreign.from === peer) foreign.from = null;
   }
 
   /** Refuses the queued forwarded commands after a change of leader or term, or the install of a checkpoint. */
   leaderLost(): void {
-    const queued = this.#forwarded.splice(0);
+    const queued = this.#forwardedBatches.splice(0);
     this.#forwardedBytes = 0;
     for (const item of queued) this.#abandon(item);
     const { leads, term } = this.#context.consensus;
     // The followers of a node that still leads rely on its replies, and on the refusal of their later batches.
     if (leads && term === this.#lastAcceptedTerm) return;
-    this.#refused.clear();
-    this.#replies.forgetAll();
+    this.#lastRefusedBatch.clear();
+    this.#replySender.forgetAll();
   }
 
   /** Called at the end of each event loop turn. `busy` is true while commands must wait, as when a batch is being written. */
   endTurn(busy: boolean): void {
-    this.#replies.retryUnsent();
+    this.#replySender.retryUnsent();
     // Computing the capacity reads the clock, and the result matters only to parked commands.
     this.#slowCommands?.endTurn(
       busy || (!this.#slowCommands.parked.isEmpty && !hasCapacity(this.#backlog.capacity)),
@@ -163,8 +163,9 @@ export class Proposals {
   }
 
   readonly #watchQueuedCommands: WatchQueuedCommands = () => {
-    const [own, foreign] = [this.#commands.newestRequestNumber, this.#accepted];
-    return () => !this.#commands.hasQueued(own) && !this.#forwarded.some(({ serial }) => serial <= foreign);
+    const [own, foreign] = [this.#commands.newestRequestNumber, this.#lastBatchSerial];
+    return () =>
+      !this.#commands.hasQueued(own) && !this.#forwardedBatches.some(({ serial }) => serial <= foreign);
   };
 
   #propose(): void {
@@ -175,7 +176,9 @@ export class Proposals {
     }
     const parked = this.#slowCommands?.parked;
     const needsRound =
-      this.#commands.hasUnprepared || parked?.hasReleased || this.#forwarded.some((item) => item.unprepared);
+      this.#commands.hasUnprepared ||
+      parked?.hasReleased ||
+      this.#forwardedBatches.some((item) => item.unprepared);
     let round = parked?.isEmpty === false ? PLAIN_ROUND : null;
     if (needsRound && this.#slowCommands !== null) {
       round = this.#slowCommands.rounds.open(capacity);
@@ -185,13 +188,13 @@ export class Proposals {
     if (round !== null) parked?.drain(drafts, round, capacity);
     const takesMore = !this.#slowCommands?.isFull;
     // Leave half of the capacity for forwarded commands.
-    const share = this.#forwarded.length > 0 ? Math.ceil(capacity.entries / 2) : capacity.entries;
-    this.#forwardedFirst = round === null ? false : !this.#forwardedFirst;
+    const share = this.#forwardedBatches.length > 0 ? Math.ceil(capacity.entries / 2) : capacity.entries;
+    this.#isForwardedFirst = round === null ? false : !this.#isForwardedFirst;
     let pieces =
-      takesMore && this.#forwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
+      takesMore && this.#isForwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
     const ownAt = drafts.length;
     const own = takesMore ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
-    if (takesMore && !this.#forwardedFirst) pieces = this.#takeForwarded(drafts, capacity.entries, round);
+    if (takesMore && !this.#isForwardedFirst) pieces = this.#takeForwarded(drafts, capacity.entries, round);
     round?.close();
     if (drafts.length === 0) {
       // A parked command may have turned out to be slow.
@@ -218,7 +221,7 @@ export class Proposals {
       item.appendedCount = end;
       const { from, term, id, first, envelopes } = item;
       if (end < envelopes.length) this.#requeue([item]);
-      else if (from !== null) this.#replies.sendOrQueue(from, { term, id, first });
+      else if (from !== null) this.#replySender.sendOrQueue(from, { term, id, first });
     }
   }
 
@@ -272,10 +275,10 @@ export class Proposals {
     let bytes = 0;
     const max = Math.min(2 * MAX_BATCH_ENTRIES, capacity);
     while (
-      this.#forwarded.length > 0 &&
+      this.#forwardedBatches.length > 0 &&
       (taken.length === 0 || (drafts.length < max && bytes < MAX_BATCH_BYTES))
     ) {
-      const item = this.#forwarded.shift() as ForwardedBatch;
+      const item = this.#forwardedBatches.shift() as ForwardedBatch;
       this.#forwardedBytes -= item.bytes;
       const at = drafts.length;
       if (item.appendedCount === 0 && !this.#accept(round === null ? drafts : [], item)) continue;
@@ -323,11 +326,11 @@ export class Proposals {
     // The sender resends its later batches too, so none of them may stay in the queue.
     const follows = ({ sender, from }: ForwardedBatch): boolean =>
       /* mark: later-forwards */ sender === item.sender && from === item.from;
-    for (const later of this.#forwarded.filter(follows)) {
+    for (const later of this.#forwardedBatches.filter(follows)) {
       this.#forwardedBytes -= later.bytes;
       this.#refuse(later);
     }
-    this.#forwarded = this.#forwarded.filter((each) => !follows(each));
+    this.#forwardedBatches = this.#forwardedBatches.filter((each) => !follows(each));
     return false;
   }
 
@@ -342,15 +345,15 @@ export class Proposals {
   }
 
   #requeue(foreign: readonly ForwardedBatch[]): void {
-    this.#forwarded = [...foreign, ...this.#forwarded];
+    this.#forwardedBatches = [...foreign, ...this.#forwardedBatches];
     for (const { bytes } of foreign) this.#forwardedBytes += bytes;
   }
 
   #refuse({ from, term, id }: Pick<ForwardedBatch, 'from' | 'term' | 'id'>, cause: RefusalCause = {}): void {
     if (from === null) return;
-    const last = this.#refused.get(from);
-    if (last?.term !== term || last.id < id) this.#refused.set(from, { term, id });
-    this.#replies.sendOrQueue(from, { term, id, first: 0 as Index, ...cause });
+    const last = this.#lastRefusedBatch.get(from);
+    if (last?.term !== term || last.id < id) this.#lastRefusedBatch.set(from, { term, id });
+    this.#replySender.sendOrQueue(from, { term, id, first: 0 as Index, ...cause });
   }
 }
 

@@ -1,6 +1,6 @@
 import { type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
-import { aborted, readTimedOut } from '../api/errors.ts';
+import { callAbortedError, readTimedOut } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Admission } from './admission.ts';
@@ -19,7 +19,7 @@ interface Read extends OrderedRead {
 /** The number of finished reads that may accumulate before a list is swept. */
 const SWEEP_THRESHOLD = 1024;
 
-function isOpen(read: Read): boolean {
+function isPending(read: Read): boolean {
   return !read.done;
 }
 
@@ -37,7 +37,7 @@ export class Reads {
   readonly #inFlight = new Map<number, Read[]>();
   /** Reads whose confirmed index has not been applied yet. */
   #awaitingApply: { index: Index; reads: Read[] }[] = [];
-  #sweepAt = SWEEP_THRESHOLD;
+  #sweepAtLength = SWEEP_THRESHOLD;
   #lastRequestId = 0;
   readonly #pending = new Set<Read>();
   /** True after a failure, until `release` allows a retry. */
@@ -78,7 +78,7 @@ export class Reads {
     answer: () => void,
     fail: (error: SmaltiError) => void,
   ): void {
-    if (options.signal?.aborted) throw aborted('none');
+    if (options.signal?.aborted) throw callAbortedError('none');
     this.#admission.admitRead(calls.pending);
     const finish = (read: Read): boolean => {
       if (read.done) return false;
@@ -109,11 +109,11 @@ export class Reads {
     };
     this.#pending.add(read);
     const { signal } = options;
-    if (signal !== undefined) read.unlisten = onAbort([signal], () => read.fail(aborted('none')));
+    if (signal !== undefined) read.unlisten = onAbort([signal], () => read.fail(callAbortedError('none')));
     calls.registerRead(read);
     // Sweep finished reads, so that they do not accumulate while no ReadIndex request can be sent.
     if (this.#waiting.length >= 2 * this.#pending.size + SWEEP_THRESHOLD)
-      this.#waiting = this.#waiting.filter(isOpen);
+      this.#waiting = this.#waiting.filter(isPending);
     this.#waiting.push(read);
     this.#context.wake();
   }
@@ -123,7 +123,7 @@ export class Reads {
     if (!this.waiting) return;
     this.#lastRequestId += 1;
     const id = this.#lastRequestId;
-    const reads = this.#waiting.filter(isOpen);
+    const reads = this.#waiting.filter(isPending);
     this.#waiting = [];
     if (reads.length === 0) return;
     this.#inFlight.set(id, reads);
@@ -137,9 +137,9 @@ export class Reads {
     for (const read of reads) read.awaitedIndex = index;
     if (index <= this.#context.applied().index) this.#confirm(reads);
     else this.#awaitingApply.push({ index, reads });
-    if (this.#awaitingApply.length >= this.#sweepAt) {
-      this.#awaitingApply = this.#awaitingApply.filter((batch) => batch.reads.some(isOpen));
-      this.#sweepAt = 2 * this.#awaitingApply.length + SWEEP_THRESHOLD;
+    if (this.#awaitingApply.length >= this.#sweepAtLength) {
+      this.#awaitingApply = this.#awaitingApply.filter((batch) => batch.reads.some(isPending));
+      this.#sweepAtLength = 2 * this.#awaitingApply.length + SWEEP_THRESHOLD;
     }
   }
 
@@ -148,7 +148,7 @@ export class Reads {
     const reads = this.#inFlight.get(id);
     if (reads === undefined) return;
     this.#inFlight.delete(id);
-    this.#waiting = [...reads.filter(isOpen), ...this.#waiting];
+    this.#waiting = [...reads.filter(isPending), ...this.#waiting];
     this.#isPaused = true;
   }
 

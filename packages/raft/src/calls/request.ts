@@ -104,7 +104,7 @@ export function outcomeOf(request: Request): 'not-applied' | 'unknown' {
  * Returns the outcome of a request whose client session is not in the session table. A handle knows that its own commands were not
  * applied, unless a checkpoint install may have hidden the session's end.
  */
-export function outcomeOfUnknown({ kind, session }: Request): 'not-applied' | 'unknown' {
+export function outcomeWithoutSession({ kind, session }: Request): 'not-applied' | 'unknown' {
   const isOwn = kind.type === 'session' && session instanceof OwnSession;
   return isOwn && !session.mayHaveExpired ? 'not-applied' : 'unknown';
 }

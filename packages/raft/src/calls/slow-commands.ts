@@ -56,7 +56,7 @@ export class SlowCommands {
   readonly rounds: PreparedRounds;
   readonly #deps: SlowDeps;
   #term = 0 as Term;
-  #hold: LogHold | null = null;
+  #logHold: LogHold | null = null;
   #timer: Timer | null = null;
   #isCoolingDown = false;
   /** True if the engine has refused the last slow command, as it does during a leadership transfer. */
@@ -76,7 +76,7 @@ export class SlowCommands {
 
   /** True while nothing else may be proposed. */
   get holdsLog(): boolean {
-    return /* mark: holds-log */ this.#hold !== null;
+    return /* mark: holds-log */ this.#logHold !== null;
   }
 
   /** True if no further envelope may be parked. Slow commands are then refused at once, until there is capacity again. */
@@ -85,7 +85,7 @@ export class SlowCommands {
     return bytes - (nextSlow?.payload.length ?? 0) >= this.#deps.limits.maxPendingBytes;
   }
 
-  get #maxMs(): number {
+  get #maxRunMs(): number {
     return this.rounds.preparer.slowCommands?.maxMs ?? slowCommandLimitMs(this.#deps.options.timing);
   }
 
@@ -94,7 +94,7 @@ export class SlowCommands {
    * have been queued during one hold before it was parked, and needs another to run.
    */
   get #maxWaitMs(): number {
-    return Math.max(MIN_WAIT_MS, DEFAULT_CALL_TIMEOUT_MS - 2 * this.#maxMs - COMMIT_ALLOWANCE_MS);
+    return Math.max(MIN_WAIT_MS, DEFAULT_CALL_TIMEOUT_MS - 2 * this.#maxRunMs - COMMIT_ALLOWANCE_MS);
   }
 
   /** Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */
@@ -106,20 +106,20 @@ export class SlowCommands {
     }
     if (this.parked.isEmpty) return;
     const next = this.parked.nextSlow;
-    if (next === undefined || replica === null || busy || this.#hold?.fork != null) return;
+    if (next === undefined || replica === null || busy || this.#logHold?.fork != null) return;
     const isRefused = this.isFull || platform.clock.now() - next.since > this.#maxWaitMs;
     const mustWait = this.#isCoolingDown || !this.#haveQueuesDrained();
-    if (this.#hold === null && /* mark: slow-command-waits */ mustWait && (!isRefused || this.#isBlocked))
+    if (this.#logHold === null && /* mark: slow-command-waits */ mustWait && (!isRefused || this.#isBlocked))
       return;
     this.#watchQueuedCommands = watchQueuedCommands;
-    this.#hold ??= { since: platform.clock.now(), fork: null };
-    this.#begin(this.#hold, replica, next, isRefused);
+    this.#logHold ??= { since: platform.clock.now(), fork: null };
+    this.#begin(this.#logHold, replica, next, isRefused);
   }
 
   /** Drops the slow commands, because this node no longer leads in their term. */
   close(): void {
-    this.#hold?.fork?.machine.close();
-    this.#hold = null;
+    this.#logHold?.fork?.machine.close();
+    this.#logHold = null;
     this.#timer?.cancel();
     this.#timer = null;
     this.#isCoolingDown = false;
@@ -139,7 +139,7 @@ export class SlowCommands {
     const fork = LogEndFork.open(replica, preparer, {
       ...limits,
       maxCommandBytes,
-      maxMs: isRefused ? 0 : this.#maxMs,
+      maxMs: isRefused ? 0 : this.#maxRunMs,
     });
     if (fork === null) return;
     hold.fork = fork;
@@ -173,7 +173,7 @@ export class SlowCommands {
     // A change of members, or a repair of this replica, makes the fork useless. The command then starts over.
     const isUseless = driver.last.index !== fork.position.after || applier.stopped || applier.paused;
     if (!driver.leads || driver.term !== this.#term || /* mark: fork-is-useless */ isUseless) {
-      this.#release();
+      this.#releaseLog();
       return;
     }
     const { done, value } = run.next();
@@ -182,19 +182,19 @@ export class SlowCommands {
   }
 
   #append({ driver }: ForkedReplica, envelope: SessionCommand, position?: ProposalPosition): void {
-    const entries = driver.propose(split(envelope), undefined, position);
+    const entries = driver.propose(splitIntoDrafts(envelope), undefined, position);
     this.#isBlocked = entries === null;
     if (entries !== null) {
       this.#deps.backlog.recordProposed(entries);
       this.parked.removeSlow();
     }
-    this.#release();
+    this.#releaseLog();
   }
 
-  #release(): void {
-    const heldMs = this.#deps.platform.clock.now() - (this.#hold?.since ?? 0);
-    this.#hold?.fork?.machine.close();
-    this.#hold = null;
+  #releaseLog(): void {
+    const heldMs = this.#deps.platform.clock.now() - (this.#logHold?.since ?? 0);
+    this.#logHold?.fork?.machine.close();
+    this.#logHold = null;
     this.#haveQueuesDrained = this.#watchQueuedCommands();
     this.#isCoolingDown = true;
     this.#schedule(Math.max(MIN_COOLDOWN_MS, heldMs * COOLDOWN_SHARE), () => {
@@ -213,7 +213,7 @@ export class SlowCommands {
   }
 }
 
-function split(envelope: SessionCommand): EntryDraft[] {
+function splitIntoDrafts(envelope: SessionCommand): EntryDraft[] {
   const size = Math.ceil(envelope.command.length / SPLIT_ENTRIES);
   return Array.from({ length: SPLIT_ENTRIES }, (_, part) => {
     const command = envelope.command.subarray(part * size, (part + 1) * size);

@@ -44,10 +44,10 @@ export class CatchUp {
   #episode: Episode | null = null;
   #session: HostedSession | null = null;
   /** The strategies in the order in which the current round tries them. */
-  #order: readonly StrategyWithCodecs[] = [];
+  #strategyOrder: readonly StrategyWithCodecs[] = [];
   /** The next strategy to try, and whether it is due. */
   #nextStrategyIndex = 0;
-  #due = false;
+  #isAttemptDue = false;
   /** How often all strategies have failed since the last verified progress. */
   #failedRounds = 0;
   #backoffTimer: Timer | null = null;
@@ -97,7 +97,7 @@ export class CatchUp {
     const session = this.#session;
     this.#episode = null;
     this.#session = null;
-    this.#due = false;
+    this.#isAttemptDue = false;
     this.#backoffTimer?.cancel();
     this.#backoffTimer = null;
     session?.stop();
@@ -149,7 +149,7 @@ export class CatchUp {
    * leader is known.
    */
   get #mayBegin(): boolean {
-    return this.#due && this.#lastKnownLeader() !== null;
+    return this.#isAttemptDue && this.#lastKnownLeader() !== null;
   }
 
   /** A strategy that no peer serves is tried last. It is not skipped, because it may read an archive and need no peer. */
@@ -164,16 +164,16 @@ export class CatchUp {
     }
     const isServed = ({ codecs }: StrategyWithCodecs): number =>
       Number(peers.peersServing(codecs.offer).length > 0);
-    this.#order = this.#strategies.toSorted((a, b) => isServed(b) - isServed(a));
+    this.#strategyOrder = this.#strategies.toSorted((a, b) => isServed(b) - isServed(a));
     this.#nextStrategyIndex = 0;
-    this.#due = this.#strategies.length > 0;
-    if (this.#due) this.#host.wake();
+    this.#isAttemptDue = this.#strategies.length > 0;
+    if (this.#isAttemptDue) this.#host.wake();
   }
 
   #tryNextStrategy(): void {
-    this.#due = false;
+    this.#isAttemptDue = false;
     const episode = this.#episode;
-    const candidate = this.#order[this.#nextStrategyIndex];
+    const candidate = this.#strategyOrder[this.#nextStrategyIndex];
     if (episode === null || candidate === undefined) return;
     this.#nextStrategyIndex += 1;
     this.#counters.sessions += 1;
@@ -221,7 +221,7 @@ export class CatchUp {
     const leader = this.#lastKnownLeader();
     const leaderServes = ({ codecs }: StrategyWithCodecs): boolean =>
       this.#host.peers.peersServing(codecs.offer).some(({ id }) => id === leader);
-    return !leaderServes(current) && this.#order.slice(this.#nextStrategyIndex).some(leaderServes);
+    return !leaderServes(current) && this.#strategyOrder.slice(this.#nextStrategyIndex).some(leaderServes);
   }
 
   #onSessionEnded({ engineSession }: Episode, strategy: string, ending: SessionEnding): void {
@@ -241,7 +241,7 @@ export class CatchUp {
     this.#counters.failed += 1;
     const { failed } = ending;
     if (this.#nextStrategyIndex < this.#strategies.length) {
-      this.#due = true;
+      this.#isAttemptDue = true;
       logger.warn(`${failed.message}: trying the next strategy`, { code: failed.code, ...failed.details });
       this.#host.wake();
       return;

@@ -36,9 +36,9 @@ export class CompressionPolicy {
   /** The last messages that asked for a receipt, oldest first. `offset` is the value of `#sentBytes` before each. */
   readonly #awaitingReceipt: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
   #sentBytes = 0;
-  #nextTrialAt = 0;
+  #nextTrialOffset = 0;
   #trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
-  #nextId = 1;
+  #nextReceiptId = 1;
 
   shouldCompress(bytes: number): boolean {
     return bytes >= MIN_COMPRESSED_BYTES && this.#bytesUntilResume <= 0;
@@ -47,13 +47,13 @@ export class CompressionPolicy {
   /** Records the result of a compression, and returns true if it is worth sending. */
   recordCompression(plainBytes: number, compressedBytes: number): boolean {
     const hasShrunk = compressedBytes <= plainBytes * MAX_COMPRESSED_FRACTION;
-    if (!hasShrunk) this.#pauseFor(plainBytes * INCOMPRESSIBLE_FACTOR);
+    if (!hasShrunk) this.#pauseForBytes(plainBytes * INCOMPRESSIBLE_FACTOR);
     return hasShrunk;
   }
 
   /** Returns the id of the receipt that the next message asks for, if it has this size on the wire. */
   receiptFor(bytes: number): number | undefined {
-    return bytes >= MIN_TIMED_BYTES ? this.#nextId : undefined;
+    return bytes >= MIN_TIMED_BYTES ? this.#nextReceiptId : undefined;
   }
 
   /** Records that the transport has accepted a message of this size. */
@@ -63,7 +63,7 @@ export class CompressionPolicy {
     this.#sentBytes += bytes;
     const id = this.receiptFor(bytes);
     if (id === undefined) return;
-    this.#nextId = (id % MAX_RECEIPT_ID) + 1;
+    this.#nextReceiptId = (id % MAX_RECEIPT_ID) + 1;
     if (this.#awaitingReceipt.push({ id, bytes, offset, sentAt: now }) > MAX_TIMED_MESSAGES)
       this.#awaitingReceipt.shift();
   }
@@ -78,16 +78,19 @@ export class CompressionPolicy {
         ({ offset, sentAt }) => end - offset >= Math.max(minBytes, (now - sentAt) * bytesPerMs),
       );
     if (reaches(FAST_BYTES_PER_MS)) {
-      this.#pauseFor(message.bytes * FAST_LINK_PAUSE_FACTOR);
+      this.#pauseForBytes(message.bytes * FAST_LINK_PAUSE_FACTOR);
       this.#trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
-    } else if (this.#sentBytes >= this.#nextTrialAt && reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)) {
-      this.#pauseFor(TRIAL_BYTES);
-      this.#nextTrialAt = this.#sentBytes + this.#trialEveryBytes;
+    } else if (
+      this.#sentBytes >= this.#nextTrialOffset &&
+      reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)
+    ) {
+      this.#pauseForBytes(TRIAL_BYTES);
+      this.#nextTrialOffset = this.#sentBytes + this.#trialEveryBytes;
       this.#trialEveryBytes *= 2;
     }
   }
 
-  #pauseFor(bytes: number): void {
+  #pauseForBytes(bytes: number): void {
     this.#bytesUntilResume = Math.max(this.#bytesUntilResume, bytes);
   }
 }

@@ -1,6 +1,6 @@
 import type { AnyStateMachine, LogView, PeerId, SnapshotView, SyncContext } from '@smalti/core';
 import { MAX_READ_BYTES, MAX_READS } from './bounds.ts';
-import { refused } from './errors.ts';
+import { refusedError } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { StrategyCodecs } from './strategy-codecs.ts';
 import type { StrategyInstance } from './strategy-instance.ts';
@@ -71,7 +71,7 @@ function createLogView(instance: StrategyInstance, log: LogView): LogView {
       if (!(maxBytes >= 0) || typeof done !== 'function') {
         throw new RangeError(`${strategy}: read needs a byte limit and a callback`);
       }
-      if (reads >= MAX_READS) throw refused(strategy, `${MAX_READS} reads are already in flight`);
+      if (reads >= MAX_READS) throw refusedError(strategy, `${MAX_READS} reads are already in flight`);
       reads += 1;
       log.read(first, last, Math.min(maxBytes, MAX_READ_BYTES), (error, entries) => {
         instance.post(() => {

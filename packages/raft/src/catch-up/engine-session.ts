@@ -21,7 +21,7 @@ export class DrivenSession implements EngineSession {
   /** The last view of the sync session, which is kept after the session has ended. */
   #view: SessionView;
   readonly #isPaged: boolean;
-  readonly #advanced: (hasFetched: boolean) => void;
+  readonly #onAdvanced: (hasFetched: boolean) => void;
   #isInstalling = false;
 
   /**
@@ -35,7 +35,7 @@ export class DrivenSession implements EngineSession {
     isPaged: boolean,
     advanced: (hasFetched: boolean) => void = () => {},
   ) {
-    this.#advanced = advanced;
+    this.#onAdvanced = advanced;
     this.epoch = view.epoch;
     this.#driver = driver;
     this.#installer = installer;
@@ -62,7 +62,7 @@ export class DrivenSession implements EngineSession {
   }
 
   progressed(hasFetched = false): void {
-    this.#advanced(hasFetched);
+    this.#onAdvanced(hasFetched);
     this.#postponeCampaign();
   }
 

@@ -10,7 +10,7 @@ export function errorMessage(error: unknown): string {
 }
 
 /** The error for a refused strategy request. Nothing has changed. */
-export function refused(
+export function refusedError(
   strategy: string,
   reason: string,
   details: Readonly<Record<string, unknown>> = {},
@@ -19,13 +19,13 @@ export function refused(
 }
 
 /** The error for using a context, or an object from it, after its sync provider or session has ended. */
-export function revoked(strategy: string, owner: string, use: string): SmaltiError {
+export function revokedError(strategy: string, owner: string, use: string): SmaltiError {
   const text = `${strategy}: the ${owner} has ended, but its context's ${use} was used: stop when the signal is aborted`;
   return new SmaltiError('CONTEXT_REVOKED', text, { details: { strategy, owner, use } });
 }
 
 /** The error for a failed session. */
-export function cannotSync(strategy: string, epoch: number, why: string, cause?: unknown): SmaltiError {
+export function cannotSyncError(strategy: string, epoch: number, why: string, cause?: unknown): SmaltiError {
   return new SmaltiError('CANNOT_SYNC', `${strategy}: ${why}`, {
     retryable: true,
     cause,

@@ -16,9 +16,9 @@ import { createContext } from './contexts.ts';
 import { errorMessage } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { SyncEnvelope } from './port.ts';
-import { servedSnapshots } from './snapshot-view.ts';
+import { createProviderView } from './snapshot-view.ts';
 import type { StrategyCodecs } from './strategy-codecs.ts';
-import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
+import { StrategyInstance, silenceIfPromise, THREW } from './strategy-instance.ts';
 import { encodeSyncEntry } from './sync-entry-payload.ts';
 
 /** Receives the messages that a sync provider does not consume. */
@@ -45,7 +45,7 @@ export class HostedProvider {
   readonly #provider: SyncProvider<never, unknown>;
   /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
   readonly #implementedMethods: ReadonlySet<OptionalMethod>;
-  #committed: Cursor | null = null;
+  #undeliveredCommit: Cursor | null = null;
   /** The snapshot of each marker that waits for delivery. */
   readonly #queuedSnapshots: (CheckedSnapshot | null)[] = [];
   #snapshot: CheckedSnapshot | null = null;
@@ -57,13 +57,13 @@ export class HostedProvider {
     this.#owner = owner;
     this.instance = new StrategyInstance(codecs.name, 'provider', host, {
       poll: () => this.#poll(),
-      completed: (tag, outcome) => this.#completed(tag, outcome),
+      completed: (tag, outcome) => this.#notifyCompleted(tag, outcome),
       threw: (method, error) => this.#logThrow(method, error),
     });
     this.#context = this.#makeContext();
     try {
       this.#provider = host.guard.call(() => strategy.createProvider(this.#context));
-      if (isPromise(this.#provider) || typeof this.#provider?.receive !== 'function') {
+      if (silenceIfPromise(this.#provider) || typeof this.#provider?.receive !== 'function') {
         const text = `${codecs.name}: createProvider returned no provider: it must be synchronous, and return an object with a method receive`;
         throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: codecs.name } });
       }
@@ -80,7 +80,7 @@ export class HostedProvider {
     const { port } = this.#host;
     const { snapshots } = port;
     return createContext(this.instance, this.#host, this.#codecs, {
-      snapshots: snapshots === null ? null : servedSnapshots(snapshots, this.instance, port),
+      snapshots: snapshots === null ? null : createProviderView(snapshots, this.instance, port),
       isLeader: () => port.leads(),
       pauseMs: () => port.platform.scheduler.pacer?.waitMs() ?? 0,
       logBytesAfter: (index: Index) => port.logBytesAfter?.(index) ?? null,
@@ -117,12 +117,12 @@ export class HostedProvider {
 
   committed(at: Cursor): void {
     if (!this.#implementedMethods.has('committed')) return;
-    const waits = this.#committed !== null;
-    this.#committed = at;
+    const waits = this.#undeliveredCommit !== null;
+    this.#undeliveredCommit = at;
     if (waits) return;
     this.instance.post(() => {
-      const newest = this.#committed;
-      this.#committed = null;
+      const newest = this.#undeliveredCommit;
+      this.#undeliveredCommit = null;
       if (newest !== null) this.#call('committed', () => this.#provider.committed?.(newest, this.#cx));
     });
   }
@@ -201,7 +201,7 @@ export class HostedProvider {
     return false;
   }
 
-  #completed(tag: string, outcome: Settled): void {
+  #notifyCompleted(tag: string, outcome: Settled): void {
     if (this.#implementedMethods.has('completed'))
       this.#call('completed', () => this.#provider.completed?.(tag, outcome, this.#cx));
     else if (!outcome.ok)

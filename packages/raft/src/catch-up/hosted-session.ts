@@ -18,16 +18,16 @@ import type {
 import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import { UNSTORED_PROGRESS_FACTOR } from './bounds.ts';
 import { createContext } from './contexts.ts';
-import { cannotSync, errorMessage, revoked } from './errors.ts';
+import { cannotSyncError, errorMessage, revokedError } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
 import { checkedReport, growthBySource } from './session-report.ts';
 import { SessionRequests } from './session-requests.ts';
 import { SessionWrites } from './session-writes.ts';
-import { writableSnapshots } from './snapshot-view.ts';
+import { createSessionWriter } from './snapshot-view.ts';
 import { StallTimer } from './stall-timer.ts';
 import type { StrategyCodecs } from './strategy-codecs.ts';
-import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
+import { StrategyInstance, silenceIfPromise, THREW } from './strategy-instance.ts';
 import type { SyncCounters } from './sync-counters.ts';
 
 /** The result of a session that was not stopped from outside. */
@@ -62,7 +62,7 @@ export class HostedSession {
   readonly #context: SyncSessionContext<AnyStateMachine, unknown>;
   readonly #requests: SessionRequests;
   readonly #owner: SessionHost;
-  readonly #stall: StallTimer;
+  readonly #stallTimer: StallTimer;
   /** The timer that ends a sync session that reports progress but stores no missing data. */
   readonly #unstoredProgressTimer: StallTimer;
   /** The timer that ends a stalled sync session early, in favour of a strategy that the leader serves. */
@@ -75,7 +75,7 @@ export class HostedSession {
   #progress: SyncProgress | null = null;
   /** The local chunks whose read has counted as progress, and the time from which the next one counts. */
   readonly #countedReads = new Set<ChunkName>();
-  #countsReadAt = 0;
+  #nextReadSampleAt = 0;
   #peakBytes = 0;
   #highestVerified: number;
   #isEnded = false;
@@ -92,7 +92,7 @@ export class HostedSession {
     this.#highestVerified = engineSession.view.end.index;
     this.#instance = new StrategyInstance(codecs.name, 'session', host, {
       poll: () => this.#poll(),
-      completed: (tag, outcome) => this.#completed(tag, outcome),
+      completed: (tag, outcome) => this.#notifyCompleted(tag, outcome),
       threw: (method, error) => this.#handleThrow(method, error),
     });
     const writes = new SessionWrites(codecs.name, engineSession, port.framer, port.log);
@@ -102,7 +102,7 @@ export class HostedSession {
         counters.entries += entries;
       },
       installing: (isInFlight) => {
-        for (const timer of [this.#stall, this.#unstoredProgressTimer, this.#fallbackTimer]) {
+        for (const timer of [this.#stallTimer, this.#unstoredProgressTimer, this.#fallbackTimer]) {
           if (isInFlight) timer.suspend(creditMs);
           else timer.resume();
         }
@@ -110,7 +110,7 @@ export class HostedSession {
       full: (error) => this.#fail(error.message, error),
     });
     this.#context = this.#makeContext(writes);
-    this.#stall = new StallTimer(clock, stallMs, () => this.#fail(`no progress for ${stallMs} ms`));
+    this.#stallTimer = new StallTimer(clock, stallMs, () => this.#fail(`no progress for ${stallMs} ms`));
     this.#unstoredProgressTimer = new StallTimer(clock, creditMs, () => {
       this.#fail(`reports progress, but has not appended any of the missing entries for ${creditMs} ms`);
     });
@@ -151,7 +151,7 @@ export class HostedSession {
       append: (entries: readonly Entry[], done: StoreCallback) => requests.append(entries, done),
       install: (anchor: Anchor, done: StoreCallback) => requests.install(anchor, done),
       setCommitted: (at: Cursor) => writes.setCommitted(at),
-      report: (progress: SyncProgress) => this.#report(progress),
+      report: (progress: SyncProgress) => this.#recordProgress(progress),
     });
   }
 
@@ -168,15 +168,15 @@ export class HostedSession {
   #onLocalChunkRead(name: ChunkName): void {
     const now = this.#host.port.platform.clock.now();
     this.#engineSession.progressed();
-    if (now < this.#countsReadAt || this.#countedReads.has(name)) return;
+    if (now < this.#nextReadSampleAt || this.#countedReads.has(name)) return;
     this.#countedReads.add(name);
-    this.#countsReadAt = now + this.#host.port.timing.heartbeatMs;
-    for (const timer of [this.#stall, this.#unstoredProgressTimer, this.#fallbackTimer]) timer.renew();
+    this.#nextReadSampleAt = now + this.#host.port.timing.heartbeatMs;
+    for (const timer of [this.#stallTimer, this.#unstoredProgressTimer, this.#fallbackTimer]) timer.renew();
   }
 
   /** Resets the timers, because missing data has been stored or is being written. */
   #onDataStored(): void {
-    this.#stall.renew();
+    this.#stallTimer.renew();
     this.#unstoredProgressTimer.renew();
     this.#fallbackTimer.renew();
     this.#owner.progressed();
@@ -194,7 +194,7 @@ export class HostedSession {
     const mayInstall = port.compactsLog || (this.#owner.lastResort && !mustInstall);
     if (port.snapshots === null || !mayInstall) return null;
     let next: Anchor | null = null;
-    return writableSnapshots(port.snapshots, this.#instance, port, {
+    return createSessionWriter(port.snapshots, this.#instance, port, {
       onLeased: (root) => {
         const { anchor } = this.#engineSession.view;
         if (anchor?.root === root) next = anchor;
@@ -282,7 +282,7 @@ export class HostedSession {
   stop(): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
-    this.#stall.stop();
+    this.#stallTimer.stop();
     this.#unstoredProgressTimer.stop();
     this.#fallbackTimer.stop();
     this.#instance.end();
@@ -310,7 +310,7 @@ export class HostedSession {
     this.#owner.ended({ done: at });
   }
 
-  #completed(tag: string, outcome: Settled): void {
+  #notifyCompleted(tag: string, outcome: Settled): void {
     this.#call('completed', (session, cx) => {
       if (outcome.ok || session.completed !== undefined) return session.completed?.(tag, outcome, cx);
       const { name } = this.#codecs;
@@ -319,7 +319,7 @@ export class HostedSession {
     });
   }
 
-  #report(progress: SyncProgress): void {
+  #recordProgress(progress: SyncProgress): void {
     const report = checkedReport(this.#codecs.name, progress);
     for (const [peer, more] of growthBySource(this.#progress, report))
       this.#owner.counters.addFromSource(peer, more);
@@ -332,7 +332,7 @@ export class HostedSession {
 
   /** Records progress that has stored nothing yet, and so leaves the credit timer running. */
   #onUnstoredProgress(): void {
-    this.#stall.renew();
+    this.#stallTimer.renew();
     this.#fallbackTimer.renew();
     this.#engineSession.progressed();
   }
@@ -350,7 +350,7 @@ export class HostedSession {
     if (this.#isEnded) return;
     // Progress made in this event loop turn still resets the backoff.
     this.#checkProgress();
-    const failed = cannotSync(this.#codecs.name, this.#engineSession.epoch, why, cause);
+    const failed = cannotSyncError(this.#codecs.name, this.#engineSession.epoch, why, cause);
     this.stop();
     this.#owner.ended({ failed });
   }
@@ -367,7 +367,7 @@ export class HostedSession {
     let isValid = true;
     const closeContext: SyncCloseContext<unknown> = Object.freeze({
       sendTo: (peer: PeerId, message: unknown) => {
-        if (!isValid) throw revoked(this.#codecs.name, 'session', 'sendTo');
+        if (!isValid) throw revokedError(this.#codecs.name, 'session', 'sendTo');
         return guard.runContextCall(() => peers.send(this.#codecs, peer, message, 'session'));
       },
     });
@@ -380,7 +380,7 @@ export class HostedSession {
 
 /** Validates the result of `createSession`. A promise is passed through, for `StrategyInstance.call` to reject. */
 function checkedSession(value: SyncSession<never, unknown>): SyncSession<never, unknown> {
-  if (isPromise(value)) return value;
+  if (silenceIfPromise(value)) return value;
   if (typeof value?.poll === 'function' && typeof value.receive === 'function') return value;
   throw new TypeError('it returned no session');
 }
@@ -390,7 +390,7 @@ type PollResult = 'pending' | 'again' | { readonly done: Cursor } | { readonly f
 /** Validates and copies the result of a poll. */
 function checkPollResult(value: unknown): PollResult {
   if (value === 'pending' || value === 'again') return value;
-  if (isPromise(value)) return value as PollResult;
+  if (silenceIfPromise(value)) return value as PollResult;
   const { done, failed } = (value ?? {}) as { readonly done?: Partial<Cursor>; readonly failed?: unknown };
   if (failed !== undefined) return { failed };
   const { index, term } = done ?? {};

@@ -30,8 +30,8 @@ export interface OwnStrategies {
 export class PeerVersions {
   readonly #port: SyncPort;
   readonly #warnings: LimitedWarnings;
-  readonly #own: OwnStrategies;
-  readonly #peers = new Map<PeerId, PeerOffers>();
+  readonly #ownStrategies: OwnStrategies;
+  readonly #peerOffers = new Map<PeerId, PeerOffers>();
   /**
    * The peers that can catch up only from log entries: their last offers included none of this node's checkpoint-installing strategies.
    * A member stays in the set while it is disconnected.
@@ -41,33 +41,38 @@ export class PeerVersions {
   constructor(port: SyncPort, warnings: LimitedWarnings, own: OwnStrategies) {
     this.#port = port;
     this.#warnings = warnings;
-    this.#own = own;
+    this.#ownStrategies = own;
   }
 
   bonded(peer: PeerId): void {
-    this.#peers.set(peer, { offers: null, askedAt: Number.NEGATIVE_INFINITY, warned: new Set() });
-    this.#port.offer(peer, this.#own.offers, false);
+    this.#peerOffers.set(peer, { offers: null, askedAt: Number.NEGATIVE_INFINITY, warned: new Set() });
+    this.#port.offer(peer, this.#ownStrategies.offers, false);
   }
 
   unbonded(peer: PeerId): void {
-    this.#peers.delete(peer);
+    this.#peerOffers.delete(peer);
     if (this.#peersNeedingEntries.has(peer) && !this.#port.isMember(peer))
       this.#peersNeedingEntries.delete(peer);
   }
 
   /** Records a peer's offers, and ignores invalid ones. */
   offered(sender: PeerId, offers: readonly SyncOffer[], ask: boolean): void {
-    const known = this.#peers.get(sender);
+    const known = this.#peerOffers.get(sender);
     if (known === undefined) return;
     const legal = offers
       .slice(0, MAX_STRATEGIES)
       .filter(({ strategy, min, max }) => isStrategyName(strategy) && isVersionRange(min, max));
     known.offers = new Map(legal.map((offer) => [offer.strategy, offer]));
-    const installing = this.#own.offers.filter(({ strategy }) => this.#own.installing.has(strategy));
-    if (installing.length === 0 || installing.some((own) => this.#sameOffer(known, own) !== undefined))
+    const installing = this.#ownStrategies.offers.filter(({ strategy }) =>
+      this.#ownStrategies.installing.has(strategy),
+    );
+    if (
+      installing.length === 0 ||
+      installing.some((own) => this.#findMatchingOffer(known, own) !== undefined)
+    )
       this.#peersNeedingEntries.delete(sender);
     else this.#peersNeedingEntries.add(sender);
-    if (ask) this.#port.offer(sender, this.#own.offers, false);
+    if (ask) this.#port.offer(sender, this.#ownStrategies.offers, false);
   }
 
   /**
@@ -81,7 +86,7 @@ export class PeerVersions {
   /** Returns the connected peers that serve the strategy, and those whose offers have not arrived yet. */
   peersServing(own: SyncOffer): readonly PeerIdentity[] {
     return this.#port.bonds().filter(({ id }) => {
-      const known = this.#peers.get(id);
+      const known = this.#peerOffers.get(id);
       return known?.offers == null || this.#highestVersion(known, own) !== null;
     });
   }
@@ -91,8 +96,9 @@ export class PeerVersions {
    * has only strategies that every node has.
    */
   awaitsOffers(): boolean {
-    if (this.#own.offers.every(({ strategy }) => this.#own.inGroupId.has(strategy))) return false;
-    const unknown = [...this.#peers].filter(([, { offers }]) => offers === null);
+    if (this.#ownStrategies.offers.every(({ strategy }) => this.#ownStrategies.inGroupId.has(strategy)))
+      return false;
+    const unknown = [...this.#peerOffers].filter(([, { offers }]) => offers === null);
     for (const [peer, known] of unknown) this.#requestOffers(peer, known);
     return unknown.length > 0;
   }
@@ -102,20 +108,22 @@ export class PeerVersions {
    * signatures.
    */
   sharesSignature(peer: PeerId, own: SyncOffer): boolean {
-    return this.#isSame(own, this.#peers.get(peer)?.offers?.get(own.strategy)?.signature);
+    return this.#matchesSignature(own, this.#peerOffers.get(peer)?.offers?.get(own.strategy)?.signature);
   }
 
-  #isSame(own: SyncOffer, signature: string | undefined): boolean {
-    return signature === undefined ? this.#own.inGroupId.has(own.strategy) : signature === own.signature;
+  #matchesSignature(own: SyncOffer, signature: string | undefined): boolean {
+    return signature === undefined
+      ? this.#ownStrategies.inGroupId.has(own.strategy)
+      : signature === own.signature;
   }
 
-  #sameOffer({ offers }: PeerOffers, own: SyncOffer): SyncOffer | undefined {
+  #findMatchingOffer({ offers }: PeerOffers, own: SyncOffer): SyncOffer | undefined {
     const theirs = offers?.get(own.strategy);
-    return theirs !== undefined && this.#isSame(own, theirs.signature) ? theirs : undefined;
+    return theirs !== undefined && this.#matchesSignature(own, theirs.signature) ? theirs : undefined;
   }
 
   #highestVersion(known: PeerOffers, own: SyncOffer): number | null {
-    const theirs = this.#sameOffer(known, own);
+    const theirs = this.#findMatchingOffer(known, own);
     if (theirs === undefined) return null;
     const highest = Math.min(theirs.max, own.max);
     return highest >= Math.max(theirs.min, own.min) ? highest : null;
@@ -153,7 +161,7 @@ export class PeerVersions {
 
   /** Returns the highest common version, or null. If the peer's offers are missing, they are requested. */
   #commonVersion(peer: PeerId, own: SyncOffer): number | null {
-    const known = this.#peers.get(peer);
+    const known = this.#peerOffers.get(peer);
     if (known === undefined) return null;
     if (known.offers === null) {
       this.#requestOffers(peer, known);
@@ -162,7 +170,7 @@ export class PeerVersions {
     const version = this.#highestVersion(known, own);
     if (version === null && !known.warned.has(own.strategy)) {
       known.warned.add(own.strategy);
-      this.#logMismatch(peer, own, this.#sameOffer(known, own));
+      this.#logMismatch(peer, own, this.#findMatchingOffer(known, own));
     }
     return version;
   }
@@ -184,6 +192,6 @@ export class PeerVersions {
     const now = this.#port.platform.clock.now();
     if (now - known.askedAt < this.#port.timing.electionMs) return;
     known.askedAt = now;
-    this.#port.offer(peer, this.#own.offers, true);
+    this.#port.offer(peer, this.#ownStrategies.offers, true);
   }
 }

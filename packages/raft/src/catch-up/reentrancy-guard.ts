@@ -5,7 +5,7 @@
 export class ReentrancyGuard {
   readonly #defer: (work: () => void) => void;
   #depth = 0;
-  #waiting: (() => void)[] = [];
+  #deferredWork: (() => void)[] = [];
 
   /** `later` must run its argument when no strategy code is on the stack. */
   constructor(later: (work: () => void) => void) {
@@ -23,7 +23,7 @@ export class ReentrancyGuard {
       return work();
     } finally {
       this.#depth -= 1;
-      if (this.#depth === 0) this.#runWaiting();
+      if (this.#depth === 0) this.#runDeferredWork();
     }
   }
 
@@ -34,19 +34,19 @@ export class ReentrancyGuard {
       return work();
     } finally {
       this.#depth -= 1;
-      if (this.#depth === 0 && this.#waiting.length > 0) this.#defer(() => this.#runWaiting());
+      if (this.#depth === 0 && this.#deferredWork.length > 0) this.#defer(() => this.#runDeferredWork());
     }
   }
 
   /** Runs `work`, which must not throw, as soon as no call is in progress. */
   whenFree(work: () => void): void {
-    this.#waiting.push(work);
-    if (this.#depth === 0) this.#runWaiting();
+    this.#deferredWork.push(work);
+    if (this.#depth === 0) this.#runDeferredWork();
   }
 
-  #runWaiting(): void {
+  #runDeferredWork(): void {
     while (this.#depth === 0) {
-      const work = this.#waiting.shift();
+      const work = this.#deferredWork.shift();
       if (work === undefined) return;
       work();
     }

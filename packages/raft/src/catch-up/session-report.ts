@@ -1,6 +1,6 @@
 import type { PeerId, SyncProgress } from '@smalti/core';
 import { MAX_REPORTED_PEERS } from './bounds.ts';
-import { refused } from './errors.ts';
+import { refusedError } from './errors.ts';
 
 const MAX_PHASE_LENGTH = 64;
 
@@ -23,7 +23,7 @@ export function checkedReport(strategy: string, progress: SyncProgress): SyncPro
     sources instanceof Map &&
     sources.size <= MAX_REPORTED_PEERS &&
     [...sources].every(([peer, count]) => typeof peer === 'string' && isAmount(count));
-  if (!legal) throw refused(strategy, 'invalid progress report: amounts must be finite and at least 0');
+  if (!legal) throw refusedError(strategy, 'invalid progress report: amounts must be finite and at least 0');
   return Object.freeze({
     phase: phase.slice(0, MAX_PHASE_LENGTH),
     bytesDone,

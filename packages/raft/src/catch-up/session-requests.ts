@@ -1,7 +1,7 @@
 import type { Anchor, Entry, Index, SmaltiError, StoreCallback } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
 import { MAX_APPEND_BYTES, MAX_APPENDS } from './bounds.ts';
-import { refused } from './errors.ts';
+import { refusedError } from './errors.ts';
 import type { EngineSession } from './port.ts';
 import type { SessionWrites } from './session-writes.ts';
 import type { StrategyInstance } from './strategy-instance.ts';
@@ -31,11 +31,11 @@ interface PendingAppend {
 export class SessionRequests {
   readonly #instance: StrategyInstance;
   readonly #engineSession: EngineSession;
-  readonly #writes: SessionWrites;
+  readonly #writeValidator: SessionWrites;
   readonly #hooks: RequestHooks;
   /** The number of unanswered appends. */
   #unansweredAppends = 0;
-  #writing: PendingAppend[] = [];
+  #pendingAppends: PendingAppend[] = [];
   #isInstalling = false;
 
   constructor(
@@ -46,7 +46,7 @@ export class SessionRequests {
   ) {
     this.#instance = instance;
     this.#engineSession = engineSession;
-    this.#writes = writes;
+    this.#writeValidator = writes;
     this.#hooks = hooks;
   }
 
@@ -56,7 +56,7 @@ export class SessionRequests {
     const { strategy } = instance;
     if (typeof done !== 'function') throw new TypeError(`${strategy}: append needs a callback`);
     if (this.#unansweredAppends >= MAX_APPENDS)
-      throw refused(strategy, `${MAX_APPENDS} appends are already pending`);
+      throw refusedError(strategy, `${MAX_APPENDS} appends are already pending`);
     this.#unansweredAppends += 1;
     const answer: ResultCallback = (error) => {
       instance.post(() => {
@@ -65,39 +65,42 @@ export class SessionRequests {
       });
     };
     try {
-      this.#write(this.#writes.checkAndTrimRun(entries), answer);
+      this.#writeEntries(this.#writeValidator.checkAndTrimRun(entries), answer);
     } catch (error) {
       answer(error as SmaltiError);
     }
   }
 
-  #write(entries: readonly Entry[], answer: ResultCallback): void {
+  #writeEntries(entries: readonly Entry[], answer: ResultCallback): void {
     const last = entries.at(-1);
     if (last === undefined) {
       // All entries are duplicates, so they are durable once the earlier appends are.
-      const before = this.#writing.at(-1);
+      const before = this.#pendingAppends.at(-1);
       if (before === undefined) answer(null);
       else before.answers.push(answer);
       return;
     }
     let bytes = 0;
     for (const { frame } of entries) bytes += frame.length;
-    const inFlight = this.#writing.reduce((sum, run) => sum + run.bytes, 0);
+    const inFlight = this.#pendingAppends.reduce((sum, run) => sum + run.bytes, 0);
     const { strategy } = this.#instance;
     if (inFlight > 0 && inFlight + bytes > MAX_APPEND_BYTES) {
-      throw refused(strategy, `${inFlight} bytes are being written: wait until some are durable`);
+      throw refusedError(strategy, `${inFlight} bytes are being written: wait until some are durable`);
     }
     const why = this.#engineSession.append(entries);
     if (why !== null) {
-      throw refused(strategy, why, { epoch: this.#engineSession.epoch, index: entries[0]?.index });
+      throw refusedError(strategy, why, { epoch: this.#engineSession.epoch, index: entries[0]?.index });
     }
-    this.#writing.push({ last: last.index, entries: entries.length, bytes, answers: [answer] });
+    this.#pendingAppends.push({ last: last.index, entries: entries.length, bytes, answers: [answer] });
   }
 
   /** Answers the appends that have become durable. Called at the end of an event loop turn, never during an engine step. */
   notifyDurableAppends(): void {
-    while (this.#writing[0] !== undefined && this.#engineSession.isDurable(this.#writing[0].last)) {
-      const { entries, answers } = this.#writing.shift() as PendingAppend;
+    while (
+      this.#pendingAppends[0] !== undefined &&
+      this.#engineSession.isDurable(this.#pendingAppends[0].last)
+    ) {
+      const { entries, answers } = this.#pendingAppends.shift() as PendingAppend;
       this.#hooks.durable(entries);
       for (const answer of answers) answer(null);
     }
@@ -113,7 +116,7 @@ export class SessionRequests {
     const why = this.#install(given, onInstalled);
     if (why === null) return;
     const error =
-      typeof why === 'string' ? refused(strategy, why, { epoch: this.#engineSession.epoch }) : why;
+      typeof why === 'string' ? refusedError(strategy, why, { epoch: this.#engineSession.epoch }) : why;
     instance.post(() => onInstalled(error));
   }
 
@@ -122,7 +125,10 @@ export class SessionRequests {
     if (this.#isInstalling) return 'an install is already in progress';
     let anchor: Anchor;
     try {
-      anchor = { at: this.#writes.checkCursor(given?.at, 'install'), root: toChunkName(String(given?.root)) };
+      anchor = {
+        at: this.#writeValidator.checkCursor(given?.at, 'install'),
+        root: toChunkName(String(given?.root)),
+      };
     } catch (error) {
       return error instanceof RangeError ? error.message : (error as SmaltiError);
     }

@@ -11,7 +11,7 @@ import {
   type Term,
 } from '@smalti/core';
 import type { Framer } from '@smalti/core/internal';
-import { errorMessage, refused } from './errors.ts';
+import { errorMessage, refusedError } from './errors.ts';
 import type { EngineSession } from './port.ts';
 
 /**
@@ -19,13 +19,13 @@ import type { EngineSession } from './port.ts';
  * state.
  */
 export class SessionWrites {
-  readonly #strategy: string;
+  readonly #strategyName: string;
   readonly #engineSession: EngineSession;
   readonly #framer: Framer;
   readonly #log: LogView;
 
   constructor(strategy: string, engineSession: EngineSession, framer: Framer, log: LogView) {
-    this.#strategy = strategy;
+    this.#strategyName = strategy;
     this.#engineSession = engineSession;
     this.#framer = framer;
     this.#log = log;
@@ -38,7 +38,7 @@ export class SessionWrites {
     const checked: Entry[] = [];
     for (const entry of entries) {
       this.#checkConsecutive(entry, previous);
-      this.#checkAnnounced(entry);
+      this.#checkCeilingAndTerm(entry);
       if (!this.#framer.verify(entry)) {
         throw this.#refusalError(`checksum mismatch in entry ${entry.index}`, entry.index);
       }
@@ -121,11 +121,11 @@ export class SessionWrites {
       throw this.#refusalError('an entry without a frame');
     }
     const frames = joinFrames(run).slice();
-    return known ? this.#checkUnchanged(frames, run) : this.verify(frames);
+    return known ? this.#reverifyFromFrames(frames, run) : this.verify(frames);
   }
 
   /** Decodes verified entries again from a copy of their frames, and checks that they have not changed. */
-  #checkUnchanged(frames: Uint8Array, run: readonly Entry[]): readonly Entry[] {
+  #reverifyFromFrames(frames: Uint8Array, run: readonly Entry[]): readonly Entry[] {
     const copies = this.#decodeFrames(frames);
     for (const [i, entry] of copies.entries()) {
       const { index, term } = run[i] ?? {};
@@ -153,11 +153,11 @@ export class SessionWrites {
     if (entry.term < previous.term) throw this.#termRegressionError(entry, previous.term);
   }
 
-  #checkAnnounced(entry: Entry): void {
+  #checkCeilingAndTerm(entry: Entry): void {
     if (entry.index > this.#engineSession.view.ceiling) throw this.#aboveCeilingError(entry.index);
     const term = this.#termAt(entry.index);
     if (term === undefined) {
-      throw refused(this.#strategy, `no leader has announced the term of entry ${entry.index}`, {
+      throw refusedError(this.#strategyName, `no leader has announced the term of entry ${entry.index}`, {
         epoch: this.#engineSession.epoch,
         index: entry.index,
         untold: true,
@@ -201,7 +201,7 @@ export class SessionWrites {
 
   #refusalError(reason: string, index?: Index): SmaltiError {
     const { epoch } = this.#engineSession;
-    return refused(this.#strategy, reason, index === undefined ? { epoch } : { epoch, index });
+    return refusedError(this.#strategyName, reason, index === undefined ? { epoch } : { epoch, index });
   }
 }
 

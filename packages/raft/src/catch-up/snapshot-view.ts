@@ -8,7 +8,7 @@ import type {
 } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
 import { MAX_CHUNK_READS, MAX_LEASE_MS, MAX_LEASES, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
-import { refused } from './errors.ts';
+import { refusedError } from './errors.ts';
 import type { SyncPort } from './port.ts';
 import type { StrategyInstance } from './strategy-instance.ts';
 
@@ -19,7 +19,7 @@ type ViewPort = Pick<SyncPort, 'platform' | 'diverged' | 'fail'>;
  * Returns a sync provider's read-only view of the checkpoints. A node whose state has diverged serves no checkpoints until it is
  * repaired, because the extent of its fault is unknown.
  */
-export function servedSnapshots(
+export function createProviderView(
   store: SnapshotStore,
   instance: StrategyInstance,
   port: ViewPort,
@@ -41,7 +41,7 @@ export interface PutHooks {
 }
 
 /** Returns a session's view of the checkpoints, which can also store chunks. */
-export function writableSnapshots(
+export function createSessionWriter(
   store: SnapshotStore,
   instance: StrategyInstance,
   port: ViewPort,
@@ -92,7 +92,7 @@ function createStoreView(
       const checked = parseChunkName(name);
       if (typeof done !== 'function') throw new TypeError(`${strategy}: get needs a callback`);
       if (reads >= MAX_CHUNK_READS) {
-        throw refused(strategy, `${MAX_CHUNK_READS} chunk reads are already in flight`);
+        throw refusedError(strategy, `${MAX_CHUNK_READS} chunk reads are already in flight`);
       }
       reads += 1;
       const onRead: StoreCallback<Uint8Array | null> = (error, bytes) => {
@@ -111,7 +111,7 @@ function createStoreView(
       const held = { until: bounded(untilMs) };
       for (const other of leases) if (other.until <= clock.now()) leases.delete(other);
       if (leases.size >= MAX_LEASES) {
-        throw refused(strategy, `it already has the maximum of ${MAX_LEASES} leases`);
+        throw refusedError(strategy, `it already has the maximum of ${MAX_LEASES} leases`);
       }
       const lease = store.lease(checked, held.until);
       leases.add(held);
@@ -150,7 +150,10 @@ function createLimitedPut(
       bytes += chunk.length;
     }
     if (puts >= MAX_PUTS || (puts > 0 && inFlight + bytes > MAX_PUT_BYTES)) {
-      throw refused(strategy, `${inFlight} bytes of chunks are being written: wait until some are stored`);
+      throw refusedError(
+        strategy,
+        `${inFlight} bytes of chunks are being written: wait until some are stored`,
+      );
     }
     const isFresh = [...chunks.keys()].some((name) => !store.has(name));
     puts += 1;

@@ -8,7 +8,7 @@ import {
   MESSAGE_OVERHEAD_BYTES,
   TURN_MS,
 } from './bounds.ts';
-import { refused, revoked } from './errors.ts';
+import { refusedError, revokedError } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { SyncRole } from './port.ts';
 import { WorkSignal } from './work-signal.ts';
@@ -69,7 +69,7 @@ export class StrategyInstance {
     const shown = {};
     for (const [key, { get, value }] of Object.entries(Object.getOwnPropertyDescriptors(members))) {
       const check = (): void => {
-        if (this.#isEnded) throw revoked(this.strategy, this.role, name ?? key);
+        if (this.#isEnded) throw revokedError(this.strategy, this.role, name ?? key);
       };
       const call = (...args: unknown[]): unknown => {
         check();
@@ -89,7 +89,7 @@ export class StrategyInstance {
   call<T>(method: string, work: () => T): T | typeof THREW {
     try {
       const answer = this.#host.guard.call(work);
-      if (isPromise(answer)) {
+      if (silenceIfPromise(answer)) {
         throw new TypeError(`${method} returned a promise, but must be synchronous: use start`);
       }
       return answer;
@@ -122,7 +122,7 @@ export class StrategyInstance {
   start(work: (signal: AbortSignal) => Promise<unknown>, tag: string): void {
     if (typeof work !== 'function') throw new TypeError(`${this.strategy}: start needs a function`);
     if (this.#pendingPromises >= MAX_PENDING_PROMISES) {
-      throw refused(
+      throw refusedError(
         this.strategy,
         `${MAX_PENDING_PROMISES} promises of this ${this.role} are already pending`,
         {
@@ -191,7 +191,7 @@ export class StrategyInstance {
     this.#inboxBytes = 0;
     // The signal's listeners are strategy code, so they must go through the gate that prevents re-entrant calls.
     this.#host.guard.whenFree(() => {
-      this.#host.guard.call(() => this.#signal.abort(revoked(this.strategy, this.role, 'signal')));
+      this.#host.guard.call(() => this.#signal.abort(revokedError(this.strategy, this.role, 'signal')));
     });
   }
 
@@ -206,7 +206,7 @@ export class StrategyInstance {
 const noop = (): void => {};
 
 /** Returns true for an unexpected promise, and suppresses its rejection so that it cannot crash the process. */
-export function isPromise(value: unknown): boolean {
+export function silenceIfPromise(value: unknown): boolean {
   if (!isThenable(value)) return false;
   Promise.resolve(value).then(noop, noop);
   return true;

@@ -35,8 +35,8 @@ interface Outgoing {
 export class SyncChannel {
   readonly #bond: Bond;
   readonly #deps: SyncChannelDeps;
-  readonly #policy = new CompressionPolicy();
-  #codec: CompressionCodec | undefined;
+  readonly #compressionPolicy = new CompressionPolicy();
+  #compressionCodec: CompressionCodec | undefined;
   /** While this is not empty, its first message is being compressed or waits for the bulk lane. */
   #outbox: Outgoing[] = [];
   #outboxBytes = 0;
@@ -56,15 +56,15 @@ export class SyncChannel {
   /** Receives the codecs that the peer can decompress. Releases up to 0.3.0 offer none. */
   setPeerCodecs(codecs = ''): void {
     const offered = codecs.split(' ');
-    this.#codec = this.#deps.platform.compressor?.codecs.find((codec) => offered.includes(codec));
+    this.#compressionCodec = this.#deps.platform.compressor?.codecs.find((codec) => offered.includes(codec));
   }
 
   /** Returns false, without sending, if the send buffer is full. The host's `writable` is then called when it has space again. */
   send(envelope: SyncEnvelope, isFromProvider: boolean): boolean {
     const { strategy, version, bytes } = envelope;
     const message: SyncMessage = { type: 'sync', strategy, version, bytes };
-    const isCandidate = isFromProvider && this.#codec !== undefined;
-    if (this.#outbox.length === 0 && !(isCandidate && this.#policy.shouldCompress(bytes.length)))
+    const isCandidate = isFromProvider && this.#compressionCodec !== undefined;
+    if (this.#outbox.length === 0 && !(isCandidate && this.#compressionPolicy.shouldCompress(bytes.length)))
       return this.#transmit(message);
     const cost = queuedSize(message);
     if (this.#outbox.length > 0 && this.#outboxBytes + cost > MAX_OUTBOX_BYTES) {
@@ -81,7 +81,8 @@ export class SyncChannel {
   /** Sends waiting messages. Call it when the bulk lane has space again. */
   flush(): void {
     for (let next = this.#outbox[0]; next !== undefined && !this.#isCompressing; next = this.#outbox[0]) {
-      if (next.isCandidate && this.#policy.shouldCompress(next.message.bytes.length)) this.#compress(next);
+      if (next.isCandidate && this.#compressionPolicy.shouldCompress(next.message.bytes.length))
+        this.#compress(next);
       else if (this.#transmit(next.message)) {
         this.#outbox.shift();
         this.#outboxBytes -= next.cost;
@@ -90,7 +91,7 @@ export class SyncChannel {
   }
 
   recordReceipt(id: number): void {
-    this.#policy.recordReceipt(id, this.#deps.platform.clock.now());
+    this.#compressionPolicy.recordReceipt(id, this.#deps.platform.clock.now());
   }
 
   /** Passes a message to the host, after all earlier ones. It is dropped if too many wait to be decompressed. */
@@ -116,17 +117,17 @@ export class SyncChannel {
   #transmit(message: SyncMessage): boolean {
     const { wire, platform } = this.#deps;
     // A peer that offers no codec may run a release that knows no receipts.
-    if (this.#codec === undefined) return wire.sendBulk(this.#bond, message);
+    if (this.#compressionCodec === undefined) return wire.sendBulk(this.#bond, message);
     const { length } = message.bytes;
-    const receipt = this.#policy.receiptFor(length);
+    const receipt = this.#compressionPolicy.receiptFor(length);
     const isSent = wire.sendBulk(this.#bond, receipt === undefined ? message : { ...message, receipt });
-    if (isSent) this.#policy.sent(length, platform.clock.now());
+    if (isSent) this.#compressionPolicy.sent(length, platform.clock.now());
     return isSent;
   }
 
   #compress(outgoing: Outgoing): void {
     const { compressor } = this.#deps.platform;
-    const codec = this.#codec;
+    const codec = this.#compressionCodec;
     outgoing.isCandidate = false;
     if (codec === undefined || compressor === undefined) return;
     const { message } = outgoing;
@@ -137,7 +138,7 @@ export class SyncChannel {
       this.#isCompressing = false;
       // After an error, the message is sent uncompressed.
       const length = error === null ? bytes.length : plainLength;
-      if (this.#policy.recordCompression(plainLength, length))
+      if (this.#compressionPolicy.recordCompression(plainLength, length))
         outgoing.message = { ...message, codec, plainLength, bytes };
       this.flush();
       if (!this.#hasRefused) return;
@@ -152,18 +153,21 @@ export class SyncChannel {
       const { compressor } = this.#deps.platform;
       const { plainLength = 0 } = message;
       const codec = compressor?.codecs.find((own) => own === message.codec);
-      if (message.codec === undefined) this.#finishFirst(message);
+      if (message.codec === undefined) this.#deliverInboxHead(message);
       else if (codec === undefined)
-        this.#finishFirst(message, new Error('it is compressed with a codec that this node did not offer'));
+        this.#deliverInboxHead(
+          message,
+          new Error('it is compressed with a codec that this node did not offer'),
+        );
       else if (plainLength > this.#deps.maxMessageBytes) {
         const text = `it has ${plainLength} bytes after decompression, but at most ${this.#deps.maxMessageBytes} are allowed`;
-        this.#finishFirst(message, new Error(text));
+        this.#deliverInboxHead(message, new Error(text));
       } else {
         compressor?.decompress(codec, message.bytes, plainLength, (error, bytes) => {
           if (this.#isClosed) return;
           const short = () =>
             new Error(`it has ${bytes.length} bytes after decompression, not ${plainLength}`);
-          this.#finishFirst(
+          this.#deliverInboxHead(
             { ...message, bytes },
             error ?? (bytes.length < plainLength ? short() : undefined),
           );
@@ -174,7 +178,7 @@ export class SyncChannel {
     }
   }
 
-  #finishFirst(message: SyncMessage, error?: Error): void {
+  #deliverInboxHead(message: SyncMessage, error?: Error): void {
     this.#inboxBytes -= queuedSize(this.#inbox.shift() as SyncMessage);
     this.#deliver(message, error);
   }

@@ -37,9 +37,9 @@ export const DEFAULT_STALL_MS = 30_000;
  */
 export class SyncHost {
   readonly #port: SyncPort;
-  readonly #gate: ReentrancyGuard;
+  readonly #guard: ReentrancyGuard;
   readonly #warnings: LimitedWarnings;
-  readonly #peers: PeerVersions;
+  readonly #peerVersions: PeerVersions;
   readonly #counters = new SyncCounters();
   readonly #providers = new Map<string, HostedProvider>();
   readonly #catchUp: CatchUp;
@@ -47,13 +47,13 @@ export class SyncHost {
   /** The names of strategies that this node lacks. The node ignores their entries, and has already logged that for each name in this set. */
   readonly #unknownStrategies = new Set<string>();
   /** Engine events that wait for the end of the event loop turn, because a strategy must never run during an engine step. */
-  #events: SyncSessionEvent[] = [];
+  #queuedEvents: SyncSessionEvent[] = [];
   /** The entries that strategies have submitted with `feed` in this event loop turn. */
   #pendingDrafts: EntryDraft[] = [];
   #committed: Cursor = ORIGIN;
   #isInTurn = false;
   #closed = false;
-  #nextTurn = false;
+  #isTurnScheduled = false;
 
   /**
    * @param strategies in the order in which this node tries them.
@@ -68,13 +68,13 @@ export class SyncHost {
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'stallMs', value: stallMs } });
     }
     this.#port = port;
-    this.#gate = new ReentrancyGuard((work) => port.platform.scheduler.endOfTurn(work));
+    this.#guard = new ReentrancyGuard((work) => port.platform.scheduler.endOfTurn(work));
     this.#warnings = new LimitedWarnings(port.platform.clock, port.platform.logger);
     const withCodecs = strategies.map((strategy) => ({ strategy, codecs: new StrategyCodecs(strategy) }));
     const offers = Object.freeze(withCodecs.map(({ codecs }) => codecs.offer));
     const namesOf = (select: (strategy: AnyStateSync) => boolean) =>
       new Set(strategies.filter(select).map(({ name }) => name));
-    this.#peers = new PeerVersions(port, this.#warnings, {
+    this.#peerVersions = new PeerVersions(port, this.#warnings, {
       offers,
       inGroupId: namesOf(({ signature }) => options.namedBy?.includes(signature) ?? true),
       installing: namesOf(({ installs }) => installs === true),
@@ -82,9 +82,9 @@ export class SyncHost {
     this.#needsWholeLog = strategies.every(({ installs }) => installs === false);
     const host: HostContext = {
       port,
-      guard: this.#gate,
+      guard: this.#guard,
       warnings: this.#warnings,
-      peers: this.#peers,
+      peers: this.#peerVersions,
       feed: (draft) => {
         this.#pendingDrafts.push(draft);
         this.#wake();
@@ -115,13 +115,13 @@ export class SyncHost {
   /** Handles a new bond (peer connection), which replaces any earlier one with the same peer. */
   bonded(peer: PeerId): void {
     if (this.#closed) return;
-    this.#peers.bonded(peer);
+    this.#peerVersions.bonded(peer);
     this.#requestAllPolls();
   }
 
   unbonded(peer: PeerId): void {
     if (this.#closed) return;
-    this.#peers.unbonded(peer);
+    this.#peerVersions.unbonded(peer);
     this.#requestAllPolls();
   }
 
@@ -138,7 +138,7 @@ export class SyncHost {
   /** Receives a peer's strategies and versions. With `ask`, the peer requests ours. */
   offered(sender: PeerId, offers: readonly SyncOffer[], ask: boolean): void {
     if (this.#closed) return;
-    this.#peers.offered(sender, offers, ask);
+    this.#peerVersions.offered(sender, offers, ask);
     this.#requestAllPolls();
   }
 
@@ -152,7 +152,7 @@ export class SyncHost {
       this.#dropMessage(sender, sender, `is for strategy ${name}, which this node does not have`);
       return;
     }
-    if (!this.#peers.sharesSignature(sender, provider.offer)) {
+    if (!this.#peerVersions.sharesSignature(sender, provider.offer)) {
       this.#dropMessage(
         sender,
         `${sender} ${strategy}`,
@@ -199,7 +199,7 @@ export class SyncHost {
 
   /** Queues an event of the engine's session. Called during an engine step. */
   queueSessionEvent(event: SyncSessionEvent): void {
-    this.#events.push(event);
+    this.#queuedEvents.push(event);
     this.#port.wake();
   }
 
@@ -226,12 +226,12 @@ export class SyncHost {
   /** Returns the index up to which all strategies allow compaction, or null if they allow none. */
   safeToPrune(): Index | null {
     // Strategies must not be called re-entrantly.
-    if (this.#closed || this.#gate.isHeld || this.#needsWholeLog) return null;
+    if (this.#closed || this.#guard.isHeld || this.#needsWholeLog) return null;
     const prefixes = [...this.#providers.values()]
       .map((provider) => provider.safeToPrune())
       .filter((through) => through !== null);
     if (prefixes.length === 0) return null;
-    const peer = this.#peers.memberNeedingEntries();
+    const peer = this.#peerVersions.memberNeedingEntries();
     if (peer !== undefined) {
       const text = `the log is not compacted, because ${peer} has no sync strategy that can install this node's checkpoints`;
       this.#warnings.warn('needs entries', text, { peer });
@@ -244,9 +244,9 @@ export class SyncHost {
   /** Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after `port.wake()`. */
   turn(): void {
     if (this.#closed || this.#isInTurn) return;
-    for (const event of this.#events.splice(0)) this.#dispatch(event);
+    for (const event of this.#queuedEvents.splice(0)) this.#dispatch(event);
     this.#catchUp.notifyDurableAppends();
-    if (!this.#gate.isHeld) {
+    if (!this.#guard.isHeld) {
       this.#isInTurn = true;
       for (const provider of this.#providers.values()) provider.run();
       this.#catchUp.turn();
@@ -254,10 +254,10 @@ export class SyncHost {
     }
     const fed = this.#port.holdsLog?.() ? [] : this.#pendingDrafts.splice(0);
     if (fed.length > 0 && this.#port.leads()) this.#port.propose(fed);
-    if (this.#closed || this.#nextTurn || !this.#hasWork()) return;
-    this.#nextTurn = true;
+    if (this.#closed || this.#isTurnScheduled || !this.#hasWork()) return;
+    this.#isTurnScheduled = true;
     this.#port.platform.scheduler.nextTurn(() => {
-      this.#nextTurn = false;
+      this.#isTurnScheduled = false;
       this.#wake();
     });
   }

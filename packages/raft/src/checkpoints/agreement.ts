@@ -45,7 +45,7 @@ export class Agreement {
   /** Returns true if a skip entry after `index` skips a command at or before `index`. */
   readonly #skipsAcross: (index: Index) => boolean;
   /** Returns the size of the newest checkpoint, or 0. */
-  readonly #stateBytes: () => number;
+  readonly #checkpointBytes: () => number;
   readonly #checkpointsInLog: () => CheckpointsInLog;
   readonly #reports: MemberReports;
   /** The checkpoint marker or outcome entry that this leader has proposed and not yet applied. */
@@ -60,7 +60,7 @@ export class Agreement {
     since: number;
     readonly progress: Map<MemberKey, number>;
   } | null = null;
-  #wroteAt: number | null = null;
+  #markerWrittenAt: number | null = null;
   /** The pause before the next checkpoint marker entry. It keeps a snapshot that always fails from being read without a break. */
   #backoff: { readonly failures: number; readonly until: number } | null = null;
 
@@ -72,7 +72,7 @@ export class Agreement {
     skipsAcross: (index: Index) => boolean,
     stateBytes: () => number,
   ) {
-    this.#stateBytes = stateBytes;
+    this.#checkpointBytes = stateBytes;
     this.#rules = rules;
     this.#checkpointsInLog = checkpointsInLog;
     this.#reports = reports;
@@ -92,10 +92,10 @@ export class Agreement {
     }
     this.#pendingEntry = null;
     const { openMarker } = this.#checkpointsInLog();
-    return openMarker === null ? this.#proposeMarkerIfDue(now) : this.#decide(openMarker, term, now);
+    return openMarker === null ? this.#proposeMarkerIfDue(now) : this.#decideOutcome(openMarker, term, now);
   }
 
-  #decide(open: OpenMarker, term: Term, now: number): number {
+  #decideOutcome(open: OpenMarker, term: Term, now: number): number {
     const marker = open.at.index;
     // A skip entry after the checkpoint marker entry cancels a command before it. A replica that applied the marker before it knew of
     // the skip entry took a snapshot that includes the skipped command. Even if a majority took such a snapshot, the other replicas must
@@ -148,18 +148,18 @@ export class Agreement {
       lastChangeIndex,
       bytes,
       entries,
-      stateBytes: this.#stateBytes,
+      stateBytes: this.#checkpointBytes,
       wanted: this.#reports.wantedIndex,
-      wroteAt: this.#wroteAt,
+      wroteAt: this.#markerWrittenAt,
       now,
       groupTime: this.#context.consensus.groupTime,
     });
     if (leftMs > 0 || configuration === null) return leftMs;
-    const marker = markerFor(configuration, this.#reports, this.#rules.format);
+    const marker = createMarker(configuration, this.#reports, this.#rules.format);
     // No checkpoint marker entry can be written now, but further reports from members may change that.
     if (marker === null) return Number.POSITIVE_INFINITY;
     const waitMs = this.#propose({ kind: EntryKind.marker, payload: encodeMarker(marker) });
-    if (this.#pendingEntry !== null) this.#wroteAt = now;
+    if (this.#pendingEntry !== null) this.#markerWrittenAt = now;
     return waitMs;
   }
 
@@ -176,7 +176,7 @@ export class Agreement {
  * a voter that keeps checkpoints reports an older format. A voter that has not reported is ignored; if it turns out to support only an
  * older format, it will report no root hash.
  */
-export function markerFor(
+export function createMarker(
   configuration: Configuration,
   reports: Pick<MemberReports, 'get'>,
   format: CheckpointFormat,

@@ -67,7 +67,7 @@ export class CheckpointReader {
 
   *root(): Steps<CheckpointRoot> {
     const name = this.#anchor.root;
-    const [bytes] = yield* this.#get([name]);
+    const [bytes] = yield* this.#readChunks([name]);
     if (bytes === undefined || bytes === null) throw new DamagedChunk(name, 'it is missing');
     const root = openRoot(name, bytes, this.#deps.hasher);
     this.#rootBytes = bytes.length;
@@ -112,7 +112,7 @@ export class CheckpointReader {
         else take(step.value.items);
         answer = undefined;
       } else {
-        answer = yield* this.#get(step.value.get);
+        answer = yield* this.#readChunks(step.value.get);
       }
       yield* this.#yieldIfDue();
     }
@@ -133,7 +133,7 @@ export class CheckpointReader {
     return isOfBytes ? this.#invalidContentError(error.message) : error;
   }
 
-  *#get(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
+  *#readChunks(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
     const found = yield* getChunks(this.#deps.store, names);
     this.#sliceStartedAt = this.#deps.clock.now();
     return found;

@@ -1,5 +1,5 @@
 import { type Anchor, type Index, onAbort, type SmaltiError } from '@smalti/core';
-import { aborted, callError } from '../api/errors.ts';
+import { callAbortedError, callError } from '../api/errors.ts';
 
 interface Waiter {
   readonly wantedIndex: Index;
@@ -18,7 +18,7 @@ export class CheckpointWaiters {
   /** Resolves with the first checkpoint at or after `wanted`. */
   waitForCheckpoint(wanted: Index, signal: AbortSignal | undefined): Promise<Anchor> {
     return new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(aborted('none'));
+      if (signal?.aborted) return reject(callAbortedError('none'));
       const take: Waiter = {
         wantedIndex: wanted,
         settle: (error, anchor) => {
@@ -28,7 +28,7 @@ export class CheckpointWaiters {
           else reject(error);
         },
       };
-      const unsubscribe = onAbort([signal], () => take.settle(aborted('none'), null));
+      const unsubscribe = onAbort([signal], () => take.settle(callAbortedError('none'), null));
       this.#waiting.add(take);
     });
   }

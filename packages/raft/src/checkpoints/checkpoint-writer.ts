@@ -102,15 +102,15 @@ interface PassResult extends CutCheckpoint {
 export class CheckpointWriter {
   readonly #deps: CheckpointWriterDeps;
   #job: Job | null = null;
-  #waiting: Job | null = null;
+  #nextJob: Job | null = null;
   /** Describes the last checkpoint that this node stored. Null if the next one must read the whole state. */
-  #base: IncrementalBase | null = null;
+  #incrementalBase: IncrementalBase | null = null;
   /** False once reading the whole state has given a different result than an incremental pass. */
   #trustsSpans = true;
   /** How often a paged state machine has taken over a view that was not made from its own data, and how often before the last full pass. */
   #requestedFullPasses = 0;
   #completedFullPasses = 0;
-  #steps = 0;
+  #stepCount = 0;
   #closed = false;
 
   constructor(deps: CheckpointWriterDeps) {
@@ -123,7 +123,7 @@ export class CheckpointWriter {
   }
 
   get isIdle(): boolean {
-    return this.#job === null && this.#waiting === null;
+    return this.#job === null && this.#nextJob === null;
   }
 
   /** True while the current checkpoint waits for free disk space. */
@@ -138,7 +138,7 @@ export class CheckpointWriter {
 
   /** A counter that grows whenever a checkpoint has read a part of the state, or has completed a write. */
   get steps(): number {
-    return this.#steps;
+    return this.#stepCount;
   }
 
   /** Makes the next checkpoint read the whole state. */
@@ -148,7 +148,7 @@ export class CheckpointWriter {
 
   /** The log position of the queued state snapshot, or null. */
   get waiting(): Cursor | null {
-    return this.#waiting?.captured.at ?? null;
+    return this.#nextJob?.captured.at ?? null;
   }
 
   /** Queues a state snapshot, replacing any queued one. Work starts at the next `startNext`. */
@@ -157,7 +157,7 @@ export class CheckpointWriter {
       captured.release();
       return;
     }
-    this.#waiting?.captured.release();
+    this.#nextJob?.captured.release();
     const since = this.#deps.context.platform.clock.now();
     const rest = {
       bytes: 0,
@@ -168,45 +168,46 @@ export class CheckpointWriter {
       hasWarned: false,
       waitsForSpace: false,
     };
-    this.#waiting = { captured, since, ...rest };
+    this.#nextJob = { captured, since, ...rest };
   }
 
   /** Cancels the checkpoint at log position `at`, or all checkpoints if `at` is null. */
   cancel(at: Cursor | null = null): void {
     // The store may now garbage-collect that checkpoint's chunks, so the next checkpoint cannot reuse them.
-    if (at !== null && this.#base !== null && sameCursor(this.#base.at, at)) this.#base = null;
-    for (const job of [this.#waiting, this.#job]) {
-      if (job !== null && (at === null || sameCursor(job.captured.at, at))) this.#end(job);
+    if (at !== null && this.#incrementalBase !== null && sameCursor(this.#incrementalBase.at, at))
+      this.#incrementalBase = null;
+    for (const job of [this.#nextJob, this.#job]) {
+      if (job !== null && (at === null || sameCursor(job.captured.at, at))) this.#endJob(job);
     }
     this.startNext();
   }
 
   /** Cancels all checkpoints because the state is wrong or was replaced. The next checkpoint reads the whole state. */
   reset(): void {
-    this.#base = null;
+    this.#incrementalBase = null;
     this.#trustsSpans = true;
     this.cancel();
   }
 
   /** Releases all state snapshots to free memory, because data that changed after a snapshot was taken exists twice. */
   freeMemory(why: string): void {
-    for (const job of [this.#waiting, this.#job]) {
+    for (const job of [this.#nextJob, this.#job]) {
       if (job === null) continue;
-      this.#end(job);
+      this.#endJob(job);
       this.#deps.onFailed(job.captured.at, why);
     }
   }
 
   /** Starts the waiting job, unless another is running. */
   startNext(): void {
-    const next = this.#waiting;
+    const next = this.#nextJob;
     if (next === null || this.#job !== null || this.#closed) return;
-    this.#waiting = null;
+    this.#nextJob = null;
     this.#job = next;
     run(this.#runJob(next), (error) => {
       if (next.isEnded) return;
-      this.#end(next);
-      if (error !== null) this.#failed(next, error as SmaltiError);
+      this.#endJob(next);
+      if (error !== null) this.#onJobFailed(next, error as SmaltiError);
       this.startNext();
       this.#wakePager();
     });
@@ -217,17 +218,17 @@ export class CheckpointWriter {
     this.reset();
   }
 
-  #end(job: Job): void {
+  #endJob(job: Job): void {
     if (job.isEnded) return;
     job.isEnded = true;
     for (const timer of job.timers) timer.cancel();
     job.lease?.release();
     job.captured.release();
     if (this.#job === job) this.#job = null;
-    if (this.#waiting === job) this.#waiting = null;
+    if (this.#nextJob === job) this.#nextJob = null;
   }
 
-  #failed({ captured }: Job, error: SmaltiError): void {
+  #onJobFailed({ captured }: Job, error: SmaltiError): void {
     if (error.code === 'STORAGE_CLOSED' || error.code === 'STORAGE_FAILED') return;
     if (this.#deps.pager?.rebuildsAfter(captured.at.index, error) === true) return;
     if (captured.isPrivate === true) this.#deps.pager?.failed(error.message);
@@ -251,11 +252,11 @@ export class CheckpointWriter {
       return;
     }
     pager.stored(captured, pass);
-    if (captured.machine?.isPaged === true && this.#isViewDue(pass, period)) pager.checkAll(pass.name);
+    if (captured.machine?.isPaged === true && this.#isViewRereadDue(pass, period)) pager.checkAll(pass.name);
   }
 
   /** Returns true if the pass has reused a view whose items have not been read in this period. */
-  #isViewDue({ viewTime }: PassResult, period: number): boolean {
+  #isViewRereadDue({ viewTime }: PassResult, period: number): boolean {
     return (
       viewTime !== null &&
       (this.#requestedFullPasses > this.#completedFullPasses ||
@@ -291,7 +292,7 @@ export class CheckpointWriter {
         });
         if (job.isEnded) return;
         const isIncremental = this.#trustsSpans && pass.base.sections.size > 0;
-        this.#base = isIncremental ? { at, chunker: pass.base, period } : null;
+        this.#incrementalBase = isIncremental ? { at, chunker: pass.base, period } : null;
         context.platform.meter.observe('checkpoint.cut_ms', context.platform.clock.now() - job.since);
         this.#notifyPager(job, pass, period);
         this.#deps.onStored(manifest);
@@ -299,7 +300,7 @@ export class CheckpointWriter {
       } catch (error) {
         // A chunk is missing: a reused chunk was lost or garbage-collected, or the lease expired while this process was suspended. A
         // full pass stores every chunk again, except those of a view, which are not in memory.
-        this.#base = null;
+        this.#incrementalBase = null;
         const { code, details } = error as SmaltiError;
         if (again && code === 'STORAGE_RANGE' && !job.isEnded) pager?.onChunkLost(details.part);
         if (again || code !== 'STORAGE_RANGE') throw error;
@@ -317,13 +318,14 @@ export class CheckpointWriter {
     job.lease = store.lease(null, pager === null ? now + LEASE_MS : Number.MAX_SAFE_INTEGER);
     job.renewed = now;
     if (isPrivate === true) return yield* this.#runChunkingPass(job, null);
-    const base = this.#base;
+    const base = this.#incrementalBase;
     const isBaseDue = base !== null && base.period !== period;
     // Reading all items of a view would only return the chunks that are there.
     if (machine?.isPaged === true && pager !== null)
       return yield* this.#runChunkingPass(job, isBaseDue ? null : (base?.chunker ?? null));
     const incremental = yield* this.#runChunkingPass(job, base?.chunker ?? null);
-    if (incremental === null || !(isBaseDue || this.#isViewDue(incremental, period))) return incremental;
+    if (incremental === null || !(isBaseDue || this.#isViewRereadDue(incremental, period)))
+      return incremental;
     const owedFullPasses = this.#requestedFullPasses;
     const full = yield* this.#runChunkingPass(job, null, true);
     if (full !== null) this.#completedFullPasses = owedFullPasses;
@@ -358,7 +360,7 @@ export class CheckpointWriter {
       do batches.add(guardSnapshotCall(() => chunker.step(STEP_BYTES)));
       while (chunker.result === null && !timeSlice.did(STEP_BYTES));
       job.bytes = bytesBefore + chunker.done + chunker.reused;
-      this.#steps += 1;
+      this.#stepCount += 1;
       yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
       if (!job.isEnded && batches.bytes >= BATCH_BYTES) yield* batches.write();
       const cappedMs = began + (chunker.done / bytesPerSecond) * 1000 - clock.now();
@@ -378,7 +380,7 @@ export class CheckpointWriter {
       try {
         yield* call<void>((done) => submit((error) => done(error, undefined)));
         job.waitsForSpace = false;
-        this.#steps += 1;
+        this.#stepCount += 1;
         this.#renewLease(job);
         return;
       } catch (error) {

@@ -24,7 +24,7 @@ import {
 import { memberId, memberIncarnation } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
 import type { CheckpointReport } from '@smalti/wire';
-import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
+import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
 import type { QuarantineReason } from '../api/errors.ts';
 import type { GroupContext } from '../context/context.ts';
@@ -53,7 +53,7 @@ export interface CheckpointerDeps {
     GroupContext,
     'self' | 'platform' | 'consensus' | 'applied' | 'propose' | 'note' | 'fail' | 'wake'
   >;
-  readonly options: CheckedCheckpoints;
+  readonly options: ResolvedCheckpointOptions;
   readonly log: Pick<GroupLog, 'base' | 'bytes'>;
   readonly driver: Pick<Driver, 'announceCheckpoint' | 'prune' | 'repair' | 'step'>;
   readonly skipsInLog: Pick<SkipsInLog, 'skipsAcross' | 'newestAgreed'>;
@@ -90,7 +90,7 @@ interface LastRepair {
 /** The limit on the agreed checkpoints that are kept until a repair is verified. */
 const MAX_KEPT_CHECKPOINTS = 8;
 
-const NO_AGREEMENT = {
+const NO_AGREEMENT_REASONS = {
   disputed: 'the replicas did not agree on it',
   abandoned:
     'too few voters completed it, or a command before it was skipped. Check that the voters are running, and read their logs',
@@ -104,21 +104,21 @@ export class Checkpointer {
   readonly #agreement: Agreement;
   readonly #writer: CheckpointWriter;
   readonly #damageWatch: DamageWatch;
-  readonly #kept: KeptCheckpoints;
+  readonly #keptCheckpoints: KeptCheckpoints;
   readonly #pruner: Pruner;
   readonly #quarantine: Quarantine;
-  readonly #unsaved: UnsavedStates;
+  readonly #unsavedStates: UnsavedStates;
   readonly #waiters = new CheckpointWaiters();
   #checkpointsInLog: CheckpointsInLog;
   /** The last checkpoint that this node computed and stored. */
   #lastOwnCheckpoint: Anchor | null = null;
   /** The manifest of the last checkpoint that this process computed. */
-  #computed: Manifest | null = null;
+  #lastOwnManifest: Manifest | null = null;
   /** The open checkpoint marker at the time when this node's checkpoint for it failed. */
-  #gaveUpOn: OpenMarker | null = null;
-  #repaired: LastRepair | null = null;
+  #failedMarker: OpenMarker | null = null;
+  #lastRepair: LastRepair | null = null;
   /** A checkpoint at or after this index must replace a damaged one. It is 0 if none was damaged. */
-  #rewriteAt = 0;
+  #rewriteFromIndex = 0;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
   #closed = false;
@@ -152,8 +152,8 @@ export class Checkpointer {
       isAgreed: (at, root) => this.#checkpointsInLog.agreedAt(at) === root,
       onStored: (manifest) => {
         this.#lastOwnCheckpoint = { at: manifest.anchor, root: manifest.root };
-        this.#computed = manifest;
-        this.#kept.computed(manifest);
+        this.#lastOwnManifest = manifest;
+        this.#keptCheckpoints.computed(manifest);
         context.wake();
       },
       onFailed: (at, why) => {
@@ -161,13 +161,14 @@ export class Checkpointer {
         this.#onCheckpointFailed(at, why);
       },
     });
-    this.#unsaved = new UnsavedStates(options.saver, store, () => {
-      this.#kept.changed();
+    this.#unsavedStates = new UnsavedStates(options.saver, store, () => {
+      this.#keptCheckpoints.changed();
       context.wake();
     });
     for (const manifest of store.manifests())
-      if (!manifest.agreed && options.saver?.interrupted.includes(manifest.root)) this.#unsaved.add(manifest);
-    this.#kept = new KeptCheckpoints(
+      if (!manifest.agreed && options.saver?.interrupted.includes(manifest.root))
+        this.#unsavedStates.add(manifest);
+    this.#keptCheckpoints = new KeptCheckpoints(
       store,
       context,
       (anchor) => {
@@ -175,33 +176,33 @@ export class Checkpointer {
         this.#waiters.resolveWith(anchor);
         this.#pruner.requestPoll();
       },
-      (manifest) => this.#unsaved.has(manifest),
+      (manifest) => this.#unsavedStates.has(manifest),
       // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an earlier one again.
-      ({ root }, chunk) => root === this.#computed?.root && this.pager?.onChunkLost(chunk),
+      ({ root }, chunk) => root === this.#lastOwnManifest?.root && this.pager?.onChunkLost(chunk),
     );
-    this.#kept.loadedAt(start?.anchor.at.index ?? 0);
+    this.#keptCheckpoints.loadedAt(start?.anchor.at.index ?? 0);
     this.#damageWatch = new DamageWatch({
       context,
       store,
       // A paged state can be too large to read for damage that may lie in another checkpoint.
       readsLeaves: this.pager === null,
-      newest: () => this.#kept.newest,
+      newest: () => this.#keptCheckpoints.newest,
       onIncomplete: (checkpoint, chunk) => this.#replaceDamaged(checkpoint, chunk),
     });
     this.#pruner = new Pruner(options.keepBytes, {
       context,
       driver,
       log: deps.log,
-      kept: this.#kept,
+      kept: this.#keptCheckpoints,
       safeToPrune: () => (options.compactsLog ? deps.safeToPrune() : null),
     });
     this.#quarantine = new Quarantine(options.divergenceSpan, {
       context,
       driver,
-      unsaved: this.#unsaved,
+      unsaved: this.#unsavedStates,
       repair: {
         ...deps.repair,
-        isBusy: () => this.#kept.isBusy || this.#pruner.isBusy || deps.repair.isBusy(),
+        isBusy: () => this.#keptCheckpoints.isBusy || this.#pruner.isBusy || deps.repair.isBusy(),
       },
       ownAnchors: () =>
         store
@@ -247,7 +248,7 @@ export class Checkpointer {
     this.#checkpointsInLog.marker(marker, at);
     // A stored, agreed checkpoint need not be computed again. A stored checkpoint that is not agreed is recomputed, because an earlier
     // process may have built it from a wrong state that has since been repaired.
-    const root = this.#kept.agreedAt(at);
+    const root = this.#keptCheckpoints.agreedAt(at);
     if (root !== null) this.#lastOwnCheckpoint = { at, root };
     if (root !== null && this.pager !== null && this.#quarantine.reason === null) {
       this.pager.replayed(captured, root);
@@ -259,7 +260,7 @@ export class Checkpointer {
 
   #onCheckpointFailed(at: Cursor, why: string): void {
     const { openMarker } = this.#checkpointsInLog;
-    if (openMarker !== null && sameCursor(openMarker.at, at)) this.#gaveUpOn = openMarker;
+    if (openMarker !== null && sameCursor(openMarker.at, at)) this.#failedMarker = openMarker;
     this.#waiters.failed(at.index, why);
     this.#deps.context.wake();
   }
@@ -279,16 +280,17 @@ export class Checkpointer {
     if (verdict === 'agreed') {
       this.#deps.emit({ stage: verdict, marker: at, root: outcome.root });
       this.#quarantine.countAgreed(at);
-      if (this.#saveDiffering({ at, root: outcome.root })) this.#kept.scheduleDeletion(at, outcome.root);
-      this.#kept.agreed({ at, root: outcome.root });
+      if (this.#saveDiffering({ at, root: outcome.root }))
+        this.#keptCheckpoints.scheduleDeletion(at, outcome.root);
+      this.#keptCheckpoints.agreed({ at, root: outcome.root });
       if (!this.#isStoredOrWriting(at)) this.#waiters.failed(at.index, 'this node did not write it');
       return;
     }
     this.#deps.emit({ stage: verdict, marker: at });
-    const why = `was ${verdict}: ${NO_AGREEMENT[verdict]}`;
+    const why = `was ${verdict}: ${NO_AGREEMENT_REASONS[verdict]}`;
     this.#warn(`the checkpoint at ${at.index} ${why}`);
     this.#writer.cancel(at);
-    this.#kept.scheduleDeletion(at);
+    this.#keptCheckpoints.scheduleDeletion(at);
     this.#waiters.failed(at.index, `it ${why}`);
   }
 
@@ -297,9 +299,9 @@ export class Checkpointer {
    * does not reproduce. Returns false if there is none.
    */
   #saveDiffering(agreed: Anchor): boolean {
-    const stored = this.#kept.manifests.find(({ anchor }) => sameCursor(anchor, agreed.at));
+    const stored = this.#keptCheckpoints.manifests.find(({ anchor }) => sameCursor(anchor, agreed.at));
     if (stored === undefined || stored.agreed || stored.root === agreed.root) return false;
-    this.#unsaved.add(stored);
+    this.#unsavedStates.add(stored);
     return true;
   }
 
@@ -307,7 +309,7 @@ export class Checkpointer {
   refuseInstall(agreed: Anchor): string | null {
     // Do not delete the differing checkpoint here: the deletion could follow the install's commit, and remove the agreed one instead.
     this.#saveDiffering(agreed);
-    if (this.#unsaved.isEmpty) return null;
+    if (this.#unsavedStates.isEmpty) return null;
     this.#deps.context.wake();
     return 'this node must first save its own state, which diverged from the majority';
   }
@@ -320,12 +322,12 @@ export class Checkpointer {
   installed(start: CheckpointStart | null): void {
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#lastOwnCheckpoint = start?.anchor ?? null;
-    this.#computed = null;
+    this.#lastOwnManifest = null;
     this.pager?.reset(start?.anchor.root);
-    this.#repaired = null;
+    this.#lastRepair = null;
     if (start !== null && this.#quarantine.isUnreadable) this.#verifyRepair(start.anchor);
     this.#writer.reset();
-    this.#kept.loadedAt(start?.anchor.at.index ?? 0);
+    this.#keptCheckpoints.loadedAt(start?.anchor.at.index ?? 0);
     this.#pruner.restart();
     this.#quarantine.onStateReplaced();
     this.#deps.context.wake();
@@ -333,33 +335,33 @@ export class Checkpointer {
 
   /** Damage seldom stops at one chunk, and a paged state is installed without reading its leaves. */
   #verifyRepair({ at, root }: Anchor): void {
-    this.#repaired = { index: at.index, isVerified: false };
+    this.#lastRepair = { index: at.index, isVerified: false };
     this.pager?.checkAll(root);
   }
 
   /** Returns how many agreed checkpoints to keep. A repair that is not verified yet may have to fall back to an earlier one. */
-  #keptCount(): number {
+  #countToKeep(): number {
     if (this.#damageWatch.isUnverified && !this.#writer.waitsForSpace) return MAX_KEPT_CHECKPOINTS;
-    const repaired = this.#repaired;
+    const repaired = this.#lastRepair;
     if (repaired === null) return KEPT_CHECKPOINTS;
     if (!repaired.isVerified && this.pager?.isChecking === true) return MAX_KEPT_CHECKPOINTS;
     if (!repaired.isVerified) this.#pruner.requestPoll();
     repaired.isVerified = true;
-    if (!this.#writer.waitsForSpace || this.#kept.newest?.at.index !== repaired.index)
+    if (!this.#writer.waitsForSpace || this.#keptCheckpoints.newest?.at.index !== repaired.index)
       return KEPT_CHECKPOINTS;
     // A damaged checkpoint can keep the store from collecting garbage.
-    if (repaired.isOlderDamaged === undefined) this.#checkOlder(repaired);
+    if (repaired.isOlderDamaged === undefined) this.#checkOlderCheckpoint(repaired);
     return repaired.isOlderDamaged === true ? 1 : KEPT_CHECKPOINTS;
   }
 
-  #checkOlder(repaired: LastRepair): void {
+  #checkOlderCheckpoint(repaired: LastRepair): void {
     const { context, options } = this.#deps;
-    const older = this.#kept.manifests.findLast(
+    const older = this.#keptCheckpoints.manifests.findLast(
       ({ agreed, anchor }) => agreed && anchor.index < repaired.index,
     );
     repaired.isOlderDamaged = false;
     if (older === undefined) return;
-    const check = { mustRead: () => false, isCancelled: () => this.#closed || this.#repaired !== repaired };
+    const check = { mustRead: () => false, isCancelled: () => this.#closed || this.#lastRepair !== repaired };
     // The store reports its own failure to the group.
     run(findLostChunks({ ...context.platform, store: options.store }, older.root, check), (_, lost) => {
       if (check.isCancelled()) return;
@@ -373,7 +375,7 @@ export class Checkpointer {
    * checkpoint or a newer one is installed.
    */
   onStateMissing(anchor: Anchor, damage: SmaltiError): void {
-    this.#kept.loadedAt(anchor.at.index);
+    this.#keptCheckpoints.loadedAt(anchor.at.index);
     this.#quarantine.onStateMissing(anchor, damage, this.#deps.context.platform.clock.now());
     this.#deps.context.wake();
   }
@@ -422,9 +424,9 @@ export class Checkpointer {
 
   /** Requests a checkpoint. Concurrent requests share one. */
   take(signal?: AbortSignal): Promise<Anchor> {
-    const { newest } = this.#kept;
+    const { newest } = this.#keptCheckpoints;
     const { markerIndex } = this.#checkpointsInLog;
-    const lastChangeIndex = Math.max(this.#checkpointsInLog.lastChangeIndex, this.#rewriteAt);
+    const lastChangeIndex = Math.max(this.#checkpointsInLog.lastChangeIndex, this.#rewriteFromIndex);
     if (newest !== null && newest.at.index >= lastChangeIndex) return Promise.resolve(newest);
     // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
     const wanted =
@@ -443,14 +445,14 @@ export class Checkpointer {
     const { openMarker } = this.#checkpointsInLog;
     const { progress, waiting } = this.#writer;
     const own =
-      openMarker !== null && isAnchor(this.#lastOwnCheckpoint, openMarker.at)
+      openMarker !== null && isAnchorAt(this.#lastOwnCheckpoint, openMarker.at)
         ? (this.#lastOwnCheckpoint?.root ?? null)
         : null;
     const { leads } = this.#deps.context.consensus;
     const { divergenceAlarm } = this;
     const reports = openMarker !== null && leads ? [...this.#deps.reports.rootsAt(openMarker.at.index)] : [];
     return {
-      kept: this.#kept.manifests,
+      kept: this.#keptCheckpoints.manifests,
       open: openMarker === null ? null : { marker: openMarker.at, own },
       cutting: progress === null ? null : { marker: progress.at, bytes: progress.bytes },
       waiting,
@@ -474,7 +476,7 @@ export class Checkpointer {
     const pagerMs = this.pager?.poll(now) ?? Number.POSITIVE_INFINITY;
     // The pager may have resumed applying, which can end the group.
     if (this.#closed) return;
-    this.#noticeDamage(now);
+    this.#quarantineIfDamaged(now);
     this.#detectDivergence();
     // Start chunking first, so that this node's report includes the new checkpoint's progress.
     this.#writer.startNext();
@@ -484,15 +486,15 @@ export class Checkpointer {
       reports.store(context.self, report);
       inMs = Math.min(inMs, this.#agreement.poll(now));
     }
-    inMs = Math.min(inMs, pagerMs, this.#unsaved.poll(now));
+    inMs = Math.min(inMs, pagerMs, this.#unsavedStates.poll(now));
     // The repair of an unreadable state may need any checkpoint and any entry that this node has.
     const { isUnreadable } = this.#quarantine;
     if (isUnreadable) {
-      this.#kept.announce();
+      this.#keptCheckpoints.announce();
       this.#damageWatch.cancel();
     } else {
-      this.#kept.retain(this.#keptCount());
-      inMs = Math.min(inMs, this.#kept.poll(now), this.#pruner.poll(now));
+      this.#keptCheckpoints.retain(this.#countToKeep());
+      inMs = Math.min(inMs, this.#keptCheckpoints.poll(now), this.#pruner.poll(now));
       // A checkpoint in progress may be about to replace the damaged one.
       if (!this.isQuarantined && this.#writer.isIdle && this.#checkpointsInLog.openMarker === null)
         inMs = Math.min(inMs, this.#damageWatch.poll(now));
@@ -510,8 +512,8 @@ export class Checkpointer {
     this.#writer.close();
     this.#damageWatch.cancel();
     this.pager?.reset();
-    this.#kept.close();
-    this.#unsaved.close();
+    this.#keptCheckpoints.close();
+    this.#unsavedStates.close();
     this.#waiters.failAll(why);
   }
 
@@ -543,18 +545,18 @@ export class Checkpointer {
     this.#warn(
       `${loss}: writing a new checkpoint. Keep this node running until that is done, and check its disk`,
     );
-    this.#rewriteAt = Math.max(at.index, this.#checkpointsInLog.markerIndex) + 1;
+    this.#rewriteFromIndex = Math.max(at.index, this.#checkpointsInLog.markerIndex) + 1;
   }
 
   /** Quarantines a paged state once one of its chunks could not be read. */
-  #noticeDamage(now: number): void {
+  #quarantineIfDamaged(now: number): void {
     const damage = this.pager?.damage ?? null;
     if (damage === null || this.#quarantine.isUnreadable) return;
     this.#writer.reset();
     const text = `the paged state is damaged: ${damage.message}`;
     const error = new SmaltiError('STORAGE_CORRUPT', text, { details: { part: damage.part }, cause: damage });
     this.#quarantine.unreadable(
-      this.#kept.newest?.at ?? ORIGIN,
+      this.#keptCheckpoints.newest?.at ?? ORIGIN,
       error,
       this.#deps.context.applied().index,
       now,
@@ -564,7 +566,11 @@ export class Checkpointer {
 
   /** A node that applies nothing must follow the log, because its peers delete the last checkpoint that it has applied. */
   #newestAgreed(): Anchor | null {
-    const known = [this.#deps.skipsInLog.newestAgreed, this.#checkpointsInLog.agreed, this.#kept.newest];
+    const known = [
+      this.#deps.skipsInLog.newestAgreed,
+      this.#checkpointsInLog.agreed,
+      this.#keptCheckpoints.newest,
+    ];
     return known.reduce(
       (newest, each) => ((each?.at.index ?? 0) > (newest?.at.index ?? 0) ? each : newest),
       null,
@@ -579,9 +585,9 @@ export class Checkpointer {
     const root = this.#checkpointsInLog.agreedAt(at);
     if (root === null || root === own.root) return;
     this.#lastOwnCheckpoint = null;
-    if (this.#computed?.root === own.root) this.#unsaved.add(this.#computed);
+    if (this.#lastOwnManifest?.root === own.root) this.#unsavedStates.add(this.#lastOwnManifest);
     this.#writer.reset();
-    this.#kept.scheduleDeletion(at, root);
+    this.#keptCheckpoints.scheduleDeletion(at, root);
     this.#deps.emit({ stage: 'diverged', marker: at, root, own: own.root });
     this.#quarantine.diverged({ at, root }, own.root);
     if (this.#quarantine.reason !== null) this.#waiters.failAll(this.#quarantine.reason);
@@ -590,16 +596,17 @@ export class Checkpointer {
   #buildReport(): CheckpointReport {
     const { openMarker, markerIndex } = this.#checkpointsInLog;
     const own = this.#lastOwnCheckpoint;
-    const hasRoot = openMarker !== null && own !== null && isAnchor(own, openMarker.at);
+    const hasRoot = openMarker !== null && own !== null && isAnchorAt(own, openMarker.at);
     const wanted = Math.max(
       this.#waiters.wantedIndex,
-      this.#rewriteAt,
+      this.#rewriteFromIndex,
       this.pager?.wantsMarker === true ? markerIndex + 1 : 0,
     ) as Index;
     const { progress } = this.#writer;
     const isWriting = openMarker !== null && progress !== null && sameCursor(progress.at, openMarker.at);
     // A quarantined node applies the checkpoint marker entry again after its repair, and may then succeed.
-    const gaveUp = openMarker !== null && openMarker === this.#gaveUpOn && this.#quarantine.reason === null;
+    const gaveUp =
+      openMarker !== null && openMarker === this.#failedMarker && this.#quarantine.reason === null;
     return {
       cut: hasRoot ? { marker: own.at.index, root: own.root } : null,
       format: CHECKPOINT_VERSION,
@@ -625,6 +632,6 @@ export class Checkpointer {
   }
 }
 
-function isAnchor(anchor: Anchor | null, at: Cursor): boolean {
+function isAnchorAt(anchor: Anchor | null, at: Cursor): boolean {
   return anchor !== null && sameCursor(anchor.at, at);
 }

@@ -46,32 +46,32 @@ const HOUSEKEEPING_ENTRY_KINDS: ReadonlySet<EntryKind> = new Set([
  */
 export class CheckpointsInLog {
   #configuration: Configuration | null;
-  #open: OpenMarker | null = null;
-  #marker: { readonly index: Index; readonly time: number };
+  #openMarker: OpenMarker | null = null;
+  #lastMarker: { readonly index: Index; readonly time: number };
   /** The recent agreed checkpoints, oldest first. */
-  #agreed: readonly Anchor[];
-  #disputed: Index | null = null;
-  #bytes = 0;
-  #entries = 0;
-  #time: number;
+  #agreedAnchors: readonly Anchor[];
+  #disputedIndex: Index | null = null;
+  #bytesSinceMarker = 0;
+  #entriesSinceMarker = 0;
+  #groupTime: number;
   #lastChangeIndex: Index;
 
   /** @param from the checkpoint from which applying starts, or null if it starts with the first entry. */
   constructor(from: CheckpointStart | null) {
     const { at } = from?.anchor ?? { at: ORIGIN };
-    this.#time = from?.root.time ?? 0;
+    this.#groupTime = from?.root.time ?? 0;
     this.#lastChangeIndex = at.index;
-    this.#marker = { index: at.index, time: this.#time };
-    this.#agreed = from === null ? [] : [from.anchor];
+    this.#lastMarker = { index: at.index, time: this.#groupTime };
+    this.#agreedAnchors = from === null ? [] : [from.anchor];
     this.#configuration = from === null ? null : decodeEntryConfiguration(from.configuration);
     // The checkpoint holds the state at its marker entry, so the outcome entry, which comes later in the log, has yet to be applied.
     const configuration = this.#configuration;
-    if (configuration !== null) this.#open = { at, marker: null, configuration };
+    if (configuration !== null) this.#openMarker = { at, marker: null, configuration };
   }
 
   /** The checkpoint marker entry that has no outcome yet, or null. */
   get openMarker(): OpenMarker | null {
-    return this.#open;
+    return this.#openMarker;
   }
 
   /**
@@ -79,36 +79,36 @@ export class CheckpointsInLog {
    * the log.
    */
   get markerIndex(): Index {
-    return this.#marker.index;
+    return this.#lastMarker.index;
   }
 
   /** The group time of the newest checkpoint marker entry, or of the point at which applying started. */
   get markerTime(): number {
-    return this.#marker.time;
+    return this.#lastMarker.time;
   }
 
   /** The root hash and log position of the newest agreed checkpoint. */
   get agreed(): Anchor | null {
-    return this.#agreed.at(-1) ?? null;
+    return this.#agreedAnchors.at(-1) ?? null;
   }
 
   /** The index of the newest disputed checkpoint; null if there is none, or if a later one was agreed. */
   get disputed(): Index | null {
-    return this.#disputed;
+    return this.#disputedIndex;
   }
 
   /** Returns the agreed root hash of a recent checkpoint, or null. */
   agreedAt(at: Cursor): ChunkName | null {
-    return this.#agreed.find((anchor) => sameCursor(anchor.at, at))?.root ?? null;
+    return this.#agreedAnchors.find((anchor) => sameCursor(anchor.at, at))?.root ?? null;
   }
 
   /** Bytes and entries since the newest checkpoint marker entry. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytesSinceMarker;
   }
 
   get entries(): number {
-    return this.#entries;
+    return this.#entriesSinceMarker;
   }
 
   /** The index of the newest entry that may have changed the state. */
@@ -123,12 +123,12 @@ export class CheckpointsInLog {
 
   /** Records an applied entry. */
   onEntryApplied(entry: Entry): void {
-    this.#bytes += entry.frame.length;
-    this.#entries += 1;
+    this.#bytesSinceMarker += entry.frame.length;
+    this.#entriesSinceMarker += 1;
     // A genesis entry has no timestamp.
-    if (this.#marker.index === 0 && this.#marker.time === 0)
-      this.#marker = { index: 0 as Index, time: entry.stamp };
-    this.#time = entry.stamp;
+    if (this.#lastMarker.index === 0 && this.#lastMarker.time === 0)
+      this.#lastMarker = { index: 0 as Index, time: entry.stamp };
+    this.#groupTime = entry.stamp;
     if (HOUSEKEEPING_ENTRY_KINDS.has(entry.kind)) return;
     this.#lastChangeIndex = entry.index;
     this.#configuration = decodeEntryConfiguration(entry) ?? this.#configuration;
@@ -139,11 +139,11 @@ export class CheckpointsInLog {
    * new marker cannot have known of the open one.
    */
   marker(marker: Marker | null, at: Cursor): void {
-    this.#marker = { index: at.index, time: this.#time };
-    this.#bytes = 0;
-    this.#entries = 0;
+    this.#lastMarker = { index: at.index, time: this.#groupTime };
+    this.#bytesSinceMarker = 0;
+    this.#entriesSinceMarker = 0;
     const configuration = this.#configuration;
-    this.#open = configuration === null ? null : { at, marker, configuration };
+    this.#openMarker = configuration === null ? null : { at, marker, configuration };
   }
 
   /**
@@ -156,14 +156,14 @@ export class CheckpointsInLog {
     outcome: CheckpointOutcome,
     isNeeded: (at: Cursor) => boolean = () => false,
   ): OpenMarker | null {
-    const open = this.#open;
+    const open = this.#openMarker;
     if (open === null || open.at.index !== outcome.marker) return null;
-    this.#open = null;
-    if (outcome.verdict === 'disputed') this.#disputed = open.at.index;
+    this.#openMarker = null;
+    if (outcome.verdict === 'disputed') this.#disputedIndex = open.at.index;
     if (outcome.verdict === 'agreed') {
-      this.#disputed = null;
-      const all = [...this.#agreed, { at: open.at, root: outcome.root }];
-      this.#agreed = all.filter(({ at }, i) => i >= all.length - MAX_AGREED_ROOTS || isNeeded(at));
+      this.#disputedIndex = null;
+      const all = [...this.#agreedAnchors, { at: open.at, root: outcome.root }];
+      this.#agreedAnchors = all.filter(({ at }, i) => i >= all.length - MAX_AGREED_ROOTS || isNeeded(at));
     }
     return open;
   }

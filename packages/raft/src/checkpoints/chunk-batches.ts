@@ -7,9 +7,9 @@ export class ChunkBatches implements ChunkMemory {
   readonly #put: (chunks: ReadonlyMap<ChunkName, Uint8Array>) => Steps<void>;
   #chunks = new Map<ChunkName, Uint8Array>();
   #bytes = 0;
-  #filling = new ReusedChunkMemory();
+  #currentMemory = new ReusedChunkMemory();
   /** The memory of the previous batch, which must stay unchanged until it is written. */
-  #spare = new ReusedChunkMemory();
+  #previousMemory = new ReusedChunkMemory();
   #isWriting = false;
   #error: Error | null = null;
   #onWritten: () => void = () => {};
@@ -24,7 +24,7 @@ export class ChunkBatches implements ChunkMemory {
   }
 
   take(length: number): Uint8Array {
-    return this.#filling.take(length);
+    return this.#currentMemory.take(length);
   }
 
   add(chunks: readonly CutChunk[]): void {
@@ -39,8 +39,8 @@ export class ChunkBatches implements ChunkMemory {
     yield* this.#awaitWrite();
     const chunks = this.#chunks;
     [this.#chunks, this.#bytes] = [new Map(), 0];
-    [this.#filling, this.#spare] = [this.#spare, this.#filling];
-    this.#filling.reuse();
+    [this.#currentMemory, this.#previousMemory] = [this.#previousMemory, this.#currentMemory];
+    this.#currentMemory.reuse();
     this.#isWriting = true;
     run(this.#put(chunks), (error) => {
       this.#isWriting = false;

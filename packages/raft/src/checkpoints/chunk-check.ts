@@ -12,7 +12,7 @@ export interface ChunkCheckDeps {
 }
 
 /** Selects what a check reads, and when it ends early. */
-export interface ChunkCheck {
+export interface ChunkCheckScope {
   /** Returns true for a chunk that must be read and verified. The others only have to be in the store, unless they have children. */
   mustRead(name: ChunkName): boolean;
   isCancelled(): boolean;
@@ -27,7 +27,7 @@ export interface ChunkCheck {
 export function* findLostChunks(
   deps: ChunkCheckDeps,
   root: ChunkName,
-  check: ChunkCheck,
+  check: ChunkCheckScope,
 ): Steps<ChunkName[]> {
   const { store, hasher, clock, scheduler } = deps;
   const lost = new Set<ChunkName>();
@@ -60,7 +60,7 @@ export function* findLostChunks(
 }
 
 /** Reads the chunks again, and removes those that are intact from the set. */
-export function* removeIntact(
+export function* excludeIntactChunks(
   { store, hasher }: ChunkCheckDeps,
   names: Set<ChunkName>,
   isCancelled: () => boolean,
@@ -82,6 +82,6 @@ export function* verifyChunks(
   isCancelled: () => boolean,
 ): Steps<DamagedChunk[]> {
   const lost = new Set(yield* findLostChunks(deps, root, { mustRead: () => true, isCancelled }));
-  yield* removeIntact(deps, lost, isCancelled);
+  yield* excludeIntactChunks(deps, lost, isCancelled);
   return [...lost].map((name) => new DamagedChunk(name, 'it is missing or damaged'));
 }

@@ -30,7 +30,7 @@ export class DamageRepair {
   #nextLocalAttemptAt: number;
   #localAttempts = 0;
   #progress: { readonly bytes: number; readonly at: number };
-  #failedAnchors = 0;
+  #failedAnchorCount = 0;
   #hasSessionFailed = false;
 
   /**
@@ -95,7 +95,7 @@ export class DamageRepair {
     const anchors = [newest, ...own.filter(({ at }) => at.index < newest.at.index).reverse()];
     const sync = this.#port.sync();
     const isNext = anchors.length > 1 && sync?.session === null && sync.failure !== null;
-    if (isNext) this.#failedAnchors += 1;
-    return { anchor: anchors[this.#failedAnchors % anchors.length] as Anchor, isNext };
+    if (isNext) this.#failedAnchorCount += 1;
+    return { anchor: anchors[this.#failedAnchorCount % anchors.length] as Anchor, isNext };
   }
 }

@@ -24,46 +24,46 @@ export interface DamageWatchDeps {
 /** Checks the newest agreed checkpoint after any reader has found damage in the store, and again until that checkpoint is whole. */
 export class DamageWatch {
   readonly #deps: DamageWatchDeps;
-  #isDue = false;
+  #isCheckDue = false;
   /** The last checkpoint that lacked a chunk, until a check finds the newest one whole. */
-  #damaged: ChunkName | null = null;
+  #damagedRoot: ChunkName | null = null;
   #runningCheck: object | null = null;
-  #nextAt = 0;
+  #nextCheckAt = 0;
   #failures = 0;
 
   constructor(deps: DamageWatchDeps) {
     this.#deps = deps;
     deps.store.onDamage?.(() => {
-      this.#isDue = true;
+      this.#isCheckDue = true;
       deps.context.wake();
     });
   }
 
   /** True from the loss of a chunk until a replacement is verified, which may have reused other damaged chunks unread. */
   get isUnverified(): boolean {
-    return this.#damaged !== null;
+    return this.#damagedRoot !== null;
   }
 
   /** Forgets the damage that was reported so far, and ends a running check. */
   cancel(): void {
-    this.#isDue = false;
-    this.#damaged = null;
+    this.#isCheckDue = false;
+    this.#damagedRoot = null;
     this.#runningCheck = null;
   }
 
   /** Starts a check if one is due. @returns the milliseconds until the next call is needed, unless an event comes first. */
   poll(now: number): number {
-    if (!this.#isDue || this.#runningCheck !== null) return Number.POSITIVE_INFINITY;
-    if (now < this.#nextAt) return this.#nextAt - now;
-    this.#isDue = false;
+    if (!this.#isCheckDue || this.#runningCheck !== null) return Number.POSITIVE_INFINITY;
+    if (now < this.#nextCheckAt) return this.#nextCheckAt - now;
+    this.#isCheckDue = false;
     const checkpoint = this.#deps.newest();
-    if (checkpoint !== null) this.#start(checkpoint);
+    if (checkpoint !== null) this.#startCheck(checkpoint);
     return Number.POSITIVE_INFINITY;
   }
 
-  #start(checkpoint: Anchor): void {
+  #startCheck(checkpoint: Anchor): void {
     const { context, store, readsLeaves, newest, onIncomplete } = this.#deps;
-    const isReplacement = this.#damaged !== null && this.#damaged !== checkpoint.root;
+    const isReplacement = this.#damagedRoot !== null && this.#damagedRoot !== checkpoint.root;
     const check = {
       mustRead: () => readsLeaves || isReplacement,
       isCancelled: (): boolean => this.#runningCheck !== check,
@@ -76,14 +76,14 @@ export class DamageWatch {
       if (check.isCancelled()) return;
       this.#runningCheck = null;
       const isWhole = lost?.length === 0;
-      this.#isDue ||= !isWhole;
+      this.#isCheckDue ||= !isWhole;
       this.#failures = isWhole ? 0 : this.#failures + 1;
       const pauseMs = backoffMs(FIRST_PAUSE_MS, Math.max(1, this.#failures), MAX_PAUSE_MS);
-      this.#nextAt = context.platform.clock.now() + pauseMs;
+      this.#nextCheckAt = context.platform.clock.now() + pauseMs;
       // The store still has a chunk whose read has failed with an I/O error.
       const missing = lost?.find((name) => !store.has(name));
-      if (isWhole) this.#damaged = null;
-      else if (missing !== undefined) this.#damaged = checkpoint.root;
+      if (isWhole) this.#damagedRoot = null;
+      else if (missing !== undefined) this.#damagedRoot = checkpoint.root;
       if (missing !== undefined && newest()?.root === checkpoint.root) onIncomplete(checkpoint, missing);
       context.wake();
     });

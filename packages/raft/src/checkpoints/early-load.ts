@@ -18,7 +18,7 @@ export class EarlyLoad {
   readonly anchor: Anchor;
   readonly #chunks: IncomingChunks;
   /** Undefined while loading; null after a failure, or once the result was taken. */
-  #loaded: LoadedCheckpoint | null | undefined;
+  #loadedCheckpoint: LoadedCheckpoint | null | undefined;
   #isOver = false;
   #onEnded: () => void = () => {};
   #onRead: () => void = () => {};
@@ -32,7 +32,7 @@ export class EarlyLoad {
     };
     const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver);
     run(loadSteps(reader, anchor, deps.machine), (_, loaded) => {
-      this.#loaded = loaded ?? null;
+      this.#loadedCheckpoint = loaded ?? null;
       if (this.#isOver) this.#release();
       this.#onEnded();
     });
@@ -55,13 +55,13 @@ export class EarlyLoad {
   *takeResult(onRead: () => void): Steps<LoadedCheckpoint | null> {
     this.#onRead = onRead;
     this.#chunks.end();
-    if (this.#loaded === undefined) {
+    if (this.#loadedCheckpoint === undefined) {
       yield (resume) => {
         this.#onEnded = () => resume(null, undefined);
       };
     }
-    const loaded = this.#loaded ?? null;
-    this.#loaded = null;
+    const loaded = this.#loadedCheckpoint ?? null;
+    this.#loadedCheckpoint = null;
     return loaded;
   }
 
@@ -73,7 +73,7 @@ export class EarlyLoad {
   }
 
   #release(): void {
-    this.#loaded?.machine.release();
-    this.#loaded = null;
+    this.#loadedCheckpoint?.machine.release();
+    this.#loadedCheckpoint = null;
   }
 }

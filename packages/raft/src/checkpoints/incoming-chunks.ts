@@ -16,9 +16,9 @@ type ChunkCallback = StoreCallback<Uint8Array | null>;
 export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
   readonly #store: Pick<SnapshotStore, 'has' | 'get'>;
   readonly #scheduler: Scheduler;
-  readonly #held = new Map<ChunkName, Uint8Array>();
+  readonly #heldChunks = new Map<ChunkName, Uint8Array>();
   #heldBytes = 0;
-  readonly #awaited = new Map<ChunkName, ChunkCallback[]>();
+  readonly #waitersByChunk = new Map<ChunkName, ChunkCallback[]>();
   #pendingDeliveries: (() => void)[] = [];
   /** Keeps reading from starving other work. */
   readonly #timeSlice: TimeSlice;
@@ -31,16 +31,16 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
   }
 
   get(name: ChunkName, done: ChunkCallback): void {
-    const bytes = this.#held.get(name);
+    const bytes = this.#heldChunks.get(name);
     if (bytes !== undefined) {
-      this.#held.delete(name);
+      this.#heldChunks.delete(name);
       this.#heldBytes -= bytes.length;
       this.#queueDelivery(done, bytes);
     } else if (this.#hasAllArrived || this.#store.has(name)) {
       this.#store.get(name, done);
     } else {
-      const awaited = this.#awaited.get(name);
-      if (awaited === undefined) this.#awaited.set(name, [done]);
+      const awaited = this.#waitersByChunk.get(name);
+      if (awaited === undefined) this.#waitersByChunk.set(name, [done]);
       else awaited.push(done);
     }
   }
@@ -51,12 +51,12 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
     for (const [name, bytes] of chunks) {
       // Do not hold an unverified chunk in memory: its buffer may be overwritten once the chunk has been stored.
       if (!isCachedAsVerified(name, bytes)) continue;
-      const awaited = this.#awaited.get(name);
+      const awaited = this.#waitersByChunk.get(name);
       if (awaited !== undefined) {
-        this.#awaited.delete(name);
+        this.#waitersByChunk.delete(name);
         for (const done of awaited) this.#queueDelivery(done, bytes);
-      } else if (this.#heldBytes + bytes.length <= MAX_HELD_BYTES && !this.#held.has(name)) {
-        this.#held.set(name, bytes);
+      } else if (this.#heldBytes + bytes.length <= MAX_HELD_BYTES && !this.#heldChunks.has(name)) {
+        this.#heldChunks.set(name, bytes);
         this.#heldBytes += bytes.length;
       }
     }
@@ -64,9 +64,9 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
 
   /** Serves waiting reads after a write to the store has completed. */
   stored(): void {
-    for (const [name, awaited] of this.#awaited) {
+    for (const [name, awaited] of this.#waitersByChunk) {
       if (!this.#hasAllArrived && !this.#store.has(name)) continue;
-      this.#awaited.delete(name);
+      this.#waitersByChunk.delete(name);
       for (const done of awaited) this.#store.get(name, done);
     }
   }

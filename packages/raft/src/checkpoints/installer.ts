@@ -11,7 +11,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { discardState } from '../machine/machine-calls.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { findLostChunks, removeIntact } from './chunk-check.ts';
+import { excludeIntactChunks, findLostChunks } from './chunk-check.ts';
 import { EarlyLoad } from './early-load.ts';
 import { type InitialState, type LoadedCheckpoint, loadSteps } from './load.ts';
 import { isContinuedByLog, type LocalAttempt, type LocalRepairDeps, loadOwnState } from './local-repair.ts';
@@ -50,7 +50,7 @@ export class Installer {
   /** The load of the checkpoint that is being fetched. */
   #earlyLoad: EarlyLoad | null = null;
   /** How often the state was replaced. */
-  #replacements = 0;
+  #replacementCount = 0;
   #busy = false;
   #closed = false;
 
@@ -79,7 +79,7 @@ export class Installer {
     done: (error: SmaltiError | null) => void,
     progressed?: () => void,
   ): string | null {
-    const refusal = this.#refusal(epoch, anchor);
+    const refusal = this.#refusalReason(epoch, anchor);
     if (refusal !== null) return refusal;
     this.#busy = true;
     const { store, clock } = this.#deps;
@@ -95,7 +95,7 @@ export class Installer {
       lease.release();
       this.#busy = false;
       if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
-      if (!this.#isOver(epoch)) done(error === null ? null : toChunkRefusal(error as SmaltiError));
+      if (!this.#isSessionOver(epoch)) done(error === null ? null : toChunkRefusal(error as SmaltiError));
     });
     return null;
   }
@@ -110,8 +110,8 @@ export class Installer {
    * search. `done` is called once, with true if this node has no such state at the moment.
    */
   repairLocally(done: (isImpossible: boolean) => void): void {
-    const replacements = this.#replacements;
-    const isOver = (): boolean => this.#closed || this.#replacements !== replacements;
+    const replacements = this.#replacementCount;
+    const isOver = (): boolean => this.#closed || this.#replacementCount !== replacements;
     let hasClaimed = false;
     const claim = (): boolean => {
       hasClaimed ||= !this.#busy && !isOver();
@@ -158,7 +158,7 @@ export class Installer {
     let isPaused = views !== undefined;
     if (isPaused) applier.pause();
     try {
-      yield* this.#checkDamagedChunks(anchor, () => this.#isOver(epoch));
+      yield* this.#checkDamagedChunks(anchor, () => this.#isSessionOver(epoch));
       loaded = yield* this.#load(epoch, anchor, onRead);
       const manifest = createManifest(loaded);
       this.#checkCheckpoint(epoch, loaded);
@@ -185,7 +185,7 @@ export class Installer {
     if (deps.views === undefined) return;
     const { suspects } = deps.views;
     for (const name of suspects) if (!deps.store.has(name)) suspects.delete(name);
-    yield* removeIntact(deps, suspects, isCancelled);
+    yield* excludeIntactChunks(deps, suspects, isCancelled);
     if (suspects.size === 0) return;
     const parts = yield* findLostChunks(deps, root, { mustRead: (name) => suspects.has(name), isCancelled });
     const [part] = parts;
@@ -200,7 +200,9 @@ export class Installer {
       onRead();
       deps.store.get(name, done);
     };
-    const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver(epoch));
+    const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () =>
+      this.#isSessionOver(epoch),
+    );
     const early =
       this.#earlyLoad?.anchor.root === anchor.root ? yield* this.#earlyLoad.takeResult(onRead) : null;
     this.#earlyLoad = null;
@@ -219,7 +221,7 @@ export class Installer {
   /** If the install meets a damaged chunk, applying stays paused until the next repair. */
   #replaceState(state: LoadedCheckpoint | InitialState): void {
     const { applier } = this.#deps;
-    this.#replacements += 1;
+    this.#replacementCount += 1;
     if (!applier.install(state)) return;
     this.#deps.installed(state);
     applier.resume();
@@ -234,7 +236,7 @@ export class Installer {
     if (why !== null) throw new SmaltiError('SYNC_REFUSED', why);
   }
 
-  #refusal(epoch: number, anchor: Anchor): string | null {
+  #refusalReason(epoch: number, anchor: Anchor): string | null {
     return this.#busy ? 'an install is already in progress' : this.#refusalIgnoringBusy(epoch, anchor);
   }
 
@@ -243,7 +245,7 @@ export class Installer {
     return this.#deps.driver.mayInstall(epoch, anchor) ?? this.#deps.refusal(anchor);
   }
 
-  #isOver(epoch: number): boolean {
+  #isSessionOver(epoch: number): boolean {
     return this.#closed || this.#deps.driver.syncSession?.epoch !== epoch;
   }
 }

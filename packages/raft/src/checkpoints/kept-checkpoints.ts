@@ -32,7 +32,7 @@ export class KeptCheckpoints {
   /** This node's newest checkpoint, if its chunks are stored but another checkpoint occupies its position. */
   #displaced: { readonly manifest: Manifest; readonly lease: SnapshotLease } | null = null;
   /** The agreed checkpoints that a start or a repair has passed over. Peers may need their chunks, but nothing here relies on them. */
-  #damaged = new Set<ChunkName>();
+  #damagedRoots = new Set<ChunkName>();
   #announced: Cursor | null = null;
   /** A checkpoint that is agreed, but not yet marked as such in the store. */
   #newlyAgreed: Anchor | null = null;
@@ -66,13 +66,13 @@ export class KeptCheckpoints {
   }
 
   get #intactAgreed(): readonly Manifest[] {
-    return this.manifests.filter(({ agreed, root }) => agreed && !this.#damaged.has(root));
+    return this.manifests.filter(({ agreed, root }) => agreed && !this.#damagedRoots.has(root));
   }
 
   /** Records that the state was loaded at `index`. Later checkpoints count as damaged until the replay has computed them again. */
   loadedAt(index: number): void {
     const later = this.manifests.filter(({ agreed, anchor }) => agreed && anchor.index > index);
-    this.#damaged = new Set(later.map(({ root }) => root));
+    this.#damagedRoots = new Set(later.map(({ root }) => root));
     if (later.length > 0) this.#announced = null;
     this.changed();
   }
@@ -111,7 +111,7 @@ export class KeptCheckpoints {
 
   /** Records a checkpoint that this node has computed. If the store lacks its manifest, that is committed once it is agreed. */
   computed(manifest: Manifest): void {
-    this.#damaged.delete(manifest.root);
+    this.#damagedRoots.delete(manifest.root);
     this.#dropDisplaced();
     if (!this.manifests.some(({ root }) => root === manifest.root))
       this.#displaced = { manifest, lease: this.#store.lease(manifest.root, Number.MAX_SAFE_INTEGER) };
@@ -147,10 +147,10 @@ export class KeptCheckpoints {
     );
     const old = [
       ...this.#toDelete,
-      ...outdated(this.manifests, this.#intactAgreed.slice(-this.#retainCount)),
+      ...selectOutdated(this.manifests, this.#intactAgreed.slice(-this.#retainCount)),
     ].find((each) => !this.#isHeld(each));
-    if (toFlag !== null) this.#run(now, (done) => this.#flagAgreed(toFlag, done));
-    else if (old !== undefined) this.#run(now, (done) => this.#store.drop(old.anchor, done));
+    if (toFlag !== null) this.#runStoreOperation(now, (done) => this.#flagAgreed(toFlag, done));
+    else if (old !== undefined) this.#runStoreOperation(now, (done) => this.#store.drop(old.anchor, done));
     return Number.POSITIVE_INFINITY;
   }
 
@@ -192,7 +192,7 @@ export class KeptCheckpoints {
     return null;
   }
 
-  #run(now: number, work: (done: (error: SmaltiError | null) => void) => void): void {
+  #runStoreOperation(now: number, work: (done: (error: SmaltiError | null) => void) => void): void {
     this.#busy = true;
     work((error) => {
       this.#busy = false;
@@ -207,7 +207,7 @@ export class KeptCheckpoints {
 }
 
 /** Returns the checkpoints to delete: all except those in `kept` and any newer ones. */
-export function outdated(
+export function selectOutdated(
   manifests: readonly Manifest[],
   kept = manifests.filter((each) => each.agreed).slice(-KEPT_CHECKPOINTS),
 ): Manifest[] {

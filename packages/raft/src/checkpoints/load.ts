@@ -16,7 +16,7 @@ import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import type { InstallableState } from '../machine/machine-calls.ts';
 import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader.ts';
 
-const SECTIONS: readonly string[] = Object.values(StateSection);
+const KNOWN_SECTIONS: readonly string[] = Object.values(StateSection);
 
 /** The state before the first entry. With paging it is installed like a checkpoint, because the machine may hold an earlier process's data. */
 export interface InitialState extends InstallableState {
@@ -46,7 +46,7 @@ export interface LoadDeps extends CheckpointReaderDeps {
   readonly isRepair?: () => boolean;
 }
 
-type PagedLoad = Pick<LoadDeps, 'views' | 'isRepair'>;
+type PagedLoadDeps = Pick<LoadDeps, 'views' | 'isRepair'>;
 
 /**
  * Reads a checkpoint into an installable snapshot, a session table and the group's metadata. The result is exactly the agreed content, and
@@ -63,13 +63,13 @@ export function* loadSteps(
   reader: CheckpointReader,
   anchor: Anchor,
   machine: LoadDeps['machine'],
-  { views, isRepair }: PagedLoad = {},
+  { views, isRepair }: PagedLoadDeps = {},
 ): Steps<LoadedCheckpoint> {
   let snapshot: Snapshot | null = null;
   let view: CheckpointView | null = null;
   try {
     const root = yield* reader.root();
-    checkReadable(root, machine, reader);
+    checkSupported(root, machine, reader);
     const genesisEntry = yield* reader.genesisEntry(root);
     const configuration = reader.configuration(root, genesisEntry);
     const { version } = root.machine;
@@ -104,11 +104,11 @@ export function* loadSteps(
 }
 
 /** Opens the view of the initial state. It requires paging. @throws SmaltiError `MACHINE_FAILED`. */
-export function initialState({
+export function openInitialState({
   machine,
   views,
   isRepair,
-}: Pick<LoadDeps, 'machine'> & PagedLoad): InitialState {
+}: Pick<LoadDeps, 'machine'> & PagedLoadDeps): InitialState {
   invariant(views !== undefined, 'only a paged state machine has its initial state installed');
   const [title, version] = ['the initial state', versionsOf(machine).oldest];
   const view = views.open(null, isRepair?.());
@@ -145,7 +145,7 @@ export function canReplayFromStart(machine: LoadDeps['machine'], { genesis }: Ge
 }
 
 /** Reads the genesis entry from a checkpoint. Throws like {@link loadSteps}. */
-export function* genesisEntrySteps(reader: CheckpointReader): Steps<GenesisEntry> {
+export function* readGenesisEntry(reader: CheckpointReader): Steps<GenesisEntry> {
   try {
     return yield* reader.genesisEntry(yield* reader.root());
   } catch (error) {
@@ -157,12 +157,12 @@ export function* genesisEntrySteps(reader: CheckpointReader): Steps<GenesisEntry
  * Rejects a checkpoint with unknown sections, whose data would otherwise be lost. Also rejects a checkpoint from another state machine
  * or with an unsupported version.
  */
-function checkReadable(
+function checkSupported(
   root: CheckpointRoot,
   machine: LoadDeps['machine'],
   { title }: CheckpointReader,
 ): void {
-  const strange = root.sections.find(({ name }) => !SECTIONS.includes(name));
+  const strange = root.sections.find(({ name }) => !KNOWN_SECTIONS.includes(name));
   if (strange !== undefined)
     throw unsupportedVersionError(title, `it has an unknown section ${strange.name}`);
   const { signature, version } = root.machine;

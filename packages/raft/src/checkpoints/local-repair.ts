@@ -7,12 +7,12 @@ import { type ChunkCheckDeps, findLostChunks } from './chunk-check.ts';
 import {
   canReplayFromStart,
   type InitialState,
-  initialState,
   isDamage,
   isUnsupported,
   type LoadDeps,
   type LoadedCheckpoint,
   loadSteps,
+  openInitialState,
 } from './load.ts';
 
 /** The dependencies of {@link loadOwnState}. */
@@ -64,5 +64,7 @@ export function* loadOwnState(
     }
   }
   const hasWholeLog = driver.termAt(0 as Index) !== undefined;
-  return hasWholeLog && canReplayFromStart(machine, deps.genesisEntry) && claim() ? initialState(deps) : null;
+  return hasWholeLog && canReplayFromStart(machine, deps.genesisEntry) && claim()
+    ? openInitialState(deps)
+    : null;
 }

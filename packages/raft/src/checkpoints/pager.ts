@@ -8,7 +8,7 @@ import {
 import { DamagedChunk, StateSection } from '@smalti/core/checkpoint';
 import { machineError, type StoredCheckpoint } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
-import type { Paging } from '../api/checkpoint-options.ts';
+import type { ResolvedPaging } from '../api/checkpoint-options.ts';
 import type { PagingStatus } from '../api/checkpoints.ts';
 import type { GroupContext } from '../context/context.ts';
 import { votersOf } from '../engine/state/quorum.ts';
@@ -26,7 +26,7 @@ const RETRY_MS = 5_000;
 /** The dependencies of the pager. */
 export interface PagerDeps {
   readonly context: Pick<GroupContext, 'platform' | 'consensus' | 'note' | 'wake'>;
-  readonly paging: Paging;
+  readonly paging: ResolvedPaging;
   readonly store: SnapshotStore;
   readonly machine: Pick<AnyCheckedMachine, 'descriptor' | 'overlayBytes' | 'needsPaging'>;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped' | 'advance' | 'fail'>;
@@ -47,24 +47,24 @@ interface PagerWriter {
  */
 export class Pager {
   readonly #deps: PagerDeps;
-  readonly #writer: () => PagerWriter;
-  #isWaiting = false;
+  readonly #getWriter: () => PagerWriter;
+  #isApplyPaused = false;
   #isFailing = false;
   /** No private checkpoint starts before this time. */
   #retryAt = 0;
   /** True from a marker until a checkpoint has made the overlay shrink. Another marker would not help meanwhile. */
   #isMarkerUnused = false;
   /** The marker at which the machine's items last differed from its spans. */
-  #differedAt: Index | null = null;
+  #mismatchIndex: Index | null = null;
   /** The index of the newest snapshot that the machine knows to be stored. */
-  #storedAt = 0;
+  #storedIndex = 0;
   #hasWarnedOfSoleVoter = false;
   /** Identifies the running check of all chunks, or is null. */
   #runningCheck: { readonly root: ChunkName } | null = null;
 
   constructor(deps: PagerDeps, writer: () => PagerWriter) {
     this.#deps = deps;
-    this.#writer = writer;
+    this.#getWriter = writer;
     deps.paging.views.onDamage = () => deps.context.wake();
   }
 
@@ -75,7 +75,7 @@ export class Pager {
 
   /** True while applying waits for a checkpoint. */
   get isWaiting(): boolean {
-    return this.#isWaiting;
+    return this.#isApplyPaused;
   }
 
   /** True from the failure of a private checkpoint until a checkpoint is stored. */
@@ -85,7 +85,7 @@ export class Pager {
 
   /** True if this node needs a checkpoint marker to free its overlay. */
   get wantsMarker(): boolean {
-    return !this.#isMarkerUnused && this.#writer().isIdle && this.#overlayExceeds(1);
+    return !this.#isMarkerUnused && this.#getWriter().isIdle && this.#overlayExceeds(1);
   }
 
   /** Called when a checkpoint marker entry is applied. */
@@ -101,11 +101,11 @@ export class Pager {
     const { applier, paging, machine } = this.#deps;
     const detail = cause === undefined ? '' : ` (${cause.message})`;
     const message = `the items of ${machine.descriptor.name} at ${at} are not what the spans of its snapshot declare${detail}`;
-    if (this.#differedAt === at)
+    if (this.#mismatchIndex === at)
       applier.fail(new SmaltiError('MACHINE_FAILED', `${message}: record every write in its PagedStore`));
     // No chunk is at fault, so the message names none.
     else paging.views.report(Object.assign(new DamagedChunk('' as ChunkName, message, cause), { message }));
-    this.#differedAt = at;
+    this.#mismatchIndex = at;
   }
 
   /** Handles a snapshot whose items cannot be chunked. Returns true if they come from the machine's own database, which is then rebuilt. */
@@ -119,8 +119,8 @@ export class Pager {
   /** The applier asks before each entry. After a refusal, the pager resumes it. */
   mayApply(): boolean {
     if (this.damage !== null) return false;
-    if (!this.#mustWait()) return true;
-    this.#isWaiting = true;
+    if (!this.#mustPauseApplying()) return true;
+    this.#isApplyPaused = true;
     this.#deps.context.wake();
     return false;
   }
@@ -131,8 +131,8 @@ export class Pager {
     // During an install, the machine has already been told what it will change.
     if (this.damage !== null || /* mark: no-stored-in-install */ applier.paused || applier.stopped) return;
     // A replay can pass a stored checkpoint while an earlier one is still being written. A database that went back to the earlier one would lack writes.
-    if (captured.at.index < this.#storedAt) return;
-    this.#storedAt = captured.at.index;
+    if (captured.at.index < this.#storedIndex) return;
+    this.#storedIndex = captured.at.index;
     this.#isFailing = false;
     const before = this.#overlayBytes();
     try {
@@ -195,7 +195,7 @@ export class Pager {
   /** Forgets what was known of a state that is replaced. A check of the new state's `root` goes on, so that it finds all damage at once. */
   reset(root: ChunkName | null = null): void {
     if (this.#runningCheck?.root !== root) this.#runningCheck = null;
-    this.#storedAt = 0;
+    this.#storedIndex = 0;
     this.#isMarkerUnused = false;
     this.#retryAt = 0;
     this.#isFailing = false;
@@ -209,7 +209,7 @@ export class Pager {
       overlayBytes: this.#overlayBytes(),
       maxOverlayBytes: overlayBytes,
       coldReads: views.coldReads,
-      waiting: this.#isWaiting,
+      waiting: this.#isApplyPaused,
     };
   }
 
@@ -218,35 +218,35 @@ export class Pager {
     const { applier } = this.#deps;
     this.#warnOfSoleVoter();
     if (this.damage !== null || applier.paused || applier.stopped) return Number.POSITIVE_INFINITY;
-    if (this.#isWaiting && !this.#mustWait()) {
-      this.#isWaiting = false;
+    if (this.#isApplyPaused && !this.#mustPauseApplying()) {
+      this.#isApplyPaused = false;
       applier.advance(0 as Index);
       // Applying has changed what the rest depends on.
       this.#deps.context.wake();
       return Number.POSITIVE_INFINITY;
     }
     const isOver = this.#overlayExceeds(PAUSE_FACTOR);
-    if (isOver && now >= this.#retryAt && this.#writer().isIdle) this.#writePrivateCheckpoint();
+    if (isOver && now >= this.#retryAt && this.#getWriter().isIdle) this.#writePrivateCheckpoint();
     return isOver && now < this.#retryAt ? this.#retryAt - now : Number.POSITIVE_INFINITY;
   }
 
   #writePrivateCheckpoint(): void {
     try {
-      this.#writer().enqueue(this.#deps.capture());
+      this.#getWriter().enqueue(this.#deps.capture());
     } catch (error) {
       this.failed(`cannot take a snapshot of the state machine: ${(error as Error).message}`);
       this.#deps.context.wake();
     }
   }
 
-  #mustWait(): boolean {
+  #mustPauseApplying(): boolean {
     if (!this.#overlayExceeds(/* mark: overlay-pause */ PAUSE_FACTOR)) return false;
     return !this.#isStuck() || this.#overlayExceeds(STUCK_PAUSE_FACTOR);
   }
 
   /** Returns true if waiting would not make the overlay shrink soon. */
   #isStuck(): boolean {
-    return this.#writer().waitsForSpace || this.#deps.context.platform.clock.now() < this.#retryAt;
+    return this.#getWriter().waitsForSpace || this.#deps.context.platform.clock.now() < this.#retryAt;
   }
 
   #overlayExceeds(factor: number): boolean {

@@ -24,7 +24,7 @@ const POLL_INTERVAL_MS = 5_000;
 export class Pruner {
   readonly #keepBytes: number;
   readonly #deps: PrunerDeps;
-  #lengths = new LogSizeEstimator();
+  #sizeEstimator = new LogSizeEstimator();
   #prunedThrough = 0 as Index;
   #busy = false;
   #nextPollAt = 0;
@@ -45,17 +45,17 @@ export class Pruner {
   }
 
   onEntryApplied(index: Index, bytes: number): void {
-    this.#lengths.add(index, bytes);
+    this.#sizeEstimator.add(index, bytes);
   }
 
   /** Estimates the bytes of the applied entries after `index`. Returns null if that is unknown. */
   bytesAfter(index: Index): number | null {
-    return this.#lengths.bytesAfter(index, this.#deps.log);
+    return this.#sizeEstimator.bytesAfter(index, this.#deps.log);
   }
 
   /** Resets the size estimates after applying has jumped to another index. */
   restart(): void {
-    this.#lengths = new LogSizeEstimator();
+    this.#sizeEstimator = new LogSizeEstimator();
     this.requestPoll();
   }
 
@@ -83,7 +83,7 @@ export class Pruner {
   #maxPrunableIndex(): Index {
     const { newest: anchor, oldestRetained } = this.#deps.kept;
     if (anchor === null || oldestRetained === null) return 0 as Index;
-    const kept = this.#lengths.indexBytesBefore(anchor.at.index, this.#keepBytes);
+    const kept = this.#sizeEstimator.indexBytesBefore(anchor.at.index, this.#keepBytes);
     return Math.min(kept, oldestRetained.at.index, this.#deps.context.applied().index) as Index;
   }
 
@@ -94,7 +94,7 @@ export class Pruner {
       // If the disk is full, a later `poll` retries.
       if (error === null) {
         this.#prunedThrough = through;
-        this.#lengths.forget(through);
+        this.#sizeEstimator.forget(through);
       } else if (error.code === 'STORAGE_FAILED') this.#deps.context.fail(error);
       this.#deps.context.wake();
     });
@@ -108,18 +108,18 @@ const MAX_SAMPLES = 1024;
 /** Estimates the bytes of log between applied entries, by sampling their offsets. */
 export class LogSizeEstimator {
   #samples: { readonly index: Index; readonly total: number }[] = [];
-  #total = 0;
-  #last = 0;
+  #totalBytes = 0;
+  #lastIndex = 0;
   #sampleGapBytes = SAMPLE_GAP_BYTES;
 
   add(index: Index, bytes: number): void {
     const last = this.#samples.at(-1);
-    if (last === undefined || this.#total - last.total >= this.#sampleGapBytes) {
-      this.#samples.push({ index: (index - 1) as Index, total: this.#total });
+    if (last === undefined || this.#totalBytes - last.total >= this.#sampleGapBytes) {
+      this.#samples.push({ index: (index - 1) as Index, total: this.#totalBytes });
       if (this.#samples.length > MAX_SAMPLES) this.#halveSamples();
     }
-    this.#total += bytes;
-    this.#last = index;
+    this.#totalBytes += bytes;
+    this.#lastIndex = index;
   }
 
   /** Returns the latest sampled index that is at least `bytes` before `index`, or 0. */
@@ -136,16 +136,16 @@ export class LogSizeEstimator {
    * started have no samples, so the rest of the log's size is divided evenly among them.
    */
   bytesAfter(index: Index, log: Pick<GroupLog, 'base' | 'bytes'>): number | null {
-    if (this.#last === 0 || index < log.base.index) return null;
-    if (index >= this.#last) return 0;
-    const start = { index: log.base.index, total: this.#total - log.bytes };
+    if (this.#lastIndex === 0 || index < log.base.index) return null;
+    if (index >= this.#lastIndex) return 0;
+    const start = { index: log.base.index, total: this.#totalBytes - log.bytes };
     const from = this.#samples.findLast((sample) => sample.index <= index) ?? start;
     const to = this.#samples.find((sample) => sample.index > index) ?? {
-      index: this.#last,
-      total: this.#total,
+      index: this.#lastIndex,
+      total: this.#totalBytes,
     };
     const entryBytes = (to.total - from.total) / (to.index - from.index);
-    return Math.max(0, Math.round(this.#total - from.total - (index - from.index) * entryBytes));
+    return Math.max(0, Math.round(this.#totalBytes - from.total - (index - from.index) * entryBytes));
   }
 
   /** Drops the samples before `index`. */

@@ -40,20 +40,20 @@ export class Quarantine {
   /** The log index of the last checkpoint counted. */
   #lastCountedIndex = 0 as Index;
   /** The error with which the node stops once it has tried to save its state, or null. */
-  #fatal: SmaltiError | null = null;
+  #fatalError: SmaltiError | null = null;
   #nextRequestAt = 0;
   #awaitsSave = false;
   #lastRefusal = '';
   #isUnreadable = false;
   /** The repair of an unreadable state. It is null if the state had diverged before, because only the peers can repair that. */
   #repair: DamageRepair | null = null;
-  #transfers = 0;
+  #transferAttempts = 0;
   /** How many reads in a row have failed without the node getting further. */
-  #failures = 0;
+  #readFailures = 0;
   /** The highest index that was applied when a read failed, or -1. */
-  #failedAt = -1;
+  #failedAtIndex = -1;
   /** After a paged state was repaired, calls are refused until this index is applied again, so that reads do not go back in time. */
-  #servesFrom: Index | null = null;
+  #servesFromIndex: Index | null = null;
 
   constructor(span: number, deps: QuarantineDeps) {
     this.#divergenceSpan = span;
@@ -80,7 +80,9 @@ export class Quarantine {
         `the state of this node has diverged again at ${showCursor(agreed.at)}, ${this.#agreedSinceDivergence} checkpoints after ` +
         "it was repaired, so the node stops; check that the state machine is deterministic, and test the node's " +
         'memory and disk';
-      this.#fatal = new SmaltiError('DIVERGED', text, { details: { at: agreed.at, root: agreed.root, own } });
+      this.#fatalError = new SmaltiError('DIVERGED', text, {
+        details: { at: agreed.at, root: agreed.root, own },
+      });
       if (this.#stopIfDue()) return;
     }
     this.#agreedSinceDivergence = 0;
@@ -98,10 +100,10 @@ export class Quarantine {
   /** Called when a view has failed to read a chunk, with `applied` as the last applied index. Further calls before the repair do nothing. */
   unreadable(at: Cursor, damage: SmaltiError, applied: Index, now: number): void {
     if (this.#isUnreadable) return;
-    const hasAdvanced = applied > this.#failedAt;
-    this.#failedAt = Math.max(this.#failedAt, applied);
-    this.#failures = hasAdvanced ? 0 : this.#failures + 1;
-    this.#servesFrom = Math.max(this.#servesFrom ?? 0, applied) as Index;
+    const hasAdvanced = applied > this.#failedAtIndex;
+    this.#failedAtIndex = Math.max(this.#failedAtIndex, applied);
+    this.#readFailures = hasAdvanced ? 0 : this.#readFailures + 1;
+    this.#servesFromIndex = Math.max(this.#servesFromIndex ?? 0, applied) as Index;
     this.#beginRepair(at, damage, now);
   }
 
@@ -118,7 +120,7 @@ export class Quarantine {
     this.#isUnreadable = true;
     if (this.#reason !== null) return;
     let hasAdvised = false;
-    this.#repair = new DamageRepair(this.#deps.repair, now, this.#failures, (isImpossible) => {
+    this.#repair = new DamageRepair(this.#deps.repair, now, this.#readFailures, (isImpossible) => {
       if (isImpossible && !hasAdvised) this.#adviseIfAlone(at, damage);
       hasAdvised ||= isImpossible;
       this.#deps.context.wake();
@@ -146,8 +148,9 @@ export class Quarantine {
   #mustStepDown(): boolean {
     const { consensus } = this.#deps.context;
     const { configuration, leads } = consensus;
-    this.#transfers = leads ? this.#transfers + 1 : 0;
-    if (votersOf(configuration).length > 1) return this.#isUnreadable && this.#transfers > MAX_TRANSFERS;
+    this.#transferAttempts = leads ? this.#transferAttempts + 1 : 0;
+    if (votersOf(configuration).length > 1)
+      return this.#isUnreadable && this.#transferAttempts > MAX_TRANSFERS;
     return (
       leads && configuration.learners.some((learner) => consensus.peerOf(keyOf(learner))?.responsive === true)
     );
@@ -156,8 +159,8 @@ export class Quarantine {
   /** A failed save does not delay the stop: the checkpoint stays in the store, and the next start saves it. */
   #stopIfDue(): boolean {
     const { unsaved, context } = this.#deps;
-    if (this.#fatal === null || !(unsaved.isEmpty || unsaved.isFailing)) return false;
-    context.fail(this.#fatal);
+    if (this.#fatalError === null || !(unsaved.isEmpty || unsaved.isFailing)) return false;
+    context.fail(this.#fatalError);
     return true;
   }
 
@@ -175,14 +178,14 @@ export class Quarantine {
     if (this.#agreedSinceDivergence !== null && !this.#isUnreadable) this.#agreedSinceDivergence = 0;
     this.#isUnreadable = false;
     this.#repair = null;
-    if (this.#servesFrom === null) this.#deps.enter(null);
+    if (this.#servesFromIndex === null) this.#deps.enter(null);
   }
 
   #serveIfReplayed(): void {
-    if (this.#servesFrom === null) return;
+    if (this.#servesFromIndex === null) return;
     const applied = this.#deps.context.applied().index;
-    if (/* mark: serves-from */ applied < this.#servesFrom) return;
-    this.#servesFrom = null;
+    if (/* mark: serves-from */ applied < this.#servesFromIndex) return;
+    this.#servesFromIndex = null;
     this.#deps.enter(null);
   }
 

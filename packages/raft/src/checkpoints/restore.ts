@@ -20,12 +20,12 @@ import { discardState } from '../machine/machine-calls.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import {
   canReplayFromStart,
-  genesisEntrySteps,
   isDamage,
   isUnsupported,
   type LoadDeps,
   type LoadedCheckpoint,
   loadSteps,
+  readGenesisEntry,
 } from './load.ts';
 import { findSupportedCheckpoint } from './supported-checkpoint.ts';
 
@@ -112,30 +112,30 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
     } catch (error) {
       if (damage !== null && isUnsupported(error)) break;
       const later =
-        damage === null && isUnsupported(error) ? yield* needsLaterState(deps, anchor.at.index) : null;
+        damage === null && isUnsupported(error) ? yield* handleDroppedVersion(deps, anchor.at.index) : null;
       if (later !== null) return later;
       if (!isDamage(error)) throw error;
       deps.note(`${error.message}; ignoring it`);
       damage ??= error;
     }
   }
-  return yield* withoutCheckpoint(deps, damage);
+  return yield* restoreWithoutCheckpoint(deps, damage);
 }
 
-function* withoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
+function* restoreWithoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
   const { log, machine } = deps;
   if (log.base.index > 0) return yield* restoreWithoutState(deps, damage);
   const genesisEntry = versionsOf(machine).oldest > 1 ? storedGenesisEntry(deps) : null;
   if (genesisEntry === null || canReplayFromStart(machine, genesisEntry)) return { type: 'log' };
   if (damage !== null) return yield* restoreWithoutState(deps, damage);
-  return (yield* needsLaterState(deps, log.base.index)) ?? { type: 'log' };
+  return (yield* handleDroppedVersion(deps, log.base.index)) ?? { type: 'log' };
 }
 
 /**
  * Handles a state at `index` whose machine version is dropped. A store hides a checkpoint whose manifest is damaged, so only the log
  * shows whether the peers have a later one. Returns null if they have none, or if this node could not install it.
  */
-function* needsLaterState(deps: RestoreDeps, index: Index): Steps<Restored | null> {
+function* handleDroppedVersion(deps: RestoreDeps, index: Index): Steps<Restored | null> {
   if (deps.store.durable === false || isOnlyMember(deps.self, deps.log)) return null;
   const anchor = yield* findSupportedCheckpoint(deps.log, index, versionsOf(deps.machine));
   const genesisEntry = anchor === null ? null : storedGenesisEntry(deps);
@@ -240,7 +240,7 @@ function isOnlyMember(self: PeerId, { configurations, hardState }: GroupLog): bo
 function* findGenesisEntry(deps: RestoreDeps, manifests: readonly Manifest[]): Steps<GenesisEntry | null> {
   for (const manifest of manifests) {
     try {
-      return yield* genesisEntrySteps(createReader(deps, anchorOf(manifest)));
+      return yield* readGenesisEntry(createReader(deps, anchorOf(manifest)));
     } catch (error) {
       if (!isDamage(error)) throw error;
     }

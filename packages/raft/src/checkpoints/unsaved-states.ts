@@ -4,7 +4,7 @@ import type { DivergedStateSaver } from '../api/checkpoints.ts';
 /** The delay before a failed save is retried, in milliseconds. */
 const RETRY_MS = 5_000;
 
-interface Unsaved {
+interface UnsavedCheckpoint {
   readonly manifest: Manifest;
   /** Protects the chunks, since the store does not always have a manifest for them. */
   readonly lease: SnapshotLease;
@@ -19,18 +19,18 @@ export class UnsavedStates {
   readonly #saver: DivergedStateSaver | null;
   readonly #store: Pick<SnapshotStore, 'lease'>;
   /** Called after each attempt to save. */
-  readonly #attempted: () => void;
-  readonly #closing = new AbortController();
-  #queue: Unsaved[] = [];
+  readonly #onSaveAttempted: () => void;
+  readonly #abortOnClose = new AbortController();
+  #queue: UnsavedCheckpoint[] = [];
   /** The root hash of the last checkpoint that was saved. Its manifest stays in the store for a moment longer. */
-  #saved: ChunkName | null = null;
+  #lastSavedRoot: ChunkName | null = null;
   #isBusy = false;
   #retryAt = 0;
 
   constructor(saver: DivergedStateSaver | null, store: Pick<SnapshotStore, 'lease'>, attempted: () => void) {
     this.#saver = saver;
     this.#store = store;
-    this.#attempted = attempted;
+    this.#onSaveAttempted = attempted;
   }
 
   get isEmpty(): boolean {
@@ -48,8 +48,8 @@ export class UnsavedStates {
 
   /** Queues a checkpoint whose chunks are in the store. Saving starts at the next `poll`. */
   add(manifest: Manifest): void {
-    if (this.#saver === null || this.#closing.signal.aborted) return;
-    if (this.has(manifest) || manifest.root === this.#saved) return;
+    if (this.#saver === null || this.#abortOnClose.signal.aborted) return;
+    if (this.has(manifest) || manifest.root === this.#lastSavedRoot) return;
     const lease = this.#store.lease(manifest.root, Number.MAX_SAFE_INTEGER);
     this.#queue.push({ manifest, lease, hasFailed: false });
   }
@@ -65,23 +65,23 @@ export class UnsavedStates {
   }
 
   close(): void {
-    this.#closing.abort();
+    this.#abortOnClose.abort();
     for (const { lease } of this.#queue) lease.release();
     this.#queue = [];
   }
 
-  async #save(next: Unsaved): Promise<void> {
-    const { signal } = this.#closing;
+  async #save(next: UnsavedCheckpoint): Promise<void> {
+    const { signal } = this.#abortOnClose;
     this.#isBusy = true;
     try {
       await this.#saver?.save(next.manifest, signal);
-      this.#saved = next.manifest.root;
+      this.#lastSavedRoot = next.manifest.root;
       this.#queue.shift()?.lease.release();
     } catch {
       // The saver reports the reason in its alarm.
       next.hasFailed = true;
     }
     this.#isBusy = false;
-    if (!signal.aborted) this.#attempted();
+    if (!signal.aborted) this.#onSaveAttempted();
   }
 }

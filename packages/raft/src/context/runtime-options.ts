@@ -13,7 +13,7 @@ import type {
   Transport,
 } from '@smalti/core';
 import type { AuditCallback } from '../api/admin-operations.ts';
-import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
+import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { MembershipPolicy } from '../api/membership-policy.ts';
 import type { Platform, Timing } from '../api/options.ts';
@@ -75,7 +75,7 @@ export interface RuntimeOptions {
   readonly leaseMs: number;
   readonly limits: GroupLimits;
   /** Null if this node keeps no checkpoints of the group. */
-  readonly checkpoints: CheckedCheckpoints | null;
+  readonly checkpoints: ResolvedCheckpointOptions | null;
   /** Stops the node. */
   readonly onFault: (error: SmaltiError) => void;
 }

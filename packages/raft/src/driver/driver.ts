@@ -38,7 +38,7 @@ const MAX_IDLE_TIMEOUTS = 4;
 const DISK_PROBE_INTERVAL_MS = 1_000;
 const DISK_PROBE_BYTES = 64 * 1024;
 
-const STOPPED = 'the node has stopped';
+const STOPPED_REASON = 'the node has stopped';
 
 /** An event of a sync session. */
 export type SyncSessionEvent = Extract<
@@ -102,17 +102,17 @@ export class Driver implements Consensus {
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
   /** Probes a full disk for free space. */
-  readonly #diskProbe: Retry;
-  #proposing = 0;
+  readonly #diskProbeTimer: Retry;
+  #proposalWrites = 0;
   #pendingWrites = 0;
   #finishedWrites = 0;
   /** True if the current timer tick has had no effect except extending the keepalives. */
   #isIdleTick = false;
   /** The engine's answer to the request in the current step. */
-  #answer: unknown = null;
+  #stepAnswer: unknown = null;
   /** The callback for the current step's log reset, called once the reset is durable. */
-  #resetDone: StoreCallback | null = null;
-  #last: Cursor;
+  #onResetDurable: StoreCallback | null = null;
+  #lastCursor: Cursor;
   #closed = false;
 
   constructor(
@@ -126,8 +126,8 @@ export class Driver implements Consensus {
     this.#log = log;
     this.#clock = clock;
     this.#port = port;
-    this.#last = log.last;
-    this.#diskProbe = new Retry(clock, DISK_PROBE_INTERVAL_MS, () => {
+    this.#lastCursor = log.last;
+    this.#diskProbeTimer = new Retry(clock, DISK_PROBE_INTERVAL_MS, () => {
       log.probe(DISK_PROBE_BYTES, (error) => this.#onDiskProbed(error));
     });
     const keepaliveOf = (peer: MemberKey): BondPulse | null => port.keepaliveOf(peer);
@@ -222,7 +222,7 @@ export class Driver implements Consensus {
 
   /** True while a batch proposed on this node is being written. */
   get proposing(): boolean {
-    return this.#proposing > 0;
+    return this.#proposalWrites > 0;
   }
 
   /** The number of writes to the log that have not ended. */
@@ -260,12 +260,12 @@ export class Driver implements Consensus {
         this.#stepEngine({ type: 'keepalive', peer, at });
       this.#stepEngine(input);
       const { last } = this.#engine;
-      if (last.index !== this.#last.index || last.term !== this.#last.term) {
-        this.#last = last;
+      if (last.index !== this.#lastCursor.index || last.term !== this.#lastCursor.term) {
+        this.#lastCursor = last;
         this.#port.emit({ type: 'end', at: last });
       }
     } catch (error) {
-      this.#fault(error);
+      this.#stopWithError(error);
     }
   }
 
@@ -304,10 +304,10 @@ export class Driver implements Consensus {
 
   /** @param stopped the answer to return if the node has stopped. */
   #stepForAnswer<Answer>(input: Input, stopped: Answer): Answer {
-    this.#answer = stopped;
+    this.#stepAnswer = stopped;
     this.step(input);
-    const answer = this.#answer as Answer;
-    this.#answer = null;
+    const answer = this.#stepAnswer as Answer;
+    this.#stepAnswer = null;
     return answer;
   }
 
@@ -336,7 +336,7 @@ export class Driver implements Consensus {
 
   /** Passes a sync session's request to the engine. Returns the reason for a refusal, or null. */
   submitSessionRequest(request: SyncSessionRequest): string | null {
-    return this.#stepForAnswer<string | null>(request, STOPPED);
+    return this.#stepForAnswer<string | null>(request, STOPPED_REASON);
   }
 
   /** Sets the newest agreed checkpoint on this node's disk, which a leader announces to lagging followers. */
@@ -351,14 +351,14 @@ export class Driver implements Consensus {
   prune(through: Index, done: StoreCallback): void {
     this.step({ type: 'prune', through });
     this.#log.prunePrefix(this.#engine.base.index, (error) => {
-      if (error !== null && error.code !== 'STORAGE_FULL') this.#fault(error);
+      if (error !== null && error.code !== 'STORAGE_FULL') this.#stopWithError(error);
       done(error);
     });
   }
 
   /** Returns why the sync session may not install the checkpoint, or null. */
   mayInstall(epoch: number, anchor: Anchor): string | null {
-    return this.#closed ? STOPPED : this.#engine.mayInstall(epoch, anchor);
+    return this.#closed ? STOPPED_REASON : this.#engine.mayInstall(epoch, anchor);
   }
 
   /**
@@ -375,7 +375,7 @@ export class Driver implements Consensus {
     stamp: number,
     done: StoreCallback,
   ): string | null {
-    this.#resetDone = done;
+    this.#onResetDurable = done;
     const refusal = this.submitSessionRequest({
       type: 'session-install',
       epoch,
@@ -383,7 +383,7 @@ export class Driver implements Consensus {
       configuration,
       stamp,
     });
-    this.#resetDone = null;
+    this.#onResetDurable = null;
     return refusal;
   }
 
@@ -394,11 +394,11 @@ export class Driver implements Consensus {
 
   change(changes: readonly ConfigurationChange[], force: boolean, asOf?: Index): ChangeRefusal | Index {
     const input = { type: 'change', changes, force, ...(asOf === undefined ? {} : { asOf }) } as const;
-    return this.#stepForAnswer<ChangeRefusal | Index>(input, { reason: 'not-leader', text: STOPPED });
+    return this.#stepForAnswer<ChangeRefusal | Index>(input, { reason: 'not-leader', text: STOPPED_REASON });
   }
 
   transfer(to: string | null): string | null {
-    return this.#stepForAnswer<string | null>({ type: 'transfer', to }, STOPPED);
+    return this.#stepForAnswer<string | null>({ type: 'transfer', to }, STOPPED_REASON);
   }
 
   /** Sets the timer for the engine's next deadline. Called at the end of each event loop turn. */
@@ -423,7 +423,7 @@ export class Driver implements Consensus {
     this.#closed = true;
     this.#keepalives.end();
     this.#timer?.cancel();
-    this.#diskProbe.close();
+    this.#diskProbeTimer.close();
   }
 
   #runEffect(effect: Exclude<Effect, { type: 'quiesce' }>): void {
@@ -438,24 +438,24 @@ export class Driver implements Consensus {
         this.#port.send(effect.to, this.#withSendTime(effect.message));
         return;
       case 'proposed':
-        this.#answer = effect.entries;
+        this.#stepAnswer = effect.entries;
         return;
       case 'stamp':
-        this.#answer = effect.stamp;
+        this.#stepAnswer = effect.stamp;
         return;
       case 'refused':
-        this.#answer = null;
+        this.#stepAnswer = null;
         return;
       case 'session-answer':
       case 'transfer-answer':
-        this.#answer = effect.refusal;
+        this.#stepAnswer = effect.refusal;
         return;
       case 'change-answer':
-        this.#answer = effect.answer;
+        this.#stepAnswer = effect.answer;
         return;
       case 'read-log':
         this.#log.read(effect.first, effect.last, effect.maxBytes, (error, entries) => {
-          if (error !== null && error.code !== 'STORAGE_RANGE') this.#fault(error);
+          if (error !== null && error.code !== 'STORAGE_RANGE') this.#stopWithError(error);
           this.step({ type: 'log-read', ticket: effect.ticket, entries: error === null ? entries : null });
           this.#port.wake();
         });
@@ -477,7 +477,7 @@ export class Driver implements Consensus {
     const proposal = entries.length > 0 && this.leads;
     if (truncateFrom !== null) this.#reportTruncation((truncateFrom - 1) as Index);
     if (entries.length > 0) this.#port.emit({ type: 'written', entries });
-    if (proposal) this.#proposing += 1;
+    if (proposal) this.#proposalWrites += 1;
     const write: LogWrite = {
       ...(truncateFrom === null ? {} : { truncateFrom }),
       ...(entries.length === 0 ? {} : { entries }),
@@ -485,14 +485,14 @@ export class Driver implements Consensus {
     };
     this.#pendingWrites += 1;
     this.#log.write(write, (error) => {
-      if (proposal) this.#proposing -= 1;
+      if (proposal) this.#proposalWrites -= 1;
       this.#onWriteEnded(seq, error);
     });
   }
 
   #resetLog(effect: Extract<Effect, { type: 'reset' }>): void {
     const { seq, cursor, hardState, configuration } = effect;
-    const done = this.#resetDone;
+    const done = this.#onResetDurable;
     this.#pendingWrites += 1;
     this.#log.resetTo(cursor, hardState, configuration, (error) => {
       this.#onWriteEnded(seq, error);
@@ -505,7 +505,7 @@ export class Driver implements Consensus {
     if (error === null) this.#finishedWrites += 1;
     if (error === null) this.step({ type: 'persisted', seq });
     else if (error.code === 'STORAGE_FULL') this.#onDiskFull(seq);
-    else this.#fault(error);
+    else this.#stopWithError(error);
     this.#port.wake();
   }
 
@@ -513,27 +513,27 @@ export class Driver implements Consensus {
   #reportTruncation(index: Index): void {
     const term = this.#engine.termAt(index);
     if (term === undefined) return;
-    this.#last = { index, term };
-    this.#port.emit({ type: 'end', at: this.#last });
+    this.#lastCursor = { index, term };
+    this.#port.emit({ type: 'end', at: this.#lastCursor });
   }
 
   #onDiskFull(seq: number): void {
     this.step({ type: 'disk-full', seq, shape: readLogMetadata(this.#log) });
-    this.#diskProbe.schedule();
+    this.#diskProbeTimer.schedule();
   }
 
   #onDiskProbed(error: SmaltiError | null): void {
     if (this.#closed) return;
     if (error?.code === 'STORAGE_FULL') {
-      this.#diskProbe.schedule();
+      this.#diskProbeTimer.schedule();
       return;
     }
-    if (error !== null) this.#fault(error);
+    if (error !== null) this.#stopWithError(error);
     else this.step({ type: 'space-back' });
     this.#port.wake();
   }
 
-  #fault(error: unknown): void {
+  #stopWithError(error: unknown): void {
     if (this.#closed) return;
     this.close();
     if (error instanceof SmaltiError) {

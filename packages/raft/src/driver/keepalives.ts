@@ -24,11 +24,11 @@ const NO_ARRIVALS: readonly KeepaliveArrival[] = [];
 export class Keepalives {
   readonly #clock: Clock;
   readonly #intervalMs: number;
-  readonly #grainMs: number;
+  readonly #timerGrainMs: number;
   readonly #confirmMs: number;
   readonly #keepaliveOf: (peer: MemberKey) => BondPulse | null;
-  readonly #followers = new Map<MemberKey, QuiescentLink>();
-  #following: { readonly leader: MemberKey; readonly link: QuiescentLink } | null = null;
+  readonly #followerLinks = new Map<MemberKey, QuiescentLink>();
+  #leaderLink: { readonly leader: MemberKey; readonly link: QuiescentLink } | null = null;
 
   /**
    * @param everyMs the interval between keepalives.
@@ -42,7 +42,7 @@ export class Keepalives {
   ) {
     this.#clock = clock;
     this.#intervalMs = everyMs;
-    this.#grainMs = everyMs * TIMER_GRAIN_SHARE;
+    this.#timerGrainMs = everyMs * TIMER_GRAIN_SHARE;
     this.#confirmMs = confirmMs;
     this.#keepaliveOf = keepaliveOf;
   }
@@ -52,8 +52,8 @@ export class Keepalives {
     const keepalive = this.#keepaliveOf(to);
     if (keepalive === null) return;
     const now = this.#clock.now();
-    if (this.#followers.get(to)?.keepalive !== keepalive)
-      this.#followers.set(to, { keepalive, reportedAt: now });
+    if (this.#followerLinks.get(to)?.keepalive !== keepalive)
+      this.#followerLinks.set(to, { keepalive, reportedAt: now });
     keepalive.beat(this.#intervalMs, now + forMs);
   }
 
@@ -62,16 +62,16 @@ export class Keepalives {
     const keepalive = this.#keepaliveOf(under);
     if (keepalive === null) return;
     const now = this.#clock.now();
-    this.#following = { leader: under, link: { keepalive, reportedAt: now } };
+    this.#leaderLink = { leader: under, link: { keepalive, reportedAt: now } };
     keepalive.confirm(now + this.#confirmMs);
   }
 
   /** Ends the quiescence after a change of role, term or leader, or when the group ends. */
   end(): void {
-    for (const { keepalive } of this.#followers.values()) keepalive.still();
-    this.#followers.clear();
-    this.#following?.link.keepalive.object();
-    this.#following = null;
+    for (const { keepalive } of this.#followerLinks.values()) keepalive.still();
+    this.#followerLinks.clear();
+    this.#leaderLink?.link.keepalive.object();
+    this.#leaderLink = null;
   }
 
   /**
@@ -79,25 +79,25 @@ export class Keepalives {
    * wake together: waking the process costs more than the check itself. A deadline before the next keepalive is left as it is.
    */
   wakeTime(dueMs: number): number {
-    if (this.#following === null && this.#followers.size === 0) return dueMs;
+    if (this.#leaderLink === null && this.#followerLinks.size === 0) return dueMs;
     if (dueMs < this.#clock.now() + this.#intervalMs) return dueMs;
     // Floating-point rounding could give a time before the deadline, and the timer would then fire in an endless loop.
-    return Math.max(dueMs, Math.ceil(dueMs / this.#grainMs) * this.#grainMs);
+    return Math.max(dueMs, Math.ceil(dueMs / this.#timerGrainMs) * this.#timerGrainMs);
   }
 
   /** Returns the keepalives and confirmations that have arrived since the last call. */
   takeArrivals(): readonly KeepaliveArrival[] {
-    if (this.#following !== null) {
-      const { leader, link } = this.#following;
+    if (this.#leaderLink !== null) {
+      const { leader, link } = this.#leaderLink;
       const { heardAt } = link.keepalive;
       if (heardAt <= link.reportedAt) return NO_ARRIVALS;
       link.reportedAt = heardAt;
       link.keepalive.confirm(this.#clock.now() + this.#confirmMs);
       return [{ peer: leader, at: heardAt }];
     }
-    if (this.#followers.size === 0) return NO_ARRIVALS;
+    if (this.#followerLinks.size === 0) return NO_ARRIVALS;
     let arrivals: KeepaliveArrival[] | null = null;
-    this.#followers.forEach((link, peer) => {
+    this.#followerLinks.forEach((link, peer) => {
       const { answeredAt } = link.keepalive;
       if (answeredAt <= link.reportedAt) return;
       link.reportedAt = answeredAt;

@@ -9,7 +9,7 @@ import {
   suspend,
 } from './elections/election.ts';
 import { handleRollback } from './elections/rollback.ts';
-import { checkDisk, checkEventLoop, timeRound, timeWrite } from './elections/slow-leader.ts';
+import { checkDiskSpeed, checkEventLoop, timeRound, timeWrite } from './elections/slow-leader.ts';
 import { beginTransfer, expireTransfer } from './elections/transfer.ts';
 import { receive } from './inbox.ts';
 import type { Effect, EngineRole, Input, LogMetadata, ProposalPosition } from './io.ts';
@@ -25,16 +25,16 @@ import {
 import { expireReads, handleRead, replyTimeoutMs, startRound } from './reads/reads.ts';
 import { advanceCommit, followCommit } from './replication/commit.ts';
 import { acknowledge } from './replication/follower.ts';
-import { makeEager } from './replication/observers.ts';
+import { suspendDelays } from './replication/observers.ts';
 import { handleKeepaliveRejection, recordKeepalive } from './replication/quiescence.ts';
 import {
   broadcastAppends,
   broadcastCommit,
   broadcastHeartbeats,
   handleLogRead,
+  handlePeerBonded,
+  handlePeerUnbonded,
   heartbeatOrQuiesce,
-  peerBonded,
-  peerUnbonded,
   serveObservers,
 } from './replication/replication.ts';
 import { handleBytesArriving } from './replication/slow-links.ts';
@@ -49,10 +49,10 @@ import {
 import { quorumValue } from './state/quorum.ts';
 import type { StalenessBound } from './state/substates.ts';
 import { prune, recordAnchor } from './sync-session/anchors.ts';
-import { beginRepair, endRepair, install, mayInstall } from './sync-session/install.ts';
+import { beginRepair, endRepair, install, installRefusal } from './sync-session/install.ts';
 import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
 import { dueCalendarLead } from './time/calendar.ts';
-import { clockJumped, groupTime, isAgreed, knowsTime } from './time/group-time.ts';
+import { clockJumped, groupTime, knowsTime, votersSendClocks } from './time/group-time.ts';
 import { noteLastStamp } from './time/time-jumps.ts';
 import { createEngineView, createSessionView, type EngineView, type SessionView } from './view.ts';
 
@@ -195,7 +195,7 @@ export class Engine {
 
   /** Returns why the sync session may not install the checkpoint now, or null. */
   mayInstall(epoch: number, anchor: Anchor): string | null {
-    return mayInstall(this.#core, epoch, anchor);
+    return installRefusal(this.#core, epoch, anchor);
   }
 
   /** Returns group time for the given clock readings. On a follower it is an estimate. */
@@ -215,7 +215,7 @@ export class Engine {
 
   /** Leader only: true if group time does not depend on this node's clock alone, and so may be announced. */
   get agreesOnTime(): boolean {
-    return isAgreed(this.#core);
+    return votersSendClocks(this.#core);
   }
 
   termAt(index: Index): Term | undefined {
@@ -233,17 +233,17 @@ export class Engine {
       case 'tick':
         return;
       case 'turn-end':
-        this.#turnEnd();
+        this.#onTurnEnd();
         return;
       case 'message':
         receive(core, input.from, input.message);
         return;
       case 'propose':
-        if (core.role !== 'leader' || core.transfer !== null || isPast(core, input.position)) {
+        if (core.role !== 'leader' || core.transfer !== null || isStalePosition(core, input.position)) {
           core.effects.push({ type: 'refused' });
           return;
         }
-        for (const writer of input.writers ?? []) makeEager(core, writer);
+        for (const writer of input.writers ?? []) suspendDelays(core, writer);
         this.#propose(input.drafts, input.position?.stamp);
         return;
       case 'stamp':
@@ -256,7 +256,7 @@ export class Engine {
         if (completeWrite(core, input.seq)) this.#onWriteDurable();
         return;
       case 'disk-full':
-        this.#diskFull(input.seq, input.shape);
+        this.#onDiskFull(input.seq, input.shape);
         return;
       case 'space-back':
         if (core.disk.full) emitLogLine(core, 'info', 'the disk has free space again');
@@ -271,10 +271,10 @@ export class Engine {
         handleBytesArriving(core, input.peer);
         return;
       case 'bonded':
-        peerBonded(core, input.peer, input.boot, input.hasKeepalives);
+        handlePeerBonded(core, input.peer, input.boot, input.hasKeepalives);
         return;
       case 'unbonded':
-        peerUnbonded(core, input.peer, input.departed);
+        handlePeerUnbonded(core, input.peer, input.departed);
         return;
       case 'session-append':
         this.#answerSession(appendCommitted(core, input.epoch, input.entries));
@@ -380,10 +380,10 @@ export class Engine {
     countOwnVote(core);
     if (core.role === 'leader') advanceCommit(core);
     else followCommit(core);
-    if (core.role === 'leader') checkDisk(core);
+    if (core.role === 'leader') checkDiskSpeed(core);
   }
 
-  #diskFull(seq: number, shape: LogMetadata): void {
+  #onDiskFull(seq: number, shape: LogMetadata): void {
     const core = this.#core;
     const led = core.role === 'leader';
     if (!discardPendingWrites(core, seq, shape)) return;
@@ -401,7 +401,7 @@ export class Engine {
     core.effects.push({ type: 'configuration', configuration, index, committed });
   }
 
-  #turnEnd(): void {
+  #onTurnEnd(): void {
     const core = this.#core;
     if (core.role !== 'leader') return;
     if (core.now >= core.observersAt) serveObservers(core);
@@ -459,6 +459,6 @@ export class Engine {
   }
 }
 
-function isPast({ log, lastStamp }: Core, position: ProposalPosition | undefined): boolean {
+function isStalePosition({ log, lastStamp }: Core, position: ProposalPosition | undefined): boolean {
   return position !== undefined && (position.after !== log.last.index || position.stamp < lastStamp);
 }

@@ -33,7 +33,7 @@ export function checkedHooks<Command, Query, Result>(
     preparer: preparer && checkedPreparer(preparer, report),
     policy: policy && checkedPolicy(policy, report),
     checkJoiner,
-    ordered: ordered ? neverThrowing(ordered, (error) => report('ordered', error)) : null,
+    ordered: ordered ? catchCallbackErrors(ordered, (error) => report('ordered', error)) : null,
     bootstrapWarning,
   };
 }
@@ -79,7 +79,7 @@ function isChange(change: MemberChange | undefined): boolean {
   return isAddress(address) && ['normal', 'reluctant', 'observer'].includes(preference);
 }
 
-function neverThrowing<T>(
+function catchCallbackErrors<T>(
   callback: (value: T) => unknown,
   failed: (error: unknown) => void,
 ): (value: T) => void {

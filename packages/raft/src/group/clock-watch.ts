@@ -7,28 +7,29 @@ const CHECK_INTERVAL_MS = 1_000;
 
 /** Logs once when this node's wall clock moves far from the group's calendar time, and once when they agree again. */
 export class ClockWatch {
-  readonly #note: (level: 'info' | 'warn', text: string) => void;
+  readonly #log: (level: 'info' | 'warn', text: string) => void;
   #isSkewed = false;
-  #leadMs = 0;
-  #nextAt = Number.NEGATIVE_INFINITY;
+  #calendarLeadMs = 0;
+  #nextCheckAt = Number.NEGATIVE_INFINITY;
 
   constructor(note: (level: 'info' | 'warn', text: string) => void) {
-    this.#note = note;
+    this.#log = note;
   }
 
   /** Called at the end of each event loop turn, with the monotonic time. */
   check(now: number, clock: () => ClockStatus): void {
-    if (now < this.#nextAt) return;
-    this.#nextAt = now + CHECK_INTERVAL_MS;
+    if (now < this.#nextCheckAt) return;
+    this.#nextCheckAt = now + CHECK_INTERVAL_MS;
     const { aheadMs, leadMs = 0 } = clock();
     if (aheadMs === null) return;
-    if (leadMs - this.#leadMs >= CLOCK_SKEW_THRESHOLD_MS) this.#note('info', describeCalendarLead(leadMs));
-    this.#leadMs = leadMs;
+    if (leadMs - this.#calendarLeadMs >= CLOCK_SKEW_THRESHOLD_MS)
+      this.#log('info', describeCalendarLead(leadMs));
+    this.#calendarLeadMs = leadMs;
     const far = Math.abs(aheadMs) >= CLOCK_SKEW_THRESHOLD_MS;
     if (far === this.#isSkewed) return;
     this.#isSkewed = far;
-    if (far) this.#note('warn', describeSkew(aheadMs));
-    else this.#note('info', "this node's clock agrees with the group's calendar time again");
+    if (far) this.#log('warn', describeSkew(aheadMs));
+    else this.#log('info', "this node's clock agrees with the group's calendar time again");
   }
 }
 

@@ -18,7 +18,7 @@ import {
   toClientSessionId,
 } from '@smalti/core/client-session';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
-import { callError, errorWithCause, indexPassed } from '../api/errors.ts';
+import { callError, errorWithCause, indexPassedError } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
 import type { CommandOutcome, Group, GroupHandle, SessionOptions } from '../api/group.ts';
 import type { Members } from '../api/members.ts';
@@ -192,7 +192,7 @@ export class GroupFacade<Command, Query, Result>
           runtime.machine.checkReads();
         }
       };
-      if (now.index > wanted) throw indexPassed(wanted, now);
+      if (now.index > wanted) throw indexPassedError(wanted, now);
       if (now.index === wanted) return resolveImmediately(resolve, readAt(now));
       const unwatch = runtime.watches.add(wanted, {
         reached: (at) => {
@@ -202,7 +202,7 @@ export class GroupFacade<Command, Query, Result>
             reject(error);
           }
         },
-        skipped: (at) => reject(indexPassed(wanted, at)),
+        skipped: (at) => reject(indexPassedError(wanted, at)),
       });
       const unlisten = runtime.events.listen((event) => {
         if (event.type === 'machine-failed') reject(event.error);

@@ -13,9 +13,9 @@ const MIN_HELLO_PROTOCOL = 2;
 export class HelloExchange {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
   readonly #ownFields: () => Pick<Greeting, 'founders' | 'ephemeral'>;
-  readonly #generations: Pick<GenerationExchange, 'helloFields'>;
+  readonly #generationExchange: Pick<GenerationExchange, 'helloFields'>;
   readonly #machineSignature: string;
-  readonly #received = new WeakMap<Bond, Greeting>();
+  readonly #receivedHellos = new WeakMap<Bond, Greeting>();
 
   /**
    * @param own returns the fields that describe this node.
@@ -28,7 +28,7 @@ export class HelloExchange {
     machine: string,
   ) {
     this.#machineSignature = machine;
-    this.#generations = generations;
+    this.#generationExchange = generations;
     this.#wire = wire;
     this.#ownFields = own;
   }
@@ -38,7 +38,7 @@ export class HelloExchange {
     if (bond.protocol < MIN_HELLO_PROTOCOL) return false;
     const hello = {
       type: 'greeting',
-      ...this.#generations.helloFields(bond),
+      ...this.#generationExchange.helloFields(bond),
       ...this.#ownFields(),
       machine: this.#machineSignature,
     } as const;
@@ -52,7 +52,7 @@ export class HelloExchange {
    * closed.
    */
   received(bond: Bond, hello: Greeting): boolean {
-    if (this.#received.has(bond)) return false;
+    if (this.#receivedHellos.has(bond)) return false;
     // Compare the state machines explicitly. The derived group id includes the machine's signature, but the `group` option overrides
     // that id.
     const { machine = this.#machineSignature } = hello;
@@ -63,21 +63,21 @@ export class HelloExchange {
       );
       return false;
     }
-    this.#received.set(bond, hello);
+    this.#receivedHellos.set(bond, hello);
     return true;
   }
 
   /** Returns true if the peer has sent its hello message, or never will. */
   isComplete(bond: Bond): boolean {
-    return bond.protocol < MIN_HELLO_PROTOCOL || this.#received.has(bond);
+    return bond.protocol < MIN_HELLO_PROTOCOL || this.#receivedHellos.has(bond);
   }
 
   isEphemeral(bond: Bond): boolean {
-    return this.#received.get(bond)?.ephemeral ?? false;
+    return this.#receivedHellos.get(bond)?.ephemeral ?? false;
   }
 
   /** Returns the initial members that the peer lists, or null if it does not report them. */
   initialMembersListedBy(bond: Bond): readonly string[] | null {
-    return this.#received.get(bond)?.founders ?? null;
+    return this.#receivedHellos.get(bond)?.founders ?? null;
   }
 }

@@ -1,12 +1,12 @@
 import type { Bond, BondEvents, Lane, Refusal } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
-import { startedTwice } from '../api/errors.ts';
+import { startedTwiceError } from '../api/errors.ts';
 import { bondedInput, keyOfBond } from '../peers/bonds.ts';
 import { toEngineMessage } from '../peers/peer-wire.ts';
 import type { GroupComponents } from './components.ts';
 
 /** The messages that only an initialized node can process. */
-type MemberBody = Exclude<
+type ReplicaMessage = Exclude<
   GroupMessage,
   {
     type:
@@ -86,7 +86,7 @@ export class MessageRouter implements BondEvents {
     this.#group.syncChannels.forBond(bond).close();
     // `ALREADY_BONDED` is harmless if this node has another connection to the peer. Otherwise the peer has rejected this process.
     if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)
-      this.#group.fail(startedTwice(bond.peer.id, reason.detail));
+      this.#group.fail(startedTwiceError(bond.peer.id, reason.detail));
     if (!was) return;
     const { id: peer, incarnation } = bond.peer;
     const { code, detail } = reason;
@@ -150,7 +150,7 @@ export class MessageRouter implements BondEvents {
     }
   }
 
-  #dispatch(bond: Bond, body: MemberBody): void {
+  #dispatch(bond: Bond, body: ReplicaMessage): void {
     const { bonds, forwarding, proposals, membership, wire, sync, syncChannels, replica } = this.#group;
     const from = keyOfBond(bond);
     if (body.type === 'forward') {

@@ -39,10 +39,10 @@ type HasCounterChanged = (counter: keyof typeof NO_PROGRESS) => boolean;
  */
 export class ReplicaWork implements WorkSource {
   readonly #deps: ReplicaWorkDeps;
-  #counters = NO_PROGRESS;
+  #lastCounters = NO_PROGRESS;
   #syncSteps = 0;
-  #fetches = 0;
-  #arrivals = 0;
+  #fetchCount = 0;
+  #arrivalCount = 0;
   /** True if the previous sample found a pending log write. */
   #wasWriting = false;
 
@@ -53,12 +53,12 @@ export class ReplicaWork implements WorkSource {
   /** Records a step of a catch-up, an install or a repair. `hasFetched` is true if the step has stored missing data. */
   syncAdvanced(hasFetched = false): void {
     this.#syncSteps += 1;
-    if (hasFetched) this.#fetches += 1;
+    if (hasFetched) this.#fetchCount += 1;
   }
 
   /** Records that more bytes of a large message from the leader have arrived. */
   entriesArriving(): void {
-    this.#arrivals += 1;
+    this.#arrivalCount += 1;
   }
 
   get isBusy(): boolean {
@@ -67,20 +67,20 @@ export class ReplicaWork implements WorkSource {
 
   sample(): ReturnType<WorkSource['sample']> {
     const { driver, applier, checkpoints, skipsInLog, views } = this.#deps;
-    const before = this.#counters;
-    this.#counters = {
+    const before = this.#lastCounters;
+    this.#lastCounters = {
       writes: driver.finishedWrites,
       durable: driver.durable,
       commit: driver.commit,
       applied: applier.at.index,
       searched: skipsInLog.searchedEntries,
       sync: this.#syncSteps,
-      fetched: this.#fetches,
-      arrivals: this.#arrivals,
+      fetched: this.#fetchCount,
+      arrivals: this.#arrivalCount,
       viewReads: views?.coldReads ?? 0,
       checkpointSteps: checkpoints?.writer.steps ?? 0,
     };
-    const moved: HasCounterChanged = (counter) => this.#counters[counter] !== before[counter];
+    const moved: HasCounterChanged = (counter) => this.#lastCounters[counter] !== before[counter];
     const store = this.#mustStore() ? this.#sampleLogWrites(moved) : null;
     this.#wasWriting = driver.pendingWrites > 0;
     return {
@@ -119,29 +119,29 @@ export class ReplicaWork implements WorkSource {
         hasAdvanced ||
         moved('commit') ||
         (moved('arrivals') && driver.syncSession === null) ||
-        this.#hasSynced(moved),
+        this.#hasSyncAdvanced(moved),
       waitsFor: catchUp,
     };
   }
 
   #sampleApplying(moved: HasCounterChanged): WorkSample {
-    const cause = this.#applyingCause(moved);
+    const cause = this.#findApplyBlocker(moved);
     return moved('applied') ? { ...cause, hasAdvanced: true } : cause;
   }
 
-  #applyingCause(moved: HasCounterChanged): WorkSample {
+  #findApplyBlocker(moved: HasCounterChanged): WorkSample {
     const { applier, checkpoints } = this.#deps;
     if (applier.stopped)
       return { hasAdvanced: false, waitsFor: 'a restart, because its state machine failed' };
     // A node that starts without a state searches its log first, like any other.
-    const hasAdvanced = moved('searched') || this.#hasSynced(moved);
+    const hasAdvanced = moved('searched') || this.#hasSyncAdvanced(moved);
     if (checkpoints?.isQuarantined) return { hasAdvanced, waitsFor: 'the repair of its state' };
     if (applier.paused) return { hasAdvanced, waitsFor: 'the install of a checkpoint' };
     if (checkpoints?.pager?.isWaiting) return this.#sampleCheckpointWrite(moved);
     return { hasAdvanced: moved('searched'), waitsFor: 'its disk to read entries from the log' };
   }
 
-  #hasSynced(moved: HasCounterChanged): boolean {
+  #hasSyncAdvanced(moved: HasCounterChanged): boolean {
     // Each retry of a repair reads the same chunks again.
     if (this.#deps.checkpoints?.isRepairFailing) return moved('fetched');
     return moved('sync') || (this.#deps.applier.paused && moved('viewReads'));

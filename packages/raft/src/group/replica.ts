@@ -12,7 +12,7 @@ import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import { captureMachine, captureState } from '../checkpoints/capture.ts';
 import { Checkpointer } from '../checkpoints/checkpointer.ts';
 import { Installer } from '../checkpoints/installer.ts';
-import { initialState } from '../checkpoints/load.ts';
+import { openInitialState } from '../checkpoints/load.ts';
 import type { Restored } from '../checkpoints/restore.ts';
 import { Driver, type DriverEvent } from '../driver/driver.ts';
 import type { Effect } from '../engine/io.ts';
@@ -68,7 +68,7 @@ export class Replica implements ReplicaComponents {
     this.#skipsInLog = new SkipsInLog(this.driver);
     this.applier = this.#makeApplier();
     this.#reports = new MemberReports(group, repeatMs);
-    this.checkpoints = this.#makeCheckpoints(restored);
+    this.checkpoints = this.#makeCheckpointer(restored);
     this.#ticker = new Ticker(machine, group, (cause) => this.applier.fail(cause), this.applier.version);
     this.installer = this.#makeInstaller();
     this.#retry = new Retry(group.platform.clock, repeatMs, () => group.wake());
@@ -119,14 +119,14 @@ export class Replica implements ReplicaComponents {
       emit: (event) => this.#onDriverEvent(event),
       send: (to, message) => wire.sendMessage(to, message),
       keepaliveOf: (peer) => bonds.get(peer)?.pulse ?? null,
-      calendarLead: () => this.#calendarLead(),
+      calendarLead: () => this.#calendarLeadMs(),
       fail: (error) => this.#group.fail(error),
       wake: () => this.#group.wake(),
     });
   }
 
   /** The engine asks during a step, which an error must not interrupt. */
-  #calendarLead(): number | null {
+  #calendarLeadMs(): number | null {
     try {
       return this.#group.options.machine.calendarLead?.(this.applier.version.current) ?? null;
     } catch (error) {
@@ -157,12 +157,12 @@ export class Replica implements ReplicaComponents {
         this.#updatePosition('applied', at);
         this.#ticker.schedulePoll();
       },
-      failed: (cause, at) => this.#machineFailed(cause, at),
+      failed: (cause, at) => this.#onMachineFailed(cause, at),
       fault: (error) => group.fail(error),
     });
   }
 
-  #makeCheckpoints(restored: Restored): Checkpointer | null {
+  #makeCheckpointer(restored: Restored): Checkpointer | null {
     const group = this.#group;
     const { checkpoints: options, machine, log } = group.options;
     if (options === null || !isSnapshotStateMachine(machine)) return null;
@@ -250,7 +250,7 @@ export class Replica implements ReplicaComponents {
     const { scheduler } = group.platform;
     switch (event.type) {
       case 'commit':
-        this.#committed(event.index);
+        this.#onCommitted(event.index);
         return;
       case 'written':
         this.#skipsInLog.written(event.entries);
@@ -305,7 +305,7 @@ export class Replica implements ReplicaComponents {
     this.#group.wake();
   }
 
-  #committed(index: Index): void {
+  #onCommitted(index: Index): void {
     this.#reportCommitted(index);
     this.skips.committed(index);
     const { driver } = this;
@@ -332,7 +332,7 @@ export class Replica implements ReplicaComponents {
     if (term !== undefined && index > known) this.#updatePosition('committed', { index, term });
   }
 
-  #machineFailed(cause: unknown, at: Cursor): void {
+  #onMachineFailed(cause: unknown, at: Cursor): void {
     this.#ticker.stop();
     this.#group.shutdown.machineFailed(cause, at);
   }
@@ -416,7 +416,7 @@ export class Replica implements ReplicaComponents {
     this.#reportCommitted(this.driver.commit);
     this.#skipsInLog.search({ ...platform, log: options.log }, this.applier.at.index, (error) => {
       if (error !== null) this.#group.fail(error);
-      else if (this.driver.commit > 0) this.#committed(this.driver.commit);
+      else if (this.driver.commit > 0) this.#onCommitted(this.driver.commit);
     });
   }
 
@@ -424,7 +424,7 @@ export class Replica implements ReplicaComponents {
     const { machine, checkpoints } = this.#group.options;
     if (checkpoints?.paging == null || !isSnapshotStateMachine(machine)) return;
     try {
-      this.applier.install(initialState({ machine, views: checkpoints.paging.views }));
+      this.applier.install(openInitialState({ machine, views: checkpoints.paging.views }));
     } catch (error) {
       this.applier.fail(error);
     }

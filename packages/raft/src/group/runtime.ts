@@ -109,8 +109,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   sync: SyncHost | null = null;
   readonly #viewEvents: ViewEvents;
   /** The restored state, kept until the replica takes it over. */
-  #restored: Restored = { type: 'log' };
-  #turnDue = false;
+  #restoredState: Restored = { type: 'log' };
+  #isTurnDue = false;
 
   constructor(options: GroupOptions) {
     const { machine, platform, limits, identity, log } = options;
@@ -181,7 +181,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       bonds: this.bonds,
       wire: this.wire,
       presences: this.presences,
-      nodeAt: (address) => this.#nodeAt(address),
+      nodeAt: (address) => this.#nodeAtAddress(address),
       dial: (addresses) => this.membership.discovered(addresses),
       invite: (member, asOf) => this.membership.invite(member, asOf),
       suspend: (reason) => {
@@ -190,14 +190,14 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       },
       oldestVersion: versionsOf(machine).oldest,
       initialMembersListedBy: (bond) => this.hellos.initialMembersListedBy(bond),
-      begin: (genesisEntry) => this.#begin(genesisEntry),
+      begin: (genesisEntry) => this.#readStampAndStart(genesisEntry),
       isEnded: () => this.health.isEnded,
     });
   }
 
   /** Starts the group. Called once, after the log is opened. @throws SmaltiError if the log is invalid or belongs to another cluster. */
   start(restored: Restored): void {
-    this.#restored = restored;
+    this.#restoredState = restored;
     this.ownCluster.start(genesisEntryOf(restored));
     this.transportGroup = this.options.transport.attach(
       this.ownCluster.credentials(),
@@ -208,7 +208,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   }
 
   /** Returns the node that answers at an address: this node, a connected peer, or null. */
-  #nodeAt(address: string): MemberKey | null {
+  #nodeAtAddress(address: string): MemberKey | null {
     if (address === this.options.transport.address) return this.self;
     const dialled = this.transportGroup?.nodeAt?.(address) ?? null;
     if (dialled === this.self) return dialled;
@@ -235,7 +235,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
 
   #waitReason(): SmaltiError | null {
     const unsafe = this.online ? this.membership.readiness.reason : this.ownCluster.foreignPeers.suspension;
-    const catchUp = this.#catchUpText();
+    const catchUp = this.#describeCatchUp();
     const hasLeader = this.nodeState.leader !== null;
     if (catchUp !== null && hasLeader)
       return catchingUpReason(unsafe === null ? catchUp : `${catchUp}; ${unsafe}`);
@@ -247,7 +247,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     return explainOffline(this.bonds.lastRefusal, this.ownCluster.bootstrapStatus, state);
   }
 
-  #catchUpText(): string | null {
+  #describeCatchUp(): string | null {
     const { view } = this.consensus;
     if (view === null || this.health.machineFailed) return null;
     const own = this.nodeState.position('committed');
@@ -283,8 +283,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
 
   /** Schedules the end-of-turn work, at most once per event loop turn. */
   wake(): void {
-    if (this.#turnDue || this.health.isEnded) return;
-    this.#turnDue = true;
+    if (this.#isTurnDue || this.health.isEnded) return;
+    this.#isTurnDue = true;
     this.platform.scheduler.endOfTurn(() => this.#endTurn());
   }
 
@@ -365,7 +365,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   }
 
   #endTurn(): void {
-    this.#turnDue = false;
+    this.#isTurnDue = false;
     this.commands.endTurn();
     this.callMetrics.endTurn();
     const { replica, health } = this;
@@ -406,8 +406,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
 
   // Starting the replica
 
-  #begin(genesisEntry: GenesisEntry): void {
-    readLastStamp(this.options.log, this.#restored, genesisEntry, (error, stamp) => {
+  #readStampAndStart(genesisEntry: GenesisEntry): void {
+    readLastStamp(this.options.log, this.#restoredState, genesisEntry, (error, stamp) => {
       if (error !== null) this.fail(error);
       else if (!this.health.isEnded) this.#startReplica(genesisEntry, stamp);
     });
@@ -415,8 +415,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
 
   #startReplica(genesisEntry: GenesisEntry, lastStamp: number): void {
     const { bonds, nodeState, options } = this;
-    const restored = this.#restored;
-    this.#restored = { type: 'log' };
+    const restored = this.#restoredState;
+    this.#restoredState = { type: 'log' };
     const replica = new Replica(this, genesisEntry, restored, lastStamp);
     this.replica = replica;
     try {

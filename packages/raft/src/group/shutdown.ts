@@ -1,13 +1,13 @@
 import type { Cursor, Index, SmaltiError } from '@smalti/core';
 import { diagnosticsOf } from '@smalti/core/internal';
 import {
-  closed,
+  callAfterRemovalError,
+  groupClosedError,
   machineFailed,
   type QuarantineReason,
   quarantinedError,
-  removed,
-  stopped,
-  wasRemoved,
+  removedError,
+  stoppedError,
 } from '../api/errors.ts';
 import type { CreateCallerError } from '../calls/commands.ts';
 import type { GroupComponents, GroupShutdown } from './components.ts';
@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 10;
 /** Handles closing, removal, fatal errors and quarantine of a group on this node, and fails pending calls with the reason. */
 export class Shutdown implements GroupShutdown {
   readonly #group: GroupComponents;
-  #closing: Promise<void> | null = null;
+  #closePromise: Promise<void> | null = null;
   #isRemoved = false;
 
   constructor(group: GroupComponents) {
@@ -31,11 +31,11 @@ export class Shutdown implements GroupShutdown {
 
   /** Closes the group on this node. */
   close(): Promise<void> {
-    if (this.#closing !== null) return this.#closing;
+    if (this.#closePromise !== null) return this.#closePromise;
     const { health, events, options } = this.#group;
     const { log, checkpoints } = options;
     let over: (error: SmaltiError | null) => void = () => {};
-    this.#closing = new Promise((resolve, reject) => {
+    this.#closePromise = new Promise((resolve, reject) => {
       over = (error) => (error === null || health.fault !== null ? resolve() : reject(error));
     });
     const closeMachine = (error: SmaltiError | null): void => {
@@ -49,9 +49,9 @@ export class Shutdown implements GroupShutdown {
     };
     const finish = (): void => {
       health.close();
-      this.#closeComponents(closed);
+      this.#closeComponents(groupClosedError);
       this.#group.transportGroup?.close();
-      events.close(closed('none'));
+      events.close(groupClosedError('none'));
       checkpoints?.paging?.views.close();
       log.close((error) => {
         if (checkpoints === null) closeMachine(error);
@@ -61,7 +61,7 @@ export class Shutdown implements GroupShutdown {
     if (health.isEnded) finish();
     else this.#group.membership.departure.beforeClose(() => this.#stopLeading(finish));
     this.#group.wake();
-    return this.#closing;
+    return this.#closePromise;
   }
 
   /**
@@ -91,11 +91,11 @@ export class Shutdown implements GroupShutdown {
     this.#isRemoved = true;
     const isIntended = this.#group.membership.removed(at);
     // If this node left the group as part of `close()`, the group ends as closed rather than as removed.
-    if (isIntended && this.#closing !== null) return;
-    const why = removed(at, isIntended);
+    if (isIntended && this.#closePromise !== null) return;
+    const why = removedError(at, isIntended);
     health.recordRemoval(why);
     platform.logger[isIntended ? 'info' : 'warn'](why.message, { code: why.code, index: at });
-    this.#closeComponents((outcome, id) => wasRemoved(why, outcome, id));
+    this.#closeComponents((outcome, id) => callAfterRemovalError(why, outcome, id));
     this.#disconnect();
     events.emit({ type: 'removed', error: why });
     events.close(why);
@@ -107,10 +107,10 @@ export class Shutdown implements GroupShutdown {
     if (health.isEnded) return;
     health.stop(error);
     platform.logger.error(error.message, { code: error.code, ...error.details });
-    this.#closeComponents((outcome, id) => stopped(error, outcome, id));
+    this.#closeComponents((outcome, id) => stoppedError(error, outcome, id));
     this.#disconnect();
     events.emit({ type: 'stopped', error });
-    events.close(stopped(error, 'none'));
+    events.close(stoppedError(error, 'none'));
     options.onFault(error);
   }
 

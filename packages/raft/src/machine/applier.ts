@@ -111,10 +111,10 @@ export class Applier {
   readonly #clock: Clock;
   #lastApplied: Cursor;
   #sessions: SessionTable;
-  #target: Index;
+  #targetIndex: Index;
   #busy = false;
   #stopped = false;
-  readonly #runs = new RunAssembly();
+  readonly #runAssembly = new RunAssembly();
   #paused = false;
   /** Counts pauses, so that callbacks scheduled before a pause are ignored. */
   #pauseCount = 0;
@@ -131,7 +131,7 @@ export class Applier {
     this.version = new ActiveVersion(machine);
     this.#lastApplied = from.at;
     this.#sessions = from.sessions;
-    this.#target = from.at.index;
+    this.#targetIndex = from.at.index;
     deps.skipsInLog.appliesFrom(from.at.index);
   }
 
@@ -159,7 +159,7 @@ export class Applier {
 
   /** Applies entries up to `target`, which must be committed. */
   advance(target: Index): void {
-    if (target > this.#target) this.#target = target;
+    if (target > this.#targetIndex) this.#targetIndex = target;
     if (!this.#busy) this.#applySlice();
   }
 
@@ -218,8 +218,8 @@ export class Applier {
     this.#skipsInLog.appliesFrom(at.index);
     this.#sessions = sessions;
     this.version.installed(root?.machine.version ?? 1);
-    this.#target = Math.max(this.#target, at.index) as Index;
-    this.#runs.clear();
+    this.#targetIndex = Math.max(this.#targetIndex, at.index) as Index;
+    this.#runAssembly.clear();
     this.#pendingCommands.onCheckpointInstalled(at, (key, sequence) =>
       lookUpResult(sessions, key, sequence, machine.results),
     );
@@ -231,16 +231,16 @@ export class Applier {
   #applySlice(): void {
     const began = this.#clock.now();
     if (!this.#skipsInLog.isSearchComplete) return;
-    while (!this.#stopped && !this.#paused && this.#lastApplied.index < this.#target) {
+    while (!this.#stopped && !this.#paused && this.#lastApplied.index < this.#targetIndex) {
       if (this.#deps.mayApply?.() === false) return;
       const first = (this.#lastApplied.index + 1) as Index;
-      const entries = this.#deps.driver.entriesInMemory(first, this.#target, READ_BYTES);
+      const entries = this.#deps.driver.entriesInMemory(first, this.#targetIndex, READ_BYTES);
       if (entries === null || entries.length === 0) {
         this.#readFromLog(first);
         return;
       }
       if (!this.#applyAll(entries, false)) return;
-      if (this.#clock.now() - began > SLICE_MS && this.#lastApplied.index < this.#target) {
+      if (this.#clock.now() - began > SLICE_MS && this.#lastApplied.index < this.#targetIndex) {
         this.#continueNextTurn();
         return;
       }
@@ -263,7 +263,7 @@ export class Applier {
   #readFromLog(first: Index): void {
     const pause = this.#pauseCount;
     this.#busy = true;
-    this.#deps.log.read(first, this.#target, READ_BYTES, (error, entries) => {
+    this.#deps.log.read(first, this.#targetIndex, READ_BYTES, (error, entries) => {
       if (error !== null) return this.#deps.fault(error);
       if (this.#stopped || pause !== this.#pauseCount) return;
       if (entries.length === 0) {
@@ -365,9 +365,9 @@ export class Applier {
       return this.#fail(error, entry);
     }
     const part = 'of' in envelope ? envelope : null;
-    if (this.#runs.hasBegun) this.#discardInterruptedRun(part, entry);
+    if (this.#runAssembly.hasBegun) this.#discardInterruptedRun(part, entry);
     if (part !== null) {
-      const run = part.of === 1 ? [part] : this.#runs.add(part, entry);
+      const run = part.of === 1 ? [part] : this.#runAssembly.add(part, entry);
       return run === null || this.#applyRun(run, part, entry, skip);
     }
     if (envelope.type === 'fill') this.#consumeSequence(envelope, entry);
@@ -380,7 +380,7 @@ export class Applier {
 
   /** Discards an unfinished atomic run if this entry does not continue it. Every replica does the same. */
   #discardInterruptedRun(part: RunPart | null, entry: Entry): void {
-    const interrupted = this.#runs.interrupt(part, entry);
+    const interrupted = this.#runAssembly.interrupt(part, entry);
     if (interrupted === null) return;
     const { first, at } = interrupted;
     if (first.type === 'plain' && first.origin === this.#pendingCommands.origin) {

@@ -41,7 +41,7 @@ export class CommandSkipper {
   readonly #waiters = new Set<Waiter>();
   /** The index of the last skip entry that was reported as committed. */
   #lastReportedIndex = 0;
-  #closed: SmaltiError | null = null;
+  #closeError: SmaltiError | null = null;
 
   constructor(
     skipsInLog: SkipsInLog,
@@ -105,7 +105,7 @@ export class CommandSkipper {
       { ...options, timeoutMs },
       { outcome: 'unknown', timeoutError: late },
       (resolve, reject) => {
-        if (this.#closed !== null) throw this.#closed;
+        if (this.#closeError !== null) throw this.#closeError;
         if (!Number.isSafeInteger(number) || number < 1) throw badOption(`no entry has the index ${number}`);
         if (typeof reason !== 'string' || !isSkipReason(reason)) {
           throw badOption(`a reason must have 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
@@ -128,13 +128,13 @@ export class CommandSkipper {
   }
 
   close(why: SmaltiError): void {
-    this.#closed = why;
+    this.#closeError = why;
     for (const { settle } of [...this.#waiters]) settle(why);
   }
 
   /** Proposes the skip entry. Returns the reason for a refusal, or null. */
   #proposeSkip(index: Index, reason: string): SmaltiError | null {
-    const entry = this.#check(index);
+    const entry = this.#checkSkippable(index);
     if (entry instanceof SmaltiError) return entry;
     const payload = encodeSkip({ entry, by: memberId(this.#context.self), reason });
     if (this.#context.propose([{ kind: EntryKind.skip, payload }]) !== null) return null;
@@ -145,7 +145,7 @@ export class CommandSkipper {
   }
 
   /** Returns the entry if it may be skipped, and otherwise the refusal. */
-  #check(index: Index): EntryName | SmaltiError {
+  #checkSkippable(index: Index): EntryName | SmaltiError {
     const { consensus } = this.#context;
     if (!consensus.leads) {
       const { leader } = consensus;

@@ -15,17 +15,17 @@ const STATELESS_MEMBERS: ReadonlySet<PropertyKey> = new Set([
 ]);
 
 /** The object behind each proxy. A method needs it to reach an argument's private fields, or to find the argument in a `WeakMap`. */
-const originals = new WeakMap<object, object>();
+const targetByProxy = new WeakMap<object, object>();
 
 /**
  * Returns the state machine for code that calls it directly, such as a sync strategy. With paging, its members and those of its snapshots
  * throw `OFFLINE` from a failed read until the repair, even if the machine has caught the error.
  */
 export function guardedMachine(machine: AnyCheckedMachine): AnyStateMachine {
-  return machine.views === null ? machine.inner : guarded(machine.inner, () => machine.checkReads());
+  return machine.views === null ? machine.inner : createGuardProxy(machine.inner, () => machine.checkReads());
 }
 
-function guarded<T extends object>(inner: T, check: () => void): T {
+function createGuardProxy<T extends object>(inner: T, check: () => void): T {
   // The proxy has a target of its own, because it could not replace the members of a frozen object.
   const proxy = new Proxy(Object.create(inner) as T, {
     get: (_, key) => {
@@ -42,15 +42,15 @@ function guarded<T extends object>(inner: T, check: () => void): T {
           const result = Reflect.apply(
             member,
             inner,
-            args.map((arg) => originals.get(arg as object) ?? arg),
+            args.map((arg) => targetByProxy.get(arg as object) ?? arg),
           );
-          return key === 'createSnapshot' ? guarded(result, check) : result;
+          return key === 'createSnapshot' ? createGuardProxy(result, check) : result;
         } finally {
           check();
         }
       };
     },
   });
-  originals.set(proxy, inner);
+  targetByProxy.set(proxy, inner);
   return proxy;
 }

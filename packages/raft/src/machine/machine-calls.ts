@@ -81,7 +81,7 @@ export function installChecked(
   }
   // A machine's initial state may have items.
   if (root === null) return;
-  checkMaps(machine);
+  runMapDiagnostics(machine);
   const stored = root.sections.find((section) => section.name === StateSection.machine)?.items;
   const installed = countItems(machine, root.machine.version, logger);
   if (/* mark: item-count */ installed === null || installed === stored) return;
@@ -91,7 +91,7 @@ export function installChecked(
   throw new SmaltiError('MACHINE_FAILED', text, { details: { installed, stored } });
 }
 
-function checkMaps({ inner, views }: AnyCheckedMachine): void {
+function runMapDiagnostics({ inner, views }: AnyCheckedMachine): void {
   const check = (): void => diagnosticsOf(inner)?.checkMaps();
   if (views === null) check();
   else views.probe(check);

@@ -11,7 +11,7 @@ function isPortablePrimitive(value: unknown): boolean {
   return value === null || ['string', 'boolean', 'bigint'].includes(typeof value);
 }
 
-function isConstant(value: object): boolean {
+function isFrozenPlainData(value: object): boolean {
   if (!Object.isFrozen(value)) return false;
   const prototype: unknown = Object.getPrototypeOf(value);
   const isData = prototype === Object.prototype || prototype === Array.prototype;
@@ -20,7 +20,7 @@ function isConstant(value: object): boolean {
 
 /** Returns true if a value can be returned to a caller even though the state machine may keep using it. */
 function isShareable(value: unknown): boolean {
-  return isPortablePrimitive(value) || (typeof value === 'object' && isConstant(value as object));
+  return isPortablePrimitive(value) || (typeof value === 'object' && isFrozenPlainData(value as object));
 }
 
 /**

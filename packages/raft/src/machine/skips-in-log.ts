@@ -54,7 +54,7 @@ export class SkipsInLog {
   /** True if the log contains any skip. */
   hasSkips = false;
   #skips: SkipAt[] = [];
-  #agreed: AgreedAt[] = [];
+  #agreedCheckpoints: AgreedAt[] = [];
   #lastMarker = 0 as Index;
   #isSearchComplete = false;
   #searchedAfter = 0 as Index;
@@ -168,7 +168,9 @@ export class SkipsInLog {
 
   /** Returns the index of an agreed checkpoint at or after `index`, or null. A majority has applied everything up to that checkpoint. */
   agreedFrom(index: Index): Index | null {
-    return this.#agreed.find((each) => each.marker >= index && this.#isStillInLog(each))?.marker ?? null;
+    return (
+      this.#agreedCheckpoints.find((each) => each.marker >= index && this.#isStillInLog(each))?.marker ?? null
+    );
   }
 
   /**
@@ -177,7 +179,7 @@ export class SkipsInLog {
    */
   get newestAgreed(): Anchor | null {
     const { commit } = this.#consensus;
-    const newest = this.#agreed.findLast(
+    const newest = this.#agreedCheckpoints.findLast(
       (each) => each.isValid && each.at.index <= commit && this.#isStillInLog(each),
     );
     const term = newest === undefined ? undefined : this.#consensus.termAt(newest.marker);
@@ -213,7 +215,7 @@ export class SkipsInLog {
       if (outcome.verdict !== 'agreed') return;
       const { marker, root } = outcome;
       const counts = marker === this.#lastMarker;
-      this.#agreed = this.#insertInLogOrder(this.#agreed, {
+      this.#agreedCheckpoints = this.#insertInLogOrder(this.#agreedCheckpoints, {
         at: cursorOf(entry),
         marker,
         root,

@@ -37,7 +37,7 @@ export class Ticker {
   /** The active machine version. */
   readonly #version: { readonly current: number };
   /** Called if `nextDeadline` throws. */
-  readonly #failed: (error: unknown, at: Cursor) => void;
+  readonly #onMachineFailed: (error: unknown, at: Cursor) => void;
   /** The tick that has been proposed and not yet applied. */
   #tickInFlight: Entry | null = null;
   /** True if the tick in flight sets the lead of group time over calendar time. */
@@ -59,7 +59,7 @@ export class Ticker {
     this.#machine = machine;
     this.#version = version;
     this.#context = context;
-    this.#failed = failed;
+    this.#onMachineFailed = failed;
     this.#stopped = machine.nextDeadline === undefined && machine.calendarLead === undefined;
   }
 
@@ -129,10 +129,10 @@ export class Ticker {
       return;
     }
     if (!this.#settleTickInFlight() || !this.#hasAppliedEarlierTerms() || this.#proposeCalendarLead()) return;
-    const deadline = this.#deadline();
+    const deadline = this.#machineDeadline();
     if (!this.#isDue(deadline)) {
       // A released read may change the state, by way of a commit.
-      this.#armTimer(this.#releaseReads() ? this.#deadline() : deadline);
+      this.#armTimer(this.#releaseReads() ? this.#machineDeadline() : deadline);
     } else if (this.#held.length > 0 || this.#context.platform.clock.now() >= this.#nextTickAllowedAt) {
       this.#propose();
     } else {
@@ -175,16 +175,16 @@ export class Ticker {
     return this.#context.applied().term === this.#context.consensus.term;
   }
 
-  #isDue(deadline = this.#deadline()): boolean {
+  #isDue(deadline = this.#machineDeadline()): boolean {
     return deadline !== null && deadline <= this.#context.consensus.groupTime;
   }
 
-  #deadline(): number | null {
+  #machineDeadline(): number | null {
     try {
       return this.#machine.nextDeadline?.(this.#version.current) ?? null;
     } catch (error) {
       this.stop();
-      this.#failed(error, this.#context.applied());
+      this.#onMachineFailed(error, this.#context.applied());
       return null;
     }
   }
@@ -212,7 +212,7 @@ export class Ticker {
   }
 
   /** Sets the timer for the deadline, but no earlier than the time at which the next tick is allowed. */
-  #armTimer(deadline = this.#deadline()): void {
+  #armTimer(deadline = this.#machineDeadline()): void {
     if (deadline === null || this.#stopped) return;
     const now = this.#context.platform.clock.now();
     const wait = Math.min(

@@ -51,7 +51,7 @@ export type PlannedRequest =
 
 type Options = Pick<RuntimeOptions, 'voters' | 'policy' | 'ordered'>;
 type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
-type Answer = ChangeRefusal | Index;
+type ChangeResult = ChangeRefusal | Index;
 
 const NO_EXTENSION: ConfigurationExtension = { targetVoters: null, ephemeral: [] };
 
@@ -69,9 +69,9 @@ export class ChangePlanner {
   readonly #facts: MemberFacts;
   readonly #retry: Retry;
   /** The group's stored target number of voters at the time of this node's last warning about that target. */
-  #warnedTarget: number | null = null;
+  #warnedVoterTarget: number | null = null;
   /** The learners that lost their votes at an operator's request. The configuration has no field for this, so other nodes do not know it. */
-  readonly #demoted = new Set<MemberKey>();
+  readonly #demotedByOperator = new Set<MemberKey>();
 
   constructor(options: Options, context: Context, presences: Presences, facts: MemberFacts, retryMs: number) {
     this.#options = options;
@@ -82,7 +82,7 @@ export class ChangePlanner {
   }
 
   /** Starts the change that a request needs. Returns a refusal, or the index of the configuration that fulfils the request. */
-  startRequestedChange(from: MemberKey, request: PlannedRequest): Answer {
+  startRequestedChange(from: MemberKey, request: PlannedRequest): ChangeResult {
     if (request.type === 'change') {
       const { changes, force, asOf } = request;
       return asOf === undefined
@@ -98,18 +98,19 @@ export class ChangePlanner {
   }
 
   /** Returns the configuration's index if this node leads and could start a change now; otherwise the reason why it cannot. */
-  checkCanChange(): Answer {
+  checkCanChange(): ChangeResult {
     return this.#context.consensus.change([], false);
   }
 
   isDemoted(key: MemberKey): boolean {
-    return this.#demoted.has(key);
+    return this.#demotedByOperator.has(key);
   }
 
   /** Handles a new configuration, or its commit. */
   onConfiguration(configuration: Configuration, committed: boolean): void {
     const learners = this.#context.consensus.configuration.learners.map(keyOf);
-    for (const key of this.#demoted) if (!learners.includes(key)) this.#demoted.delete(key);
+    for (const key of this.#demotedByOperator)
+      if (!learners.includes(key)) this.#demotedByOperator.delete(key);
     if (!committed && this.#context.consensus.leads) this.#warnOfShrinking(configuration);
     this.storeSettings();
   }
@@ -144,19 +145,19 @@ export class ChangePlanner {
     this.#retry.close();
   }
 
-  #changeForOperator(changes: readonly MemberChange[], force: boolean): Answer {
+  #changeForOperator(changes: readonly MemberChange[], force: boolean): ChangeResult {
     const { consensus } = this.#context;
     const before = consensus.configuration;
     const answer = consensus.change(changes, force);
     if (typeof answer !== 'number') return answer;
     for (const key of consensus.configuration.learners.map(keyOf)) {
-      if (isVoter(before, key)) this.#demoted.add(key);
+      if (isVoter(before, key)) this.#demotedByOperator.add(key);
     }
     return answer;
   }
 
   /** Adds or updates a node at the node's own request or a restored node's, as opposed to an operator's. */
-  #admit(from: MemberKey, changes: readonly MemberChange[], force: boolean, asOf: Index): Answer {
+  #admit(from: MemberKey, changes: readonly MemberChange[], force: boolean, asOf: Index): ChangeResult {
     const { consensus } = this.#context;
     const { extension } = consensus.configuration;
     const member = changes.find((change) => change.type === 'add')?.member;
@@ -211,7 +212,7 @@ export class ChangePlanner {
    *
    * @param mayReturn true for a durable voter that may only be restarting. No ephemeral member gains or keeps a vote in its place.
    */
-  retire(view: EngineView, key: MemberKey, { remove, force }: Retirement, mayReturn: boolean): Answer {
+  retire(view: EngineView, key: MemberKey, { remove, force }: Retirement, mayReturn: boolean): ChangeResult {
     const { configuration } = view;
     const own: MemberChange = { type: remove ? 'remove' : 'demote', node: key };
     if (hasSpareVoter(configuration, this.#facts, mayReturn)) return this.#startRetirement(view, key, [own]);
@@ -223,7 +224,7 @@ export class ChangePlanner {
     const acceptsFull = isClosing && (count === 1 || facts.isFull(key));
     // The data would be lost with the last voter, which may have asked with `force` while other voters remained.
     const isLast = isClosing && count === 1;
-    const candidates = this.#candidates(view, acceptsFull)
+    const candidates = this.#promotionCandidates(view, acceptsFull)
       .filter((member) => !(mayReturn && facts.isEphemeral(keyOf(member))))
       .filter((member) => isLast || !facts.isStalled(keyOf(member)));
     const next =
@@ -245,17 +246,17 @@ export class ChangePlanner {
   }
 
   /** Removes these learners, which have asked for it, in one change. */
-  removeLearners(keys: readonly MemberKey[]): Answer {
-    return this.#start(
+  removeLearners(keys: readonly MemberKey[]): ChangeResult {
+    return this.#startChange(
       keys,
       keys.map((node) => ({ type: 'remove', node })),
       false,
     );
   }
 
-  #startRetirement(view: EngineView, key: MemberKey, changes: readonly MemberChange[]): Answer {
+  #startRetirement(view: EngineView, key: MemberKey, changes: readonly MemberChange[]): ChangeResult {
     const { self, consensus } = this.#context;
-    if (key !== self) return this.#start([key], changes, false);
+    if (key !== self) return this.#startChange([key], changes, false);
     const target = computeTargetConfiguration(view.configuration, changes);
     if ('reason' in target) return target;
     // A stalled leader is no loss to the other voters, and the last voter has no better choice.
@@ -273,10 +274,14 @@ export class ChangePlanner {
       return { reason: 'leader-leaves', text: 'the leader is transferring leadership first' };
     }
     // No other voter can lead, so this leader commits its own replacement and then steps down. The risks are checked above.
-    return this.#start([key], changes, true);
+    return this.#startChange([key], changes, true);
   }
 
-  #start(leavers: readonly MemberKey[], changes: readonly MemberChange[], force: boolean): Answer {
+  #startChange(
+    leavers: readonly MemberKey[],
+    changes: readonly MemberChange[],
+    force: boolean,
+  ): ChangeResult {
     const { consensus } = this.#context;
     const before = consensus.view?.configurationIndex ?? 0;
     const answer = consensus.change(changes, force);
@@ -287,7 +292,7 @@ export class ChangePlanner {
   }
 
   /** Returns the connected learners that may become voters without displacing another voter, best first. */
-  #candidates(view: EngineView, acceptsFull = false): Member[] {
+  #promotionCandidates(view: EngineView, acceptsFull = false): Member[] {
     const { voters, learners } = view.configuration;
     const fit = learners.filter((member) => {
       const key = keyOf(member);
@@ -336,11 +341,11 @@ export class ChangePlanner {
       return `the leader cannot reach the voters ${silent.map(({ id }) => id).join(', ')}`;
     const stalled = view.configuration.voters.filter((member) => this.#facts.isStalled(keyOf(member)));
     if (stalled.length > 0) return `these voters are stalled: ${stalled.map(({ id }) => id).join(', ')}`;
-    const isCandidate = this.#candidates(view).some((member) => keyOf(member) === key);
+    const isCandidate = this.#promotionCandidates(view).some((member) => keyOf(member) === key);
     return isCandidate && isCaughtUp(view, view.peerOf(key)) ? null : 'this node cannot replace a voter yet';
   }
 
-  #setVoters(count: number): Answer {
+  #setVoters(count: number): ChangeResult {
     if (!isVoterCount(count)) return { reason: 'invalid', text: `${count} is not a valid number of voters` };
     const older = this.#membersOnOlderRelease().map(memberId);
     if (older.length > 0) {
@@ -353,7 +358,7 @@ export class ChangePlanner {
     });
   }
 
-  #storeExtension(extension: ConfigurationExtension): Answer {
+  #storeExtension(extension: ConfigurationExtension): ChangeResult {
     // A non-member that runs an older release may still be receiving the log, for example under the id of a member.
     this.#presences.closeOlderBonds();
     return this.#context.consensus.change([{ type: 'extend', extension }], false);
@@ -384,8 +389,8 @@ export class ChangePlanner {
     const { voters } = this.#options;
     const stored = this.#context.consensus.configuration.extension?.targetVoters ?? null;
     if (!this.#context.consensus.leads || voters === null || stored === null) return;
-    if (stored === voters || stored === this.#warnedTarget) return;
-    this.#warnedTarget = stored;
+    if (stored === voters || stored === this.#warnedVoterTarget) return;
+    this.#warnedVoterTarget = stored;
     const text = `the option voters is ${voters}, but the group's stored target of ${stored} takes precedence: change the target with smalti voters or members.setVoters()`;
     this.#context.note('warn', text);
   }

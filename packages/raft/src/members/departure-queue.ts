@@ -31,7 +31,7 @@ export class DepartureQueue {
   readonly #refusalDeliveryMs: number;
   readonly #waiting = new Map<MemberKey, QueuedDeparture>();
   /** For each leaving voter: its newest request that found no replacement, and when that request was first refused. */
-  readonly #refused = new Map<MemberKey, { readonly id: number; readonly at: number }>();
+  readonly #refusedRequests = new Map<MemberKey, { readonly id: number; readonly at: number }>();
 
   /** @param refusalDeliveryMs how long a refusal may take to reach a member. A member that repeats its request after this time has received it. */
   constructor(context: Context, planner: Planner, facts: Facts, refusalDeliveryMs: number) {
@@ -60,18 +60,18 @@ export class DepartureQueue {
   /** Drops a peer's request when the peer reconnects, because its request ids may start again. */
   drop(key: MemberKey): void {
     this.#waiting.delete(key);
-    this.#refused.delete(key);
+    this.#refusedRequests.delete(key);
   }
 
   /** Drops all requests after a change of leader. Their senders repeat them. */
   clear(): void {
     this.#waiting.clear();
-    this.#refused.clear();
+    this.#refusedRequests.clear();
   }
 
   /** Drops the requests of members that have disconnected, or whose `leave()` has timed out. */
   #dropWithdrawn(): void {
-    for (const key of [...this.#waiting.keys(), ...this.#refused.keys()]) {
+    for (const key of [...this.#waiting.keys(), ...this.#refusedRequests.keys()]) {
       if (!this.#facts.isLeaving(key)) this.drop(key);
     }
   }
@@ -101,13 +101,13 @@ export class DepartureQueue {
     const { key, id, remove, force } = departure;
     this.#waiting.delete(key);
     const now = this.#context.platform.clock.now();
-    const refused = this.#refused.get(key);
+    const refused = this.#refusedRequests.get(key);
     const isRepeated = refused !== undefined && id <= refused.id;
     const insists = isRepeated && now - refused.at >= this.#refusalDeliveryMs;
     const mayReturn = !remove && !force && !insists && !this.#facts.isEphemeral(key);
     const answer = this.#planner.retire(view, key, departure, /* mark: voter-may-return */ mayReturn);
     if (!isRepeated && typeof answer !== 'number' && answer.reason === 'no-replacement')
-      this.#refused.set(key, { id, at: now });
+      this.#refusedRequests.set(key, { id, at: now });
     return answer;
   }
 

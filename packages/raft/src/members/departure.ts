@@ -43,7 +43,7 @@ export class Departure {
   readonly #requests: Pick<MemberRequests, 'ask'>;
   readonly #deps: DepartureDeps;
   /** The number of calls that have announced this node as leaving, and have not failed. */
-  #announcements = 0;
+  #leavingCalls = 0;
 
   constructor(
     options: Options,
@@ -277,7 +277,7 @@ export class Departure {
   }
 
   #announceLeaving(change: 1 | -1): void {
-    this.#announcements += change;
-    this.#deps.presences.announce({ leaving: this.#announcements > 0 });
+    this.#leavingCalls += change;
+    this.#deps.presences.announce({ leaving: this.#leavingCalls > 0 });
   }
 }

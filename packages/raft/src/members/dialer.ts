@@ -13,10 +13,10 @@ export class Dialer {
   readonly #self: PeerId;
   /** Returns this node's own address, if known, which is not dialled. */
   readonly #ownAddress: () => string;
-  readonly #configured: ReadonlySet<string>;
-  #members: ReadonlySet<string> = new Set();
-  readonly #learned = new Set<string>();
-  #discovered: ReadonlySet<string> = new Set();
+  readonly #configuredAddresses: ReadonlySet<string>;
+  #memberAddresses: ReadonlySet<string> = new Set();
+  readonly #learnedAddresses = new Set<string>();
+  #discoveredAddresses: ReadonlySet<string> = new Set();
 
   constructor(
     transportGroup: Pick<TransportGroup, 'dial' | 'undial'>,
@@ -27,16 +27,16 @@ export class Dialer {
     this.#transportGroup = transportGroup;
     this.#self = self;
     this.#ownAddress = own;
-    this.#configured = new Set(fixed);
-    for (const address of this.#configured) this.#dial(address);
+    this.#configuredAddresses = new Set(fixed);
+    for (const address of this.#configuredAddresses) this.#dial(address);
   }
 
   /** Updates the addresses after a configuration change. */
   updateMembers(configuration: Configuration): void {
     const others = membersOf(configuration).filter((member) => member.id !== this.#self);
     const next = new Set(others.map((member) => member.address).filter((address) => address !== ''));
-    const before = this.#members;
-    this.#members = next;
+    const before = this.#memberAddresses;
+    this.#memberAddresses = next;
     for (const { address, preference } of others) {
       if (address !== '') this.#dial(address, preference === 'observer');
     }
@@ -46,25 +46,26 @@ export class Dialer {
   /** Adds member addresses that a peer reported. */
   addLearned(addresses: readonly string[]): void {
     for (const address of addresses) {
-      if (address === '' || this.#learned.has(address)) continue;
-      if (this.#members.has(address) || this.#configured.has(address)) continue;
-      this.#learned.add(address);
+      if (address === '' || this.#learnedAddresses.has(address)) continue;
+      if (this.#memberAddresses.has(address) || this.#configuredAddresses.has(address)) continue;
+      this.#learnedAddresses.add(address);
       this.#dial(address);
     }
-    for (const address of [...this.#learned].slice(0, -MAX_LEARNED_ADDRESSES)) {
-      this.#learned.delete(address);
-      if (!this.#members.has(address)) this.#undial(address);
+    for (const address of [...this.#learnedAddresses].slice(0, -MAX_LEARNED_ADDRESSES)) {
+      this.#learnedAddresses.delete(address);
+      if (!this.#memberAddresses.has(address)) this.#undial(address);
     }
   }
 
   /** Replaces the addresses from discovery. */
   setDiscovered(addresses: readonly string[]): void {
-    const before = this.#discovered;
-    this.#discovered = new Set(addresses);
+    const before = this.#discoveredAddresses;
+    this.#discoveredAddresses = new Set(addresses);
     for (const address of addresses) {
-      if (!this.#members.has(address) && !this.#configured.has(address)) this.#dial(address, true);
+      if (!this.#memberAddresses.has(address) && !this.#configuredAddresses.has(address))
+        this.#dial(address, true);
     }
-    for (const address of before) if (!this.#members.has(address)) this.#undial(address);
+    for (const address of before) if (!this.#memberAddresses.has(address)) this.#undial(address);
   }
 
   #dial(address: string, mayBeAbsent = false): void {
@@ -72,7 +73,12 @@ export class Dialer {
   }
 
   #undial(address: string): void {
-    if (this.#configured.has(address) || this.#learned.has(address) || address === this.#ownAddress()) return;
-    if (!this.#discovered.has(address)) this.#transportGroup.undial(address);
+    if (
+      this.#configuredAddresses.has(address) ||
+      this.#learnedAddresses.has(address) ||
+      address === this.#ownAddress()
+    )
+      return;
+    if (!this.#discoveredAddresses.has(address)) this.#transportGroup.undial(address);
   }
 }

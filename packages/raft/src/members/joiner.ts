@@ -24,7 +24,7 @@ export class Joiner {
   readonly #requests: Pick<MemberRequests, 'ask'>;
   readonly #hooks: JoinerHooks;
   readonly #retry: Retry;
-  #asking = false;
+  #isAsking = false;
   #closed = false;
   /**
    * This process's address, set once the log lists the node at a working address. The node never again asks to be listed at this
@@ -84,7 +84,7 @@ export class Joiner {
     if (named !== undefined) {
       // A lagging log may still hold the address from before the last update.
       const listed = view.configurationIndex < this.#memberAsOf ? this.#listedAddress : named.address;
-      const moved = this.#hasMoved(view, listed);
+      const moved = this.#hasAddressChanged(view, listed);
       // A leader may have added this node and failed before the commit, in which case the addition is lost.
       const isSure = named.preference === preference && !moved && view.wasEverMember(self);
       return isSure ? null : { address: moved ? address : listed };
@@ -98,7 +98,7 @@ export class Joiner {
   }
 
   /** Returns true if the listed address no longer reaches this node. */
-  #hasMoved(view: EngineView, listed: string): boolean {
+  #hasAddressChanged(view: EngineView, listed: string): boolean {
     const { transport } = this.#options;
     if (transport.address === this.#listedAddress) return false;
     // A leader contacts only its members, so if no leader is known, this node may have been removed.
@@ -113,7 +113,7 @@ export class Joiner {
     const { view } = this.#context.consensus;
     const wanted = view === null ? null : this.#addressToRequest(view);
     if (wanted === null) return false;
-    if (!this.#asking) this.#requestMembership(wanted.address);
+    if (!this.#isAsking) this.#requestMembership(wanted.address);
     return true;
   }
 
@@ -126,18 +126,18 @@ export class Joiner {
       address,
       preference,
     };
-    this.#asking = true;
+    this.#isAsking = true;
     const changes = [{ type: 'add', member }] as const;
     const request = { type: 'change', changes, force: false, asOf: this.#notMemberAsOf } as const;
     this.#requests.ask(request, { timeoutMs: ATTEMPT_TIMEOUT_MS }).then(
       (index) => {
-        this.#asking = false;
+        this.#isAsking = false;
         this.#failure = null;
         this.#listedAddress = address;
         this.#memberAsOf = index;
       },
       (error: SmaltiError) => {
-        this.#asking = false;
+        this.#isAsking = false;
         if (this.#closed || this.#learnFromRefusal(error)) return;
         this.#noteFailure(error);
       },

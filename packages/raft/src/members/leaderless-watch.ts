@@ -8,8 +8,8 @@ const LEADERLESS_TIMEOUTS = 10;
 export class LeaderlessWatch {
   readonly #spanMs: number;
   readonly #warn: (text: string) => void;
-  #last = { at: 0, commit: 0 };
-  #timeouts = 0;
+  #lastTimeout = { at: 0, commit: 0 };
+  #timeoutCount = 0;
 
   constructor(electionMs: number, warn: (text: string) => void) {
     this.#spanMs = LEADERLESS_TIMEOUTS * electionMs;
@@ -18,9 +18,10 @@ export class LeaderlessWatch {
 
   /** Records an election timeout after which this node is connected to a quorum, but knows no leader. */
   record(now: number, commit: number): void {
-    if (commit !== this.#last.commit || now - this.#last.at > this.#spanMs) this.#timeouts = 0;
-    this.#last = { at: now, commit };
-    if (++this.#timeouts !== LEADERLESS_TIMEOUTS) return;
+    if (commit !== this.#lastTimeout.commit || now - this.#lastTimeout.at > this.#spanMs)
+      this.#timeoutCount = 0;
+    this.#lastTimeout = { at: now, commit };
+    if (++this.#timeoutCount !== LEADERLESS_TIMEOUTS) return;
     this.#warn(
       `this node has had no stable leader for ${this.#spanMs} ms, although it is connected to a majority of the voters: ` +
         'check the status of each node, and that large packets pass between all nodes (MTU)',

@@ -3,12 +3,12 @@ import { isAddress } from '@smalti/core/internal';
 import type * as wire from '@smalti/wire';
 import type { MemberChange } from '../engine/membership/membership.ts';
 
-const KINDS = ['add', 'promote', 'demote', 'remove'] as const;
+const CHANGE_KINDS = ['add', 'promote', 'demote', 'remove'] as const;
 const PREFERENCES: readonly Preference[] = ['normal', 'reluctant', 'observer'];
 
 /** Converts a change to its wire form. */
 export function encodeChange(change: MemberChange): wire.MemberChange {
-  const kind = KINDS.indexOf(change.type) + 1;
+  const kind = CHANGE_KINDS.indexOf(change.type) + 1;
   if (change.type === 'add') {
     const { id, incarnation, address, preference } = change.member;
     return { kind, id, incarnation, address, preference: PREFERENCES.indexOf(preference) };
@@ -19,7 +19,7 @@ export function encodeChange(change: MemberChange): wire.MemberChange {
 
 /** @throws DecodeError if the change is invalid. */
 export function decodeChange(body: wire.MemberChange): MemberChange {
-  const type = KINDS[body.kind - 1];
+  const type = CHANGE_KINDS[body.kind - 1];
   const preference = PREFERENCES[body.preference];
   if (type === undefined || preference === undefined || !isAddress(body.address)) {
     throw new DecodeError(`invalid membership change: kind ${body.kind}, preference ${body.preference}`, 0);

@@ -35,9 +35,9 @@ export class MemberMemory implements GroupMemory {
   readonly #bonds: Pick<Bonds, 'entries'>;
   readonly #wire: Pick<PeerWire, 'sendControl'>;
   /** Frees the memory that this node does not need. */
-  readonly #freeMemory: () => void;
+  readonly #releaseMemory: () => void;
   readonly #peerReports = new Map<MemberKey, PeerReport>();
-  #own: MemoryUse | null = null;
+  #ownUsage: MemoryUse | null = null;
   /** The last report that this node sent. */
   #lastSent: Omit<Memory, 'type'> | null = null;
   /** False if no member can be at its memory limit. This is the fast path, because `full` is read for every command. */
@@ -53,7 +53,7 @@ export class MemberMemory implements GroupMemory {
     this.#context = context;
     this.#bonds = bonds;
     this.#wire = wire;
-    this.#freeMemory = spare;
+    this.#releaseMemory = spare;
   }
 
   get full(): readonly PeerId[] {
@@ -69,14 +69,14 @@ export class MemberMemory implements GroupMemory {
       const text = `invalid memory report of ${used} bytes used and a limit of ${limit}: both must be integers, and the limit at least 1`;
       throw new SmaltiError('BAD_OPTION', text);
     }
-    this.#own = { used, limit };
-    if (used >= limit * CRITICAL_LIMIT_FACTOR) this.#freeMemory();
-    this.#changed();
+    this.#ownUsage = { used, limit };
+    if (used >= limit * CRITICAL_LIMIT_FACTOR) this.#releaseMemory();
+    this.#onReportsChanged();
   }
 
   /** Returns the reported memory use of a member or of this node, or null. */
   useOf(key: MemberKey): MemoryUse | null {
-    const use = key === this.#context.self ? this.#own : (this.#peerReports.get(key) ?? null);
+    const use = key === this.#context.self ? this.#ownUsage : (this.#peerReports.get(key) ?? null);
     return use === null ? null : { used: use.used, limit: use.limit };
   }
 
@@ -88,12 +88,13 @@ export class MemberMemory implements GroupMemory {
 
   /** Sends this node's report to a new peer. */
   sendReport(bond: Bond): void {
-    if (this.#own !== null && !this.#send(bond, this.#buildReport(this.#own))) this.#lastSent = null;
+    if (this.#ownUsage !== null && !this.#send(bond, this.#buildReport(this.#ownUsage)))
+      this.#lastSent = null;
   }
 
   receive(bond: Bond, { used, limit, full }: Memory): void {
     this.#peerReports.set(keyOfBond(bond), { used, limit, full, disconnected: null });
-    this.#changed();
+    this.#onReportsChanged();
   }
 
   /** Handles the end of a peer's connection. */
@@ -101,12 +102,12 @@ export class MemberMemory implements GroupMemory {
     const report = this.#peerReports.get(key);
     if (report === undefined) return;
     // The disconnected peer's information about other members is now stale.
-    const gone = { at: this.#context.platform.clock.now(), used: this.#own?.used ?? 0 };
+    const gone = { at: this.#context.platform.clock.now(), used: this.#ownUsage?.used ?? 0 };
     this.#peerReports.set(key, { ...report, full: [], disconnected: gone });
-    this.#changed();
+    this.#onReportsChanged();
   }
 
-  #changed(): void {
+  #onReportsChanged(): void {
     const { clock } = this.#context.platform;
     for (const [key, { disconnected }] of this.#peerReports) {
       if (disconnected !== null && clock.now() - disconnected.at > DISCONNECTED_REPORT_TTL_MS)
@@ -116,9 +117,9 @@ export class MemberMemory implements GroupMemory {
     this.#mayAnyBeFull =
       keys.some((key) => this.#isFull(key)) ||
       [...this.#peerReports.values()].some(({ full }) => full.length > 0);
-    this.#findTightest();
-    if (this.#own === null) return;
-    const report = this.#buildReport(this.#own);
+    this.#updateLeastFreeVoter();
+    if (this.#ownUsage === null) return;
+    const report = this.#buildReport(this.#ownUsage);
     if (!this.#isWorthSending(report)) return;
     this.#lastSent = report;
     const sent = this.#bonds.entries().map(([, bond]) => this.#send(bond, report));
@@ -146,7 +147,7 @@ export class MemberMemory implements GroupMemory {
     return bond.protocol < MIN_MEMORY_PROTOCOL || this.#wire.sendControl(bond, { type: 'memory', ...report });
   }
 
-  #findTightest(): void {
+  #updateLeastFreeVoter(): void {
     let found: FreeMemory | null = null;
     for (const key of votersOf(this.#context.consensus.configuration)) {
       const bytes = this.#freeBytes(key);
@@ -167,10 +168,11 @@ export class MemberMemory implements GroupMemory {
    * member must apply the same entries when it returns.
    */
   #freeBytes(key: MemberKey): number | null {
-    if (key === this.#context.self) return this.#own === null ? null : this.#own.limit - this.#own.used;
+    if (key === this.#context.self)
+      return this.#ownUsage === null ? null : this.#ownUsage.limit - this.#ownUsage.used;
     const report = this.#peerReports.get(key);
     if (report === undefined) return null;
-    const added = report.disconnected === null ? 0 : (this.#own?.used ?? 0) - report.disconnected.used;
+    const added = report.disconnected === null ? 0 : (this.#ownUsage?.used ?? 0) - report.disconnected.used;
     return report.limit - report.used - Math.max(0, added);
   }
 

@@ -65,7 +65,7 @@ export class MemberQuestions implements GroupQuestions {
 
   receive(bond: Bond, { type, id, bytes }: QuestionMessage): void {
     if (type === 'question') {
-      const answer = this.#answerTo(bytes, bond.peer.id);
+      const answer = this.#callAnswerer(bytes, bond.peer.id);
       if (answer !== null) this.#wire.sendControl(bond, { type: 'question-reply', id, bytes: answer });
       return;
     }
@@ -89,7 +89,7 @@ export class MemberQuestions implements GroupQuestions {
   }
 
   /** Calls the application's handler. Its errors are logged, and do not stop the group. */
-  #answerTo(question: Uint8Array, from: PeerId): Uint8Array | null {
+  #callAnswerer(question: Uint8Array, from: PeerId): Uint8Array | null {
     try {
       const answer = this.#answerer(question, from);
       if (answer === null || answer.length <= MAX_QUESTION_BYTES) return answer;

@@ -3,7 +3,7 @@ import { type EntryName, sameEntry } from '@smalti/core/internal';
 import type { CheckpointReport } from '@smalti/wire';
 import type { GroupContext } from '../context/context.ts';
 
-function isSame(a: CheckpointReport | null, b: CheckpointReport): boolean {
+function isSameReport(a: CheckpointReport | null, b: CheckpointReport): boolean {
   return (
     a !== null &&
     a.cut?.marker === b.cut?.marker &&
@@ -40,10 +40,10 @@ export class MemberReports {
   readonly #intervalMs: number;
   #lastRecipient: MemberKey | null = null;
   #lastSent: CheckpointReport | null = null;
-  #term = 0;
+  #sentTerm = 0;
   #nextSendAt = 0;
   /** Leader only: the reports received in the current term, including its own. */
-  readonly #received = new Map<MemberKey, ReceivedReport>();
+  readonly #receivedReports = new Map<MemberKey, ReceivedReport>();
   #receivedTerm = 0;
 
   /** @param everyMs the interval at which a report is repeated, in milliseconds. */
@@ -60,7 +60,7 @@ export class MemberReports {
 
   /** Marks the member's report as outdated, because the member may reconnect running a different version of the program. */
   unbonded(member: MemberKey): void {
-    const received = this.#received.get(member);
+    const received = this.#receivedReports.get(member);
     if (received !== undefined) received.isCurrent = false;
     this.#context.wake();
   }
@@ -69,13 +69,13 @@ export class MemberReports {
   sendIfDue(now: number, report: CheckpointReport): number {
     const { leader, term } = this.#context.consensus;
     // A leader that is re-elected has dropped the reports of its previous term.
-    if (leader !== this.#lastRecipient || term !== this.#term) this.#lastSent = null;
+    if (leader !== this.#lastRecipient || term !== this.#sentTerm) this.#lastSent = null;
     this.#lastRecipient = leader;
-    this.#term = term;
+    this.#sentTerm = term;
     if (leader === null) return Number.POSITIVE_INFINITY;
     const lasts =
       report.cut !== null || report.wanted > 0 || (report.progress ?? report.gaveUp) !== undefined;
-    if (isSame(this.#lastSent, report) && (!lasts || now < this.#nextSendAt)) {
+    if (isSameReport(this.#lastSent, report) && (!lasts || now < this.#nextSendAt)) {
       return lasts ? this.#nextSendAt - now : Number.POSITIVE_INFINITY;
     }
     const isSent = this.#context.send(leader, { type: 'checkpoint-report', ...report });
@@ -94,18 +94,18 @@ export class MemberReports {
   /** Leader only: stores the latest report of a member, or of this node. */
   store(from: MemberKey, report: CheckpointReport): void {
     this.#forgetOtherTerms();
-    this.#received.set(from, { report, isCurrent: true });
+    this.#receivedReports.set(from, { report, isCurrent: true });
   }
 
   /** Drops a member's report. */
   forget(member: MemberKey): void {
-    this.#received.delete(member);
+    this.#receivedReports.delete(member);
   }
 
   /** Returns a member's latest report. */
   get(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
-    return this.#received.get(member)?.report ?? null;
+    return this.#receivedReports.get(member)?.report ?? null;
   }
 
   /**
@@ -114,7 +114,7 @@ export class MemberReports {
    */
   getCurrent(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
-    const received = this.#received.get(member);
+    const received = this.#receivedReports.get(member);
     return received?.isCurrent === true ? received.report : null;
   }
 
@@ -122,7 +122,7 @@ export class MemberReports {
   rootsAt(marker: Index): ReadonlyMap<MemberKey, ChunkName> {
     this.#forgetOtherTerms();
     const roots = new Map<MemberKey, ChunkName>();
-    for (const [key, { report }] of this.#received) {
+    for (const [key, { report }] of this.#receivedReports) {
       if (report.cut?.marker === marker) roots.set(key, report.cut.root);
     }
     return roots;
@@ -132,14 +132,15 @@ export class MemberReports {
   get wantedIndex(): Index {
     this.#forgetOtherTerms();
     let wanted = 0 as Index;
-    for (const { report } of this.#received.values()) if (report.wanted > wanted) wanted = report.wanted;
+    for (const { report } of this.#receivedReports.values())
+      if (report.wanted > wanted) wanted = report.wanted;
     return wanted;
   }
 
   /** Drops the reports of earlier terms, which may be outdated. Members send them again. */
   #forgetOtherTerms(): void {
     const { term } = this.#context.consensus;
-    if (this.#receivedTerm !== term) this.#received.clear();
+    if (this.#receivedTerm !== term) this.#receivedReports.clear();
     this.#receivedTerm = term;
   }
 }

@@ -91,12 +91,12 @@ export class MemberRequests {
     GroupContext,
     'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason'
   >;
-  readonly #addresses: MemberAddresses;
+  readonly #addressBook: MemberAddresses;
   readonly #planner: Pick<ChangePlanner, 'startRequestedChange' | 'successor'>;
   readonly #departures: DepartureQueue;
-  readonly #tickets: Pick<RuntimeOptions, 'ticket' | 'checkJoiner'>;
+  readonly #ticketOptions: Pick<RuntimeOptions, 'ticket' | 'checkJoiner'>;
   /** The requests whose tickets are being checked, by sender. */
-  readonly #checking = new Map<MemberKey, RequestBody>();
+  readonly #awaitingTicketCheck = new Map<MemberKey, RequestBody>();
   readonly #retry: Retry;
   readonly #pending = new Map<number, PendingRequest>();
   #inProgress: RequestInProgress[] = [];
@@ -111,9 +111,9 @@ export class MemberRequests {
     tickets: Pick<RuntimeOptions, 'ticket' | 'checkJoiner'>,
   ) {
     this.#departures = departures;
-    this.#tickets = tickets;
+    this.#ticketOptions = tickets;
     this.#context = context;
-    this.#addresses = places;
+    this.#addressBook = places;
     this.#planner = planner;
     this.#retry = new Retry(context.platform.clock, everyMs, () => {
       this.#failTimedOutTransfers();
@@ -171,7 +171,7 @@ export class MemberRequests {
   /** Asks all connected peers for the members' addresses. Used while this node has no leader, because its log may be out of date. */
   queryAddresses(): void {
     const body = encodeRequest(ADDRESS_QUERY_ID, { type: 'change', changes: [], force: false });
-    for (const to of this.#addresses.bonded()) this.#context.send(to, body);
+    for (const to of this.#addressBook.bonded()) this.#context.send(to, body);
   }
 
   /** Handles a peer's request. @throws DecodeError if it is malformed. */
@@ -198,18 +198,19 @@ export class MemberRequests {
   /** A member needs no ticket, so an expired ticket never affects a member. */
   #needsTicket(from: MemberKey, request: MemberRequest): boolean {
     const { leads, configuration } = this.#context.consensus;
-    if (this.#tickets.checkJoiner === undefined || !leads || addedIds(request).length === 0) return false;
+    if (this.#ticketOptions.checkJoiner === undefined || !leads || addedIds(request).length === 0)
+      return false;
     return !membersOf(configuration).some((member) => keyOf(member) === from);
   }
 
   async #serveIfAdmitted(from: MemberKey, body: RequestBody, request: MemberRequest): Promise<void> {
     // The sender's next attempt has a new id and replaces this request, so a ticket check that hangs blocks nothing.
-    if (this.#checking.get(from)?.id === body.id) return;
-    this.#checking.set(from, body);
+    if (this.#awaitingTicketCheck.get(from)?.id === body.id) return;
+    this.#awaitingTicketCheck.set(from, body);
     let refusal: string | null = null;
     try {
       for (const id of addedIds(request)) {
-        const result: unknown = await this.#tickets.checkJoiner?.(id, body.ticket ?? '');
+        const result: unknown = await this.#ticketOptions.checkJoiner?.(id, body.ticket ?? '');
         // A check that was written as a predicate, or returns its error, must not admit a node that it meant to refuse.
         if (result === false || result instanceof Error)
           throw wrongResult('checkJoiner', result, 'nothing, and reject to refuse a node');
@@ -217,8 +218,8 @@ export class MemberRequests {
     } catch (error) {
       refusal = error instanceof Error ? error.message : String(error);
     }
-    if (this.#checking.get(from) !== body) return;
-    this.#checking.delete(from);
+    if (this.#awaitingTicketCheck.get(from) !== body) return;
+    this.#awaitingTicketCheck.delete(from);
     if (refusal === null) this.#serve(from, body.id, request);
     else this.#reply(from, body.id, 'ticket', refusal, 0 as Index);
     this.#context.wake();
@@ -241,20 +242,20 @@ export class MemberRequests {
    */
   removed(at: Index): boolean {
     const { self } = this.#context;
-    const own = [...this.#pending.values()].filter(({ request }) => removes(request, self));
+    const own = [...this.#pending.values()].filter(({ request }) => removesMember(request, self));
     for (const asked of own) asked.settle(null, at);
     return own.length > 0;
   }
 
   /** Drops a wildcard address, which a node of an older release may send. */
   #dropWildcardAddress(change: MemberChange): MemberChange {
-    if (change.type !== 'add' || this.#addresses.isPlace(change.member.address)) return change;
+    if (change.type !== 'add' || this.#addressBook.isPlace(change.member.address)) return change;
     return { ...change, member: { ...change.member, address: '' } };
   }
 
   handleReply(body: ReplyBody): void {
-    this.#addresses.found(body.addresses);
-    if (body.id === ADDRESS_QUERY_ID && body.refusal === 'not-a-member') this.#addresses.unknown();
+    this.#addressBook.found(body.addresses);
+    if (body.id === ADDRESS_QUERY_ID && body.refusal === 'not-a-member') this.#addressBook.unknown();
     this.#settlePending(body.id, body.refusal, body.text, body.index);
   }
 
@@ -281,7 +282,7 @@ export class MemberRequests {
 
   /** Drops a peer's requests when it reconnects, because the peer either restarts its request ids or repeats the requests. */
   rebonded(peer: MemberKey): void {
-    this.#checking.delete(peer);
+    this.#awaitingTicketCheck.delete(peer);
     this.#departures.drop(peer);
     this.#inProgress = this.#inProgress.filter((begun) => begun.from !== peer);
     // The newly connected peer may be the leader that local requests have been waiting for.
@@ -291,7 +292,7 @@ export class MemberRequests {
 
   close(make: () => SmaltiError): void {
     this.#retry.close();
-    this.#checking.clear();
+    this.#awaitingTicketCheck.clear();
     for (const asked of [...this.#pending.values()]) asked.settle(make(), 0 as Index);
   }
 
@@ -320,9 +321,9 @@ export class MemberRequests {
         this.#serve(null, id, request);
       return;
     }
-    const ticket = addedIds(request).length > 0 ? { ticket: this.#tickets.ticket } : {};
+    const ticket = addedIds(request).length > 0 ? { ticket: this.#ticketOptions.ticket } : {};
     for (const to of this.#whomToAsk(asked)) {
-      const sent = this.#addresses.isOlder(to) ? forOlderRelease(request, this.#context.self) : request;
+      const sent = this.#addressBook.isOlder(to) ? downgradeRequest(request, this.#context.self) : request;
       if (sent !== null) this.#context.send(to, { ...encodeRequest(id, sent), ...ticket });
       else if (to === this.#context.consensus.leader) {
         const text = `the leader, ${memberId(to)}, runs release 0.2.0 or older: upgrade it first`;
@@ -341,7 +342,7 @@ export class MemberRequests {
       if (this.#hasMemberWithId(memberId(this.#context.self))) return [];
     }
     // A non-member does not learn the leader, so it asks all peers.
-    return this.#addresses.bonded();
+    return this.#addressBook.bonded();
   }
 
   /**
@@ -361,7 +362,7 @@ export class MemberRequests {
     const key = from ?? this.#context.self;
     if (request.type === 'retire') this.#concludeDepartures(this.#departures.add({ ...request, key, id }));
     else if (request.type === 'transfer')
-      this.#replyOrAwaitCommit(from, id, request, this.#transfer(request.to));
+      this.#replyOrAwaitCommit(from, id, request, this.#transferLeadership(request.to));
     else this.#replyOrAwaitCommit(from, id, request, this.#planner.startRequestedChange(key, request));
   }
 
@@ -409,7 +410,7 @@ export class MemberRequests {
     return membersOf(this.#context.consensus.configuration).some((member) => member.id === id);
   }
 
-  #transfer(to: string | null): ChangeRefusal | Index {
+  #transferLeadership(to: string | null): ChangeRefusal | Index {
     const leads = this.#context.consensus.leads;
     if (leads && isKeyOrIdOf(this.#context.self, to)) return 0 as Index;
     const text = this.#context.consensus.transfer(to ?? this.#planner.successor());
@@ -422,7 +423,7 @@ export class MemberRequests {
       return;
     }
     const isSent = refusal === 'not-leader' || id === ADDRESS_QUERY_ID;
-    const addresses = isSent ? this.#addresses.addresses().slice(0, MAX_ADDRESSES) : [];
+    const addresses = isSent ? this.#addressBook.addresses().slice(0, MAX_ADDRESSES) : [];
     this.#context.send(from, { type: 'member-reply', id, refusal, text, index, addresses });
   }
 
@@ -453,7 +454,7 @@ function addedIds(request: MemberRequest): PeerId[] {
   return request.changes.flatMap((change) => (change.type === 'add' ? [change.member.id] : []));
 }
 
-function removes(request: MemberRequest, key: MemberKey): boolean {
+function removesMember(request: MemberRequest, key: MemberKey): boolean {
   if (request.type === 'retire') return request.remove;
   if (request.type !== 'change') return false;
   return request.changes.some(
@@ -465,7 +466,7 @@ function removes(request: MemberRequest, key: MemberKey): boolean {
  * Returns the equivalent request for a leader of group protocol 2, or null. The conversion is needed because such a leader would confirm
  * a request that it cannot decode.
  */
-function forOlderRelease(request: MemberRequest, self: MemberKey): MemberRequest | null {
+function downgradeRequest(request: MemberRequest, self: MemberKey): MemberRequest | null {
   if (request.type === 'set-voters') return null;
   if (request.type !== 'retire') return request;
   if (!request.force) return null;

@@ -28,11 +28,11 @@ export class MemberStalls {
   readonly #context: StallContext;
   readonly #driver: StallDriver;
   readonly #timing: ElectionTiming;
-  readonly #stalled = new Set<MemberKey>();
+  readonly #stalledMembers = new Set<MemberKey>();
   /** Limits the rate at which this node announces its applied index. */
   readonly #announceTimer: Retry;
-  #transfers = 0;
-  #transferAt = 0;
+  #transferAttempts = 0;
+  #nextTransferAt = 0;
 
   constructor(context: StallContext, driver: StallDriver, timing: ElectionTiming) {
     this.#context = context;
@@ -44,7 +44,7 @@ export class MemberStalls {
   }
 
   has(member: MemberKey): boolean {
-    return this.#stalled.has(member);
+    return this.#stalledMembers.has(member);
   }
 
   /** True if this node is stalled, and the other voters are not a quorum without the stalled ones. */
@@ -70,8 +70,8 @@ export class MemberStalls {
     const { presences, events } = this.#context;
     const { stalled = false } = presences.stateOf(member);
     if (stalled === this.has(member)) return;
-    if (stalled) this.#stalled.add(member);
-    else this.#stalled.delete(member);
+    if (stalled) this.#stalledMembers.add(member);
+    else this.#stalledMembers.delete(member);
     this.#driver.step({ type: 'stall', member, stalled });
     events.emit({ type: 'stall', member: memberId(member), stalled });
     this.#context.wake();
@@ -102,9 +102,9 @@ export class MemberStalls {
   #handOver(): void {
     const { platform, presences } = this.#context;
     const now = platform.clock.now();
-    if (now < this.#transferAt) return;
+    if (now < this.#nextTransferAt) return;
     const maxPauseMs = MAX_PAUSE_FACTOR * this.#timing.electionMaxMs;
-    if (now >= this.#transferAt + maxPauseMs) this.#transfers = 0;
+    if (now >= this.#nextTransferAt + maxPauseMs) this.#transferAttempts = 0;
     const own = this.#context.applied().index;
     const ahead = this.#driver.configuration.voters
       .toSorted((a, b) => Number(a.preference !== 'normal') - Number(b.preference !== 'normal'))
@@ -115,9 +115,9 @@ export class MemberStalls {
           (presences.stateOf(key).applied ?? 0) > /* mark: successor-is-ahead */ own,
       );
     // The first choice may be unable to win, so each try begins with another voter.
-    const order = [...ahead.slice(this.#transfers % ahead.length), ...ahead];
+    const order = [...ahead.slice(this.#transferAttempts % ahead.length), ...ahead];
     if (!order.some((key) => this.#driver.transfer(key) === null)) return;
-    this.#transferAt = now + backoffMs(this.#timing.electionMaxMs, this.#transfers++, maxPauseMs);
+    this.#nextTransferAt = now + backoffMs(this.#timing.electionMaxMs, this.#transferAttempts++, maxPauseMs);
     this.#context.wake();
   }
 }

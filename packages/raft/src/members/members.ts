@@ -17,7 +17,7 @@ import type { GroupContext } from '../context/context.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
 import type { MemberRequests } from './member-requests.ts';
 import { describeChanges, runAudited } from './run-audited.ts';
-import { checkVoters } from './voter-count.ts';
+import { checkVoterCount } from './voter-count.ts';
 
 /** The operations of {@link Members} that take more than one request. */
 export interface MemberLifecycle {
@@ -30,7 +30,7 @@ export class GroupMembers implements Members {
   readonly #requests: MemberRequests;
   readonly #context: Pick<GroupContext, 'consensus'>;
   readonly #transport: Pick<Transport, 'isPlace'>;
-  readonly #refusal: () => SmaltiError | null;
+  readonly #refusalError: () => SmaltiError | null;
   readonly #audit: AuditCallback;
   readonly #lifecycle: MemberLifecycle;
 
@@ -46,7 +46,7 @@ export class GroupMembers implements Members {
     this.#requests = requests;
     this.#context = context;
     this.#transport = transport;
-    this.#refusal = refusal;
+    this.#refusalError = refusal;
     this.#audit = audit;
   }
 
@@ -76,7 +76,7 @@ export class GroupMembers implements Members {
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
     }
     return this.#runAdminOperation('members', describeChanges(changes), options, () =>
-      this.#change(changes, options),
+      this.#requestChanges(changes, options),
     );
   }
 
@@ -94,7 +94,7 @@ export class GroupMembers implements Members {
 
   async setVoters(count: number, options: AdminOperationOptions = {}): Promise<Index> {
     return this.#runAdminOperation('members', `set the voters to ${count}`, options, () => {
-      checkVoters(count);
+      checkVoterCount(count);
       return this.#requests.ask({ type: 'set-voters', count }, options);
     });
   }
@@ -114,14 +114,14 @@ export class GroupMembers implements Members {
     work: () => Promise<T>,
   ): Promise<T> {
     return runAudited(this.#audit, { order, detail, by: options?.by }, async () => {
-      const refusal = this.#refusal();
+      const refusal = this.#refusalError();
       if (refusal !== null) throw refusal;
       checkCallOptions(options, 'not-applied');
       return work();
     });
   }
 
-  async #change(changes: readonly MemberChange[], options: ChangeOptions): Promise<Index> {
+  async #requestChanges(changes: readonly MemberChange[], options: ChangeOptions): Promise<Index> {
     if (changes.length > MAX_MEMBER_CHANGES) {
       const text = `${changes.length} changes at once, at most ${MAX_MEMBER_CHANGES} are allowed`;
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });

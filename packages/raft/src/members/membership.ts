@@ -57,7 +57,7 @@ export class Membership {
   readonly #addressQueryTimer: Retry;
   readonly #policyRunner: PolicyRunner | null;
   #dialer: Dialer | null = null;
-  #isUnknown = false;
+  #isUnknownToGroup = false;
   #term = 0 as Term;
 
   constructor(options: RuntimeOptions, context: GroupContext, deps: MembershipDeps) {
@@ -65,7 +65,7 @@ export class Membership {
     const { bonds, memory, presences } = deps;
     const everyMs = membershipRetryMs(timing);
     const unknown = (): void => {
-      this.#isUnknown = true;
+      this.#isUnknownToGroup = true;
     };
     this.#context = context;
     this.#options = options;
@@ -134,7 +134,7 @@ export class Membership {
 
   /** True if a leader last reported that the group has no member with this node's id, and this node is not configured to join. */
   get isUnknown(): boolean {
-    return this.#isUnknown && !this.#options.mayJoin;
+    return this.#isUnknownToGroup && !this.#options.mayJoin;
   }
 
   /** The reason why the group refused this node's request to join, or null. */
@@ -218,7 +218,7 @@ export class Membership {
     this.#term = term;
     this.#planner.storeSettings();
     // A leader replicates to this node only if the leader knows this node's id.
-    if (leads || leader !== null) this.#isUnknown = false;
+    if (leads || leader !== null) this.#isUnknownToGroup = false;
     this.#joiner.changed();
     this.#queryAddressesIfLeaderless();
   }

@@ -55,7 +55,7 @@ export class PolicyRunner {
   readonly #stalledSince = new Map<MemberKey, number>();
   readonly #caughtUpSince = new Map<MemberKey, number>();
   /** The silent voters of which this node has warned. */
-  #unreplaced: readonly MemberKey[] = [];
+  #warnedSilentVoters: readonly MemberKey[] = [];
   #timer: Timer | null = null;
   #lastRefusal = '';
 
@@ -121,7 +121,7 @@ export class PolicyRunner {
       ...(targetVoters === null ? {} : { targetVoters }),
     });
     if (wanted === null || wanted.length === 0) return;
-    const answer = this.#change(view, wanted);
+    const answer = this.#startChange(view, wanted);
     const description = describeChanges(wanted);
     if (typeof answer === 'number') {
       this.#context.note('info', `changing the members: ${description}`);
@@ -133,7 +133,7 @@ export class PolicyRunner {
 
   /** Warns once for each outage of a durable voter that keeps its vote although an ephemeral learner is ready. */
   #warnOfUnreplaced(others: readonly MemberView[]): void {
-    const warned = this.#unreplaced;
+    const warned = this.#warnedSilentVoters;
     const silent = others.filter(
       ({ role, ephemeral, silentMs }) =>
         role === 'voter' && !ephemeral && silentMs >= UNREPLACED_WARNING_INTERVALS * this.#intervalMs,
@@ -141,14 +141,16 @@ export class PolicyRunner {
     const hasReserve = others.some(
       ({ role, ephemeral, closeMs }) => role === 'learner' && ephemeral && closeMs > 0,
     );
-    this.#unreplaced = silent.map(({ key }) => key).filter((key) => hasReserve || warned.includes(key));
-    for (const id of this.#unreplaced.filter((key) => !warned.includes(key)).map(memberId)) {
+    this.#warnedSilentVoters = silent
+      .map(({ key }) => key)
+      .filter((key) => hasReserve || warned.includes(key));
+    for (const id of this.#warnedSilentVoters.filter((key) => !warned.includes(key)).map(memberId)) {
       const text = `the durable voter ${id} is unreachable, and keeps its vote: start it, add a durable member, or run smalti remove ${id} so that an ephemeral learner can vote`;
       this.#context.note('warn', text);
     }
   }
 
-  #change(view: EngineView, changes: readonly MemberChange[]): ChangeRefusal | Index {
+  #startChange(view: EngineView, changes: readonly MemberChange[]): ChangeRefusal | Index {
     const { consensus } = this.#context;
     const answer = consensus.change(changes, false);
     // A sole voter cannot transfer leadership first, so it commits its own replacement. This refusal comes after all checks for risks.

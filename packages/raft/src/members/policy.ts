@@ -123,7 +123,7 @@ function dispensableVoters(voters: MemberView[], view: MembershipView, settings:
     : voters.filter((voter) => mayLoseVote(voter, view, settings));
 }
 
-function replacement(voter: MemberKey, learner: MemberKey): MemberChange[] {
+function swapVoteChanges(voter: MemberKey, learner: MemberKey): MemberChange[] {
   return [
     { type: 'promote', node: learner },
     { type: 'demote', node: voter },
@@ -193,7 +193,7 @@ function replaceLostVoter(view: MembershipView, settings: Settings): MemberChang
   const ready = learnersWithNewIds(view, settings);
   for (const gone of lostVoters(view, settings, learnersToPromote(view, settings).length > 0)) {
     const next = ready.find(({ ephemeral }) => !ephemeral || mayLoseVote(gone, view, settings));
-    if (next !== undefined) return replacement(gone.key, next.key);
+    if (next !== undefined) return swapVoteChanges(gone.key, next.key);
   }
   return null;
 }
@@ -227,7 +227,7 @@ function promoteLearners(view: MembershipView, settings: Settings): MemberChange
   return ready.length === 0 ? null : ready.map(({ key }) => ({ type: 'promote', node: key }));
 }
 
-function leavingFirst(a: MemberView, b: MemberView): number {
+function compareLeavingFirst(a: MemberView, b: MemberView): number {
   return Number(b.leaving ?? false) - Number(a.leaving ?? false);
 }
 
@@ -236,7 +236,7 @@ function weakestVoter(voters: readonly MemberView[]): MemberView | undefined {
   return voters.toSorted(
     (a, b) =>
       downMs(b) - downMs(a) ||
-      leavingFirst(a, b) ||
+      compareLeavingFirst(a, b) ||
       voteRank(b) - voteRank(a) ||
       b.lag - a.lag ||
       (a.key < b.key ? 1 : -1),
@@ -262,7 +262,7 @@ function moveVoteToDurable(view: MembershipView, settings: Settings): MemberChan
     ({ ephemeral, demoted }) => !ephemeral && !demoted,
   );
   if (next === undefined || countEphemeralVoters(view) === 0) return null;
-  return replacement(
+  return swapVoteChanges(
     weakestVoter(votersOf(view).filter(({ ephemeral }) => ephemeral))?.key ?? view.self,
     next.key,
   );

@@ -14,7 +14,7 @@ export const MIN_EXTENSION_PROTOCOL = 3;
 /** The state of a node's process. */
 export type PresenceState = Omit<Presence, 'type'>;
 
-const INITIAL: PresenceState = { leaving: false, discovered: [], permitted: false, observer: false };
+const INITIAL_PRESENCE: PresenceState = { leaving: false, discovered: [], permitted: false, observer: false };
 
 /** The facts about a peer that do not change while it is connected. */
 interface PeerProcess {
@@ -33,7 +33,7 @@ export class Presences {
   readonly #states = new Map<MemberKey, PresenceState>();
   /** The {@link PeerProcess} of each connected peer, and the last known one of each disconnected member. */
   readonly #processes = new Map<MemberKey, PeerProcess>();
-  #own = INITIAL;
+  #ownPresence = INITIAL_PRESENCE;
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
@@ -46,20 +46,20 @@ export class Presences {
   }
 
   get own(): PresenceState {
-    return this.#own;
+    return this.#ownPresence;
   }
 
   /** Changes this node's state, and sends it to all peers if it differs. */
   announce(change: Partial<PresenceState>): void {
-    const next = { ...this.#own, ...change };
-    if (JSON.stringify(next) === JSON.stringify(this.#own)) return;
-    this.#own = next;
+    const next = { ...this.#ownPresence, ...change };
+    if (JSON.stringify(next) === JSON.stringify(this.#ownPresence)) return;
+    this.#ownPresence = next;
     this.#broadcast();
   }
 
   /** Returns the process state of a peer or of this node. */
   stateOf(key: MemberKey): PresenceState {
-    return key === this.#context.self ? this.#own : (this.#states.get(key) ?? INITIAL);
+    return key === this.#context.self ? this.#ownPresence : (this.#states.get(key) ?? INITIAL_PRESENCE);
   }
 
   isConnected(key: MemberKey): boolean {
@@ -88,7 +88,7 @@ export class Presences {
     const key = keyOfBond(bond);
     this.#states.delete(key);
     this.#processes.set(key, { protocol: bond.protocol, ephemeral, departed: false });
-    if (this.#own !== INITIAL) this.#send(key, bond);
+    if (this.#ownPresence !== INITIAL_PRESENCE) this.#send(key, bond);
     this.closeIfTooOld(bond);
   }
 
@@ -113,12 +113,12 @@ export class Presences {
   /** Closes the peer connection if the peer cannot decode this node's log. Returns true in that case. */
   closeIfTooOld(bond: Bond): boolean {
     const isExtended = this.#context.consensus.configuration.extension !== undefined;
-    return isExtended && closeIfOlder(bond);
+    return isExtended && closeIfOldProtocol(bond);
   }
 
   /** Disconnects the peers that cannot decode a configuration's extension. */
   closeOlderBonds(): void {
-    for (const [, bond] of this.#bonds.entries()) closeIfOlder(bond);
+    for (const [, bond] of this.#bonds.entries()) closeIfOldProtocol(bond);
   }
 
   close(): void {
@@ -138,11 +138,11 @@ export class Presences {
 
   #send(key: MemberKey, bond: Bond): void {
     if (bond.protocol < MIN_EXTENSION_PROTOCOL) return;
-    if (!this.#context.send(key, { type: 'presence', ...this.#own })) this.#retry.schedule();
+    if (!this.#context.send(key, { type: 'presence', ...this.#ownPresence })) this.#retry.schedule();
   }
 }
 
-function closeIfOlder(bond: Bond): boolean {
+function closeIfOldProtocol(bond: Bond): boolean {
   if (bond.protocol >= MIN_EXTENSION_PROTOCOL) return false;
   const text = `this group uses the option voters or ephemeral, which ${bond.peer.id} does not support: upgrade that node to a release after 0.2.0`;
   bond.close('VERSION_MISMATCH', text);

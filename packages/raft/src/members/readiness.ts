@@ -23,7 +23,7 @@ export class Readiness {
   /** True once a configuration has shown an earlier incarnation of this node as a voter. */
   #hasLostDisk = false;
   #isAsking = false;
-  #leaderReason = 'the leader has not confirmed that this node can replace a voter';
+  #leaderUnreadyReason = 'the leader has not confirmed that this node can replace a voter';
 
   constructor(options: Options, context: Context, requests: Pick<MemberRequests, 'ask'>, onSafe: () => void) {
     this.#options = options;
@@ -39,12 +39,12 @@ export class Readiness {
   /** Why it is not safe yet to stop another node, or null. */
   get reason(): string | null {
     if (this.#isSafe || !this.#isGated()) return null;
-    return this.#ownReason() ?? this.#leaderReason;
+    return this.#localUnreadyReason() ?? this.#leaderUnreadyReason;
   }
 
   /** Handles a new configuration. */
   onConfiguration(): void {
-    this.#hasLostDisk ||= this.#earlierIncarnationVotes();
+    this.#hasLostDisk ||= this.#isOldIncarnationVoter();
   }
 
   /** Called at the end of each event loop turn while this node is online. */
@@ -53,7 +53,7 @@ export class Readiness {
     const { self, consensus } = this.#context;
     this.onConfiguration();
     if (!this.#isGated()) this.#becomeSafe();
-    else if (this.#ownReason() !== null) return;
+    else if (this.#localUnreadyReason() !== null) return;
     else if (isVoter(consensus.configuration, self)) this.#becomeSafe();
     else if (!this.#isAsking) this.#askLeader();
   }
@@ -67,19 +67,19 @@ export class Readiness {
     return policy?.replacesVoters === true && preference !== 'observer' && (ephemeral || this.#hasLostDisk);
   }
 
-  #ownReason(): string | null {
+  #localUnreadyReason(): string | null {
     const { self, consensus } = this.#context;
     const { configuration } = consensus;
     // A joint configuration still needs a majority of the old voters, which this node cannot help with.
     if (consensus.changing) return 'a membership change is in progress';
-    if (this.#earlierIncarnationVotes()) return 'this node lost its data, and has not regained its vote yet';
+    if (this.#isOldIncarnationVoter()) return 'this node lost its data, and has not regained its vote yet';
     const isMember = [...configuration.voters, ...configuration.learners].some(
       (each) => keyOf(each) === self,
     );
     return isMember ? null : 'this node is not a member yet';
   }
 
-  #earlierIncarnationVotes(): boolean {
+  #isOldIncarnationVoter(): boolean {
     const { self, consensus } = this.#context;
     return votersOf(consensus.configuration).some((key) => key !== self && memberId(key) === memberId(self));
   }
@@ -88,7 +88,7 @@ export class Readiness {
   #askLeader(): void {
     this.#isAsking = true;
     const delayed = (why: string): void => {
-      this.#leaderReason = why;
+      this.#leaderUnreadyReason = why;
     };
     const call = { timeoutMs: this.#options.timing.electionMaxMs, delayed };
     this.#requests.ask({ type: 'check-reserve' }, call).then(

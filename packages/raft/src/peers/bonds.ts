@@ -19,13 +19,13 @@ export class Bonds {
   #refusals: readonly RefusalStatus[] = [];
   /** A cache of the connected peers, in order of connection. Each change produces a new array. */
   #peers: readonly PeerIdentity[] | null = null;
-  #byId: readonly PeerIdentity[] | null = null;
+  #peersSortedById: readonly PeerIdentity[] | null = null;
 
   add(bond: Bond): MemberKey {
     const key = keyOfBond(bond);
     this.#bonds.set(key, bond);
     this.#refusals = this.#refusals.filter((refusal) => !involvesPeer(refusal, bond.peer));
-    this.#peers = this.#byId = null;
+    this.#peers = this.#peersSortedById = null;
     return key;
   }
 
@@ -33,7 +33,7 @@ export class Bonds {
   remove(bond: Bond): boolean {
     const key = keyOfBond(bond);
     if (this.#bonds.get(key) !== bond) return false;
-    this.#peers = this.#byId = null;
+    this.#peers = this.#peersSortedById = null;
     return this.#bonds.delete(key);
   }
 
@@ -58,8 +58,8 @@ export class Bonds {
   /** The peers sorted by id, with only the most recently connected peer for each id. */
   get byId(): readonly PeerIdentity[] {
     const last = (): PeerIdentity[] => [...new Map(this.peers.map((peer) => [peer.id, peer])).values()];
-    this.#byId ??= last().sort((a, b) => (a.id < b.id ? -1 : 1));
-    return this.#byId;
+    this.#peersSortedById ??= last().sort((a, b) => (a.id < b.id ? -1 : 1));
+    return this.#peersSortedById;
   }
 
   /** Returns the most recent bond (peer connection) with the peer of this id. */

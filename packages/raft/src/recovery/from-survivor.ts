@@ -61,13 +61,13 @@ export async function bootstrapFromSurvivor(
   await awaitCallback((done) => to.log.write({ hardState: hardState(last.index) }, done));
 }
 
-type HardStateAt = (commit: Index) => HardState;
+type CreateHardState = (commit: Index) => HardState;
 
 async function beginWithGenesisEntry(
   from: GroupLog,
   founder: Founder,
   to: GroupLog,
-  hardState: HardStateAt,
+  hardState: CreateHardState,
   hasher: Hasher,
 ): Promise<Cursor> {
   const { entry: old, genesis } = openGenesisEntry(
@@ -86,7 +86,7 @@ async function beginWithCheckpoint(
   { root: name }: Manifest,
   founder: Founder,
   { log, checkpoints: store }: GroupStores,
-  hardState: HardStateAt,
+  hardState: CreateHardState,
   hasher: Hasher,
 ): Promise<Cursor> {
   invariant(old !== null && store !== null, 'a checkpoint has a source store and a target store');

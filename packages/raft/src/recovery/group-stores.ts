@@ -29,37 +29,37 @@ export async function* reachableChunks(
       if ('get' in step.value) {
         // A repetitive value has equal chunks, so a name can occur twice.
         const { get } = step.value;
-        const chunks = await getAll(store, [...new Set(get)]);
+        const chunks = await readChunks(store, [...new Set(get)]);
         step = search.next(get.map((name) => chunks.get(name) ?? null));
         continue;
       }
       const names = [...new Set(step.value.names)];
       for (let at = 0; at < names.length; at += CHUNKS_PER_READ) {
-        yield await getAll(store, names.slice(at, at + CHUNKS_PER_READ));
+        yield await readChunks(store, names.slice(at, at + CHUNKS_PER_READ));
       }
       step = search.next();
     }
   } catch (error) {
-    throw error instanceof DamagedChunk ? damaged(error.part, error.message, error) : error;
+    throw error instanceof DamagedChunk ? damagedError(error.part, error.message, error) : error;
   }
 }
 
 /** Reads chunks with distinct names, and returns them in the same order. */
-async function getAll(
+async function readChunks(
   store: Pick<SnapshotStore, 'get'>,
   names: readonly ChunkName[],
 ): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
   const found = await Promise.all(
     names.map((name) => awaitCallback<Uint8Array | null>((done) => store.get(name, done))),
   );
-  return new Map(names.map((name, i) => [name, found[i] ?? refuse(name)]));
+  return new Map(names.map((name, i) => [name, found[i] ?? throwMissingChunk(name)]));
 }
 
-function refuse(chunk: ChunkName): never {
-  throw damaged(chunk, `chunk ${chunk}: it is missing`);
+function throwMissingChunk(chunk: ChunkName): never {
+  throw damagedError(chunk, `chunk ${chunk}: it is missing`);
 }
 
-function damaged(chunk: ChunkName, what: string, cause?: unknown): SmaltiError {
+function damagedError(chunk: ChunkName, what: string, cause?: unknown): SmaltiError {
   const message = `a checkpoint is damaged: ${what}`;
   return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part: chunk } });
 }

@@ -27,9 +27,9 @@ export interface GenerationExchangeDeps {
 /** Exchanges the generations of data directories, which detect rollbacks, over one group's peer connections. */
 export class GenerationExchange implements WatchedGroup {
   readonly #detector: RollbackDetector;
-  readonly #port: GenerationExchangeDeps;
+  readonly #deps: GenerationExchangeDeps;
   /** The term that was on disk when the group was opened; 0 if the group was uninitialized. */
-  readonly #firstTerm: Term;
+  readonly #termAtOpen: Term;
   /** The peers that reported a rollback of this directory, with their evidence. */
   readonly #rollbackReporters = new Map<
     MemberKey,
@@ -39,21 +39,21 @@ export class GenerationExchange implements WatchedGroup {
 
   constructor(detector: RollbackDetector, port: GenerationExchangeDeps) {
     this.#detector = detector;
-    this.#port = port;
+    this.#deps = port;
     const { last, hardState } = port.log;
-    this.#firstTerm = last.index === 0 ? (0 as Term) : hardState.term;
+    this.#termAtOpen = last.index === 0 ? (0 as Term) : hardState.term;
     this.wasWritten();
     detector.addGroup(this);
   }
 
   get id(): GroupLog['group'] {
-    return this.#port.log.group;
+    return this.#deps.log.group;
   }
 
   get possibleLoss(): 'nothing' | 'something' | 'all' {
-    if (this.#port.isEnded()) return 'all';
-    const driver = this.#port.driver();
-    if (driver === null) return this.#port.log.last.index === 0 ? 'all' : 'something';
+    if (this.#deps.isEnded()) return 'all';
+    const driver = this.#deps.driver();
+    if (driver === null) return this.#deps.log.last.index === 0 ? 'all' : 'something';
     return driver.doubt ? 'something' : 'nothing';
   }
 
@@ -65,7 +65,7 @@ export class GenerationExchange implements WatchedGroup {
     const known = this.#detector.newestKnownFor(keyOfBond(bond));
     return {
       known,
-      term: this.#port.driver()?.durableTerm ?? this.#firstTerm,
+      term: this.#deps.driver()?.durableTerm ?? this.#termAtOpen,
     };
   }
 
@@ -78,7 +78,7 @@ export class GenerationExchange implements WatchedGroup {
   receive(bond: Bond, { number, nonce, of }: Mark): void {
     const peer = keyOfBond(bond);
     const generation = { number, nonce };
-    if (of === this.#port.context.self) this.#checkForRollback(peer, generation, 0 as Term);
+    if (of === this.#deps.context.self) this.#checkForRollback(peer, generation, 0 as Term);
     else this.#detector.receive(of ?? peer, generation, peer);
   }
 
@@ -95,14 +95,14 @@ export class GenerationExchange implements WatchedGroup {
       `${generation.number}). Unless that record was damaged, it was restored from a copy, or a copy of it is running elsewhere. This node catches ` +
       'up like a learner, and its votes do not count towards an ordinary quorum until it has all committed ' +
       'entries';
-    this.#port.context.note('warn', text);
+    this.#deps.context.note('warn', text);
     this.#reportRollbackToEngine(peer);
     this.#detector.recordRollback(generation);
   }
 
   /** Puts this group in doubt (it may have lost acknowledged entries), because another group has detected a rollback. */
   suspectLogLoss(): void {
-    const driver = this.#port.driver();
+    const driver = this.#deps.driver();
     if (driver !== null && !driver.doubt)
       driver.step({ type: 'rolled-back', reporter: null, term: 0 as Term });
   }
@@ -112,7 +112,7 @@ export class GenerationExchange implements WatchedGroup {
     this.#detector.storeGenesisEntry(genesisEntry.frame);
     if (!this.#detector.isLogTrusted(this.id)) this.suspectLogLoss();
     for (const peer of this.#rollbackReporters.keys()) this.#reportRollbackToEngine(peer);
-    for (const [, bond] of this.#port.bonds.entries()) this.#sendPeerGenerations(bond);
+    for (const [, bond] of this.#deps.bonds.entries()) this.#sendPeerGenerations(bond);
   }
 
   /** Called when this node has recovered everything that it may have lost. */
@@ -137,15 +137,15 @@ export class GenerationExchange implements WatchedGroup {
   }
 
   broadcastGeneration(owner: MemberKey | null, generation: Generation, notified: Set<MemberKey>): void {
-    if (this.#port.isEnded()) return;
-    for (const [peer, bond] of this.#port.bonds.entries()) {
+    if (this.#deps.isEnded()) return;
+    for (const [peer, bond] of this.#deps.bonds.entries()) {
       if (notified.has(peer) || (owner !== null && !this.#areBothVoters(owner, peer))) continue;
       if (this.#send(bond, owner, generation)) notified.add(peer);
     }
   }
 
   #sendPeerGenerations(bond: Bond): void {
-    const { configuration } = this.#port.context.consensus;
+    const { configuration } = this.#deps.context.consensus;
     const peer = keyOfBond(bond);
     if (!isVoter(configuration, peer)) return;
     for (const voter of votersOf(configuration)) {
@@ -155,17 +155,17 @@ export class GenerationExchange implements WatchedGroup {
   }
 
   #areBothVoters(owner: MemberKey, peer: MemberKey): boolean {
-    const { configuration } = this.#port.context.consensus;
+    const { configuration } = this.#deps.context.consensus;
     return isVoter(configuration, owner) && isVoter(configuration, peer);
   }
 
   #send(bond: Bond, owner: MemberKey | null, { number, nonce }: Generation): boolean {
     if (bond.protocol < MIN_GENERATION_PROTOCOL) return true;
-    return this.#port.wire.sendControl(bond, { type: 'mark', number, nonce, of: owner });
+    return this.#deps.wire.sendControl(bond, { type: 'mark', number, nonce, of: owner });
   }
 
   wasWritten(): boolean {
-    const { last, hardState } = this.#port.log;
+    const { last, hardState } = this.#deps.log;
     const now = `${last.index} ${last.term} ${hardState.term} ${hardState.vote}`;
     const changed = now !== this.#lastLogState;
     this.#lastLogState = now;
@@ -174,7 +174,7 @@ export class GenerationExchange implements WatchedGroup {
 
   /** A description of the directory's rollback, while this group has not recovered from it; otherwise null. */
   get rollbackWarning(): string | null {
-    if (this.#port.driver()?.doubt !== true) return null;
+    if (this.#deps.driver()?.doubt !== true) return null;
     const names = [...this.#rollbackReporters.keys()].map((peer) => memberId(peer));
     if (names.length === 0) return null;
     return (
@@ -187,6 +187,6 @@ export class GenerationExchange implements WatchedGroup {
     const term = this.#rollbackReporters.get(peer)?.term ?? (0 as Term);
     // An uninitialized peer has no entry that this node could have helped to commit.
     const reporter = term === 0 ? null : peer;
-    this.#port.driver()?.step({ type: 'rolled-back', reporter, term });
+    this.#deps.driver()?.step({ type: 'rolled-back', reporter, term });
   }
 }

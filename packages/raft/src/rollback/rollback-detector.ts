@@ -57,27 +57,27 @@ export interface RollbackDetectorDeps {
 export class RollbackDetector {
   /** Null if the store has no node record. This directory then has no generations, and peers' generations are kept only in memory. */
   readonly #store: NodeRecord | null;
-  readonly #port: RollbackDetectorDeps;
+  readonly #deps: RollbackDetectorDeps;
   readonly #groups = new Set<WatchedGroup>();
   #record: GenerationRecord;
   /** This directory's newest generation, once that generation is on disk and may be sent to peers. */
-  #newest: Generation | null = null;
+  #newestGeneration: Generation | null = null;
   /**
    * After a rollback: the number of the highest generation that a peer remembers and this directory lacks. It is 0 without
    * a rollback, or once all groups have recovered. While it is non-zero, no generation is sent, so that the same peers report the rollback
    * again after a crash.
    */
   #highestMissingGeneration = 0;
-  #writing = false;
-  #changed = false;
+  #isWriting = false;
+  #isDirty = false;
   #timer: Timer | null = null;
   #closed = false;
   /** Callbacks that wait until all writes have completed or failed. */
-  readonly #waiting: (() => void)[] = [];
+  readonly #writeWaiters: (() => void)[] = [];
 
   constructor(store: NodeRecord | undefined, port: RollbackDetectorDeps) {
     this.#store = store ?? null;
-    this.#port = port;
+    this.#deps = port;
     this.#record = decodeGenerationRecord(store?.bytes ?? new Uint8Array(0));
   }
 
@@ -87,7 +87,7 @@ export class RollbackDetector {
    */
   begin(done: () => void): void {
     this.#scheduleNextGeneration();
-    this.#waiting.push(done);
+    this.#writeWaiters.push(done);
     if (this.#store === null) this.#notifyWaiters();
     else this.#storeNextGeneration();
   }
@@ -101,7 +101,7 @@ export class RollbackDetector {
   /** Stops storing new generations, and calls `done` when the generations received from peers are on disk. */
   close(done: () => void): void {
     this.stop();
-    this.#waiting.push(done);
+    this.#writeWaiters.push(done);
     this.#write();
   }
 
@@ -149,7 +149,7 @@ export class RollbackDetector {
 
   /** The newest generation that may be sent to peers, or null. */
   get newest(): Generation | null {
-    return this.#newest;
+    return this.#newestGeneration;
   }
 
   /** Returns the newest known generation of a peer's directory, or null. */
@@ -188,7 +188,7 @@ export class RollbackDetector {
   recordRollback({ number }: Generation): void {
     const isNew = this.#highestMissingGeneration === 0;
     this.#highestMissingGeneration = Math.max(this.#highestMissingGeneration, number);
-    this.#newest = null;
+    this.#newestGeneration = null;
     if (isNew) for (const group of this.#groups) group.suspectLogLoss();
   }
 
@@ -233,41 +233,41 @@ export class RollbackDetector {
   }
 
   #createGeneration(number: number): Generation {
-    return { number, nonce: toHex(this.#port.random.bytes(NONCE_BYTES)) };
+    return { number, nonce: toHex(this.#deps.random.bytes(NONCE_BYTES)) };
   }
 
   #updateRecord(record: GenerationRecord): void {
     this.#record = record;
-    this.#changed = true;
+    this.#isDirty = true;
     this.#write();
   }
 
   /** Writes the changed record, one write at a time. */
   #write(): void {
-    if (this.#writing) return;
-    if (this.#store === null || !this.#changed) {
+    if (this.#isWriting) return;
+    if (this.#store === null || !this.#isDirty) {
       this.#notifyWaiters();
       return;
     }
-    this.#writing = true;
-    this.#changed = false;
+    this.#isWriting = true;
+    this.#isDirty = false;
     const generation = this.#record.own.at(-1) ?? null;
     this.#store.replace(encodeGenerationRecord(this.#record), (error) => {
-      this.#writing = false;
+      this.#isWriting = false;
       if (error === null) {
         this.#publishGeneration(generation);
         this.#write();
         return;
       }
       // If the disk is full, the write is retried with the next change or timer.
-      this.#changed = true;
-      if (error.code !== 'STORAGE_FULL' && !this.#closed) this.#port.fail(error);
+      this.#isDirty = true;
+      if (error.code !== 'STORAGE_FULL' && !this.#closed) this.#deps.fail(error);
       this.#notifyWaiters();
     });
   }
 
   #notifyWaiters(): void {
-    for (const done of this.#waiting.splice(0)) done();
+    for (const done of this.#writeWaiters.splice(0)) done();
   }
 
   #publishGeneration(generation: Generation | null): void {
@@ -275,17 +275,17 @@ export class RollbackDetector {
       this.#closed ||
       this.#highestMissingGeneration > 0 ||
       generation === null ||
-      generation === this.#newest ||
+      generation === this.#newestGeneration ||
       generation !== this.#record.own.at(-1)
     )
       return;
-    this.#newest = generation;
+    this.#newestGeneration = generation;
     const notified = new Set<MemberKey>();
     for (const group of this.#groups) group.broadcastGeneration(null, generation, notified);
   }
 
   #scheduleNextGeneration(): void {
-    this.#timer = this.#port.clock.setTimer(this.#port.everyMs, () => {
+    this.#timer = this.#deps.clock.setTimer(this.#deps.everyMs, () => {
       if (this.#closed) return;
       let written = false;
       for (const group of this.#groups) written = group.wasWritten() || written;

@@ -76,7 +76,7 @@ export class GroupEvents {
   }
 }
 
-const DEFAULT_BUFFER = 1024;
+const DEFAULT_BUFFERED_EVENTS = 1024;
 
 /** Returns one consumer's stream of public events, with a bounded buffer that reports dropped events. */
 export function eventStream(
@@ -85,7 +85,7 @@ export function eventStream(
   options: EventOptions,
 ): AsyncIterableIterator<GroupEvent> {
   checkOptionsObject('', options, { signal: true, buffer: true }, 'none');
-  const { signal, buffer = DEFAULT_BUFFER } = options;
+  const { signal, buffer = DEFAULT_BUFFERED_EVENTS } = options;
   checkSignal(signal);
   if (!Number.isSafeInteger(buffer) || buffer < 2) {
     const text = `option buffer is ${String(buffer)}, but must be an integer of at least 2`;

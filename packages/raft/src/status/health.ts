@@ -1,11 +1,11 @@
 import type { Outcome, SmaltiError } from '@smalti/core';
 import {
-  closed,
+  callAfterRemovalError,
+  groupClosedError,
   machineFailed,
   type QuarantineReason,
   quarantinedError,
-  stopped,
-  wasRemoved,
+  stoppedError,
 } from '../api/errors.ts';
 
 /** Tracks whether a group is running on this node and whether its state can be trusted, with the reason if not. */
@@ -91,9 +91,9 @@ export class Health {
 
   /** Returns the error for an ended group, or null. The state machine's health is not considered. */
   endedError(outcome: Outcome): SmaltiError | null {
-    if (this.#closed) return closed(outcome);
-    if (this.#fault !== null) return stopped(this.#fault, outcome);
-    return this.#removalError === null ? null : wasRemoved(this.#removalError, outcome);
+    if (this.#closed) return groupClosedError(outcome);
+    if (this.#fault !== null) return stoppedError(this.#fault, outcome);
+    return this.#removalError === null ? null : callAfterRemovalError(this.#removalError, outcome);
   }
 
   /** Returns the error with which a new call is rejected, or null. */

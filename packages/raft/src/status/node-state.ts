@@ -10,7 +10,7 @@ export class NodeState {
   readonly #events: GroupEvents;
   #leader: { readonly key: MemberKey | null; readonly term: Term } = { key: null, term: 0 as Term };
   /** The last known leader. */
-  #lastLeaderKey = this.#leader;
+  #lastKnownLeader = this.#leader;
   #role: { readonly role: Role; readonly term: Term } = { role: 'blank', term: 0 as Term };
   #online = false;
   readonly #positions: Record<Position, Cursor>;
@@ -30,7 +30,7 @@ export class NodeState {
 
   /** The id of the last known leader, even if there is none now. */
   get lastLeader(): PeerId | null {
-    return this.#lastLeaderKey.key === null ? null : memberId(this.#lastLeaderKey.key);
+    return this.#lastKnownLeader.key === null ? null : memberId(this.#lastKnownLeader.key);
   }
 
   get term(): Term {
@@ -39,7 +39,7 @@ export class NodeState {
 
   /** The key of the last known leader, even if there is none now. */
   get lastLeaderKey(): MemberKey | null {
-    return this.#lastLeaderKey.key;
+    return this.#lastKnownLeader.key;
   }
 
   get online(): boolean {
@@ -70,8 +70,8 @@ export class NodeState {
     this.#leader = { key: leader, term };
     // A leader that reappears in the same term still has the commands that were sent to it.
     const another =
-      leader !== null && (leader !== this.#lastLeaderKey.key || term !== this.#lastLeaderKey.term);
-    if (another) this.#lastLeaderKey = this.#leader;
+      leader !== null && (leader !== this.#lastKnownLeader.key || term !== this.#lastKnownLeader.term);
+    if (another) this.#lastKnownLeader = this.#leader;
     if (leader === null) this.setOnline(false);
     if (leader !== before) this.#events.emit({ type: 'leader', leader: this.leader, term });
     return another;

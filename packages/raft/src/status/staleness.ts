@@ -16,7 +16,7 @@ export class Staleness {
   /** Every write acknowledged before this time has been applied here. Null if no such time is known. */
   #currentAsOf: number | null = null;
   /** The last reported applied index. */
-  #applied = 0;
+  #appliedIndex = 0;
 
   constructor(now: () => number) {
     this.#now = now;
@@ -52,12 +52,12 @@ export class Staleness {
 
   /** Discards all staleness bounds if the applied index has moved back, because the bounds no longer hold. */
   #resetIfMovedBack(applied: Index): void {
-    if (applied < this.#applied) {
+    if (applied < this.#appliedIndex) {
       this.#pendingBounds = [];
       this.#lastBound = null;
       this.#currentAsOf = null;
     }
-    this.#applied = applied;
+    this.#appliedIndex = applied;
   }
 
   #applyBound(fresh: StalenessBound): void {

@@ -30,8 +30,8 @@ export interface WorkSource {
  */
 export class StallDetector {
   readonly #clock: Clock;
-  readonly #work: WorkSource;
-  readonly #sampler: Retry;
+  readonly #workSource: WorkSource;
+  readonly #sampleTimer: Retry;
   readonly #storeWatch = new ProgressWatch(STALL_SAMPLES);
   readonly #applyWatch = new ProgressWatch(STALL_SAMPLES);
   readonly #checkpointWatch = new ProgressWatch(STUCK_CHECKPOINT_SAMPLES);
@@ -39,8 +39,8 @@ export class StallDetector {
   /** @param sampled called after each sample. The verdict changes at no other time. */
   constructor(clock: Clock, sampleMs: number, work: WorkSource, sampled: () => void) {
     this.#clock = clock;
-    this.#work = work;
-    this.#sampler = new Retry(clock, sampleMs, () => {
+    this.#workSource = work;
+    this.#sampleTimer = new Retry(clock, sampleMs, () => {
       this.#sample();
       sampled();
     });
@@ -61,16 +61,16 @@ export class StallDetector {
   /** Called at the end of each event loop turn. */
   poll(): void {
     const stop = this.#storeWatch.stop ?? this.#applyWatch.stop ?? this.#checkpointWatch.stop;
-    if (stop !== null || this.#work.isBusy) this.#sampler.schedule();
+    if (stop !== null || this.#workSource.isBusy) this.#sampleTimer.schedule();
   }
 
   close(): void {
-    this.#sampler.close();
+    this.#sampleTimer.close();
   }
 
   #sample(): void {
     const now = this.#clock.now();
-    const { store, apply, checkpoint } = this.#work.sample();
+    const { store, apply, checkpoint } = this.#workSource.sample();
     this.#storeWatch.record(store, now);
     this.#applyWatch.record(apply, now);
     this.#checkpointWatch.record(checkpoint, now);
@@ -92,28 +92,28 @@ class ProgressWatch {
   stop: { readonly since: number; readonly waitsFor: string } | null = null;
   readonly #maxSamples: number;
   /** The number of the current sample. */
-  #count = 0;
+  #sampleNumber = 0;
   /** The sample in which the work began or last advanced; null while there is no work. */
   #lastAdvancedSample: { readonly count: number; readonly at: number } | null = null;
   /** The number of the first sample since the stop in which the work advanced, or null. */
   #resumedAtSample: number | null = null;
   /** When the last stop ended. */
-  #endedAt = Number.NEGATIVE_INFINITY;
+  #stopEndedAt = Number.NEGATIVE_INFINITY;
 
   constructor(maxSamples: number) {
     this.#maxSamples = maxSamples;
   }
 
   record(work: WorkSample | null, now: number): void {
-    const count = ++this.#count;
+    const count = ++this.#sampleNumber;
     if (work === null || work.hasAdvanced || this.#lastAdvancedSample === null) {
       this.#lastAdvancedSample = work === null ? null : { count, at: now };
       if (this.stop === null) return;
       this.#resumedAtSample ??= count;
-      const isRelapse = this.stop.since < this.#endedAt + RELAPSE_WINDOW_MS;
+      const isRelapse = this.stop.since < this.#stopEndedAt + RELAPSE_WINDOW_MS;
       if (count - this.#resumedAtSample < this.#maxSamples && (work !== null || isRelapse)) return;
       this.stop = null;
-      this.#endedAt = now;
+      this.#stopEndedAt = now;
     } else if (count - this.#lastAdvancedSample.count >= this.#maxSamples) {
       this.stop = { since: this.stop?.since ?? this.#lastAdvancedSample.at, waitsFor: work.waitsFor };
       this.#resumedAtSample = null;

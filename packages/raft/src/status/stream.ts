@@ -59,7 +59,7 @@ class StreamBuffer<T> implements IteratorSource<T> {
     const [kept] = this.#buffer.splice(0, 1).map((value) => ({ done: false, value }) as const);
     if (kept !== undefined) return Promise.resolve(kept);
     return new Promise((resolve, reject) => {
-      if (this.#isEnded) return this.#finish({ resolve, reject, timer: null });
+      if (this.#isEnded) return this.#finishWaiter({ resolve, reject, timer: null });
       const { clock, options } = this.#source;
       const { timeoutMs } = options;
       const expire = (): void => {
@@ -113,10 +113,10 @@ class StreamBuffer<T> implements IteratorSource<T> {
     this.#isEnded = true;
     this.#failure = failure;
     this.#unsubscribe?.();
-    for (const waiter of this.#waiters.splice(0)) this.#finish(waiter);
+    for (const waiter of this.#waiters.splice(0)) this.#finishWaiter(waiter);
   }
 
-  #finish({ resolve, reject, timer }: Waiter<T>): void {
+  #finishWaiter({ resolve, reject, timer }: Waiter<T>): void {
     timer?.cancel();
     if (this.#failure === undefined) resolve({ done: true, value: undefined });
     else reject(this.#failure);

@@ -21,7 +21,7 @@ export class ViewEvents {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #emit: (event: GroupEventBody) => void;
   #baseline: Baseline | null = null;
-  #progressAt = Number.NEGATIVE_INFINITY;
+  #progressEmittedAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Pick<Clock, 'now'>, emit: (event: GroupEventBody) => void) {
     this.#clock = clock;
@@ -65,13 +65,13 @@ export class ViewEvents {
     if (session === null) return;
     if (another) {
       const { position, ceiling } = session;
-      this.#progressAt = Number.NEGATIVE_INFINITY;
+      this.#progressEmittedAt = Number.NEGATIVE_INFINITY;
       this.#emit({ type, stage: 'opened', strategy: session.strategy, position, ceiling });
     }
     const { progress } = session;
     if (progress === null || progress === earlier?.progress) return;
-    if (this.#clock.now() < this.#progressAt + PROGRESS_INTERVAL_MS) return;
-    this.#progressAt = this.#clock.now();
+    if (this.#clock.now() < this.#progressEmittedAt + PROGRESS_INTERVAL_MS) return;
+    this.#progressEmittedAt = this.#clock.now();
     this.#emit({ type, stage: 'progress', strategy: session.strategy, progress });
   }
 }

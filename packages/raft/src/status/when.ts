@@ -1,5 +1,5 @@
 import type { Clock, Cursor, PeerId, SmaltiError } from '@smalti/core';
-import { callError, isFailure, notYetError, waitAborted } from '../api/errors.ts';
+import { callError, isUnrequestedEnd, waitAborted, waitTimeoutError } from '../api/errors.ts';
 import type { CallOptions, Role } from '../api/options.ts';
 import { checkCallOptions, resolveImmediately, type WaitErrors, waitFor } from '../api/wait-for.ts';
 import type { Position, Reached, When } from '../api/when.ts';
@@ -12,16 +12,16 @@ import { createStream, keepOnlyNewest } from './stream.ts';
  */
 type EventMatcher<T> = (event: InternalEvent) => { readonly value: T } | null;
 
-function movedTo(event: InternalEvent, position: Position): { readonly value: Cursor } | null {
+function matchMove(event: InternalEvent, position: Position): { readonly value: Cursor } | null {
   return event.type === 'position' && event.position === position ? { value: event.to } : null;
 }
 
-function advancedTo(event: InternalEvent, position: Position): { readonly value: Cursor } | null {
-  return event.type === 'position' && event.to.index > event.from.index ? movedTo(event, position) : null;
+function matchAdvance(event: InternalEvent, position: Position): { readonly value: Cursor } | null {
+  return event.type === 'position' && event.to.index > event.from.index ? matchMove(event, position) : null;
 }
 
-function revertedTo(event: InternalEvent): { readonly value: Cursor } | null {
-  return event.type === 'position' && event.to.index < event.from.index ? movedTo(event, 'log') : null;
+function matchRevert(event: InternalEvent): { readonly value: Cursor } | null {
+  return event.type === 'position' && event.to.index < event.from.index ? matchMove(event, 'log') : null;
 }
 
 function checkPosition(position: Position): void {
@@ -32,17 +32,17 @@ function checkPosition(position: Position): void {
 /** Implements {@link When}. */
 export class GroupWhen implements When {
   readonly #events: GroupEvents;
-  readonly #current: CurrentGroupState;
+  readonly #groupState: CurrentGroupState;
   readonly #clock: Clock;
 
   constructor(events: GroupEvents, now: CurrentGroupState, clock: Clock) {
     this.#events = events;
-    this.#current = now;
+    this.#groupState = now;
     this.#clock = clock;
   }
 
   leaderElected(options: CallOptions = {}): Promise<PeerId> {
-    const { leader } = this.#current;
+    const { leader } = this.#groupState;
     return this.#wait(
       leader === null ? null : { value: leader },
       (event) => (event.type === 'leader' && event.leader !== null ? { value: event.leader } : null),
@@ -55,27 +55,27 @@ export class GroupWhen implements When {
   }
 
   leaderIs(id: PeerId, options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#current.leader === id, options);
+    return this.#waitUntil(() => this.#groupState.leader === id, options);
   }
 
   isLeader(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#current.leads, options);
+    return this.#waitUntil(() => this.#groupState.leads, options);
   }
 
   isFollower(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => !this.#current.leads && this.#current.leader !== null, options);
+    return this.#waitUntil(() => !this.#groupState.leads && this.#groupState.leader !== null, options);
   }
 
   online(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#current.online, options);
+    return this.#waitUntil(() => this.#groupState.online, options);
   }
 
   offline(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => !this.#current.online, options);
+    return this.#waitUntil(() => !this.#groupState.online, options);
   }
 
   safe(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#current.safe, options);
+    return this.#waitUntil(() => this.#groupState.safe, options);
   }
 
   reaches(position: Position, index: Reached, options: CallOptions = {}): Promise<Cursor> {
@@ -85,48 +85,48 @@ export class GroupWhen implements When {
       return Promise.reject(callError('BAD_OPTION', text, 'none'));
     }
     // An invalid position has no cursor, and `#wait` rejects it.
-    const now: Cursor | undefined = this.#current.position(position);
+    const now: Cursor | undefined = this.#groupState.position(position);
     const reached: EventMatcher<Cursor> = (event) => {
-      const at = movedTo(event, position);
+      const at = matchMove(event, position);
       return at !== null && at.value.index >= wanted ? at : null;
     };
     return this.#wait(now?.index >= wanted ? { value: now } : null, reached, options, position);
   }
 
   changed(position: Position, options: CallOptions = {}): Promise<Cursor> {
-    return this.#wait(null, (event) => movedTo(event, position), options, position);
+    return this.#wait(null, (event) => matchMove(event, position), options, position);
   }
 
   advanced(position: Position, options: CallOptions = {}): Promise<Cursor> {
-    return this.#wait(null, (event) => advancedTo(event, position), options, position);
+    return this.#wait(null, (event) => matchAdvance(event, position), options, position);
   }
 
   reverted(options: CallOptions = {}): Promise<Cursor> {
-    return this.#wait(null, revertedTo, options);
+    return this.#wait(null, matchRevert, options);
   }
 
   leaders(options: CallOptions = {}): AsyncIterable<PeerId | null> {
-    return this.#streamValues(() => this.#current.leader, options);
+    return this.#streamValues(() => this.#groupState.leader, options);
   }
 
   roles(options: CallOptions = {}): AsyncIterable<Role> {
-    return this.#streamValues(() => this.#current.role, options);
+    return this.#streamValues(() => this.#groupState.role, options);
   }
 
   onlineChanges(options: CallOptions = {}): AsyncIterable<boolean> {
-    return this.#streamValues(() => this.#current.online, options);
+    return this.#streamValues(() => this.#groupState.online, options);
   }
 
   changes(position: Position, options: CallOptions = {}): AsyncIterable<Cursor> {
-    return this.#streamPositions(position, (event) => movedTo(event, position), options);
+    return this.#streamPositions(position, (event) => matchMove(event, position), options);
   }
 
   advances(position: Position, options: CallOptions = {}): AsyncIterable<Cursor> {
-    return this.#streamPositions(position, (event) => advancedTo(event, position), options);
+    return this.#streamPositions(position, (event) => matchAdvance(event, position), options);
   }
 
   reverts(options: CallOptions = {}): AsyncIterable<Cursor> {
-    return this.#streamPositions('log', revertedTo, options);
+    return this.#streamPositions('log', matchRevert, options);
   }
 
   #streamPositions(
@@ -166,12 +166,12 @@ export class GroupWhen implements When {
     return createStream<T>({
       clock: this.#clock,
       options,
-      offlineReason: () => this.#current.offlineReason(),
+      offlineReason: () => this.#groupState.offlineReason(),
       startsWithState: position === null,
       keep: keepOnlyNewest,
       begin: (give, end) => {
-        const endWith = (why: SmaltiError): void => end(isFailure(why) ? why : undefined);
-        const over = events.endReason ?? (position === 'applied' ? this.#current.machineFailure : null);
+        const endWith = (why: SmaltiError): void => end(isUnrequestedEnd(why) ? why : undefined);
+        const over = events.endReason ?? (position === 'applied' ? this.#groupState.machineFailure : null);
         if (over !== null) {
           endWith(over);
           return () => {};
@@ -185,7 +185,7 @@ export class GroupWhen implements When {
     });
   }
 
-  #until(holds: () => boolean, options: CallOptions): Promise<void> {
+  #waitUntil(holds: () => boolean, options: CallOptions): Promise<void> {
     return this.#wait<void>(
       holds() ? { value: undefined } : null,
       () => (holds() ? { value: undefined } : null),
@@ -202,14 +202,14 @@ export class GroupWhen implements When {
   ): Promise<T> {
     const ends: WaitErrors = {
       outcome: 'none',
-      abortError: () => waitAborted(this.#current.offlineReason()),
-      timeoutError: () => notYetError(options.timeoutMs ?? 0, this.#current.offlineReason()),
+      abortError: () => waitAborted(this.#groupState.offlineReason()),
+      timeoutError: () => waitTimeoutError(options.timeoutMs ?? 0, this.#groupState.offlineReason()),
     };
     return waitFor<T>(this.#clock, options, ends, (resolve, reject) => {
       if (position !== null) checkPosition(position);
       if (this.#events.endReason !== null) throw this.#events.endReason;
       if (already !== null) return resolveImmediately(resolve, already.value);
-      const { machineFailure } = this.#current;
+      const { machineFailure } = this.#groupState;
       if (position === 'applied' && machineFailure !== null) throw machineFailure;
       return this.#events.listen((event) => {
         if (event.type === 'machine-failed' && position === 'applied') reject(event.error);

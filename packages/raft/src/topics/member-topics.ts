@@ -36,7 +36,7 @@ export class MemberTopics implements GroupTopics {
   readonly #waiters = new Set<Waiter>();
   #listener: TopicListener | null = null;
   #isFlushDue = false;
-  #ended: SmaltiError | null = null;
+  #endError: SmaltiError | null = null;
 
   constructor(context: Context, bonds: Pick<Bonds, 'entries'>, wire: TopicLinkDeps['wire']) {
     this.#context = context;
@@ -61,7 +61,7 @@ export class MemberTopics implements GroupTopics {
     if (subscribers === 0) this.#ownInterest[table].delete(name);
     else this.#ownInterest[table].set(name, subscribers);
     this.#ownInterest.version++;
-    for (const link of this.#activate().values()) link.changed(table, name);
+    for (const link of this.#ensureLinks().values()) link.changed(table, name);
     this.wake();
   }
 
@@ -73,7 +73,7 @@ export class MemberTopics implements GroupTopics {
       (late) => {
         if (late instanceof SmaltiError) done(late);
         else
-          done(/* mark: unacknowledged-peers */ late.length === 0 ? null : unacknowledged(late, timeoutMs));
+          done(/* mark: unacknowledged-peers */ late.length === 0 ? null : ackTimeoutError(late, timeoutMs));
       },
     );
   }
@@ -81,7 +81,7 @@ export class MemberTopics implements GroupTopics {
   peers(): readonly TopicLink[] {
     const { configuration } = this.#context.consensus;
     if (this.#memberLinks?.of !== configuration) {
-      const all = this.#activate();
+      const all = this.#ensureLinks();
       const links = membersOf(configuration).flatMap((member) => all.get(keyOf(member)) ?? []);
       this.#memberLinks = { of: configuration, links: [...new Set(links)] };
     }
@@ -137,7 +137,7 @@ export class MemberTopics implements GroupTopics {
   }
 
   received(bond: Bond, body: Extract<GroupMessage, { type: 'topic-ack' | 'topic-batch' }>): void {
-    const link = this.#activate().get(keyOfBond(bond));
+    const link = this.#ensureLinks().get(keyOfBond(bond));
     // Ignore a late message from an older connection, because it would be delivered out of order, after messages from the current
     // connection.
     if (link?.bond !== /* mark: arrival-bond */ bond) return;
@@ -163,13 +163,13 @@ export class MemberTopics implements GroupTopics {
   }
 
   close(why: SmaltiError): void {
-    this.#ended = why;
+    this.#endError = why;
     this.#links = new Map();
     this.#memberLinks = null;
     for (const waiter of this.#waiters) this.#settle(waiter, why);
   }
 
-  #activate(): Map<MemberKey, TopicLink> {
+  #ensureLinks(): Map<MemberKey, TopicLink> {
     if (this.#links !== null) return this.#links;
     this.#links = new Map();
     for (const [, bond] of this.#bonds.entries()) this.bonded(bond);
@@ -178,13 +178,13 @@ export class MemberTopics implements GroupTopics {
 
   #flush(): void {
     this.#isFlushDue = false;
-    for (const link of this.#activate().values()) link.flush();
+    for (const link of this.#ensureLinks().values()) link.flush();
     for (const waiter of this.#waiters) if (!this.peers().some(waiter.isBlockedBy)) this.#settle(waiter, []);
   }
 
   #wait(timeoutMs: number, isBlockedBy: Waiter['isBlockedBy'], done: Waiter['done']): void {
-    if (this.#ended !== null || !this.peers().some(isBlockedBy)) {
-      done(this.#ended ?? []);
+    if (this.#endError !== null || !this.peers().some(isBlockedBy)) {
+      done(this.#endError ?? []);
       return;
     }
     const timer = this.#context.platform.clock.setTimer(timeoutMs, () =>
@@ -201,7 +201,7 @@ export class MemberTopics implements GroupTopics {
   }
 }
 
-function unacknowledged(links: readonly TopicLink[], timeoutMs: number): SmaltiError {
+function ackTimeoutError(links: readonly TopicLink[], timeoutMs: number): SmaltiError {
   const peers = links.map(({ bond }) => bond.peer.id).join(', ');
   const text = `timed out after ${timeoutMs} ms waiting for ${peers} to acknowledge a subscription: check that node, and subscribe again`;
   return new SmaltiError('TIMEOUT', text, { retryable: true });

@@ -33,7 +33,7 @@ export interface TopicLinkDeps {
   wake(): void;
 }
 
-interface Outgoing {
+interface OutgoingBatch {
   readonly batch: TopicBatch & { readonly type: 'topic-batch' };
   readonly bytes: number;
   /** The version of this node's interest (its subscriptions) that the peer has after this batch; null if further changes follow. */
@@ -59,7 +59,7 @@ export class TopicLink implements TopicPeer {
   overdueMessages = 0;
   readonly #deps: TopicLinkDeps;
   /** The topics and patterns whose changed subscriber counts have not been sent to the peer yet. */
-  readonly #changed: Record<keyof TopicInterest, Set<string>>;
+  readonly #unsentInterest: Record<keyof TopicInterest, Set<string>>;
   #interestBytes = 0;
   #hasWholeInterest = /* mark: interest-is-known-at-first */ false;
   #hasOverflowed = false;
@@ -69,18 +69,20 @@ export class TopicLink implements TopicPeer {
   #droppedTopics: Set<string> | 'all' | null = null;
   #droppedTopicBytes = 0;
   #isOpen = /* mark: link-is-open-at-first */ false;
-  #batches = 0;
+  #batchCount = 0;
   /** The batch that the connection's bulk lane has refused. */
-  #refusedBatch: Outgoing | null = null;
-  readonly #unacked: (Omit<Outgoing, 'batch'> & { readonly number: number; readonly messages: number })[] =
-    [];
+  #refusedBatch: OutgoingBatch | null = null;
+  readonly #unacked: (Omit<OutgoingBatch, 'batch'> & {
+    readonly number: number;
+    readonly messages: number;
+  })[] = [];
   #unackedBytes = 0;
-  #ackDue: number | null = 0;
+  #batchToAck: number | null = 0;
 
   constructor(bond: Bond, deps: TopicLinkDeps) {
     this.bond = bond;
     this.#deps = deps;
-    this.#changed = {
+    this.#unsentInterest = {
       topics: new Set(/* mark: existing-topics */ deps.own.topics.keys()),
       patterns: new Set(deps.own.patterns.keys()),
     };
@@ -110,7 +112,7 @@ export class TopicLink implements TopicPeer {
 
   send(topic: string, payload: Uint8Array, id?: TopicMessageId): void {
     if (this.#droppedTopics !== null || this.#queuedBytes >= /* mark: topic-queue-limit */ MAX_QUEUED_BYTES) {
-      this.#drop(topic);
+      this.#recordDropped(topic);
       return;
     }
     this.#queue.push({ topic, payload, origin: id?.origin, number: id?.number });
@@ -121,14 +123,14 @@ export class TopicLink implements TopicPeer {
 
   /** Records that this node's subscriber count for a topic or pattern has changed. */
   changed(table: keyof TopicInterest, name: string): void {
-    this.#changed[table].add(name);
+    this.#unsentInterest[table].add(name);
   }
 
   /** Applies the peer's subscription changes, and schedules the acknowledgement. */
   received({ number, counts, complete }: TopicBatch): void {
-    for (const count of counts) this.#applyCount(count);
+    for (const count of counts) this.#setSubscriberCount(count);
     this.#hasWholeInterest ||= /* mark: interest-is-complete */ complete;
-    this.#ackDue = number;
+    this.#batchToAck = number;
   }
 
   acknowledged(number: number): void {
@@ -151,8 +153,11 @@ export class TopicLink implements TopicPeer {
    */
   flush(): void {
     const { wire } = this.#deps;
-    if (this.#ackDue !== null && wire.sendControl(this.bond, { type: 'topic-ack', number: this.#ackDue }))
-      this.#ackDue = null;
+    if (
+      this.#batchToAck !== null &&
+      wire.sendControl(this.bond, { type: 'topic-ack', number: this.#batchToAck })
+    )
+      this.#batchToAck = null;
     while (this.#isOpen && this.#unackedBytes < /* mark: topic-window */ MAX_UNACKED_BYTES) {
       const next = this.#refusedBatch ?? this.#nextBatch();
       if (next === null) return;
@@ -172,7 +177,7 @@ export class TopicLink implements TopicPeer {
    * Builds the next batch. Subscription changes go first, because subscribers wait for them. A report of lost messages comes after the
    * messages that preceded the loss.
    */
-  #nextBatch(): Outgoing | null {
+  #nextBatch(): OutgoingBatch | null {
     const { own } = this.#deps;
     let bytes = 0;
     const fits = (more: number): boolean => {
@@ -182,13 +187,13 @@ export class TopicLink implements TopicPeer {
     };
     const counts: TopicCount[] = [];
     for (const table of INTEREST_KINDS) {
-      for (const name of this.#changed[table]) {
+      for (const name of this.#unsentInterest[table]) {
         if (!fits(nameBytes(name))) break;
-        this.#changed[table].delete(name);
+        this.#unsentInterest[table].delete(name);
         counts.push({ name, pattern: table === 'patterns', subscribers: own[table].get(name) ?? 0 });
       }
     }
-    const complete = INTEREST_KINDS.every((table) => this.#changed[table].size === 0);
+    const complete = INTEREST_KINDS.every((table) => this.#unsentInterest[table].size === 0);
     const countBytes = bytes;
     const end = this.#queue.findIndex(({ topic, payload }) => !fits(nameBytes(topic) + payload.length));
     const messages = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
@@ -197,11 +202,11 @@ export class TopicLink implements TopicPeer {
     const lost =
       end < 0 && this.#droppedTopics !== null && fits(this.#droppedTopicBytes) ? this.#droppedTopics : null;
     if (lost !== null) this.#droppedTopics = null;
-    if (bytes === 0 && this.#batches > 0) return null;
+    if (bytes === 0 && this.#batchCount > 0) return null;
     const losses = { lost: lost === null || lost === 'all' ? [] : [...lost], lostAll: lost === 'all' };
     const batch = {
       type: 'topic-batch',
-      number: ++this.#batches,
+      number: ++this.#batchCount,
       counts,
       complete,
       messages,
@@ -210,7 +215,7 @@ export class TopicLink implements TopicPeer {
     return { batch, bytes, version: complete ? own.version : null };
   }
 
-  #drop(topic: string): void {
+  #recordDropped(topic: string): void {
     if (this.#droppedTopics === null) [this.#droppedTopics, this.#droppedTopicBytes] = [new Set(), 0];
     if (this.#droppedTopics === 'all' || this.#droppedTopics.has(topic)) return;
     this.#droppedTopics.add(topic);
@@ -219,7 +224,7 @@ export class TopicLink implements TopicPeer {
       [this.#droppedTopics, this.#droppedTopicBytes] = ['all', ITEM_OVERHEAD_BYTES];
   }
 
-  #applyCount({ name, pattern, subscribers }: TopicCount): void {
+  #setSubscriberCount({ name, pattern, subscribers }: TopicCount): void {
     const table = pattern ? this.patterns : this.topics;
     if (table.delete(name)) this.#interestBytes -= nameBytes(name);
     if (subscribers === 0) return;

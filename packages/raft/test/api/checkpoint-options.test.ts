@@ -1,6 +1,6 @@
 import { noopMachine, type SnapshotStore } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { checkCheckpoints, resolveCheckpointOptions } from '../../src/api/checkpoint-options.ts';
+import { checkCheckpointPlugins, resolveCheckpointOptions } from '../../src/api/checkpoint-options.ts';
 
 const descriptor = { name: 'a store', version: '1', contract: 'snapshot-store', contractVersion: 1 };
 const store = { descriptor } as unknown as SnapshotStore;
@@ -36,8 +36,8 @@ describe('checkpoint options', () => {
 
   it('reject a machine without snapshots, and an invalid store', () => {
     const mismatch = expect.objectContaining({ code: 'PLUGIN_MISMATCH' });
-    expect(() => checkCheckpoints(noopMachine(), { store })).toThrow(mismatch);
-    expect(() => checkCheckpoints(noopMachine(), { store: {} as SnapshotStore })).toThrow(mismatch);
+    expect(() => checkCheckpointPlugins(noopMachine(), { store })).toThrow(mismatch);
+    expect(() => checkCheckpointPlugins(noopMachine(), { store: {} as SnapshotStore })).toThrow(mismatch);
   });
 
   it.each([

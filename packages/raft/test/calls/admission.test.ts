@@ -1,7 +1,7 @@
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { resolveLimits } from '../../src/api/defaults.ts';
-import { closed, Overloaded } from '../../src/api/errors.ts';
+import { groupClosedError, Overloaded } from '../../src/api/errors.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Admission } from '../../src/calls/admission.ts';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
@@ -260,7 +260,7 @@ describe('waiting for capacity', () => {
     expect(codes.slice(1)).toEqual(['second TIMEOUT', 'third']);
     wait('aborted', { signal: stop.signal });
     wait('fourth', { bytes: 9 });
-    admission.close(closed('none'));
+    admission.close(groupClosedError('none'));
     wait('fifth', {});
     await sim.settle();
     expect(codes.slice(3)).toEqual(['aborted ABORTED', 'fourth GROUP_CLOSED', 'fifth GROUP_CLOSED']);

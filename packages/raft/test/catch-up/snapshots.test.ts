@@ -1,6 +1,6 @@
 import { type Anchor, cursor, SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { diskFull, type FakeEngineSession } from './support/engine-session.ts';
+import { diskFullError, type FakeEngineSession } from './support/engine-session.ts';
 import { report } from './support/report.ts';
 import { chunkName, FakeSnapshots } from './support/snapshots.ts';
 import { ScriptedStrategy, type SessionCx } from './support/strategy.ts';
@@ -138,7 +138,7 @@ describe('the checkpoints of a session', () => {
     await all.world.run();
     expect(answers).toEqual([null]);
     snapshots(all).put(new Map([[chunkName(2), new Uint8Array(1)]]), done);
-    all.store.puts.shift()?.(diskFull());
+    all.store.puts.shift()?.(diskFullError());
     await all.world.run();
     expect(answers[1]?.code).toBe('STORAGE_FULL');
   });
@@ -170,7 +170,7 @@ describe('the checkpoints of a session', () => {
 
   it('do not stop the group on a temporary error', async () => {
     const all = await setup();
-    for (const error of [diskFull(), new SmaltiError('STORAGE_CLOSED', 'closed')]) {
+    for (const error of [diskFullError(), new SmaltiError('STORAGE_CLOSED', 'closed')]) {
       snapshots(all).put(new Map([[chunkName(1), new Uint8Array(1)]]), () => {});
       all.store.puts.shift()?.(error);
       await all.world.run();
@@ -274,7 +274,7 @@ describe('an install', () => {
     const all = await setup();
     const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
-    all.engineSession.completeInstall(diskFull());
+    all.engineSession.completeInstall(diskFullError());
     await all.world.run();
     expect(answers[0]?.code).toBe('STORAGE_FULL');
     expect(all.sync.calls.at(-1)).toBe('session 1 close');

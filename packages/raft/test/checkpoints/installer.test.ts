@@ -16,7 +16,7 @@ import { describe, expect, it } from 'vitest';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import type { Request, RequestKind } from '../../src/calls/request.ts';
 import { Installer } from '../../src/checkpoints/installer.ts';
-import { ApplierHarness, keyNumber, ScriptedLog } from '../machine/support/applier-harness.ts';
+import { ApplierHarness, numberedSessionKey, ScriptedLog } from '../machine/support/applier-harness.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
 import { FakeChunkStore } from './support/fake-chunk-store.ts';
 
@@ -398,13 +398,13 @@ describe('an entry that an install skips', () => {
     const given = (n: number, sequence: number) =>
       world.requestInstall({
         type: 'given',
-        id: { session: sessionIdOf(keyNumber(n)), sequence },
+        id: { session: sessionIdOf(numberedSessionKey(n)), sequence },
         through: 0,
       });
     const [done, next] = [given(1, 20), given(1, 51)];
     const opened = world.requestInstall({
       type: 'fill',
-      id: { session: sessionIdOf(keyNumber(2)), sequence: 0 },
+      id: { session: sessionIdOf(numberedSessionKey(2)), sequence: 0 },
       opening: 1 as Index,
     });
     const fed = world.requestInstall({ type: 'feed' });
@@ -418,7 +418,7 @@ describe('an entry that an install skips', () => {
     expect(own.ended).toBeNull();
     // The command's session may have opened and expired within the skipped entries.
     const { commands } = world.behind;
-    commands.onUnknownSession({ session: keyNumber(1_000), sequence: 1, through: 0, opening: 1 });
+    commands.onUnknownSession({ session: numberedSessionKey(1_000), sequence: 1, through: 0, opening: 1 });
     expect(own.ended).toBe('SESSION_UNKNOWN unknown');
   });
 

@@ -4,7 +4,7 @@ import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Settlement } from '../../src/calls/request.ts';
 import { copyAnswer, copyResults } from '../../src/machine/result-copies.ts';
-import { ApplierHarness, keyNumber, ScriptedLog } from './support/applier-harness.ts';
+import { ApplierHarness, numberedSessionKey, ScriptedLog } from './support/applier-harness.ts';
 import { ListMachine } from './support/list-machine.ts';
 
 interface Outcome {
@@ -18,7 +18,7 @@ function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
   const script = new ScriptedLog(simHasher);
   const machine = Object.assign(new ListMachine(), { apply, results });
   const one = new ApplierHarness(script, { sim, machine: machine as never });
-  const id = { session: sessionIdOf(keyNumber(1)), sequence: 1 };
+  const id = { session: sessionIdOf(numberedSessionKey(1)), sequence: 1 };
   const entry = script.addCommand('once');
   const send = async (): Promise<Outcome> => {
     let reported: Outcome | null = null;

@@ -2,7 +2,7 @@ import type { Bond, Member, PeerIdentity, Refusal } from '@smalti/core';
 import { keyOf } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { explainOffline, offline } from '../../src/api/errors.ts';
+import { explainOffline, offlineError } from '../../src/api/errors.ts';
 import { describeMissingVoters } from '../../src/members/missing-voters.ts';
 import { Bonds } from '../../src/peers/bonds.ts';
 import { GroupEvents } from '../../src/status/events.ts';
@@ -53,10 +53,14 @@ describe('the reason why a node has no leader', () => {
 
   it('is included in the errors that it causes', async () => {
     const why = explainOffline(refusal('n2', 'b:1'), null);
-    expect(offline(why)).toMatchObject({ code: 'OFFLINE', cause: { code: 'BAD_PROOF' } });
-    expect(offline(why).message).toMatch(/not sent; not connected to n2 at b:1: BAD_PROOF, another key$/);
-    expect(offline(explainOffline(null, { why: 'it waits for n2' })).message).toContain('it waits for n2');
-    expect(offline(null).message).toMatch(/not sent$/);
+    expect(offlineError(why)).toMatchObject({ code: 'OFFLINE', cause: { code: 'BAD_PROOF' } });
+    expect(offlineError(why).message).toMatch(
+      /not sent; not connected to n2 at b:1: BAD_PROOF, another key$/,
+    );
+    expect(offlineError(explainOffline(null, { why: 'it waits for n2' })).message).toContain(
+      'it waits for n2',
+    );
+    expect(offlineError(null).message).toMatch(/not sent$/);
     const sim = new Simulation();
     const now = { online: false, offlineReason: () => why };
     const when = new GroupWhen(new GroupEvents(), now as never, sim.node('n1').ports.clock);

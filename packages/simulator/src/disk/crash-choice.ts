@@ -34,7 +34,7 @@ export type CrashChoice = (
 export type Chooser = (item: CrashItem, options: number) => number;
 
 /** Converts a `CrashChoice` to a function. */
-export function chooser(choice: CrashChoice): Chooser {
+export function toChooser(choice: CrashChoice): Chooser {
   const decide: Chooser =
     'random' in choice
       ? (_item, options) => choice.random.below(options)

@@ -26,12 +26,12 @@ interface NameChange {
 /** The directory tree of a disk. It is synchronous and injects no faults. A change is durable once its directories are synced. */
 export class Namespace {
   root = new Folder();
-  #changes: NameChange[] = [];
-  #lastChange = 0;
+  #unsyncedChanges: NameChange[] = [];
+  #lastChangeId = 0;
 
   /** The id of the latest change. A directory sync submitted now covers all changes up to it. */
   get lastChange(): number {
-    return this.#lastChange;
+    return this.#lastChangeId;
   }
 
   /** @throws DiskError `missing`, or `denied` if it is a folder. */
@@ -60,7 +60,7 @@ export class Namespace {
     const { folder, name } = this.#resolvePath(path);
     if (folder.names.has(name)) throw new DiskError('exists', path, `${path} exists`);
     folder.names.set(name, inode);
-    this.#add({ path, unsynced: new Set([folder]), appears: { folder, name }, inode });
+    this.#addChange({ path, unsynced: new Set([folder]), appears: { folder, name }, inode });
     return inode;
   }
 
@@ -78,7 +78,7 @@ export class Namespace {
     source.folder.names.delete(source.name);
     target.folder.names.set(target.name, inode);
     const unsynced = new Set([source.folder, target.folder]);
-    this.#add({ path: to, unsynced, appears: target, disappears: source, inode });
+    this.#addChange({ path: to, unsynced, appears: target, disappears: source, inode });
   }
 
   /** @throws DiskError `missing`, or `denied` if it is a folder. */
@@ -86,12 +86,12 @@ export class Namespace {
     const inode = this.file(path);
     const disappears = this.#resolvePath(path);
     disappears.folder.names.delete(disappears.name);
-    this.#add({ path, unsynced: new Set([disappears.folder]), disappears, inode });
+    this.#addChange({ path, unsynced: new Set([disappears.folder]), disappears, inode });
   }
 
   /** Applies a successful directory sync, which covers the changes up to `upTo`. */
   commit(folder: Folder, upTo: number): void {
-    this.#changes = this.#changes.filter((change) => {
+    this.#unsyncedChanges = this.#unsyncedChanges.filter((change) => {
       if (change.id <= upTo) change.unsynced.delete(folder);
       if (change.unsynced.size > 0) return true;
       makeDurable(change);
@@ -101,10 +101,10 @@ export class Namespace {
 
   /** Applies a power loss: `choose` keeps or drops each unsynced directory change, and each file's unsynced data. */
   crash(choose: Chooser): void {
-    for (const change of this.#changes) {
+    for (const change of this.#unsyncedChanges) {
       if (choose({ kind: 'name', path: change.path }, 2) === 1) makeDurable(change);
     }
-    this.#changes = [];
+    this.#unsyncedChanges = [];
     for (const [path, inode] of walk(this.root, 'durable')) {
       if (inode instanceof Folder) inode.names = new Map(inode.durable);
       else inode.crash(path, choose);
@@ -134,8 +134,8 @@ export class Namespace {
     };
     const clone = new Namespace();
     clone.root = copyOf(this.root);
-    clone.#lastChange = this.#lastChange;
-    clone.#changes = this.#changes.map((change) => ({
+    clone.#lastChangeId = this.#lastChangeId;
+    clone.#unsyncedChanges = this.#unsyncedChanges.map((change) => ({
       ...change,
       unsynced: new Set([...change.unsynced].map(copyOf)),
       inode: copyOf(change.inode),
@@ -147,8 +147,8 @@ export class Namespace {
     return clone;
   }
 
-  #add(change: Omit<NameChange, 'id'>): void {
-    this.#changes.push({ id: ++this.#lastChange, ...change });
+  #addChange(change: Omit<NameChange, 'id'>): void {
+    this.#unsyncedChanges.push({ id: ++this.#lastChangeId, ...change });
   }
 
   #resolvePath(path: string): { folder: Folder; name: string } {

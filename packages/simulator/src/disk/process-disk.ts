@@ -80,12 +80,12 @@ export class ProcessDisk implements Disk {
       // As with a real file lock, locking creates the file.
       if (!names.folder(folderOf(path)).names.has(nameOf(path))) names.create(path, new SectorFile());
       locks.set(path, this.#user);
-      return { release: (released) => this.#release(path, released) };
+      return { release: (released) => this.#releaseLock(path, released) };
     };
     this.#disk.submit(this.#user, { kind: 'lock', path, effect }, done);
   }
 
-  #release(path: string, done: DiskCallback): void {
+  #releaseLock(path: string, done: DiskCallback): void {
     const effect = (): void => {
       if (this.#disk.locks.get(path) === this.#user) this.#disk.locks.delete(path);
     };

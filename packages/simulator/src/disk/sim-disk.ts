@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import { SimRandom } from '../random/sim-random.ts';
 import type { Scheduled } from '../time/simulation.ts';
-import { type CrashChoice, chooser } from './crash-choice.ts';
+import { type CrashChoice, toChooser } from './crash-choice.ts';
 import { DiskFaults, type PlannedFault } from './disk-faults.ts';
 import type { DiskOperation, DiskOperationKind, DiskStage } from './disk-operation.ts';
 import { Namespace } from './namespace.ts';
@@ -50,7 +50,7 @@ export interface SimDiskOptions {
   readonly ignoreDirectorySync?: boolean;
 }
 
-interface Pending {
+interface PendingOperation {
   readonly user: DiskUser;
   readonly operation: DiskOperation;
   /** The operation's effect on the cache, or null if it has none. */
@@ -90,15 +90,15 @@ export class SimDisk implements Disk {
   readonly #host: DiskHost;
   readonly #random: SimRandom;
   readonly #faults = new DiskFaults();
-  readonly #pending = new Set<Pending>();
+  readonly #pending = new Set<PendingOperation>();
   readonly #listeners = new Set<(operation: DiskOperation, stage: DiskStage) => void>();
   readonly #locks = new Map<string, DiskUser>();
   readonly #openFiles = new Map<SectorFile, Set<DiskUser>>();
-  #names = new Namespace();
-  #operations = 0;
+  #namespace = new Namespace();
+  #operationCount = 0;
   #blockedSyncs: (() => void)[] | null = null;
   #nextWriteShift = 0;
-  #user: DiskUser & { alive: boolean };
+  #defaultUser: DiskUser & { alive: boolean };
   #defaultView: ProcessDisk;
 
   constructor(host: DiskHost, options: SimDiskOptions = {}) {
@@ -114,13 +114,13 @@ export class SimDisk implements Disk {
     this.copyOnWrite = options.copyOnWrite ?? false;
     this.ignoreSync = options.ignoreSync ?? false;
     this.ignoreDirectorySync = options.ignoreDirectorySync ?? false;
-    this.#user = this.#newUser();
-    this.#defaultView = new ProcessDisk(this, this.#user);
+    this.#defaultUser = this.#newUser();
+    this.#defaultView = new ProcessDisk(this, this.#defaultUser);
   }
 
   /** The number of operations submitted so far. */
   get operations(): number {
-    return this.#operations;
+    return this.#operationCount;
   }
 
   /** The number of operations in flight. */
@@ -131,7 +131,7 @@ export class SimDisk implements Disk {
   /** The total size of the allocated blocks, including those of unlinked files that are still open. */
   get used(): number {
     let used = 0;
-    for (const file of new Set([...this.#names.files().values(), ...this.#openFiles.keys()]))
+    for (const file of new Set([...this.#namespace.files().values(), ...this.#openFiles.keys()]))
       used += file.occupied;
     return used;
   }
@@ -180,17 +180,17 @@ export class SimDisk implements Disk {
 
   /** Simulates a power loss. All handles and locks are released, and operations in flight never call back. */
   crash(choice: CrashChoice): void {
-    const choose = chooser(choice);
+    const choose = toChooser(choice);
     for (const { operation, effect } of this.#takePending(() => true)) {
       if (effect !== null && choose({ kind: 'pending', path: operation.path }, 2) === 1)
         applyIgnoringErrors(effect);
     }
-    this.#names.crash(choose);
+    this.#namespace.crash(choose);
     this.#locks.clear();
     this.#openFiles.clear();
-    this.#user.alive = false;
-    this.#user = this.#newUser();
-    this.#defaultView = new ProcessDisk(this, this.#user);
+    this.#defaultUser.alive = false;
+    this.#defaultUser = this.#newUser();
+    this.#defaultView = new ProcessDisk(this, this.#defaultUser);
   }
 
   /**
@@ -209,7 +209,7 @@ export class SimDisk implements Disk {
   /** Erases the disk. No process may be using it. */
   format(): void {
     invariant(this.#pending.size === 0 && this.#locks.size === 0, `${this.location} is in use`);
-    this.#names = new Namespace();
+    this.#namespace = new Namespace();
     this.#openFiles.clear();
     this.#nextWriteShift = 0;
   }
@@ -217,7 +217,7 @@ export class SimDisk implements Disk {
   /** Restores the contents of a copy made by `clone`. No process may be using this disk. */
   putBack(copy: SimDisk): void {
     this.format();
-    this.#names = copy.#names.clone();
+    this.#namespace = copy.#namespace.clone();
   }
 
   /** Misdirects the next write by `byBytes` within its file (backwards if negative). The write still reports success. */
@@ -227,25 +227,25 @@ export class SimDisk implements Disk {
 
   /** Flips bits of one byte of a file, in the cache and on the disk. @throws DiskError `missing`. */
   corrupt(path: string, offset: number, xor = 1): void {
-    this.#names.file(path).corrupt(offset, xor);
+    this.#namespace.file(path).corrupt(offset, xor);
   }
 
   /** Removes a file durably. @throws DiskError `missing`, or `denied` if it is a directory. */
   remove(path: string): void {
-    this.#names.unlink(path);
-    const folder = this.#names.folder(path.split('/').slice(0, -1).join('/'));
-    this.#names.commit(folder, this.#names.lastChange);
+    this.#namespace.unlink(path);
+    const folder = this.#namespace.folder(path.split('/').slice(0, -1).join('/'));
+    this.#namespace.commit(folder, this.#namespace.lastChange);
   }
 
   /** Returns a file's contents as a process would read them now. @throws DiskError `missing`. */
   contents(path: string): Uint8Array {
-    const file = this.#names.file(path);
+    const file = this.#namespace.file(path);
     return file.read(0, file.length);
   }
 
   /** Returns the sorted paths of all files. */
   paths(): readonly string[] {
-    return [...this.#names.files().keys()];
+    return [...this.#namespace.files().keys()];
   }
 
   /**
@@ -260,7 +260,7 @@ export class SimDisk implements Disk {
       copyOnWrite: this.copyOnWrite,
       ...options,
     });
-    copy.#names = this.#names.clone();
+    copy.#namespace = this.#namespace.clone();
     return copy;
   }
 
@@ -296,7 +296,7 @@ export class SimDisk implements Disk {
 
   /** @internal */
   get names(): Namespace {
-    return this.#names;
+    return this.#namespace;
   }
 
   /** @internal */
@@ -348,8 +348,12 @@ export class SimDisk implements Disk {
   submit<T>(user: DiskUser, submission: Submission<T>, done: DiskCallback<T>): void {
     if (!user.alive) return;
     const { kind, path, offset = 0, length = 0 } = submission;
-    const operation: DiskOperation = { sequence: ++this.#operations, kind, path, offset, length };
-    const pending: Pending = { user, operation, effect: submission.changes ? submission.effect : null };
+    const operation: DiskOperation = { sequence: ++this.#operationCount, kind, path, offset, length };
+    const pending: PendingOperation = {
+      user,
+      operation,
+      effect: submission.changes ? submission.effect : null,
+    };
     this.#pending.add(pending);
     this.#notifyListeners(operation, 'submitted');
     if (!this.#pending.has(pending)) return;
@@ -371,7 +375,7 @@ export class SimDisk implements Disk {
   ): Uint8Array {
     const bytes = effect();
     if (!user.alive) return bytes;
-    const operation: DiskOperation = { sequence: ++this.#operations, kind, path, offset, length };
+    const operation: DiskOperation = { sequence: ++this.#operationCount, kind, path, offset, length };
     this.#notifyListeners(operation, 'submitted');
     if (!user.alive) return bytes;
     const error = this.#faults.take(operation);
@@ -407,7 +411,7 @@ export class SimDisk implements Disk {
     for (const listener of [...this.#listeners]) listener(operation, stage);
   }
 
-  #takePending(which: (pending: Pending) => boolean): Pending[] {
+  #takePending(which: (pending: PendingOperation) => boolean): PendingOperation[] {
     const taken = [...this.#pending].filter(which);
     for (const pending of taken) this.#pending.delete(pending);
     return taken;

@@ -1,4 +1,4 @@
-import { type Operation, returnOf } from './operation.ts';
+import { type Operation, returnTimeOf } from './operation.ts';
 
 /**
  * The call and return events of completed operations, in time order. It is a linked list, so an operation can be removed and
@@ -15,7 +15,7 @@ export class EventList {
   constructor(operations: readonly Operation<unknown, unknown>[]) {
     const events = operations.flatMap((operation, number) => [
       { at: operation.call, returns: false, number },
-      { at: returnOf(operation), returns: true, number },
+      { at: returnTimeOf(operation), returns: true, number },
     ]);
     // At equal times, calls come before returns, so an operation that starts just as another returns counts as concurrent with it.
     events.sort((a, b) => a.at - b.at || Number(a.returns) - Number(b.returns) || a.number - b.number);

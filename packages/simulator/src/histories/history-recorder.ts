@@ -11,7 +11,7 @@ export interface OperationHandle<Output> {
   unknown(): void;
 }
 
-interface Recorded<Input, Output> {
+interface RecordedOperation<Input, Output> {
   readonly client: string | number;
   readonly input: Input;
   readonly call: number;
@@ -26,8 +26,8 @@ interface Recorded<Input, Output> {
  */
 export class HistoryRecorder<Input, Output> {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #operations: Recorded<Input, Output>[] = [];
-  #last = Number.NEGATIVE_INFINITY;
+  readonly #operations: RecordedOperation<Input, Output>[] = [];
+  #lastTimestamp = Number.NEGATIVE_INFINITY;
 
   /** Timestamps come from `clock`, plus a tiny increment if it returns the same time twice. */
   constructor(clock: Pick<Clock, 'now'>) {
@@ -36,7 +36,7 @@ export class HistoryRecorder<Input, Output> {
 
   /** Starts to record an operation. Call it just before the request is sent. */
   begin(client: string | number, input: Input): OperationHandle<Output> {
-    const operation: Recorded<Input, Output> = { client, input, call: this.#tick() };
+    const operation: RecordedOperation<Input, Output> = { client, input, call: this.#nextTimestamp() };
     this.#operations.push(operation);
     const settle = (how: 'ok' | 'failed' | 'unknown'): void => {
       invariant(
@@ -49,7 +49,7 @@ export class HistoryRecorder<Input, Output> {
       ok: (output) => {
         settle('ok');
         operation.output = output;
-        operation.return = this.#tick();
+        operation.return = this.#nextTimestamp();
       },
       failed: () => settle('failed'),
       unknown: () => settle('unknown'),
@@ -65,11 +65,11 @@ export class HistoryRecorder<Input, Output> {
       );
   }
 
-  #tick(): number {
+  #nextTimestamp(): number {
     const now = this.#clock.now();
     // The increment exceeds half the gap to the next floating-point number, so the sum is strictly greater.
-    const after = this.#last + Math.max(2 ** -30, Math.abs(this.#last) * 2 ** -52);
-    this.#last = now > this.#last ? now : after;
-    return this.#last;
+    const after = this.#lastTimestamp + Math.max(2 ** -30, Math.abs(this.#lastTimestamp) * 2 ** -52);
+    this.#lastTimestamp = now > this.#lastTimestamp ? now : after;
+    return this.#lastTimestamp;
   }
 }

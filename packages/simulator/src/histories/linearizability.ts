@@ -33,7 +33,7 @@ export interface LinearizabilityOptions {
   readonly budget?: number;
 }
 
-const DEFAULT_BUDGET = 1_000_000;
+const DEFAULT_STEP_BUDGET = 1_000_000;
 
 /**
  * Checks whether a history is linearizable: whether each operation can be given one instant between its call and its return, such
@@ -55,7 +55,7 @@ export function checkLinearizability<State extends NonNullable<unknown>, Input, 
   let steps = 0;
   let unfinished: HistoryPart<Input, Output> | undefined;
   for (const part of partitionHistory(model, observable)) {
-    const result = new OrderSearch(model, part.operations, options.budget ?? DEFAULT_BUDGET).run();
+    const result = new OrderSearch(model, part.operations, options.budget ?? DEFAULT_STEP_BUDGET).run();
     steps += result.steps;
     if (result.found === 'no order') {
       const { placed, stuck, pending } = result.progress;

@@ -19,13 +19,13 @@ export interface Operation<Input, Output> {
 }
 
 /** Returns the time at which the operation returned, or `Infinity` if it is open. */
-export function returnOf(operation: Operation<unknown, unknown>): number {
+export function returnTimeOf(operation: Operation<unknown, unknown>): number {
   return operation.return ?? Number.POSITIVE_INFINITY;
 }
 
 /** Whether the operation never returned. */
 export function isOpen(operation: Operation<unknown, unknown>): boolean {
-  return returnOf(operation) === Number.POSITIVE_INFINITY;
+  return returnTimeOf(operation) === Number.POSITIVE_INFINITY;
 }
 
 /**
@@ -37,7 +37,7 @@ export function checkOperation(operation: Operation<unknown, unknown>): void {
   const { client, call, output } = operation;
   invariant(Number.isFinite(call), `an operation of client ${client} was called at ${call}`);
   invariant(
-    returnOf(operation) >= call,
+    returnTimeOf(operation) >= call,
     `an operation of client ${client} called at ${call} returned at ${operation.return}`,
   );
   invariant(

@@ -1,6 +1,6 @@
 import { EventList } from './event-list.ts';
 import { NumberSet } from './number-set.ts';
-import { isOpen, type Operation, returnOf } from './operation.ts';
+import { isOpen, type Operation, returnTimeOf } from './operation.ts';
 import { SearchMemory } from './search-memory.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
@@ -57,19 +57,19 @@ interface Placement<State> {
  */
 export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   readonly #model: SequentialModel<State, Input, Output>;
-  readonly #budget: number;
-  readonly #completed: readonly Operation<Input, Output>[];
-  readonly #open: readonly Operation<Input, Output>[];
+  readonly #maxSteps: number;
+  readonly #completedOps: readonly Operation<Input, Output>[];
+  readonly #openOps: readonly Operation<Input, Output>[];
   /** For each open operation, the previous equivalent one, or -1. */
   readonly #previousEquivalent: readonly number[];
   readonly #events: EventList;
-  readonly #memory = new SearchMemory();
-  readonly #used: NumberSet;
+  readonly #visited = new SearchMemory();
+  readonly #placedOpenOps: NumberSet;
   readonly #placements: Placement<State>[] = [];
   #state: State;
   #steps = 0;
-  #best: Progress<State, Input, Output> | undefined;
-  #bestReturn = 0;
+  #furthest: Progress<State, Input, Output> | undefined;
+  #furthestReturn = 0;
 
   /**
    * The search may exceed `budget` only slightly. The budget counts steps. A step is one call of the model, or one comparison with a
@@ -81,21 +81,21 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     budget: number,
   ) {
     this.#model = model;
-    this.#budget = budget;
-    this.#completed = operations.filter((operation) => !isOpen(operation));
-    this.#open = operations.filter(isOpen).sort((a, b) => a.call - b.call);
-    this.#previousEquivalent = findEquivalents(this.#open, model);
-    this.#events = new EventList(this.#completed);
-    this.#used = new NumberSet(this.#open.length);
+    this.#maxSteps = budget;
+    this.#completedOps = operations.filter((operation) => !isOpen(operation));
+    this.#openOps = operations.filter(isOpen).sort((a, b) => a.call - b.call);
+    this.#previousEquivalent = findEquivalents(this.#openOps, model);
+    this.#events = new EventList(this.#completedOps);
+    this.#placedOpenOps = new NumberSet(this.#openOps.length);
     this.#state = model.initial;
   }
 
   run(): SearchResult<State, Input, Output> {
     let choices: Choices | undefined;
     while (this.#events.first !== 0) {
-      if (this.#steps >= this.#budget) return { found: 'out of steps', steps: this.#steps };
+      if (this.#steps >= this.#maxSteps) return { found: 'out of steps', steps: this.#steps };
       if (choices === undefined && this.#placeReadOnly()) continue;
-      choices ??= { list: this.#choose(), tried: 0 };
+      choices ??= { list: this.#rankCandidates(), tried: 0 };
       if (this.#place(choices)) {
         choices = undefined;
         continue;
@@ -106,7 +106,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
         return {
           found: 'no order',
           steps: this.#steps,
-          progress: this.#best as Progress<State, Input, Output>,
+          progress: this.#furthest as Progress<State, Input, Output>,
         };
       }
     }
@@ -116,8 +116,8 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   /** Places a read-only operation that the model accepts in the current state. Placing it later could never be better. */
   #placeReadOnly(): boolean {
     for (const number of this.#events.callable()) {
-      const operation = this.#operation(number);
-      if (this.#changesNothing(operation) && this.#step(this.#state, operation) !== null) {
+      const operation = this.#operationFor(number);
+      if (this.#changesNothing(operation) && this.#stepModel(this.#state, operation) !== null) {
         this.#push({ state: this.#state, choice: number, among: undefined }, this.#state);
         return true;
       }
@@ -129,24 +129,24 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
    * Returns the candidates, most promising first. If the model does not yet accept the operation that returns earliest, the candidates
    * that make it acceptable come first. Then come completed operations in return order, and then open ones.
    */
-  #choose(): number[] {
+  #rankCandidates(): number[] {
     const stuck = this.#events.operationAt(this.#events.firstReturn());
-    const urgent = this.#operation(stuck);
+    const urgent = this.#operationFor(stuck);
     const closed = this.#events
       .callable()
-      .filter((number) => !this.#changesNothing(this.#operation(number)))
-      .sort((a, b) => returnOf(this.#operation(a)) - returnOf(this.#operation(b)));
+      .filter((number) => !this.#changesNothing(this.#operationFor(number)))
+      .sort((a, b) => returnTimeOf(this.#operationFor(a)) - returnTimeOf(this.#operationFor(b)));
     const open: number[] = [];
-    for (let number = 0; number < this.#open.length; number++) {
+    for (let number = 0; number < this.#openOps.length; number++) {
       const twin = this.#previousEquivalent[number] as number;
-      if ((this.#open[number] as Operation<Input, Output>).call > returnOf(urgent)) break;
-      if (!this.#used.has(number) && (twin < 0 || this.#used.has(twin))) open.push(~number);
+      if ((this.#openOps[number] as Operation<Input, Output>).call > returnTimeOf(urgent)) break;
+      if (!this.#placedOpenOps.has(number) && (twin < 0 || this.#placedOpenOps.has(twin))) open.push(~number);
     }
     const all = [...closed, ...open];
-    if (this.#step(this.#state, urgent) !== null) return all;
+    if (this.#stepModel(this.#state, urgent) !== null) return all;
     const helps = (choice: number): boolean => {
-      const state = choice === stuck ? null : this.#step(this.#state, this.#operation(choice));
-      return state !== null && this.#step(state, urgent) !== null;
+      const state = choice === stuck ? null : this.#stepModel(this.#state, this.#operationFor(choice));
+      return state !== null && this.#stepModel(state, urgent) !== null;
     };
     const helpful = new Set(all.filter(helps));
     return [...helpful, ...all.filter((choice) => !helpful.has(choice))];
@@ -162,15 +162,15 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
 
   #tryPlace(choice: number, among: Choices): boolean {
     const before = this.#state;
-    const state = this.#step(before, this.#operation(choice));
+    const state = this.#stepModel(before, this.#operationFor(choice));
     if (state === null) return false;
-    if (choice < 0 && !this.#mayServe(state)) return false;
+    if (choice < 0 && !this.#mayBeNeeded(state)) return false;
     const key = this.#model.stateKey(state);
     if (this.#lastWasTooEarly(choice, key)) return false;
     this.#push({ state: before, choice, among }, state);
     // Once everything is placed the search is over, so there is nothing to memoize.
     if (this.#events.first === 0) return true;
-    const { isNew, compared } = this.#memory.add(this.#events.callable(), key, this.#used);
+    const { isNew, compared } = this.#visited.add(this.#events.callable(), key, this.#placedOpenOps);
     this.#steps += compared;
     if (!isNew) this.#pop();
     return isNew;
@@ -183,23 +183,23 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   #lastWasTooEarly(choice: number, key: string): boolean {
     const last = this.#placements.at(-1);
     if (last === undefined || last.choice >= 0) return false;
-    const without = this.#step(last.state, this.#operation(choice));
+    const without = this.#stepModel(last.state, this.#operationFor(choice));
     if (without === null) return false;
     if (this.#model.stateKey(without) === key) return true;
     if (choice < last.choice) return false;
-    const swapped = this.#step(without, this.#operation(last.choice));
+    const swapped = this.#stepModel(without, this.#operationFor(last.choice));
     return swapped !== null && this.#model.stateKey(swapped) === key;
   }
 
   /** Returns true if an open operation that leads to `state` may be needed by one of the next candidates. */
-  #mayServe(state: State): boolean {
+  #mayBeNeeded(state: State): boolean {
     const model = this.#model;
     if (model.mayServe === undefined) return true;
     const callable = this.#events.callable();
-    if (callable.some((number) => model.mayServe?.(state, this.#operation(number)))) return true;
-    const limit = returnOf(this.#operation(this.#events.operationAt(this.#events.firstReturn())));
-    return this.#open.some((operation, i) => {
-      return operation.call <= limit && !this.#used.has(i) && model.mayServe?.(state, operation);
+    if (callable.some((number) => model.mayServe?.(state, this.#operationFor(number)))) return true;
+    const limit = returnTimeOf(this.#operationFor(this.#events.operationAt(this.#events.firstReturn())));
+    return this.#openOps.some((operation, i) => {
+      return operation.call <= limit && !this.#placedOpenOps.has(i) && model.mayServe?.(state, operation);
     });
   }
 
@@ -215,23 +215,23 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   #push(placement: Placement<State>, state: State): void {
     this.#placements.push(placement);
     this.#state = state;
-    if (placement.choice < 0) this.#used.add(~placement.choice);
+    if (placement.choice < 0) this.#placedOpenOps.add(~placement.choice);
     else this.#events.takeOut(placement.choice);
   }
 
   #pop(): Placement<State> {
     const placement = this.#placements.pop() as Placement<State>;
     this.#state = placement.state;
-    if (placement.choice < 0) this.#used.delete(~placement.choice);
+    if (placement.choice < 0) this.#placedOpenOps.delete(~placement.choice);
     else this.#events.putBack(placement.choice);
     return placement;
   }
 
-  #operation(choice: number): Operation<Input, Output> {
-    return (choice < 0 ? this.#open[~choice] : this.#completed[choice]) as Operation<Input, Output>;
+  #operationFor(choice: number): Operation<Input, Output> {
+    return (choice < 0 ? this.#openOps[~choice] : this.#completedOps[choice]) as Operation<Input, Output>;
   }
 
-  #step(state: State, { input, output }: Operation<Input, Output>): State | null {
+  #stepModel(state: State, { input, output }: Operation<Input, Output>): State | null {
     this.#steps++;
     return this.#model.step(state, input, output);
   }
@@ -246,15 +246,17 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
    */
   #noteProgress(): void {
     const firstReturn = this.#events.firstReturn();
-    const placed = this.#best?.placed.length ?? -1;
-    if (firstReturn < this.#bestReturn) return;
-    if (firstReturn === this.#bestReturn && this.#placements.length <= placed) return;
-    this.#bestReturn = firstReturn;
-    const stuck = this.#operation(this.#events.operationAt(firstReturn));
-    const left = this.#events.callable().map((number) => this.#operation(number));
-    const unused = this.#open.filter(({ call }, i) => call <= returnOf(stuck) && !this.#used.has(i));
-    this.#best = {
-      placed: this.#placements.map(({ choice }) => this.#operation(choice)),
+    const placed = this.#furthest?.placed.length ?? -1;
+    if (firstReturn < this.#furthestReturn) return;
+    if (firstReturn === this.#furthestReturn && this.#placements.length <= placed) return;
+    this.#furthestReturn = firstReturn;
+    const stuck = this.#operationFor(this.#events.operationAt(firstReturn));
+    const left = this.#events.callable().map((number) => this.#operationFor(number));
+    const unused = this.#openOps.filter(
+      ({ call }, i) => call <= returnTimeOf(stuck) && !this.#placedOpenOps.has(i),
+    );
+    this.#furthest = {
+      placed: this.#placements.map(({ choice }) => this.#operationFor(choice)),
       state: this.#state,
       stuck,
       pending: [...left, ...unused].filter((operation) => operation !== stuck),

@@ -31,7 +31,7 @@ const DEFAULTS: LinkConditions = {
 const PART_INTERVAL_MS = 60;
 
 /** A message in flight over a link direction whose bandwidth is limited. */
-interface Delayed {
+interface DelayedMessage {
   readonly bytes: number;
   readonly arrival: number;
   readonly event: Scheduled;
@@ -44,7 +44,7 @@ interface LaneState {
   free: number;
   /** The arrival time of the lane's last message. */
   arrived: number;
-  delayed: Delayed[];
+  delayed: DelayedMessage[];
 }
 
 /** One direction between two nodes. */
@@ -80,7 +80,7 @@ export class SimNetwork implements Medium {
   readonly #directions = new Map<string, Map<string, Direction>>();
   readonly #directionList: Direction[] = [];
   readonly #listeners = new Set<(a: string, b: string) => void>();
-  readonly #watched = new Set<string>();
+  readonly #watchedNodes = new Set<string>();
   #partitions: ReadonlyMap<string, number> | null = null;
 
   constructor(sim: Simulation, options: SimNetworkOptions = {}) {
@@ -100,7 +100,7 @@ export class SimNetwork implements Medium {
    * arrive sooner.
    */
   setDirection(from: string, to: string, conditions: Partial<LinkConditions>): void {
-    const direction = this.#direction(from, to);
+    const direction = this.#ensureDirection(from, to);
     direction.conditions = conditions;
     const { bytesPerMs } = this.conditionsOf(from, to);
     for (const lane of direction.lanes.values())
@@ -109,7 +109,7 @@ export class SimNetwork implements Medium {
 
   /** Returns the current conditions of a direction, ignoring cuts. */
   conditionsOf(from: string, to: string): LinkConditions {
-    return { ...this.#conditions, ...this.#find(from, to)?.conditions };
+    return { ...this.#conditions, ...this.#findDirection(from, to)?.conditions };
   }
 
   carry(
@@ -123,7 +123,7 @@ export class SimNetwork implements Medium {
     if (!(bytes >= 0)) invariant(false, `invalid message size: ${bytes} bytes`);
     this.#watchForCrash(from);
     this.#watchForCrash(to);
-    const direction = this.#direction(from, to);
+    const direction = this.#ensureDirection(from, to);
     const common = this.#conditions;
     const {
       delay = common.delay,
@@ -210,7 +210,7 @@ export class SimNetwork implements Medium {
 
   /** Returns true if messages from `from` cannot reach `to`. */
   isCut(from: string, to: string): boolean {
-    return this.#isCutOff(this.#find(from, to), from, to);
+    return this.#isCutOff(this.#findDirection(from, to), from, to);
   }
 
   /** Cuts both directions between two nodes. */
@@ -221,7 +221,7 @@ export class SimNetwork implements Medium {
 
   /** Cuts one direction. The other keeps working until the connection is reset. */
   cutOneWay(from: string, to: string): void {
-    this.#direction(from, to).cut = true;
+    this.#ensureDirection(from, to).cut = true;
     this.#scheduleReset(from, to);
   }
 
@@ -240,8 +240,8 @@ export class SimNetwork implements Medium {
   /** Removes all cuts and the partition. With two names, removes only the cuts between those nodes. */
   heal(a?: string, b?: string): void {
     if (a !== undefined && b !== undefined) {
-      this.#direction(a, b).cut = false;
-      this.#direction(b, a).cut = false;
+      this.#ensureDirection(a, b).cut = false;
+      this.#ensureDirection(b, a).cut = false;
       return;
     }
     this.#partitions = null;
@@ -250,7 +250,7 @@ export class SimNetwork implements Medium {
 
   /** Resets the connection between two nodes now. */
   reset(a: string, b: string): void {
-    for (const direction of [this.#direction(a, b), this.#direction(b, a)]) {
+    for (const direction of [this.#ensureDirection(a, b), this.#ensureDirection(b, a)]) {
       direction.epoch += 1;
       direction.broken = false;
       direction.lanes.clear();
@@ -264,7 +264,7 @@ export class SimNetwork implements Medium {
    */
   resetInFrame(from: string, to: string, at: number): void {
     invariant(at >= 0 && at < 1, `a reset at ${at} of a frame`);
-    this.#direction(from, to).resetAt = at;
+    this.#ensureDirection(from, to).resetAt = at;
   }
 
   #isCutOff(direction: Direction | undefined, from: string, to: string): boolean {
@@ -273,13 +273,13 @@ export class SimNetwork implements Medium {
   }
 
   #recordLoss(from: string, to: string): void {
-    this.#direction(from, to).broken = true;
+    this.#ensureDirection(from, to).broken = true;
     this.#scheduleReset(from, to);
   }
 
   /** Resets the connection after the detection delay, if the direction is still cut or has lost a message. */
   #scheduleReset(from: string, to: string): void {
-    const direction = this.#direction(from, to);
+    const direction = this.#ensureDirection(from, to);
     if (direction.resetting) return;
     direction.resetting = true;
     const { epoch } = direction;
@@ -291,22 +291,22 @@ export class SimNetwork implements Medium {
 
   /** Breaks a node's connections when its process dies. Its peers notice after the detection delay. */
   #watchForCrash(name: string): void {
-    if (this.#watched.has(name)) return;
+    if (this.#watchedNodes.has(name)) return;
     const node = this.#sim.findNode(name);
     if (node === undefined) return;
-    this.#watched.add(name);
+    this.#watchedNodes.add(name);
     node.onCrash(() => {
       for (const { from, to } of [...this.#directionList])
         if (from === name || to === name) this.#recordLoss(from, to);
     });
   }
 
-  #find(from: string, to: string): Direction | undefined {
+  #findDirection(from: string, to: string): Direction | undefined {
     return this.#directions.get(from)?.get(to);
   }
 
-  #direction(from: string, to: string): Direction {
-    let direction = this.#find(from, to);
+  #ensureDirection(from: string, to: string): Direction {
+    let direction = this.#findDirection(from, to);
     if (direction === undefined) {
       direction = {
         from,

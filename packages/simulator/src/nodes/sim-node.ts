@@ -39,7 +39,7 @@ export class SimNode {
   readonly disk: SimDisk;
   readonly #sim: Simulation;
   readonly #random: SimRandom;
-  readonly #onCrash = new Set<() => void>();
+  readonly #crashListeners = new Set<() => void>();
   #process: SimProcess;
   #ports: SimPorts;
 
@@ -90,12 +90,12 @@ export class SimNode {
 
   /** Kills the process like `kill -9`. Its writes stay in the page cache. */
   kill(): void {
-    this.#end(() => this.disk.kill(this.#process));
+    this.#killProcess(() => this.disk.kill(this.#process));
   }
 
   /** Simulates a power loss. The process dies, and `choice` decides which unsynced data survives. */
   crash(choice: CrashChoice = { random: this.#random }): void {
-    this.#end(() => this.disk.crash(choice));
+    this.#killProcess(() => this.disk.crash(choice));
   }
 
   /** Starts a new process, and returns its ports. A running process is killed first. */
@@ -108,14 +108,14 @@ export class SimNode {
 
   /** Calls `listener` each time a process of this node dies. Returns a function that unsubscribes. */
   onCrash(listener: () => void): () => void {
-    this.#onCrash.add(listener);
-    return () => this.#onCrash.delete(listener);
+    this.#crashListeners.add(listener);
+    return () => this.#crashListeners.delete(listener);
   }
 
-  #end(disk: () => void): void {
+  #killProcess(disk: () => void): void {
     this.#process.kill();
     disk();
-    for (const listener of [...this.#onCrash]) listener();
+    for (const listener of [...this.#crashListeners]) listener();
   }
 
   #makePorts(): SimPorts {

@@ -15,7 +15,7 @@ export class SimProcess {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly #sim: Simulation;
-  readonly #wall: WallClock;
+  readonly #wallClock: WallClock;
   readonly #pausedWork: { label: string; run: () => void }[] = [];
   #alive = true;
   #paused = false;
@@ -24,7 +24,7 @@ export class SimProcess {
     this.#sim = sim;
     this.node = node;
     this.epoch = epoch;
-    this.#wall = wall;
+    this.#wallClock = wall;
     this.clock = this.#makeClock();
     this.scheduler = this.#makeScheduler();
   }
@@ -98,7 +98,8 @@ export class SimProcess {
     const name = `${this.node} timer`;
     return {
       now: () => this.#sim.now,
-      wallNow: () => this.#sim.wallStart + this.#sim.now * (1 + this.#wall.drift) + this.#wall.offset,
+      wallNow: () =>
+        this.#sim.wallStart + this.#sim.now * (1 + this.#wallClock.drift) + this.#wallClock.offset,
       setTimer: (delayMs, fire) => {
         invariant(!Number.isNaN(delayMs), 'a timer for NaN milliseconds');
         return this.#post(delayMs, name, fire);

@@ -2,7 +2,7 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Hasher } from '@smalti/core';
 
-const CRC_TABLE = crcTable();
+const CRC_TABLE = createCrcTable();
 
 /** A stateless `Hasher` in plain JavaScript. It gives the same results as any other correct implementation. */
 export const simHasher: Hasher = Object.freeze({
@@ -32,7 +32,7 @@ export const simHasher: Hasher = Object.freeze({
   },
 });
 
-function crcTable(): Int32Array {
+function createCrcTable(): Int32Array {
   const table = new Int32Array(256);
   for (let i = 0; i < 256; i++) {
     let crc = i;

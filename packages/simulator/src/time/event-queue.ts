@@ -33,7 +33,7 @@ export class EventQueue {
     while (at > 0) {
       const parent = (at - 1) >> 1;
       const above = heap[parent] as QueuedEvent;
-      if (!before(event, above)) break;
+      if (!isEarlier(event, above)) break;
       heap[at] = above;
       at = parent;
     }
@@ -56,8 +56,10 @@ export class EventQueue {
       if (left >= heap.length) break;
       const right = left + 1;
       const child =
-        right < heap.length && before(heap[right] as QueuedEvent, heap[left] as QueuedEvent) ? right : left;
-      if (!before(heap[child] as QueuedEvent, moved)) break;
+        right < heap.length && isEarlier(heap[right] as QueuedEvent, heap[left] as QueuedEvent)
+          ? right
+          : left;
+      if (!isEarlier(heap[child] as QueuedEvent, moved)) break;
       heap[at] = heap[child] as QueuedEvent;
       at = child;
     }
@@ -66,6 +68,6 @@ export class EventQueue {
   }
 }
 
-function before(a: QueuedEvent, b: QueuedEvent): boolean {
+function isEarlier(a: QueuedEvent, b: QueuedEvent): boolean {
   return a.at < b.at || (a.at === b.at && a.sequence < b.sequence);
 }

@@ -59,12 +59,12 @@ export class Simulation {
   readonly #digest = new Digest();
   readonly #nodes = new Map<string, SimNode>();
   readonly #microtaskTurns: number;
-  readonly #endOfTurn: (() => void)[] = [];
-  readonly #awaited = new AwaitedPromises(this);
+  readonly #endOfTurnQueue: (() => void)[] = [];
+  readonly #awaitedPromises = new AwaitedPromises(this);
   #now = 0;
   #sequence = 0;
-  #events = 0;
-  #running = false;
+  #eventCount = 0;
+  #isRunning = false;
 
   constructor(options: SimulationOptions = {}) {
     this.seed = options.seed ?? 1;
@@ -81,7 +81,7 @@ export class Simulation {
 
   /** The number of events that have run. */
   get events(): number {
-    return this.#events;
+    return this.#eventCount;
   }
 
   /** A hash of the time and label of every event so far. */
@@ -126,8 +126,8 @@ export class Simulation {
    * continuation, it runs in a new event at the current time.
    */
   endOfTurn(work: () => void): void {
-    if (!this.#running && this.#endOfTurn.length === 0) this.schedule(0, 'turn', () => {});
-    this.#endOfTurn.push(work);
+    if (!this.#isRunning && this.#endOfTurnQueue.length === 0) this.schedule(0, 'turn', () => {});
+    this.#endOfTurnQueue.push(work);
   }
 
   /** Adds text to the run's digest. A test uses it to include its own data in the comparison of runs. */
@@ -139,16 +139,17 @@ export class Simulation {
   step(): boolean {
     const event = this.#queue.pop();
     if (event === undefined) return false;
-    invariant(!this.#running, 'a simulation cannot be driven from within one of its events');
+    invariant(!this.#isRunning, 'a simulation cannot be driven from within one of its events');
     this.#now = event.at;
-    this.#events += 1;
+    this.#eventCount += 1;
     this.#digest.add(String(event.at), ' ', event.label);
-    this.#running = true;
+    this.#isRunning = true;
     try {
       event.run();
-      for (let work = this.#endOfTurn.shift(); work !== undefined; work = this.#endOfTurn.shift()) work();
+      for (let work = this.#endOfTurnQueue.shift(); work !== undefined; work = this.#endOfTurnQueue.shift())
+        work();
     } finally {
-      this.#running = false;
+      this.#isRunning = false;
     }
     return true;
   }
@@ -195,7 +196,7 @@ export class Simulation {
    * rejection of `work` is passed on.
    */
   complete<T>(work: Promise<T>, limitMs = 60_000): Promise<T> {
-    return this.#awaited.complete(work, limitMs);
+    return this.#awaitedPromises.complete(work, limitMs);
   }
 
   /** A faster, synchronous `run` for code without promises. */

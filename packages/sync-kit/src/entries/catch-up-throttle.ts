@@ -16,7 +16,7 @@ const JOIN_ENTRIES = 2;
 export class CatchUpThrottle {
   readonly #settings: EntrySettings;
   readonly #timing: SyncTiming;
-  readonly #fetches: 'entries' | 'parts';
+  readonly #fetchKind: 'entries' | 'parts';
   readonly #pace = new Pace();
   readonly #firstCeiling: number;
   #ceiling: number;
@@ -27,7 +27,7 @@ export class CatchUpThrottle {
   #busyUntil: number;
   /** The group's last measured commit rate, and the start of the current measurement interval. */
   #entriesPerSecond = 0;
-  #counted: { readonly ceiling: number; readonly at: number };
+  #measurementStart: { readonly ceiling: number; readonly at: number };
 
   /** @param fetches the kind of data requested. The rate limit rises with the group's commit rate only when entries are fetched. */
   constructor(
@@ -39,11 +39,11 @@ export class CatchUpThrottle {
   ) {
     this.#settings = settings;
     this.#timing = timing;
-    this.#fetches = fetches;
+    this.#fetchKind = fetches;
     this.#firstCeiling = ceiling;
     this.#ceiling = ceiling;
     this.#busyUntil = now + 2 * timing.heartbeatMs;
-    this.#counted = { ceiling, at: now };
+    this.#measurementStart = { ceiling, at: now };
   }
 
   /** Updates the commit rate from `ceiling`, the commit index that the leader announced. Call it on each poll. */
@@ -52,16 +52,16 @@ export class CatchUpThrottle {
       this.#busyUntil = now + this.#timing.electionMs;
     }
     this.#ceiling = Math.max(this.#ceiling, ceiling);
-    const passedMs = now - this.#counted.at;
+    const passedMs = now - this.#measurementStart.at;
     if (passedMs < 2 * this.#timing.heartbeatMs) return;
-    this.#entriesPerSecond = ((this.#ceiling - this.#counted.ceiling) * 1000) / passedMs;
-    this.#counted = { ceiling: this.#ceiling, at: now };
+    this.#entriesPerSecond = ((this.#ceiling - this.#measurementStart.ceiling) * 1000) / passedMs;
+    this.#measurementStart = { ceiling: this.#ceiling, at: now };
   }
 
   /** Charges a response against the rate limit. */
   received(entries: number, bytes: number, now: number): void {
     if (!this.isBusy(now) || entries === 0) return;
-    const growth = this.#fetches === 'entries' ? (this.#entriesPerSecond * bytes) / entries : 0;
+    const growth = this.#fetchKind === 'entries' ? (this.#entriesPerSecond * bytes) / entries : 0;
     this.#pace.spend(bytes, Math.max(this.#settings.busyBytesPerSecond, COMMIT_RATE_FACTOR * growth), now);
   }
 

@@ -76,7 +76,7 @@ export const entryCodec: Codec<EntryMessage> = {
 /** A decoded message has every field. Fields that were not sent have their zero values. */
 type Decoded<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
-function required<T extends object>(value: T | null | undefined): Decoded<T> {
+function requireBody<T extends object>(value: T | null | undefined): Decoded<T> {
   if (value === null || value === undefined) throw new DecodeError('a message without a body', 0);
   return value as Decoded<T>;
 }
@@ -84,41 +84,51 @@ function required<T extends object>(value: T | null | undefined): Decoded<T> {
 function parseBody(message: InstanceType<typeof Schema>): EntryMessage {
   switch (message.body) {
     case 'ask': {
-      const { nonce, first } = required(message.ask);
-      return { type: 'ask', nonce: positive(nonce, 'nonce'), ...(first > 0 ? { first } : {}) };
+      const { nonce, first } = requireBody(message.ask);
+      return { type: 'ask', nonce: requirePositive(nonce, 'nonce'), ...(first > 0 ? { first } : {}) };
     }
     case 'available': {
-      const { nonce, first, last, bytes } = required(message.available);
+      const { nonce, first, last, bytes } = requireBody(message.available);
       const size = bytes > 0 ? { bytes } : {};
-      return { type: 'available', nonce: positive(nonce, 'nonce'), ...range(first, last, 0), ...size };
+      return {
+        type: 'available',
+        nonce: requirePositive(nonce, 'nonce'),
+        ...parseRange(first, last, 0),
+        ...size,
+      };
     }
     case 'fetch': {
-      const { nonce, id, first, last, maxBytes } = required(message.fetch);
-      const names = { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
-      return { type: 'fetch', ...names, ...range(first, last, 1), maxBytes: positive(maxBytes, 'maxBytes') };
+      const { nonce, id, first, last, maxBytes } = requireBody(message.fetch);
+      const names = { nonce: requirePositive(nonce, 'nonce'), id: requirePositive(id, 'id') };
+      return {
+        type: 'fetch',
+        ...names,
+        ...parseRange(first, last, 1),
+        maxBytes: requirePositive(maxBytes, 'maxBytes'),
+      };
     }
     case 'run': {
-      const { nonce, id, first, prevTerm, frames } = required(message.run);
-      const names = { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
+      const { nonce, id, first, prevTerm, frames } = requireBody(message.run);
+      const names = { nonce: requirePositive(nonce, 'nonce'), id: requirePositive(id, 'id') };
       return { type: 'run', ...names, first, prevTerm, frames };
     }
     case 'unavailable': {
-      const { nonce, id, first, last } = required(message.unavailable);
-      const names = { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
-      return { type: 'unavailable', ...names, ...range(first, last, 0) };
+      const { nonce, id, first, last } = requireBody(message.unavailable);
+      const names = { nonce: requirePositive(nonce, 'nonce'), id: requirePositive(id, 'id') };
+      return { type: 'unavailable', ...names, ...parseRange(first, last, 0) };
     }
     default:
       throw new DecodeError('a message with an unknown body', 0);
   }
 }
 
-function positive(value: number, what: string): number {
+function requirePositive(value: number, what: string): number {
   if (value < 1) throw new DecodeError(`${what} is ${value}`, 0);
   return value;
 }
 
 /** Indices begin at 1. An empty range has `last` equal to `first - 1`. */
-function range(first: number, last: number, minLength: number): { first: number; last: number } {
+function parseRange(first: number, last: number, minLength: number): { first: number; last: number } {
   if (first < 1 || last - first + 1 < minLength) throw new DecodeError(`a range from ${first} to ${last}`, 0);
   return { first, last };
 }

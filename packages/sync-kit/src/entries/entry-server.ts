@@ -52,8 +52,8 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   /** The peers, in round-robin order. */
   readonly #peers = new Map<PeerId, PeerState>();
   /** The bytes of buffered responses. A read in flight is counted at its maximum size. */
-  #bytes = 0;
-  #reads = 0;
+  #replyBytes = 0;
+  #readsInFlight = 0;
   #closed = false;
 
   constructor(settings: EntrySettings) {
@@ -63,7 +63,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   receive(message: EntryMessage, sender: PeerId, cx: Context): boolean {
     if (message.type === 'ask') {
       const state = this.#stateOf(sender, message.nonce);
-      state.owed = cx.sendTo(sender, availability(message, cx)) ? null : message;
+      state.owed = cx.sendTo(sender, availabilityReply(message, cx)) ? null : message;
       return true;
     }
     if (message.type !== 'fetch') return false;
@@ -71,7 +71,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
     if (state?.nonce !== message.nonce) return true;
     if (state.queue.length < MAX_QUEUED) state.queue.push({ fetch: message, since: cx.clock.now() });
-    else cx.sendTo(sender, refusal(message, cx));
+    else cx.sendTo(sender, unavailableReply(message, cx));
     return true;
   }
 
@@ -108,12 +108,12 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   }
 
   #dropUnsent(state: PeerState): void {
-    for (const { bytes } of state.kept) this.#bytes -= bytes;
+    for (const { bytes } of state.kept) this.#replyBytes -= bytes;
     state.kept = [];
   }
 
   #sendUnsent(peer: PeerId, state: PeerState, cx: Context): void {
-    if (state.owed !== null && cx.sendTo(peer, availability(state.owed, cx))) state.owed = null;
+    if (state.owed !== null && cx.sendTo(peer, availabilityReply(state.owed, cx))) state.owed = null;
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
       // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message)) {
@@ -121,7 +121,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
         cx.logger.debug('timed out sending entries to a peer', { peer });
       }
       state.kept.shift();
-      this.#bytes -= reply.bytes;
+      this.#replyBytes -= reply.bytes;
     }
   }
 
@@ -138,8 +138,8 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
         const fetch = state.queue[0]?.fetch;
         if (fetch === undefined) continue;
         const bytes = this.#maxReplyBytes(fetch, cx);
-        if (this.#reads >= MAX_READS) return;
-        if (this.#bytes > 0 && this.#bytes + bytes > this.#settings.servedBytes) return;
+        if (this.#readsInFlight >= MAX_READS) return;
+        if (this.#replyBytes > 0 && this.#replyBytes + bytes > this.#settings.servedBytes) return;
         if (!this.#pacing.admit(cx)) return;
         state.queue.shift();
         this.#read(peer, state, fetch, bytes, cx);
@@ -159,28 +159,28 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     const here = readableRange(cx);
     const prevTerm = cx.log.termAt(offset(fetch.first as Index, -1));
     if (fetch.first < here.first || fetch.first > here.last || prevTerm === undefined) {
-      cx.sendTo(peer, refusal(fetch, cx));
+      cx.sendTo(peer, unavailableReply(fetch, cx));
       return;
     }
     const last = Math.min(fetch.last, here.last) as Index;
     cx.log.read(fetch.first as Index, last, bytes, (error, entries) => {
-      this.#reads--;
+      this.#readsInFlight--;
       state.reading--;
-      this.#bytes -= bytes;
+      this.#replyBytes -= bytes;
       if (this.#closed) return;
       cx.wakeAfter(0);
       if (this.#peers.get(peer) !== state || state.nonce !== fetch.nonce) return;
-      this.#queueReply(state, answer(fetch, prevTerm, error, entries, cx), cx);
+      this.#queueReply(state, fetchReply(fetch, prevTerm, error, entries, cx), cx);
     });
     // Count the read only now, so that a read that throws reserves nothing.
-    this.#reads++;
+    this.#readsInFlight++;
     state.reading++;
-    this.#bytes += bytes;
+    this.#replyBytes += bytes;
   }
 
   #queueReply(state: PeerState, message: EntryMessage, cx: Context): void {
     const bytes = message.type === 'run' ? message.frames.length : 0;
-    this.#bytes += bytes;
+    this.#replyBytes += bytes;
     state.kept.push({ message, bytes, since: cx.clock.now() });
   }
 }
@@ -193,16 +193,16 @@ function readableRange({ log, committed }: Context): Span {
   return { first: begins, last: Math.max(begins - 1, Math.min(log.available.last, committed.index)) };
 }
 
-function availability({ nonce, first }: EntryAsk, cx: Context): EntryMessage {
+function availabilityReply({ nonce, first }: EntryAsk, cx: Context): EntryMessage {
   const bytes = first === undefined ? null : (cx.logBytesAfter?.((first - 1) as Index) ?? null);
   return { type: 'available', nonce, ...readableRange(cx), ...(bytes === null ? {} : { bytes }) };
 }
 
-function refusal({ nonce, id }: EntryFetch, cx: Context): EntryMessage {
+function unavailableReply({ nonce, id }: EntryFetch, cx: Context): EntryMessage {
   return { type: 'unavailable', nonce, id, ...readableRange(cx) };
 }
 
-function answer(
+function fetchReply(
   fetch: EntryFetch,
   prevTerm: Term,
   error: SmaltiError | null,
@@ -212,15 +212,15 @@ function answer(
   const { nonce, id, first } = fetch;
   if (error !== null) {
     cx.logger.warn('could not read entries for a peer', { first, last: fetch.last, error });
-    return refusal(fetch, cx);
+    return unavailableReply(fetch, cx);
   }
   // Send only committed entries, even if the log changed during the read.
   const sent = entries.filter(({ index }, i) => index === first + i && index <= cx.committed.index);
   const frames = joinFrames(sent);
-  if (sent.length === 0) return refusal(fetch, cx);
+  if (sent.length === 0) return unavailableReply(fetch, cx);
   if (frames.length + RUN_OVERHEAD_BYTES > cx.maxMessageBytes) {
     cx.logger.warn('an entry is too large for a message', { index: first, bytes: frames.length });
-    return refusal(fetch, cx);
+    return unavailableReply(fetch, cx);
   }
   return { type: 'run', nonce, id, first, prevTerm, frames };
 }

@@ -36,7 +36,7 @@ const TYPICAL_BYTES = 256;
 export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> {
   readonly #episode: Episode;
   readonly #appender: Appender;
-  readonly #rate = new RateMeter();
+  readonly #rateMeter = new RateMeter();
   /** The time since which no request or append has been in flight, or null. */
   #idleSince: number | null = null;
   /**
@@ -45,13 +45,13 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
    */
   #prunedSince: number | null = null;
   /** True if some connected peers are not responding. */
-  #someSilent = false;
-  #reported = '';
+  #hasSilentPeers = false;
+  #lastReportKey = '';
   #hasSampled = false;
   /** A sample of entry sizes, from the end of the local log and from the entries that the leader sends meanwhile. */
-  readonly #sample = { count: 0, bytes: 0 };
+  readonly #sizeSample = { count: 0, bytes: 0 };
   /** The size of the missing entries, as the peer with the longest log reported it. */
-  #reportedBytes = 0;
+  #peerEstimateBytes = 0;
 
   constructor(settings: EntrySettings, cx: SessionContext) {
     this.#episode = newEpisode(settings, cx);
@@ -60,7 +60,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
 
   receive(message: EntryMessage, sender: PeerId, cx: SessionContext): void {
     if (message.type === 'available' && message.nonce === this.#episode.nonce) {
-      this.#reportedBytes = Math.max(this.#reportedBytes, message.bytes ?? 0);
+      this.#peerEstimateBytes = Math.max(this.#peerEstimateBytes, message.bytes ?? 0);
     }
     if (message.type !== 'ask' && message.type !== 'fetch')
       handleResponse(this.#episode, message, sender, cx);
@@ -74,8 +74,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
 
   /** Samples the size of the leader's entries. A new member has no entries of its own to estimate from. */
   buffer(_: Cursor, count: number, bytes: number): void {
-    this.#sample.count += count;
-    this.#sample.bytes += bytes;
+    this.#sizeSample.count += count;
+    this.#sizeSample.bytes += bytes;
   }
 
   poll(cx: SessionContext): SessionPoll {
@@ -92,8 +92,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     fetcher.plan();
     const urgent = this.#askAvailability(cx, now);
     this.#trackStall(cx, now);
-    this.#report(cx, now);
-    const end = this.#end(cx, now);
+    this.#reportProgress(cx, now);
+    const end = this.#pollResult(cx, now);
     if (end === 'pending') this.#scheduleWake(cx, now, urgent);
     return end;
   }
@@ -108,9 +108,9 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     this.#sampleSizes(cx);
     const answering = peers.bonded.filter((peer) => peers.saidAt(peer) !== null);
     const missing = lengthOf({ first: runs.next, last: cx.position.index });
-    const { count, bytes } = this.#sample;
+    const { count, bytes } = this.#sizeSample;
     const sampled = Math.round(missing * (count === 0 ? TYPICAL_BYTES : bytes / count));
-    const cost = { bytes: this.#reportedBytes > 0 ? this.#reportedBytes : sampled, impossible: null };
+    const cost = { bytes: this.#peerEstimateBytes > 0 ? this.#peerEstimateBytes : sampled, impossible: null };
     if (answering.some((peer) => this.#hasNextEntry(peer))) return cost;
     if (answering.length === 0 || answering.length < peers.bonded.length) return null;
     const all = answering.every((peer) => peers.available(peer) === null);
@@ -147,8 +147,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const first = Math.max(available.first, available.last - SAMPLE_ENTRIES + 1) as Index;
     log.read(first, available.last, SAMPLE_ENTRIES * 4096, (error, entries) => {
       if (error !== null) return;
-      this.#sample.count += entries.length;
-      for (const { frame } of entries) this.#sample.bytes += frame.length;
+      this.#sizeSample.count += entries.length;
+      for (const { frame } of entries) this.#sizeSample.bytes += frame.length;
     });
   }
 
@@ -178,10 +178,10 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     );
     const stuck = runs.next <= cx.ceiling && this.#isPruned(answering);
     this.#prunedSince = stuck ? (this.#prunedSince ?? now) : null;
-    this.#someSilent = answering.length < peers.bonded.length;
+    this.#hasSilentPeers = answering.length < peers.bonded.length;
   }
 
-  #end(cx: SessionContext, now: number): SessionPoll {
+  #pollResult(cx: SessionContext, now: number): SessionPoll {
     const { requests, settings, unverifiable } = this.#episode;
     const { electionMs } = cx.timing;
     if (this.#appender.failure !== null) return { failed: this.#appender.failure };
@@ -194,23 +194,23 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
       const landing = requests.live.some((request) => missingIn(this.#episode, request).length > 0);
       const missing = cx.ceiling - cx.verified.index;
       const idle = unverifiable !== null || (this.#idleSince !== null && now - this.#idleSince >= electionMs);
-      if (missing <= 0 || idle || (missing < settings.batchEntries && !landing && this.#holdsNothing())) {
+      if (missing <= 0 || idle || (missing < settings.batchEntries && !landing && this.#isBufferEmpty())) {
         // Return `verified`, not the end of the log: the log may have grown during a state repair, and its end may not be durable.
         return { done: cx.verified };
       }
       return 'pending';
     }
     if (isUnverifiable) return { failed: this.#unverifiableError(cx) };
-    if (isThere) return { failed: needsCheckpoint() };
+    if (isThere) return { failed: needsCheckpointError() };
     if (
       this.#prunedSince === null ||
-      now - this.#prunedSince < (this.#someSilent ? fetchTimeoutMs : timeoutMs)
+      now - this.#prunedSince < (this.#hasSilentPeers ? fetchTimeoutMs : timeoutMs)
     )
       return 'pending';
-    return { failed: this.#prunedEverywhere(cx) };
+    return { failed: this.#prunedError(cx) };
   }
 
-  #holdsNothing(): boolean {
+  #isBufferEmpty(): boolean {
     return this.#episode.runs.spans.length === 0;
   }
 
@@ -222,7 +222,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return new SmaltiError('CANNOT_SYNC', message, { details: { first: next, last: position.index } });
   }
 
-  #prunedEverywhere(cx: SessionContext): SmaltiError {
+  #prunedError(cx: SessionContext): SmaltiError {
     const { peers, runs } = this.#episode;
     const ranges = peers.bonded.flatMap((peer) => {
       const range = peers.available(peer);
@@ -237,18 +237,18 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     });
   }
 
-  #report(cx: SessionContext, now: number): void {
+  #reportProgress(cx: SessionContext, now: number): void {
     const { requests, runs } = this.#episode;
     const { bytes, entries, sources } = this.#appender;
-    this.#rate.record(bytes, now);
+    this.#rateMeter.record(bytes, now);
     const peers = [...new Set(requests.live.map(({ peer }) => peer))];
     const phase = entries === 0 && peers.length === 0 ? 'asking' : 'fetching';
     const missing = lengthOf({ first: cx.verified.index + 1, last: cx.ceiling });
     const bytesTotal = entries === 0 ? null : bytes + Math.round((missing * bytes) / entries);
     const shown = [phase, bytes, bytesTotal, ...peers].join();
-    if (shown === this.#reported) return;
-    this.#reported = shown;
-    const remainingMs = bytesTotal === null ? null : this.#rate.remainingMs(bytesTotal - bytes);
+    if (shown === this.#lastReportKey) return;
+    this.#lastReportKey = shown;
+    const remainingMs = bytesTotal === null ? null : this.#rateMeter.remainingMs(bytesTotal - bytes);
     const progress: SyncProgress = {
       phase,
       bytesDone: bytes,
@@ -266,7 +266,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const { throttle, peers, requests } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
     // Poll more often while waiting, because a peer that was unavailable a moment ago may be available now.
-    const soon = urgent || this.#someSilent || requests.live.length > 0;
+    const soon = urgent || this.#hasSilentPeers || requests.live.length > 0;
     const usual = now + (soon ? heartbeatMs : electionMs);
     const pause = throttle.waitMs(now);
     const free = pause > 0 ? now + pause : usual;
@@ -276,7 +276,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
 }
 
 /** Returns the error for a node whose log is complete but whose state must be replaced. */
-function needsCheckpoint(): SmaltiError {
+function needsCheckpointError(): SmaltiError {
   const message =
     'the log is complete, but the state is corrupt: a strategy that fetches checkpoints is needed';
   return new SmaltiError('CANNOT_SYNC', message);

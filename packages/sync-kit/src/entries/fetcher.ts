@@ -33,7 +33,7 @@ export class Fetcher {
   hedge(): void {
     for (const request of this.#episode.requests.worthHedging(this.#now)) {
       const hole = missingIn(this.#episode, request)[0];
-      if (hole !== undefined) this.#ask(hole, new Set([request.peer]), request.id);
+      if (hole !== undefined) this.#requestRange(hole, new Set([request.peer]), request.id);
     }
   }
 
@@ -54,7 +54,7 @@ export class Fetcher {
       // load would keep the session alive forever.
       if (hole.first > position.index && missing < settings.batchEntries && hole.first > lastHeld) return;
       for (let first = hole.first; first <= hole.last; ) {
-        const span = this.#ask({ first, last: hole.last });
+        const span = this.#requestRange({ first, last: hole.last });
         if (span === 'no-room') return;
         first = span === 'nobody' ? this.#nextBoundary(first) : span.last + 1;
       }
@@ -62,7 +62,11 @@ export class Fetcher {
   }
 
   /** Requests a prefix of the missing range from some peer, and returns the span requested. */
-  #ask(hole: Span, except?: ReadonlySet<PeerId>, hedgeOf: number | null = null): Span | 'no-room' | 'nobody' {
+  #requestRange(
+    hole: Span,
+    except?: ReadonlySet<PeerId>,
+    hedgeOf: number | null = null,
+  ): Span | 'no-room' | 'nobody' {
     const { settings, peers, requests } = this.#episode;
     // Peer connections lose no messages, so a late response is probably still coming. The wait is limited because the peer may have
     // dropped the response.

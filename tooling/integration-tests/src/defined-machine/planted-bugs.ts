@@ -20,7 +20,7 @@ const cache = new Map();`,
     },
     'delete-not-undone': {
       what: 'A rollback does not restore a deleted key',
-      marks: { 'records-undo': 'value === undefined || this.#undo.push([key, previous])' },
+      marks: { 'records-undo': 'value === undefined || this.#undoLog.push([key, previous])' },
     },
     'no-rollback': { what: 'A rejected command keeps its writes', marks: { 'rolls-back': 'undefined' } },
     'swallowed-rejection': {

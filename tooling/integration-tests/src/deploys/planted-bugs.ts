@@ -29,7 +29,7 @@ export const BUGS: readonly Bug[] = [
           },
           {
             file: 'packages/raft/src/bootstrap/own-cluster.ts',
-            find: 'min: this.#oldestProtocol,',
+            find: 'min: this.#minPeerProtocol,',
             replace: 'min: OLDEST_GROUP_PROTOCOL,',
           },
         ],
@@ -147,7 +147,7 @@ export const BUGS: readonly Bug[] = [
         file: BOOTSTRAP,
         find: '      const key = this.#deps.nodeAt(address);\n',
         replace:
-          '      const key = this.#deps.nodeAt(address);\n      if (key === null && this.#refused.has(address)) continue;\n',
+          '      const key = this.#deps.nodeAt(address);\n      if (key === null && this.#failedAddresses.has(address)) continue;\n',
       },
     },
   ),
@@ -190,8 +190,8 @@ export const BUGS: readonly Bug[] = [
       'inbound-refusal-suspends': {
         what: 'Any node of another cluster that dials in suspends a sole voter',
         file: 'packages/raft/src/bootstrap/foreign-peers.ts',
-        find: '    if (!this.#addresses.includes(refusal.address)) return;\n    this.#refusals.set(refusal.address, refusal);',
-        replace: "    this.#refusals.set(this.#addresses[0] ?? '', refusal);",
+        find: '    if (!this.#addressesToProbe.includes(refusal.address)) return;\n    this.#refusals.set(refusal.address, refusal);',
+        replace: "    this.#refusals.set(this.#addressesToProbe[0] ?? '', refusal);",
       },
     },
   ),

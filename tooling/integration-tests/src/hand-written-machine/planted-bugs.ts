@@ -16,7 +16,7 @@ export const BUGS: readonly Bug[] = [
       'promise-taken-for-done': {
         what: 'A node goes on while the promise of installSnapshot is pending',
         file: 'packages/core/src/host/checked-plugins/checked-machine.ts',
-        find: 'synchronous(Reflect.apply(inner[method], inner, args), this.#names[method])',
+        find: 'synchronous(Reflect.apply(inner[method], inner, args), this.#methodLabels[method])',
         replace: 'Reflect.apply(inner[method], inner, args)',
       },
     },

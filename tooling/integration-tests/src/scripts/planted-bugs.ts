@@ -191,7 +191,11 @@ export const BUGS: readonly Bug[] = [
       what: 'The effects of a slow script are appended although the log has grown meanwhile',
       marks: { 'fork-is-useless': 'false' },
       also: [
-        { file: 'packages/raft/src/engine/engine.ts', find: ' || isPast(core, input.position)', replace: '' },
+        {
+          file: 'packages/raft/src/engine/engine.ts',
+          find: ' || isStalePosition(core, input.position)',
+          replace: '',
+        },
       ],
     },
   }),

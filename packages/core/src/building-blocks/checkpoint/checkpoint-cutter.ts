@@ -78,10 +78,10 @@ export interface CutCheckpoint {
  */
 export class CheckpointCutter {
   readonly #deps: CheckpointCutterOptions;
-  readonly #work: Generator<void, CutCheckpoint>;
+  readonly #buildSteps: Generator<void, CutCheckpoint>;
   #newChunks: CutChunk[] = [];
   #processedBytes = 0;
-  #reused = 0;
+  #reusedBytes = 0;
   /** The bytes that the current step may still process. */
   #budgetBytes = 0;
   #base: CheckpointBase | null = null;
@@ -92,7 +92,7 @@ export class CheckpointCutter {
   constructor(deps: CheckpointCutterOptions) {
     checkFormat(deps.header.format);
     this.#deps = deps;
-    this.#work = this.#build();
+    this.#buildSteps = this.#build();
   }
 
   /** The finished checkpoint, or null while items remain. */
@@ -107,7 +107,7 @@ export class CheckpointCutter {
 
   /** The size of the subtrees that were reused from the earlier checkpoint (`base`) so far, in bytes. */
   get reused(): number {
-    return this.#reused;
+    return this.#reusedBytes;
   }
 
   /** The metadata that lets a later cutter build its checkpoint incrementally, or null while items remain. */
@@ -131,7 +131,7 @@ export class CheckpointCutter {
     invariant(bytes > 0, 'a step has some bytes');
     if (this.#result !== null) return [];
     this.#budgetBytes = bytes;
-    const { value, done: ended } = this.#work.next();
+    const { value, done: ended } = this.#buildSteps.next();
     if (ended === true) {
       invariant(value !== undefined, 'nothing is cut after an error');
       this.#result = value;
@@ -154,7 +154,7 @@ export class CheckpointCutter {
       const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#newChunks.push(chunk), memory);
       const section = { source, builder, runs: runs.reverse() };
       const top = stored === null ? earlier?.top : this.#reusableTop(stored);
-      if (top !== undefined) yield* this.#reuse(section, top, 0);
+      if (top !== undefined) yield* this.#reuseSubtrees(section, top, 0);
       yield* this.#addItems(section, source.length);
       sections.push({ name, ...builder.finish() });
       if (builder.top !== null && positions.size > 0) remembered.set(name, { top: builder.top, positions });
@@ -181,7 +181,7 @@ export class CheckpointCutter {
     if (source.spans === undefined) return comparison;
     for (const span of source.spans()) {
       comparison.add(span);
-      if (this.#spend(SPAN_COST)) yield;
+      if (this.#spendBudget(SPAN_COST)) yield;
     }
     comparison.finish(source.length);
     return comparison;
@@ -191,23 +191,23 @@ export class CheckpointCutter {
    * Reuses the largest unchanged subtrees within `subtree`. `subtree` belongs to the previous checkpoint's tree, where it began at item
    * `start`. Before each unchanged subtree is attached to the new tree, the items that precede it are added.
    */
-  *#reuse(section: OpenSection, subtree: Subtree, start: number): Generator<void, void> {
+  *#reuseSubtrees(section: OpenSection, subtree: Subtree, start: number): Generator<void, void> {
     const { runs, builder } = section;
     const end = start + subtree.items;
-    if (this.#spend(NODE_COST)) yield;
+    if (this.#spendBudget(NODE_COST)) yield;
     while ((runs.at(-1)?.to ?? end) <= start) runs.pop();
     const run = runs.at(-1);
     if (run === undefined || run.from >= end) return;
     if (run.from <= start && end + subtree.lookahead <= run.to) {
       yield* this.#addItems(section, start + run.shift);
       if (builder.graft(subtree)) {
-        this.#reused += subtree.bytes;
+        this.#reusedBytes += subtree.bytes;
         return;
       }
     }
     let at = start;
     for (const child of subtree.outline?.children() ?? []) {
-      yield* this.#reuse(section, child, at);
+      yield* this.#reuseSubtrees(section, child, at);
       at += child.items;
     }
   }
@@ -228,11 +228,11 @@ export class CheckpointCutter {
 
   #countProcessed(bytes: number): boolean {
     this.#processedBytes += bytes;
-    return this.#spend(bytes);
+    return this.#spendBudget(bytes);
   }
 
   /** Subtracts `bytes` from the step's budget. Returns true if the budget is used up. */
-  #spend(bytes: number): boolean {
+  #spendBudget(bytes: number): boolean {
     this.#budgetBytes -= bytes;
     return this.#budgetBytes <= 0;
   }

@@ -202,7 +202,7 @@ function readLeaf(bytes: Uint8Array, reader: ByteReader): Leaf {
     if (head % 2 === 0) {
       const key = reader.offset;
       reader.skip(head / 2);
-      if (before >= 0 && compareWithin(bytes, before, beforeEnd, key, reader.offset) >= 0) {
+      if (before >= 0 && compareRanges(bytes, before, beforeEnd, key, reader.offset) >= 0) {
         throw new DecodeError('items are not sorted by key', at);
       }
       before = key;
@@ -269,7 +269,7 @@ function scanOffsets(bytes: Uint8Array): number[] {
 }
 
 /** Like `compareBytes`, for two ranges of one array. */
-function compareWithin(bytes: Uint8Array, a: number, aEnd: number, b: number, bEnd: number): number {
+function compareRanges(bytes: Uint8Array, a: number, aEnd: number, b: number, bEnd: number): number {
   const shared = Math.min(aEnd - a, bEnd - b);
   for (let i = 0; i < shared; i++) {
     const difference = (bytes[a + i] as number) - (bytes[b + i] as number);

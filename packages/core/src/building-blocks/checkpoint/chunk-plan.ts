@@ -64,7 +64,7 @@ export class ChunkPlan {
   readonly #pending: PendingSiblings[] = [];
   /** The chunks in flight. Several parents may refer to the same chunk, and the chunk must match each parent's description. */
   readonly #inFlight = new Map<ChunkName, InFlightChunk[]>();
-  #rootTaken = false;
+  #isRootTaken = false;
   #root: CheckpointRoot | null = null;
   #totalBytes = 0;
   #addedBytes = 0;
@@ -86,7 +86,7 @@ export class ChunkPlan {
 
   /** The number of chunks taken but not yet added. */
   get underWay(): number {
-    return this.#inFlight.size + (this.#rootTaken && this.#root === null ? 1 : 0);
+    return this.#inFlight.size + (this.#isRootTaken && this.#root === null ? 1 : 0);
   }
 
   get bytes(): PlanBytes {
@@ -96,14 +96,14 @@ export class ChunkPlan {
   /** Returns up to `max` missing chunks and marks them as in flight. The result is empty if no further chunk is known yet. */
   take(max: number): readonly ChunkName[] {
     if (this.#root === null) {
-      if (this.#rootTaken || max < 1) return [];
-      this.#rootTaken = true;
+      if (this.#isRootTaken || max < 1) return [];
+      this.#isRootTaken = true;
       return [this.#deps.root];
     }
     const { format } = this.#root;
     const names: ChunkName[] = [];
     while (names.length < max) {
-      const next = this.#next(format);
+      const next = this.#takeNext(format);
       if (next === null) break;
       const { name } = next.expected;
       const taken = this.#inFlight.get(name);
@@ -126,7 +126,7 @@ export class ChunkPlan {
    */
   add(name: ChunkName, bytes: Uint8Array): boolean {
     if (this.#root === null) {
-      if (!this.#rootTaken || name !== this.#deps.root) return false;
+      if (!this.#isRootTaken || name !== this.#deps.root) return false;
       this.#acceptRoot(openRoot(name, bytes, this.#deps.hasher), bytes.length);
       return true;
     }
@@ -147,7 +147,7 @@ export class ChunkPlan {
 
   /** Puts back a chunk that will not arrive, so that `take` returns it next. Does nothing if the chunk is not in flight. */
   giveBack(name: ChunkName): void {
-    if (this.#root === null && name === this.#deps.root) this.#rootTaken = false;
+    if (this.#root === null && name === this.#deps.root) this.#isRootTaken = false;
     const taken = this.#inFlight.get(name);
     if (taken === undefined) return;
     this.#inFlight.delete(name);
@@ -190,7 +190,7 @@ export class ChunkPlan {
   }
 
   /** Removes and returns the first chunk that has not been taken. */
-  #next(format: CheckpointFormat): InFlightChunk | null {
+  #takeNext(format: CheckpointFormat): InFlightChunk | null {
     const run = this.#pending.at(-1);
     if (run === undefined) return null;
     const { at } = run;

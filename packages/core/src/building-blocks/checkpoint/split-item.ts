@@ -91,7 +91,7 @@ export function* cutSplitItem(
   return yield* cutRange(item, 0, splitLength(item), { format, hasher, memory });
 }
 
-interface Splitting {
+interface SplitContext {
   readonly format: CheckpointFormat;
   readonly hasher: Hasher;
   readonly memory: ChunkMemory;
@@ -101,7 +101,7 @@ function* cutRange(
   item: InlineEntry,
   from: number,
   length: number,
-  splitting: Splitting,
+  splitting: SplitContext,
 ): Generator<CutChunk, ChunkName> {
   const { format, hasher, memory } = splitting;
   let bytes: Uint8Array;

@@ -57,7 +57,7 @@ export class TreeBuilder {
   readonly #hasher: Hasher;
   readonly #memory: ChunkMemory;
   readonly #emit: (chunk: CutChunk) => void;
-  readonly #open: (OpenNode | undefined)[] = [];
+  readonly #openNodes: (OpenNode | undefined)[] = [];
   /** One writer per level, reused for each node of that level. */
   readonly #writers: ByteWriter[] = [];
   /** The number of levels, from the leaves up, that have a completed node. */
@@ -110,7 +110,7 @@ export class TreeBuilder {
     const bytes = 1 + varintBytes(length) + NAME_BYTES;
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, { length, top: next.value });
-    this.#addedItem(node, bytes, splitChunkBytes(length, this.#format), crc);
+    this.#onItemAdded(node, bytes, splitChunkBytes(length, this.#format), crc);
   }
 
   /**
@@ -124,7 +124,7 @@ export class TreeBuilder {
     const crc = this.#acceptKey(item.key);
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, item);
-    this.#addedItem(node, bytes, 0, crc);
+    this.#onItemAdded(node, bytes, 0, crc);
     return true;
   }
 
@@ -134,7 +134,8 @@ export class TreeBuilder {
    * nothing, unless a node of the subtree's level starts here.
    */
   graft(subtree: Subtree): boolean {
-    for (let level = 0; level <= subtree.level; level++) if (this.#open[level] !== undefined) return false;
+    for (let level = 0; level <= subtree.level; level++)
+      if (this.#openNodes[level] !== undefined) return false;
     this.#itemCount += subtree.items;
     this.#lookaheadEnd = Math.max(this.#lookaheadEnd, this.#itemCount + subtree.lookahead);
     this.#addToParent(subtree, this.#itemCount);
@@ -156,8 +157,8 @@ export class TreeBuilder {
   /** Closes the open nodes and returns the tree. Call it once, after the last item. */
   finish(): Tree {
     this.#lookaheadEnd = Number.POSITIVE_INFINITY;
-    for (let level = 0; level <= this.#open.length; level++) {
-      const node = this.#open[level];
+    for (let level = 0; level <= this.#openNodes.length; level++) {
+      const node = this.#openNodes[level];
       if (level > 0 && node?.count === 1 && level >= this.#closedLevels) {
         this.#top = node.child as Subtree;
         const { name, items, bytes } = this.#top;
@@ -170,7 +171,7 @@ export class TreeBuilder {
 
   /** Returns the open node of a level, starting a new one if an entry of `bytes` would not fit. */
   #nodeFor(level: number, bytes: number): OpenNode {
-    const open = this.#open[level];
+    const open = this.#openNodes[level];
     if (open !== undefined) {
       if (open.writer.length + bytes <= this.#format.maxBytes) return open;
       this.#closeNode(level, open);
@@ -181,11 +182,11 @@ export class TreeBuilder {
     else writer.u8(ChunkKind.inner).u8(level);
     const outline = level === 0 ? null : new Outline();
     const node = { writer, count: 0, items: 0, below: 0, child: null, outline, end: 0, crc: 0 };
-    this.#open[level] = node;
+    this.#openNodes[level] = node;
     return node;
   }
 
-  #addedItem(leaf: OpenNode, bytes: number, below: number, crc: number): void {
+  #onItemAdded(leaf: OpenNode, bytes: number, below: number, crc: number): void {
     leaf.count += 1;
     leaf.items += 1;
     leaf.below += below;
@@ -196,7 +197,7 @@ export class TreeBuilder {
   }
 
   #closeNode(level: number, node: OpenNode): void {
-    this.#open[level] = undefined;
+    this.#openNodes[level] = undefined;
     const { length: size } = node.writer;
     invariant(size > LEAF_HEADER_BYTES && size <= this.#format.maxBytes, 'a node is within its bounds');
     const bytes = this.#memory.take(size);

@@ -45,27 +45,27 @@ export class SpanComparison {
   runs: UnchangedRun[] = [];
   /** The stored tree that the spans name, or null. If there is one, `runs` refers to that tree, and `positions` is empty. */
   stored: StoredBase | null = null;
-  readonly #earlier: SpanPositions;
-  #items = 0;
+  readonly #earlierPositions: SpanPositions;
+  #itemCount = 0;
 
   constructor(earlier: SpanPositions = new Map()) {
-    this.#earlier = earlier;
+    this.#earlierPositions = earlier;
   }
 
   add(span: SnapshotSpan): void {
-    const at = this.#items;
-    this.#items += span.length;
+    const at = this.#itemCount;
+    this.#itemCount += span.length;
     if (span instanceof StoredSpan) {
-      if (span.length > 0) this.#addStored(span, at);
+      if (span.length > 0) this.#addStoredSpan(span, at);
       return;
     }
     if (this.stored !== null) return;
     this.positions.set(span, at);
-    const from = this.#earlier.get(span);
+    const from = this.#earlierPositions.get(span);
     if (from !== undefined) this.#addRun(span, from, at);
   }
 
-  #addStored(span: StoredSpan, at: number): void {
+  #addStoredSpan(span: StoredSpan, at: number): void {
     if (this.stored === null) {
       this.stored = span.base;
       this.runs = [];
@@ -90,8 +90,8 @@ export class SpanComparison {
   /** @throws InvariantError unless the spans cover exactly `length` items. */
   finish(length: number): void {
     invariant(
-      this.#items === length,
-      `the spans of a snapshot cover ${this.#items} items instead of ${length}`,
+      this.#itemCount === length,
+      `the spans of a snapshot cover ${this.#itemCount} items instead of ${length}`,
     );
   }
 }

@@ -46,20 +46,20 @@ export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher):
 
 /** The items of a leaf that has no split items. */
 class LeafStep {
-  readonly #walkLeaf: Leaf;
+  readonly #leaf: Leaf;
   #items: readonly SnapshotItem[] | undefined;
 
   constructor(leaf: Leaf) {
-    this.#walkLeaf = leaf;
+    this.#leaf = leaf;
   }
 
   get items(): readonly SnapshotItem[] {
-    this.#items ??= this.#walkLeaf.entries as readonly SnapshotItem[];
+    this.#items ??= this.#leaf.entries as readonly SnapshotItem[];
     return this.#items;
   }
 
   cursor(): ItemCursor {
-    return this.#walkLeaf.cursor();
+    return this.#leaf.cursor();
   }
 }
 

@@ -4,7 +4,7 @@ import type { SessionKey } from '../../formats/session-key.ts';
 import type { ItemSource } from '../checkpoint/item-source.ts';
 import type { OpenSession, SessionState } from './open-session.ts';
 import type { SessionTableHead } from './session-head.ts';
-import { headItem, sessionItem } from './session-items.ts';
+import { encodeHead, encodeSession } from './session-items.ts';
 
 /** The inputs for a snapshot (capture) of the client session table. */
 export interface SessionCaptureOptions {
@@ -32,7 +32,7 @@ export class SessionCapture implements ItemSource {
   /** The item index of each shard's first session, followed by the total length. */
   readonly #shardStarts: readonly number[];
   /** For each session that has changed since the snapshot was taken, its state at the time of the snapshot. */
-  readonly #saved: (Map<SessionKey, SessionState> | undefined)[] = [];
+  readonly #savedStates: (Map<SessionKey, SessionState> | undefined)[] = [];
   /** The most recently read shard, with its sorted keys. */
   #sortedShard: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
 
@@ -49,19 +49,19 @@ export class SessionCapture implements ItemSource {
 
   /** Saves a session that is about to change for the first time since the snapshot was taken. */
   save(shard: number, session: SessionState): void {
-    this.#saved[shard] ??= new Map();
-    this.#saved[shard].set(session.key, session);
+    this.#savedStates[shard] ??= new Map();
+    this.#savedStates[shard].set(session.key, session);
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
-    const items = from === 0 && to > 0 ? [headItem(this.#deps.head)] : [];
+    const items = from === 0 && to > 0 ? [encodeHead(this.#deps.head)] : [];
     for (let shard = 0; shard + 1 < this.#shardStarts.length; shard++) {
       const [start, end] = [this.#shardStarts[shard] as number, this.#shardStarts[shard + 1] as number];
       if (end <= from || start === end) continue;
       if (start >= to) break;
       const keys = this.#sortedKeys(shard, end - start);
       const some = keys.slice(Math.max(0, from - start), to - start);
-      for (const key of some) items.push(sessionItem(this.#session(shard, key)));
+      for (const key of some) items.push(encodeSession(this.#getCapturedSession(shard, key)));
     }
     return items;
   }
@@ -73,7 +73,7 @@ export class SessionCapture implements ItemSource {
 
   #sortedKeys(shard: number, count: number): readonly SessionKey[] {
     if (this.#sortedShard?.shard === shard) return this.#sortedShard.keys;
-    const keys = [...(this.#saved[shard]?.keys() ?? [])];
+    const keys = [...(this.#savedStates[shard]?.keys() ?? [])];
     for (const session of this.#deps.shards[shard] ?? []) {
       if (session.era <= this.era) keys.push(session.key);
     }
@@ -83,8 +83,8 @@ export class SessionCapture implements ItemSource {
     return keys;
   }
 
-  #session(shard: number, key: SessionKey): SessionState {
-    const session = this.#saved[shard]?.get(key) ?? this.#deps.sessions.get(key);
+  #getCapturedSession(shard: number, key: SessionKey): SessionState {
+    const session = this.#savedStates[shard]?.get(key) ?? this.#deps.sessions.get(key);
     invariant(session !== undefined, 'a captured session exists');
     return session;
   }

@@ -12,15 +12,15 @@ export interface PreviewedTable {
   readonly time: number;
 }
 
-type Previewed = Pick<OpenSession, 'key' | 'next' | 'openedAt'>;
+type PreviewedSession = Pick<OpenSession, 'key' | 'next' | 'openedAt'>;
 
 /** Predicts which entries of one batch a `SessionTable` will apply, without changing the table. The entries share one timestamp. */
 export class SessionPreview {
   readonly #sessions: PreviewedTable['sessions'];
   /** The open sessions that the batch has used, least recently used first. */
-  readonly #used = new Map<SessionKey, Previewed>();
+  readonly #usedSessions = new Map<SessionKey, PreviewedSession>();
   /** The sessions for which the table is out of date, because the batch has used or removed them. */
-  readonly #outdated = new Set<SessionKey>();
+  readonly #outdatedKeys = new Set<SessionKey>();
   #oldest: OpenSession | null;
   #minOpenedAt: number;
   #size: number;
@@ -46,27 +46,28 @@ export class SessionPreview {
       session = { key, next: 1, openedAt: index };
     }
     const { next, openedAt } = session;
-    this.#outdated.add(key);
-    this.#used.delete(key);
-    this.#used.set(key, { key, openedAt, next: sequence === next ? next + 1 : next });
+    this.#outdatedKeys.add(key);
+    this.#usedSessions.delete(key);
+    this.#usedSessions.set(key, { key, openedAt, next: sequence === next ? next + 1 : next });
     return sequence === next;
   }
 
   /** Records that a session is closed. */
   close(key: SessionKey): void {
     if (this.#find(key) === undefined) return;
-    this.#outdated.add(key);
-    this.#used.delete(key);
+    this.#outdatedKeys.add(key);
+    this.#usedSessions.delete(key);
     this.#size -= 1;
   }
 
-  #find(key: SessionKey): Previewed | undefined {
-    return (this.#outdated.has(key) ? this.#used : this.#sessions).get(key);
+  #find(key: SessionKey): PreviewedSession | undefined {
+    return (this.#outdatedKeys.has(key) ? this.#usedSessions : this.#sessions).get(key);
   }
 
   #evictOldest(): void {
-    while (this.#oldest !== null && this.#outdated.has(this.#oldest.key)) this.#oldest = this.#oldest.after;
-    const oldest = this.#oldest ?? this.#used.values().next().value;
+    while (this.#oldest !== null && this.#outdatedKeys.has(this.#oldest.key))
+      this.#oldest = this.#oldest.after;
+    const oldest = this.#oldest ?? this.#usedSessions.values().next().value;
     if (oldest === undefined) return;
     this.#oldest = this.#oldest?.after ?? null;
     this.#minOpenedAt = Math.max(this.#minOpenedAt, oldest.openedAt);

@@ -19,12 +19,12 @@ export const NO_RESULTS = new Uint8Array(0);
 /** The encoding of a single empty result. */
 const EMPTY_RESULT = new Uint8Array(1);
 
-const RESULT = 0;
-const REJECTION = 1;
-const UNWRITTEN = 4;
+const RESULT_TAG = 0;
+const REJECTION_TAG = 1;
+const UNWRITTEN_TAG = 4;
 
 /** The reply to a command that was applied, but whose results the codec could not encode. */
-export const UNWRITTEN_RESULTS = new Uint8Array([UNWRITTEN]);
+export const UNWRITTEN_RESULTS = new Uint8Array([UNWRITTEN_TAG]);
 
 /**
  * Encodes the results of a command or an atomic run, without sharing memory with them. The bytes are equal on every replica, because the
@@ -50,7 +50,7 @@ export function encodeResults<Result>(
     const last = i === results.length - 1;
     const rejected = result instanceof RejectCommand;
     const bytes = rejected ? encodeRejection(result) : codec.encode(result);
-    writer.u8((rejected ? REJECTION : RESULT) + (last ? 0 : 2));
+    writer.u8((rejected ? REJECTION_TAG : RESULT_TAG) + (last ? 0 : 2));
     if (last) writer.raw(bytes);
     else writer.bytes(bytes);
   }
@@ -68,11 +68,12 @@ export function decodeResults<Result>(bytes: Uint8Array, codec: Codec<Result>): 
   const results: (Result | RejectCommand)[] = [];
   while (reader.remaining > 0) {
     const tag = reader.u8();
-    if (tag === UNWRITTEN) throw new SmaltiError('ENCODING', 'the result codec could not encode the result');
+    if (tag === UNWRITTEN_TAG)
+      throw new SmaltiError('ENCODING', 'the result codec could not encode the result');
     if (tag > 3) throw new DecodeError(`a result of type ${tag}`, reader.offset);
     const more = tag >= 2;
     const part = more ? reader.bytes() : reader.raw(reader.remaining);
-    results.push((tag & 1) === REJECTION ? readRejection(part) : decodeTrusted(codec, part));
+    results.push((tag & 1) === REJECTION_TAG ? readRejection(part) : decodeTrusted(codec, part));
     if (!more) return results;
   }
   if (bytes.length > 0) throw new DecodeError('results end within themselves', reader.offset);

@@ -32,17 +32,17 @@ export type SessionVerdict =
   /** The session was never opened, was closed, or has expired. */
   | { readonly type: 'unknown' };
 
-const NEXT: SessionVerdict = { type: 'next' };
-const OPEN: SessionVerdict = { type: 'open' };
-const GONE: SessionVerdict = { type: 'gone' };
-const UNKNOWN: SessionVerdict = { type: 'unknown' };
+const NEXT_VERDICT: SessionVerdict = { type: 'next' };
+const OPEN_VERDICT: SessionVerdict = { type: 'open' };
+const GONE_VERDICT: SessionVerdict = { type: 'gone' };
+const UNKNOWN_VERDICT: SessionVerdict = { type: 'unknown' };
 
 function classifySequence(session: OpenSession, sequence: number): SessionVerdict {
-  if (sequence === 0) return OPEN;
-  if (sequence === session.next) return NEXT;
+  if (sequence === 0) return OPEN_VERDICT;
+  if (sequence === session.next) return NEXT_VERDICT;
   if (sequence > session.next) return { type: 'out-of-order', next: session.next };
   const reply = session.replyTo(sequence);
-  return reply === undefined ? GONE : { type: 'replied', reply };
+  return reply === undefined ? GONE_VERDICT : { type: 'replied', reply };
 }
 
 function shardOf(key: SessionKey): number {
@@ -64,7 +64,7 @@ export class SessionTable {
   readonly #shards: (Set<OpenSession> | undefined)[] = [];
   readonly #lru = new SessionLru();
   #time: number;
-  #stamp: number;
+  #lastStamp: number;
   #minOpenedAt: number;
   #bytes = 0;
   /** The copy-on-write generation: the number of table snapshots taken so far. */
@@ -77,7 +77,7 @@ export class SessionTable {
     sessions: Iterable<OpenSession> = [],
   ) {
     this.#time = head.time;
-    this.#stamp = head.stamp;
+    this.#lastStamp = head.stamp;
     this.#minOpenedAt = head.floor;
     for (const session of sessions) this.#add(session);
   }
@@ -92,7 +92,7 @@ export class SessionTable {
   }
 
   get head(): SessionTableHead {
-    return { time: this.#time, stamp: this.#stamp, floor: this.#minOpenedAt };
+    return { time: this.#time, stamp: this.#lastStamp, floor: this.#minOpenedAt };
   }
 
   /** Returns the session, or undefined if it does not exist. */
@@ -122,7 +122,7 @@ export class SessionTable {
   /** Returns the verdict that {@link take} would give for an entry that does not open a session. Changes nothing. */
   look(key: SessionKey, sequence: number): SessionVerdict {
     const session = this.#sessions.get(key);
-    return session === undefined ? UNKNOWN : classifySequence(session, sequence);
+    return session === undefined ? UNKNOWN_VERDICT : classifySequence(session, sequence);
   }
 
   /**
@@ -130,7 +130,7 @@ export class SessionTable {
    * valid until the table changes.
    */
   preview(stamp: number): SessionPreview {
-    const time = this.#time + Math.min(stamp - this.#stamp, SESSION_STEP_MS);
+    const time = this.#time + Math.min(stamp - this.#lastStamp, SESSION_STEP_MS);
     return new SessionPreview({
       sessions: this.#sessions,
       leastRecentlyUsed: this.#lru.first,
@@ -144,9 +144,9 @@ export class SessionTable {
    * number. After the verdict `next`, apply the entry and call {@link answer} before any other method.
    */
   take(place: SessionPlace, index: number, stamp: number): SessionVerdict {
-    this.#moveTime(stamp);
+    this.#advanceTime(stamp);
     const session = this.#sessions.get(place.session) ?? this.#openSession(place, index);
-    if (session === null) return UNKNOWN;
+    if (session === null) return UNKNOWN_VERDICT;
     this.#saveForCaptures(session);
     session.used = this.#time;
     session.usedAt = index;
@@ -167,7 +167,7 @@ export class SessionTable {
 
   /** Closes a session. Its client guarantees that no duplicate of its commands is still in flight. */
   close(key: SessionKey, stamp: number): void {
-    this.#moveTime(stamp);
+    this.#advanceTime(stamp);
     const session = this.#sessions.get(key);
     if (session !== undefined) this.#remove(session);
   }
@@ -183,9 +183,9 @@ export class SessionTable {
     for (const capture of captures) capture.save(shardOf(session.key), copy);
   }
 
-  #moveTime(stamp: number): void {
-    this.#time += Math.min(stamp - this.#stamp, SESSION_STEP_MS);
-    this.#stamp = stamp;
+  #advanceTime(stamp: number): void {
+    this.#time += Math.min(stamp - this.#lastStamp, SESSION_STEP_MS);
+    this.#lastStamp = stamp;
     for (let idle = this.#lru.first; idle !== null; idle = this.#lru.first) {
       if (this.#time - idle.used <= SESSION_IDLE_MS) return;
       this.#evict(idle);

@@ -44,34 +44,34 @@ export interface TimeSliceLimits {
 export class TimeSlice {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #scheduler: Scheduler;
-  readonly #bounds: TimeSliceLimits;
-  #began: number;
-  #left: number;
+  readonly #limits: TimeSliceLimits;
+  #startedAt: number;
+  #unitsLeft: number;
 
   /** Starts the first slice. */
   constructor(clock: Pick<Clock, 'now'>, scheduler: Scheduler, bounds: TimeSliceLimits) {
     this.#clock = clock;
     this.#scheduler = scheduler;
-    this.#bounds = bounds;
-    this.#began = clock.now();
-    this.#left = bounds.most;
+    this.#limits = bounds;
+    this.#startedAt = clock.now();
+    this.#unitsLeft = bounds.most;
   }
 
   /** Starts a new slice. Call it after the work has waited for something else. */
   begin(): void {
-    this.#began = this.#clock.now();
-    this.#left = this.#bounds.most;
+    this.#startedAt = this.#clock.now();
+    this.#unitsLeft = this.#limits.most;
   }
 
   /** The milliseconds since the slice began. */
   get elapsedMs(): number {
-    return this.#clock.now() - this.#began;
+    return this.#clock.now() - this.#startedAt;
   }
 
   /** Records `units` of work. Returns true if it is time to call {@link rest}. */
   did(units: number): boolean {
-    this.#left -= units;
-    return this.#left <= 0 || this.#clock.now() >= this.#began + this.#bounds.ms;
+    this.#unitsLeft -= units;
+    return this.#unitsLeft <= 0 || this.#clock.now() >= this.#startedAt + this.#limits.ms;
   }
 
   /** Yields to the event loop, then starts a new slice. */

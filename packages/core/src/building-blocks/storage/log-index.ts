@@ -12,33 +12,33 @@ export function bringsConfiguration({ kind }: Entry): boolean {
  * Copies a cursor, so that all cursors of a log have the same object shape. A second shape would make V8 deoptimize all code that reads
  * them.
  */
-function copyOf({ index, term }: Cursor): Cursor {
+function copyCursor({ index, term }: Cursor): Cursor {
   return { index, term };
 }
 
 /** Tracks a log's bounds, terms and configurations without holding its entries. The arrays it exposes are never mutated. */
 export class LogIndex<Brought extends { readonly index: Index }> implements LogExtent<Brought> {
-  base: Cursor = copyOf(ORIGIN);
+  base: Cursor = copyCursor(ORIGIN);
   terms: readonly TermStart[] = [];
   configurations: readonly Brought[] = [];
   /** Returns the value under which this index records a configuration entry or genesis entry. Returns null for other entries. */
-  readonly #indexedValue: (entry: Entry) => Brought | null;
+  readonly #toConfigurationValue: (entry: Entry) => Brought | null;
   /** The cursor of the last entry, if there is one. */
-  #end: Cursor = copyOf(ORIGIN);
+  #lastCursor: Cursor = copyCursor(ORIGIN);
 
   constructor(broughtBy: (entry: Entry) => Brought | null) {
-    this.#indexedValue = broughtBy;
+    this.#toConfigurationValue = broughtBy;
   }
 
   /** The last entry, or the base if there is none. */
   get last(): Cursor {
-    return this.terms.length === 0 ? this.base : this.#end;
+    return this.terms.length === 0 ? this.base : this.#lastCursor;
   }
 
   /** Copies the bounds, terms and configurations of another log into this index. */
   take({ base, last, terms, configurations }: LogExtent<Brought>): this {
-    this.base = copyOf(base);
-    this.#end = copyOf(last);
+    this.base = copyCursor(base);
+    this.#lastCursor = copyCursor(last);
     this.terms = terms;
     this.configurations = configurations;
     return this;
@@ -89,12 +89,12 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     for (const entry of entries) {
       const { index, term } = entry;
       if (terms.at(-1)?.term !== term) terms = [...terms, { first: index, term }];
-      const brought = this.#indexedValue(entry);
+      const brought = this.#toConfigurationValue(entry);
       if (brought !== null) configurations = [...configurations, brought];
     }
     this.terms = terms;
     this.configurations = configurations;
-    this.#end = { index: newest.index, term: newest.term };
+    this.#lastCursor = { index: newest.index, term: newest.term };
   }
 
   /** Removes the entries from index `from` on, which must be above the base. */
@@ -104,7 +104,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     const term = this.termAt(index) as Term;
     this.terms = this.terms.filter(({ first }) => first < from);
     this.configurations = this.configurations.filter((brought) => brought.index < from);
-    this.#end = { index, term };
+    this.#lastCursor = { index, term };
   }
 
   /** Removes the entries up to and including `through`, which must not be beyond the end of the log. */

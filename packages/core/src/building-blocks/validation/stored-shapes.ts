@@ -53,7 +53,7 @@ export const KEPT_LOGS = optional(
 );
 
 /** Returns the shape of consecutive entries that start between `first` and `latestStart`, and end at `last` or earlier. */
-export function entriesBetween(first: number, latestStart: number, last: number): Shape {
+export function entryRangeShape(first: number, latestStart: number, last: number): Shape {
   return (value) => {
     const mismatch = ENTRIES(value);
     if (mismatch !== null) return mismatch;

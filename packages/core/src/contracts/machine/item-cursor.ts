@@ -36,7 +36,7 @@ class ListCursor implements ItemCursor {
   readonly valueFrom = 0;
   valueTo = 0;
   readonly #items: readonly SnapshotItem[];
-  #at = 0;
+  #position = 0;
 
   constructor(items: readonly SnapshotItem[]) {
     this.#items = items;
@@ -44,7 +44,7 @@ class ListCursor implements ItemCursor {
   }
 
   next(): boolean {
-    const item = this.#items[this.#at++];
+    const item = this.#items[this.#position++];
     if (item === undefined) return false;
     this.keyBytes = item.key;
     this.keyTo = item.key.length;

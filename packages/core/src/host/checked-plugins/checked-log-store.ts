@@ -10,12 +10,12 @@ import {
   STRING,
   withShape,
 } from '../../building-blocks/validation/shapes.ts';
-import { entriesBetween, IDENTITY, LOG_METADATA } from '../../building-blocks/validation/stored-shapes.ts';
+import { entryRangeShape, IDENTITY, LOG_METADATA } from '../../building-blocks/validation/stored-shapes.ts';
 import { checkDescriptor, PluginMismatch } from '../../contracts/descriptor.ts';
 import type { GroupLog, LogStore, NodeRecord, StoreCallback } from '../../contracts/storage/log-store.ts';
 import type { Entry } from '../../formats/entry.ts';
 import type { Index, Term } from '../../vocabulary/cursor.ts';
-import { attempt, bindMethod, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
+import { bindMethod, callPlugin, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';
 
 const checkedStores = new WeakSet<LogStore>();
@@ -94,9 +94,9 @@ function checkedLog(log: GroupLog, openGroup: string, guard: PluginGuard): Group
   );
   // A restore decides by `termAt` whether it keeps the log, so a wrong one must be found before.
   const name = guard.nameOf('log.termAt');
-  const term = attempt(name, () => bindMethod(log, 'termAt', name).call(log, last().index));
+  const term = callPlugin(name, () => bindMethod(log, 'termAt', name).call(log, last().index));
   withShape(synchronous(term, name), optional(COUNT), name);
-  const inOrder = submissionOrder(guard);
+  const inOrder = createCallbackOrderer(guard);
   return {
     group: log.group,
     get base() {
@@ -126,7 +126,7 @@ function checkedLog(log: GroupLog, openGroup: string, guard: PluginGuard): Group
       read.call<readonly Entry[]>([first, through, maxBytes], done, (entries, method) => {
         // The store clamps the range to the log, whose base can move in either direction during the read.
         const latestStart = Math.max(baseBefore, base().index) + 1;
-        return withShape(entries, entriesBetween(first, latestStart, through), method, 'gave');
+        return withShape(entries, entryRangeShape(first, latestStart, through), method, 'gave');
       });
     },
     prunePrefix: (through, done) => prunePrefix.call([through], done),
@@ -139,7 +139,7 @@ function checkedLog(log: GroupLog, openGroup: string, guard: PluginGuard): Group
  * Returns a function that wraps the callbacks of a log's writes, so that a success is delivered only after all earlier writes have ended.
  * The engine takes a completed write as proof that all earlier ones are on disk.
  */
-function submissionOrder(guard: PluginGuard): (done: StoreCallback) => StoreCallback {
+function createCallbackOrderer(guard: PluginGuard): (done: StoreCallback) => StoreCallback {
   const pending: { readonly done: StoreCallback; state: 'writing' | 'written' | 'failed' }[] = [];
   return (done) => {
     const write: (typeof pending)[number] = { done, state: 'writing' };

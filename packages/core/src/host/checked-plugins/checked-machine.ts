@@ -35,7 +35,7 @@ const METHODS = [
   'openSnapshot',
 ] as const;
 type Method = (typeof METHODS)[number];
-const CODECS = ['commands', 'queries', 'results'] as const;
+const CODEC_PROPERTIES = ['commands', 'queries', 'results'] as const;
 
 /** Receives the errors that have no caller to whom they could be thrown. */
 export interface MachineListener {
@@ -83,15 +83,15 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   views: CheckpointViews | null = null;
   /** True while the machine is changing its state. A read that the machine itself starts meanwhile would see half of the change. */
   isChanging = false;
-  readonly #names: Readonly<Record<Method, string>>;
+  readonly #methodLabels: Readonly<Record<Method, string>>;
   readonly #hasBatches: boolean;
   readonly #snapshots = new Set<CheckedSnapshot>();
   #isInBatch = false;
   /** True while the machine's data is what an earlier process has left, which nothing has verified. */
   #isUnverified: boolean;
   /** The error that every further call throws, or null. */
-  #refusal: SmaltiError | null = null;
-  #closing: Promise<void> | undefined;
+  #refusalError: SmaltiError | null = null;
+  #closePromise: Promise<void> | undefined;
 
   /** Returns `machine` itself if it is a `CheckedMachine`. */
   static of<C, Q, R>(machine: StateMachine<C, Q, R>): CheckedMachine<C, Q, R> {
@@ -111,26 +111,29 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     this.commands = checkedCodec(inner.commands, 'commands', name);
     this.queries = checkedCodec(inner.queries, 'queries', name);
     this.results = checkedCodec(inner.results, 'results', name);
-    this.#names = Object.fromEntries(METHODS.map((each) => [each, `${each} of ${name}`])) as Record<
+    this.#methodLabels = Object.fromEntries(METHODS.map((each) => [each, `${each} of ${name}`])) as Record<
       Method,
       string
     >;
-    this.#hasBatches = this.#has('beginBatch') || this.#has('endBatch');
-    const optional = Object.entries(this.#optionalMethods()).filter(([each]) => this.#has(each as Method));
+    this.#hasBatches = this.#hasMethod('beginBatch') || this.#hasMethod('endBatch');
+    const optional = Object.entries(this.#wrapOptionalMethods()).filter(([each]) =>
+      this.#hasMethod(each as Method),
+    );
     Object.assign(this, Object.fromEntries(optional));
   }
 
   /** Finds the mistakes that show without a call. @throws PluginMismatch if a method is declared async, or `apply` is missing. */
   checkMethods(): void {
     refuseAsync(this.inner);
-    if (!this.#has('apply') && !this.#has('applyBatch')) throw missingMethod(this.#names.apply);
+    if (!this.#hasMethod('apply') && !this.#hasMethod('applyBatch'))
+      throw missingMethod(this.#methodLabels.apply);
   }
 
   apply(command: Command, context: ApplyContext): Result {
     this.#beginBatch();
     this.isChanging = true;
     try {
-      return synchronous(this.inner.apply(command, context), this.#names.apply);
+      return synchronous(this.inner.apply(command, context), this.#methodLabels.apply);
     } finally {
       this.isChanging = false;
       this.checkReads();
@@ -140,10 +143,13 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   query(query: Query): Result {
     this.#leaveBatch();
     this.checkReads();
-    if (typeof this.inner.query !== 'function') throw missingMethod(this.#names.query);
+    if (typeof this.inner.query !== 'function') throw missingMethod(this.#methodLabels.query);
     try {
-      if (!(query instanceof GuardedQuery)) return synchronous(this.inner.query(query), this.#names.query);
-      return query.run((each) => synchronous(this.inner.query(each as Query), this.#names.query)) as Result;
+      if (!(query instanceof GuardedQuery))
+        return synchronous(this.inner.query(query), this.#methodLabels.query);
+      return query.run((each) =>
+        synchronous(this.inner.query(each as Query), this.#methodLabels.query),
+      ) as Result;
     } finally {
       this.checkReads();
     }
@@ -182,14 +188,14 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
    * @throws SmaltiError `MACHINE_FAILED`.
    */
   close(): Promise<void> | undefined {
-    if (typeof this.inner.close === 'function') this.#closing ??= this.#close();
-    return this.#closing;
+    if (typeof this.inner.close === 'function') this.#closePromise ??= this.#close();
+    return this.#closePromise;
   }
 
   async #close(): Promise<void> {
     this.finishBatch();
     for (const snapshot of this.#snapshots) snapshot.release();
-    this.#refusal = new SmaltiError('GROUP_CLOSED', `the state machine ${this.signature} was closed`);
+    this.#refusalError = new SmaltiError('GROUP_CLOSED', `the state machine ${this.signature} was closed`);
     try {
       await this.inner.close?.();
     } catch (error) {
@@ -197,7 +203,7 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     }
   }
 
-  #optionalMethods() {
+  #wrapOptionalMethods() {
     const applying =
       (method: Method) =>
       (...args: unknown[]): unknown => {
@@ -221,15 +227,15 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
         if (!this.isDamaged) throw error;
       }
       if (ms === null || (typeof ms === 'number' && !Number.isNaN(ms))) return ms;
-      throw wrongResult(this.#names[method], ms, 'a number of milliseconds, or null');
+      throw wrongResult(this.#methodLabels[method], ms, 'a number of milliseconds, or null');
     };
     const applyBatch = applying('applyBatch');
     return {
       applyBatch: (commands: readonly Command[], contexts: readonly ApplyContext[]) => {
         const results = applyBatch(commands, contexts);
         if (!Array.isArray(results) || results.length !== commands.length)
-          throw wrongResult(this.#names.applyBatch, results, `an array of length ${commands.length}`);
-        return withoutPromises(results, this.#names.applyBatch);
+          throw wrongResult(this.#methodLabels.applyBatch, results, `an array of length ${commands.length}`);
+        return refusePromises(results, this.#methodLabels.applyBatch);
       },
       tick: applying('tick'),
       timeJumped: applying('timeJumped'),
@@ -237,11 +243,12 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
       nextDeadline: milliseconds('nextDeadline'),
       calendarLead: milliseconds('calendarLead'),
       createSnapshot: (version: number) =>
-        this.#track(betweenBatches('createSnapshot', version), 'createSnapshot'),
-      emptySnapshot: (version: number) => this.#track(loading('emptySnapshot', version), 'emptySnapshot'),
+        this.#trackSnapshot(betweenBatches('createSnapshot', version), 'createSnapshot'),
+      emptySnapshot: (version: number) =>
+        this.#trackSnapshot(loading('emptySnapshot', version), 'emptySnapshot'),
       openSnapshot: (view: CheckpointView, version: number) => {
         const snapshot = loading('openSnapshot', view, version);
-        return snapshot === null ? null : this.#track(snapshot, 'openSnapshot');
+        return snapshot === null ? null : this.#trackSnapshot(snapshot, 'openSnapshot');
       },
       installSnapshot: (given: Snapshot) => {
         loading('installSnapshot', given instanceof CheckedSnapshot ? given.inner : given);
@@ -251,9 +258,9 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     };
   }
 
-  #track(inner: unknown, method: Method): CheckedSnapshot {
+  #trackSnapshot(inner: unknown, method: Method): CheckedSnapshot {
     const snapshot = new CheckedSnapshot(inner as Snapshot, {
-      method: this.#names[method],
+      method: this.#methodLabels[method],
       released: (each, error) => {
         this.#snapshots.delete(each);
         if (error !== null) this.listener?.releaseFailed(error);
@@ -275,27 +282,27 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
 
   #beginBatch(): void {
     this.checkReads();
-    if (this.#hasBatches && !this.#isInBatch && this.#refusal === null)
+    if (this.#hasBatches && !this.#isInBatch && this.#refusalError === null)
       this.#isInBatch = this.#callHook('beginBatch');
     if (this.#hasBatches) this.checkReads();
-    if (this.#refusal !== null) throw this.#refusal;
+    if (this.#refusalError !== null) throw this.#refusalError;
   }
 
   #leaveBatch(): void {
     this.finishBatch();
-    if (this.#refusal !== null) throw this.#refusal;
+    if (this.#refusalError !== null) throw this.#refusalError;
   }
 
   /** Returns false if the hook has failed. */
   #callHook(hook: 'beginBatch' | 'endBatch'): boolean {
     try {
-      if (this.#has(hook)) this.#call(hook, []);
+      if (this.#hasMethod(hook)) this.#call(hook, []);
       return true;
     } catch (error) {
       // The repair replaces the whole state, so this failure need not be final.
       if (this.isDamaged) return false;
-      this.#refusal = machineError(this.#names[hook], error);
-      this.listener?.failed(this.#refusal);
+      this.#refusalError = machineError(this.#methodLabels[hook], error);
+      this.listener?.failed(this.#refusalError);
       return false;
     }
   }
@@ -305,13 +312,13 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     const { isChanging } = this;
     this.isChanging = true;
     try {
-      return synchronous(Reflect.apply(inner[method], inner, args), this.#names[method]);
+      return synchronous(Reflect.apply(inner[method], inner, args), this.#methodLabels[method]);
     } finally {
       this.isChanging = isChanging;
     }
   }
 
-  #has(method: Method): boolean {
+  #hasMethod(method: Method): boolean {
     return Reflect.get(this.inner, method) != null;
   }
 }
@@ -327,7 +334,7 @@ export function machineError(method: string, cause: unknown): SmaltiError {
 }
 
 /** Checks every result, so that no rejected promise is left unhandled. */
-function withoutPromises(results: unknown[], method: string): unknown[] {
+function refusePromises(results: unknown[], method: string): unknown[] {
   let mismatch: unknown;
   for (const result of results) {
     try {
@@ -343,7 +350,7 @@ function withoutPromises(results: unknown[], method: string): unknown[] {
 /** An async method would take effect at a different time on each replica, and the body of a generator would never run. */
 function refuseAsync(machine: StateMachine<unknown, unknown, unknown>): void {
   const methods: [string, unknown][] = METHODS.map((each) => [each, Reflect.get(machine, each)]);
-  for (const codec of CODECS)
+  for (const codec of CODEC_PROPERTIES)
     for (const each of ['encode', 'decode'] as const)
       methods.push([`${codec}.${each}`, machine[codec]?.[each]]);
   for (const [method, value] of methods) {

@@ -21,8 +21,8 @@ import { type GuardPorts, PluginGuard } from './plugin-guard.ts';
 import { type SlowCallPorts, SlowCalls } from './slow-calls.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';
 
-const CHUNK = orNull(BYTES);
-const LEASE = fields({ release: FUNCTION });
+const CHUNK_SHAPE = orNull(BYTES);
+const LEASE_SHAPE = fields({ release: FUNCTION });
 const NO_LEASE: SnapshotLease = { root: null, renew() {}, release() {} };
 const NO_CHUNK = '0'.repeat(64) as ChunkName;
 
@@ -46,8 +46,8 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   const [drop, close] = [method('drop'), method('close')];
   const manifests = guard.wrapQuery(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
   const has = guard.wrapQuery(store, '', 'has', ANYTHING, () => false);
-  const getNow = guard.wrapQuery(store, '', 'getNow', CHUNK, (): Uint8Array | null => null);
-  const lease = guard.wrapQuery(store, '', 'lease', LEASE, () => NO_LEASE);
+  const getNow = guard.wrapQuery(store, '', 'getNow', CHUNK_SHAPE, (): Uint8Array | null => null);
+  const lease = guard.wrapQuery(store, '', 'lease', LEASE_SHAPE, () => NO_LEASE);
   // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
   manifests();
   has(NO_CHUNK);
@@ -56,7 +56,8 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     ...(durable === undefined ? {} : { durable }),
     manifests,
     has,
-    get: (name, done) => get.call([name], done, (bytes, method) => withShape(bytes, CHUNK, method, 'gave')),
+    get: (name, done) =>
+      get.call([name], done, (bytes, method) => withShape(bytes, CHUNK_SHAPE, method, 'gave')),
     ...(typeof store.getNow === 'function' ? { getNow } : {}),
     put: (chunks, done) => put.call([chunks], done),
     commit: (manifest, done) => commit.call([manifest], done),

@@ -23,21 +23,21 @@ import type {
 import { SmaltiError } from '../../errors/smalti-error.ts';
 import { bindMethod, type GuardPorts, PluginGuard, toPluginError } from './plugin-guard.ts';
 
-const GROUP = fields({ close: FUNCTION });
-const PEER = fields({
+const GROUP_SHAPE = fields({ close: FUNCTION });
+const PEER_SHAPE = fields({
   id: STRING,
   incarnation: STRING,
   boot: STRING,
   cluster: orNull(STRING),
   address: STRING,
 });
-const PULSE = fields({ heardAt: NUMBER, answeredAt: NUMBER });
-const BOND = fields({ peer: PEER, group: STRING, protocol: COUNT, pulse: optional(PULSE) });
-const LANE = shape("'control' or 'bulk'", (lane) => lane === 'control' || lane === 'bulk');
-const REASON = fields({ code: STRING, detail: STRING });
-const REFUSAL = fields({ code: STRING, detail: STRING, address: STRING });
+const PULSE_SHAPE = fields({ heardAt: NUMBER, answeredAt: NUMBER });
+const BOND_SHAPE = fields({ peer: PEER_SHAPE, group: STRING, protocol: COUNT, pulse: optional(PULSE_SHAPE) });
+const LANE_SHAPE = shape("'control' or 'bulk'", (lane) => lane === 'control' || lane === 'bulk');
+const REASON_SHAPE = fields({ code: STRING, detail: STRING });
+const REFUSAL_SHAPE = fields({ code: STRING, detail: STRING, address: STRING });
 /** The runtime tests the result of `send` for truthiness, so a missing result would mean a queue that is always full. */
-const SEND_RESULT = shape('a boolean', (result) => result !== undefined);
+const SEND_RESULT_SHAPE = shape('a boolean', (result) => result !== undefined);
 
 /**
  * Returns a transport that calls `transport`, and checks its results and the arguments of its events. Calls and events are passed on
@@ -88,9 +88,9 @@ export function checkedTransport(
       ? { hasMovedFrom: guard.wrapQuery(transport, '', 'hasMovedFrom', ANYTHING, () => false) }
       : {}),
     attach(credentials, events) {
-      const [name, bondOf] = [guard.nameOf('attach'), checkedBonds(guard)];
+      const [name, bondOf] = [guard.nameOf('attach'), createBondWrapper(guard)];
       const group = synchronous(call('attach', credentials, checkedEvents(events, bondOf, guard)), name);
-      return checkedGroup(withShape(group, GROUP, name) as TransportGroup, bondOf, guard);
+      return checkedGroup(withShape(group, GROUP_SHAPE, name) as TransportGroup, bondOf, guard);
     },
     close() {
       try {
@@ -128,16 +128,20 @@ function checkedEvents(events: BondEvents, bondOf: WrapBond, guard: PluginGuard)
     },
     message(given, lane, bytes) {
       const bond = bondOf(given, 'message');
-      if (bond !== null && guard.accepts('message', lane, LANE) && guard.accepts('message', bytes, BYTES))
+      if (
+        bond !== null &&
+        guard.accepts('message', lane, LANE_SHAPE) &&
+        guard.accepts('message', bytes, BYTES)
+      )
         events.message(bond, lane, bytes);
     },
     writable(given, lane) {
       const bond = bondOf(given, 'writable');
-      if (bond !== null && guard.accepts('writable', lane, LANE)) events.writable(bond, lane);
+      if (bond !== null && guard.accepts('writable', lane, LANE_SHAPE)) events.writable(bond, lane);
     },
     arriving(given, lane) {
       const bond = bondOf(given, 'arriving');
-      if (bond !== null && guard.accepts('arriving', lane, LANE)) events.arriving?.(bond, lane);
+      if (bond !== null && guard.accepts('arriving', lane, LANE_SHAPE)) events.arriving?.(bond, lane);
     },
     objected(given) {
       const bond = bondOf(given, 'objected');
@@ -145,20 +149,21 @@ function checkedEvents(events: BondEvents, bondOf: WrapBond, guard: PluginGuard)
     },
     unbonded(given, reason) {
       const bond = bondOf(given, 'unbonded');
-      if (bond !== null && guard.accepts('unbonded', reason, REASON)) events.unbonded(bond, reason);
+      if (bond !== null && guard.accepts('unbonded', reason, REASON_SHAPE)) events.unbonded(bond, reason);
     },
     refused(refusal) {
-      if (guard.violation === null && guard.accepts('refused', refusal, REFUSAL)) events.refused(refusal);
+      if (guard.violation === null && guard.accepts('refused', refusal, REFUSAL_SHAPE))
+        events.refused(refusal);
     },
   };
 }
 
-function checkedBonds(guard: PluginGuard): WrapBond {
+function createBondWrapper(guard: PluginGuard): WrapBond {
   const known = new WeakMap<Bond, Bond>();
   return (bond, event) => {
     if (guard.violation !== null) return null;
     let checked = known.get(bond) ?? null;
-    if (checked === null && guard.accepts(event, bond, BOND)) {
+    if (checked === null && guard.accepts(event, bond, BOND_SHAPE)) {
       checked = checkedBond(bond, guard);
       known.set(bond, checked);
     }
@@ -168,7 +173,7 @@ function checkedBonds(guard: PluginGuard): WrapBond {
 
 function checkedBond(bond: Bond, guard: PluginGuard): Bond {
   const { peer, group, protocol, pulse } = bond;
-  const send: Bond['send'] = guard.wrapQuery(bond, 'bond.', 'send', SEND_RESULT, () => false);
+  const send: Bond['send'] = guard.wrapQuery(bond, 'bond.', 'send', SEND_RESULT_SHAPE, () => false);
   return {
     peer,
     group,

@@ -19,12 +19,12 @@ export interface GuardPorts {
  */
 export class PluginGuard {
   readonly ports: GuardPorts;
-  readonly #plugin: string;
+  readonly #pluginName: string;
   #listener: ((error: SmaltiError) => void) | null = null;
   #violation: SmaltiError | null = null;
 
   constructor({ name }: Pick<PluginDescriptor, 'name'>, ports: GuardPorts) {
-    this.#plugin = name;
+    this.#pluginName = name;
     this.ports = ports;
   }
 
@@ -34,19 +34,19 @@ export class PluginGuard {
 
   /** Returns the name of a method or property for messages. */
   nameOf(member: string): string {
-    return `${member} of ${this.#plugin}`;
+    return `${member} of ${this.#pluginName}`;
   }
 
   listen(listener: (error: SmaltiError) => void): void {
     this.#listener = listener;
-    if (this.#violation !== null) this.#report(this.#violation);
+    if (this.#violation !== null) this.#notifyListener(this.#violation);
   }
 
   /** Records a violation, unless there is an earlier one. */
   violated(error: SmaltiError): void {
     if (this.#violation !== null) return;
     this.#violation = error;
-    this.#report(error);
+    this.#notifyListener(error);
   }
 
   /**
@@ -71,7 +71,7 @@ export class PluginGuard {
           name,
         ) as T;
       } catch (error) {
-        this.#refuse(name, error);
+        this.#handleThrow(name, error);
         return fallback();
       }
     };
@@ -85,7 +85,7 @@ export class PluginGuard {
         const result = bindMethod(target, key, name).apply(target, args);
         if (isThenable(result)) result.then(undefined, (error) => this.violated(toPluginError(name, error)));
       } catch (error) {
-        this.#refuse(name, error);
+        this.#handleThrow(name, error);
       }
     };
   }
@@ -102,14 +102,14 @@ export class PluginGuard {
     wanted: Shape,
   ): () => Target[Key] {
     const name = this.nameOf(owner + key);
-    let valid = attempt(name, () => withShape(target[key], wanted, name, 'has'));
+    let valid = callPlugin(name, () => withShape(target[key], wanted, name, 'has'));
     return () => {
       try {
         const value = target[key];
         // Unlike an object, a number that was valid cannot have become invalid.
         if (typeof value !== 'number' || value !== valid) valid = withShape(value, wanted, name, 'has');
       } catch (error) {
-        this.#refuse(name, error);
+        this.#handleThrow(name, error);
       }
       return valid;
     };
@@ -119,20 +119,20 @@ export class PluginGuard {
   accepts(callback: string, argument: unknown, wanted: Shape): boolean {
     if (wanted(argument) === null) return true;
     try {
-      withShape(argument, wanted, this.#plugin, `called ${callback} with`);
+      withShape(argument, wanted, this.#pluginName, `called ${callback} with`);
     } catch (error) {
       this.violated(toPluginError(callback, error));
     }
     return false;
   }
 
-  #refuse(name: string, thrown: unknown): void {
+  #handleThrow(name: string, thrown: unknown): void {
     const error = toPluginError(name, thrown);
     this.violated(error);
     if (this.#listener === null) throw error;
   }
 
-  #report(error: SmaltiError): void {
+  #notifyListener(error: SmaltiError): void {
     if (this.#listener !== null) this.ports.scheduler.endOfTurn(() => this.#listener?.(error));
   }
 }
@@ -145,7 +145,7 @@ export function bindMethod(target: object, key: string, name: string): (...args:
 }
 
 /** Runs plugin code. @throws PluginMismatch naming the method, whatever the code throws. */
-export function attempt<T>(method: string, work: () => T): T {
+export function callPlugin<T>(method: string, work: () => T): T {
   try {
     return work();
   } catch (error) {

@@ -16,7 +16,7 @@ const MAX_DONE_SECONDS = { finished: 8, queued: 300 } as const;
 const lateMethods = new WeakMap<PluginGuard, Set<string>>();
 
 /** Matches the source text of a function up to the end of its parameters, unless it has a rest parameter or a default value. */
-const FIXED_PARAMETERS = /^[^(]*\([^()=.]*\)/;
+const FIXED_PARAMETERS_PATTERN = /^[^(]*\([^()=.]*\)/;
 
 /**
  * Calls one callback-style method of a store, and calls the caller's `done` once and never synchronously, whatever the method does. After
@@ -25,7 +25,7 @@ const FIXED_PARAMETERS = /^[^(]*\([^()=.]*\)/;
 export class StoreMethod {
   readonly #guard: PluginGuard;
   readonly #target: object;
-  readonly #key: string;
+  readonly #methodKey: string;
   readonly #name: string;
   readonly #isClose: boolean;
 
@@ -33,7 +33,7 @@ export class StoreMethod {
   constructor(guard: PluginGuard, target: object, owner: string, key: string) {
     this.#guard = guard;
     this.#target = target;
-    this.#key = key;
+    this.#methodKey = key;
     this.#name = guard.nameOf(owner + key);
     this.#isClose = key === 'close';
   }
@@ -64,7 +64,7 @@ export class StoreMethod {
     const onDone = (given: unknown, value: T): void => {
       const isSuccess = given === null || (given === undefined && this.#isClose);
       if (isOver) {
-        if (!isSuccess) violated(this.#mismatch(`called done a second time: ${messageOf(given)}`));
+        if (!isSuccess) violated(this.#mismatchError(`called done a second time: ${messageOf(given)}`));
         return;
       }
       if (timer !== null)
@@ -83,13 +83,15 @@ export class StoreMethod {
     // Counting single seconds keeps a pause of the process from using up the limit.
     const awaitDone = (seconds: number, waited = 0): void => {
       if (waited < seconds) timer = guard.ports.clock.setTimer(1_000, () => awaitDone(seconds, waited + 1));
-      else violated(this.#mismatch(`returned, but did not call done within ${seconds} seconds`));
+      else violated(this.#mismatchError(`returned, but did not call done within ${seconds} seconds`));
     };
     const returned = (method: (...args: never[]) => unknown, promise?: { readonly value: unknown }): void => {
       if (isOver) return;
       if (lacksParameter(method, args.length)) {
         violated(
-          this.#mismatch(`must call done, which is its argument ${args.length + 1}, but does not take it`),
+          this.#mismatchError(
+            `must call done, which is its argument ${args.length + 1}, but does not take it`,
+          ),
         );
         return;
       }
@@ -98,7 +100,7 @@ export class StoreMethod {
       else if (promise !== undefined && !lateMethods.get(guard)?.has(this.#name)) {
         const seemsFinished = checked === undefined ? !lateMethods.has(guard) : promise.value !== undefined;
         // The first `put` is as large as any other, so it may be slow after every restart.
-        awaitDone(MAX_DONE_SECONDS[seemsFinished && this.#key !== 'put' ? 'finished' : 'queued']);
+        awaitDone(MAX_DONE_SECONDS[seemsFinished && this.#methodKey !== 'put' ? 'finished' : 'queued']);
       }
     };
     if (guard.violation !== null && !this.#isClose) {
@@ -106,22 +108,22 @@ export class StoreMethod {
       return;
     }
     try {
-      const method = bindMethod(this.#target, this.#key, this.#name);
+      const method = bindMethod(this.#target, this.#methodKey, this.#name);
       const result = method.call(this.#target, ...args, onDone);
       if (!isThenable(result)) returned(method);
       else
         result.then(
           (value) => returned(method, { value }),
-          (error) => violated(this.#thrown('rejected', error)),
+          (error) => violated(this.#toFatalError('rejected', error)),
         );
     } catch (error) {
-      if (error instanceof InvariantError && this.#key === 'write') throw error;
-      violated(this.#thrown('threw', error));
+      if (error instanceof InvariantError && this.#methodKey === 'write') throw error;
+      violated(this.#toFatalError('threw', error));
     }
     isCalling = false;
   }
 
-  #mismatch(text: string, cause?: unknown): SmaltiError {
+  #mismatchError(text: string, cause?: unknown): SmaltiError {
     return new PluginMismatch('PLUGIN_MISMATCH', `${this.#name} ${text}`, {
       cause,
       details: { method: this.#name },
@@ -129,9 +131,9 @@ export class StoreMethod {
   }
 
   /** A thrown error is fatal whatever its code, because the store may not have rolled the call back. */
-  #thrown(verb: string, error: unknown): SmaltiError {
+  #toFatalError(verb: string, error: unknown): SmaltiError {
     if (error instanceof PluginMismatch) return error;
-    return this.#mismatch(`${verb} instead of passing its error to done: ${messageOf(error)}`, error);
+    return this.#mismatchError(`${verb} instead of passing its error to done: ${messageOf(error)}`, error);
   }
 }
 
@@ -179,5 +181,5 @@ function storageCodeOf(error: unknown): ErrorCode | null {
 function lacksParameter(method: (...args: never[]) => unknown, position: number): boolean {
   if (method.length > position) return false;
   const source = Function.prototype.toString.call(method);
-  return FIXED_PARAMETERS.test(source) && !/\barguments\b|\[native code\]/.test(source);
+  return FIXED_PARAMETERS_PATTERN.test(source) && !/\barguments\b|\[native code\]/.test(source);
 }

@@ -43,7 +43,7 @@ export class CheckpointViews {
   readonly #deps: CheckpointViewsDeps;
   readonly #source: ChunkSource;
   #initialItems: readonly SnapshotItem[] = [];
-  readonly #open = new Set<StoredView>();
+  readonly #openViews = new Set<StoredView>();
   #damage: DamagedChunk | null = null;
   #coldReads = 0;
   #isProbing = false;
@@ -122,9 +122,9 @@ export class CheckpointViews {
       lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
       earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#openEarlierTree(root),
       failed: (error) => this.report(error),
-      released: () => this.#open.delete(view),
+      released: () => this.#openViews.delete(view),
     });
-    this.#open.add(view);
+    this.#openViews.add(view);
     this.format = checkpoint?.root.format ?? this.format;
     return view;
   }
@@ -145,7 +145,7 @@ export class CheckpointViews {
    * released. They may still need the lost chunk, and each read of it would start another repair.
    */
   repair(view: CheckpointView, install: () => void): void {
-    const stale = this.#damage === null ? [] : [...this.#open].filter((each) => each !== view);
+    const stale = this.#damage === null ? [] : [...this.#openViews].filter((each) => each !== view);
     this.#damage = null;
     try {
       install();
@@ -156,14 +156,14 @@ export class CheckpointViews {
 
   /** Releases all views. */
   close(): void {
-    for (const view of this.#open) view.release();
+    for (const view of this.#openViews) view.release();
   }
 
   /** Returns the tree of a checkpoint that is known to be complete, or null. */
   #openEarlierTree(name: ChunkName | null): StoredTree | null {
     if (name === null) return this.#openTree(null);
     const isKept = ({ root }: { readonly root: ChunkName | null }): boolean => root === name;
-    const found = [...this.#deps.store.manifests(), ...this.#open].some(isKept) ? this.find(name) : null;
+    const found = [...this.#deps.store.manifests(), ...this.#openViews].some(isKept) ? this.find(name) : null;
     return found === null ? null : this.#openTree(found.root);
   }
 
@@ -197,7 +197,7 @@ class StoredView implements CheckpointView, StoredBase {
     this.time = checkpoint?.root.time ?? 0;
     this.#tree = tree;
     this.#owner = owner;
-    this.#lease(this.root);
+    this.#takeLease(this.root);
   }
 
   get isReleased(): boolean {
@@ -207,12 +207,12 @@ class StoredView implements CheckpointView, StoredBase {
   seek(key: Uint8Array): KeyPosition {
     if (!isBytes(key))
       throw new TypeError(`the key of seek is ${describeType(key)}, but must be a Uint8Array`);
-    return this.#read((tree) => tree.seek(key));
+    return this.#guardRead((tree) => tree.seek(key));
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
     this.#checkRange(from, to);
-    return this.#read((tree) => tree.items(from, to));
+    return this.#guardRead((tree) => tree.items(from, to));
   }
 
   span(from: number, to: number): SnapshotSpan {
@@ -228,7 +228,7 @@ class StoredView implements CheckpointView, StoredBase {
   changesSince(root: ChunkName | null): Iterable<ItemChange> | null {
     this.#requireTree();
     const earlier = this.#owner.earlier(root);
-    return earlier === null ? null : this.#changes(earlier, this.#lease(root));
+    return earlier === null ? null : this.#changes(earlier, this.#takeLease(root));
   }
 
   release(): void {
@@ -242,9 +242,9 @@ class StoredView implements CheckpointView, StoredBase {
     try {
       const changes = changesBetween(earlier, this.#requireTree());
       for (
-        let next = this.#read(() => changes.next());
+        let next = this.#guardRead(() => changes.next());
         next.done !== true;
-        next = this.#read(() => changes.next())
+        next = this.#guardRead(() => changes.next())
       )
         yield next.value;
     } finally {
@@ -252,14 +252,14 @@ class StoredView implements CheckpointView, StoredBase {
     }
   }
 
-  #lease(root: ChunkName | null): SnapshotLease | null {
+  #takeLease(root: ChunkName | null): SnapshotLease | null {
     const lease = root === null ? null : this.#owner.lease(root);
     if (lease !== null) this.#leases.add(lease);
     return lease;
   }
 
   /** Any failure, such as that of an allocation, is one of this node alone, and must not reach a command as an ordinary error. */
-  #read<T>(read: (tree: StoredTree) => T): T {
+  #guardRead<T>(read: (tree: StoredTree) => T): T {
     const tree = this.#requireTree();
     try {
       return read(tree);

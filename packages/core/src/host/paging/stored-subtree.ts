@@ -17,7 +17,7 @@ export class StoredSubtree implements Subtree {
   readonly #tree: StoredTree;
   readonly #ref: NodeRef;
   /** The rank of the first item. */
-  readonly #start: number;
+  readonly #firstRank: number;
   #crc: number | undefined;
   #lookahead: number | undefined;
 
@@ -29,7 +29,7 @@ export class StoredSubtree implements Subtree {
     this.noBoundaryBelow = noBoundaryBelow;
     this.#tree = tree;
     this.#ref = ref;
-    this.#start = start;
+    this.#firstRank = start;
   }
 
   get crc(): number {
@@ -39,25 +39,25 @@ export class StoredSubtree implements Subtree {
 
   /** This is an upper bound, from inner nodes alone. A larger lookahead only makes the cutter reuse less. */
   get lookahead(): number {
-    this.#lookahead ??= lookaheadOf(this.#tree, this.#ref, this.#start);
+    this.#lookahead ??= lookaheadOf(this.#tree, this.#ref, this.#firstRank);
     return this.#lookahead;
   }
 
   get outline(): Outline | null {
-    return this.level === 0 ? null : new StoredOutline(this.#tree, this.#ref, this.#start);
+    return this.level === 0 ? null : new StoredOutline(this.#tree, this.#ref, this.#firstRank);
   }
 }
 
 class StoredOutline extends Outline {
   readonly #tree: StoredTree;
   readonly #ref: NodeRef;
-  readonly #start: number;
+  readonly #firstRank: number;
 
   constructor(tree: StoredTree, ref: NodeRef, start: number) {
     super();
     this.#tree = tree;
     this.#ref = ref;
-    this.#start = start;
+    this.#firstRank = start;
   }
 
   /** The stored node went on after each child but the last, which proves that a node of at most that size class goes on there too. */
@@ -69,7 +69,7 @@ class StoredOutline extends Outline {
       size += childBytes(child);
       const provesNothing = i === children.length - 1 || size < minBytes;
       const proven = size < targetBytes ? /* mark: boundary-proof */ targetBytes : Number.POSITIVE_INFINITY;
-      const start = this.#start + (starts[i] as number);
+      const start = this.#firstRank + (starts[i] as number);
       return new StoredSubtree(this.#tree, child, start, provesNothing ? 0 : proven);
     });
   }

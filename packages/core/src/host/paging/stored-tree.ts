@@ -87,11 +87,11 @@ export class StoredTree {
     let node = this.node(this.top, true);
     let rank = 0;
     while ('children' in node) {
-      const child = this.#lastUpTo(node, node.children.length, key);
+      const child = this.#floorIndex(node, node.children.length, key);
       rank += node.starts[child] as number;
       node = this.node(node.children[child] as NodeRef, true);
     }
-    const at = this.#lastUpTo(node, node.leaf.items, key);
+    const at = this.#floorIndex(node, node.leaf.items, key);
     const order = compareBytes(this.#keyAt(node, at), key);
     if (order !== 0) return { rank: rank + at + (order < 0 ? 1 : 0), value: undefined };
     return { rank: rank + at, value: new Uint8Array(this.readItem(node.leaf.entryAt(at), true).value) };
@@ -166,7 +166,7 @@ export class StoredTree {
     const cached = cache.get(entry.top) as InlineEntry | undefined;
     if (cached !== undefined) return cached;
     const writer = new ByteWriter(entry.length);
-    for (const segment of this.#segments({ kind: 'split', name: entry.top, length: entry.length }))
+    for (const segment of this.#readSegments({ kind: 'split', name: entry.top, length: entry.length }))
       writer.raw(segment);
     const item = this.#decodeOrFail(entry, () => decodeSplitItem(writer.finish()));
     if (keeps) cache.add(entry.top, item, VALUE_COST + entry.length);
@@ -174,7 +174,7 @@ export class StoredTree {
   }
 
   /** Returns the index of the last child or entry whose key is at most `key`, or 0 if there is none. */
-  #lastUpTo(node: TreeNode, count: number, key: Uint8Array): number {
+  #floorIndex(node: TreeNode, count: number, key: Uint8Array): number {
     let low = 0;
     for (let high = count - 1; low < high; ) {
       const middle = (low + high + 1) >> 1;
@@ -194,7 +194,7 @@ export class StoredTree {
     } else {
       const entry = node.leaf.entryAt(at);
       if ('key' in entry) return entry.key;
-      found = this.#splitKey(entry);
+      found = this.#readSplitItemKey(entry);
     }
     // A view of the chunk would keep the whole chunk in memory.
     const key = new Uint8Array(found);
@@ -204,9 +204,9 @@ export class StoredTree {
   }
 
   /** Reads only the segments that hold the key. */
-  #splitKey(entry: SplitEntry): Uint8Array {
+  #readSplitItemKey(entry: SplitEntry): Uint8Array {
     const writer = new ByteWriter();
-    for (const segment of this.#segments({ kind: 'split', name: entry.top, length: entry.length })) {
+    for (const segment of this.#readSegments({ kind: 'split', name: entry.top, length: entry.length })) {
       writer.raw(segment);
       const keyLength = this.#decodeOrFail(entry, () => new ByteReader(writer.finish()).u32());
       if (writer.length >= KEY_LENGTH_BYTES + keyLength) break;
@@ -214,10 +214,10 @@ export class StoredTree {
     return this.#decodeOrFail(entry, () => decodeSplitItem(writer.finish()).key);
   }
 
-  *#segments(expected: ExpectedChunk): Generator<Uint8Array, void> {
+  *#readSegments(expected: ExpectedChunk): Generator<Uint8Array, void> {
     const { chunk, below } = this.#read(expected);
     if (chunk.kind === 'segment') yield chunk.bytes;
-    for (const child of below) yield* this.#segments(child);
+    for (const child of below) yield* this.#readSegments(child);
   }
 
   #decodeOrFail<T>({ top }: SplitEntry, decode: () => T): T {

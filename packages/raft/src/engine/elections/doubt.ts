@@ -1,6 +1,6 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
 import { type Core, emitLogLine } from '../state/core.ts';
-import { neededInDoubt, votersOf } from '../state/quorum.ts';
+import { membersForUnanimity, votersOf } from '../state/quorum.ts';
 
 /*
  * A node in doubt may have lost entries that it acknowledged. It still replicates and counts for commits, because its acknowledgements
@@ -27,7 +27,7 @@ function awaitsVoters({ now, awaitsVotersUntil, log, bonded, options }: Core): b
  * votes of all these nodes.
  */
 export function nodesAskedForVotes({ log, rollbackReporters }: Core): MemberKey[] {
-  const needed = neededInDoubt(log.configuration);
+  const needed = membersForUnanimity(log.configuration);
   return rollbackReporters.size === 0 ? needed : [...new Set([...needed, ...rollbackReporters])];
 }
 
@@ -41,7 +41,7 @@ export function shouldCampaignAsStandIn({ rejectedPreVoteAt, leaderContactAt }: 
 }
 
 /** Records where the log of the leader of `term` ends. */
-export function recordLogEnd(core: Core, term: Term, logEnd: Index): void {
+export function recordLeaderLogEnd(core: Core, term: Term, logEnd: Index): void {
   // The leader's log at first contact covers any entry that this node lost. So this node is no longer in doubt once it has committed up
   // to the end of that log.
   if (core.doubt && core.doubtEnds?.term !== term) core.doubtEnds = { term, index: logEnd };

@@ -3,7 +3,7 @@ import type { PreVote, Vote, VoteReply } from '../messages.ts';
 import { nextStamp, stageEntries } from '../persistence.ts';
 import { isBoundByLease, leaderIsAlive } from '../reads/lease.ts';
 import { forgetReads } from '../reads/reads.ts';
-import { broadcastAppends, newPeer, trackedPeers } from '../replication/replication.ts';
+import { broadcastAppends, trackedPeers, trackPeer } from '../replication/replication.ts';
 import {
   type Core,
   diskIsStalled,
@@ -20,7 +20,7 @@ import { allowUnloggedDowntime } from '../time/time-jumps.ts';
 import { stepDownBackoffMs } from '../timing.ts';
 import { isDoubtful, nodesAskedForVotes, shouldCampaignAsStandIn } from './doubt.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
-import { isResponsive, successors } from './transfer.ts';
+import { isResponsive, rankSuccessors } from './transfer.ts';
 
 /**
  * How long an install that reads no chunk may keep a sole voter from campaigning, in milliseconds. It must end before the sync session's
@@ -100,7 +100,7 @@ export function loseQuorum(core: Core): void {
 export function handOver(core: Core, why: string): void {
   if (core.role === 'leader') {
     const ready = (key: MemberKey): boolean => (core.peers.get(key)?.match ?? 0) >= core.log.last.index;
-    const [best] = successors(core, ready);
+    const [best] = rankSuccessors(core, ready);
     if (best !== undefined) send(core, best, { type: 'timeout-now', term: core.term });
   }
   stepDown(core, why);
@@ -231,7 +231,7 @@ function becomeLeader(core: Core): void {
   core.round = 0;
   beginMeasuring(core);
   forgetReads(core);
-  for (const key of trackedPeers(core)) newPeer(core, key);
+  for (const key of trackedPeers(core)) trackPeer(core, key);
   // Raft §8: commits and reads must wait for an entry of the new term.
   core.termStart = (core.log.last.index + 1) as Index;
   allowUnloggedDowntime(core);

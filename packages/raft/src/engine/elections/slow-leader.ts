@@ -74,7 +74,7 @@ export function timeAck({ slowness: { write, ackMs }, now }: Core, from: MemberK
 }
 
 /** Called when a write of the leader has completed. Once a measurement window is complete, decides whether the disk is slow. */
-export function checkDisk(core: Core): void {
+export function checkDiskSpeed(core: Core): void {
   const { slowness, now } = core;
   const { write } = slowness;
   if (write === null || core.disk.durable < write.index) return;
@@ -138,7 +138,7 @@ export function checkEventLoop(core: Core, lateMs: number): void {
     window.lateHeartbeats += 1;
     window.blockedMs += lateMs;
   }
-  checkPause(core, lateMs);
+  checkRepeatedPause(core, lateMs);
   if (now < window.since + scaleToTimeout(core, LOOP_WINDOW_MS)) return;
   const blockedShare = window.blockedMs / (now - window.since);
   if (blockedShare < MAX_HEALTHY_BLOCKED_SHARE) slowness.successor = null;
@@ -166,7 +166,7 @@ function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
  * A leader that pauses for half an election timeout twice in a short while is about to be deposed, and cannot wait for a whole
  * measurement window.
  */
-function checkPause(core: Core, lateMs: number): void {
+function checkRepeatedPause(core: Core, lateMs: number): void {
   const { slowness, options, now } = core;
   if (lateMs < longPauseMs(options)) return;
   const again = now < slowness.pausedAt + relatedPausesMs(options);

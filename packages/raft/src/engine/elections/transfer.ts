@@ -27,7 +27,7 @@ function canBeSuccessor(core: Core, successor: MemberKey, leader: MemberKey): bo
 }
 
 /** Returns the possible successors, best first: stalled ones last, those with preference `normal` before the others, then by match index. */
-export function successors(core: Core, may: (key: MemberKey) => boolean): MemberKey[] {
+export function rankSuccessors(core: Core, may: (key: MemberKey) => boolean): MemberKey[] {
   const { voters } = core.log.configuration;
   return voters
     .filter((member) => {
@@ -67,7 +67,7 @@ export function beginTransfer(
   if (core.transfer !== null) {
     return core.transfer.to === to || to === null ? null : 'leadership is being transferred to another node';
   }
-  const [best] = successors(core, (key) => may(key) && (to === null || key === to));
+  const [best] = rankSuccessors(core, (key) => may(key) && (to === null || key === to));
   if (best === undefined) {
     if (to !== null && core.stalled.has(to)) return `${to} is stalled`;
     return to === null

@@ -25,22 +25,22 @@ export function entryMemoryBytes(entry: Entry): number {
  * Positions are relative to the first entry in the window.
  */
 export class EntryWindow {
-  readonly #limit: number;
-  readonly #unpackedLimit: number;
-  readonly #packed: FrameQueue;
+  readonly #maxBytes: number;
+  readonly #maxUnpackedBytes: number;
+  readonly #packedFrames: FrameQueue;
   /** The unpacked entries, which follow the packed ones. */
   readonly #unpackedEntries: Entry[] = [];
   #bytes = 0;
   #unpackedBytes = 0;
 
   constructor(limit: number) {
-    this.#limit = limit;
-    this.#unpackedLimit = Math.min(Math.floor(limit * UNPACKED_SHARE), MAX_UNPACKED_BYTES);
-    this.#packed = new FrameQueue(Math.max(this.#unpackedLimit, MIN_SLAB_BYTES));
+    this.#maxBytes = limit;
+    this.#maxUnpackedBytes = Math.min(Math.floor(limit * UNPACKED_SHARE), MAX_UNPACKED_BYTES);
+    this.#packedFrames = new FrameQueue(Math.max(this.#maxUnpackedBytes, MIN_SLAB_BYTES));
   }
 
   get length(): number {
-    return this.#packed.length + this.#unpackedEntries.length;
+    return this.#packedFrames.length + this.#unpackedEntries.length;
   }
 
   /** Adds entries that follow the last one. */
@@ -50,7 +50,7 @@ export class EntryWindow {
       this.#unpackedBytes += entryMemoryBytes(entry);
       this.#bytes += entryMemoryBytes(entry);
     }
-    if (this.#bytes > this.#limit) this.#trim();
+    if (this.#bytes > this.#maxBytes) this.#trim();
   }
 
   /**
@@ -58,11 +58,12 @@ export class EntryWindow {
    * moves all the others.
    */
   pack(commit: Index): void {
-    if (this.#unpackedBytes < this.#unpackedLimit * PACK_THRESHOLD_FACTOR) return;
+    if (this.#unpackedBytes < this.#maxUnpackedBytes * PACK_THRESHOLD_FACTOR) return;
     let count = 0;
     for (const entry of this.#unpackedEntries) {
-      if (entry.index > commit || this.#unpackedBytes - entryMemoryBytes(entry) <= this.#unpackedLimit) break;
-      this.#packed.push(entry.frame);
+      if (entry.index > commit || this.#unpackedBytes - entryMemoryBytes(entry) <= this.#maxUnpackedBytes)
+        break;
+      this.#packedFrames.push(entry.frame);
       this.#unpackedBytes -= entryMemoryBytes(entry);
       count += 1;
     }
@@ -71,7 +72,7 @@ export class EntryWindow {
 
   at(position: number): Entry | undefined {
     if (position < 0) return undefined;
-    const packed = this.#packed.length;
+    const packed = this.#packedFrames.length;
     return position < packed
       ? this.#unpack(position, position + 1)[0]
       : this.#unpackedEntries[position - packed];
@@ -85,7 +86,7 @@ export class EntryWindow {
       bytes += this.#frameBytesAt(end);
       if (bytes > maxBytes && end > from) break;
     }
-    const packed = this.#packed.length;
+    const packed = this.#packedFrames.length;
     if (from >= packed) return this.#unpackedEntries.slice(from - packed, end - packed);
     if (end <= packed) return this.#unpack(from, end);
     return this.#unpack(from, packed).concat(this.#unpackedEntries.slice(0, end - packed));
@@ -93,30 +94,30 @@ export class EntryWindow {
 
   /** Keeps only the first `count` entries. */
   truncate(count: number): void {
-    invariant(count >= this.#packed.length, 'committed entries are not truncated');
-    this.#dropUnpacked(count - this.#packed.length, this.#unpackedEntries.length);
+    invariant(count >= this.#packedFrames.length, 'committed entries are not truncated');
+    this.#dropUnpacked(count - this.#packedFrames.length, this.#unpackedEntries.length);
   }
 
   /** Removes up to `count` entries from the front, and frees their memory. */
   prune(count: number): void {
     if (count <= 0) return;
     this.#drop(count);
-    this.#packed.shrink();
+    this.#packedFrames.shrink();
   }
 
   /** Evicts down to half the limit, so that the amortized cost per entry is constant. The last entry always stays. */
   #trim(): void {
     let count = 0;
-    for (let bytes = this.#bytes; bytes > this.#limit / 2 && count < this.length - 1; count++) {
+    for (let bytes = this.#bytes; bytes > this.#maxBytes / 2 && count < this.length - 1; count++) {
       bytes -= this.#frameBytesAt(count) + OVERHEAD_BYTES;
     }
     this.#drop(count);
   }
 
   #drop(count: number): void {
-    const packed = Math.min(count, this.#packed.length);
-    for (let i = 0; i < packed; i++) this.#bytes -= this.#packed.bytesAt(i) + OVERHEAD_BYTES;
-    this.#packed.drop(packed);
+    const packed = Math.min(count, this.#packedFrames.length);
+    for (let i = 0; i < packed; i++) this.#bytes -= this.#packedFrames.bytesAt(i) + OVERHEAD_BYTES;
+    this.#packedFrames.drop(packed);
     this.#dropUnpacked(0, count - packed);
   }
 
@@ -128,12 +129,12 @@ export class EntryWindow {
   }
 
   #frameBytesAt(position: number): number {
-    const packed = this.#packed.length;
-    if (position < packed) return this.#packed.bytesAt(position);
+    const packed = this.#packedFrames.length;
+    if (position < packed) return this.#packedFrames.bytesAt(position);
     return (this.#unpackedEntries[position - packed] as Entry).frame.length;
   }
 
   #unpack(from: number, to: number): Entry[] {
-    return readFrames(this.#packed.copy(from, to));
+    return readFrames(this.#packedFrames.copy(from, to));
   }
 }

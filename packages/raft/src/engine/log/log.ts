@@ -34,12 +34,12 @@ export function decodeEntryConfiguration(entry: Entry): Configuration | null {
  * recent entries. Other entries are read from the store on demand.
  */
 export class EngineLog {
-  readonly #index: LogIndex<ConfigurationAt>;
+  readonly #logIndex: LogIndex<ConfigurationAt>;
   readonly #window: EntryWindow;
 
   constructor(shape: LogExtent<ConfigurationAt>, windowLimit: number) {
     this.#window = new EntryWindow(windowLimit);
-    this.#index = new LogIndex<ConfigurationAt>((entry) => {
+    this.#logIndex = new LogIndex<ConfigurationAt>((entry) => {
       const configuration = decodeEntryConfiguration(entry);
       return configuration === null ? null : { index: entry.index, configuration };
     }).take(shape);
@@ -47,28 +47,28 @@ export class EngineLog {
   }
 
   get base(): Cursor {
-    return this.#index.base;
+    return this.#logIndex.base;
   }
 
   get last(): Cursor {
-    return this.#index.last;
+    return this.#logIndex.last;
   }
 
   /** The newest configuration in the log. It takes effect as soon as it is appended (Raft §6). */
   get configuration(): Configuration {
-    const newest = this.#index.configurations.at(-1);
+    const newest = this.#logIndex.configurations.at(-1);
     invariant(newest !== undefined, 'a log has a configuration');
     return newest.configuration;
   }
 
   /** The index of the newest configuration's entry. */
   get configurationIndex(): Index {
-    return this.#index.configurations.at(-1)?.index ?? (0 as Index);
+    return this.#logIndex.configurations.at(-1)?.index ?? (0 as Index);
   }
 
   /** Returns the members of the newest configuration and, while that configuration is uncommitted, also the members of the previous one. */
   membersSince(commit: Index): Member[] {
-    const all = this.#index.configurations;
+    const all = this.#logIndex.configurations;
     const newest = all.at(-1);
     const before = all.at(-2);
     const members = newest === undefined ? [] : membersOf(newest.configuration);
@@ -82,9 +82,9 @@ export class EngineLog {
   ): readonly { readonly index: Index; readonly configuration: Configuration }[] {
     const first = Math.max(
       0,
-      this.#index.configurations.findLastIndex((at) => at.index <= commit),
+      this.#logIndex.configurations.findLastIndex((at) => at.index <= commit),
     );
-    return this.#index.configurations.slice(first);
+    return this.#logIndex.configurations.slice(first);
   }
 
   /**
@@ -94,21 +94,21 @@ export class EngineLog {
   wasEverMember(key: MemberKey, commit: Index): boolean {
     const names = (configuration: Configuration): boolean =>
       membersOf(configuration).some((member) => keyOf(member) === key);
-    return this.#index.configurations.some(
+    return this.#logIndex.configurations.some(
       ({ index, configuration }) => index <= Math.max(commit, this.base.index, 1) && names(configuration),
     );
   }
 
   /** Returns the ids of all members for which {@link wasEverMember} is true, possibly with duplicates. */
   allTimeMemberIds(commit: Index): PeerId[] {
-    return this.#index.configurations
+    return this.#logIndex.configurations
       .filter(({ index }) => index <= Math.max(commit, this.base.index, 1))
       .flatMap(({ configuration }) => membersOf(configuration).map(({ id }) => id));
   }
 
   /** The term of the entry at the index; undefined below the base and above the end. */
   termAt(index: Index): Term | undefined {
-    return this.#index.termAt(index);
+    return this.#logIndex.termAt(index);
   }
 
   /** Returns the last entry at or before `from` whose term is at most `term`. That is the last entry at which two logs may still match. */
@@ -118,7 +118,7 @@ export class EngineLog {
       const here = this.termAt(index);
       invariant(here !== undefined, `the term at ${index} is known`);
       if (here <= term) return { index, term: here };
-      index = ((this.#index.runAt(index)?.first ?? this.base.index + 1) - 1) as Index;
+      index = ((this.#logIndex.runAt(index)?.first ?? this.base.index + 1) - 1) as Index;
     }
     return this.base;
   }
@@ -128,7 +128,7 @@ export class EngineLog {
     const rows: TermStart[] = [];
     const term = this.termAt(from);
     if (term !== undefined) rows.push({ first: from, term });
-    for (const start of this.#index.terms) {
+    for (const start of this.#logIndex.terms) {
       if (start.first <= from) continue;
       if (rows.length === max) return { rows, through: (start.first - 1) as Index };
       rows.push(start);
@@ -138,8 +138,8 @@ export class EngineLog {
 
   /** Adds entries that follow the end. */
   append(entries: readonly Entry[]): void {
-    this.#index.check({ entries });
-    this.#index.append(entries);
+    this.#logIndex.check({ entries });
+    this.#logIndex.append(entries);
     this.#window.append(entries);
   }
 
@@ -150,15 +150,15 @@ export class EngineLog {
 
   /** Removes the entries from the index on. */
   truncateFrom(index: Index): void {
-    this.#index.check({ truncateFrom: index });
+    this.#logIndex.check({ truncateFrom: index });
     this.#window.truncate(Math.max(0, index - this.windowFirst));
-    this.#index.truncate(index);
+    this.#logIndex.truncate(index);
   }
 
   /** Drops the entries up to and including `base`. */
   pruneTo(base: Index): void {
     this.#window.prune(base + 1 - this.windowFirst);
-    this.#index.prune(base);
+    this.#logIndex.prune(base);
   }
 
   /**
@@ -168,7 +168,7 @@ export class EngineLog {
    */
   resetTo(base: Cursor, inForce: ConfigurationAt): boolean {
     const { windowFirst } = this;
-    const holds = this.#index.rebase(base, inForce);
+    const holds = this.#logIndex.rebase(base, inForce);
     this.#window.prune(holds ? base.index + 1 - windowFirst : this.#window.length);
     return holds;
   }

@@ -15,7 +15,7 @@ export function refuseOutdatedJoin(log: EngineLog, member: Member, asOf: Index):
   const { id } = member;
   const key = keyOf(member);
   const at = log.configurationIndex;
-  const now = keysOf(log.configuration, id);
+  const now = memberKeysWithId(log.configuration, id);
   if (now.includes(key)) return null;
   if (log.wasEverMember(key, at)) {
     return { reason: 'removed', text: `${id} was removed, and can rejoin only with an empty directory`, at };
@@ -24,15 +24,17 @@ export function refuseOutdatedJoin(log: EngineLog, member: Member, asOf: Index):
   const first = since[0]?.index ?? at;
   // History before the log's first configuration is unknown, unless that configuration is entry 1.
   const isKnown = first <= Math.max(asOf, 1);
-  const then = first <= asOf ? keysOf(since[0]?.configuration, id) : [];
-  const isSame = since.every(({ configuration }) => keysOf(configuration, id).join() === then.join());
+  const then = first <= asOf ? memberKeysWithId(since[0]?.configuration, id) : [];
+  const isSame = since.every(
+    ({ configuration }) => memberKeysWithId(configuration, id).join() === then.join(),
+  );
   if (isKnown && isSame) return null;
   return now.length === 0
     ? { reason: 'not-a-member', text: `the group has no member ${id} as of entry ${at}`, at }
     : { reason: 'outdated', text: `${id} had another incarnation as of entry ${at}`, at };
 }
 
-function keysOf(configuration: Configuration | undefined, id: Member['id']): readonly MemberKey[] {
+function memberKeysWithId(configuration: Configuration | undefined, id: Member['id']): readonly MemberKey[] {
   if (configuration === undefined) return [];
   return membersOf(configuration)
     .filter((member) => member.id === id)

@@ -22,7 +22,7 @@ export type ConfigurationChange =
 
 /** The reason why a change was refused. Nothing has changed. */
 export interface ChangeRefusal {
-  readonly reason: ChangeRefusalReason | OwnRefusalReason;
+  readonly reason: ChangeRefusalReason | JoinRefusalReason;
   readonly text: string;
   /** For a node's request to be added: the index of the committed configuration on which the refusal is based. */
   readonly at?: Index;
@@ -35,7 +35,7 @@ export interface ChangeRefusal {
  * - `outdated`: another incarnation of its id has been added or removed since it last learned the membership.
  * - `running`: a live member has the same id. The refusals end when that member is stopped.
  */
-export type OwnRefusalReason = 'removed' | 'outdated' | 'running';
+export type JoinRefusalReason = 'removed' | 'outdated' | 'running';
 
 /**
  * The reason why a membership change was refused. The first six reasons are temporary, so the request is retried until its timeout. The
@@ -96,7 +96,7 @@ export function computeTargetConfiguration(
       extension = change.extension;
       continue;
     }
-    const refusal = apply(voters, learners, change);
+    const refusal = applyChange(voters, learners, change);
     if (refusal !== null) return refusal;
   }
   if (voters.size === 0) return { reason: 'no-voters', text: 'no voter would be left' };
@@ -111,11 +111,11 @@ export function computeTargetConfiguration(
 
 type Members = Map<MemberKey, Member>;
 
-function apply(voters: Members, learners: Members, change: MemberChange): ChangeRefusal | null {
+function applyChange(voters: Members, learners: Members, change: MemberChange): ChangeRefusal | null {
   if (change.type === 'add') {
     const key = keyOf(change.member);
     if (voters.has(key)) voters.set(key, change.member);
-    else replace(learners, change.member);
+    else putMember(learners, change.member);
     return null;
   }
   const { node } = change;
@@ -135,7 +135,7 @@ function apply(voters: Members, learners: Members, change: MemberChange): Change
     voters.delete(voter);
     // A learner with the same id is the node's newer incarnation, and must not be replaced.
     const isKnown = [...learners.values()].some((other) => other.id === member.id);
-    if (!isKnown) replace(learners, member);
+    if (!isKnown) putMember(learners, member);
     return null;
   }
   const member = learner === undefined ? undefined : learners.get(learner);
@@ -144,7 +144,7 @@ function apply(voters: Members, learners: Members, change: MemberChange): Change
     return { reason: 'observer', text: `${member.id} is an observer, and never votes` };
   }
   learners.delete(learner);
-  replace(voters, member);
+  putMember(voters, member);
   return null;
 }
 
@@ -159,7 +159,7 @@ export function matchesKeyOrId(key: MemberKey, id: PeerId, node: string): boolea
 }
 
 /** Adds a member, replacing any other incarnation of its id in the list. */
-function replace(list: Members, member: Member): void {
+function putMember(list: Members, member: Member): void {
   for (const [key, other] of list) if (other.id === member.id) list.delete(key);
   list.set(keyOf(member), member);
 }

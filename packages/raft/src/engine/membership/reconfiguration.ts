@@ -4,7 +4,7 @@ import { handOver } from '../elections/election.ts';
 import { beginTransfer, isHealthy, isResponsive } from '../elections/transfer.ts';
 import type { Removed } from '../messages.ts';
 import { nextStamp, stageEntries } from '../persistence.ts';
-import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from '../replication/replication.ts';
+import { broadcastAppends, broadcastCommit, trackedPeers, trackPeer } from '../replication/replication.ts';
 import { type Core, emitLogLine, isRemoved, isSelfVoter, removalOverridesLog, send } from '../state/core.ts';
 import { hasQuorum, isObserver, isVoter } from '../state/quorum.ts';
 import { refuseAmbiguousId, refuseDuplicateId } from './duplicate-ids.ts';
@@ -120,7 +120,7 @@ function refuseRiskyChange(core: Core, from: Configuration, target: Configuratio
     hasQuorum(from, (key) => isHealthy(core, key)) ||
     from.voters.map(keyOf).some((key) => isHealthy(core, key) && !isVoter(target, key));
   const isUp = /* mark: stalled-voter-is-down */ needsHealthyQuorum ? isHealthy : isResponsive;
-  if (hasQuorum(target, (key) => isUp(core, key))) return awaitStoringQuorum(core, target);
+  if (hasQuorum(target, (key) => isUp(core, key))) return refuseIfQuorumStalls(core, target);
   const down = target.voters.filter((member) => !isUp(core, keyOf(member)));
   const states = new Set(down.map((member) => (core.stalled.has(keyOf(member)) ? 'stalled' : 'unreachable')));
   const text = `of ${target.voters.length} voters, ${down.map(({ id }) => id).join(', ')} would be ${[...states].join(' or ')}: there would be no quorum`;
@@ -131,7 +131,7 @@ function refuseRiskyChange(core: Core, from: Configuration, target: Configuratio
  * Delays a change whose quorum needs a voter that has stopped acknowledging entries. That voter may not have reported its stall yet, or may
  * run a release that never does.
  */
-function awaitStoringQuorum(core: Core, target: Configuration): ChangeRefusal | null {
+function refuseIfQuorumStalls(core: Core, target: Configuration): ChangeRefusal | null {
   const hasStopped = (key: MemberKey): boolean => {
     const progress = core.peers.get(key);
     if (progress === undefined || progress.match >= core.commit) return false;
@@ -164,7 +164,7 @@ function appendConfiguration(core: Core, configuration: Configuration): void {
 
 /** Starts replicating to every member of the new configuration. Removed members are dropped once that configuration is committed. */
 function trackNewMembers(core: Core): void {
-  for (const key of trackedPeers(core)) if (!core.peers.has(key)) newPeer(core, key);
+  for (const key of trackedPeers(core)) if (!core.peers.has(key)) trackPeer(core, key);
   for (const [key, progress] of core.peers) progress.isObserver = isObserver(core.log.configuration, key);
 }
 

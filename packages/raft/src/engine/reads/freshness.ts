@@ -27,7 +27,7 @@ const MAX_KEPT_ROUNDS = 64;
  * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects could otherwise mistake its
  * second reply to a round for its first, and underestimate its staleness.
  */
-function roundsInCurrentTerm(core: Core): Freshness {
+function freshnessInTerm(core: Core): Freshness {
   if (core.freshness.term !== core.term) {
     core.freshness = { ...newFreshness(), newest: core.freshness.newest, term: core.term };
   }
@@ -43,12 +43,12 @@ export function recordStalenessBound(core: Core, at: number, index: Index): void
 export function beginRound(core: Core): void {
   for (const progress of core.peers.values()) progress.roundBefore = progress.round;
   if (core.commit < core.termStart) return;
-  appendBounded(roundsInCurrentTerm(core).begun, { round: core.round, at: core.now, index: core.commit });
+  appendBounded(freshnessInTerm(core).begun, { round: core.round, at: core.now, index: core.commit });
 }
 
 /** Confirms the heartbeat rounds that a quorum has answered. Called after a follower's reply. */
 export function confirmRounds(core: Core): void {
-  const freshness = roundsInCurrentTerm(core);
+  const freshness = freshnessInTerm(core);
   const oldest = freshness.begun[0];
   if (oldest === undefined) return;
   const { self } = core.options;
@@ -70,12 +70,12 @@ export function confirmRounds(core: Core): void {
 
 /** Returns the freshness fields of a heartbeat. */
 export function freshnessFor(core: Core, progress: Progress): Pick<Heartbeat, 'heard' | 'confirmed'> {
-  return { heard: progress.roundBefore, confirmed: roundsInCurrentTerm(core).confirmed };
+  return { heard: progress.roundBefore, confirmed: freshnessInTerm(core).confirmed };
 }
 
 /** Records a heartbeat that this follower is about to answer. */
 export function recordRound(core: Core, message: Heartbeat): void {
-  const freshness = roundsInCurrentTerm(core);
+  const freshness = freshnessInTerm(core);
   const { answered, since } = freshness;
   if (message.round > (since.at(-1)?.round ?? 0)) {
     const answer = answered.findLast(({ round }) => round === message.heard);

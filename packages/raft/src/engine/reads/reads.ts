@@ -56,7 +56,7 @@ export function startRound(core: Core): boolean {
   if (core.commit < core.termStart) return false;
   if (holdsLease(core)) {
     for (const { from, id } of reads.waiting.splice(0))
-      answer(core, from, id, core.commit, core.committedStamp);
+      answerRead(core, from, id, core.commit, core.committedStamp);
     return false;
   }
   if (reads.asked !== null) return false;
@@ -82,10 +82,10 @@ export function confirmReads(core: Core): void {
   if (!hasQuorum(core.log.configuration, answered)) return;
   core.reads.asked = null;
   recordStalenessBound(core, asked.at, asked.index);
-  for (const read of asked.reads) answer(core, read.from, read.id, asked.index, asked.stamp);
+  for (const read of asked.reads) answerRead(core, read.from, read.id, asked.index, asked.stamp);
 }
 
-function answer(core: Core, to: MemberKey, id: number, index: Index, stamp: number): void {
+function answerRead(core: Core, to: MemberKey, id: number, index: Index, stamp: number): void {
   if (to === core.options.self) core.effects.push({ type: 'read-ready', id, index, stamp });
   else send(core, to, { type: 'read-index-reply', term: core.term, id, index, stamp });
 }

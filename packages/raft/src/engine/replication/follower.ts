@@ -1,5 +1,5 @@
 import { type Cursor, type Index, type MemberKey, sameCursor, type Term } from '@smalti/core';
-import { recordLogEnd } from '../elections/doubt.ts';
+import { recordLeaderLogEnd } from '../elections/doubt.ts';
 import { becomeFollower } from '../elections/election.ts';
 import type { TermTable } from '../log/term-table.ts';
 import type { Append, CatchUp, Heartbeat } from '../messages.ts';
@@ -22,12 +22,12 @@ function acceptLeader(core: Core, from: MemberKey, term: Term, logEnd: Index): v
   becomeFollower(core, term, from);
   core.leaderContactAt = core.now;
   resetElectionTimer(core);
-  recordLogEnd(core, term, logEnd);
+  recordLeaderLogEnd(core, term, logEnd);
 }
 
 /** Raft §5.3. The log is truncated only from an index at which the leader's entry has another term. */
 export function handleAppend(core: Core, from: MemberKey, message: Append): void {
-  if (!isChained(message)) {
+  if (!hasConsecutiveEntries(message)) {
     emitLogLine(core, 'warn', `rejected non-consecutive entries from ${from} after ${message.prev.index}`);
     return;
   }
@@ -35,10 +35,10 @@ export function handleAppend(core: Core, from: MemberKey, message: Append): void
   const join = findConflictHint(core, message.prev);
   if (appendInSession(core, from, message, join === null)) return;
   if (join === null) acceptAppend(core, message);
-  else refuse(core, from, message.prev.index, join);
+  else rejectAppend(core, from, message.prev.index, join);
 }
 
-function refuse(core: Core, to: MemberKey, prev: Index, hint: Cursor): void {
+function rejectAppend(core: Core, to: MemberKey, prev: Index, hint: Cursor): void {
   send(core, to, {
     type: 'append-reply',
     term: core.term,
@@ -59,7 +59,7 @@ function acceptAppend(core: Core, message: Pick<Append, 'prev' | 'entries' | 'co
   followCommit(core);
 }
 
-function isChained(message: Pick<Append, 'prev' | 'entries' | 'term'>): boolean {
+function hasConsecutiveEntries(message: Pick<Append, 'prev' | 'entries' | 'term'>): boolean {
   let { index, term } = message.prev;
   for (const entry of message.entries) {
     if (entry.index !== index + 1 || entry.term < term || entry.term > message.term) return false;
@@ -105,7 +105,7 @@ export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): vo
   acceptLeader(core, from, message.term, message.logEnd);
   const join = findConflictHint(core, message.since);
   if (join !== null && !checkpointBridgesGap(message)) {
-    refuse(core, from, message.since.index, join);
+    rejectAppend(core, from, message.since.index, join);
     return;
   }
   if (message.leaderCommit > core.leaderCommit) core.leaderCommit = message.leaderCommit;
@@ -131,7 +131,7 @@ function validateCatchUp(message: CatchUp, table: TermTable): string | null {
   if (position.index < min || position.index > leaderCommit) {
     return `the catch-up range from ${since.index} to ${position.index} is empty or exceeds the commit index ${leaderCommit}`;
   }
-  if (!isChained({ prev: position, entries, term }))
+  if (!hasConsecutiveEntries({ prev: position, entries, term }))
     return `the entries of the message are not contiguous with index ${position.index}`;
   const fault = table.findDefect(term);
   if (fault !== null) return fault;

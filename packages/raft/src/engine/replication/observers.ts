@@ -12,7 +12,7 @@ import type { Progress } from './progress.ts';
 const OBSERVER_SENDS_PER_HEARTBEAT = 4;
 
 /** Delays the messages to an observer. Returns false if they must be sent now. */
-export function delaysSend(core: Core, progress: Progress): boolean {
+export function tryDelaySend(core: Core, progress: Progress): boolean {
   if (!progress.isObserver || progress.mode !== 'replicate' || core.now < progress.eagerUntil) return false;
   const { heartbeatMs } = core.options;
   core.observersAt = Math.min(core.observersAt, core.now + heartbeatMs / OBSERVER_SENDS_PER_HEARTBEAT);
@@ -20,7 +20,7 @@ export function delaysSend(core: Core, progress: Progress): boolean {
 }
 
 /** Serves a peer without delays for one heartbeat interval, because a caller is waiting there. */
-export function makeEager(core: Core, peer: MemberKey): void {
+export function suspendDelays(core: Core, peer: MemberKey): void {
   const progress = core.peers.get(peer);
   if (progress !== undefined) progress.eagerUntil = core.now + core.options.heartbeatMs;
 }
@@ -29,9 +29,9 @@ export function makeEager(core: Core, peer: MemberKey): void {
  * Delays sending a new commit index. If the next append carries it, two messages are saved. Returns false if the commit index must be
  * sent now.
  */
-export function delaysCommit(core: Core, progress: Progress): boolean {
+export function tryDelayCommit(core: Core, progress: Progress): boolean {
   const { commitDelayMs = 0 } = core.options;
-  if (progress.isObserver || commitDelayMs === 0) return delaysSend(core, progress);
+  if (progress.isObserver || commitDelayMs === 0) return tryDelaySend(core, progress);
   if (core.now < progress.eagerUntil) return false;
   core.commitAt = Math.min(core.commitAt, core.now + commitDelayMs);
   return true;

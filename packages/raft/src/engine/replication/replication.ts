@@ -7,12 +7,12 @@ import { beginRound, confirmRounds, freshnessFor } from '../reads/freshness.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from '../reads/reads.ts';
 import { type Core, emitLogLine, send } from '../state/core.ts';
 import { isObserver } from '../state/quorum.ts';
-import { lacksBase, sendCatchUp, settleCatchUp } from '../sync-session/catch-up.ts';
+import { handleCatchUpTicket, isBehindLogBase, sendCatchUp } from '../sync-session/catch-up.ts';
 import { recordClockBounds } from '../time/calendar.ts';
 import { advanceTimeReference, forgetClock, isClockRequestDue, noteClock } from '../time/group-time.ts';
 import { quiescenceCheckMs } from '../timing.ts';
 import { advanceCommit } from './commit.ts';
-import { delaysCommit, delaysSend, makeEager } from './observers.ts';
+import { suspendDelays, tryDelayCommit, tryDelaySend } from './observers.ts';
 import { freeInflight, newProgress, noteInflight, type Progress, probeFrom, streamFrom } from './progress.ts';
 import { beginQuiescence, extendQuiescence, mayQuiesce } from './quiescence.ts';
 
@@ -30,7 +30,7 @@ export function trackedPeers(core: Core): Set<MemberKey> {
 }
 
 /** Starts tracking a follower whose log is unknown. */
-export function newPeer(core: Core, key: MemberKey): Progress {
+export function trackPeer(core: Core, key: MemberKey): Progress {
   const progress = newProgress((core.log.last.index + 1) as Index, core.now);
   progress.boot = core.bonded.get(key) ?? null;
   progress.bonded = core.bonded.has(key);
@@ -44,13 +44,13 @@ export function newPeer(core: Core, key: MemberKey): Progress {
  * Handles a new bond (peer connection). A new boot nonce means that the peer has restarted and may have lost entries, so its match index
  * is reset.
  */
-export function peerBonded(core: Core, peer: MemberKey, boot: string, hasKeepalives = false): void {
+export function handlePeerBonded(core: Core, peer: MemberKey, boot: string, hasKeepalives = false): void {
   core.bonded.set(peer, boot);
   if (hasKeepalives) core.keepalivePeers.add(peer);
   else core.keepalivePeers.delete(peer);
   forgetReadsWith(core, peer);
   if (core.role !== 'leader' || !trackedPeers(core).has(peer)) return;
-  const progress = core.peers.get(peer) ?? newPeer(core, peer);
+  const progress = core.peers.get(peer) ?? trackPeer(core, peer);
   if (progress.boot !== boot) {
     progress.match = 0 as Index;
     progress.round = 0;
@@ -66,7 +66,7 @@ export function peerBonded(core: Core, peer: MemberKey, boot: string, hasKeepali
   sendAppends(core, peer, progress);
 }
 
-export function peerUnbonded(core: Core, peer: MemberKey, departed = false): void {
+export function handlePeerUnbonded(core: Core, peer: MemberKey, departed = false): void {
   core.bonded.delete(peer);
   core.keepalivePeers.delete(peer);
   forgetReadsWith(core, peer);
@@ -103,7 +103,7 @@ export function serveObservers(core: Core): void {
 export function serveReader(core: Core, from: MemberKey): void {
   const progress = core.peers.get(from);
   if (core.role !== 'leader' || progress === undefined) return;
-  makeEager(core, from);
+  suspendDelays(core, from);
   if (progress.isObserver) sendDelayed(core, from, progress);
 }
 
@@ -116,23 +116,23 @@ function sendDelayed(core: Core, to: MemberKey, progress: Progress): void {
 export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   if (!progress.bonded || progress.pendingReadTicket !== null) return;
   if (progress.mode === 'probe') {
-    if (progress.probeIndex === null) sendOne(core, to, progress);
+    if (progress.probeIndex === null) sendNextAppend(core, to, progress);
     return;
   }
-  if (progress.next > core.log.last.index || (!atOnce && delaysSend(core, progress))) return;
+  if (progress.next > core.log.last.index || (!atOnce && tryDelaySend(core, progress))) return;
   while (
     progress.next <= core.log.last.index &&
     progress.inflightBytes < core.options.maxInflightBytes &&
     progress.pendingReadTicket === null &&
     !(progress.mode === 'catch-up' && progress.awaitsHeartbeat)
   ) {
-    if (!sendOne(core, to, progress)) return;
+    if (!sendNextAppend(core, to, progress)) return;
     progress.awaitsHeartbeat = progress.mode === 'catch-up' && progress.next <= core.commit;
   }
 }
 
 /** Returns false if nothing can be sent now. */
-function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
+function sendNextAppend(core: Core, to: MemberKey, progress: Progress): boolean {
   const { log, options } = core;
   const next = Math.max(progress.next, log.base.index + 1) as Index;
   progress.next = next;
@@ -213,9 +213,9 @@ export function handleAppendReply(core: Core, from: MemberKey, message: AppendRe
   progress.lastContactAt = core.now;
   noteMatch(core, from, progress, message.match);
   const { refused } = message;
-  if (refused !== null && lacksBase(core, progress, refused.prev, message.session)) {
+  if (refused !== null && isBehindLogBase(core, progress, refused.prev, message.session)) {
     sendCatchUp(core, from, progress, true);
-  } else if (settleCatchUp(progress, message.session)) {
+  } else if (handleCatchUpTicket(progress, message.session)) {
     // During catch-up, a rejection only means that the follower could not buffer the entries.
   } else if (refused !== null) {
     const { prev, hint } = refused;
@@ -305,7 +305,7 @@ export function broadcastCommit(core: Core, isLast = false): void {
 
 function sendCommit(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   if (!progress.bonded || progress.sentCommit >= Math.min(core.commit, progress.match)) return;
-  if (atOnce || !delaysCommit(core, progress)) sendHeartbeat(core, to, progress);
+  if (atOnce || !tryDelayCommit(core, progress)) sendHeartbeat(core, to, progress);
 }
 
 function sendHeartbeat(core: Core, to: MemberKey, progress: Progress, quiesces = false): void {
@@ -340,13 +340,13 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
   if (message.rest === true && progress.hasKeepalives) beginQuiescence(core, from, progress);
   const { pendingHeartbeat } = progress;
   if (pendingHeartbeat === null || message.round < pendingHeartbeat.round) {
-    settleCatchUp(progress, message.session);
+    handleCatchUpTicket(progress, message.session);
     return;
   }
   recordClockBounds(core, from, message.clock, pendingHeartbeat.at);
   progress.pendingHeartbeat = null;
   progress.awaitsHeartbeat = false;
-  if (settleCatchUp(progress, message.session)) {
+  if (handleCatchUpTicket(progress, message.session)) {
     // The follower missed the catch-up request, or its sync session ended with a gap. Start again.
     if (message.session !== progress.catchUp?.ticket) probeFrom(progress, (progress.match + 1) as Index);
   } else if (progress.mode === 'probe') {

@@ -83,7 +83,7 @@ export function isObserver(configuration: Configuration, key: MemberKey): boolea
  * were several voters before that change, another voter rejects the candidate, unless all of them lost the entry. But if there was a sole
  * voter, it may have been the only node to store the entry. In that case every learner that could have been promoted must be asked too.
  */
-export function neededInDoubt(configuration: Configuration): MemberKey[] {
+export function membersForUnanimity(configuration: Configuration): MemberKey[] {
   const voters = votersOf(configuration);
   if (configuration.voters.length > 1) return voters;
   const others = configuration.learners.filter((member) => member.preference !== 'observer').map(keyOf);

@@ -64,7 +64,7 @@ function announcedAnchor(core: Core): Anchor | null {
  * Returns true if a rejection shows that the follower is behind our log's base, so that none of our entries can be appended to the
  * follower's log. Returns true only once per catch-up request; otherwise every reply would trigger a new request.
  */
-export function lacksBase(core: Core, progress: Progress, refused: Index, session: number): boolean {
+export function isBehindLogBase(core: Core, progress: Progress, refused: Index, session: number): boolean {
   const { catchUp } = progress;
   const { index } = core.log.base;
   if (refused > index || refused <= progress.match || index > core.commit) return false;
@@ -79,7 +79,7 @@ function cursorAt(core: Core, index: Index): Cursor {
 }
 
 /** Handles the ticket (the id of a catch-up request) in a follower's reply. Returns true while the follower is still catching up. */
-export function settleCatchUp(progress: Progress, session: number): boolean {
+export function handleCatchUpTicket(progress: Progress, session: number): boolean {
   const { catchUp } = progress;
   if (progress.mode !== 'catch-up' || catchUp === null) return false;
   if (session === catchUp.ticket || progress.match < catchUp.position) return true;

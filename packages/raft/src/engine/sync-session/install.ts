@@ -20,7 +20,7 @@ function findInstallObstacle(core: Core): string | null {
 }
 
 /** Returns why the sync session may not install the checkpoint, or null. */
-export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | null {
+export function installRefusal(core: Core, epoch: number, anchor: Anchor): string | null {
   const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
   const { at, root } = anchor;
@@ -42,7 +42,7 @@ export function install(
   configuration: Entry,
   stamp: number,
 ): string | null {
-  const refusal = mayInstall(core, epoch, anchor);
+  const refusal = installRefusal(core, epoch, anchor);
   const { session } = core;
   if (refusal !== null || session === null) return refusal;
   const { at } = anchor;

@@ -40,7 +40,7 @@ export function dueCalendarLead(core: Core, now: number, wall: number, leadMs: n
   if (core.role !== 'leader') return null;
   const time = groupTime(core, now, wall);
   // This runs in every event loop turn. A lead of 0 is right while no clock at all is far behind group time.
-  if (leadMs === 0 && time - (now + slowestClock(core, wall - now)) < MIN_GROWTH_MS) return null;
+  if (leadMs === 0 && time - (now + slowestClockOffset(core, wall - now)) < MIN_GROWTH_MS) return null;
   const own = wall < MIN_WALL_MS ? undefined : { min: wall - now, max: wall - now, at: now };
   const boundsOf = (key: MemberKey): ClockBounds | undefined => {
     const bounds = key === core.options.self ? own : core.clocks.bounds.get(key);
@@ -59,7 +59,7 @@ export function dueCalendarLead(core: Core, now: number, wall: number, leadMs: n
 }
 
 /** Returns the smallest upper bound on a clock, as an offset from the monotonic clock. `own` is the offset of this node's clock. */
-function slowestClock({ clocks }: Core, own: number): number {
+function slowestClockOffset({ clocks }: Core, own: number): number {
   let slowest = own;
   for (const { max } of clocks.bounds.values()) slowest = Math.min(slowest, max);
   return slowest;

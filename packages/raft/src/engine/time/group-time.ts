@@ -92,7 +92,7 @@ function majorityClockOffset({ clocks, log, options }: Core, own: number): numbe
  * Leader only: true if every voter that has replied sends its clock. Otherwise group time may reflect only this node's clock, which may
  * be wrong.
  */
-export function isAgreed({ clocks, log }: Core): boolean {
+export function votersSendClocks({ clocks, log }: Core): boolean {
   return votersOf(log.configuration).every((key) => clocks.peers.get(key) !== null);
 }
 
@@ -101,7 +101,7 @@ export function isAgreed({ clocks, log }: Core): boolean {
  * clocks report later.
  */
 export function advanceTimeReference(core: Core): void {
-  if (!isAgreed(core)) return;
+  if (!votersSendClocks(core)) return;
   core.clocks.announcedAt = core.now;
   noteTime(core, groupTime(core, core.now, core.wall));
 }

@@ -86,7 +86,7 @@ export class FakeEngineSession implements EngineSession {
   readonly commits: Cursor[] = [];
   readonly appended: Entry[] = [];
   /** The end cursor of each write in flight. */
-  readonly #writes: Cursor[] = [];
+  readonly #pendingWriteEnds: Cursor[] = [];
   /** Wakes the sync host so that it checks for completed writes. */
   readonly #wake: () => void;
 
@@ -126,7 +126,7 @@ export class FakeEngineSession implements EngineSession {
     this.appended.push(...entries);
     this.log.entries.push(...entries);
     this.verified = this.log.last;
-    this.#writes.push(this.verified);
+    this.#pendingWriteEnds.push(this.verified);
     this.#wake();
     return null;
   }
@@ -155,14 +155,14 @@ export class FakeEngineSession implements EngineSession {
 
   /** Completes the oldest write. */
   completeWrite(): void {
-    const end = this.#writes.shift();
+    const end = this.#pendingWriteEnds.shift();
     if (end === undefined) throw new Error('nothing is being written');
     this.durable = end;
     this.#wake();
   }
 
   get writing(): number {
-    return this.#writes.length;
+    return this.#pendingWriteEnds.length;
   }
 
   setCommitted(at: Cursor): string | null {
@@ -183,6 +183,6 @@ export class FakeEngineSession implements EngineSession {
   }
 }
 
-export function diskFull(): SmaltiError {
+export function diskFullError(): SmaltiError {
   return new SmaltiError('STORAGE_FULL', 'no room', { retryable: true });
 }

@@ -59,7 +59,7 @@ export class ScriptedStrategy implements StateSync<Machine, string> {
   readonly contexts: SessionCx[] = [];
   providerCx: ProviderCx | null = null;
   readonly #script: Script;
-  readonly #stack: string[];
+  readonly #callStack: string[];
 
   /** Strategies that share `stack` must not be called within each other's calls either. */
   constructor(name: string, script: Script = {}, stack: string[] = []) {
@@ -68,7 +68,7 @@ export class ScriptedStrategy implements StateSync<Machine, string> {
     this.wireVersions = script.versions ?? { min: 1, max: 1 };
     this.signature = `test/${name}/1`;
     this.#script = script;
-    this.#stack = stack;
+    this.#callStack = stack;
   }
 
   messages(version: number): Codec<string> {
@@ -120,12 +120,12 @@ export class ScriptedStrategy implements StateSync<Machine, string> {
 
   #call<T>(name: string, work: () => T): T {
     this.calls.push(name);
-    if (this.#stack.length > 0) this.overlaps.push(`${name} within ${this.#stack.join(', ')}`);
-    this.#stack.push(`${this.name} ${name}`);
+    if (this.#callStack.length > 0) this.overlaps.push(`${name} within ${this.#callStack.join(', ')}`);
+    this.#callStack.push(`${this.name} ${name}`);
     try {
       return work();
     } finally {
-      this.#stack.pop();
+      this.#callStack.pop();
     }
   }
 }

@@ -62,7 +62,7 @@ export class World {
   /** False while the bulk lanes are full. */
   hasCapacity = true;
   turns = 0;
-  #bonds: PeerId[] = [];
+  #bondedPeers: PeerId[] = [];
   #turnDue = false;
   /** The epoch of the newest sync session. */
   epoch = 0;
@@ -91,9 +91,9 @@ export class World {
       leads: () => this.leads,
       diverged: () => this.diverged,
       isMember: (id) => id !== 'stranger',
-      bonds: () => this.#bonds.map(identity),
+      bonds: () => this.#bondedPeers.map(identity),
       send: (to, envelope) => {
-        if (!this.hasCapacity || !this.#bonds.includes(to)) return false;
+        if (!this.hasCapacity || !this.#bondedPeers.includes(to)) return false;
         this.sent.push({ to, envelope });
         return true;
       },
@@ -123,14 +123,14 @@ export class World {
 
   bond(name: string, offers?: readonly SyncOffer[]): PeerId {
     const id = peer(name);
-    this.#bonds = [...this.#bonds.filter((other) => other !== id), id].sort();
+    this.#bondedPeers = [...this.#bondedPeers.filter((other) => other !== id), id].sort();
     this.host.bonded(id);
     if (offers !== undefined) this.host.offered(id, offers, false);
     return id;
   }
 
   unbond(name: string): void {
-    this.#bonds = this.#bonds.filter((other) => other !== name);
+    this.#bondedPeers = this.#bondedPeers.filter((other) => other !== name);
     this.host.unbonded(peer(name));
   }
 

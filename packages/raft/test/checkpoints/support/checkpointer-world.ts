@@ -35,10 +35,10 @@ const GROUP = toGroupId('d'.repeat(64));
 const HOP_MS = 1;
 export const REPEAT_MS = 200;
 
-const text = new TextEncoder();
+const textEncoder = new TextEncoder();
 
 function createItem(key: string, value: string): SnapshotItem {
-  return { key: text.encode(key), value: text.encode(value) };
+  return { key: textEncoder.encode(key), value: textEncoder.encode(value) };
 }
 
 /** A test node with a checkpointer and a store. Its state is the list of commands that it has applied. */
@@ -78,7 +78,7 @@ export class CheckpointerNode {
   reports!: MemberReports;
   readonly #world: CheckpointerWorld;
   #commands: SnapshotItem[] = [];
-  #due = false;
+  #isTurnDue = false;
 
   constructor(world: CheckpointerWorld, name: string, options: Partial<CheckpointOptions>) {
     this.#world = world;
@@ -97,7 +97,7 @@ export class CheckpointerNode {
     const context = {
       self: this.key,
       platform: { ...this.node.ports, meter: silentMeter } as never,
-      consensus: this.#consensus(),
+      consensus: this.#createConsensus(),
       applied: () => this.applied,
       propose: (drafts: readonly EntryDraft[]) => (world.leader === this ? world.append(drafts) : null),
       send: (to: MemberKey, body: GroupMessage) => world.deliver(this, to, body),
@@ -147,12 +147,12 @@ export class CheckpointerNode {
       },
       emit: (event) => this.events.push(event),
     });
-    for (const other of world.nodes) if (other !== this) this.#bond(other);
+    for (const other of world.nodes) if (other !== this) this.#updateBond(other);
     this.wake();
     return this.checkpointer;
   }
 
-  #consensus(): Consensus {
+  #createConsensus(): Consensus {
     const [node, world] = [this, this.#world];
     return {
       ...UNINITIALIZED_CONSENSUS,
@@ -182,10 +182,10 @@ export class CheckpointerNode {
   /** Connects this node to all other nodes, or disconnects it from all. */
   set connected(connected: boolean) {
     this.#connected = connected;
-    for (const other of this.#world.nodes) if (other !== this) this.#bond(other);
+    for (const other of this.#world.nodes) if (other !== this) this.#updateBond(other);
   }
 
-  #bond(other: CheckpointerNode): void {
+  #updateBond(other: CheckpointerNode): void {
     const isBonded = this.#connected && other.#connected;
     for (const [node, member] of [
       [this, other.key],
@@ -200,10 +200,10 @@ export class CheckpointerNode {
   }
 
   wake(): void {
-    if (this.#due) return;
-    this.#due = true;
+    if (this.#isTurnDue) return;
+    this.#isTurnDue = true;
     this.node.ports.scheduler.endOfTurn(() => {
-      this.#due = false;
+      this.#isTurnDue = false;
       this.checkpointer.poll();
     });
   }
@@ -302,7 +302,7 @@ export class CheckpointerWorld {
   }
 
   command(output = 'x'): void {
-    this.append([{ kind: EntryKind.command, payload: text.encode(output) }]);
+    this.append([{ kind: EntryKind.command, payload: textEncoder.encode(output) }]);
   }
 
   change(to: Configuration): void {

@@ -14,7 +14,7 @@ import {
   messages,
   messagesTo,
 } from '../support/engine-harness.ts';
-import { restartedVoter, slowAnswers } from '../support/lease-scenarios.ts';
+import { runRestartedVoter, runSlowAnswers } from '../support/lease-scenarios.ts';
 import { TIMING } from '../support/members.ts';
 
 const LEASE = { tune: { leaseMs: 90 } } as const;
@@ -126,7 +126,7 @@ describe('leases (Thesis §6.4.1)', () => {
     expect(cluster.node('a').ready.has(read)).toBe(false);
   });
 
-  it.each([restartedVoter, slowAnswers])('H9: are not trusted for too long: $name', (story) => {
+  it.each([runRestartedVoter, runSlowAnswers])('H9: are not trusted for too long: $name', (story) => {
     for (let seed = 1; seed <= often(15, 50); seed++) story(seed);
   });
 

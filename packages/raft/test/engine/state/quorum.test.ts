@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import {
   hasQuorum,
   isVoter,
-  neededInDoubt,
+  membersForUnanimity,
   quorumIndex,
   quorumIsLost,
   quorumValue,
@@ -92,7 +92,7 @@ describe('quorums, including joint ones (Raft §5.1, §6)', () => {
         expect(votersOf(of)).toHaveLength(expected.size);
         for (const name of NAMES) expect(isVoter(of, key(name))).toBe(expected.has(key(name)));
         const alone = of.voters.length === 1 ? of.learners.map(keyOf) : [];
-        expect(new Set(neededInDoubt(of))).toEqual(new Set([...expected, ...alone]));
+        expect(new Set(membersForUnanimity(of))).toEqual(new Set([...expected, ...alone]));
       }),
     );
   });

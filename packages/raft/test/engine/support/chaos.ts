@@ -25,15 +25,15 @@ export class Chaos {
   readonly cluster: Cluster;
   readonly #random: SimRandom;
   readonly #names: readonly string[];
-  readonly #rough: boolean;
-  readonly #checkpoints: boolean;
-  #proposals = 0;
+  readonly #isRough: boolean;
+  readonly #takesCheckpoints: boolean;
+  #proposalCount = 0;
   #injectsFaults: boolean;
 
   constructor(options: ChaosOptions) {
     this.#random = new SimRandom(`chaos ${options.size} ${options.seed}`);
-    this.#checkpoints = options.checkpoints ?? false;
-    this.#rough = options.rough ?? options.seed % 3 === 0;
+    this.#takesCheckpoints = options.checkpoints ?? false;
+    this.#isRough = options.rough ?? options.seed % 3 === 0;
     this.cluster = new Cluster({
       size: options.size,
       seed: options.seed,
@@ -43,14 +43,14 @@ export class Chaos {
         maxInflightBytes: 500,
         leaseMs: options.leaseMs ?? 0,
         commitDelayMs: options.seed % 2 === 0 ? 0 : 5,
-        windowBytes: this.#random.pick(this.#rough ? [700, 1000, 1500] : [600, 3000, 10_000]),
+        windowBytes: this.#random.pick(this.#isRough ? [700, 1000, 1500] : [600, 3000, 10_000]),
       },
     });
     this.#names = [...this.cluster.nodes.keys()];
     this.#injectsFaults = false;
     const { cluster } = this;
     cluster.deliveryDelays = () => this.#deliveryDelays();
-    if (this.#rough) cluster.fetchEvery = () => this.#random.pick([1, 3, 3, 20, 150]);
+    if (this.#isRough) cluster.fetchEvery = () => this.#random.pick([1, 3, 3, 20, 150]);
     cluster.wallOffsetOf = (name) => (name === 'b' ? 5000 : 0);
     for (let i = 0; i < (options.events ?? 120); i++) {
       this.#runRandomEvent();
@@ -63,7 +63,7 @@ export class Chaos {
   #deliveryDelays(): readonly number[] {
     const random = this.#random;
     if (!this.#injectsFaults) return [random.between(0.2, 3)];
-    if (this.#rough) return this.#roughDeliveryDelays();
+    if (this.#isRough) return this.#roughDeliveryDelays();
     if (random.chance(0.08)) return [];
     const delay = random.chance(0.1) ? random.between(0, 150) : random.between(0.2, 10);
     return random.chance(0.05) ? [delay, delay + random.between(0, 60)] : [delay];
@@ -83,8 +83,8 @@ export class Chaos {
     const { cluster } = this;
     const name = random.pick(this.#names);
     const node = cluster.node(name);
-    if (this.#checkpoints && random.chance(0.25)) {
-      if (node.alive && !node.paused) this.#checkpoint(node);
+    if (this.#takesCheckpoints && random.chance(0.25)) {
+      if (node.alive && !node.paused) this.#takeCheckpoint(node);
       return;
     }
     const roll = random.below(100);
@@ -102,7 +102,7 @@ export class Chaos {
     else this.#propose(cluster.leader);
   }
 
-  #checkpoint(node: TestNode): void {
+  #takeCheckpoint(node: TestNode): void {
     const { cluster } = this;
     const random = this.#random;
     const { anchor } = node.disk;
@@ -121,8 +121,8 @@ export class Chaos {
   #propose(node: TestNode = this.cluster.node(this.#random.pick(this.#names))): void {
     if (!node.alive || node.paused) return;
     const texts = Array.from({ length: 1 + this.#random.below(4) }, () => {
-      this.#proposals += 1;
-      return `command ${this.#proposals}`;
+      this.#proposalCount += 1;
+      return `command ${this.#proposalCount}`;
     });
     this.cluster.propose(node.name, ...texts);
   }

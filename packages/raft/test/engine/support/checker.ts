@@ -4,7 +4,7 @@ import type { Effect, Input } from '../../../src/engine/io.ts';
 import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import type { StalenessBound } from '../../../src/engine/state/substates.ts';
-import { checkChange, checkInForce, wasVoter } from './configuration-checks.ts';
+import { checkActiveConfiguration, checkChange, wasVoter } from './configuration-checks.ts';
 import { majorityOfEach } from './quorum-oracle.ts';
 import { checkSession, checkVerified } from './session-checks.ts';
 import type { Write } from './test-disk.ts';
@@ -13,7 +13,7 @@ import { must } from './violation.ts';
 
 /** Checks the safety properties (Raft figure 3) after every step. It reads only effects, disks and the engines' public views. */
 export class Checker {
-  readonly #leaders = new Map<number, MemberKey>();
+  readonly #leaderByTerm = new Map<number, MemberKey>();
   /**
    * For each (index, term), the only entry seen there and the term of the preceding entry. If both are unique, all logs match by
    * induction (Raft §5.3).
@@ -22,25 +22,25 @@ export class Checker {
   /** Entry `i` is at `i - 1`. */
   readonly committed: Entry[] = [];
   /** The term in which each entry was committed. */
-  readonly #committedIn: number[] = [];
+  readonly #commitTerms: number[] = [];
   readonly #nodes: ReadonlyMap<string, TestNode>;
   readonly #readsAskedAt = new Map<string, number>();
   /**
    * For each boot of a node, and each time on that node's clock: how many entries were committed anywhere when the clock first showed
    * that time.
    */
-  readonly #committedAt = new Map<string, Map<number, number>>();
-  readonly #freshest = new Map<TestNode, StalenessBound>();
+  readonly #commitCountsByTime = new Map<string, Map<number, number>>();
+  readonly #stalenessBounds = new Map<TestNode, StalenessBound>();
   /** The number of times that an engine reported a staleness bound. */
   stalenessBoundCount = 0;
   /** The granted votes, by candidate and term. The value is true if the voter was not recovering from possible log loss. */
   readonly #votes = new Map<string, Map<MemberKey, boolean>>();
   /** Nodes that have rejected a pre-vote. A node that rejected a candidate with missing entries may lead briefly, even as a non-voter. */
-  readonly #refusers = new Set<MemberKey>();
+  readonly #preVoteRejecters = new Set<MemberKey>();
   /** The node's active configuration before the current step. This configuration decides the quorum for commits in that step. */
   #activeConfiguration: Configuration | null = null;
   /** True if the step changes the node's configuration. */
-  #changes = false;
+  #changesConfiguration = false;
 
   constructor(nodes: ReadonlyMap<string, TestNode>) {
     this.#nodes = nodes;
@@ -49,16 +49,16 @@ export class Checker {
     const genesis = first?.disk.durable[0];
     if (genesis === undefined) return;
     this.committed.push(genesis);
-    this.#committedIn.push(0);
+    this.#commitTerms.push(0);
   }
 
   beforeStep(node: TestNode, input: Input): void {
     const life = `${node.key}/${node.boot}`;
-    const seen = this.#committedAt.get(life) ?? new Map<number, number>();
-    this.#committedAt.set(life, seen);
+    const seen = this.#commitCountsByTime.get(life) ?? new Map<number, number>();
+    this.#commitCountsByTime.set(life, seen);
     if (!seen.has(node.clock)) seen.set(node.clock, this.committed.length);
     this.#activeConfiguration = node.engine.view.configuration;
-    this.#changes = false;
+    this.#changesConfiguration = false;
     if (input.type === 'read')
       this.#readsAskedAt.set(`${node.key}/${node.boot}/${input.id}`, this.committed.length);
   }
@@ -108,16 +108,16 @@ export class Checker {
     );
     checkVerified(node, (key) => this.#nodes.get(key.slice(0, key.indexOf('@'))), this.committed);
     checkSession(node, this.committed);
-    if (this.#changes) checkInForce(node);
-    this.#checkFresh(node);
+    if (this.#changesConfiguration) checkActiveConfiguration(node);
+    this.#checkStalenessBound(node);
   }
 
-  #checkFresh(node: TestNode): void {
+  #checkStalenessBound(node: TestNode): void {
     const { stalenessBound } = node.engine;
-    if (stalenessBound === null || stalenessBound === this.#freshest.get(node)) return;
-    this.#freshest.set(node, stalenessBound);
+    if (stalenessBound === null || stalenessBound === this.#stalenessBounds.get(node)) return;
+    this.#stalenessBounds.set(node, stalenessBound);
     this.stalenessBoundCount += 1;
-    const committed = this.#committedAt.get(`${node.key}/${node.boot}`)?.get(stalenessBound.at);
+    const committed = this.#commitCountsByTime.get(`${node.key}/${node.boot}`)?.get(stalenessBound.at);
     must(
       committed !== undefined,
       `${node.name} counts freshness from ${stalenessBound.at}, when it did nothing`,
@@ -134,9 +134,9 @@ export class Checker {
       `${node.name} cuts what is committed`,
     );
     must(write.truncateFrom === null || node.engine.role !== 'leader', `${node.name} leads and cuts its log`);
-    this.#changes ||= write.truncateFrom !== null;
+    this.#changesConfiguration ||= write.truncateFrom !== null;
     for (const entry of write.entries) {
-      if (decodeEntryConfiguration(entry) !== null) this.#changes = true;
+      if (decodeEntryConfiguration(entry) !== null) this.#changesConfiguration = true;
       const before = node.engine.termAt((entry.index - 1) as Entry['index']) ?? -1;
       const name = `${entry.index}.${entry.term}`;
       const known = this.#seenEntries.get(name);
@@ -149,7 +149,7 @@ export class Checker {
         must(sameBytes(known.frame, entry.frame), `${name} is two entries`);
       }
     }
-    this.#writesHardState(node, write.hardState);
+    this.#checkHardStateWrite(node, write.hardState);
   }
 
   /** Checks a reset of the log to a checkpoint: the node must lose no committed entry and no vote. */
@@ -167,11 +167,11 @@ export class Checker {
     must(anchor !== null && anchor.at.index >= index, `${output}, which is not whole on its disk`);
     must(configuration.index <= index, `${output} under a configuration of ${configuration.index}`);
     must(hardState.commit >= index, `${output}, and forgets that it is committed`);
-    this.#changes = true;
-    this.#writesHardState(node, hardState);
+    this.#changesConfiguration = true;
+    this.#checkHardStateWrite(node, hardState);
   }
 
-  #writesHardState(node: TestNode, hardState: HardState | null): void {
+  #checkHardStateWrite(node: TestNode, hardState: HardState | null): void {
     const there =
       node.disk.pending.findLast((earlier) => earlier.hardState !== null)?.hardState ?? node.disk.hardState;
     if (hardState === null) return;
@@ -183,7 +183,7 @@ export class Checker {
   /** The term and vote must be durable before a message of that term is sent, and an entry before it is acknowledged. */
   #checkSend(node: TestNode, to: MemberKey, message: Message): void {
     const { hardState, durable } = node.disk;
-    if (message.type === 'pre-vote-reply' && !message.granted) this.#refusers.add(node.key);
+    if (message.type === 'pre-vote-reply' && !message.granted) this.#preVoteRejecters.add(node.key);
     const preVote = message.type === 'pre-vote' || (message.type === 'pre-vote-reply' && message.granted);
     if (preVote) return;
     const output = `${node.name} sends a ${message.type} of term ${message.term}`;
@@ -235,7 +235,7 @@ export class Checker {
         majorityOfEach(this.#activeConfiguration, (key) => this.#hasOnDisk(key, counted));
       must(held, `${node.name} commits ${i}.${entry.term}, which no majority has on disk`);
       this.committed.push(entry);
-      this.#committedIn.push(node.engine.view.term);
+      this.#commitTerms.push(node.engine.view.term);
     }
   }
 
@@ -264,12 +264,12 @@ export class Checker {
   }
 
   #checkNewLeader(node: TestNode, term: number): void {
-    const other = this.#leaders.get(term);
+    const other = this.#leaderByTerm.get(term);
     must(other === undefined || other === node.key, `${other} and ${node.key} lead term ${term}`);
-    this.#leaders.set(term, node.key);
+    this.#leaderByTerm.set(term, node.key);
     const { configuration } = node.engine.view;
     const voters = [...configuration.voters, ...configuration.outgoing].map(keyOf);
-    must(wasVoter(node) || this.#refusers.has(node.key), `${node.key} leads and is no voter`);
+    must(wasVoter(node) || this.#preVoteRejecters.has(node.key), `${node.key} leads and is no voter`);
     const votes = this.#votesFor(node.key, term);
     votes.set(node.key, !node.disk.hardState.doubt);
     const won = majorityOfEach(configuration, (key) => votes.get(key) === true);
@@ -280,7 +280,7 @@ export class Checker {
     );
     for (const entry of this.committed.slice(node.engine.base.index)) {
       // Raft §5.4.3. A node may win an older term after the leader of a newer term has already committed.
-      if ((this.#committedIn[entry.index - 1] ?? 0) >= term) continue;
+      if ((this.#commitTerms[entry.index - 1] ?? 0) >= term) continue;
       const here = node.engine.termAt(entry.index);
       must(
         here === entry.term,

@@ -55,9 +55,9 @@ export class Cluster {
   /** Every message sent, in order. */
   readonly sent: { at: number; from: string; to: string; message: Message }[] = [];
   readonly #timeline = new Timeline();
-  readonly #cuts = new Set<string>();
+  readonly #cutLinks = new Set<string>();
   /** The connection generation of each pair of nodes. A message sent on an older connection is dropped. */
-  readonly #bonds = new Map<string, number>();
+  readonly #bondGenerations = new Map<string, number>();
 
   constructor(options: ClusterOptions = {}) {
     const names = nodeNames(options.size ?? 3);
@@ -203,7 +203,7 @@ export class Cluster {
     const [one, two] = [this.node(a), this.node(b)];
     this.unbond(a, b);
     if (!one.alive || !two.alive) return;
-    this.#bonds.set(pair(a, b), (this.#bonds.get(pair(a, b)) ?? 0) + 1);
+    this.#bondGenerations.set(pairKey(a, b), (this.#bondGenerations.get(pairKey(a, b)) ?? 0) + 1);
     for (const [node, peer] of [
       [one, two],
       [two, one],
@@ -214,7 +214,7 @@ export class Cluster {
   }
 
   unbond(a: string, b: string): void {
-    this.#bonds.set(pair(a, b), (this.#bonds.get(pair(a, b)) ?? 0) + 1);
+    this.#bondGenerations.set(pairKey(a, b), (this.#bondGenerations.get(pairKey(a, b)) ?? 0) + 1);
     for (const [node, peer] of [
       [this.node(a), this.node(b)],
       [this.node(b), this.node(a)],
@@ -225,7 +225,7 @@ export class Cluster {
 
   /** Silently drops messages from `from` to `to`. */
   cut(from: string, to: string): void {
-    this.#cuts.add(`${from}>${to}`);
+    this.#cutLinks.add(`${from}>${to}`);
   }
 
   /** Drops all messages between nodes in different parts. */
@@ -247,7 +247,7 @@ export class Cluster {
   }
 
   heal(): void {
-    this.#cuts.clear();
+    this.#cutLinks.clear();
   }
 
   crash(name: string, landed = 0): void {
@@ -264,7 +264,7 @@ export class Cluster {
     if (node.alive) this.crash(name);
     node.frozenAt = null;
     node.restart();
-    this.#announce(node);
+    this.#announceAnchor(node);
     for (const other of this.nodes.keys()) if (other !== name) this.bond(name, other);
   }
 
@@ -284,7 +284,7 @@ export class Cluster {
   checkpoint(name: string, index: number): void {
     const node = this.node(name);
     node.disk.anchor = anchorAt(index, this.checker.committed[index - 1]?.term ?? 0);
-    this.#announce(node);
+    this.#announceAnchor(node);
   }
 
   /** Prunes a log as far as its engine allows. */
@@ -306,7 +306,7 @@ export class Cluster {
     return answer.refusal;
   }
 
-  #announce(node: TestNode): void {
+  #announceAnchor(node: TestNode): void {
     const { anchor } = node.disk;
     if (anchor === null) return;
     this.input(node, { type: 'anchor', anchor });
@@ -320,7 +320,7 @@ export class Cluster {
       const write = node.disk.completeFirst();
       this.#runOrQueue(node, () => {
         this.#finishWrite(node, { type: 'persisted', seq: write.seq });
-        if (write.type === 'reset') this.#announce(node);
+        if (write.type === 'reset') this.#announceAnchor(node);
       });
     }
   }
@@ -329,7 +329,7 @@ export class Cluster {
   release(name: string): void {
     const node = this.node(name);
     node.disk.held = false;
-    while (node.disk.pending.length > 0) this.#complete(node);
+    while (node.disk.pending.length > 0) this.#flushOrRefuse(node);
   }
 
   freeDiskSpace(name: string): void {
@@ -375,7 +375,9 @@ export class Cluster {
       }
       case 'session-opened': {
         const sources = (): TestNode[] =>
-          this.liveNodes.filter((other) => other !== node && !this.#cuts.has(`${other.name}>${node.name}`));
+          this.liveNodes.filter(
+            (other) => other !== node && !this.#cutLinks.has(`${other.name}>${node.name}`),
+          );
         const input = (what: Input): readonly Effect[] => {
           const effects = this.input(node, what);
           this.input(node, { type: 'turn-end' });
@@ -384,7 +386,7 @@ export class Cluster {
         const { committed } = this.checker;
         const fetcher = new Fetcher({ node, sources, input, committed }, effect.epoch);
         node.fetchers.push(fetcher);
-        this.#fetch(node, fetcher);
+        this.#scheduleFetch(node, fetcher);
         return;
       }
       case 'note':
@@ -394,10 +396,10 @@ export class Cluster {
     }
   }
 
-  #fetch(node: TestNode, fetcher: Fetcher): void {
+  #scheduleFetch(node: TestNode, fetcher: Fetcher): void {
     if (!this.fetches) return;
     this.#schedule(node, this.fetchEvery(), () => {
-      if (fetcher.step()) this.#fetch(node, fetcher);
+      if (fetcher.step()) this.#scheduleFetch(node, fetcher);
     });
   }
 
@@ -407,11 +409,11 @@ export class Cluster {
     if (node.disk.held) return;
     this.#schedule(node, node.disk.delayMs, () => {
       if (!node.disk.held && node.disk.pending.some((pending) => pending.seq === write.seq))
-        this.#complete(node);
+        this.#flushOrRefuse(node);
     });
   }
 
-  #complete(node: TestNode): void {
+  #flushOrRefuse(node: TestNode): void {
     if (!node.disk.full) this.flush(node.name);
     else this.#finishWrite(node, { type: 'disk-full', ...node.disk.refuseAll() });
   }
@@ -425,12 +427,12 @@ export class Cluster {
     const name = nameOf(to);
     this.sent.push({ at: this.now, from: node.name, to: name, message });
     const target = this.nodes.get(name);
-    const link = pair(node.name, name);
-    const bond = this.#bonds.get(link);
+    const link = pairKey(node.name, name);
+    const bond = this.#bondGenerations.get(link);
     if (target === undefined || target.key !== to || !target.alive) return;
     for (const delay of this.deliveryDelays(node.name, name, message)) {
       this.#timeline.plan(this.now + delay, () => {
-        if (this.#bonds.get(link) !== bond || this.#cuts.has(`${node.name}>${name}`)) return;
+        if (this.#bondGenerations.get(link) !== bond || this.#cutLinks.has(`${node.name}>${name}`)) return;
         this.#runOrQueue(target, () =>
           this.#finishWrite(target, { type: 'message', from: node.key, message }),
         );
@@ -478,6 +480,6 @@ export class Cluster {
   }
 }
 
-function pair(a: string, b: string): string {
+function pairKey(a: string, b: string): string {
   return a < b ? `${a}-${b}` : `${b}-${a}`;
 }

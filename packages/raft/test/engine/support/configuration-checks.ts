@@ -6,9 +6,9 @@ import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
 /** True if that entry is on the disk of that member. */
-export type Holds = (key: MemberKey, entry: Entry) => boolean;
+export type HasEntryOnDisk = (key: MemberKey, entry: Entry) => boolean;
 
-function names(list: Configuration['voters']): string {
+function formatMemberKeys(list: Configuration['voters']): string {
   return list.map(keyOf).sort().join(' ');
 }
 
@@ -18,9 +18,9 @@ function names(list: Configuration['voters']): string {
  */
 function mayFollow(before: Configuration, next: Configuration): boolean {
   if (before.outgoing.length > 0)
-    return next.outgoing.length === 0 && names(next.voters) === names(before.voters);
-  if (next.outgoing.length > 0) return names(next.outgoing) === names(before.voters);
-  return names(next.voters) === names(before.voters);
+    return next.outgoing.length === 0 && formatMemberKeys(next.voters) === formatMemberKeys(before.voters);
+  if (next.outgoing.length > 0) return formatMemberKeys(next.outgoing) === formatMemberKeys(before.voters);
+  return formatMemberKeys(next.voters) === formatMemberKeys(before.voters);
 }
 
 /** Returns the configuration entries of a log. */
@@ -35,7 +35,7 @@ function configurationsOf(log: readonly Entry[]): { entry: Entry; configuration:
  * Checks a configuration that a leader has appended. It must be a valid successor of the previous configuration. Both that previous
  * configuration and an entry of the leader's term must be durable on a majority.
  */
-export function checkChange(node: TestNode, added: Entry, holds: Holds): void {
+export function checkChange(node: TestNode, added: Entry, holds: HasEntryOnDisk): void {
   const log = node.disk.visible;
   const all = configurationsOf(log.filter(({ index }) => index < added.index));
   const before = all.at(-1);
@@ -68,7 +68,7 @@ export function wasVoter({ key, committed, disk }: TestNode): boolean {
 }
 
 /** Checks that the newest configuration in the log is the active configuration, also after truncation. */
-export function checkInForce(node: TestNode): void {
+export function checkActiveConfiguration(node: TestNode): void {
   const newest = configurationsOf(node.disk.visible).at(-1)?.entry.index;
   const { configurationIndex } = node.engine.view;
   must(

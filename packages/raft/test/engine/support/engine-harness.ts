@@ -41,7 +41,7 @@ export class EngineHarness {
   now = 0;
   /** The offset of the wall clock from the monotonic clock. */
   wallAhead = 0;
-  #writes: number[] = [];
+  #pendingWriteSeqs: number[] = [];
 
   constructor(options: EngineHarnessOptions = {}) {
     const plain = configuration(options.voters ?? ['a', 'b', 'c'], options.learners, options.outgoing);
@@ -66,7 +66,7 @@ export class EngineHarness {
   step(input: Input): readonly Effect[] {
     const effects = deepFreeze(this.engine.step(this.now, this.now + this.wallAhead, deepFreeze(input)));
     for (const effect of effects) {
-      if (effect.type === 'persist' || effect.type === 'reset') this.#writes.push(effect.seq);
+      if (effect.type === 'persist' || effect.type === 'reset') this.#pendingWriteSeqs.push(effect.seq);
     }
     return effects;
   }
@@ -80,19 +80,19 @@ export class EngineHarness {
   /** Completes all writes. */
   completeAllWrites(): readonly Effect[] {
     const effects: Effect[] = [];
-    while (this.#writes.length > 0) effects.push(...this.completeWrite());
+    while (this.#pendingWriteSeqs.length > 0) effects.push(...this.completeWrite());
     return effects;
   }
 
   /** Completes the oldest write. */
   completeWrite(): readonly Effect[] {
-    const seq = this.#writes.shift();
+    const seq = this.#pendingWriteSeqs.shift();
     if (seq === undefined) throw new Error('no write is in flight');
     return this.step({ type: 'persisted', seq });
   }
 
   get writes(): readonly number[] {
-    return this.#writes;
+    return this.#pendingWriteSeqs;
   }
 
   /** Advances time to the engine's next deadline. */

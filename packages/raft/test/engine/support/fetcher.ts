@@ -44,9 +44,9 @@ export class Fetcher {
     // Sometimes ask to finish the sync session too early.
     const durable = view.durable >= end.index;
     if (durable || this.#random.chance(0.2)) {
-      this.#ask({ type: 'session-commit', epoch: this.#epoch, at: end });
+      this.#askEngine({ type: 'session-commit', epoch: this.#epoch, at: end });
       const at = session.anchor !== null && this.#random.chance(0.2) ? end : view.last;
-      if (this.#ask({ type: 'session-finish', epoch: this.#epoch, at })) {
+      if (this.#askEngine({ type: 'session-finish', epoch: this.#epoch, at })) {
         must(durable, `the ${this.#port.node.name} sync session finished before ${end.index} is on its disk`);
         return false;
       }
@@ -55,10 +55,10 @@ export class Fetcher {
     const entries = this.#fetch(end.index);
     if (entries.length === 0) return true;
     if (this.#random.chance(0.1)) {
-      const late = this.#ask({ type: 'session-append', epoch: this.#epoch - 1, entries });
+      const late = this.#askEngine({ type: 'session-append', epoch: this.#epoch - 1, entries });
       must(!late, `session ${this.#epoch - 1} of ${this.#port.node.name} is over, and still writes`);
     }
-    this.#ask({ type: 'session-append', epoch: this.#epoch, entries });
+    this.#askEngine({ type: 'session-append', epoch: this.#epoch, entries });
     return true;
   }
 
@@ -79,7 +79,7 @@ export class Fetcher {
     const before = node.disk.anchor;
     if (node.engine.mayInstall(this.#epoch, chosen) === null) node.disk.anchor = chosen;
     const what = { epoch: this.#epoch, anchor: chosen, configuration: inForce, stamp };
-    if (this.#ask({ type: 'session-install', ...what })) this.installs += 1;
+    if (this.#askEngine({ type: 'session-install', ...what })) this.installs += 1;
     else must(node.disk.anchor === before, `the session of ${node.name} may install, and is refused`);
     return true;
   }
@@ -96,7 +96,7 @@ export class Fetcher {
   }
 
   /** Returns true if the engine granted the request. */
-  #ask(input: Input): boolean {
+  #askEngine(input: Input): boolean {
     const answer = this.#port.input(input).find((effect) => effect.type === 'session-answer');
     if (answer === undefined) throw new Error('a request of a session has no answer');
     if (answer.refusal !== null) this.refusals.push(answer.refusal);

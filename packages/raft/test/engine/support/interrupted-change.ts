@@ -2,7 +2,13 @@ import { payloadOf } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
 import { type ChangeRefusal, isJoint, sameMembership } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from './cluster.ts';
-import { additionsOf, after, before, changesOf, type MemberCase } from './member-cases.ts';
+import {
+  additionsOf,
+  changesOf,
+  configurationAfter,
+  configurationBefore,
+  type MemberCase,
+} from './member-cases.ts';
 import { TIMING } from './members.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
@@ -40,36 +46,36 @@ export class InterruptedChange {
   readonly #case: MemberCase;
   readonly #crash: Crash | null;
   readonly #force: boolean;
-  #began = false;
+  #hasBegun = false;
   /** True if the change was refused permanently. */
-  #refused = false;
+  #isRefused = false;
   #askAt = 0;
-  #down: { readonly node: string; readonly until: number } | null = null;
+  #crashedNode: { readonly node: string; readonly until: number } | null = null;
 
   constructor(of: MemberCase, force: boolean, crash: Crash | null) {
     this.#case = of;
     this.#force = force;
     this.#crash = crash;
-    this.cluster = new Cluster({ size: of.length, genesis: before(of) });
+    this.cluster = new Cluster({ size: of.length, genesis: configurationBefore(of) });
     this.cluster.elect('a');
     const [first] = this.cluster.propose('a', 'before the change');
     this.cluster.run(10);
     must(this.cluster.node('a').committed >= (first?.index ?? 0), 'the first command is acknowledged');
-    this.#change();
+    this.#runChange();
     this.#checkConvergence(first?.index ?? 0);
   }
 
   /** Steps the cluster from the request to the end of the change. */
-  #change(): void {
+  #runChange(): void {
     const { cluster } = this;
     const end = cluster.now + LIMIT_MS;
-    while (this.#down !== null || (cluster.now < end && !this.#refused && !this.#isDone())) {
-      this.#ask();
+    while (this.#crashedNode !== null || (cluster.now < end && !this.#isRefused && !this.#isDone())) {
+      this.#requestChange();
       this.#restartCrashed();
-      if (this.#crash?.after === this.steps && this.#down === null) {
+      if (this.#crash?.after === this.steps && this.#crashedNode === null) {
         const { node, durableWrites } = this.#crash;
         cluster.crash(node, durableWrites ? Number.POSITIVE_INFINITY : 0);
-        this.#down = { node, until: cluster.now + DOWN_MS };
+        this.#crashedNode = { node, until: cluster.now + DOWN_MS };
       }
       this.steps += 1;
       if (!cluster.step(cluster.now + 1)) cluster.run(1);
@@ -77,27 +83,27 @@ export class InterruptedChange {
   }
 
   /** Asks the current leader for the change until it begins. */
-  #ask(): void {
+  #requestChange(): void {
     const { cluster } = this;
     const { leader } = cluster;
-    if (this.#began || leader === undefined || cluster.now < this.#askAt) return;
+    if (this.#hasBegun || leader === undefined || cluster.now < this.#askAt) return;
     this.#askAt = cluster.now + ASK_EVERY_MS;
     const answer = cluster.change(leader.name, changesOf(this.#case), this.#force);
-    if (typeof answer === 'number') this.#began = true;
+    if (typeof answer === 'number') this.#hasBegun = true;
     else if (answer.reason === 'not-caught-up') cluster.change(leader.name, additionsOf(this.#case));
-    else if (answer.reason === 'no-successor') this.#refused = this.#down === null;
+    else if (answer.reason === 'no-successor') this.#isRefused = this.#crashedNode === null;
     else must(TRANSIENT_REFUSALS.includes(answer.reason), `the change is refused: ${answer.text}`);
   }
 
   #restartCrashed(): void {
-    if (this.#down === null || this.cluster.now < this.#down.until) return;
-    this.cluster.restart(this.#down.node);
-    this.#down = null;
+    if (this.#crashedNode === null || this.cluster.now < this.#crashedNode.until) return;
+    this.cluster.restart(this.#crashedNode.node);
+    this.#crashedNode = null;
   }
 
   /** Every member of the new configuration knows that it is committed. */
   #isDone(): boolean {
-    const target = after(this.#case);
+    const target = configurationAfter(this.#case);
     return membersOf(target).every((each) => {
       const { view } = this.cluster.node(each.id).engine;
       return !view.changing && sameMembership(view.configuration, target);
@@ -138,7 +144,7 @@ export class InterruptedChange {
 
   /** True for the old configuration, the requested one, or the old one with the new nodes as learners. */
   #isExpected({ engine: { view } }: TestNode): boolean {
-    const [old, target] = [before(this.#case), after(this.#case)];
+    const [old, target] = [configurationBefore(this.#case), configurationAfter(this.#case)];
     const known = new Set(membersOf(old).map(keyOf));
     const fresh = membersOf(target).filter((each) => !known.has(keyOf(each)));
     const between = { ...old, learners: [...old.learners, ...fresh] };

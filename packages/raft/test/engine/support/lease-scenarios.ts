@@ -3,7 +3,7 @@ import { Cluster } from './cluster.ts';
 const LEASE_MS = 90;
 
 /** Reads from node a every millisecond, while the first other node to become leader commits an entry. */
-function readMeanwhile(cluster: Cluster): void {
+function readDuringFailover(cluster: Cluster): void {
   let proposed = false;
   for (let i = 0; i < 200; i++) {
     const other = ['b', 'c'].find((name) => cluster.node(name).engine.role === 'leader');
@@ -25,21 +25,21 @@ function clusterWithLeader(seed: number): Cluster {
 }
 
 /** The voter that a's lease depends on restarts and is cut off from a. Then c, which has never received a message from a, campaigns. */
-export function restartedVoter(seed: number): void {
+export function runRestartedVoter(seed: number): void {
   const cluster = clusterWithLeader(seed);
   cluster.isolate('c');
   cluster.run(400);
   cluster.partition(['a'], ['b', 'c']);
   cluster.restart('b');
-  readMeanwhile(cluster);
+  readDuringFailover(cluster);
 }
 
 /** Replies to node a take most of an election timeout, and then all messages from a are lost. */
-export function slowAnswers(seed: number): void {
+export function runSlowAnswers(seed: number): void {
   const cluster = clusterWithLeader(seed);
   cluster.deliveryDelays = (_, to) => [to === 'a' ? 75 : 1];
   cluster.run(300);
   cluster.cut('a', 'b');
   cluster.cut('a', 'c');
-  readMeanwhile(cluster);
+  readDuringFailover(cluster);
 }

@@ -51,13 +51,13 @@ export function formatTitle(of: MemberCase): string {
   return of.map(({ name, from, to }) => `${name} ${from === to ? from : `${from}>${to}`}`).join(', ');
 }
 
-export function before(of: MemberCase): Configuration {
+export function configurationBefore(of: MemberCase): Configuration {
   const being = (part: MemberRole): string[] =>
     of.filter(({ from }) => from === part).map(({ name }) => name);
   return configuration(being('voter'), being('learner'));
 }
 
-export function after(of: MemberCase): Configuration {
+export function configurationAfter(of: MemberCase): Configuration {
   const becoming = (part: MemberRole): string[] => of.filter(({ to }) => to === part).map(({ name }) => name);
   return configuration(becoming('voter'), becoming('learner'));
 }

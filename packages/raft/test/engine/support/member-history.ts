@@ -25,39 +25,46 @@ export type HistoryEvent =
   | { readonly type: 'heal' }
   | { readonly type: 'wait'; readonly ms: number };
 
-const node = fc.constantFrom(...NAMES);
-const change = fc.record({
+const arbitraryNode = fc.constantFrom(...NAMES);
+const arbitraryChange = fc.record({
   kind: fc.constantFrom<MemberChange['type'][]>('add', 'promote', 'promote', 'demote', 'remove'),
-  node,
+  node: arbitraryNode,
 });
 
-const others = [
+const weightedEvents = [
   { weight: 4, arbitrary: fc.record({ type: fc.constant('propose' as const) }) },
   {
     weight: 6,
     arbitrary: fc.record({
       type: fc.constant('change' as const),
-      changes: fc.array(change, { minLength: 1, maxLength: 3 }),
+      changes: fc.array(arbitraryChange, { minLength: 1, maxLength: 3 }),
       force: fc.integer({ min: 0, max: 3 }).map((n) => n === 0),
     }),
   },
   {
     weight: 2,
-    arbitrary: fc.record({ type: fc.constant('transfer' as const), to: fc.option(node) }),
+    arbitrary: fc.record({ type: fc.constant('transfer' as const), to: fc.option(arbitraryNode) }),
   },
   {
     weight: 2,
-    arbitrary: fc.record({ type: fc.constant('crash' as const), node, landed: fc.nat({ max: 3 }) }),
+    arbitrary: fc.record({
+      type: fc.constant('crash' as const),
+      node: arbitraryNode,
+      landed: fc.nat({ max: 3 }),
+    }),
   },
-  { weight: 2, arbitrary: fc.record({ type: fc.constant('restart' as const), node }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant('hold' as const), node }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant('pause' as const), node }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant('cut' as const), from: node, to: node }) },
+  { weight: 2, arbitrary: fc.record({ type: fc.constant('restart' as const), node: arbitraryNode }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('hold' as const), node: arbitraryNode }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('pause' as const), node: arbitraryNode }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ type: fc.constant('cut' as const), from: arbitraryNode, to: arbitraryNode }),
+  },
   {
     weight: 2,
     arbitrary: fc.record({
       type: fc.constant('partition' as const),
-      part: fc.uniqueArray(node, { minLength: 1, maxLength: 4 }),
+      part: fc.uniqueArray(arbitraryNode, { minLength: 1, maxLength: 4 }),
     }),
   },
   { weight: 2, arbitrary: fc.record({ type: fc.constant('heal' as const) }) },
@@ -70,12 +77,12 @@ const others = [
   },
 ];
 
-export const arbitraryEvent: fc.Arbitrary<HistoryEvent> = fc.oneof(...others);
+export const arbitraryEvent: fc.Arbitrary<HistoryEvent> = fc.oneof(...weightedEvents);
 
 /** Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to that checkpoint. */
-export const arbitraryEventWithCheckpoints: fc.Arbitrary<HistoryEvent> = fc.oneof(...others, {
+export const arbitraryEventWithCheckpoints: fc.Arbitrary<HistoryEvent> = fc.oneof(...weightedEvents, {
   weight: 6,
-  arbitrary: fc.record({ type: fc.constant('checkpoint' as const), node }),
+  arbitrary: fc.record({ type: fc.constant('checkpoint' as const), node: arbitraryNode }),
 });
 
 /**
@@ -86,7 +93,7 @@ export class MemberHistory {
   readonly cluster = new Cluster({ size: NAMES.length, genesis: configuration(['a', 'b', 'c']) });
   /** Counts the membership changes that began and the leadership transfers that were requested. */
   readonly counts = { changes: 0, transfers: 0 };
-  #proposals = 0;
+  #proposalCount = 0;
 
   constructor(events: readonly HistoryEvent[]) {
     this.cluster.elect('a');
@@ -116,7 +123,7 @@ export class MemberHistory {
         if (cluster.node(what.node).alive) cluster.crash(what.node, what.landed);
         return;
       case 'restart':
-        if (cluster.node(what.node).alive) this.#wake(what.node);
+        if (cluster.node(what.node).alive) this.#resumeNode(what.node);
         else cluster.restart(what.node);
         return;
       case 'hold':
@@ -151,12 +158,12 @@ export class MemberHistory {
   }
 
   #propose(name: string): void {
-    this.#proposals += 1;
-    this.cluster.propose(name, `command ${this.#proposals}`);
+    this.#proposalCount += 1;
+    this.cluster.propose(name, `command ${this.#proposalCount}`);
   }
 
   /** Lets a stalled node continue. */
-  #wake(name: string): void {
+  #resumeNode(name: string): void {
     const { cluster } = this;
     if (cluster.node(name).paused) cluster.resume(name);
     cluster.release(name);
@@ -167,7 +174,7 @@ export class MemberHistory {
     cluster.heal();
     for (const { name, alive } of cluster.nodes.values()) {
       if (!alive) cluster.restart(name);
-      this.#wake(name);
+      this.#resumeNode(name);
     }
   }
 

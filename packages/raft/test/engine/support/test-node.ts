@@ -43,15 +43,15 @@ export class TestNode {
   readonly waiting: (() => void)[] = [];
   refused = 0;
   reads = 0;
-  readonly #options: (key: MemberKey, boot: number) => EngineOptions;
+  readonly #createOptions: (key: MemberKey, boot: number) => EngineOptions;
 
   constructor(name: string, disk: TestDisk, options: (key: MemberKey, boot: number) => EngineOptions) {
     this.name = name;
     this.disk = disk;
     this.key = key(name);
-    this.#options = options;
-    this.recording = this.#begin();
-    this.engine = this.#start();
+    this.#createOptions = options;
+    this.recording = this.#beginRecording();
+    this.engine = this.#createEngine();
     this.committed = this.engine.commit;
   }
 
@@ -64,19 +64,19 @@ export class TestNode {
     this.ready.clear();
     this.failed.clear();
     this.waiting.length = 0;
-    this.recording = this.#begin();
-    this.engine = this.#start();
+    this.recording = this.#beginRecording();
+    this.engine = this.#createEngine();
     this.committed = this.engine.commit;
   }
 
-  #begin(): Recording {
+  #beginRecording(): Recording {
     const { disk } = this;
     const lastStamp = disk.durable.at(-1)?.stamp ?? 0;
     const recovered = { hardState: disk.hardState, shape: disk.shape, lastStamp };
-    return { options: this.#options(this.key, this.boot), recovered, begun: this.clock, steps: [] };
+    return { options: this.#createOptions(this.key, this.boot), recovered, begun: this.clock, steps: [] };
   }
 
-  #start(): Engine {
+  #createEngine(): Engine {
     const { options, recovered, begun } = this.recording;
     return new Engine(options, recovered, begun);
   }

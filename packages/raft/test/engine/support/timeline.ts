@@ -1,11 +1,11 @@
 /** Scheduled events, ordered by time and then by insertion. */
 export class Timeline {
   readonly #events: { at: number; order: number; run: () => void }[] = [];
-  #order = 0;
+  #insertionCount = 0;
 
   plan(at: number, run: () => void): void {
-    const order = this.#order;
-    this.#order += 1;
+    const order = this.#insertionCount;
+    this.#insertionCount += 1;
     let low = 0;
     let high = this.#events.length;
     while (low < high) {

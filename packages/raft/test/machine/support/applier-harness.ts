@@ -51,7 +51,7 @@ export function createGenesisEntry(hasher: Hasher, machineVersion = 1, ids = ['n
   return openGenesisEntry((entry as Entry).frame, hasher);
 }
 
-export function keyNumber(n: number): SessionKey {
+export function numberedSessionKey(n: number): SessionKey {
   return sessionKeyOf(toClientSessionId(n.toString(16).padStart(32, '0')));
 }
 
@@ -62,7 +62,7 @@ const HANDLE_SESSION_ID = fromHex((1_000).toString(16).padStart(32, '0'));
 export class ScriptedLog {
   readonly genesisEntry: GenesisEntry;
   readonly entries: Entry[];
-  readonly #next = new Map<number, number>();
+  readonly #nextSequences = new Map<number, number>();
 
   /** @param machineVersion the machine version at bootstrap. */
   constructor(hasher: Hasher, machineVersion = 1, ids = ['n1']) {
@@ -84,10 +84,10 @@ export class ScriptedLog {
 
   /** Appends the next command of a client session. */
   addCommand(word: string, session = 1): Entry {
-    const sequence = (this.#next.get(session) ?? 0) + 1;
-    this.#next.set(session, sequence);
+    const sequence = (this.#nextSequences.get(session) ?? 0) + 1;
+    this.#nextSequences.set(session, sequence);
     const opening = sequence === 1 ? this.last : null;
-    const place = { session: keyNumber(session), sequence, through: 0, opening };
+    const place = { session: numberedSessionKey(session), sequence, through: 0, opening };
     const command = new TextEncoder().encode(word);
     return this.add(
       EntryKind.command,

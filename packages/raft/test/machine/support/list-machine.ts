@@ -44,19 +44,19 @@ export class ListMachine implements SnapshotStateMachine<string, Uint8Array, str
 
   createSnapshot(version: number): Snapshot {
     this.captured.push(version);
-    return this.#snapshot(this.items, this.items.length);
+    return this.#createSnapshot(this.items, this.items.length);
   }
 
   emptySnapshot(version: number): Snapshot {
     if (version !== 1) throw new RangeError(`version ${version} is not known`);
-    return this.#snapshot([], null);
+    return this.#createSnapshot([], null);
   }
 
   installSnapshot(snapshot: Snapshot): void {
     this.items = [...snapshot.items(0, snapshot.length)];
   }
 
-  #snapshot(stored: SnapshotItem[], held: number | null): Snapshot {
+  #createSnapshot(stored: SnapshotItem[], held: number | null): Snapshot {
     this.snapshotsAlive += 1;
     const count = (): number => held ?? stored.length;
     return {

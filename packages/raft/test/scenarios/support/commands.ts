@@ -7,7 +7,7 @@ import { anchorAt, command as draft, key, member } from '../../engine/support/me
 import type { TestNode } from '../../engine/support/test-node.ts';
 import { ArgumentReader, toCursor, toNumber } from './argument-reader.ts';
 import { entries as describeEntries, status } from './describe.ts';
-import { committed, vote } from './quorum-tables.ts';
+import { showCommitIndex, showVoteOutcome } from './quorum-tables.ts';
 import type { Command } from './script.ts';
 import { World } from './world.ts';
 
@@ -16,13 +16,15 @@ export function createRunner(): (command: Command) => readonly string[] {
   const state: { world?: World } = {};
   return (command) => {
     const words = new ArgumentReader(command);
-    const table = TABLES[command.name];
+    const table = QUORUM_TABLE_COMMANDS[command.name];
     if (table !== undefined) return table(command);
-    if (command.name === 'nodes') state.world = begin(words);
+    if (command.name === 'nodes') state.world = createWorld(words);
     const { world } = state;
-    const run = command.name === 'nodes' ? showAll : COMMANDS[command.name];
+    const run = command.name === 'nodes' ? traceAllStatuses : COMMANDS[command.name];
     if (run === undefined) {
-      const known = ['nodes', ...Object.keys(COMMANDS), ...Object.keys(TABLES)].sort().join(', ');
+      const known = ['nodes', ...Object.keys(COMMANDS), ...Object.keys(QUORUM_TABLE_COMMANDS)]
+        .sort()
+        .join(', ');
       throw new Error(`there is no command ${command.name}; there are ${known}`);
     }
     if (world === undefined) throw new Error('a script begins with its nodes');
@@ -34,7 +36,7 @@ export function createRunner(): (command: Command) => readonly string[] {
   };
 }
 
-function begin(words: ArgumentReader): World {
+function createWorld(words: ArgumentReader): World {
   const tune: {
     -readonly [key in 'windowBytes' | 'maxAppendBytes' | 'maxInflightBytes' | 'leaseMs']?: number;
   } = {};
@@ -67,14 +69,14 @@ function begin(words: ArgumentReader): World {
   });
 }
 
-type Run = (world: World, words: ArgumentReader) => void;
+type CommandHandler = (world: World, words: ArgumentReader) => void;
 
-function showAll(world: World): void {
+function traceAllStatuses(world: World): void {
   const all = [...world.nodes.values()];
   for (const node of all) world.trace.record(status(node, all));
 }
 
-function nodesOr(world: World, words: ArgumentReader): string[] {
+function namedNodesOrAll(world: World, words: ArgumentReader): string[] {
   const names = words.rest();
   return names.length > 0 ? names : [...world.nodes.keys()];
 }
@@ -110,7 +112,9 @@ function selectLinks(world: World, words: ArgumentReader): { from: string; to: s
   return links;
 }
 
-function forEachMessage(take: (world: World, from: string, to: string, message: Message) => void): Run {
+function forEachMessage(
+  take: (world: World, from: string, to: string, message: Message) => void,
+): CommandHandler {
   return (world, words) => {
     const selected = selectMessages(world, words);
     if (selected.length === 0) throw new Error('nothing is in flight there');
@@ -122,7 +126,7 @@ function parseNodePair(words: ArgumentReader): [string, string] {
   return [words.next('a node'), words.next('another node')];
 }
 
-const DISKS: Readonly<Record<string, (world: World, node: TestNode) => void>> = {
+const DISK_COMMANDS: Readonly<Record<string, (world: World, node: TestNode) => void>> = {
   quick: (world, node) => world.quick(node, true),
   slow: (world, node) => world.quick(node, false),
   full: (_world, node) => {
@@ -139,9 +143,9 @@ function parseAnchor(words: ArgumentReader): Anchor {
   return anchorAt(index, term);
 }
 
-type Ask = (world: World, words: ArgumentReader, epoch: number, node: TestNode) => Input;
+type SessionCommand = (world: World, words: ArgumentReader, epoch: number, node: TestNode) => Input;
 
-const SESSION: Readonly<Record<string, Ask>> = {
+const SESSION_COMMANDS: Readonly<Record<string, SessionCommand>> = {
   append: (world, words, epoch) => {
     const [first = '', last = first] = words.next('a range').split('..');
     const { disk } = world.node(words.option('from') ?? '');
@@ -161,7 +165,7 @@ const SESSION: Readonly<Record<string, Ask>> = {
 /** The setup commands. If one of them has no effect, its trace does not have to say so. */
 const SETUP_COMMANDS = new Set(['log-level', 'cut', 'heal', 'disk', 'rot', 'sleep', 'checkpoint']);
 
-const COMMANDS: Readonly<Record<string, Run>> = {
+const COMMANDS: Readonly<Record<string, CommandHandler>> = {
   'log-level': (world, words) => {
     const level = words.next('none or all');
     if (level !== 'none' && level !== 'all') throw new Error(`${level} is neither none nor all`);
@@ -174,7 +178,7 @@ const COMMANDS: Readonly<Record<string, Run>> = {
   },
   tick: (world, words) => {
     const ms = words.lastIf((word) => /^\d+$/.test(word));
-    for (const name of nodesOr(world, words)) {
+    for (const name of namedNodesOrAll(world, words)) {
       const node = world.alive(name);
       if (ms === undefined) world.tickOnce(node);
       else world.tick(node, toNumber(ms));
@@ -203,8 +207,9 @@ const COMMANDS: Readonly<Record<string, Run>> = {
   disk: (world, words) => {
     const node = world.alive(words.next('a node'));
     const state = words.next('what it is');
-    const set = DISKS[state];
-    if (set === undefined) throw new Error(`a disk is ${Object.keys(DISKS).join(', ')}, not ${state}`);
+    const set = DISK_COMMANDS[state];
+    if (set === undefined)
+      throw new Error(`a disk is ${Object.keys(DISK_COMMANDS).join(', ')}, not ${state}`);
     set(world, node);
   },
   propose: (world, words) => {
@@ -225,7 +230,7 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     world.sendInput(node, { type: 'read', id: node.reads });
   },
   serve: (world, words) => world.answerLogRead(world.alive(words.next('a node'))),
-  stabilize: (world, words) => world.stabilize(nodesOr(world, words)),
+  stabilize: (world, words) => world.stabilize(namedNodesOrAll(world, words)),
   crash: (world, words) => {
     world.crash(world.alive(words.next('a node')), toNumber(words.option('landed') ?? '0'));
   },
@@ -238,13 +243,14 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     const node = world.node(words.next('a node'));
     if (node.alive) throw new Error(`${node.name} is up`);
     world.restart(node);
-    showAll(world);
+    traceAllStatuses(world);
   },
   session: (world, words) => {
     const node = world.alive(words.next('a node'));
     const what = words.next('what it asks');
-    const ask = SESSION[what];
-    if (ask === undefined) throw new Error(`sessions ask to ${Object.keys(SESSION).join(', ')}, not ${what}`);
+    const ask = SESSION_COMMANDS[what];
+    if (ask === undefined)
+      throw new Error(`sessions ask to ${Object.keys(SESSION_COMMANDS).join(', ')}, not ${what}`);
     const epoch = words.option('epoch') ?? `${node.engine.session?.epoch ?? 0}`;
     world.sendInput(node, ask(world, words, toNumber(epoch), node));
   },
@@ -299,13 +305,16 @@ const COMMANDS: Readonly<Record<string, Run>> = {
   },
   status: (world, words) => {
     const all = [...world.nodes.values()];
-    for (const name of nodesOr(world, words)) world.trace.record(status(world.node(name), all));
+    for (const name of namedNodesOrAll(world, words)) world.trace.record(status(world.node(name), all));
   },
   log: (world, words) => {
-    for (const name of nodesOr(world, words)) {
+    for (const name of namedNodesOrAll(world, words)) {
       world.trace.record(`${name}: ${describeEntries(world.node(name).disk.visible)}`);
     }
   },
 };
 
-const TABLES: Readonly<Record<string, (command: Command) => readonly string[]>> = { committed, vote };
+const QUORUM_TABLE_COMMANDS: Readonly<Record<string, (command: Command) => readonly string[]>> = {
+  committed: showCommitIndex,
+  vote: showVoteOutcome,
+};

@@ -59,7 +59,7 @@ function hardState({ term, vote, commit, doubt }: HardState): string {
   return `term ${term}, vote ${member(vote)}, commit ${commit}${doubt ? ', doubt' : ''}`;
 }
 
-function session(ticket: number): string {
+function describeTicket(ticket: number): string {
   return ticket === 0 ? '' : `, works on catch-up ${ticket}`;
 }
 
@@ -82,7 +82,7 @@ export function message(of: Message): string {
     case 'append-reply': {
       const { refused } = of;
       const no = refused === null ? '' : `, ${refused.prev} does not join, try after ${cursor(refused.hint)}`;
-      return `${head} match ${of.match}${no}${session(of.session)}`;
+      return `${head} match ${of.match}${no}${describeTicket(of.session)}`;
     }
     case 'heartbeat': {
       const all = of.leaderCommit === of.commit ? '' : `, leader's commit ${of.leaderCommit}`;
@@ -90,7 +90,7 @@ export function message(of: Message): string {
     }
     case 'heartbeat-reply': {
       const more = of.received === of.match ? '' : `, received ${of.received}`;
-      return `${head} round ${of.round}, match ${of.match}${more}${session(of.session)}`;
+      return `${head} round ${of.round}, match ${of.match}${more}${describeTicket(of.session)}`;
     }
     case 'pre-vote':
       return `${head} last ${cursor(of.last)}`;

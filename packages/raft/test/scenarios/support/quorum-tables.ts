@@ -33,7 +33,11 @@ function parseValues({ args, options }: Command): Map<MemberKey, string> {
   );
 }
 
-function draw(title: string, members: readonly Member[], of: (key: MemberKey) => string): string[] {
+function formatMemberRows(
+  title: string,
+  members: readonly Member[],
+  of: (key: MemberKey) => string,
+): string[] {
   return members.length === 0
     ? []
     : [title, ...members.map((member) => `  ${nameOf(keyOf(member))} ${of(keyOf(member))}`.trimEnd())];
@@ -45,7 +49,7 @@ function checkAgainstOracle<T>(output: T, right: T): T {
 }
 
 /** `committed voters=a,b,c a:5 b:3` shows the highest index that a majority has. */
-export function committed(command: Command): string[] {
+export function showCommitIndex(command: Command): string[] {
   const of = parseConfiguration(command);
   const values = parseValues(command);
   const match = (member: MemberKey): number => Number(values.get(member) ?? 0);
@@ -57,14 +61,14 @@ export function committed(command: Command): string[] {
     return `|${bar.padEnd(max)}| ${length}`;
   };
   return [
-    ...draw('voters', of.voters, bar),
-    ...draw('outgoing', of.outgoing, bar),
+    ...formatMemberRows('voters', of.voters, bar),
+    ...formatMemberRows('outgoing', of.outgoing, bar),
     `committed: ${reached === 0 ? 'nothing' : `up to ${reached}`}`,
   ];
 }
 
 /** `vote voters=a,b,c a:yes b:no` shows the outcome of an election so far. */
-export function vote(command: Command): string[] {
+export function showVoteOutcome(command: Command): string[] {
   const of = parseConfiguration(command);
   const votes = new Map<MemberKey, boolean>();
   for (const [member, word] of parseValues(command)) {
@@ -80,8 +84,8 @@ export function vote(command: Command): string[] {
     return granted === undefined ? '?' : granted ? 'yes' : 'no';
   };
   return [
-    ...draw('voters', of.voters, formatVote),
-    ...draw('outgoing', of.outgoing, formatVote),
+    ...formatMemberRows('voters', of.voters, formatVote),
+    ...formatMemberRows('outgoing', of.outgoing, formatVote),
     checkAgainstOracle(output, bruteForceVoteOutcome(of, votes)),
   ];
 }

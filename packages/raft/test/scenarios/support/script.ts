@@ -13,7 +13,7 @@ export interface Command {
 
 const TOKEN = /(?:([\w.-]+)=)?(?:"([^"]*)"|(\S+))/g;
 
-function parse(text: string, line: number): Command {
+function parseCommand(text: string, line: number): Command {
   const words: string[] = [];
   const options = new Map<string, string>();
   for (const [, key, quoted, bare = ''] of text.matchAll(TOKEN)) {
@@ -46,7 +46,7 @@ export function replay(script: string, run: (command: Command) => readonly strin
 
 function runAndTrace(text: string, line: number, run: (command: Command) => readonly string[]): string[] {
   try {
-    return run(parse(text, line)).map((each) => `  ${each}`);
+    return run(parseCommand(text, line)).map((each) => `  ${each}`);
   } catch (error) {
     const why = error instanceof Error ? error.message : `${error}`;
     throw new Error(`line ${line}: ${text}: ${why}`, { cause: error });

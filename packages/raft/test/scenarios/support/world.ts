@@ -40,7 +40,7 @@ export interface WorldOptions {
 
 type ReadLog = Extract<Effect, { type: 'read-log' }>;
 
-const WALL = 1_000_000;
+const WALL_OFFSET_MS = 1_000_000;
 const MAX_ROUNDS = 100;
 
 /**
@@ -51,8 +51,8 @@ export class World {
   readonly trace = new Trace();
   readonly nodes = new Map<string, TestNode>();
   readonly links = new Links();
-  readonly #quick = new Set<TestNode>();
-  readonly #reading = new Map<TestNode, ReadLog[]>();
+  readonly #fastDiskNodes = new Set<TestNode>();
+  readonly #pendingLogReads = new Map<TestNode, ReadLog[]>();
   readonly #checker: Checker;
 
   constructor(options: WorldOptions) {
@@ -66,7 +66,7 @@ export class World {
         createEngineOptions(self, i + boot * 101, options.tune);
       const node = new TestNode(name, disk, tuned);
       this.nodes.set(name, node);
-      if (options.quick) this.#quick.add(node);
+      if (options.quick) this.#fastDiskNodes.add(node);
     }
     this.#checker = new Checker(this.nodes);
     for (const a of names) for (const b of names) if (a < b) this.bond(a, b);
@@ -96,7 +96,7 @@ export class World {
   sendInput(node: TestNode, input: Input): readonly Effect[] {
     const effects = this.#step(node, input);
     this.#step(node, { type: 'turn-end' });
-    if (this.#quick.has(node)) while (node.disk.pending.length > 0) this.#finishWrite(node);
+    if (this.#fastDiskNodes.has(node)) while (node.disk.pending.length > 0) this.#finishWrite(node);
     return effects;
   }
 
@@ -150,16 +150,16 @@ export class World {
   }
 
   quick(node: TestNode, quick: boolean): void {
-    if (!quick) this.#quick.delete(node);
+    if (!quick) this.#fastDiskNodes.delete(node);
     else {
-      this.#quick.add(node);
+      this.#fastDiskNodes.add(node);
       while (node.disk.pending.length > 0) this.persist(node);
     }
   }
 
   /** Answers the oldest read of old entries. */
   answerLogRead(node: TestNode): void {
-    const read = this.#reading.get(node)?.shift();
+    const read = this.#pendingLogReads.get(node)?.shift();
     if (read === undefined) throw new Error(`${node.name} asks its disk for nothing`);
     const { ticket, first, last, maxBytes } = read;
     const entries = node.disk.read(first, last, maxBytes);
@@ -170,12 +170,12 @@ export class World {
 
   /** Completes writes and delivers messages among these nodes until none are left. Time does not advance. */
   stabilize(names: readonly string[]): void {
-    for (let round = 0; this.#round(names); round++) {
+    for (let round = 0; this.#runRound(names); round++) {
       if (round > MAX_ROUNDS) throw new Error('it does not come to rest');
     }
   }
 
-  #round(names: readonly string[]): boolean {
+  #runRound(names: readonly string[]): boolean {
     let moved = false;
     for (const name of names) {
       const node = this.node(name);
@@ -183,7 +183,7 @@ export class World {
         this.persist(node);
         moved = true;
       }
-      for (; (this.#reading.get(node)?.length ?? 0) > 0; moved = true) this.answerLogRead(node);
+      for (; (this.#pendingLogReads.get(node)?.length ?? 0) > 0; moved = true) this.answerLogRead(node);
     }
     for (const from of names) {
       for (const to of names) {
@@ -216,7 +216,7 @@ export class World {
   crash(node: TestNode, landed: number): void {
     node.alive = false;
     node.disk.crash(landed);
-    this.#reading.delete(node);
+    this.#pendingLogReads.delete(node);
     for (const other of this.nodes.keys()) this.unbond(node.name, other);
   }
 
@@ -230,7 +230,7 @@ export class World {
 
   #step(node: TestNode, input: Input): readonly Effect[] {
     this.#checker.beforeStep(node, input);
-    const effects = deepFreeze(node.engine.step(node.clock, node.clock + WALL, deepFreeze(input)));
+    const effects = deepFreeze(node.engine.step(node.clock, node.clock + WALL_OFFSET_MS, deepFreeze(input)));
     for (const effect of effects) this.#runEffect(node, effect);
     this.#checker.afterStep(node);
     return effects;
@@ -256,7 +256,7 @@ export class World {
         node.committed = effect.index;
         break;
       case 'read-log':
-        this.#reading.set(node, [...(this.#reading.get(node) ?? []), effect]);
+        this.#pendingLogReads.set(node, [...(this.#pendingLogReads.get(node) ?? []), effect]);
         break;
       default:
     }

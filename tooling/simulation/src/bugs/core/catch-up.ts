@@ -17,7 +17,7 @@ export const CATCH_UP: readonly Bug[] = [
       what: 'H20: A session buffers all responses without a limit',
       seed: 9,
       file: 'packages/sync-kit/src/run-assembler.ts',
-      find: '    if (this.bytes + all <= this.#budget) return { items, bytes: all };',
+      find: '    if (this.bytes + all <= this.#budgetBytes) return { items, bytes: all };',
       replace: '    if (this.bytes >= 0) return { items, bytes: all };',
       also: [
         {
@@ -35,7 +35,7 @@ export const CATCH_UP: readonly Bug[] = [
       'room-for-runs-not-given-back': {
         what: 'H20: Memory for entries that were read for a peer is not freed when the peer disconnects',
         file: 'packages/sync-kit/src/entries/entry-server.ts',
-        find: '    for (const { bytes } of state.kept) this.#bytes -= bytes;\n',
+        find: '    for (const { bytes } of state.kept) this.#replyBytes -= bytes;\n',
         replace: '',
       },
     },

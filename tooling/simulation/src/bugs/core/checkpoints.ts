@@ -17,9 +17,9 @@ export const CHECKPOINTS: readonly Bug[] = [
       what: 'H26: A marker is written while another one is open',
       seed: 4,
       file: 'packages/raft/src/checkpoints/agreement.ts',
-      find: '    return openMarker === null ? this.#proposeMarkerIfDue(now) : this.#decide(openMarker, term, now);',
+      find: '    return openMarker === null ? this.#proposeMarkerIfDue(now) : this.#decideOutcome(openMarker, term, now);',
       replace:
-        '    return openMarker === null || this.#checkpointsInLog().entries > 40 ? this.#proposeMarkerIfDue(now) : this.#decide(openMarker, term, now);',
+        '    return openMarker === null || this.#checkpointsInLog().entries > 40 ? this.#proposeMarkerIfDue(now) : this.#decideOutcome(openMarker, term, now);',
     },
   }),
   ...bugsFor(simulate, /^every replica applies the same commands:/, {
@@ -135,7 +135,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       'batch-reused-in-flight': {
         what: 'New chunks overwrite a batch that is being written',
         file: 'packages/raft/src/checkpoints/chunk-batches.ts',
-        find: '    [this.#filling, this.#spare] = [this.#spare, this.#filling];\n',
+        find: '    [this.#currentMemory, this.#previousMemory] = [this.#previousMemory, this.#currentMemory];\n',
         replace: '',
       },
     },
@@ -173,9 +173,9 @@ export const CHECKPOINTS: readonly Bug[] = [
       'own-root-is-right': {
         what: 'H40: A node treats its own root as agreed',
         file: 'packages/raft/src/checkpoints/checkpointer.ts',
-        find: '      this.#kept.agreed({ at, root: outcome.root });',
+        find: '      this.#keptCheckpoints.agreed({ at, root: outcome.root });',
         replace:
-          '      this.#kept.agreed({ at, root: isAnchor(this.#lastOwnCheckpoint, at) ? (this.#lastOwnCheckpoint?.root ?? outcome.root) : outcome.root });',
+          '      this.#keptCheckpoints.agreed({ at, root: isAnchorAt(this.#lastOwnCheckpoint, at) ? (this.#lastOwnCheckpoint?.root ?? outcome.root) : outcome.root });',
       },
     },
   ),
@@ -210,9 +210,9 @@ export const CHECKPOINTS: readonly Bug[] = [
       'asks-once-for-chunks': {
         what: 'H15: A node that fetches a checkpoint asks for offers only once',
         file: 'packages/snapshot-sync/src/chunk-fetcher.ts',
-        find: '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (!urgent) this.#rounds = 0;',
+        find: '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (!urgent) this.#askRounds = 0;',
         replace:
-          '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (this.#rounds > 0) return;',
+          '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (this.#askRounds > 0) return;',
       },
     },
   ),
@@ -247,13 +247,14 @@ export const CHECKPOINTS: readonly Bug[] = [
       'reported-once': {
         what: 'H46: A report is sent only once, even if it is lost or the leader changes',
         file: 'packages/raft/src/members/member-reports.ts',
-        find: '    if (leader !== this.#lastRecipient || term !== this.#term) this.#lastSent = null;\n',
+        find: '    if (leader !== this.#lastRecipient || term !== this.#sentTerm) this.#lastSent = null;\n',
         replace: '',
         also: [
           {
             file: 'packages/raft/src/members/member-reports.ts',
-            find: '    if (isSame(this.#lastSent, report) && (!lasts || now < this.#nextSendAt)) {\n      return lasts ? this.#nextSendAt - now : Number.POSITIVE_INFINITY;',
-            replace: '    if (isSame(this.#lastSent, report)) {\n      return Number.POSITIVE_INFINITY;',
+            find: '    if (isSameReport(this.#lastSent, report) && (!lasts || now < this.#nextSendAt)) {\n      return lasts ? this.#nextSendAt - now : Number.POSITIVE_INFINITY;',
+            replace:
+              '    if (isSameReport(this.#lastSent, report)) {\n      return Number.POSITIVE_INFINITY;',
           },
           {
             file: 'packages/raft/src/members/member-reports.ts',

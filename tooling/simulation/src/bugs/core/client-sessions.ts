@@ -15,8 +15,9 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       what: 'H7: A sequence number is accepted although lower ones are missing',
       seed: 15,
       file: 'packages/core/src/building-blocks/client-session/session-table.ts',
-      find: '  if (sequence === session.next) return NEXT;',
-      replace: '  if (sequence >= session.next) {\n    session.next = sequence;\n    return NEXT;\n  }',
+      find: '  if (sequence === session.next) return NEXT_VERDICT;',
+      replace:
+        '  if (sequence >= session.next) {\n    session.next = sequence;\n    return NEXT_VERDICT;\n  }',
     },
     'reply-of-another-number': {
       what: 'H7: The result of a command is stored under the next sequence number',
@@ -31,8 +32,8 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       what: 'H7: A sequence number that was already applied is applied again',
       seed: 9,
       file: 'packages/core/src/building-blocks/client-session/session-table.ts',
-      find: '  if (sequence === session.next) return NEXT;',
-      replace: '  if (sequence <= session.next) return NEXT;',
+      find: '  if (sequence === session.next) return NEXT_VERDICT;',
+      replace: '  if (sequence <= session.next) return NEXT_VERDICT;',
     },
     'sent-again-under-a-new-number': {
       what: 'H7: A command that may have arrived is resent under another sequence number',

@@ -188,9 +188,9 @@ export const ELECTIONS: readonly Bug[] = [
         also: [
           {
             file: 'packages/raft/src/bootstrap/bootstrap.ts',
-            find: '    if (this.#writing) return;\n    let genesisEntry',
+            find: '    if (this.#isWriting) return;\n    let genesisEntry',
             replace:
-              '    const { bootstrap } = this.#options;\n    if (this.#writing || (bootstrap && !this.#deps.connectedPeers().some(({ peer }) => peer.bootstrapping))) return;\n    let genesisEntry',
+              '    const { bootstrap } = this.#options;\n    if (this.#isWriting || (bootstrap && !this.#deps.connectedPeers().some(({ peer }) => peer.bootstrapping))) return;\n    let genesisEntry',
           },
         ],
       },

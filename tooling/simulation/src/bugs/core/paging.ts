@@ -13,7 +13,7 @@ export const PAGING: readonly Bug[] = [
     'view-without-lease': {
       what: 'A view does not lease its checkpoint',
       file: 'packages/core/src/host/paging/checkpoint-views.ts',
-      find: '    this.#lease(this.root);',
+      find: '    this.#takeLease(this.root);',
       replace: '',
     },
   }),

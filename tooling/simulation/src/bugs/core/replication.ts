@@ -60,7 +60,7 @@ export const REPLICATION: readonly Bug[] = [
         also: [
           {
             file: 'packages/raft/src/calls/proposals.ts',
-            find: '      (this.#forwarded.length > 0 && !hasCapacity(this.#backlog.capacity));',
+            find: '      (this.#forwardedBatches.length > 0 && !hasCapacity(this.#backlog.capacity));',
             replace: '      limits.maxPendingBytes < 0;',
           },
         ],

@@ -90,12 +90,9 @@ export const BUGS: readonly Bug[] = [
       what: 'H1: An append that matches the log truncates the entries after it',
       seed: 12,
       file: FOLLOWER,
-      find: '  else refuse(core, from, message.prev.index, join);\n',
-      replace: `  else refuse(core, from, message.prev.index, join);
-  const end = message.prev.index + message.entries.length;
-  const cuts = core.disk.staged.entries.length === 0 && end < core.log.last.index && end > core.commit;
-  if (cuts && end >= core.log.base.index) stageTruncation(core, (end + 1) as Index);
-`,
+      find: '  else rejectAppend(core, from, message.prev.index, join);\n',
+      replace:
+        '  else rejectAppend(core, from, message.prev.index, join);\n  const end = message.prev.index + message.entries.length;\n  const cuts = core.disk.staged.entries.length === 0 && end < core.log.last.index && end > core.commit;\n  if (cuts && end >= core.log.base.index) stageTruncation(core, (end + 1) as Index);\n',
       symptom: /no majority has on disk|leads term \d+ without/,
     },
     'match-outlives-its-leader': {

@@ -43,7 +43,7 @@ export const DATA_BUGS: readonly Bug[] = [
     'return-hangs': {
       what: 'The return() of a watch waits for the next change',
       file: ITERATOR,
-      find: '    this.close();\n    await this.#cleanup;',
+      find: '    this.close();\n    await this.#cleanupPromise;',
       replace: '    await this.#source?.return?.(undefined);\n    this.close();',
       symptom: /return\(\) of a watch/,
     },
@@ -111,7 +111,11 @@ export const DATA_BUGS: readonly Bug[] = [
       what: 'Other writes commit while a slow script runs, and its effects overwrite them',
       marks: { 'holds-log': 'null', 'fork-is-useless': 'false' },
       also: [
-        { file: 'packages/raft/src/engine/engine.ts', find: ' || isPast(core, input.position)', replace: '' },
+        {
+          file: 'packages/raft/src/engine/engine.ts',
+          find: ' || isStalePosition(core, input.position)',
+          replace: '',
+        },
         { file: 'packages/keyspace/src/machine/machine.ts', find: 'return MISPLACED_EFFECTS;', replace: ';' },
       ],
     },

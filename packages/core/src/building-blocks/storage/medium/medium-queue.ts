@@ -6,7 +6,7 @@ import type { LogChange, LogMedium } from './log-medium.ts';
 import { closedError, closeQuietly, storageErrorOf } from './medium-errors.ts';
 
 /** A submitted operation, which is already visible but not yet durable. */
-export interface Submitted {
+export interface SubmittedOperation {
   /** Empty if the operation only waits for earlier ones to complete. */
   readonly changes: readonly LogChange[];
   /** Rolls back the visible state if the operation fails. Later operations are rolled back first. */
@@ -21,7 +21,7 @@ interface QueuedCall {
 }
 
 /** The result of a call to the storage backend (medium). */
-interface Answer<T> {
+interface CallResult<T> {
   readonly error: SmaltiError | null;
   readonly value: T;
 }
@@ -36,19 +36,19 @@ const BATCH_BYTES = 8 * 1024 * 1024;
 export class MediumQueue {
   readonly medium: LogMedium;
   readonly #scheduler: Pick<Scheduler, 'endOfTurn'>;
-  #changes: Submitted[] = [];
+  #changes: SubmittedOperation[] = [];
   #calls: QueuedCall[] = [];
-  #working = false;
+  #isDraining = false;
   /** The error for all further calls once the medium has failed or been closed. The medium is not called after that. */
   #terminalError: SmaltiError | null = null;
-  #closing: Promise<void> | null = null;
+  #closePromise: Promise<void> | null = null;
 
   constructor(medium: LogMedium, scheduler: Pick<Scheduler, 'endOfTurn'>) {
     this.medium = medium;
     this.#scheduler = scheduler;
   }
 
-  submit(change: Submitted): void {
+  submit(change: SubmittedOperation): void {
     this.#changes.push(change);
     this.#wake();
   }
@@ -79,26 +79,26 @@ export class MediumQueue {
   close(done: StoreCallback): void {
     const close = (): void => {
       this.#terminalError ??= closedError(`the store at ${this.medium.location}`);
-      this.#closing ??= closeQuietly(this.medium);
-      void this.#closing.then(() => this.defer(() => done(null)));
+      this.#closePromise ??= closeQuietly(this.medium);
+      void this.#closePromise.then(() => this.defer(() => done(null)));
     };
     this.submit({ changes: [], done: close });
   }
 
   #wake(): void {
-    if (this.#working) return;
-    this.#working = true;
-    this.defer(() => void this.#work());
+    if (this.#isDraining) return;
+    this.#isDraining = true;
+    this.defer(() => void this.#drain());
   }
 
-  async #work(): Promise<void> {
+  async #drain(): Promise<void> {
     while (this.#calls.length + this.#changes.length > 0) {
       const questions = this.#calls.splice(0);
       const batch = this.#changes.splice(0, this.#batchSize());
       for (const question of questions) await this.#runQueuedCall(question);
       if (batch.length > 0) await this.#commit(batch);
     }
-    this.#working = false;
+    this.#isDraining = false;
   }
 
   async #runQueuedCall({ method, ask, done }: QueuedCall): Promise<void> {
@@ -106,7 +106,7 @@ export class MediumQueue {
     await this.#atEndOfTurn(() => done(error, value as never));
   }
 
-  async #commit(batch: readonly Submitted[]): Promise<void> {
+  async #commit(batch: readonly SubmittedOperation[]): Promise<void> {
     const changes = withoutSupersededStates(batch.flatMap((submitted) => submitted.changes));
     const { error } = await this.#call('commit', async () => {
       if (changes.length > 0) await this.medium.commit(changes);
@@ -119,7 +119,7 @@ export class MediumQueue {
     });
   }
 
-  async #call<T>(method: keyof LogMedium, call: () => Promise<T>): Promise<Answer<T>> {
+  async #call<T>(method: keyof LogMedium, call: () => Promise<T>): Promise<CallResult<T>> {
     let error = this.#terminalError;
     try {
       if (error === null) return { error, value: await call() };

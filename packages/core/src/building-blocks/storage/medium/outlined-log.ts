@@ -26,29 +26,29 @@ export class OutlinedLog extends LogIndex<Entry> {
   /** The total size of all frames. */
   bytes = 0;
   /** The frame size of each entry after the base. The array may extend beyond the last entry. */
-  #lengths: number[];
+  #frameSizes: number[];
   /** The entries of each change in flight, except entries that have since been truncated. */
   #inFlight: (readonly Entry[])[] = [];
 
   constructor(outline: LogOutline) {
-    super((entry) => (bringsConfiguration(entry) ? detached(entry) : null));
+    super((entry) => (bringsConfiguration(entry) ? copyEntry(entry) : null));
     this.take(outline);
     this.group = outline.group;
     this.hardState = outline.hardState;
-    this.#lengths = [...outline.lengths];
-    this.bytes = this.#bytesBetween(0, this.#lengths.length);
+    this.#frameSizes = [...outline.lengths];
+    this.bytes = this.#bytesBetween(0, this.#frameSizes.length);
   }
 
   /** Starts a change. Returns a function that rolls back this change and all later ones. */
   begin(): () => void {
     const { base, last, terms, configurations, hardState, bytes } = this;
-    const lengths = this.#lengths;
+    const lengths = this.#frameSizes;
     this.#inFlight.push([]);
     return () => {
       this.take({ base, last, terms, configurations });
       this.hardState = hardState;
       this.bytes = bytes;
-      this.#lengths = lengths;
+      this.#frameSizes = lengths;
       this.#inFlight = [];
     };
   }
@@ -73,7 +73,7 @@ export class OutlinedLog extends LogIndex<Entry> {
       this.#inFlight.splice(-1, 1, own);
       changes.push({ kind: 'append', group, entries: own });
     }
-    if (hardState !== undefined) changes.push(this.#keepHardState(hardState));
+    if (hardState !== undefined) changes.push(this.#setHardState(hardState));
     return changes;
   }
 
@@ -87,9 +87,9 @@ export class OutlinedLog extends LogIndex<Entry> {
   /** Resets the log as described for `GroupLog.resetTo`. */
   reset(cursor: Cursor, hardState: HardState, configuration: Entry | null): readonly LogChange[] {
     const from = offset(this.base.index, 1);
-    const isHere = this.rebase(cursor, configuration && detached(configuration));
+    const isHere = this.rebase(cursor, configuration && copyEntry(configuration));
     const dropped: readonly LogChange[] = isHere ? [] : [{ kind: 'truncate', group: this.group, from }];
-    return [...dropped, this.#baseChange(), this.#keepHardState(hardState)];
+    return [...dropped, this.#baseChange(), this.#setHardState(hardState)];
   }
 
   /** Selects the entries of a range, clamped to the log: as many as fit in `maxBytes`, but at least one if any exists. */
@@ -98,7 +98,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     const end = Math.min(last, this.last.index);
     let until = from - 1;
     for (let bytes = 0; until < end; until++) {
-      bytes += this.#lengths[until - this.base.index] ?? 0;
+      bytes += this.#frameSizes[until - this.base.index] ?? 0;
       if (until >= from && bytes > maxBytes) break;
     }
     const fresh = this.#inFlight.flat().filter(({ index }) => index >= from && index <= until);
@@ -109,7 +109,7 @@ export class OutlinedLog extends LogIndex<Entry> {
   override append(entries: readonly Entry[]): void {
     super.append(entries);
     for (const { index, frame } of entries) {
-      this.#lengths[index - this.base.index - 1] = frame.length;
+      this.#frameSizes[index - this.base.index - 1] = frame.length;
       this.bytes += frame.length;
     }
   }
@@ -117,7 +117,7 @@ export class OutlinedLog extends LogIndex<Entry> {
   override truncate(from: Index): void {
     const left = from - this.base.index - 1;
     this.bytes -= this.#bytesBetween(left, this.last.index - this.base.index);
-    this.#lengths = this.#lengths.slice(0, left);
+    this.#frameSizes = this.#frameSizes.slice(0, left);
     this.#inFlight = this.#inFlight.map((entries) => entries.filter(({ index }) => index < from));
     super.truncate(from);
   }
@@ -126,7 +126,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     const count = through - this.base.index;
     if (count <= 0) return;
     this.bytes -= this.#bytesBetween(0, count);
-    this.#lengths = this.#lengths.slice(count);
+    this.#frameSizes = this.#frameSizes.slice(count);
     super.prune(through);
   }
 
@@ -134,13 +134,13 @@ export class OutlinedLog extends LogIndex<Entry> {
     const isHere = super.rebase(cursor, inForce);
     if (!isHere) {
       this.bytes = 0;
-      this.#lengths = [];
+      this.#frameSizes = [];
       this.#inFlight = this.#inFlight.map(() => []);
     }
     return isHere;
   }
 
-  #keepHardState(hardState: HardState): LogChange {
+  #setHardState(hardState: HardState): LogChange {
     this.hardState = hardState;
     return { kind: 'hard-state', group: this.group, hardState };
   }
@@ -153,12 +153,12 @@ export class OutlinedLog extends LogIndex<Entry> {
 
   #bytesBetween(from: number, until: number): number {
     let bytes = 0;
-    for (let at = from; at < until; at++) bytes += this.#lengths[at] ?? 0;
+    for (let at = from; at < until; at++) bytes += this.#frameSizes[at] ?? 0;
     return bytes;
   }
 }
 
 /** Returns a copy of the entry that does not keep a large batch buffer alive. */
-function detached(entry: Entry): Entry {
+function copyEntry(entry: Entry): Entry {
   return { ...entry, frame: ownBytes(entry.frame) };
 }

@@ -71,12 +71,12 @@ class MediumStore implements LogStore {
   readonly record: NodeRecord;
   readonly #queue: MediumQueue;
   readonly #logs: Map<GroupId, OutlinedLog>;
-  readonly #open = new Set<GroupId>();
+  readonly #openGroups = new Set<GroupId>();
 
   constructor(line: MediumQueue, { identity, record, logs }: KeptLogs, plugin: StoreOver['plugin']) {
     this.descriptor = { ...plugin, contract: 'log-store', contractVersion: CONTRACTS['log-store'] };
     this.identity = identity;
-    this.record = recordIn(line, record);
+    this.record = createNodeRecord(line, record);
     this.#queue = line;
     this.#logs = new Map(logs.map((outline) => [outline.group, new OutlinedLog(outline)]));
   }
@@ -86,16 +86,17 @@ class MediumStore implements LogStore {
   }
 
   openGroup(group: GroupId, done: StoreCallback<GroupLog>): void {
-    invariant(!this.#open.has(group), `the log of group ${group} is open at most once`);
-    this.#open.add(group);
+    invariant(!this.#openGroups.has(group), `the log of group ${group} is open at most once`);
+    this.#openGroups.add(group);
     const known = this.#logs.get(group);
     const head = { group, base: ORIGIN, configuration: null };
     const log = known ?? new OutlinedLog(outlineOf({ ...head, hardState: NO_HARD_STATE }, []));
     const changes: readonly LogChange[] = known ? [] : [{ kind: 'base', ...head }];
     const onWritten: StoreCallback = (error) => {
       if (error === null) this.#logs.set(group, log);
-      else this.#open.delete(group);
-      const opened = error === null ? new MediumLog(log, this.#queue, () => this.#open.delete(group)) : null;
+      else this.#openGroups.delete(group);
+      const opened =
+        error === null ? new MediumLog(log, this.#queue, () => this.#openGroups.delete(group)) : null;
       // The log is null on an error, which the callback's type cannot express.
       done(error, opened as GroupLog);
     };
@@ -110,7 +111,7 @@ class MediumStore implements LogStore {
   }
 }
 
-function recordIn(line: MediumQueue, kept: Uint8Array): NodeRecord {
+function createNodeRecord(line: MediumQueue, kept: Uint8Array): NodeRecord {
   let record = kept;
   return {
     get bytes() {

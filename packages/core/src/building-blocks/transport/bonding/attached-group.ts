@@ -18,7 +18,7 @@ export class AttachedGroup implements TransportGroup {
   readonly credentials: BondCredentials;
   readonly table: BondTable;
   readonly line: BondEventQueue;
-  readonly #board: Switchboard;
+  readonly #switchboard: Switchboard;
   readonly #dials = new Map<string, Dial>();
   #closed = false;
 
@@ -26,7 +26,7 @@ export class AttachedGroup implements TransportGroup {
     // Report invalid credentials to the caller now, instead of failing every handshake later.
     keysOf(credentials);
     groupsOf(credentials);
-    this.#board = board;
+    this.#switchboard = board;
     this.credentials = credentials;
     this.table = new BondTable(board.parts.clock, board.parts.limits.probeMs);
     this.line = new BondEventQueue(board.parts.scheduler, events);
@@ -45,21 +45,21 @@ export class AttachedGroup implements TransportGroup {
   }
 
   dial(address: string, { mayBeAbsent = false } = {}): void {
-    this.#board.refusals.allowAbsence(this, address, mayBeAbsent);
+    this.#switchboard.refusals.allowAbsence(this, address, mayBeAbsent);
     if (this.#closed || this.#dials.has(address)) return;
-    const { clock, random, limits } = this.#board.parts;
-    const attempt = (dial: Dial): void => this.#board.open(this, dial);
-    const reached = (): void => this.#board.refusals.reached(this, address);
+    const { clock, random, limits } = this.#switchboard.parts;
+    const attempt = (dial: Dial): void => this.#switchboard.open(this, dial);
+    const reached = (): void => this.#switchboard.refusals.reached(this, address);
     const dial = new Dial({ address, clock, random, limits, attempt, reached });
     this.#dials.set(address, dial);
     // Defer the dial, so that a transport that fails immediately cannot report the failure from inside this call.
-    this.#board.parts.scheduler.endOfTurn(() => dial.start());
+    this.#switchboard.parts.scheduler.endOfTurn(() => dial.start());
   }
 
   undial(address: string): void {
     this.#dials.get(address)?.stop();
     this.#dials.delete(address);
-    this.#board.refusals.allowAbsence(this, address, false);
+    this.#switchboard.refusals.allowAbsence(this, address, false);
   }
 
   readonly nodeAt?: (address: string) => MemberKey | null = (address) => {
@@ -75,7 +75,7 @@ export class AttachedGroup implements TransportGroup {
     this.#dials.clear();
     for (const bond of [...this.table.bonds])
       bond.close('DEPARTED', 'the node is leaving the group or shutting down');
-    this.#board.left(this);
+    this.#switchboard.left(this);
   }
 
   /** Registers a bond after a successful handshake. */

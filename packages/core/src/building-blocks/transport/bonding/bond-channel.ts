@@ -5,7 +5,7 @@ import type { HandshakeResult } from '../handshake/opener.ts';
 import type { BondLimits } from './limits.ts';
 import type { LinkPulses } from './link-pulses.ts';
 import type { Pulse } from './pulse.ts';
-import { RecordKind, recordHead } from './record.ts';
+import { encodeHead, RecordKind } from './record.ts';
 
 /** The operations that a bond needs from its link session. */
 export interface ChannelHost {
@@ -61,7 +61,7 @@ export class BondChannel implements Bond {
     // The side that accepted the bond must not send bulk data yet. Lanes are not ordered relative to each other, so its bulk data could
     // overtake the last handshake message.
     this.#bulkReady = openedHere;
-    this.#frameHeader = recordHead(RecordKind.data, channel);
+    this.#frameHeader = encodeHead(RecordKind.data, channel);
   }
 
   get alive(): boolean {

@@ -8,51 +8,51 @@ import type { Scheduler } from '../../../ports/clock.ts';
  */
 export class BondEventQueue {
   readonly #scheduler: Scheduler;
-  readonly #events: BondEvents;
-  #waiting: (() => void)[] = [];
-  #scheduled = false;
+  readonly #handlers: BondEvents;
+  #queuedEvents: (() => void)[] = [];
+  #isScheduled = false;
   #isDraining = false;
   #isClosed = false;
 
   constructor(scheduler: Scheduler, events: BondEvents) {
     this.#scheduler = scheduler;
-    this.#events = events;
+    this.#handlers = events;
   }
 
   bonded(bond: Bond): void {
-    this.#post(() => this.#events.bonded(bond));
+    this.#post(() => this.#handlers.bonded(bond));
   }
 
   unbonded(bond: Bond, reason: Refusal): void {
-    this.#post(() => this.#events.unbonded(bond, reason));
+    this.#post(() => this.#handlers.unbonded(bond, reason));
   }
 
   refused(refusal: Refusal): void {
-    this.#post(() => this.#events.refused(refusal));
+    this.#post(() => this.#handlers.refused(refusal));
   }
 
   writable(bond: Bond, lane: Lane): void {
-    this.#post(() => this.#events.writable(bond, lane));
+    this.#post(() => this.#handlers.writable(bond, lane));
   }
 
   /** It is optional because the released types of `Switchboard` expose this class. */
   arriving?(bond: Bond, lane: Lane): void {
-    this.#post(() => this.#events.arriving?.(bond, lane));
+    this.#post(() => this.#handlers.arriving?.(bond, lane));
   }
 
   objected(bond: Bond): void {
-    this.#post(() => this.#events.objected?.(bond));
+    this.#post(() => this.#handlers.objected?.(bond));
   }
 
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
     if (this.#isClosed) return;
-    if (this.#isDraining || this.#waiting.length > 0) {
-      this.#post(() => this.#events.message(bond, lane, bytes));
+    if (this.#isDraining || this.#queuedEvents.length > 0) {
+      this.#post(() => this.#handlers.message(bond, lane, bytes));
       return;
     }
     this.#isDraining = true;
     try {
-      this.#events.message(bond, lane, bytes);
+      this.#handlers.message(bond, lane, bytes);
     } finally {
       this.#isDraining = false;
     }
@@ -61,14 +61,14 @@ export class BondEventQueue {
   /** Drops queued events and delivers no more. */
   stop(): void {
     this.#isClosed = true;
-    this.#waiting = [];
+    this.#queuedEvents = [];
   }
 
   #post(event: () => void): void {
     if (this.#isClosed) return;
-    this.#waiting.push(event);
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+    this.#queuedEvents.push(event);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#scheduler.endOfTurn(() => this.#drain());
   }
 
@@ -76,16 +76,16 @@ export class BondEventQueue {
     // Events posted by a handler go to the end of the queue, so they stay in order and handlers never nest.
     let next = 0;
     try {
-      while (next < this.#waiting.length) {
+      while (next < this.#queuedEvents.length) {
         this.#isDraining = true;
-        this.#waiting[next++]?.();
+        this.#queuedEvents[next++]?.();
       }
     } finally {
       this.#isDraining = false;
       // If a handler threw, deliver the remaining events later.
-      this.#waiting = this.#waiting.slice(next);
-      this.#scheduled = this.#waiting.length > 0;
-      if (this.#scheduled) this.#scheduler.endOfTurn(() => this.#drain());
+      this.#queuedEvents = this.#queuedEvents.slice(next);
+      this.#isScheduled = this.#queuedEvents.length > 0;
+      if (this.#isScheduled) this.#scheduler.endOfTurn(() => this.#drain());
     }
   }
 }

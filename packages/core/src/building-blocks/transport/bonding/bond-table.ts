@@ -23,7 +23,7 @@ interface PendingHandshake {
   contested: boolean;
 }
 
-const NO_BOND = new Uint8Array(BOND_ID_BYTES);
+const NO_BOND_ID = new Uint8Array(BOND_ID_BYTES);
 const MAX_REMEMBERED = 1024;
 /**
  * The maximum number of duplicate processes that are tracked per bond. A duplicate is a process that claims the identity of the bond's
@@ -61,7 +61,7 @@ export class BondTable {
   readonly #duplicates = new WeakMap<BondChannel, Map<BootNonce, () => boolean>>();
   readonly #clock: Clock;
   readonly #priorityMs: number;
-  #list: readonly BondChannel[] = [];
+  #bondList: readonly BondChannel[] = [];
 
   /** @param priorityMs how long an outgoing handshake (attempt) may block other handshakes with the same peer. */
   constructor(clock: Clock, priorityMs: number) {
@@ -71,7 +71,7 @@ export class BondTable {
 
   /** The bonds, oldest first. */
   get bonds(): readonly BondChannel[] {
-    return this.#list;
+    return this.#bondList;
   }
 
   get(key: MemberKey): BondChannel | undefined {
@@ -110,7 +110,7 @@ export class BondTable {
     }
     this.#attempts.get(key)?.attempt.abandon();
     this.#attempts.set(key, { attempt, since: this.#clock.now(), contested: false });
-    return this.#endedBondIds.get(key) ?? NO_BOND;
+    return this.#endedBondIds.get(key) ?? NO_BOND_ID;
   }
 
   /** Removes an outgoing handshake that has finished, with or without a bond. */
@@ -153,7 +153,7 @@ export class BondTable {
     this.#attempts.delete(key);
     this.#bonds.delete(key);
     this.#bonds.set(key, bond);
-    this.#list = [...this.#bonds.values()];
+    this.#bondList = [...this.#bonds.values()];
     return replaced;
   }
 
@@ -166,7 +166,7 @@ export class BondTable {
       this.#endedBondIds.delete(this.#endedBondIds.keys().next().value as MemberKey);
     if (this.#bonds.get(key) !== bond) return;
     this.#bonds.delete(key);
-    this.#list = [...this.#bonds.values()];
+    this.#bondList = [...this.#bonds.values()];
   }
 
   /**

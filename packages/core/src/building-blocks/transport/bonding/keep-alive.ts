@@ -17,8 +17,8 @@ export class KeepAlive {
   readonly #limits: BondLimits;
   readonly #link: MonitoredLink;
   #timer: Timer | null = null;
-  #probe: Timer | null = null;
-  #received = 0;
+  #probeTimer: Timer | null = null;
+  #receivedBytes = 0;
   #lastReceivedAt = 0;
   #tickedAt = 0;
   #isFrameArriving = false;
@@ -37,11 +37,11 @@ export class KeepAlive {
 
   /** Pings the peer, and declares the link dead unless something arrives within `probeMs`. */
   probe(): void {
-    if (this.#probe || this.#limits.pingMs <= 0) return;
+    if (this.#probeTimer || this.#limits.pingMs <= 0) return;
     const before = this.#link.received();
     this.#link.ping();
-    this.#probe = this.#clock.setTimer(this.#limits.probeMs, () => {
-      this.#probe = null;
+    this.#probeTimer = this.#clock.setTimer(this.#limits.probeMs, () => {
+      this.#probeTimer = null;
       if (this.#link.received() === before) this.#link.dead(this.#limits.probeMs);
     });
   }
@@ -53,8 +53,8 @@ export class KeepAlive {
 
   stop(): void {
     this.#timer?.cancel();
-    this.#probe?.cancel();
-    this.#timer = this.#probe = null;
+    this.#probeTimer?.cancel();
+    this.#timer = this.#probeTimer = null;
   }
 
   #schedule(): void {
@@ -65,8 +65,9 @@ export class KeepAlive {
     const now = this.#clock.now();
     const received = this.#link.received();
     // A late tick means that this process was paused, which says nothing about the peer.
-    if (received !== this.#received || now - this.#tickedAt > this.#limits.pingMs) this.#lastReceivedAt = now;
-    this.#received = received;
+    if (received !== this.#receivedBytes || now - this.#tickedAt > this.#limits.pingMs)
+      this.#lastReceivedAt = now;
+    this.#receivedBytes = received;
     this.#tickedAt = now;
     const silent = now - this.#lastReceivedAt;
     if (silent >= this.#limits.deadMs) {

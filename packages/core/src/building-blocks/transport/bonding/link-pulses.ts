@@ -29,7 +29,7 @@ export interface PulseHost {
 export class LinkPulses {
   readonly #clock: Clock;
   readonly #host: PulseHost;
-  readonly #active = new Map<number, Pulse>();
+  readonly #activePulses = new Map<number, Pulse>();
   #timer: Timer | null = null;
   #everyMs = Number.POSITIVE_INFINITY;
   #lastSequence = 0;
@@ -41,7 +41,7 @@ export class LinkPulses {
 
   /** Creates the coalesced heartbeat state (`Pulse`) of a new bond. */
   of(channel: number): Pulse {
-    return new Pulse((pulse, everyMs) => this.#begin(channel, pulse, everyMs));
+    return new Pulse((pulse, everyMs) => this.#activate(channel, pulse, everyMs));
   }
 
   /** Handles a pulse from the peer. @throws DecodeError if it is malformed. */
@@ -68,7 +68,7 @@ export class LinkPulses {
       throw new DecodeError('a reply to a keepalive that was not sent', 1);
     const objections = new Set(readChannels(reader, this.#host.maxChannels));
     const now = this.#clock.now();
-    for (const [channel, pulse] of this.#active) {
+    for (const [channel, pulse] of this.#activePulses) {
       if (pulse.firstNamed === 0 || pulse.firstNamed > sequence) continue;
       if (!objections.has(channel)) {
         pulse.answeredAt = now;
@@ -81,29 +81,29 @@ export class LinkPulses {
 
   /** Stops listing a bond in outgoing pulses, because it has ended. */
   ended(channel: number): void {
-    this.#active.delete(channel);
+    this.#activePulses.delete(channel);
   }
 
   stop(): void {
     this.#timer?.cancel();
     this.#timer = null;
-    this.#active.clear();
+    this.#activePulses.clear();
   }
 
-  #begin(channel: number, pulse: Pulse, everyMs: number): void {
+  #activate(channel: number, pulse: Pulse, everyMs: number): void {
     if (this.#host.find(channel) !== pulse) return;
-    this.#active.set(channel, pulse);
+    this.#activePulses.set(channel, pulse);
     if (this.#timer !== null && everyMs >= this.#everyMs) return;
     this.#timer?.cancel();
     this.#everyMs = everyMs;
-    this.#arm();
+    this.#armTimer();
   }
 
   /**
    * Schedules the next pulse (coalesced heartbeat) at a multiple of the interval, so that all links and quiescent groups of a process
    * wake up together. Waking up costs more than the work itself.
    */
-  #arm(): void {
+  #armTimer(): void {
     const every = this.#everyMs;
     const left = every - (this.#clock.now() % every);
     // If the timer fired slightly early, do not send another pulse right away.
@@ -116,7 +116,7 @@ export class LinkPulses {
     const now = this.#clock.now();
     const sequence = this.#lastSequence + 1;
     const named: number[] = [];
-    for (const [channel, pulse] of this.#active) {
+    for (const [channel, pulse] of this.#activePulses) {
       if (now >= pulse.beatUntil) {
         this.#forget(channel, pulse);
         continue;
@@ -127,11 +127,11 @@ export class LinkPulses {
     if (named.length === 0) return;
     this.#lastSequence = sequence;
     this.#host.pulse(encode(sequence, named));
-    this.#arm();
+    this.#armTimer();
   }
 
   #forget(channel: number, pulse: Pulse): void {
-    this.#active.delete(channel);
+    this.#activePulses.delete(channel);
     pulse.still();
   }
 }

@@ -13,18 +13,18 @@ import { HandshakeChannel } from './handshake-channel.ts';
 import { KeepAlive } from './keep-alive.ts';
 import type { BondLimits } from './limits.ts';
 import { LinkPulses } from './link-pulses.ts';
-import { MAX_HEAD_BYTES, RecordKind, readRecord, recordHead } from './record.ts';
+import { encodeHead, MAX_HEAD_BYTES, RecordKind, readRecord } from './record.ts';
 import type { Switchboard } from './switchboard.ts';
 
 /** An unauthenticated peer's link is closed after this many failed handshakes. */
 const MAX_FAILURES_BEFORE_AUTH = 8;
 /** Pings go unanswered while this many bytes are queued, so that a peer that pings without reading cannot exhaust memory. */
 const MAX_WAITING_FOR_PONG = 64 * 1024;
-const NOTHING = new Uint8Array(0);
-const PING = recordHead(RecordKind.ping, 0);
-const PONG = recordHead(RecordKind.pong, 0);
-const PULSE = recordHead(RecordKind.pulse, 0);
-const PULSE_ANSWER = recordHead(RecordKind.pulseAnswer, 0);
+const EMPTY_BODY = new Uint8Array(0);
+const PING = encodeHead(RecordKind.ping, 0);
+const PONG = encodeHead(RecordKind.pong, 0);
+const PULSE = encodeHead(RecordKind.pulse, 0);
+const PULSE_ANSWER = encodeHead(RecordKind.pulseAnswer, 0);
 /** A frame that takes this long to arrive is reported to the bonds, and then again at this interval. */
 const SLOW_FRAME_MS = 50;
 
@@ -33,14 +33,14 @@ export class LinkSession implements LinkEvents, ChannelHost {
   readonly board: Switchboard;
   readonly address: string;
   readonly pulses: LinkPulses;
-  readonly #dialled: boolean;
+  readonly #isOutgoing: boolean;
   readonly #keepAlive: KeepAlive;
   readonly #channels = new Map<number, HandshakeChannel | { bond: BondChannel; group: AttachedGroup }>();
   /**
    * The bonds under backpressure. They are tracked separately to avoid scanning all bonds: a link drains after nearly every write, and
    * may have thousands of bonds.
    */
-  readonly #backpressured = new Set<BondChannel>();
+  readonly #backpressuredBonds = new Set<BondChannel>();
   /** When each lane's incomplete frame began to arrive or was last reported. Null between frames. */
   readonly #arrivingSince: Record<Lane, number | null> = { control: null, bulk: null };
   #link: Link | null = null;
@@ -48,18 +48,18 @@ export class LinkSession implements LinkEvents, ChannelHost {
   #hasLinkFailed = false;
   #phase: 'connecting' | 'open' | 'ending' | 'closed' = 'connecting';
   #isAuthenticated = false;
-  #failures = 0;
+  #failuresBeforeAuth = 0;
   #lastChannel = 0;
-  #pings = 0;
-  #pongs = 0;
+  #pingsSent = 0;
+  #pongsReceived = 0;
   #awaitingPong: { group: AttachedGroup; dial: Dial }[] = [];
   /** The timeout for the link to connect, to authenticate, or to get a new bond after losing its last bond. */
-  #deadline: Timer | null = null;
+  #deadlineTimer: Timer | null = null;
 
   constructor(board: Switchboard, address: string, dialled: boolean) {
     this.board = board;
     this.address = address;
-    this.#dialled = dialled;
+    this.#isOutgoing = dialled;
     this.#keepAlive = new KeepAlive(board.parts.clock, board.parts.limits, {
       received: () => this.link.received(),
       ping: () => this.#ping(),
@@ -91,8 +91,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
   }
 
   #ping(): void {
-    this.#pings += 1;
-    this.link.send('control', PING, NOTHING);
+    this.#pingsSent += 1;
+    this.link.send('control', PING, EMPTY_BODY);
   }
 
   #bondOn(channel: number): { bond: BondChannel; group: AttachedGroup } | undefined {
@@ -111,7 +111,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   }
 
   /** Reports a method of the link that has thrown, and ends the link, which may have lost a frame. */
-  #linkFailed(method: string, error: unknown): void {
+  #onLinkFailed(method: string, error: unknown): void {
     const { logger, scheduler } = this.board.parts;
     const detail = `link.${method} of the transport failed: ${messageOf(error)}`;
     if (!this.#hasLinkFailed)
@@ -136,10 +136,10 @@ export class LinkSession implements LinkEvents, ChannelHost {
   begin(link: Link): void {
     this.#unguardedLink = link;
     this.#link = guardedLink(link, this.board.parts.random, (method, error) =>
-      this.#linkFailed(method, error),
+      this.#onLinkFailed(method, error),
     );
     this.#armDeadline();
-    if (!this.#dialled) {
+    if (!this.#isOutgoing) {
       this.#phase = 'open';
       this.#keepAlive.start();
     }
@@ -188,28 +188,28 @@ export class LinkSession implements LinkEvents, ChannelHost {
       if (!(error instanceof DecodeError)) throw error;
       const code = this.#isAuthenticated ? 'BAD_MESSAGE' : 'BAD_HANDSHAKE';
       const detail = `malformed frame on the link: ${error.message}: check that both nodes run compatible releases, and that no proxy modifies the traffic`;
-      if (!this.#isAuthenticated && !this.#dialled) this.board.turnedAway(code, detail, this.address);
+      if (!this.#isAuthenticated && !this.#isOutgoing) this.board.turnedAway(code, detail, this.address);
       this.end(code, detail);
     }
   }
 
   drained(lane: Lane): void {
-    for (const bond of this.#backpressured) {
+    for (const bond of this.#backpressuredBonds) {
       const drained = bond.drained(lane);
-      if (!bond.waits) this.#backpressured.delete(bond);
+      if (!bond.waits) this.#backpressuredBonds.delete(bond);
       if (drained) this.#bondOn(bond.channel)?.group.line.writable(bond, lane);
     }
   }
 
   refused(bond: BondChannel): void {
-    this.#backpressured.add(bond);
+    this.#backpressuredBonds.add(bond);
   }
 
   closed(code: Refusal['code'], detail: string): void {
     if (this.#phase === 'closed') return;
     const isUnreported =
       !this.#isAuthenticated &&
-      !this.#dialled &&
+      !this.#isOutgoing &&
       this.#channels.size === 0 &&
       code !== 'DEPARTED' &&
       this.#phase === 'open';
@@ -224,11 +224,11 @@ export class LinkSession implements LinkEvents, ChannelHost {
   }
 
   ask(): () => boolean {
-    const before = this.#pings;
+    const before = this.#pingsSent;
     this.#ping();
     // A pong does not identify its ping, but each ping gets at most one pong. So once the pongs outnumber the pings sent before this
     // call, the peer has answered a ping sent since.
-    return () => this.#pongs > before;
+    return () => this.#pongsReceived > before;
   }
 
   /** Ends the link and its bonds, and notifies the peer. */
@@ -245,7 +245,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#phase = 'closed';
     this.#keepAlive.stop();
     this.pulses.stop();
-    this.#deadline?.cancel();
+    this.#deadlineTimer?.cancel();
     for (const channel of this.#channels.values()) {
       if ('bond' in channel) channel.bond.retire();
       else channel.cancel();
@@ -261,13 +261,17 @@ export class LinkSession implements LinkEvents, ChannelHost {
 
   /** Sends a frame on the control lane. */
   send(kind: number, channel: number, body: Uint8Array): void {
-    if (this.#phase === 'open') this.link.send('control', recordHead(kind, channel), body);
+    if (this.#phase === 'open') this.link.send('control', encodeHead(kind, channel), body);
   }
 
   /** Called when a handshake has ended without a bond. */
   failed(channel: HandshakeChannel): void {
     this.#channels.delete(channel.channel);
-    if (!this.#isAuthenticated && !this.#dialled && ++this.#failures >= MAX_FAILURES_BEFORE_AUTH) {
+    if (
+      !this.#isAuthenticated &&
+      !this.#isOutgoing &&
+      ++this.#failuresBeforeAuth >= MAX_FAILURES_BEFORE_AUTH
+    ) {
       this.end('TOO_MANY', 'too many handshakes failed on one connection');
     }
     this.#handleIdle();
@@ -277,10 +281,10 @@ export class LinkSession implements LinkEvents, ChannelHost {
   succeeded(channel: HandshakeChannel, bond: BondChannel, group: AttachedGroup, secret: Uint8Array): void {
     this.#channels.set(channel.channel, { bond, group });
     this.#isAuthenticated = true;
-    this.#deadline?.cancel();
-    this.#deadline = null;
+    this.#deadlineTimer?.cancel();
+    this.#deadlineTimer = null;
     this.link.proven(channel.channel, secret);
-    if (bond.openedHere) this.send(RecordKind.ready, bond.channel, NOTHING);
+    if (bond.openedHere) this.send(RecordKind.ready, bond.channel, EMPTY_BODY);
     group.bonded(bond);
   }
 
@@ -296,11 +300,11 @@ export class LinkSession implements LinkEvents, ChannelHost {
     if (lane === 'bulk' && kind !== RecordKind.data)
       throw new DecodeError('a control frame on the bulk lane', 0);
     if (kind === RecordKind.ping) {
-      if (this.link.queued('control') < MAX_WAITING_FOR_PONG) this.link.send('control', PONG, NOTHING);
+      if (this.link.queued('control') < MAX_WAITING_FOR_PONG) this.link.send('control', PONG, EMPTY_BODY);
       return;
     }
     if (kind === RecordKind.pong) {
-      this.#pongs += 1;
+      this.#pongsReceived += 1;
       return;
     }
     if (this.#isAuthenticated && (kind === RecordKind.pulse || kind === RecordKind.pulseAnswer)) {
@@ -318,7 +322,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   #handleUnknownChannel(kind: number, number: number, body: Uint8Array): void {
     // Ignore frames that were in flight when their channel ended.
     if (number <= this.#lastChannel) return;
-    if (this.#dialled || kind !== RecordKind.handshake)
+    if (this.#isOutgoing || kind !== RecordKind.handshake)
       throw new DecodeError(`a frame for channel ${number}, which does not exist`, 0);
     this.#lastChannel = number;
     // A peer that sends handshakes without reading must not fill memory with refusals. A peer that is merely slow will retry.
@@ -364,7 +368,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   #dropAll(code: Refusal['code'], detail: string): void {
     this.#keepAlive.stop();
     this.pulses.stop();
-    this.#deadline?.cancel();
+    this.#deadlineTimer?.cancel();
     for (const channel of [...this.#channels.values()]) {
       if ('bond' in channel) this.#removeBond(channel.bond, code, detail);
       else channel.lost(code, detail);
@@ -379,8 +383,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
   /** Handles a link without channels. The dialling side closes it, and the accepting side waits a while for another handshake. */
   #handleIdle(): void {
     if (this.#phase !== 'open' || this.#channels.size > 0) return;
-    if (!this.#dialled) {
-      if (this.#deadline === null) this.#armDeadline();
+    if (!this.#isOutgoing) {
+      if (this.#deadlineTimer === null) this.#armDeadline();
       return;
     }
     this.board.parts.scheduler.endOfTurn(() => {
@@ -389,16 +393,16 @@ export class LinkSession implements LinkEvents, ChannelHost {
   }
 
   #armDeadline(): void {
-    this.#deadline?.cancel();
+    this.#deadlineTimer?.cancel();
     const { handshakeMs } = this.limits;
-    this.#deadline = this.board.parts.clock.setTimer(handshakeMs, () => {
-      this.#deadline = null;
+    this.#deadlineTimer = this.board.parts.clock.setTimer(handshakeMs, () => {
+      this.#deadlineTimer = null;
       if (this.#phase === 'connecting')
         this.end(
           'HANDSHAKE_TIMEOUT',
           `${this.address} did not respond within ${handshakeMs} ms: check the address, and any firewall or proxy in between`,
         );
-      else if (!this.#isAuthenticated && !this.#dialled) this.#onDeadline(handshakeMs);
+      else if (!this.#isAuthenticated && !this.#isOutgoing) this.#onDeadline(handshakeMs);
       else if (this.#channels.size === 0) this.end('DEPARTED', 'the link is idle');
     });
   }

@@ -13,16 +13,16 @@ export class Pulse implements BondPulse {
   firstNamed = 0;
   /** Incoming pulses (coalesced heartbeats) that list this bond are confirmed until this time. */
   confirmUntil = Number.NEGATIVE_INFINITY;
-  readonly #begin: (pulse: Pulse, everyMs: number) => void;
+  readonly #onBegin: (pulse: Pulse, everyMs: number) => void;
 
   /** @param begin makes the link send pulses that list this bond. */
   constructor(begin: (pulse: Pulse, everyMs: number) => void) {
-    this.#begin = begin;
+    this.#onBegin = begin;
   }
 
   beat(everyMs: number, untilMs: number): void {
     this.beatUntil = untilMs;
-    this.#begin(this, everyMs);
+    this.#onBegin(this, everyMs);
   }
 
   still(): void {

@@ -32,7 +32,7 @@ export const RecordKind = Object.freeze({
 export const MAX_HEAD_BYTES = 9;
 
 /** Encodes a frame header. */
-export function recordHead(kind: number, channel: number): Uint8Array {
+export function encodeHead(kind: number, channel: number): Uint8Array {
   return new ByteWriter(MAX_HEAD_BYTES).u8(kind).varint(channel).finish();
 }
 

@@ -30,11 +30,11 @@ export class RefusalReporter {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #groups: Iterable<AttachedGroup>;
-  #tokens = MAX_BURST_WARNINGS;
-  #filledAt: number;
-  #suppressed = 0;
+  #warningTokens = MAX_BURST_WARNINGS;
+  #tokensRefilledAt: number;
+  #suppressedCount = 0;
   readonly #failedDials = new Map<string, FailedDials>();
-  readonly #mayBeAbsent = new WeakMap<AttachedGroup, Set<string>>();
+  readonly #optionalAddresses = new WeakMap<AttachedGroup, Set<string>>();
   /** When each reason for refusing an incoming connection was last logged as a warning. */
   readonly #warnedAt = new Map<string, number>();
 
@@ -42,22 +42,22 @@ export class RefusalReporter {
     this.#clock = clock;
     this.#logger = logger;
     this.#groups = groups;
-    this.#filledAt = clock.now();
+    this.#tokensRefilledAt = clock.now();
   }
 
   /** Reports an incoming handshake that either side refused. If `group` is null, the target is unknown and all groups are notified. */
   came(group: AttachedGroup | null, refusal: Refusal): void {
     const now = this.#clock.now();
-    this.#tokens = Math.min(
+    this.#warningTokens = Math.min(
       MAX_BURST_WARNINGS,
-      this.#tokens + ((now - this.#filledAt) / 1000) * WARNINGS_PER_SECOND,
+      this.#warningTokens + ((now - this.#tokensRefilledAt) / 1000) * WARNINGS_PER_SECOND,
     );
-    this.#filledAt = now;
-    if (this.#tokens < 1) {
-      this.#suppressed += 1;
+    this.#tokensRefilledAt = now;
+    if (this.#warningTokens < 1) {
+      this.#suppressedCount += 1;
       return;
     }
-    this.#tokens -= 1;
+    this.#warningTokens -= 1;
     this.#log(refusal, now);
     for (const each of group ? [group] : this.#groups) each.line.refused(refusal);
   }
@@ -72,8 +72,8 @@ export class RefusalReporter {
       this.#logger.debug('refused an incoming connection again', { ...refusal });
       return;
     }
-    const more = this.#suppressed > 0 ? { untold: this.#suppressed } : {};
-    this.#suppressed = 0;
+    const more = this.#suppressedCount > 0 ? { untold: this.#suppressedCount } : {};
+    this.#suppressedCount = 0;
     this.#logger.warn('refused an incoming connection', { ...refusal, ...more });
     if (this.#warnedAt.size >= 1024) this.#warnedAt.clear();
     this.#warnedAt.set(reason, now);
@@ -81,10 +81,10 @@ export class RefusalReporter {
 
   /** Sets whether the node at `address` is expected to be offline at times. If so, a failure to reach it is never logged as a warning. */
   allowAbsence(group: AttachedGroup, address: string, isAllowed: boolean): void {
-    const addresses = this.#mayBeAbsent.get(group) ?? new Set<string>();
+    const addresses = this.#optionalAddresses.get(group) ?? new Set<string>();
     if (isAllowed) addresses.add(address);
     else addresses.delete(address);
-    this.#mayBeAbsent.set(group, addresses);
+    this.#optionalAddresses.set(group, addresses);
   }
 
   /** Records that the peer at `address` has connected, so that its next absence gets a new grace period. */
@@ -99,7 +99,7 @@ export class RefusalReporter {
     const before = this.#failedDials.get(key);
     const since = before?.since ?? now;
     const isExcused =
-      now < since + UNREACHABLE_GRACE_MS || this.#mayBeAbsent.get(group)?.has(refusal.address);
+      now < since + UNREACHABLE_GRACE_MS || this.#optionalAddresses.get(group)?.has(refusal.address);
     // A timeout also counts as absence. If the host or container at an address is gone, a dial times out instead of being refused.
     const isAbsent = isAbsence(refusal) || refusal.code === 'HANDSHAKE_TIMEOUT';
     const level = isAbsent && isExcused ? 'info' : 'warn';

@@ -36,7 +36,7 @@ export class Switchboard {
   readonly refusals: RefusalReporter;
   readonly #groups = new Set<AttachedGroup>();
   readonly #sessions = new Set<LinkSession>();
-  readonly #dialled = new Map<string, LinkSession>();
+  readonly #outgoingSessions = new Map<string, LinkSession>();
 
   constructor(deps: SwitchboardDeps) {
     this.parts = deps;
@@ -75,11 +75,11 @@ export class Switchboard {
 
   /** Starts a group's handshake with the node at an address. Called by the group's dials. */
   open(group: AttachedGroup, dial: Dial): void {
-    let session = this.#dialled.get(dial.address);
+    let session = this.#outgoingSessions.get(dial.address);
     if (!session?.takesMore) {
       session = new LinkSession(this, dial.address, true);
       this.#sessions.add(session);
-      this.#dialled.set(dial.address, session);
+      this.#outgoingSessions.set(dial.address, session);
       session.begin(this.parts.connect(dial.address, session));
     }
     session.open(group, dial);
@@ -92,7 +92,8 @@ export class Switchboard {
 
   /** Stops opening bonds on a link, and removes it if it has ended. */
   forget(session: LinkSession, ended: boolean): void {
-    if (this.#dialled.get(session.address) === session) this.#dialled.delete(session.address);
+    if (this.#outgoingSessions.get(session.address) === session)
+      this.#outgoingSessions.delete(session.address);
     if (ended) this.#sessions.delete(session);
   }
 

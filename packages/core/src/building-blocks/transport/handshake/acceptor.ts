@@ -24,7 +24,7 @@ export interface AcceptorDeps<C extends { readonly credentials: BondCredentials 
 }
 
 /** The acceptor's state after it has sent the challenge. */
-interface Challenged<C> {
+interface ChallengedState<C> {
   readonly open: Open;
   readonly challenge: Challenge;
   readonly local: PeerIdentity;
@@ -34,8 +34,8 @@ interface Challenged<C> {
 /** The accepting side of a handshake. Pass each message to `receive`. A throw ends the handshake. */
 export class Acceptor<C extends { readonly credentials: BondCredentials }> {
   readonly #deps: AcceptorDeps<C>;
-  #state: Challenged<C> | null = null;
-  #claimed: PeerIdentity | null = null;
+  #state: ChallengedState<C> | null = null;
+  #claimedIdentity: PeerIdentity | null = null;
   #candidate: C | null = null;
   #isFinished = false;
 
@@ -45,7 +45,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
 
   /** The identity that the peer claims, or null until it has sent one. */
   get claimed(): PeerIdentity | null {
-    return this.#claimed;
+    return this.#claimedIdentity;
   }
 
   /** The group that the peer asked for, or null until it is known. */
@@ -63,7 +63,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       if (message.kind === 'refuse')
         throw new BondRefused(message.code, message.detail, { quiet: message.quiet });
       if (!this.#isFinished && message.kind === 'open' && this.#state === null) {
-        return { reply: this.#challenge(message), proven: null };
+        return { reply: this.#createChallenge(message), proven: null };
       }
       if (!this.#isFinished && message.kind === 'prove' && this.#state !== null) {
         const step = this.#verify(message, this.#state);
@@ -80,16 +80,16 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     }
   }
 
-  #challenge(open: Open): Challenge {
+  #createChallenge(open: Open): Challenge {
     const { candidate, group } = this.#findGroup(open);
     this.#candidate = candidate;
-    this.#claimed = open.identity;
+    this.#claimedIdentity = open.identity;
     const local = candidate.credentials.local();
     refuseOneself(local, open.identity);
     refuseForeign(local, open.identity);
     commonProtocol(local, open.identity);
     if (group === null)
-      throw unknownGroup(open, 'both nodes belong to the same cluster, but have different group ids');
+      throw unknownGroupError(open, 'both nodes belong to the same cluster, but have different group ids');
     const nonce = this.#deps.random.bytes(NONCE_BYTES);
     const challenge: Challenge = { kind: 'challenge', group, identity: local, nonce };
     this.#state = { open, challenge, local, candidate };
@@ -97,7 +97,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
   }
 
   #findGroup(open: Open): { candidate: C; group: GroupId | null } {
-    this.#claimed = open.identity;
+    this.#claimedIdentity = open.identity;
     const others = new Set<string>();
     let ofNetwork = false;
     for (const candidate of this.#deps.candidates) {
@@ -125,10 +125,10 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
         { told: `this node is not in network "${open.network}": ${advice}` },
       );
     }
-    throw unknownGroup(open, 'no group that is open here has that id');
+    throw unknownGroupError(open, 'no group that is open here has that id');
   }
 
-  #verify(prove: Prove, { open, challenge, local, candidate }: Challenged<C>): HandshakeStep {
+  #verify(prove: Prove, { open, challenge, local, candidate }: ChallengedState<C>): HandshakeStep {
     const { hasher, binding } = this.#deps;
     const conversation = { open, challenge, previous: prove.previous, binding };
     const key = keysOf(candidate.credentials).find((each) => {
@@ -167,7 +167,7 @@ function haveCommon(own: readonly GroupId[], asked: readonly GroupId[]): boolean
   return false;
 }
 
-function unknownGroup(open: Open, why: string): BondRefused {
+function unknownGroupError(open: Open, why: string): BondRefused {
   const asked = open.groups.map((group) => `${group.slice(0, 16)}…`).join(', ');
   const advice =
     'start both with the same group key, state machine and strategies, or wait until the peer has opened the group';

@@ -47,7 +47,7 @@ export const REFUSAL_CODES: readonly Refusal['code'][] = Object.freeze([
   'DEPARTED',
 ]);
 
-const ADDRESS = new RegExp(`^[\\x21-\\x7e]{0,${MAX_ADDRESS_CHARS}}$`);
+const ADDRESS_PATTERN = new RegExp(`^[\\x21-\\x7e]{0,${MAX_ADDRESS_CHARS}}$`);
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what must not reach a log or a terminal
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
@@ -172,7 +172,7 @@ function readIdentity(reader: ByteReader): PeerIdentity {
   const bootstrapping = readFlag(reader);
   const at = reader.offset;
   const address = reader.text(MAX_ADDRESS_CHARS);
-  if (!ADDRESS.test(address)) throw new DecodeError('an address with invalid characters', at);
+  if (!ADDRESS_PATTERN.test(address)) throw new DecodeError('an address with invalid characters', at);
   const protocol = { min: reader.u32(), max: reader.u32() };
   if (protocol.min > protocol.max)
     throw new DecodeError('a version range whose minimum exceeds its maximum', reader.offset);

@@ -45,7 +45,7 @@ export interface OpenerDeps {
  */
 export class Opener {
   readonly #deps: OpenerDeps;
-  readonly #local: PeerIdentity;
+  readonly #ownIdentity: PeerIdentity;
   readonly #open: Open;
   #challenge: Challenge | null = null;
   #previousBondId: Uint8Array | null = null;
@@ -54,12 +54,12 @@ export class Opener {
   constructor(deps: OpenerDeps) {
     const { credentials } = deps;
     this.#deps = deps;
-    this.#local = credentials.local();
+    this.#ownIdentity = credentials.local();
     this.#open = {
       kind: 'open',
       network: credentials.network,
       groups: groupsOf(credentials),
-      identity: this.#local,
+      identity: this.#ownIdentity,
       nonce: deps.random.bytes(NONCE_BYTES),
     };
   }
@@ -115,10 +115,10 @@ export class Opener {
     const { hasher, credentials, binding } = this.#deps;
     const peer = challenge.identity;
     this.#challenge = challenge;
-    refuseOneself(this.#local, peer);
+    refuseOneself(this.#ownIdentity, peer);
     this.#checkGroup(challenge);
-    refuseForeign(this.#local, peer);
-    commonProtocol(this.#local, peer);
+    refuseForeign(this.#ownIdentity, peer);
+    commonProtocol(this.#ownIdentity, peer);
     const previous = this.#deps.approach(peer, deriveBondId(hasher, this.#open, challenge));
     const conversation = { open: this.#open, challenge, previous, binding };
     this.#previousBondId = previous;
@@ -128,7 +128,7 @@ export class Opener {
 
   #checkGroup({ group, identity }: Challenge): void {
     const own = this.#open.groups;
-    const isInitialized = this.#local.cluster !== null;
+    const isInitialized = this.#ownIdentity.cluster !== null;
     // An uninitialized node provisionally accepts an initialized peer's group id. The peer's proof covers that id.
     const fits = isInitialized ? group === own[0] : identity.cluster !== null || own.includes(group);
     if (fits) return;
@@ -155,7 +155,7 @@ export class Opener {
     return {
       peer: challenge.identity,
       group: challenge.group,
-      protocol: commonProtocol(this.#local, challenge.identity),
+      protocol: commonProtocol(this.#ownIdentity, challenge.identity),
       bondId: deriveBondId(hasher, this.#open, challenge),
       secret: deriveSecret(hasher, key, conversation),
     };

@@ -4,7 +4,7 @@ import { encodeHandshake } from './message-codec.ts';
 import { BOND_ID_BYTES, type Challenge, HANDSHAKE_VERSION, type Open } from './messages.ts';
 
 /** The data that both sides must agree on: the handshake messages and the channel binding. */
-export interface Conversation {
+export interface TranscriptInputs {
   readonly open: Open;
   readonly challenge: Challenge;
   /** The id of the previous bond, as sent in `Prove.previous`. */
@@ -18,7 +18,7 @@ export interface Conversation {
  * both nonces. Every field is length-prefixed, so different conversations never give the same bytes. The label names the purpose and the
  * prover, so a proof cannot be reflected or reused for another purpose.
  */
-function transcript(label: string, conversation: Conversation): Uint8Array {
+function encodeTranscript(label: string, conversation: TranscriptInputs): Uint8Array {
   return new ByteWriter(2048)
     .text(`smalti ${label}`)
     .varint(HANDSHAKE_VERSION)
@@ -34,14 +34,14 @@ export function computeProof(
   hasher: Hasher,
   prover: 'opener' | 'acceptor',
   key: Uint8Array,
-  conversation: Conversation,
+  conversation: TranscriptInputs,
 ): Uint8Array {
-  return hasher.hmacSha256(key, transcript(`proof of the ${prover}`, conversation));
+  return hasher.hmacSha256(key, encodeTranscript(`proof of the ${prover}`, conversation));
 }
 
 /** Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the authenticated connection. */
-export function deriveSecret(hasher: Hasher, key: Uint8Array, conversation: Conversation): Uint8Array {
-  return hasher.hmacSha256(key, transcript('secret of the bond', conversation));
+export function deriveSecret(hasher: Hasher, key: Uint8Array, conversation: TranscriptInputs): Uint8Array {
+  return hasher.hmacSha256(key, encodeTranscript('secret of the bond', conversation));
 }
 
 /** Derives the bond's id, which is not secret. */
