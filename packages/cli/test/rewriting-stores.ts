@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type GroupId, silentLogger, toPeerId } from '@smalti/core';
-import { called } from '@smalti/fixtures/checkpoints';
+import { promisify } from '@smalti/fixtures/checkpoints';
 import type { CheckpointStoreContext, LogStoreContext, StoreContext } from '@smalti/node';
 import { DirectoryStores, NodePlugins } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
@@ -67,8 +67,8 @@ export async function convertToRewriting(data: string, group: GroupId): Promise<
   const stores = new DirectoryStores(data, new NodePlugins(rewriting));
   const log = await stores.openLog(platform, { node: toPeerId('n3') });
   const checkpoints = await stores.openCheckpoints(platform, { ...log.identity, group });
-  await called((done) => checkpoints.close(done));
-  await called((done) => log.close(done));
+  await promisify((done) => checkpoints.close(done));
+  await promisify((done) => log.close(done));
   await stores.release();
 }
 

@@ -26,7 +26,7 @@ import {
 import { verifyCheckpoint, type Walk, walkTree } from '@smalti/core/checkpoint';
 import { SessionTableReader } from '@smalti/core/client-session';
 import { decodeGenesis } from '@smalti/core/internal';
-import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { machineOf, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { KvMachine } from '@smalti/keyspace';
 import { beginRestore, deriveGroupIds, KvNode, NODE_FOLDERS, type NodeSettings } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
@@ -77,7 +77,7 @@ async function restore(changes: Partial<RestoreSettings> = {}) {
 async function openRestored() {
   const [group] = deriveGroupIds(toNetworkId(settings.network), KEYS.keys, platform.hasher);
   const wal = await openWal({ ...platform, disk: await openDisk(settings.data), node: toPeerId('n7') });
-  const log = await called<GroupLog>((done) => wal.openGroup(group ?? toGroupId(''), done));
+  const log = await promisify<GroupLog>((done) => wal.openGroup(group ?? toGroupId(''), done));
   const disk = await openDisk(join(settings.data, NODE_FOLDERS.checkpoints));
   const owner = { node: toPeerId('n7'), incarnation: wal.identity.incarnation, group: log.group };
   const store = await openChunks({ ...platform, disk, owner });
@@ -111,9 +111,9 @@ async function openRestored() {
     groups: [...wal.groups],
     identity: wal.identity,
   };
-  await called((done) => store.close(done));
-  await called((done) => log.close(done));
-  await called((done) => wal.close(done));
+  await promisify((done) => store.close(done));
+  await promisify((done) => log.close(done));
+  await promisify((done) => wal.close(done));
   return found;
 }
 

@@ -30,7 +30,7 @@ import {
 } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
 import { encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
-import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { machineOf, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   DirectoryStores,
   lockDirectory,
@@ -84,21 +84,21 @@ beforeAll(async () => {
       1_700_000_000_000 + index,
     )[0] as Entry;
   const wal = await openWal({ ...platform, disk: await openDisk(template), node: toPeerId('n3') });
-  const log = await called<GroupLog>((done) => wal.openGroup(GROUP, done));
+  const log = await promisify<GroupLog>((done) => wal.openGroup(GROUP, done));
   const hardState: HardState = { term: 6 as Term, vote: null, commit: 17 as Index, doubt: false };
-  await called((done) => log.write({ entries: [seal(EntryKind.genesis, 1, genesis)], hardState }, done));
+  await promisify((done) => log.write({ entries: [seal(EntryKind.genesis, 1, genesis)], hardState }, done));
   const version = seal(EntryKind.version, 2, encodeMachineVersion(3));
-  await called((done) => log.write({ entries: [version] }, done));
+  await promisify((done) => log.write({ entries: [version] }, done));
   for (let index = 3; index <= 20; index++)
-    await called((done) => log.write({ entries: [seal(EntryKind.empty, index)] }, done));
+    await promisify((done) => log.write({ entries: [seal(EntryKind.empty, index)] }, done));
   const checkpoints = await new DirectoryStores(template, new NodePlugins()).openCheckpoints(platform, {
     ...wal.identity,
     group: GROUP,
   });
   await new TestCheckpoints().keep(machineOf(300), 12, true, checkpoints);
-  await called((done) => checkpoints.close(done));
-  await called((done) => log.close(done));
-  await called((done) => wal.close(done));
+  await promisify((done) => checkpoints.close(done));
+  await promisify((done) => log.close(done));
+  await promisify((done) => wal.close(done));
 });
 afterAll(() => rmSync(template, { recursive: true }));
 
@@ -175,7 +175,7 @@ describe('smalti doctor', () => {
     expect(code).toBe(0);
     expect(report.verdict).toBe('whole, as far as can be checked while it is in use');
     expect(report.nodes[0].usedBy).toMatch(new RegExp(`^process ${process.pid} on `));
-    await called((done) => wal.close(done));
+    await promisify((done) => wal.close(done));
   });
 
   it('finds a flipped bit in the log, and reports its location and what to do', async () => {
@@ -206,10 +206,10 @@ describe('smalti doctor', () => {
   ] as const)('claims no corruption if reads of %s files fail with %s', async (prefix, failure) => {
     const disk = await openDisk(data);
     const wal = await openWal({ ...platform, disk, node: toPeerId('n3') });
-    const log = await called<GroupLog>((done) => wal.openGroup(GROUP, done));
-    await called((done) => log.prunePrefix(12 as Index, done));
-    await called((done) => log.close(done));
-    await called((done) => wal.close(done));
+    const log = await promisify<GroupLog>((done) => wal.openGroup(GROUP, done));
+    await promisify((done) => log.prunePrefix(12 as Index, done));
+    await promisify((done) => log.close(done));
+    await promisify((done) => wal.close(done));
     const file = await new Promise<DiskFile>((resolve) =>
       disk.open('identity', 'existing', (_, opened) => resolve(opened)),
     );
@@ -247,8 +247,8 @@ describe('smalti doctor', () => {
       const owner = (await findChunksOwner({ ...platform, disk })) as ChunksOwner;
       const store = await openChunks({ ...platform, disk, owner, options: { packBytes: 65_536 } });
       for (const bytes of [1, 2].map((value) => new Uint8Array(65_536).fill(value)))
-        await called((done) => store.put(new Map([[nameOfChunk(bytes, platform.hasher), bytes]]), done));
-      await called((done) => store.close(done));
+        await promisify((done) => store.put(new Map([[nameOfChunk(bytes, platform.hasher), bytes]]), done));
+      await promisify((done) => store.close(done));
       expect(readdirSync(join(data, 'checkpoints'))).toContain('index-0000000001');
       if (kind === 'plugin') await convertToRewriting(data, GROUP);
       // Damage every copy of the first chunk. Its name and length follow the header of the batch.

@@ -30,7 +30,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { encodeGenesis, Framer } from '@smalti/core/internal';
-import { called } from '@smalti/fixtures/checkpoints';
+import { promisify } from '@smalti/fixtures/checkpoints';
 import {
   deriveGroupIds,
   KEYSPACE_SIGNATURE,
@@ -95,10 +95,10 @@ beforeEach(async () => {
   const entries = [seal(EntryKind.genesis, 1, 1, payload)];
   while (entries.length < 20) entries.push(seal(EntryKind.empty, entries.length + 1, 4, new Uint8Array(0)));
   const hardState = { term: 6 as Term, vote: null, commit: 17 as Index, doubt: false };
-  await called((done) => log.write({ entries: entries.slice(0, 19), hardState }, done));
-  await called((done) => log.write({ entries: entries.slice(19) }, done));
-  await called((done) => log.close(done));
-  await called((done) => wal.close(done));
+  await promisify((done) => log.write({ entries: entries.slice(0, 19), hardState }, done));
+  await promisify((done) => log.write({ entries: entries.slice(19) }, done));
+  await promisify((done) => log.close(done));
+  await promisify((done) => wal.close(done));
 });
 
 afterEach(async () => {
@@ -108,7 +108,7 @@ afterEach(async () => {
 
 async function openOld(data: string, id = 'n3') {
   const wal = await openWal({ ...platform, disk: await openDisk(data), node: id as PeerId });
-  const log = await called<GroupLog>((done) => wal.openGroup(GROUP, done));
+  const log = await promisify<GroupLog>((done) => wal.openGroup(GROUP, done));
   return { wal, log };
 }
 
@@ -335,8 +335,8 @@ describe('smalti recover', () => {
     await expect(recover({ data: join(dir, 'empty') })).rejects.toMatchObject({ code: 'STORAGE_RANGE' });
     const { wal, log } = await openOld(settings.data);
     await expect(recover()).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
-    await called((done) => log.close(done));
-    await called((done) => wal.close(done));
+    await promisify((done) => log.close(done));
+    await promisify((done) => wal.close(done));
     expect(readdirSync(dir).sort()).toEqual(['empty', 'old']);
   });
 });
