@@ -5,11 +5,11 @@ export type OptionRules<Options> = {
   readonly [Name in keyof Options]-?: readonly [isValid: (value: unknown) => boolean, expected: string];
 };
 
-export const NAME = [
+export const NAME_RULE = [
   (value: unknown) => typeof value === 'string' && value !== '',
   'a non-empty string',
 ] as const;
-export const MILLISECONDS = [
+export const MILLISECONDS_RULE = [
   (value: unknown) => Number.isSafeInteger(value) && Number(value) > 0,
   'a positive whole number of milliseconds',
 ] as const;
@@ -29,7 +29,7 @@ export function checkOptions<Options extends object>(
   options: Options,
   rules: OptionRules<Options>,
 ): void {
-  if (!holdsProperties(options))
+  if (!isOptionsObject(options))
     throw badArgument(`${adapter}: the options are ${inspect(options)}, but must be an object`);
   for (const [name, value] of Object.entries(options)) {
     if (!Object.hasOwn(rules, name))
@@ -54,7 +54,7 @@ export function checkList<Item>(
 }
 
 /** A list, a `Map`, a promise, a `Date` or a `RegExp` has no properties, so it would pass for empty options. */
-function holdsProperties(value: unknown): boolean {
+function isOptionsObject(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   return !(Symbol.iterator in value || 'then' in value || value instanceof Date || value instanceof RegExp);
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { badArgument, checkOptions, checkSmalti, MILLISECONDS, NAME } from './arguments.ts';
+import { badArgument, checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
 import type { RateLimitState, SmaltiRateLimiter, SmaltiRateLimiters } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
@@ -41,7 +41,7 @@ export class SmaltiRateLimitStore {
       throw badArgument(
         "SmaltiRateLimitStore: name is missing; give each middleware a unique name, such as { name: 'api' }",
       );
-    checkOptions('SmaltiRateLimitStore', options, { name: NAME, timeoutMs: MILLISECONDS });
+    checkOptions('SmaltiRateLimitStore', options, { name: NAME_RULE, timeoutMs: MILLISECONDS_RULE });
     this.#calls = new StoreCalls(smalti, options);
     this.#smalti = smalti;
     this.#name = options.name;

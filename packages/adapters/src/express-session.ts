@@ -7,7 +7,7 @@ export type { SessionStoreOptions };
 type Request = Parameters<expressSession.Store['createSession']>[0];
 
 /** The id and the cookie's `maxAge` with which a request has loaded or saved its session. */
-interface Stored {
+interface StoredSessionInfo {
   readonly id: string;
   readonly maxAge: number | null;
 }
@@ -16,7 +16,7 @@ interface Stored {
 export class SmaltiSessionStore extends expressSession.Store {
   readonly #sessions: Sessions<SessionData>;
   /** The sessions that requests have loaded from this store, or saved in it. */
-  readonly #stored = new WeakMap<SessionData, Stored>();
+  readonly #storedInfo = new WeakMap<SessionData, StoredSessionInfo>();
 
   /** @throws TypeError for an invalid argument. */
   constructor(smalti: SmaltiMaps, options: SessionStoreOptions = {}) {
@@ -26,7 +26,7 @@ export class SmaltiSessionStore extends expressSession.Store {
 
   override createSession(request: Request, data: SessionData): Session & SessionData {
     const session = super.createSession(request, data);
-    this.#stored.set(session, { id: session.id, maxAge: maxAgeOf(session) });
+    this.#storedInfo.set(session, { id: session.id, maxAge: maxAgeOf(session) });
     return session;
   }
 
@@ -65,17 +65,17 @@ export class SmaltiSessionStore extends expressSession.Store {
   }
 
   async #set(id: string, session: SessionData): Promise<void> {
-    const condition = this.#stored.get(session)?.id === id ? ({ if: 'present' } as const) : {};
+    const condition = this.#storedInfo.get(session)?.id === id ? ({ if: 'present' } as const) : {};
     const stored = { id, maxAge: maxAgeOf(session) };
     await this.#sessions.set(id, session, this.#ttlOf(session), condition);
     // Only the session of a request has `save`. A program may store a plain object again after deleting it.
-    if ('save' in session && (session as Partial<Session>).id === id) this.#stored.set(session, stored);
+    if ('save' in session && (session as Partial<Session>).id === id) this.#storedInfo.set(session, stored);
   }
 
   async #touch(id: string, session: SessionData): Promise<void> {
     const renewal = this.#sessions.expire(id, this.#ttlOf(session));
     const maxAge = maxAgeOf(session);
-    if (this.#stored.get(session)?.maxAge !== maxAge) return await renewal;
+    if (this.#storedInfo.get(session)?.maxAge !== maxAge) return await renewal;
     // A concurrent request may have saved another `maxAge`, whose TTL the renewal replaces. The read follows the renewal in call order.
     const [, current] = await Promise.all([renewal, this.#sessions.get(id)]);
     if (current !== null && maxAgeOf(current) !== maxAge)
@@ -87,7 +87,7 @@ export class SmaltiSessionStore extends expressSession.Store {
    * That date may therefore be in the past until express-session renews it for the response.
    */
   #ttlOf(session: SessionData): number {
-    return (this.#stored.has(session) ? maxAgeOf(session) : null) ?? this.#sessions.ttlOf(session);
+    return (this.#storedInfo.has(session) ? maxAgeOf(session) : null) ?? this.#sessions.ttlOf(session);
   }
 }
 

@@ -16,7 +16,7 @@ export interface FastifySession extends SessionWithCookie {
 }
 
 /** The members that @fastify/session adds to its sessions at run time. */
-interface Internals extends FastifySession {
+interface SessionInternals extends FastifySession {
   readonly __fastifySessionMetadata?: { readonly generation?: string };
   isModified?(): boolean;
 }
@@ -76,8 +76,8 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
     settleWrite(this.#sessions.clear(), callback);
   }
 
-  async #replace(id: string, expectedGeneration: string, session: Session & Internals): Promise<void> {
-    const isExpected = (each: Internals) =>
+  async #replace(id: string, expectedGeneration: string, session: Session & SessionInternals): Promise<void> {
+    const isExpected = (each: SessionInternals) =>
       (each.__fastifySessionMetadata?.generation ?? id) === expectedGeneration;
     const isTouch = isExpected(session) && session.isModified?.() === false;
     const replace = (stored: Session | undefined): Session => {
@@ -86,7 +86,7 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
           code: 'ENOENT',
         });
       if (!isTouch) return session;
-      if (outlasts(stored.cookie, session.cookie)) throw ALREADY_RENEWED;
+      if (storedCookieOutlasts(stored.cookie, session.cookie)) throw ALREADY_RENEWED;
       return { ...stored, cookie: session.cookie };
     };
     try {
@@ -101,7 +101,7 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
  * Returns true if the stored cookie expires later than a request's cookie, unless the request has shortened or removed the expiry itself.
  * Fastify computes the expiry when a request begins, so that of a slow request may even have passed.
  */
-function outlasts(stored: Cookie, { expires, originalExpires, originalMaxAge }: Cookie): boolean {
+function storedCookieOutlasts(stored: Cookie, { expires, originalExpires, originalMaxAge }: Cookie): boolean {
   if (!stored.expires) return false;
   if (!expires) return !originalExpires;
   const [storedAt, ownAt] = [new Date(stored.expires).getTime(), new Date(expires).getTime()];

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
-import { checkList, checkOptions, checkSmalti, MILLISECONDS, NAME } from './arguments.ts';
+import { checkList, checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
 import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
@@ -30,20 +30,20 @@ abstract class KeyvStore extends EventEmitter {
   #presetNamespace: string | undefined;
   /** The number of Keyv instances that use this store. Each has added a listener for `error` just before it set the namespace. */
   #keyvCount = 0;
-  #errorListeners = 0;
+  #errorListenerCount = 0;
   /** True while Keyv 6 adopts this store. If that Keyv has no namespace, it only reads the store's. */
   protected isBeingAdopted = false;
   /** True if Keyv begins each key with its namespace. Different namespaces can then share this store. */
   protected readonly hasPrefixedKeys: boolean = false;
   /** The namespaces that share this store, if they differ. */
-  readonly #sharedBy = new Set<string | undefined>();
+  readonly #sharingNamespaces = new Set<string | undefined>();
   #hasWritten = false;
 
   /** @throws TypeError for an invalid argument. */
   constructor(smalti: SmaltiMaps, options: KeyvStoreOptions = {}) {
     super();
     checkSmalti(new.target.name, smalti, 'map');
-    checkOptions(new.target.name, options, { name: NAME, timeoutMs: MILLISECONDS });
+    checkOptions(new.target.name, options, { name: NAME_RULE, timeoutMs: MILLISECONDS_RULE });
     this.#smalti = smalti;
     this.#name = options.name ?? 'keyv';
     this.#calls = new StoreCalls(smalti, options);
@@ -55,20 +55,20 @@ abstract class KeyvStore extends EventEmitter {
    * @throws TypeError if Keyv instances with different namespaces would share this store, and could not be kept apart.
    */
   get namespace(): string | undefined {
-    if (this.isBeingAdopted && this.listenerCount('error') > this.#errorListeners)
+    if (this.isBeingAdopted && this.listenerCount('error') > this.#errorListenerCount)
       this.namespace = this.#presetNamespace;
     return this.#namespace;
   }
 
   set namespace(namespace: string | undefined) {
-    const keyvs = this.#keyvCount + Number(this.listenerCount('error') > this.#errorListeners);
+    const keyvs = this.#keyvCount + Number(this.listenerCount('error') > this.#errorListenerCount);
     if (!this.isBeingAdopted) this.#presetNamespace = namespace;
-    this.#errorListeners = this.listenerCount('error');
+    this.#errorListenerCount = this.listenerCount('error');
     this.isBeingAdopted = false;
     if (keyvs > 1 && (namespace || '') !== (this.#namespace || '')) {
       // The map is that of the last namespace, as in release 0.3.0, so entries that were written already would be lost.
       if (!this.hasPrefixedKeys || this.#hasWritten) throw this.#sharingError([this.#namespace, namespace]);
-      this.#sharedBy.add(this.#namespace).add(namespace);
+      this.#sharingNamespaces.add(this.#namespace).add(namespace);
     }
     this.#keyvCount = keyvs;
     this.#namespace = namespace;
@@ -128,7 +128,7 @@ abstract class KeyvStore extends EventEmitter {
    * @throws TypeError if namespaces share this store, and the key does not show which of them is meant.
    */
   #mapFor(key: string | null): SmaltiMap<unknown> {
-    const shared = [...this.#sharedBy];
+    const shared = [...this.#sharingNamespaces];
     if (shared.length > 0 && !shared.some((each) => key?.startsWith(each ? `${each}:` : '')))
       throw this.#sharingError(shared);
     return this.#smalti.map(this.#namespace ? `${this.#name}:${this.#namespace}` : this.#name);

@@ -1,4 +1,4 @@
-import { checkOptions, checkSmalti, MILLISECONDS, NAME } from './arguments.ts';
+import { checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
 import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
@@ -26,7 +26,11 @@ export class Sessions<Session extends SessionWithCookie> {
 
   constructor(smalti: SmaltiMaps, options: SessionStoreOptions) {
     checkSmalti('SmaltiSessionStore', smalti, 'map');
-    checkOptions('SmaltiSessionStore', options, { name: NAME, ttlMs: MILLISECONDS, timeoutMs: MILLISECONDS });
+    checkOptions('SmaltiSessionStore', options, {
+      name: NAME_RULE,
+      ttlMs: MILLISECONDS_RULE,
+      timeoutMs: MILLISECONDS_RULE,
+    });
     this.#map = smalti.map(options.name ?? 'sessions');
     this.#calls = new StoreCalls(smalti, options);
     this.defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;

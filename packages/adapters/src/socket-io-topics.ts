@@ -29,18 +29,18 @@ export interface Receiver {
   close(): Promise<void>;
 }
 
-export type Report = (problem: string, cause?: unknown) => void;
+export type ReportProblem = (problem: string, cause?: unknown) => void;
 
-type Receive = (message: Envelope) => void;
+type MessageHandler = (message: Envelope) => void;
 
 /** A ticket for all namespaces (`<name>#/*`) grants this name. No namespace has it, because a comma ends a namespace in Socket.IO's protocol. */
-const SHARED = '/,shared';
+const SHARED_NAMESPACE = '/,shared';
 const RESUBSCRIBE_MS = 1_000;
 /** The codes of the errors after which a member cannot take part in its group any more. */
-const MEMBER_FAILURES: readonly unknown[] = ['MACHINE_FAILED', 'REMOVED', 'STOPPED'];
+const MEMBER_FAILURE_CODES: readonly unknown[] = ['MACHINE_FAILED', 'REMOVED', 'STOPPED'];
 
 /** Messages are encoded before they are published, because a publish can be deferred while the application changes the data. */
-const BYTES: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
+const BYTES_CODEC: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
 export function listensToSharedTopic(uid: string): boolean {
   return uid.includes('@');
@@ -57,7 +57,7 @@ export class Topics {
   }
 
   get shared(): SmaltiTopic<Uint8Array> {
-    return this.#topic(SHARED);
+    return this.#topic(SHARED_NAMESPACE);
   }
 
   own(namespace: string): SmaltiTopic<Uint8Array> {
@@ -66,11 +66,11 @@ export class Topics {
 
   responses(namespace: string, uid: string): SmaltiTopic<Uint8Array> {
     const [, id] = uid.split('@');
-    return id === undefined ? this.#topic(namespace, uid) : this.#topic(SHARED, id);
+    return id === undefined ? this.#topic(namespace, uid) : this.#topic(SHARED_NAMESPACE, id);
   }
 
   #topic(...path: string[]): SmaltiTopic<Uint8Array> {
-    return this.smalti.topic([this.#name, ...path].join('#'), { codec: BYTES });
+    return this.smalti.topic([this.#name, ...path].join('#'), { codec: BYTES_CODEC });
   }
 }
 
@@ -79,16 +79,16 @@ export class Subscription {
   /** Resolves after the first attempt to subscribe. Outgoing messages wait for it, because an earlier response would be lost. */
   readonly ready: Promise<unknown>;
   readonly #topics: Topics;
-  readonly #report: Report;
+  readonly #reportProblem: ReportProblem;
   readonly #isShared: boolean;
   readonly #id = randomId();
   readonly #receivers = new Map<string, Receiver>();
   readonly #closed = new AbortController();
 
   /** @param namespace null for the shared topics. */
-  constructor(topics: Topics, namespace: string | null, report: Report) {
+  constructor(topics: Topics, namespace: string | null, report: ReportProblem) {
     this.#topics = topics;
-    this.#report = report;
+    this.#reportProblem = report;
     this.#isShared = namespace === null;
     this.ready = Promise.all([
       this.#listen(namespace === null ? topics.shared : topics.own(namespace), (message) =>
@@ -121,18 +121,18 @@ export class Subscription {
   }
 
   /** Receives a topic's messages until the last receiver closes, and subscribes again after a failure. Resolves after the first attempt. */
-  async #listen(topic: SmaltiTopic<Uint8Array>, receive: Receive): Promise<void> {
+  async #listen(topic: SmaltiTopic<Uint8Array>, receive: MessageHandler): Promise<void> {
     const { signal } = this.#closed;
     const retry = async (cause: unknown): Promise<void> => {
       if (signal.aborted) return;
       const [{ code }, { connection }] = [cause as { code?: unknown }, this.#topics.smalti];
       if (code === 'GROUP_CLOSED') return this.#closeAll();
-      if (connection === undefined ? MEMBER_FAILURES.includes(code) : connection.state === 'failed') {
+      if (connection === undefined ? MEMBER_FAILURE_CODES.includes(code) : connection.state === 'failed') {
         const why = connection === undefined ? 'its member has failed' : 'its client has given up';
-        this.#report(`has stopped, because ${why}`, cause);
+        this.#reportProblem(`has stopped, because ${why}`, cause);
         return this.#closeAll();
       }
-      this.#report('could not subscribe and will retry', cause);
+      this.#reportProblem('could not subscribe and will retry', cause);
       await delay(RESUBSCRIBE_MS, undefined, { signal }).catch(() => {});
       await this.#listen(topic, receive);
       this.#discoverServers();
@@ -146,17 +146,17 @@ export class Subscription {
     }
   }
 
-  async #consume(events: AsyncIterable<TopicEvent<Uint8Array>>, receive: Receive): Promise<void> {
+  async #consume(events: AsyncIterable<TopicEvent<Uint8Array>>, receive: MessageHandler): Promise<void> {
     for await (const event of events) {
       if (event.type === 'lagged') {
-        this.#report('may have missed messages, because it fell behind or has reconnected');
+        this.#reportProblem('may have missed messages, because it fell behind or has reconnected');
         this.#discoverServers();
         continue;
       }
       try {
         receive(decodeMessage(event.value) as Envelope);
       } catch (cause) {
-        this.#report('could not handle a message', cause);
+        this.#reportProblem('could not handle a message', cause);
       }
     }
   }

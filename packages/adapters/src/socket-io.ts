@@ -6,14 +6,14 @@ import {
   type ClusterResponse,
   MessageType,
 } from 'socket.io-adapter';
-import { checkOptions, checkSmalti, MILLISECONDS, NAME, type OptionRules } from './arguments.ts';
+import { checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE, type OptionRules } from './arguments.ts';
 import type { SmaltiTopic, SmaltiTopics } from './smalti.ts';
 import { encodeMessage } from './socket-io-codec.ts';
 import {
   type Envelope,
   listensToSharedTopic,
   type Receiver,
-  type Report,
+  type ReportProblem,
   Subscription,
   Topics,
 } from './socket-io-topics.ts';
@@ -40,10 +40,10 @@ interface Namespace {
   readonly name: string;
 }
 
-const OPTIONS: OptionRules<SocketIoAdapterOptions> = {
-  name: NAME,
-  heartbeatInterval: MILLISECONDS,
-  heartbeatTimeout: MILLISECONDS,
+const OPTION_RULES: OptionRules<SocketIoAdapterOptions> = {
+  name: NAME_RULE,
+  heartbeatInterval: MILLISECONDS_RULE,
+  heartbeatTimeout: MILLISECONDS_RULE,
   maxOwnTopics: [
     (value) => Number.isSafeInteger(value) && Number(value) >= 0,
     'a whole number of at least 0',
@@ -61,10 +61,10 @@ const WARNING_INTERVAL_MS = 10_000;
 const EMITTER_UID = 'emitter';
 
 /** The open adapters with topics of their own, for each client or member. */
-const withOwnTopics = new WeakMap<SmaltiTopics, Set<Receiver>>();
+const adaptersWithOwnTopics = new WeakMap<SmaltiTopics, Set<Receiver>>();
 
 /** The adapters of one `createAdapter` call share this state. */
-interface Context {
+interface AdapterContext {
   readonly topics: Topics;
   readonly heartbeat: { readonly heartbeatInterval: number; readonly heartbeatTimeout: number };
   readonly maxOwnTopics: number;
@@ -84,34 +84,34 @@ export function createAdapter(
   options: SocketIoAdapterOptions = {},
 ): (namespace: Namespace) => Adapter {
   checkSmalti('createAdapter', smalti, 'topic');
-  checkOptions('createAdapter', options, OPTIONS);
+  checkOptions('createAdapter', options, OPTION_RULES);
   const {
     name = 'socket.io',
     heartbeatInterval = 5_000,
     heartbeatTimeout = 10_000,
     maxOwnTopics = smalti.connection === undefined ? Number.POSITIVE_INFINITY : DEFAULT_MAX_OWN_TOPICS,
-    onError = throttledWarning(),
+    onError = createThrottledWarner(),
   } = options;
   if (heartbeatTimeout <= heartbeatInterval)
     throw new TypeError(
       `createAdapter: heartbeatTimeout is ${heartbeatTimeout}, but must be greater than heartbeatInterval (${heartbeatInterval})`,
     );
-  const context: Context = {
+  const context: AdapterContext = {
     topics: new Topics(smalti, name),
     heartbeat: { heartbeatInterval, heartbeatTimeout },
     maxOwnTopics,
-    withOwnTopics: withOwnTopics.get(smalti) ?? new Set(),
+    withOwnTopics: adaptersWithOwnTopics.get(smalti) ?? new Set(),
     shared: new WeakMap(),
     onError,
   };
-  withOwnTopics.set(smalti, context.withOwnTopics);
+  adaptersWithOwnTopics.set(smalti, context.withOwnTopics);
   // Socket.IO calls this with `new`, which an arrow function does not allow.
   return function adapterOf(namespace) {
     return new SmaltiAdapter(namespace, context);
   };
 }
 
-function throttledWarning(): (error: Error) => void {
+function createThrottledWarner(): (error: Error) => void {
   let warnedAt = Number.NEGATIVE_INFINITY;
   return (error) => {
     if (performance.now() - warnedAt < WARNING_INTERVAL_MS) return;
@@ -120,7 +120,7 @@ function throttledWarning(): (error: Error) => void {
   };
 }
 
-function reporter({ onError }: Context, subject: string): Report {
+function createReporter({ onError }: AdapterContext, subject: string): ReportProblem {
   return (problem, cause) => {
     const reason = cause instanceof Error ? `: ${cause.message}` : '';
     process.nextTick(
@@ -166,8 +166,8 @@ class Discovery {
 /** The adapter of one namespace. */
 class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
   protected override readonly uid: string;
-  readonly #context: Context;
-  readonly #report: Report;
+  readonly #context: AdapterContext;
+  readonly #report: ReportProblem;
   readonly #subscription: Subscription;
   #discovery = new Discovery();
   /** True once a server, which may be this one, is known to receive this namespace on the shared topic. */
@@ -177,16 +177,16 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
   /** True from a local `broadcastWithAck` until Socket.IO calls `serverCount` for it. */
   #isCountingLocally = false;
   /** Resolves with the number of subscribers once the latest message has been published, or with null if publishing failed. */
-  #published: Promise<number | null> = Promise.resolve(0);
+  #lastPublish: Promise<number | null> = Promise.resolve(0);
 
-  constructor(namespace: Namespace, context: Context) {
+  constructor(namespace: Namespace, context: AdapterContext) {
     super(namespace, context.heartbeat);
     this.#context = context;
-    this.#report = reporter(context, `namespace ${namespace.name}`);
+    this.#report = createReporter(context, `namespace ${namespace.name}`);
     this.#subscription = this.#subscribe();
     this.uid = this.#subscription.add(namespace.name, this);
     this.#hasSharedListeners = listensToSharedTopic(this.uid);
-    this.#announce();
+    this.#sendInitialHeartbeat();
   }
 
   /** The constructor starts the adapter, because only recent versions of Socket.IO call this method. */
@@ -201,7 +201,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
       this.#context.withOwnTopics.delete(this);
       this.#subscription.remove(this.nsp.name, this);
     }
-    await waitAtMost(MAX_CLOSE_MS, this.#published);
+    await waitAtMost(MAX_CLOSE_MS, this.#lastPublish);
   }
 
   /** Asks all servers for a heartbeat. Requests wait for the answers, or they would miss servers. */
@@ -210,7 +210,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
     this.#discovery = new Discovery();
     // Requests that wait for the earlier discovery get the result of this one, but wait no longer for it.
     void this.#discovery.over.then(earlier.finish);
-    this.#announce();
+    this.#sendInitialHeartbeat();
   }
 
   receive(message: Envelope): void {
@@ -314,7 +314,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
     const subscription = new Subscription(
       topics,
       null,
-      reporter(this.#context, 'the namespaces that share topics'),
+      createReporter(this.#context, 'the namespaces that share topics'),
     );
     shared.set(this.nsp.server, subscription);
     return subscription;
@@ -333,17 +333,17 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
       ]);
       return subscribers + others;
     };
-    this.#published = publish().catch((cause) => {
+    this.#lastPublish = publish().catch((cause) => {
       this.#report('could not publish a message', cause);
       return null;
     });
   }
 
   /** Publishes the initial heartbeat of the current discovery. */
-  #announce(): void {
+  #sendInitialHeartbeat(): void {
     const discovery = this.#discovery;
     super.init();
-    void this.#published.then((subscribers) => {
+    void this.#lastPublish.then((subscribers) => {
       discovery.subscribers = subscribers;
       if (subscribers === null) discovery.finish();
       else this.#checkDiscovery();

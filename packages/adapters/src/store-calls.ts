@@ -22,20 +22,20 @@ const DEFAULT_CALL_TIMEOUT_MS = 10_000;
 const OUTAGE_TIMEOUT_MS = 1;
 const MAX_READ_ATTEMPTS = 3;
 /** A client fails a read with these codes if it has moved to another node, and expects the caller to read again. */
-const INTERRUPTED: readonly unknown[] = ['OVERTAKEN', 'LINK_LOST'];
+const INTERRUPTED_READ_CODES: readonly unknown[] = ['OVERTAKEN', 'LINK_LOST'];
 
 /** Measures for how long a client or a member has been without a leader. */
-class Outage {
+class OutageTracker {
   #startedAt: number | null = null;
 
   constructor(smalti: Reachability) {
     if (smalti.onConnectionChange !== undefined) {
-      const update = () => this.#update(smalti.connection?.state === 'connected');
+      const update = () => this.#setOnline(smalti.connection?.state === 'connected');
       smalti.onConnectionChange(update);
       update();
     } else {
       // The stream fails only when the member has ended, and then its calls fail at once anyway.
-      this.#follow(smalti).catch(() => {});
+      this.#followOnlineChanges(smalti).catch(() => {});
     }
   }
 
@@ -43,33 +43,33 @@ class Outage {
     return this.#startedAt === null ? 0 : performance.now() - this.#startedAt;
   }
 
-  async #follow({ group }: Reachability): Promise<void> {
-    for await (const isOnline of group?.when.onlineChanges() ?? []) this.#update(isOnline);
+  async #followOnlineChanges({ group }: Reachability): Promise<void> {
+    for await (const isOnline of group?.when.onlineChanges() ?? []) this.#setOnline(isOnline);
   }
 
-  #update(isOnline: boolean): void {
+  #setOnline(isOnline: boolean): void {
     this.#startedAt = isOnline ? null : (this.#startedAt ?? performance.now());
   }
 }
 
 /** Stores have no `close`, so all stores of one client or member share one listener. */
-const outages = new WeakMap<object, Outage>();
+const outageTrackers = new WeakMap<object, OutageTracker>();
 
 /** Bounds the waits of one store, so that a request with several calls does not wait for each of them during an outage. */
 export class StoreCalls {
-  readonly #outage: Outage;
+  readonly #outageTracker: OutageTracker;
   readonly #timeoutMs: number | undefined;
 
   constructor(smalti: object, { timeoutMs }: TimeoutOption) {
-    this.#outage = outages.get(smalti) ?? new Outage(smalti);
-    outages.set(smalti, this.#outage);
+    this.#outageTracker = outageTrackers.get(smalti) ?? new OutageTracker(smalti);
+    outageTrackers.set(smalti, this.#outageTracker);
     this.#timeoutMs = timeoutMs;
   }
 
   /** The options for a call that starts now. */
   get options(): CallOptions {
     const timeoutMs = this.#timeoutMs;
-    if (this.#outage.durationMs >= (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS))
+    if (this.#outageTracker.durationMs >= (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS))
       return { timeoutMs: OUTAGE_TIMEOUT_MS };
     return timeoutMs === undefined ? {} : { timeoutMs };
   }
@@ -80,7 +80,10 @@ export class StoreCalls {
       try {
         return await read(this.options);
       } catch (error) {
-        if (attempt === MAX_READ_ATTEMPTS || !INTERRUPTED.includes((error as { code?: unknown }).code))
+        if (
+          attempt === MAX_READ_ATTEMPTS ||
+          !INTERRUPTED_READ_CODES.includes((error as { code?: unknown }).code)
+        )
           throw error;
       }
     }

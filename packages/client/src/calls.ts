@@ -12,7 +12,7 @@ const MAX_POSTPONED_MS = 300_000;
 /** Bounds the memory of the calls that wait in one lane. */
 const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 /** The memory of a waiting call besides its payload. */
-const CALL_BYTES = 512;
+const CALL_OVERHEAD_BYTES = 512;
 /** `flush` ends when no call has succeeded for this long, which is enough for an election. */
 const MAX_FLUSH_IDLE_MS = 2_500;
 /** While a lease renewal is pending, the client leaves a node that is silent for this fraction of the renewal's timeout. */
@@ -110,19 +110,19 @@ export interface CallsDeps {
  */
 export class Calls {
   readonly #deps: CallsDeps;
-  readonly #ordered = new Lane();
-  readonly #weak = new Lane();
-  readonly #renewals = new Lane();
+  readonly #orderedLane = new Lane();
+  readonly #weakReadLane = new Lane();
+  readonly #renewalLane = new Lane();
   /** A node validates one ticket at a time, and refuses the others. */
-  readonly #tickets = new Lane(1);
+  readonly #ticketLane = new Lane(1);
   readonly #lanes: Record<CallKind, Lane> = {
-    write: this.#ordered,
-    strong: this.#ordered,
-    publish: this.#ordered,
-    weak: this.#weak,
-    page: this.#weak,
-    renewal: this.#renewals,
-    ticket: this.#tickets,
+    write: this.#orderedLane,
+    strong: this.#orderedLane,
+    publish: this.#orderedLane,
+    weak: this.#weakReadLane,
+    page: this.#weakReadLane,
+    renewal: this.#renewalLane,
+    ticket: this.#ticketLane,
   };
   /** The calls in flight, in the order in which they were first sent. */
   readonly #sent = new InFlightMap<number, Call>();
@@ -136,7 +136,7 @@ export class Calls {
   #session: Session | null = null;
   /** The id of the request that opens a client session on this connection; 0 if there is none. */
   #sessionRequestId = 0;
-  #openWrites = 0;
+  #openWriteCount = 0;
   readonly #writeEnded = new Notifier();
 
   constructor(deps: CallsDeps) {
@@ -158,7 +158,7 @@ export class Calls {
   /** How long the node may be silent while a lease renewal is pending; infinite if no renewal is pending. */
   get renewalFailoverMs(): number {
     let failoverMs = Number.POSITIVE_INFINITY;
-    if (this.#renewals.inFlight === 0) return failoverMs;
+    if (this.#renewalLane.inFlight === 0) return failoverMs;
     for (const { spec, timeoutMs = DEFAULT_CALL_TIMEOUT_MS, isSettled } of this.#sent.values())
       if (spec.kind === 'renewal' && !isSettled)
         failoverMs = Math.min(failoverMs, timeoutMs * RENEWAL_FAILOVER_SHARE);
@@ -167,7 +167,7 @@ export class Calls {
 
   /** True if a pending lease renewal should be tried on another node. */
   get isRenewalOverdue(): boolean {
-    if (this.#renewals.inFlight === 0) return false;
+    if (this.#renewalLane.inFlight === 0) return false;
     const { clock, link } = this.#deps;
     let uploadSince = Number.POSITIVE_INFINITY;
     for (const {
@@ -210,7 +210,7 @@ export class Calls {
         appliedAt: Number.POSITIVE_INFINITY,
         rivals: [],
       };
-      if (link.ended.aborted) throw endError(link.ended.reason, call);
+      if (link.ended.aborted) throw linkEndedError(link.ended.reason, call);
       if (signal?.aborted) throw abortError(call);
       if (lane.waitingBytes > 0 && lane.waitingBytes + bytesOf(spec) > MAX_WAITING_BYTES) {
         const text = `more than ${MAX_WAITING_BYTES} bytes of calls are waiting in this client: await some of them first`;
@@ -220,32 +220,32 @@ export class Calls {
         call.timer = continuous(clock).setTimer(timeoutMs, () => this.#expire(call));
       if (signal !== undefined) call.unlisten = onAbort([signal], () => this.#fail(call, abortError(call)));
       this.#pending.set(call.id, call);
-      if (kind === 'write' || kind === 'publish') this.#openWrites++;
+      if (kind === 'write' || kind === 'publish') this.#openWriteCount++;
       lane.waiting.add(call);
-      lane.waitingBytes += bytesOf(spec) + CALL_BYTES;
-      this.#pump(lane);
+      lane.waitingBytes += bytesOf(spec) + CALL_OVERHEAD_BYTES;
+      this.#sendWaiting(lane);
     });
   }
 
   /** Waits for the pending writes, as long as they make progress. */
   async flush(): Promise<void> {
     const { clock, link } = this.#deps;
-    for (let left = Number.POSITIVE_INFINITY; this.#openWrites > 0 && this.#openWrites < left; ) {
-      left = this.#openWrites;
-      await this.#writeEnded.until(clock, () => this.#openWrites === 0, MAX_FLUSH_IDLE_MS);
+    for (let left = Number.POSITIVE_INFINITY; this.#openWriteCount > 0 && this.#openWriteCount < left; ) {
+      left = this.#openWriteCount;
+      await this.#writeEnded.until(clock, () => this.#openWriteCount === 0, MAX_FLUSH_IDLE_MS);
     }
     if (this.#session !== null) link.send({ goodbye: true });
   }
 
   /** Must be called first on a new connection, so that no renewal waits behind megabytes of writes or mirrors. */
   resendRenewals(): void {
-    for (const call of this.#sent.values()) if (call.lane === this.#renewals) this.#transmit(call, false);
-    this.#pump(this.#renewals);
+    for (const call of this.#sent.values()) if (call.lane === this.#renewalLane) this.#transmit(call, false);
+    this.#sendWaiting(this.#renewalLane);
   }
 
   connected(): void {
     if (this.#session !== null) this.#deps.link.send({ resumeSession: this.#session.secret });
-    for (const call of this.#sent.values()) if (call.lane !== this.#renewals) this.#transmit(call, false);
+    for (const call of this.#sent.values()) if (call.lane !== this.#renewalLane) this.#transmit(call, false);
     this.pump();
   }
 
@@ -255,11 +255,12 @@ export class Calls {
       const { kind } = call.spec;
       if (kind === 'write') this.#addConflictingWrite(call);
       else if (call.isSettled || kind === 'page' || kind === 'publish') {
-        this.#fail(call, kind === 'publish' ? lostMessage() : lostPages());
-        this.#settle(call);
+        this.#fail(call, kind === 'publish' ? lostPublishError() : lostPagesError());
+        this.#removeFromFlight(call);
       }
     }
-    for (const call of this.#pending.values()) if (call.spec.kind === 'page') this.#fail(call, lostPages());
+    for (const call of this.#pending.values())
+      if (call.spec.kind === 'page') this.#fail(call, lostPagesError());
   }
 
   /** Returns false if the reply is not for a call. */
@@ -273,13 +274,13 @@ export class Calls {
     if (call === undefined) return false;
     if (failure?.code === 'SESSION_UNKNOWN') this.#loseSession(failure.message);
     if (failure != null) {
-      this.#failByNode(call, toError(failure));
+      this.#failWithNodeError(call, toError(failure));
     } else if (answer != null) {
       call.appliedAt = answer.index;
       if (call.isSettled) call.spec.orphaned?.(id, answer);
       else this.#heldAnswers.push({ call, answer });
     }
-    this.#settle(call);
+    this.#removeFromFlight(call);
     return true;
   }
 
@@ -292,10 +293,10 @@ export class Calls {
       );
       if (this.#sent.size === 0) this.#deps.link.recordResponsive();
     }
-    this.#pump(this.#renewals);
-    this.#pump(this.#ordered);
-    this.#pump(this.#weak);
-    this.#pump(this.#tickets);
+    this.#sendWaiting(this.#renewalLane);
+    this.#sendWaiting(this.#orderedLane);
+    this.#sendWaiting(this.#weakReadLane);
+    this.#sendWaiting(this.#ticketLane);
   }
 
   /** Ends the calls whose default timeout has passed. */
@@ -310,10 +311,10 @@ export class Calls {
 
   end(reason: SmaltiError): void {
     for (const { call, answer } of this.#heldAnswers.splice(0)) this.#deliver(call, answer, 0, true);
-    for (const call of this.#pending.values()) this.#fail(call, endError(reason, call));
+    for (const call of this.#pending.values()) this.#fail(call, linkEndedError(reason, call));
   }
 
-  #pump(lane: Lane): void {
+  #sendWaiting(lane: Lane): void {
     const { link } = this.#deps;
     for (let call = lane.waiting.at(0); call !== undefined; call = lane.waiting.at(0)) {
       const { kind, payload } = call.spec;
@@ -321,11 +322,11 @@ export class Calls {
         if (link.welcome === null) return;
         if (lane.inFlight >= lane.maxInFlight || lane.inFlightBytes >= MAX_LANE_BYTES) return;
         const { maxCommandBytes } = link.welcome;
-        if (payload.length > maxCommandBytes) this.#fail(call, tooLarge(call, maxCommandBytes));
+        if (payload.length > maxCommandBytes) this.#fail(call, tooLargeError(call, maxCommandBytes));
         else if (kind === 'write' && !this.#assignSequence(call)) return;
       }
       lane.waiting.shift();
-      lane.waitingBytes -= bytesOf(call.spec) + CALL_BYTES;
+      lane.waitingBytes -= bytesOf(call.spec) + CALL_OVERHEAD_BYTES;
       if (call.isSettled) continue;
       call.state = 'sent';
       lane.inFlight++;
@@ -364,7 +365,7 @@ export class Calls {
 
   /** Fails the write that asked for a client session. A client whose ticket allows no writes gets no session. */
   #denyWaitingWrite({ message }: SmaltiError): void {
-    const call = this.#ordered.waiting.at(0);
+    const call = this.#orderedLane.waiting.at(0);
     this.#sessionRequestId = 0;
     if (call?.spec.kind === 'write')
       this.#fail(call, new SmaltiError('DENIED', message, { outcome: 'not-applied' }));
@@ -374,8 +375,8 @@ export class Calls {
   #loseSession(message: string): never {
     for (const call of this.#sent.values()) {
       if (call.spec.kind !== 'write') continue;
-      this.#failByNode(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));
-      this.#settle(call);
+      this.#failWithNodeError(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));
+      this.#removeFromFlight(call);
     }
     this.#session = null;
     throw new Error('the client session has ended');
@@ -406,7 +407,7 @@ export class Calls {
     }
   }
 
-  #settle(call: Call): void {
+  #removeFromFlight(call: Call): void {
     const { lane } = call;
     call.state = 'settled';
     this.#sent.delete(call.id);
@@ -466,14 +467,14 @@ export class Calls {
       const { kind, operation } = read.spec;
       if (
         kind === 'strong' &&
-        mayChange(write.spec.operation as KvCommand | null, operation as KvQuery | null)
+        mayAffectQuery(write.spec.operation as KvCommand | null, operation as KvQuery | null)
       )
         read.rivals.push(write);
     }
   }
 
   /** An earlier read that has no answer yet will be repeated, and may then see a write whose outcome is unknown. */
-  #failByNode(call: Call, error: SmaltiError): void {
+  #failWithNodeError(call: Call, error: SmaltiError): void {
     if (error.outcome === 'unknown' && call.spec.kind === 'write') {
       call.appliedAt = 0;
       this.#addConflictingWrite(call);
@@ -486,7 +487,7 @@ export class Calls {
     this.#markSettled(call);
     call.reject(error);
     // While the link is down, nothing else removes the calls whose callers have given up.
-    if (!this.#deps.link.isUp) this.#pump(call.lane);
+    if (!this.#deps.link.isUp) this.#sendWaiting(call.lane);
   }
 
   #markSettled(call: Call): void {
@@ -495,7 +496,7 @@ export class Calls {
     call.unlisten?.();
     this.#pending.delete(call.id);
     const { kind } = call.spec;
-    if ((kind === 'write' || kind === 'publish') && --this.#openWrites === 0) this.#writeEnded.notify();
+    if ((kind === 'write' || kind === 'publish') && --this.#openWriteCount === 0) this.#writeEnded.notify();
   }
 }
 
@@ -520,28 +521,28 @@ function abortError(call: Call): SmaltiError {
   return abortedError({ outcome: outcomeOf(call) });
 }
 
-function endError({ code, message }: SmaltiError, call: Call): SmaltiError {
+function linkEndedError({ code, message }: SmaltiError, call: Call): SmaltiError {
   return new SmaltiError(code, message, { outcome: outcomeOf(call) });
 }
 
-function tooLarge(call: Call, limit: number): SmaltiError {
+function tooLargeError(call: Call, limit: number): SmaltiError {
   const text = `the call has ${call.spec.payload.length} bytes, but at most ${limit} are allowed (maxCommandBytes)`;
   return new SmaltiError('COMMAND_TOO_LARGE', text, { outcome: outcomeOf(call) });
 }
 
-function lostMessage(): SmaltiError {
+function lostPublishError(): SmaltiError {
   const text =
     'the connection was lost while a message was being published; it may have been delivered, and is not sent again';
   return new SmaltiError('LINK_LOST', text, { outcome: 'unknown' });
 }
 
 /** Returns the error for a paged read whose connection was lost. The read cannot continue elsewhere, because its snapshot is on one node. */
-export function lostPages(): SmaltiError {
+export function lostPagesError(): SmaltiError {
   const text = 'the connection was lost in the middle of a large read; read again';
   return new SmaltiError('LINK_LOST', text, { retryable: true });
 }
 
 /** Returns true if the command can change the result of the query. Null stands for a call of a custom state machine. */
-function mayChange(command: KvCommand | null, query: KvQuery | null): boolean {
+function mayAffectQuery(command: KvCommand | null, query: KvQuery | null): boolean {
   return command === null || query === null || overlaps(query, command);
 }

@@ -27,7 +27,7 @@ export interface ConnectOptions extends CallOptions {
 type AnyMachine = MachineDefinition | (() => MachineCodecs<unknown, unknown, unknown>);
 
 const WHERE = 'connectSmalti';
-const OPTIONS: OptionNames<ConnectOptions & { readonly machine?: unknown }> = {
+const OPTION_NAMES: OptionNames<ConnectOptions & { readonly machine?: unknown }> = {
   ...CALL_OPTIONS,
   password: true,
   ticket: true,
@@ -35,7 +35,7 @@ const OPTIONS: OptionNames<ConnectOptions & { readonly machine?: unknown }> = {
   logger: true,
   machine: true,
 };
-const ADDRESS = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
+const ADDRESS_PATTERN = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
 
 /** Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. */
 export function connectSmalti<Commands, Queries>(
@@ -69,7 +69,7 @@ export async function connectSmalti(
   addresses: string | readonly string[],
   options: ConnectOptions & { readonly machine?: AnyMachine } = {},
 ): Promise<AsyncDisposable> {
-  const { password, ticket, ca, logger, machine, ...call } = readOptions(WHERE, options, OPTIONS);
+  const { password, ticket, ca, logger, machine, ...call } = readOptions(WHERE, options, OPTION_NAMES);
   const urls = parseAddresses(addresses);
   if (password !== undefined && typeof password !== 'string') throw secretError('password', 'a string');
   if (ticket !== undefined && typeof ticket !== 'string' && typeof ticket !== 'function')
@@ -85,7 +85,7 @@ export async function connectSmalti(
       machine,
       "the result of defineMachine, or a function that returns the state machine's signature, commands, queries and results",
     );
-  const custom = machine === undefined || isDefinition(machine) ? machine : codecsFrom(machine);
+  const custom = machine === undefined || isDefinition(machine) ? machine : createMachineCodecs(machine);
   const connection = new Connection(await hostPlatform(logger, parseCaOption(ca, urls)), {
     urls,
     // A node ignores the whitespace around a password, such as the newline at the end of a file.
@@ -100,7 +100,7 @@ export async function connectSmalti(
     : new MachineClient(connection, custom);
 }
 
-function codecsFrom(
+function createMachineCodecs(
   create: () => MachineCodecs<unknown, unknown, unknown>,
 ): MachineCodecs<unknown, unknown, unknown> {
   const method = `${WHERE}: the function machine`;
@@ -119,7 +119,7 @@ function parseAddresses(addresses: string | readonly string[]): string[] {
     throw badOption(WHERE, 'addresses', addresses, 'a list of at least one address, such as ws://a:8001');
   return list.map((address: unknown) => {
     const [, , secure = '', host, path = ''] =
-      ADDRESS.exec(typeof address === 'string' ? address.trim() : '') ?? [];
+      ADDRESS_PATTERN.exec(typeof address === 'string' ? address.trim() : '') ?? [];
     if (host === undefined || host.endsWith(':')) {
       // An address with a user name or a query may hold a secret.
       const shown = /[@?]/.test(String(address)) ? 'an address' : `the address ${JSON.stringify(address)}`;

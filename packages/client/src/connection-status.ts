@@ -56,7 +56,7 @@ export class StatusReporter {
     if (state !== this.current.state || reason !== this.current.reason) {
       this.current = Object.freeze(status);
       if (state === 'failed') logger.warn(`the client has given up: ${reason}`, {});
-      for (const listener of this.#listeners) this.#call(listener, status);
+      for (const listener of this.#listeners) this.#callListener(listener, status);
     }
     if (state !== 'no-leader' && state !== 'reconnecting') {
       this.#outage = null;
@@ -77,7 +77,7 @@ export class StatusReporter {
   }
 
   /** The listener runs in a microtask, so that it can call the client. */
-  #call(listener: ConnectionListener, status: ConnectionStatus): void {
+  #callListener(listener: ConnectionListener, status: ConnectionStatus): void {
     Promise.resolve()
       .then(() => (this.#listeners.has(listener) ? listener(status) : undefined))
       .catch((error) => this.#platform.logger.warn(`a listener of onConnectionChange threw: ${error}`, {}));

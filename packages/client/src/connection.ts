@@ -34,13 +34,13 @@ export class Connection {
     let lastId = 0;
     const nextId = (): number => ++lastId;
     const link = new Link(platform, options, {
-      connected: () => this.#connected(),
+      connected: () => this.#onConnected(),
       disconnected: () => {
         this.epoch++;
         link.credentials.fetcher?.cancelRenewal();
         this.#calls.disconnected();
       },
-      received: (frame, isPong) => this.#received(frame, isPong),
+      received: (frame, isPong) => this.#onFrame(frame, isPong),
       distrusted: () => this.subscriptions.distrust(),
       dropped: () => this.status.update(),
       tick: () => {
@@ -74,7 +74,7 @@ export class Connection {
   async open({ signal, timeoutMs = DEFAULT_CALL_TIMEOUT_MS }: CallOptions): Promise<this> {
     const { link } = this;
     if (signal?.aborted !== true) link.start();
-    await this.#until(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
+    await this.#waitUntil(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
       (error: SmaltiError) => {
         const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.downReason})`;
         const offline = new SmaltiError('OFFLINE', text, { retryable: true, cause: link.lastError?.cause });
@@ -118,7 +118,7 @@ export class Connection {
     const isNeeded = index > link.seen && index < Number.MAX_SAFE_INTEGER;
     const id = isNeeded ? subscriptions.add({ request: () => ({ reach: index }), receive() {}, fail }) : 0;
     try {
-      await this.#until(
+      await this.#waitUntil(
         () => failure !== null || (link.seen >= index && mirrors.haveApplied(index)),
         options,
       );
@@ -151,7 +151,7 @@ export class Connection {
     this.link.close(new SmaltiError('GROUP_CLOSED', 'close() was called on this client'));
   }
 
-  async #until(holds: () => boolean, { signal, timeoutMs }: CallOptions): Promise<void> {
+  async #waitUntil(holds: () => boolean, { signal, timeoutMs }: CallOptions): Promise<void> {
     const { ended } = this.link;
     const isOver = (): boolean => holds() || ended.aborted || signal?.aborted === true;
     await this.#changed.until(continuous(this.platform.clock), isOver, timeoutMs, (wake) =>
@@ -163,18 +163,18 @@ export class Connection {
     throw new SmaltiError('TIMEOUT', `timed out after ${timeoutMs} ms`, { retryable: true });
   }
 
-  #connected(): void {
+  #onConnected(): void {
     this.#calls.resendRenewals();
     this.subscriptions.connected();
     this.#calls.connected();
-    this.#planRenewal(this.link.welcome);
+    this.#planTicketRenewal(this.link.welcome);
     this.status.update();
     this.#changed.notify();
   }
 
-  #received({ replies, caughtUp, applied }: NodeFrame, isPong: boolean): void {
+  #onFrame({ replies, caughtUp, applied }: NodeFrame, isPong: boolean): void {
     for (const reply of replies) {
-      if (reply.welcome != null) this.#planRenewal(reply.welcome);
+      if (reply.welcome != null) this.#planTicketRenewal(reply.welcome);
       else if (!this.#calls.receive(reply)) this.subscriptions.receive(reply);
     }
     this.subscriptions.caughtUp(caughtUp, applied);
@@ -185,7 +185,7 @@ export class Connection {
     this.#changed.notify();
   }
 
-  #planRenewal(welcome: Welcome | null): void {
+  #planTicketRenewal(welcome: Welcome | null): void {
     const { credentials } = this.link;
     const lifeMs = welcome?.expiresInMs ?? 0;
     credentials.expiresIn(lifeMs);

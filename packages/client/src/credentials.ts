@@ -7,7 +7,7 @@ import { TicketFetcher } from './ticket-fetcher.ts';
 export type TicketSource = string | (() => string | Promise<string>);
 
 /** Matches HTML, JSON and sentences, which a proxy or a route sends in place of a ticket. */
-const ERROR_TEXT = /^[<{]|\s/;
+const ERROR_TEXT_PATTERN = /^[<{]|\s/;
 
 /**
  * Chooses the ticket for each hello message. A client without a ticket presents the empty string. The ticket that a node has accepted is
@@ -18,8 +18,8 @@ export class Credentials {
   readonly fetcher: TicketFetcher | null;
   readonly #clock: Clock;
   /** The ticket that a node has accepted last, or the fixed ticket; null until the first connection of a ticket function. */
-  #current: string | null;
-  /** The local time at which `#current` expires. */
+  #currentTicket: string | null;
+  /** The local time at which `#currentTicket` expires. */
   #expiresAt = Number.POSITIVE_INFINITY;
   /** True if a node has denied the client since the last acceptance. */
   #isDenied = false;
@@ -27,45 +27,45 @@ export class Credentials {
    * The ticket of a renewal that no node has confirmed. It is presented only after a denial, because a hello message does not check that the
    * subject is unchanged.
    */
-  #replacement: string | null = null;
+  #unconfirmedTicket: string | null = null;
   /** A ticket that the next hello message presents instead of the usual choice. */
-  #next: string | null = null;
+  #nextTicket: string | null = null;
   /** The ticket that was sent in the last hello message, or that a node has accepted since. */
-  #presented = '';
+  #presentedTicket = '';
   /** Sends the hello message of the socket that waits for the ticket function. */
-  #waiting: ((ticket: string) => void) | null = null;
+  #sendPendingHello: ((ticket: string) => void) | null = null;
   /** Counts the accepted tickets, so that a ticket that was requested before the last of them is ignored. */
-  #acceptances = 0;
+  #acceptedCount = 0;
 
   constructor(platform: ClientPlatform, source: TicketSource = '') {
     this.#clock = continuous(platform.clock);
     this.fetcher = typeof source === 'function' ? new TicketFetcher(platform, source) : null;
-    this.#current = typeof source === 'function' ? null : source.trim();
+    this.#currentTicket = typeof source === 'function' ? null : source.trim();
   }
 
   /** The ticket of the open connection. */
   get current(): string {
-    return this.#current ?? '';
+    return this.#currentTicket ?? '';
   }
 
   get isWaiting(): boolean {
-    return this.#waiting !== null;
+    return this.#sendPendingHello !== null;
   }
 
   /** How long the socket should wait for the ticket function. It is 0 if there is no wait, or if an earlier ticket can be tried instead. */
   get waitMs(): number {
-    const hasEarlier = this.#current !== null && !this.#hasExpired;
+    const hasEarlier = this.#currentTicket !== null && !this.#hasExpired;
     return this.isWaiting && !hasEarlier ? (this.fetcher?.waitMs ?? 0) : 0;
   }
 
   /** True if the ticket has expired, and the client has no way to get another. */
   get isExhausted(): boolean {
-    return this.fetcher === null && this.#replacement === null && this.#hasExpired;
+    return this.fetcher === null && this.#unconfirmedTicket === null && this.#hasExpired;
   }
 
   /** True if the ticket function seems to have returned an error message for the last hello message. */
   get isErrorText(): boolean {
-    return this.fetcher !== null && ERROR_TEXT.test(this.#presented);
+    return this.fetcher !== null && ERROR_TEXT_PATTERN.test(this.#presentedTicket);
   }
 
   get #hasExpired(): boolean {
@@ -74,39 +74,43 @@ export class Credentials {
 
   /** Calls `use` with a ticket, synchronously unless it must be fetched. A ticket that arrives after its socket has closed serves the next one. */
   present(use: (ticket: string) => void, failed: (error: unknown) => void): void {
-    const acceptances = this.#acceptances;
-    this.#waiting = use;
+    const acceptances = this.#acceptedCount;
+    this.#sendPendingHello = use;
     const arrived = (ticket: string): void => {
       // Successive sockets can wait for the same call. Its ticket must not be presented again if a node denies it.
-      if (acceptances !== this.#acceptances || (this.#waiting === null && ticket === this.#presented)) return;
-      const waiting = this.#waiting;
-      this.#waiting = null;
-      this.#next = waiting === null ? ticket : null;
+      if (
+        acceptances !== this.#acceptedCount ||
+        (this.#sendPendingHello === null && ticket === this.#presentedTicket)
+      )
+        return;
+      const waiting = this.#sendPendingHello;
+      this.#sendPendingHello = null;
+      this.#nextTicket = waiting === null ? ticket : null;
       if (waiting === null) return;
-      this.#presented = ticket;
+      this.#presentedTicket = ticket;
       waiting(ticket);
     };
-    const afterDenial = this.#replacement ?? (this.fetcher === null ? this.#current : null);
-    const ready = this.#next ?? (this.#isDenied ? afterDenial : this.#current);
+    const afterDenial = this.#unconfirmedTicket ?? (this.fetcher === null ? this.#currentTicket : null);
+    const ready = this.#nextTicket ?? (this.#isDenied ? afterDenial : this.#currentTicket);
     if (ready !== null) arrived(ready);
-    else this.fetcher?.fetch().then(arrived, (error) => this.#waiting === use && failed(error));
+    else this.fetcher?.fetch().then(arrived, (error) => this.#sendPendingHello === use && failed(error));
   }
 
   /** Must be called when a socket is given up. */
   stopWaiting(): void {
     // The ticket function has failed. Other nodes may still accept the old ticket, if only one node has lost its key.
-    if (this.isWaiting && !this.#hasExpired) this.#next ??= this.#current;
-    this.#waiting = null;
+    if (this.isWaiting && !this.#hasExpired) this.#nextTicket ??= this.#currentTicket;
+    this.#sendPendingHello = null;
   }
 
   /** Records that a node has accepted a ticket; by default the one of the last hello message. */
-  accepted(ticket = this.#presented): void {
-    this.#acceptances++;
-    if (ticket !== this.#current) this.fetcher?.abandon();
-    this.#current = ticket;
-    this.#presented = ticket;
+  accepted(ticket = this.#presentedTicket): void {
+    this.#acceptedCount++;
+    if (ticket !== this.#currentTicket) this.fetcher?.abandon();
+    this.#currentTicket = ticket;
+    this.#presentedTicket = ticket;
     this.#isDenied = false;
-    this.#next = null;
+    this.#nextTicket = null;
     this.withdraw(ticket);
   }
 
@@ -117,26 +121,26 @@ export class Credentials {
 
   /** Keeps a ticket that a node could not check yet, so that the issuer is not asked for each attempt. */
   postponed(): void {
-    this.#next ??= this.#presented;
+    this.#nextTicket ??= this.#presentedTicket;
   }
 
   /** Makes the next hello message present another ticket, if there is one. */
   denied(): void {
     this.#isDenied = true;
-    if (this.#presented !== this.#replacement) return;
+    if (this.#presentedTicket !== this.#unconfirmedTicket) return;
     // Without a ticket function, two valid tickets take turns, because the denial may come from one node that lacks a new key.
-    if (this.fetcher !== null) this.#replacement = null;
-    else if (!this.#hasExpired) this.#next = this.#current;
+    if (this.fetcher !== null) this.#unconfirmedTicket = null;
+    else if (!this.#hasExpired) this.#nextTicket = this.#currentTicket;
   }
 
   /** Must be called when a renewal begins. */
   offer(ticket: string): void {
-    if (this.#current === '' || ticket === '') return;
-    this.#replacement = ticket;
-    this.#next = null;
+    if (this.#currentTicket === '' || ticket === '') return;
+    this.#unconfirmedTicket = ticket;
+    this.#nextTicket = null;
   }
 
   withdraw(ticket: string): void {
-    if (this.#replacement === ticket) this.#replacement = null;
+    if (this.#unconfirmedTicket === ticket) this.#unconfirmedTicket = null;
   }
 }

@@ -12,7 +12,7 @@ import {
   type Welcome,
 } from './protocol/frames.ts';
 import { FRAME_BYTES, PROTOCOL_VERSION } from './protocol/limits.ts';
-import { isRefusal, Refusals } from './refusals.ts';
+import { isRefusal, RefusalCounter } from './refusals.ts';
 
 export interface LinkOptions {
   readonly urls: readonly string[];
@@ -50,7 +50,7 @@ export interface LinkEvents {
 }
 
 /** The time limit for opening a socket and receiving the node's welcome message. */
-const HELLO_MS = 2_000;
+const HANDSHAKE_TIMEOUT_MS = 2_000;
 const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 2_000;
 /** The longest pause between attempts while the ticket function fails. Every page of a signed-out user keeps calling it. */
@@ -64,13 +64,13 @@ const USUAL_ROUND_TRIP_MS = 750;
 const SLOW_FRAME_MS = 250;
 /** The codes of a call that has timed out on a node. It is `OFFLINE` if the node has no leader. */
 const TIMEOUT_CODES: ReadonlySet<string> = new Set(['OFFLINE', 'TIMEOUT', 'UNKNOWN_OUTCOME']);
-const NO_TICKET = 'the ticket function has not returned';
-const ERROR_TEXT =
+const TICKET_PENDING_MESSAGE = 'the ticket function has not returned';
+const TICKET_IS_ERROR_MESSAGE =
   'the ticket function seems to have returned an error message; make it throw if its request fails';
-const NOT_OPENED =
+const NOT_OPENED_MESSAGE =
   'no WebSocket connection could be opened: check that the address is the HTTP port of a node, with wss:// and a trusted certificate if the node uses TLS. In a browser, also check that --allowed-origins lists the origin of the page';
 /** The size of a request besides its payload. */
-const REQUEST_BYTES = 48;
+const REQUEST_OVERHEAD_BYTES = 48;
 
 /**
  * The connection to one node at a time. It moves to the next address when its node fails or is silent. It leaves a node that answers
@@ -100,31 +100,31 @@ export class Link {
   readonly #platform: ClientPlatform;
   readonly #options: LinkOptions;
   readonly #events: LinkEvents;
-  readonly #end = new AbortController();
-  readonly #refusals: Refusals;
-  readonly #search: NodeSearch;
+  readonly #endController = new AbortController();
+  readonly #refusalCounter: RefusalCounter;
+  readonly #nodeSearch: NodeSearch;
   /** The last error of each address, since the link was last up. */
-  readonly #errors = new Map<string, Error>();
+  readonly #lastErrorByUrl = new Map<string, Error>();
   #socket: ClientSocket | null = null;
   /** Counts the connections, so that the events of an earlier connection are ignored. */
   #epoch = 0;
   #urlIndex: number;
   /** The group time at local time 0; null while it is unknown. */
-  #timeOffset: number | null = null;
+  #groupTimeOffsetMs: number | null = null;
   #outbox: OutgoingRequest[] = [];
   #outboxBytes = 0;
   /** Counts the connections and attempts that have ended since a node last reported that it can serve. */
-  #failures = 0;
+  #failureCount = 0;
   /** Counts the failures of the ticket function since the link was last up. */
-  #ticketFailures = 0;
+  #ticketFailureCount = 0;
   /** The timer for the next connection attempt, or for the timeout of the node's welcome message. */
-  #timer: Timer | null = null;
-  #ticker: Timer | null = null;
+  #connectTimer: Timer | null = null;
+  #livenessTimer: Timer | null = null;
   #tickMs = Number.POSITIVE_INFINITY;
   /** How long the node has been silent, or has not answered the ping. It is updated at each tick. */
   #silentMs = 0;
   /** The time between the last two ticks; 0 if the later one has sent the ping. */
-  #lastGapMs = 0;
+  #lastTickGapMs = 0;
   /** Since when the node has been unable to serve; null while it can. */
   #offlineSince: number | null = null;
   /** When the first part of the incoming frame arrived; null between frames. */
@@ -142,14 +142,14 @@ export class Link {
     this.#options = options;
     this.#events = events;
     this.credentials = new Credentials(platform, options.ticket);
-    this.#refusals = new Refusals(options.urls.length);
-    this.#search = new NodeSearch(platform, options.urls);
+    this.#refusalCounter = new RefusalCounter(options.urls.length);
+    this.#nodeSearch = new NodeSearch(platform, options.urls);
     this.#urlIndex = Math.floor(platform.random.next() * options.urls.length);
   }
 
   /** Aborts, with the reason, when the client is closed or the nodes have refused it. */
   get ended(): AbortSignal {
-    return this.#end.signal;
+    return this.#endController.signal;
   }
 
   get isUp(): boolean {
@@ -162,14 +162,14 @@ export class Link {
 
   /** Describes why the link is down, for each address that it has tried. */
   get downReason(): string {
-    const troubles = [...this.#errors].map(([url, { message }]) => `${url}: ${message}`);
+    const troubles = [...this.#lastErrorByUrl].map(([url, { message }]) => `${url}: ${message}`);
     if (troubles.length > 0) return troubles.join('; ');
-    return this.credentials.isWaiting ? NO_TICKET : 'no node has answered yet';
+    return this.credentials.isWaiting ? TICKET_PENDING_MESSAGE : 'no node has answered yet';
   }
 
   /** A refusal that was the last answer of one of the addresses; undefined if there is none. */
   get refusal(): SmaltiError | undefined {
-    return [...this.#errors.values()].find(isRefusal);
+    return [...this.#lastErrorByUrl.values()].find(isRefusal);
   }
 
   get url(): string {
@@ -178,7 +178,9 @@ export class Link {
 
   /** Returns the group time, estimated from the time in the last frame plus the local time that has passed since. */
   time(): number | null {
-    return this.#timeOffset === null ? null : Math.floor(this.#timeOffset + this.#platform.clock.now());
+    return this.#groupTimeOffsetMs === null
+      ? null
+      : Math.floor(this.#groupTimeOffsetMs + this.#platform.clock.now());
   }
 
   start(): void {
@@ -195,7 +197,7 @@ export class Link {
     if (this.#outboxBytes + payloadBytes > FRAME_BYTES) this.#flush();
     if (this.#outbox.length === 0) void Promise.resolve().then(() => this.#flush());
     this.#outbox.push(request);
-    this.#outboxBytes += payloadBytes + REQUEST_BYTES;
+    this.#outboxBytes += payloadBytes + REQUEST_OVERHEAD_BYTES;
   }
 
   /** Must be called when the ping interval (`pingMs`) has been shortened. */
@@ -220,77 +222,78 @@ export class Link {
     const isErrorText = isRefusal(error) && error.code === 'DENIED' && this.credentials.isErrorText;
     // A node ends the connection when a call times out. If the search has found no better node in that time, the client stays.
     const stays =
-      this.#search.hasProbedAll && !this.isServed && TIMEOUT_CODES.has((error as SmaltiError).code);
-    if (stays) this.#failures = 0;
+      this.#nodeSearch.hasProbedAll && !this.isServed && TIMEOUT_CODES.has((error as SmaltiError).code);
+    if (stays) this.#failureCount = 0;
     this.lastError = error;
-    this.#errors.set(this.url, error);
+    this.#lastErrorByUrl.set(this.url, error);
     if (lacksTicket) this.#expireDenials();
     this.#hangUp();
-    if (!isRefusal(error)) this.#refusals.reset();
-    else if (/* mark: refusal-is-final */ this.#isFinal(error, isErrorText)) {
+    if (!isRefusal(error)) this.#refusalCounter.reset();
+    else if (/* mark: refusal-is-final */ this.#isFinalRefusal(error, isErrorText)) {
       this.close(error);
       return;
     }
     // A node that has not seen a ticket keeps its turn.
     if (!lacksTicket && !stays) this.#urlIndex = (this.#urlIndex + 1) % urls.length;
-    const rounds = Math.floor(this.#failures++ / urls.length);
+    const rounds = Math.floor(this.#failureCount++ / urls.length);
     const isFirstRound = this.cluster === '' && rounds === 0;
     const delayMs =
       lacksTicket || isErrorText
-        ? withJitter(backoffMs(MIN_BACKOFF_MS, this.#ticketFailures++, MAX_TICKET_BACKOFF_MS), random)
+        ? withJitter(backoffMs(MIN_BACKOFF_MS, this.#ticketFailureCount++, MAX_TICKET_BACKOFF_MS), random)
         : (isFirstRound ? 0 : backoffMs(MIN_BACKOFF_MS, rounds, MAX_BACKOFF_MS)) * random.next();
-    this.#timer = clock.setTimer(delayMs, () => this.#dial());
+    this.#connectTimer = clock.setTimer(delayMs, () => this.#dial());
     this.#events.dropped();
   }
 
   close(reason: SmaltiError): void {
     this.#flush();
-    this.#ticker?.cancel();
+    this.#livenessTimer?.cancel();
     this.#hangUp();
-    this.#end.abort(reason);
+    this.#endController.abort(reason);
   }
 
   /** Keeps only the messages of denials, because the nodes may accept the ticket that the client is still trying to fetch. */
   #expireDenials(): void {
-    for (const [url, error] of this.#errors)
-      if (isRefusal(error) && error.code === 'DENIED') this.#errors.set(url, new Error(error.message));
+    for (const [url, error] of this.#lastErrorByUrl)
+      if (isRefusal(error) && error.code === 'DENIED')
+        this.#lastErrorByUrl.set(url, new Error(error.message));
   }
 
   /** Counts a refusal, and returns true if waiting cannot help. */
-  #isFinal({ code }: SmaltiError, isErrorText: boolean): boolean {
+  #isFinalRefusal({ code }: SmaltiError, isErrorText: boolean): boolean {
     if (code === 'DENIED' && this.credentials.isExhausted) return true;
     const running = code === 'WRONG_CLUSTER' ? 'wrongCluster' : 'running';
     const kind = isErrorText ? 'errorText' : this.cluster === '' ? 'firstConnection' : running;
-    return this.#refusals.add(kind, this.#platform.clock.now());
+    return this.#refusalCounter.add(kind, this.#platform.clock.now());
   }
 
   #hangUp(): void {
     const wasUp = this.isUp;
     const socket = this.#socket;
     this.#epoch++;
-    this.#timer?.cancel();
+    this.#connectTimer?.cancel();
     this.#socket = null;
     this.welcome = null;
     this.#outbox = [];
     this.#outboxBytes = 0;
     this.#frameSince = null;
-    this.#search.stop();
+    this.#nodeSearch.stop();
     this.credentials.stopWaiting();
     socket?.close();
     if (wasUp) this.#events.disconnected();
   }
 
   #dial(): void {
-    this.#limitHandshake();
+    this.#startHandshakeTimer();
     try {
-      this.#socket = this.#platform.dial(this.url, this.#socketEvents());
+      this.#socket = this.#platform.dial(this.url, this.#createSocketEvents());
     } catch (error) {
       this.drop(String(error));
     }
   }
 
   /** Returns the callbacks for a new socket. They do nothing once the link has given that socket up. */
-  #socketEvents(): SocketEvents {
+  #createSocketEvents(): SocketEvents {
     const epoch = this.#epoch;
     const current =
       <Given extends unknown[]>(handle: (...given: Given) => void) =>
@@ -309,27 +312,30 @@ export class Link {
           (cause) => this.drop(new Error(`the ticket could not be fetched: ${cause}`, { cause })),
         );
         const { waitMs } = this.credentials;
-        if (waitMs > 0) this.#limitHandshake(waitMs);
+        if (waitMs > 0) this.#startHandshakeTimer(waitMs);
       }),
       receiving: current(() => this.#receivePart()),
       received: current((bytes) => this.#receive(bytes)),
       closed: current((error?: Error) => {
         if (this.isUp) this.drop('the connection was lost');
-        else if (this.credentials.isWaiting) this.drop(NO_TICKET);
-        else this.drop(error ?? (isOpen ? 'the connection was closed before the node answered' : NOT_OPENED));
+        else if (this.credentials.isWaiting) this.drop(TICKET_PENDING_MESSAGE);
+        else
+          this.drop(
+            error ?? (isOpen ? 'the connection was closed before the node answered' : NOT_OPENED_MESSAGE),
+          );
       }),
     };
   }
 
   /** Starts the time limit for one step of the handshake: opening the socket, getting a ticket, or receiving the welcome message. */
-  #limitHandshake(ms = HELLO_MS * this.#timeoutFactor): void {
-    this.#timer?.cancel();
-    this.#timer = this.#platform.clock.setTimer(ms, () => this.#dropSilent());
+  #startHandshakeTimer(ms = HANDSHAKE_TIMEOUT_MS * this.#timeoutFactor): void {
+    this.#connectTimer?.cancel();
+    this.#connectTimer = this.#platform.clock.setTimer(ms, () => this.#dropSilent());
   }
 
   #sendHello(ticket: string): void {
     this.#helloSentAt = this.#platform.clock.now();
-    this.#limitHandshake();
+    this.#startHandshakeTimer();
     this.#socket?.send(this.#encodeHello(ticket));
   }
 
@@ -362,13 +368,13 @@ export class Link {
     if (!this.isUp)
       this.roundTripMs = Math.min(this.#openingMs, this.#platform.clock.now() - this.#helloSentAt);
     try {
-      this.#handle(decodeNodeFrame(bytes));
+      this.#handleFrame(decodeNodeFrame(bytes));
     } catch (error) {
       this.drop(error instanceof Error ? error.message : String(error));
     }
   }
 
-  #handle(frame: NodeFrame): void {
+  #handleFrame(frame: NodeFrame): void {
     const epoch = this.#epoch;
     const wasUp = this.isUp;
     const now = this.#platform.clock.now();
@@ -384,11 +390,11 @@ export class Link {
     if (frame.applied < this.seen) throw new Error(closing?.message ?? 'the node is behind this client');
     this.seen = frame.applied;
     this.machineVersion = Math.max(this.machineVersion, frame.machineVersion);
-    if (frame.time > 0) this.#timeOffset = frame.time - now;
+    if (frame.time > 0) this.#groupTimeOffsetMs = frame.time - now;
     this.leadMs = frame.leadMs;
     if (canServe(frame)) {
       this.confirmedAt = now;
-      this.#failures = 0;
+      this.#failureCount = 0;
     }
     this.#offlineSince = canServe(frame) ? null : wasUp ? (this.#offlineSince ?? now) : now;
     const isPong = this.#isPinged && frame.replies.length === 0;
@@ -406,11 +412,11 @@ export class Link {
     if (error.code === 'DENIED') credentials.denied();
     else if (error.code === 'OFFLINE' && !this.isUp) credentials.postponed();
     if (error.code !== 'DENIED' || !credentials.isErrorText) this.drop(error);
-    else this.drop(new SmaltiError('DENIED', `${error.message} (${ERROR_TEXT})`));
+    else this.drop(new SmaltiError('DENIED', `${error.message} (${TICKET_IS_ERROR_MESSAGE})`));
   }
 
   #handleWelcome(welcome: Welcome): void {
-    this.#timer?.cancel();
+    this.#connectTimer?.cancel();
     this.welcome = welcome;
     this.credentials.accepted();
     this.cluster = welcome.cluster;
@@ -419,10 +425,10 @@ export class Link {
       Math.max(1, this.roundTripMs / USUAL_ROUND_TRIP_MS),
     );
     this.#timeoutFactor = Math.max(this.#timeoutFactor, this.#minTimeoutFactor);
-    this.#ticketFailures = 0;
+    this.#ticketFailureCount = 0;
     this.lastError = null;
-    this.#errors.clear();
-    this.#refusals.reset();
+    this.#lastErrorByUrl.clear();
+    this.#refusalCounter.reset();
     this.#events.connected();
   }
 
@@ -439,15 +445,15 @@ export class Link {
         MAX_TIMEOUT_FACTOR,
         this.#timeoutFactor * 2 ** (1 / this.#options.urls.length),
       );
-    this.drop(isWaiting ? NO_TICKET : 'the node does not answer');
+    this.drop(isWaiting ? TICKET_PENDING_MESSAGE : 'the node does not answer');
   }
 
   #scheduleTick(): void {
     const { clock } = this.#platform;
     const scheduledAt = clock.now();
-    this.#ticker?.cancel();
+    this.#livenessTimer?.cancel();
     this.#tickMs = Math.min(MAX_TICK_MS, this.#events.livenessTimeouts().pingMs);
-    this.#ticker = clock.setTimer(this.#tickMs, () => {
+    this.#livenessTimer = clock.setTimer(this.#tickMs, () => {
       if (this.isUp) this.#checkLiveness(Math.max(this.#tickMs, clock.now() - scheduledAt));
       if (this.isUp) this.#searchIfNeeded();
       this.#events.tick();
@@ -460,8 +466,8 @@ export class Link {
     const { pingMs, failoverMs } = this.#events.livenessTimeouts();
     // After one late tick, the answer may be waiting to be read, because the event loop was blocked. So a delay counts against the node
     // only if the previous tick had it too.
-    this.#silentMs += this.#isPinged ? Math.max(this.#tickMs, Math.min(gapMs, this.#lastGapMs)) : gapMs;
-    this.#lastGapMs = this.#isPinged ? gapMs : 0;
+    this.#silentMs += this.#isPinged ? Math.max(this.#tickMs, Math.min(gapMs, this.#lastTickGapMs)) : gapMs;
+    this.#lastTickGapMs = this.#isPinged ? gapMs : 0;
     if (this.#isPinged) {
       if (this.#silentMs >= failoverMs * this.#timeoutFactor)
         /* mark: drops-silent-node */ this.#dropSilent();
@@ -483,18 +489,18 @@ export class Link {
   #searchIfNeeded(): void {
     if (!this.#shouldLeave()) {
       // The timeouts change with the client's calls, which must not restart the search.
-      if (this.isServed) this.#search.stop();
+      if (this.isServed) this.#nodeSearch.stop();
       return;
     }
     const { pingMs, failoverMs } = this.#events.livenessTimeouts();
     const ticket = this.credentials.current;
-    this.#search.advance({
+    this.#nodeSearch.advance({
       urlAt: this.#urlIndex,
       hello: this.#encodeHello(ticket),
-      timeoutMs: 2 * HELLO_MS * this.#timeoutFactor,
+      timeoutMs: 2 * HANDSHAKE_TIMEOUT_MS * this.#timeoutFactor,
       intervalMs: failoverMs + pingMs,
       adopt: (candidate) =>
-        ticket === this.credentials.current && this.#isBetter(candidate) ? this.#moveTo(candidate) : null,
+        ticket === this.credentials.current && this.#isBetterNode(candidate) ? this.#moveTo(candidate) : null,
       denied: () => {
         // Only a full reconnect asks the ticket function for a ticket that the other nodes may accept.
         if (this.credentials.fetcher !== null)
@@ -503,7 +509,7 @@ export class Link {
     });
   }
 
-  #isBetter({ urlAt, frame }: Candidate): boolean {
+  #isBetterNode({ urlAt, frame }: Candidate): boolean {
     if (!this.isServed) return true;
     // The same address may lead to the same node, which has not noticed yet that it is stalled.
     return this.#events.isRenewalOverdue() && (urlAt !== this.#urlIndex || frame.applied > this.seen);
@@ -517,10 +523,10 @@ export class Link {
       this.#dial();
       return null;
     }
-    const events = this.#socketEvents();
+    const events = this.#createSocketEvents();
     this.#socket = socket;
     this.roundTripMs = roundTripMs;
-    this.#handle(frame);
+    this.#handleFrame(frame);
     return events;
   }
 }

@@ -16,7 +16,7 @@ import { RemoteFeed, type Subscriptions } from './subscriptions.ts';
 const DEFAULT_MAX_BYTES = 64 * 1024 * 1024;
 
 /** The local copy of one collection. It moves from one log index to the next, so it never shows a part of a write. */
-class Copy {
+class CollectionCopy {
   /** The copy includes the log up to this index; -1 until the first content has arrived. */
   at = -1;
   failure: SmaltiError | null = null;
@@ -35,9 +35,9 @@ class Copy {
   #list: string[] = [];
   #bytes = 0;
   /** The error that the content query returned because the key holds another type; null otherwise. */
-  #error: KvResult | null = null;
+  #wrongTypeError: KvResult | null = null;
   /** The changes received so far from the current write. They are buffered because more changes of that write may follow. */
-  #pending = new Fifo<FeedChange>();
+  #pendingChanges = new Fifo<FeedChange>();
 
   constructor(subscriptions: Subscriptions, subject: FeedSubject) {
     this.subject = subject;
@@ -57,13 +57,13 @@ class Copy {
     const { feed, version } = this;
     try {
       for (let event = feed.next(); event !== null; event = feed.next()) {
-        if (event === 'content') this.#replace(feed.content());
-        else this.#pending.add(event);
+        if (event === 'content') this.#replaceContent(feed.content());
+        else this.#pendingChanges.add(event);
       }
       const { index, ordinal } = feed.position;
       if (this.at >= 0) this.at = ordinal === Number.POSITIVE_INFINITY ? index : Math.max(this.at, index - 1);
-      while ((this.#pending.at(0)?.index ?? Number.POSITIVE_INFINITY) <= this.at)
-        this.#apply(this.#pending.shift() as FeedChange);
+      while ((this.#pendingChanges.at(0)?.index ?? Number.POSITIVE_INFINITY) <= this.at)
+        this.#apply(this.#pendingChanges.shift() as FeedChange);
       const error = this.#sizeError(this.#bytes);
       if (error !== null) throw error;
     } catch (error) {
@@ -80,7 +80,7 @@ class Copy {
   /** Answers the queries of `peek`. */
   peek(query: MirroredQuery): KvResult {
     if (this.failure !== null) throw this.failure;
-    if (this.#error !== null) return this.#error;
+    if (this.#wrongTypeError !== null) return this.#wrongTypeError;
     const get = (member: string): string | null => this.#members.get(member) ?? null;
     switch (query.op) {
       case 'get':
@@ -108,18 +108,18 @@ class Copy {
     };
   }
 
-  #replace({ at, results }: ReturnType<RemoteFeed['content']>): void {
+  #replaceContent({ at, results }: ReturnType<RemoteFeed['content']>): void {
     const texts: string[] = [];
-    this.#error = null;
+    this.#wrongTypeError = null;
     for (const page of results()) {
-      if (page.kind === 'error') this.#error = page;
+      if (page.kind === 'error') this.#wrongTypeError = page;
       else if (page.kind === 'value' && page.value !== null) texts.push('', page.value);
       else if (page.kind === 'values') for (const value of page.values) texts.push(value ?? '');
     }
     const { type } = this.subject;
     this.at = at;
     this.version++;
-    this.#pending = new Fifo();
+    this.#pendingChanges = new Fifo();
     this.#members = new Map();
     this.#list = type === 'list' ? texts : [];
     this.#bytes = 0;
@@ -130,7 +130,7 @@ class Copy {
 
   #apply({ member, item }: FeedChange): void {
     this.version++;
-    this.#error = null;
+    this.#wrongTypeError = null;
     this.#put(member ?? '', item as string | null);
   }
 
@@ -154,7 +154,7 @@ export class Mirrors {
   readonly #subscriptions: Subscriptions;
   readonly #clock: Clock;
   /** The local copies, keyed by collection type and key. */
-  readonly #copies = new Map<string, Copy>();
+  readonly #copies = new Map<string, CollectionCopy>();
 
   constructor(subscriptions: Subscriptions, clock: Clock) {
     this.#subscriptions = subscriptions;
@@ -166,7 +166,7 @@ export class Mirrors {
     const clock = this.#clock;
     const name = `${subject.type} ${subject.key}`;
     const known = this.#copies.get(name);
-    const copy = known?.failure === null ? known : new Copy(this.#subscriptions, subject);
+    const copy = known?.failure === null ? known : new CollectionCopy(this.#subscriptions, subject);
     this.#copies.set(name, copy);
     copy.users++;
     copy.maxBytes = Math.max(copy.maxBytes, maxBytes);

@@ -2,7 +2,7 @@ import { backoffMs } from '@smalti/core';
 import type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
 import { canServe, decodeNodeFrame, type NodeFrame } from './protocol/frames.ts';
 
-const MIN_PAUSE_MS = 250;
+const MIN_PROBE_PAUSE_MS = 250;
 
 /** A second connection, on which a node that can serve has welcomed the client. */
 export interface Candidate {
@@ -35,7 +35,7 @@ export class NodeSearch {
   readonly #platform: ClientPlatform;
   readonly #urls: readonly string[];
   /** The functions that close the probes in flight. */
-  readonly #probes = new Set<() => void>();
+  readonly #probeClosers = new Set<() => void>();
   #attempts = 0;
   #probedAt = 0;
 
@@ -55,7 +55,9 @@ export class NodeSearch {
     const others = Math.max(1, this.#urls.length - 1);
     const [rounds, offset] = [Math.floor(this.#attempts / others), this.#attempts % others];
     const isBetweenRounds = rounds > 0 && offset === 0;
-    const pauseMs = isBetweenRounds ? backoffMs(MIN_PAUSE_MS, rounds - 1, options.intervalMs * others) : 0;
+    const pauseMs = isBetweenRounds
+      ? backoffMs(MIN_PROBE_PAUSE_MS, rounds - 1, options.intervalMs * others)
+      : 0;
     if (now < this.#probedAt + pauseMs) return;
     this.#attempts++;
     this.#probedAt = now;
@@ -65,7 +67,7 @@ export class NodeSearch {
   /** Closes the probes in flight. The next search starts without a pause. */
   stop(): void {
     this.#attempts = 0;
-    for (const close of this.#probes) close();
+    for (const close of this.#probeClosers) close();
   }
 
   #probe(urlAt: number, { hello, timeoutMs, adopt, denied }: ProbeOptions): void {
@@ -77,7 +79,7 @@ export class NodeSearch {
     /** Returns false if the probe had ended already. */
     const end = (): boolean => {
       timer.cancel();
-      return this.#probes.delete(close);
+      return this.#probeClosers.delete(close);
     };
     const close = (): void => {
       if (end()) socket?.close();
@@ -93,12 +95,12 @@ export class NodeSearch {
       if (closing?.code === 'DENIED') denied();
     };
     const timer = clock.setTimer(timeoutMs, close);
-    this.#probes.add(close);
+    this.#probeClosers.add(close);
     try {
       socket = this.#platform.dial(this.#urls[urlAt] as string, {
         opened: () => {
           openedAt = clock.now();
-          if (this.#probes.has(close)) socket?.send(hello);
+          if (this.#probeClosers.has(close)) socket?.send(hello);
         },
         receiving: () => owner?.receiving?.(),
         received: (bytes) => (owner === null ? answered(bytes) : owner.received(bytes)),

@@ -23,10 +23,10 @@ export function isRefusal(error: unknown): error is SmaltiError {
 }
 
 /** Counts the consecutive connection attempts that were refused, and decides when waiting cannot help. */
-export class Refusals {
+export class RefusalCounter {
   readonly #minAttempts: number;
   #attempts = 0;
-  #since = 0;
+  #refusedSince = 0;
   #limitMs = 0;
 
   constructor(addresses: number) {
@@ -41,8 +41,8 @@ export class Refusals {
 
   /** Records a refusal, and returns true if the client should give up. The longest limit of the consecutive refusals applies. */
   add(kind: RefusalKind, now: number): boolean {
-    if (this.#attempts++ === 0) this.#since = now;
+    if (this.#attempts++ === 0) this.#refusedSince = now;
     this.#limitMs = Math.max(this.#limitMs, MAX_REFUSED_MS[kind]);
-    return this.#attempts >= this.#minAttempts && now - this.#since >= this.#limitMs;
+    return this.#attempts >= this.#minAttempts && now - this.#refusedSince >= this.#limitMs;
   }
 }

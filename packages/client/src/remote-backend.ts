@@ -10,7 +10,7 @@ import {
 } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
 import { isRenewal, type KvCondition, type KvQuery, type KvResult, kvResults } from '@smalti/keyspace/wire';
-import { lostPages } from './calls.ts';
+import { lostPagesError } from './calls.ts';
 import type { Connection } from './connection.ts';
 import type { Answer } from './protocol/frames.ts';
 import { MAX_SUBSCRIPTIONS } from './protocol/limits.ts';
@@ -18,13 +18,13 @@ import { decodePlain, encodePlain } from './protocol/plain-value.ts';
 import { remoteTopics } from './remote-topics.ts';
 import { RemoteFeed } from './subscriptions.ts';
 
-const NOTHING = new Uint8Array(0);
-const CROWDED_SUBSCRIPTIONS = 0.75 * MAX_SUBSCRIPTIONS;
+const NO_BYTES = new Uint8Array(0);
+const HIGH_SUBSCRIPTION_COUNT = 0.75 * MAX_SUBSCRIPTIONS;
 
 /** Returns the backend on which the typed API of a client runs. */
 export function remoteBackend(connection: Connection): RemoteBackend {
   const { link, subscriptions, mirrors, platform } = connection;
-  const explain = (error: SmaltiError) => explainOldNode(error, link.machineVersion);
+  const explain = (error: SmaltiError) => rethrowWithVersionHint(error, link.machineVersion);
   const read = async (
     query: KvQuery,
     consistency: ReadConsistency,
@@ -73,7 +73,7 @@ export function remoteBackend(connection: Connection): RemoteBackend {
         return conditions.map((_, at) => answer.results[0]?.[at] === 1);
       },
       observe: (query) => observe(connection, query),
-      isCrowded: () => subscriptions.size >= CROWDED_SUBSCRIPTIONS,
+      isCrowded: () => subscriptions.size >= HIGH_SUBSCRIPTION_COUNT,
       feed: (request) => new RemoteFeed(subscriptions, request),
       mirror: (subject, options) => mirrors.open(subject, options),
     },
@@ -92,7 +92,7 @@ export function remoteBackend(connection: Connection): RemoteBackend {
 }
 
 /** Rethrows an error. A node of an older release cannot decode the operations of later versions, so it cannot name the version that they need. */
-function explainOldNode(error: SmaltiError, activeVersion: number): never {
+function rethrowWithVersionHint(error: SmaltiError, activeVersion: number): never {
   const [, op] = error?.code === 'ENCODING' ? (/unknown operation (\w+)$/.exec(error.message) ?? []) : [];
   if (op === undefined) throw error;
   const text = `${op} needs version ${Math.max(5, activeVersion + 1)} of the state machine, or a later one: upgrade all members first; see machineVersion in the status`;
@@ -108,7 +108,7 @@ function encode(value: unknown): Uint8Array {
 }
 
 export function decodePlaced({ results, index, term }: Answer): Placed {
-  return { result: kvResults.decode(results[0] ?? NOTHING), at: { index, term } as Placed['at'] };
+  return { result: kvResults.decode(results[0] ?? NO_BYTES), at: { index, term } as Placed['at'] };
 }
 
 function decodeConditions({ conditions }: Answer): readonly KvCondition[] {
@@ -138,10 +138,10 @@ async function* fetchPages(
       for (const [at, page] of answer.results.entries())
         yield { result: kvResults.decode(page), conditions: at === 0 ? decodeConditions(answer) : [] };
       if (!answer.more) return;
-      if (epoch !== connection.epoch) throw lostPages();
+      if (epoch !== connection.epoch) throw lostPagesError();
       const request = { nextPages: first.id };
       ({ answer } = await connection.call(
-        { kind: 'page', payload: NOTHING, request, operation: null },
+        { kind: 'page', payload: NO_BYTES, request, operation: null },
         options,
       ));
     }

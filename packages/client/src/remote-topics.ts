@@ -29,7 +29,7 @@ export function remoteTopics(connection: Connection): TopicPort {
       let hasReceived = false;
       /** True if an earlier node has replied, and the current one has not yet. */
       let hasGap = false;
-      const received = new ReceivedMessages();
+      const received = new DuplicateFilter();
       const id = subscriptions.add({
         request() {
           hasGap = hasReceived;
@@ -54,17 +54,18 @@ export function remoteTopics(connection: Connection): TopicPort {
 }
 
 /** Recognizes the messages that an earlier node has delivered. The next node repeats those that were still in flight to it. */
-class ReceivedMessages {
+class DuplicateFilter {
   /** The newest number of each origin, with the origin of the newest message last. */
-  readonly #newest = new Map<number, number>();
+  readonly #newestByOrigin = new Map<number, number>();
 
   /** Records a message, or returns false if it or a later one of its origin has been received. */
   add(origin: number, number: number): boolean {
     if (number === 0) return true;
-    if (number <= (this.#newest.get(origin) ?? 0)) return false;
-    this.#newest.delete(origin);
-    this.#newest.set(origin, number);
-    if (this.#newest.size > MAX_ORIGINS) this.#newest.delete(this.#newest.keys().next().value as number);
+    if (number <= (this.#newestByOrigin.get(origin) ?? 0)) return false;
+    this.#newestByOrigin.delete(origin);
+    this.#newestByOrigin.set(origin, number);
+    if (this.#newestByOrigin.size > MAX_ORIGINS)
+      this.#newestByOrigin.delete(this.#newestByOrigin.keys().next().value as number);
     return true;
   }
 }

@@ -38,11 +38,11 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
 
   /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. It needs no `this`. */
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
-    listen(this.#connection, listener);
+    addConnectionListener(this.#connection, listener);
 
   /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
-    return renew(this.#connection, ticket, options);
+    return renewTicket(this.#connection, ticket, options);
   }
 
   /** Drains locks and jobs as {@link Collections.close} describes, waits for pending writes, and disconnects. */
@@ -113,11 +113,11 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
 
   /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. It needs no `this`. */
   readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
-    listen(this.#connection, listener);
+    addConnectionListener(this.#connection, listener);
 
   /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
-    return renew(this.#connection, ticket, options);
+    return renewTicket(this.#connection, ticket, options);
   }
 
   /** Waits for the commands in flight, and disconnects. */
@@ -168,12 +168,12 @@ function encode<T>(codec: Codec<T>, value: T): Uint8Array {
   }
 }
 
-async function renew(connection: Connection, ticket: string, options: CallOptions): Promise<void> {
+async function renewTicket(connection: Connection, ticket: string, options: CallOptions): Promise<void> {
   if (typeof ticket !== 'string') throw new SmaltiError('BAD_OPTION', 'renew: the ticket must be a string');
   await connection.renew(ticket, readOptions('renew', options, CALL_OPTIONS));
 }
 
-function listen({ status }: Connection, listener: ConnectionListener): () => void {
+function addConnectionListener({ status }: Connection, listener: ConnectionListener): () => void {
   if (typeof listener !== 'function')
     throw badOption('onConnectionChange', 'the listener', listener, 'a function');
   return status.listen(listener);

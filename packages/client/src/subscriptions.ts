@@ -30,7 +30,7 @@ export interface Subscription {
 export class Subscriptions {
   readonly link: Link;
   readonly #nextId: () => number;
-  readonly #all = new Map<number, Subscription>();
+  readonly #byId = new Map<number, Subscription>();
 
   constructor(link: Link, nextId: () => number) {
     this.link = link;
@@ -38,7 +38,7 @@ export class Subscriptions {
   }
 
   get size(): number {
-    return this.#all.size;
+    return this.#byId.size;
   }
 
   /** Adds a subscription and returns its id. A subscription that cannot be added fails at once. */
@@ -46,39 +46,39 @@ export class Subscriptions {
     const { link } = this;
     const id = this.#nextId();
     if (link.ended.aborted) subscription.fail(link.ended.reason);
-    else if (this.#all.size >= MAX_SUBSCRIPTIONS) subscription.fail(tooManySubscriptions());
+    else if (this.#byId.size >= MAX_SUBSCRIPTIONS) subscription.fail(tooManySubscriptions());
     else {
-      this.#all.set(id, subscription);
+      this.#byId.set(id, subscription);
       if (link.isUp) this.#send(id, subscription);
     }
     return id;
   }
 
   remove(id: number): void {
-    if (this.#all.delete(id)) this.link.send({ id, cancel: true });
+    if (this.#byId.delete(id)) this.link.send({ id, cancel: true });
   }
 
   connected(): void {
-    for (const [id, subscription] of this.#all) this.#send(id, subscription);
+    for (const [id, subscription] of this.#byId) this.#send(id, subscription);
   }
 
   receive(reply: Reply): void {
-    const subscription = this.#all.get(reply.id);
+    const subscription = this.#byId.get(reply.id);
     if (reply.failure == null) subscription?.receive(reply);
-    else if (this.#all.delete(reply.id)) subscription?.fail(toError(reply.failure));
+    else if (this.#byId.delete(reply.id)) subscription?.fail(toError(reply.failure));
   }
 
   caughtUp(ids: readonly number[], index: number): void {
-    for (const id of ids) this.#all.get(id)?.caughtUp?.(index);
+    for (const id of ids) this.#byId.get(id)?.caughtUp?.(index);
   }
 
   distrust(): void {
-    for (const subscription of this.#all.values()) subscription.distrust?.();
+    for (const subscription of this.#byId.values()) subscription.distrust?.();
   }
 
   end(reason: SmaltiError): void {
-    const all = [...this.#all.values()];
-    this.#all.clear();
+    const all = [...this.#byId.values()];
+    this.#byId.clear();
     for (const subscription of all) subscription.fail(reason);
   }
 
@@ -96,7 +96,7 @@ export function tooManySubscriptions(): SmaltiError {
   return new SmaltiError('OVERLOADED', text, { retryable: true });
 }
 
-interface Content {
+interface PagedContent {
   readonly at: number;
   readonly pages: readonly Uint8Array[];
 }
@@ -120,7 +120,7 @@ export class RemoteFeed implements Feed, Subscription {
   readonly #request: RemoteFeedRequest;
   readonly #id: number;
   readonly #changed = new Notifier();
-  readonly #events = new Fifo<FeedChange | Content>();
+  readonly #events = new Fifo<FeedChange | PagedContent>();
   readonly #unlisten: () => void;
   /**
    * True if the node may choose the start position ("now"). That is allowed only for a request that is sent while the feed is being
@@ -134,7 +134,7 @@ export class RemoteFeed implements Feed, Subscription {
   #pageBytes = 0;
   #bufferedBytes = 0;
   /** The flow-control credit that the node has left for sending changes. */
-  #credit = 0;
+  #creditBytes = 0;
 
   constructor(subscriptions: Subscriptions, request: RemoteFeedRequest) {
     this.#subscriptions = subscriptions;
@@ -154,15 +154,15 @@ export class RemoteFeed implements Feed, Subscription {
       if (event === undefined && this.failure !== null) throw this.failure;
       if (event === undefined) return null;
       if ('pages' in event) return 'content';
-      this.#take(feedChangeBytes(event));
+      this.#consumeEvent(feedChangeBytes(event));
       const following = this.#events.at(0);
       if (!this.#request.merges || following === undefined || 'pages' in following) return event;
     }
   }
 
   content(): FeedContent & { results(): Iterable<KvResult> } {
-    const content = this.#events.at(0) as Content;
-    this.#take(FEED_WINDOW_BYTES);
+    const content = this.#events.at(0) as PagedContent;
+    this.#consumeEvent(FEED_WINDOW_BYTES);
     function* results(): Iterable<KvResult> {
       for (const page of content.pages) yield kvResults.decode(page);
     }
@@ -184,11 +184,11 @@ export class RemoteFeed implements Feed, Subscription {
     const { index, ordinal } = this.position;
     this.#pages = [];
     this.#pageBytes = 0;
-    this.#credit = Math.max(0, FEED_WINDOW_BYTES - this.#bufferedBytes);
+    this.#creditBytes = Math.max(0, FEED_WINDOW_BYTES - this.#bufferedBytes);
     const start = { index, ordinal: ordinal === undefined ? null : Math.min(ordinal, END_OF_ENTRY) };
     const subject = encodePlain({ key, type, content });
     return {
-      follow: { subject, merges, contentOnly, credit: this.#credit, ...(this.#startsNow ? {} : start) },
+      follow: { subject, merges, contentOnly, credit: this.#creditBytes, ...(this.#startsNow ? {} : start) },
     };
   }
 
@@ -213,7 +213,7 @@ export class RemoteFeed implements Feed, Subscription {
   #receiveChange({ index, ordinal, member, value }: Change): void {
     const change = { index, ordinal, type: this.#request.type, member: toText(member), item: toText(value) };
     this.position = { index, ordinal };
-    this.#add(change, feedChangeBytes(change));
+    this.#bufferEvent(change, feedChangeBytes(change));
   }
 
   #receivePages({ results, index, more }: Answer): void {
@@ -230,24 +230,24 @@ export class RemoteFeed implements Feed, Subscription {
     if (more || error !== null) return;
     this.position = { index, ordinal: Number.POSITIVE_INFINITY };
     this.#isDistrusted = false;
-    this.#add({ at: index, pages: this.#pages }, FEED_WINDOW_BYTES);
+    this.#bufferEvent({ at: index, pages: this.#pages }, FEED_WINDOW_BYTES);
     this.#pages = [];
     this.#pageBytes = 0;
   }
 
-  #add(event: FeedChange | Content, bytes: number): void {
+  #bufferEvent(event: FeedChange | PagedContent, bytes: number): void {
     this.#events.add(event);
     this.#bufferedBytes += bytes;
-    this.#credit -= bytes;
+    this.#creditBytes -= bytes;
     this.#changed.notify();
   }
 
-  #take(bytes: number): void {
+  #consumeEvent(bytes: number): void {
     this.#events.shift();
     this.#bufferedBytes -= bytes;
-    const credit = FEED_WINDOW_BYTES - this.#bufferedBytes - this.#credit;
+    const credit = FEED_WINDOW_BYTES - this.#bufferedBytes - this.#creditBytes;
     if (credit < FEED_WINDOW_BYTES / 2) return;
-    this.#credit += credit;
+    this.#creditBytes += credit;
     this.#subscriptions.link.send({ id: this.#id, credit });
   }
 }

@@ -6,7 +6,7 @@ import { MAX_HELLO_BYTES } from './protocol/limits.ts';
  * A ticket that was fetched by a function is renewed when this fraction of its remaining lifetime has passed. If the renewal fails or
  * hangs, it is retried after the same fraction of the lifetime that is then left.
  */
-const RENEW_SHARE = 2 / 3;
+const RENEW_AT_LIFE_SHARE = 2 / 3;
 const MIN_RENEW_MS = 100;
 /** Timers cannot wait much longer than this. */
 const MAX_RENEW_MS = 20 * 86_400_000;
@@ -21,7 +21,7 @@ export class TicketFetcher {
   /** Counts the scheduled renewals, so that the failure of an obsolete attempt is ignored. */
   #renewalEpoch = 0;
   /** The last call of the ticket function, until it settles. */
-  #pending: { readonly ticket: Promise<string>; readonly hungAt: number } | null = null;
+  #pendingFetch: { readonly ticket: Promise<string>; readonly hungAt: number } | null = null;
 
   constructor(platform: ClientPlatform, source: () => string | Promise<string>) {
     this.#platform = platform;
@@ -31,17 +31,17 @@ export class TicketFetcher {
   /** Schedules the renewal of a ticket that expires in `lifeMs`. */
   planRenewal(lifeMs: number, renew: (ticket: string) => Promise<void>): void {
     const { clock, logger } = this.#platform;
-    const delayMs = Math.min(lifeMs * RENEW_SHARE, MAX_RENEW_MS);
+    const delayMs = Math.min(lifeMs * RENEW_AT_LIFE_SHARE, MAX_RENEW_MS);
     this.cancelRenewal();
     if (delayMs < MIN_RENEW_MS) return;
     this.#timer = clock.setTimer(delayMs, () => {
-      if (this.#pending !== null)
+      if (this.#pendingFetch !== null)
         logger.warn('the ticket function has not returned, so it is called again', {});
       // Schedule the next renewal attempt first, because the current attempt may never settle. A successful renewal replaces the
       // scheduled attempt.
       this.planRenewal(lifeMs - delayMs, renew);
       const plan = this.#renewalEpoch;
-      this.#call()
+      this.#callSource()
         .then(renew)
         .catch((error: unknown) => {
           if (plan === this.#renewalEpoch) logger.warn(`the ticket could not be renewed: ${error}`, {});
@@ -57,30 +57,32 @@ export class TicketFetcher {
 
   /** The time until the pending call counts as hung; 0 if it does, or if there is none. */
   get waitMs(): number {
-    return this.#pending === null ? 0 : Math.max(0, this.#pending.hungAt - this.#platform.clock.now());
+    return this.#pendingFetch === null
+      ? 0
+      : Math.max(0, this.#pendingFetch.hungAt - this.#platform.clock.now());
   }
 
   /** Returns the result of the pending call, or calls the function if there is none or it hangs. */
   fetch(): Promise<string> {
-    return this.#pending !== null && this.waitMs > 0 ? this.#pending.ticket : this.#call();
+    return this.#pendingFetch !== null && this.waitMs > 0 ? this.#pendingFetch.ticket : this.#callSource();
   }
 
   /** Keeps {@link fetch} from returning the result of the pending call. */
   abandon(): void {
-    this.#pending = null;
+    this.#pendingFetch = null;
   }
 
-  #call(): Promise<string> {
+  #callSource(): Promise<string> {
     const hungAt = this.#platform.clock.now() + MAX_CALL_MS;
-    const ticket: Promise<string> = ticketFrom(this.#source).finally(() => {
-      if (this.#pending?.ticket === ticket) this.#pending = null;
+    const ticket: Promise<string> = fetchTicket(this.#source).finally(() => {
+      if (this.#pendingFetch?.ticket === ticket) this.#pendingFetch = null;
     });
-    this.#pending = { ticket, hungAt };
+    this.#pendingFetch = { ticket, hungAt };
     return ticket;
   }
 }
 
-async function ticketFrom(source: () => string | Promise<string>): Promise<string> {
+async function fetchTicket(source: () => string | Promise<string>): Promise<string> {
   const ticket: unknown = await source();
   if (typeof ticket !== 'string') throw new TypeError(`the ticket function returned ${typeof ticket}`);
   if (ticket.trim() === '') throw new TypeError('the ticket function returned an empty string');

@@ -22,28 +22,28 @@ const OVERLAY = 0x794c7630;
 export class ArchiveVolume {
   readonly #configuredPath: string;
   readonly #directory: string;
-  readonly #data: string | undefined;
+  readonly #dataDirectory: string | undefined;
   readonly #locate: (path: string) => Promise<Placement>;
   /** The directory's placement at the last successful check. */
-  #last: Placement | null = null;
+  #lastPlacement: Placement | null = null;
   /** Why the volume would not outlast the node; null if no reason is evident. */
-  #risk: string | null = null;
+  #riskReason: string | null = null;
   #hasVanished = false;
 
   /** @param data the data directory of the node, if it has one. */
   constructor(directory: string, data: string | undefined, locate = locatePath) {
     this.#configuredPath = directory;
     this.#directory = resolve(directory);
-    this.#data = data ? resolve(data) : undefined;
+    this.#dataDirectory = data ? resolve(data) : undefined;
     this.#locate = locate;
   }
 
   get warnings(): readonly string[] {
     const warnings: string[] = [];
-    if (this.#risk !== null) {
+    if (this.#riskReason !== null) {
       const relativeHint = isAbsolute(this.#configuredPath) ? '' : ' Its path was given as a relative one.';
       warnings.push(
-        `the archive ${this.#directory} ${this.#risk}.${relativeHint} Mount a volume there that all nodes share, or use s3://bucket/prefix`,
+        `the archive ${this.#directory} ${this.#riskReason}.${relativeHint} Mount a volume there that all nodes share, or use s3://bucket/prefix`,
       );
     }
     if (this.#hasVanished)
@@ -58,22 +58,22 @@ export class ArchiveVolume {
    * @throws SmaltiError `ARCHIVE_FAILED` if the directory was on a volume of its own, which is no longer mounted.
    */
   async check(): Promise<void> {
-    const [last, now] = [this.#last, await this.#locate(this.#directory)];
+    const [last, now] = [this.#lastPlacement, await this.#locate(this.#directory)];
     if (now.device !== last?.device) {
       const risk = await this.#assessRisk(now);
       // A volume that is mounted again may have another device number, so a new number alone is no failure.
-      if (last !== null && this.#risk === null && risk !== null) {
+      if (last !== null && this.#riskReason === null && risk !== null) {
         const message = `${this.#directory}: its volume is no longer mounted, and the path now ${risk}; mount the volume again`;
         throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
       }
-      this.#risk = risk;
+      this.#riskReason = risk;
     }
     if (last?.exists && !now.exists) this.#hasVanished = true;
-    this.#last = now;
+    this.#lastPlacement = now;
   }
 
   async #assessRisk({ path, device, type }: Placement): Promise<string | null> {
-    const data = this.#data === undefined ? null : await this.#locate(this.#data);
+    const data = this.#dataDirectory === undefined ? null : await this.#locate(this.#dataDirectory);
     if (type === TMPFS || type === RAMFS) return 'lies in memory (tmpfs), so a restart loses it';
     if (type === OVERLAY)
       return 'lies in the file system of a container (overlay), and is lost with that container';

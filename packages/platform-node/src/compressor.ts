@@ -112,13 +112,13 @@ function missingCodecText(codec: string, codecs: readonly string[]): string {
 }
 
 const waitingJobs: ((finished: () => void) => void)[] = [];
-let runningJobs = 0;
+let runningJobCount = 0;
 
 function startJobs(): void {
-  while (runningJobs < MAX_RUNNING_JOBS && waitingJobs.length > 0) {
-    runningJobs += 1;
+  while (runningJobCount < MAX_RUNNING_JOBS && waitingJobs.length > 0) {
+    runningJobCount += 1;
     waitingJobs.shift()?.(() => {
-      runningJobs -= 1;
+      runningJobCount -= 1;
       queueMicrotask(startJobs);
     });
   }

@@ -12,11 +12,11 @@ import { ArchiveVolume } from './archive-volume.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from './disk/private-modes.ts';
 import { syncFolder } from './disk/sync-folder.ts';
 
-const SEGMENT = /^[\w-]+$/;
+const KEY_SEGMENT_PATTERN = /^[\w-]+$/;
 /** The folder for objects that are being written. No object key can refer to this folder. */
 const TEMP_FOLDER = '.tmp';
 /** A temporary file of this age was left by a crash. */
-const STALE_MS = 86_400_000;
+const STALE_TEMP_FILE_MS = 86_400_000;
 const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST', 'EXDEV']);
 const ACCESS_ADVICE = 'use a directory that this user may read and write';
 const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
@@ -76,7 +76,7 @@ class DirectoryArchive implements CheckpointArchive {
       // A volume that was unmounted meanwhile would have cut the listing short.
       await this.#queue.run(signal, () => this.#volume.check());
     } catch (error) {
-      throw this.#failure(`listing ${prefix}`, error);
+      throw this.#toArchiveError(`listing ${prefix}`, error);
     }
   }
 
@@ -86,7 +86,7 @@ class DirectoryArchive implements CheckpointArchive {
     try {
       await this.#volume.check();
       await makeFolder(dirname(temporary));
-      if (!this.#isSwept) await this.#sweep(temporary);
+      if (!this.#isSwept) await this.#sweepTempFiles(temporary);
       await writeFile(temporary, bytes, { mode: PRIVATE_FILE, flush: true, signal });
       await makeFolder(dirname(path));
       await rename(temporary, path);
@@ -95,7 +95,7 @@ class DirectoryArchive implements CheckpointArchive {
       await this.#volume.check();
     } catch (error) {
       await rm(temporary, { force: true }).catch(() => {});
-      throw this.#failure(`writing ${key}`, error);
+      throw this.#toArchiveError(`writing ${key}`, error);
     }
   }
 
@@ -118,7 +118,7 @@ class DirectoryArchive implements CheckpointArchive {
         await file.close();
       }
     } catch (error) {
-      throw this.#failure(`reading ${key}`, error);
+      throw this.#toArchiveError(`reading ${key}`, error);
     }
   }
 
@@ -130,7 +130,7 @@ class DirectoryArchive implements CheckpointArchive {
       // Sync each deletion, because the caller relies on the order of deletions even after a crash.
       await syncFolder(dirname(path)).catch(nullIfAbsent);
     } catch (error) {
-      throw this.#failure(`deleting ${key}`, error);
+      throw this.#toArchiveError(`deleting ${key}`, error);
     }
     // Only empty folders can be removed.
     for (const folder of this.#foldersOf(key)) await rmdir(folder).catch(() => {});
@@ -168,7 +168,8 @@ class DirectoryArchive implements CheckpointArchive {
     const keys: string[] = [];
     for (const entry of entries ?? []) {
       const key = folder + entry.name;
-      if (!SEGMENT.test(entry.name) || !(key.startsWith(prefix) || prefix.startsWith(`${key}/`))) continue;
+      if (!KEY_SEGMENT_PATTERN.test(entry.name) || !(key.startsWith(prefix) || prefix.startsWith(`${key}/`)))
+        continue;
       const path = join(this.location, key);
       const target = entry.isSymbolicLink() ? await stat(path).catch(nullIfAbsent) : entry;
       if (target === null)
@@ -186,19 +187,20 @@ class DirectoryArchive implements CheckpointArchive {
    * Removes the temporary files that crashes have left. The current time is read from a new file, because this machine's clock may be
    * ahead of the file server's, and other nodes may be writing.
    */
-  async #sweep(probe: string): Promise<void> {
+  async #sweepTempFiles(probe: string): Promise<void> {
     const folder = dirname(probe);
     await writeFile(probe, '', { mode: PRIVATE_FILE });
     const { mtimeMs: now } = await stat(probe);
     this.#isSwept = true;
     for (const name of await readdir(folder)) {
       const file = await stat(join(folder, name)).catch(nullIfAbsent);
-      if (file !== null && now - file.mtimeMs > STALE_MS) await rm(join(folder, name), { force: true });
+      if (file !== null && now - file.mtimeMs > STALE_TEMP_FILE_MS)
+        await rm(join(folder, name), { force: true });
     }
   }
 
   #pathOf(key: string): string {
-    if (key.split('/').every((segment) => SEGMENT.test(segment))) return join(this.location, key);
+    if (key.split('/').every((segment) => KEY_SEGMENT_PATTERN.test(segment))) return join(this.location, key);
     throw new SmaltiError('ARCHIVE_FAILED', `${this.location}: invalid key ${JSON.stringify(key)}`);
   }
 
@@ -208,7 +210,7 @@ class DirectoryArchive implements CheckpointArchive {
     return segments.map((_, i) => join(this.location, ...segments.slice(0, segments.length - i)));
   }
 
-  #failure(what: string, error: unknown): SmaltiError {
+  #toArchiveError(what: string, error: unknown): SmaltiError {
     if (error instanceof SmaltiError) return error;
     const { code = String(error) } = error as NodeJS.ErrnoException;
     const retryable = !PERMANENT_CODES.has(code);

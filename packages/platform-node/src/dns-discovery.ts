@@ -6,9 +6,9 @@ import { type Discovery, onAbort, SmaltiError } from '@smalti/core';
 /** The timeout of the first attempt of a query, in milliseconds. The second attempt gets twice as long. */
 const QUERY_TIMEOUT_MS = 1_000;
 /** The error codes that mean that a name has no such records, as opposed to a failed query. */
-const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
-const TARGET = /^dns:(?:\/\/([^/]*)\/)?([A-Za-z0-9_][A-Za-z0-9_.-]*)(?::(\d{1,5}))?$/;
-const SERVER = /^(?:\[(.+)\]|([^:]+))(?::(\d{1,5}))?$/;
+const NO_RECORD_CODES: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
+const TARGET_PATTERN = /^dns:(?:\/\/([^/]*)\/)?([A-Za-z0-9_][A-Za-z0-9_.-]*)(?::(\d{1,5}))?$/;
+const SERVER_PATTERN = /^(?:\[(.+)\]|([^:]+))(?::(\d{1,5}))?$/;
 
 /** The parts of a `dns:` target. */
 interface DnsTarget {
@@ -44,9 +44,9 @@ export function dnsDiscovery(target: string): Discovery {
 }
 
 function parseTarget(target: string): DnsTarget {
-  const [, server = '', name = '', port] = TARGET.exec(target) ?? [];
+  const [, server = '', name = '', port] = TARGET_PATTERN.exec(target) ?? [];
   const isServer = (): boolean => {
-    const [, v6, v4 = '', serverPort = '53'] = SERVER.exec(server) ?? [];
+    const [, v6, v4 = '', serverPort = '53'] = SERVER_PATTERN.exec(server) ?? [];
     return (v6 === undefined ? isIP(v4) === 4 : isIP(v6) === 6) && isPort(serverPort);
   };
   // SRV names start with an underscore, so any other name without a port is a mistake.
@@ -117,11 +117,14 @@ export async function searchServices<Service>(
 }
 
 async function systemSearchDomains(): Promise<string[]> {
-  return searchDomainsIn(await readFile('/etc/resolv.conf', 'utf8').catch(() => ''), process.env.LOCALDOMAIN);
+  return parseSearchDomains(
+    await readFile('/etc/resolv.conf', 'utf8').catch(() => ''),
+    process.env.LOCALDOMAIN,
+  );
 }
 
 /** Returns the search domains of a resolv.conf. Its last `search` or `domain` line counts, unless the variable `LOCALDOMAIN` is set. */
-export function searchDomainsIn(resolvConf: string, localDomain?: string): string[] {
+export function parseSearchDomains(resolvConf: string, localDomain?: string): string[] {
   const line = [...resolvConf.matchAll(/^(?:search|domain)[ \t]+([^#;\n]*)/gm)].at(-1)?.[1];
   return (localDomain ?? line ?? '').split(/\s+/).filter((domain) => domain !== '' && domain !== '.');
 }
@@ -141,7 +144,7 @@ async function recordsOrEmpty<T>(query: Promise<T[]>): Promise<T[]> {
   try {
     return await query;
   } catch (error) {
-    if (NO_RECORDS.has((error as NodeJS.ErrnoException).code)) return [];
+    if (NO_RECORD_CODES.has((error as NodeJS.ErrnoException).code)) return [];
     throw error;
   }
 }

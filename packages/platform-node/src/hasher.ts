@@ -4,12 +4,12 @@ import type { Hasher } from '@smalti/core';
 import { shortCrc32 } from './short-crc32.ts';
 
 /** Up to this length, computing a CRC in JavaScript is faster than calling `zlib`. Most keys in a checkpoint are this short. */
-const SHORT_BYTES = 48;
+const MAX_JS_CRC_BYTES = 48;
 
 /** The Node.js hasher, which uses OpenSSL for hashes and zlib for CRC-32. */
 export const nodeHasher: Hasher = Object.freeze({
   crc32: (bytes: Uint8Array, seed = 0) =>
-    bytes.length > SHORT_BYTES ? crc32(bytes, seed) : shortCrc32(bytes, seed),
+    bytes.length > MAX_JS_CRC_BYTES ? crc32(bytes, seed) : shortCrc32(bytes, seed),
   sha256: (...parts: readonly Uint8Array[]) => {
     const [only] = parts;
     // Use the one-shot API: checkpoint chunks are hashed one by one, and creating a Hash object costs as much as hashing a chunk.

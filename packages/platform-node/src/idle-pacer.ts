@@ -3,12 +3,12 @@ import { type Pacer, SmaltiError } from '@smalti/core';
 /** The share of the event loop that background work gets while the process is busy, unless another is configured. */
 const DEFAULT_BACKGROUND_SHARE = 0.25;
 /** The foreground load is measured over at least this many milliseconds. */
-const WINDOW_MS = 100;
+const LOAD_WINDOW_MS = 100;
 /**
  * The event loop time reserved for foreground work is its measured load times this factor. A factor above 1 lets the foreground grow at
  * the background's expense.
  */
-const FOREGROUND_RESERVE = 1.5;
+const FOREGROUND_RESERVE_FACTOR = 1.5;
 /** Timers fire late, so a pause can be too long. Background work may make up for at most this many milliseconds of the excess. */
 const MAX_CREDIT_MS = 2;
 /** The longest pause. It bounds the debt (the pause time still owed) that one slow time slice, or a suspended process, can cause. */
@@ -29,14 +29,14 @@ export interface LoopTimes {
  * `foreground` is the loop's utilization without the work that was reported to this pacer.
  */
 export class IdlePacer implements Pacer {
-  readonly #loop: LoopTimes;
+  readonly #loopTimes: LoopTimes;
   #minShare = DEFAULT_BACKGROUND_SHARE;
   #foregroundLoad = 0;
   #window: { readonly at: number; readonly idleMs: number; workedMs: number };
   #resumeAt = Number.NEGATIVE_INFINITY;
 
   constructor(loop: LoopTimes) {
-    this.#loop = loop;
+    this.#loopTimes = loop;
     this.#window = { at: loop.now(), idleMs: loop.idleMs(), workedMs: 0 };
   }
 
@@ -53,23 +53,23 @@ export class IdlePacer implements Pacer {
   }
 
   worked(ms: number): void {
-    const now = this.#loop.now();
+    const now = this.#loopTimes.now();
     this.#window.workedMs += ms;
-    if (now - this.#window.at >= WINDOW_MS) this.#measure(now);
-    const share = Math.max(this.#minShare, 1 - FOREGROUND_RESERVE * this.#foregroundLoad);
+    if (now - this.#window.at >= LOAD_WINDOW_MS) this.#measureLoad(now);
+    const share = Math.max(this.#minShare, 1 - FOREGROUND_RESERVE_FACTOR * this.#foregroundLoad);
     const began = Math.max(this.#resumeAt, now - ms - MAX_CREDIT_MS);
     this.#resumeAt = Math.min(began + ms / share, now + MAX_PAUSE_MS);
   }
 
   waitMs(): number {
-    const ms = this.#resumeAt - this.#loop.now();
+    const ms = this.#resumeAt - this.#loopTimes.now();
     // A timer cannot wait for less than a millisecond, so a shorter pause is carried over to the next one.
     return ms < 1 ? 0 : ms;
   }
 
-  #measure(now: number): void {
+  #measureLoad(now: number): void {
     const { at, idleMs: idleBefore, workedMs } = this.#window;
-    const idleMs = this.#loop.idleMs();
+    const idleMs = this.#loopTimes.idleMs();
     this.#foregroundLoad = Math.max(0, 1 - (idleMs - idleBefore + workedMs) / (now - at));
     this.#window = { at: now, idleMs, workedMs: 0 };
   }

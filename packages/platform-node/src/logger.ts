@@ -24,7 +24,7 @@ export function adaptLogger(logger: FieldsFirstLogger): Logger {
 /** Prints fields on one line, except for multi-line values such as stack traces. */
 const INSPECT_OPTIONS = Object.freeze({ breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
 
-function onStderr(common: LogFields): Logger {
+function createStderrLogger(common: LogFields): Logger {
   const write = (level: string, message: string, fields?: LogFields): void => {
     const all = { ...common, ...fields };
     const more = Object.keys(all).length === 0 ? '' : ` ${inspect(all, INSPECT_OPTIONS)}`;
@@ -35,7 +35,7 @@ function onStderr(common: LogFields): Logger {
     info: () => {},
     warn: (message, fields) => write('warning', message, fields),
     error: (message, fields) => write('error', message, fields),
-    with: (fields) => onStderr({ ...common, ...fields }),
+    with: (fields) => createStderrLogger({ ...common, ...fields }),
   };
 }
 
@@ -43,7 +43,7 @@ function onStderr(common: LogFields): Logger {
  * Writes warnings and errors to stderr, one line each, and drops the rest. It is the default logger, so that problems which keep
  * a node out of its group are visible without any configuration.
  */
-export const stderrLogger: Logger = onStderr({});
+export const stderrLogger: Logger = createStderrLogger({});
 
 function renameErrorField(fields: LogFields = {}): object {
   if (!('error' in fields)) return fields;
@@ -72,7 +72,7 @@ type Methods = Readonly<Record<string, unknown>>;
  * The logger methods that can write each level, in order of preference. A line is dropped if the logger has none of the methods for its
  * level.
  */
-const METHODS: Readonly<Record<Level, readonly string[]>> = {
+const METHODS_BY_LEVEL: Readonly<Record<Level, readonly string[]>> = {
   debug: ['debug'],
   info: ['info', 'log'],
   warn: ['warn', 'warning', 'info', 'log'],
@@ -93,8 +93,9 @@ export function toLogger(given: LoggerLike | boolean | null | undefined, fallbac
   if (given === false) return silentLogger;
   if (safeLoggers.has(given)) return given as Logger;
   const target = Object(given) as Methods;
-  if ([...METHODS.error, ...METHODS.debug].some((name) => hasMethod(target, name))) return wrap(target, {});
-  if (typeof given === 'function') return wrap({ info: given }, {});
+  if ([...METHODS_BY_LEVEL.error, ...METHODS_BY_LEVEL.debug].some((name) => hasMethod(target, name)))
+    return wrapLogger(target, {});
+  if (typeof given === 'function') return wrapLogger({ info: given }, {});
   throw new SmaltiError(
     'BAD_OPTION',
     `logger ${inspect(given, { depth: 0 })}: must have a debug, info, warn or error method; pass console, or a pino or winston logger`,
@@ -107,11 +108,11 @@ function hasMethod(target: Methods, method: string): boolean {
 }
 
 /** @param bound fields to add to every line, used if `target` cannot create a child logger with them. */
-function wrap(target: Methods, bound: LogFields): Logger {
-  const toArguments = argumentsFor(target);
+function wrapLogger(target: Methods, bound: LogFields): Logger {
+  const toArguments = chooseCallConvention(target);
   const writer = (level: Level) => (message: string, fields?: LogFields) => {
     try {
-      const method = METHODS[level].find((name) => hasMethod(target, name));
+      const method = METHODS_BY_LEVEL[level].find((name) => hasMethod(target, name));
       if (method === undefined) return;
       const args = toArguments(message, { ...bound, ...fields });
       const result: unknown = Reflect.apply(target[method] as () => unknown, target, args);
@@ -128,11 +129,11 @@ function wrap(target: Methods, bound: LogFields): Logger {
     with(fields) {
       try {
         const child = (target as MessageFirstLogger).with?.(fields);
-        if (child) return wrap(Object(child) as Methods, bound);
+        if (child) return wrapLogger(Object(child) as Methods, bound);
       } catch {
         // If no child logger can be created, the fields are added to each line instead.
       }
-      return wrap(target, { ...bound, ...fields });
+      return wrapLogger(target, { ...bound, ...fields });
     },
   };
   safeLoggers.add(logger);
@@ -140,7 +141,7 @@ function wrap(target: Methods, bound: LogFields): Logger {
 }
 
 /** Chooses the calling convention. pino and bunyan have `child` and take the fields first; winston has `child` too, but also `log`. */
-function argumentsFor(target: Methods): (message: string, fields: LogFields) => unknown[] {
+function chooseCallConvention(target: Methods): (message: string, fields: LogFields) => unknown[] {
   if (hasMethod(target, 'with') || !hasMethod(target, 'child')) {
     return (message, fields) => (Object.keys(fields).length === 0 ? [message] : [message, fields]);
   }

@@ -15,21 +15,21 @@ export class NodeScheduler implements Scheduler {
     now: () => performance.now(),
     idleMs: () => performance.nodeTiming.idleTime,
   });
-  #work: (() => void)[] = [];
-  #armed = false;
+  #endOfTurnWork: (() => void)[] = [];
+  #isScheduled = false;
 
   endOfTurn(work: () => void): void {
-    this.#work.push(work);
-    this.#arm();
+    this.#endOfTurnWork.push(work);
+    this.#scheduleRun();
   }
 
   nextTurn(work: () => void): void {
     setImmediate(work);
   }
 
-  #arm(): void {
-    if (this.#armed) return;
-    this.#armed = true;
+  #scheduleRun(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     setImmediate(() => this.#run());
   }
 
@@ -37,16 +37,16 @@ export class NodeScheduler implements Scheduler {
     let done = 0;
     let round: (() => void)[] = [];
     try {
-      for (let i = 0; i < MAX_ROUNDS && this.#work.length > 0; i++) {
-        round = this.#work;
-        this.#work = [];
+      for (let i = 0; i < MAX_ROUNDS && this.#endOfTurnWork.length > 0; i++) {
+        round = this.#endOfTurnWork;
+        this.#endOfTurnWork = [];
         for (done = 0; done < round.length; ) round[done++]?.();
       }
     } finally {
       // If a task threw, the rest of its round still runs, in order, in the next event loop turn.
-      this.#work = [...round.slice(done), ...this.#work];
-      this.#armed = false;
-      if (this.#work.length > 0) this.#arm();
+      this.#endOfTurnWork = [...round.slice(done), ...this.#endOfTurnWork];
+      this.#isScheduled = false;
+      if (this.#endOfTurnWork.length > 0) this.#scheduleRun();
     }
   }
 }

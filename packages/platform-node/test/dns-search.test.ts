@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { searchDomainsIn, searchServices } from '../src/dns-discovery.ts';
+import { parseSearchDomains, searchServices } from '../src/dns-discovery.ts';
 
 it('reads the last search list of a resolv.conf, unless LOCALDOMAIN overrides it', () => {
   const file = 'domain old.test\n# search no.test\nsearch\ta.test  b.test. . # remark\r\noptions ndots:5\n';
-  expect(searchDomainsIn(file)).toEqual(['a.test', 'b.test.']);
-  expect(searchDomainsIn(file, 'c.test')).toEqual(['c.test']);
-  expect(searchDomainsIn('nameserver 127.0.0.1\n')).toEqual([]);
+  expect(parseSearchDomains(file)).toEqual(['a.test', 'b.test.']);
+  expect(parseSearchDomains(file, 'c.test')).toEqual(['c.test']);
+  expect(parseSearchDomains('nameserver 127.0.0.1\n')).toEqual([]);
 });
 
 /** Searches for `_s` in the domains `a` and `b`. Returns the names that answered, or the error. */

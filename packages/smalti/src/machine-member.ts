@@ -35,14 +35,14 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     checkOptions(options, { signal: true, timeoutMs: true });
-    return await this.#traced('command', command, () => this.#member.calls.execute(command, options));
+    return await this.#sendTraced('command', command, () => this.#member.calls.execute(command, options));
   }
 
   /** Runs a query on this process's state. By default the read is linearizable. */
   async query(query: Query, options: ReadOptions = {}): Promise<Result> {
     checkOptions(options, { signal: true, timeoutMs: true, consistency: true });
     const { consistency = 'strong', ...rest } = options;
-    return await this.#traced('query', query, () => this.#member.calls.query(query, consistency, rest));
+    return await this.#sendTraced('query', query, () => this.#member.calls.query(query, consistency, rest));
   }
 
   /**
@@ -74,7 +74,7 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
     return kind;
   }
 
-  async #traced(
+  async #sendTraced(
     kind: 'command' | 'query',
     call: Command | Query,
     send: () => ReturnType<Member<StateMachine<Command, Query, Result>>['calls']['execute']>,

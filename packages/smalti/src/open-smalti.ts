@@ -40,12 +40,12 @@ export interface MemberApi extends AsyncDisposable {
   close(options?: CloseOptions): Promise<void>;
 }
 
-interface Opened {
+interface OpenedMember {
   readonly member: Member<AnyStateMachine>;
   readonly api: MemberApi;
 }
 
-async function open(options: Partial<MemberOptions>): Promise<Opened> {
+async function open(options: Partial<MemberOptions>): Promise<OpenedMember> {
   const member = await openMember<AnyStateMachine>(options, { loadProtocols });
   return { member, api: createApi(member, options, toLogger(options.logger)) };
 }
@@ -74,7 +74,7 @@ const SHARED_INSTANCES = Symbol.for('smalti.shared');
 export const sharedSmalti = openShared as typeof openSmalti;
 
 async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDisposable> {
-  const global = globalThis as { [SHARED_INSTANCES]?: Map<string | null, Promise<Opened>> };
+  const global = globalThis as { [SHARED_INSTANCES]?: Map<string | null, Promise<OpenedMember>> };
   global[SHARED_INSTANCES] ??= new Map();
   const data: unknown = Reflect.get(Object(options), 'data');
   const name = typeof data === 'string' ? resolve(data) : null;

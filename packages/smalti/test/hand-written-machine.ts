@@ -11,7 +11,7 @@ const NO_VALUE = new Uint8Array(0);
 
 export type Names = SnapshotStateMachine<string, string | null, number>;
 /** Receives the machine and its set, and returns the members that replace the machine's. They may break the contract. */
-export type Change = (machine: Names, set: Set<string>) => object;
+export type OverrideMembers = (machine: Names, set: Set<string>) => object;
 
 function snapshotOf(items: SnapshotItem[]): Snapshot {
   return {
@@ -25,7 +25,7 @@ function snapshotOf(items: SnapshotItem[]): Snapshot {
 }
 
 /** Returns a state machine that holds a set of names. */
-export function names(change: Change = () => ({})): Names {
+export function names(change: OverrideMembers = () => ({})): Names {
   const set = new Set<string>();
   const machine: Names = {
     descriptor: { name: 'names', version: '1.0.0', contract: 'state-machine', contractVersion: 1 },

@@ -5,17 +5,17 @@ import { type Logger, type Snapshot, silentLogger } from '@smalti/core';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { openSmalti, RejectCommand } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
-import { type Change, names } from './hand-written-machine.ts';
+import { names, type OverrideMembers } from './hand-written-machine.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-mistakes-'));
 afterAll(() => rmSync(home, { recursive: true }));
 
-const open = (change?: Change, options = {}) =>
+const open = (change?: OverrideMembers, options = {}) =>
   openSmalti({ machine: () => names(change), logger: silentLogger, ...options });
 const rejected = () => Promise.reject(new Error('late'));
 const failure = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
 const withSnapshot =
-  (method: 'createSnapshot' | 'emptySnapshot', members: object): Change =>
+  (method: 'createSnapshot' | 'emptySnapshot', members: object): OverrideMembers =>
   (machine) => ({
     [method]: () => Object.defineProperties(machine[method](1), Object.getOwnPropertyDescriptors(members)),
   });
@@ -39,7 +39,7 @@ describe('a machine that cannot work', () => {
 describe('a restart with a checkpoint of three items', () => {
   const saved = join(home, 'saved');
   let copies = 0;
-  const restart = (change: Change, logger: Logger = silentLogger) => {
+  const restart = (change: OverrideMembers, logger: Logger = silentLogger) => {
     const data = join(home, `copy ${copies++}`);
     cpSync(saved, data, { recursive: true });
     return open(change, { data, logger });
@@ -53,7 +53,7 @@ describe('a restart with a checkpoint of three items', () => {
     throw new Error('ENOSPC: no space left on device');
   };
 
-  it.each<[string, Change]>([
+  it.each<[string, OverrideMembers]>([
     ['installSnapshot of names returned a promise', () => ({ installSnapshot: rejected })],
     ['emptySnapshot of names returned a promise', () => ({ emptySnapshot: rejected })],
     ['emptySnapshot of names returned undefined', () => ({ emptySnapshot() {} })],
@@ -82,7 +82,7 @@ describe('a restart with a checkpoint of three items', () => {
     await expect(restart(change)).rejects.toMatchObject(failure('MACHINE_FAILED', text));
   });
 
-  it.each<[string, Change]>([
+  it.each<[string, OverrideMembers]>([
     ['createSnapshot of names failed: ENOSPC', () => ({ createSnapshot: fullDisk })],
     [
       'release of the snapshot from emptySnapshot of names',
@@ -98,7 +98,7 @@ describe('a restart with a checkpoint of three items', () => {
 });
 
 describe('a follower that catches up by a checkpoint', () => {
-  it.each<[string, Change]>([
+  it.each<[string, OverrideMembers]>([
     ['installSnapshot of names returned a promise', () => ({ installSnapshot: () => new Promise(() => {}) })],
     ['names has 0 items, but the checkpoint', withSnapshot('emptySnapshot', { append() {} })],
   ])('never serves a state that lacks acknowledged writes: %s', async (text, change) => {
@@ -126,7 +126,7 @@ describe('a follower that catches up by a checkpoint', () => {
 describe('a mistake in a running machine', () => {
   const item = { key: new Uint8Array(1), value: new Uint8Array(1) };
 
-  it.each<[string, Change]>([
+  it.each<[string, OverrideMembers]>([
     ['createSnapshot of names returned a promise', () => ({ createSnapshot: rejected })],
     [
       'length of the snapshot from createSnapshot of names returned undefined',
@@ -195,14 +195,14 @@ describe('a mistake in a running machine', () => {
   });
 
   const afterCommand =
-    (method: string, result: () => unknown, before: unknown): Change =>
+    (method: string, result: () => unknown, before: unknown): OverrideMembers =>
     (_, set) => ({
       [method]: () => (set.size > 0 ? result() : before),
     });
   const refuse = () => {
     throw new RejectCommand('BUSY', 'the database is locked');
   };
-  it.each<[string, boolean, Change]>([
+  it.each<[string, boolean, OverrideMembers]>([
     [
       'applyBatch of names returned a promise',
       true,

@@ -12,16 +12,16 @@ export interface ChunkLocation {
 }
 
 /** The column numbers within a chunk's index row. */
-const PACK = 0;
-const OFFSET = 1;
-const LENGTH = 2;
+const PACK_COLUMN = 0;
+const OFFSET_COLUMN = 1;
+const LENGTH_COLUMN = 2;
 /** The logical time of the chunk's latest put: see {@link ChunkIndex.clock}. */
-const TOUCHED = 3;
+const TOUCHED_COLUMN = 3;
 /** The last index generation in which the chunk's subtree was found complete. */
-const COMPLETE_IN = 4;
+const COMPLETE_IN_COLUMN = 4;
 /** The state of the stored copy, as far as this process knows: a {@link CopyState}. */
-const COPY_STATE = 5;
-const COLUMNS = 6;
+const COPY_STATE_COLUMN = 5;
+const COLUMN_COUNT = 6;
 
 /** A copy is `unread` if it is known only from an index file, and `unreadable` if its last read failed with an I/O error. */
 const CopyState = { intact: 0, unread: 1, unreadable: 2 } as const;
@@ -33,11 +33,11 @@ const NO_PACK = 0xffff_ffff;
 export class ChunkIndex {
   /** Called after a damaged chunk has been removed. */
   onDamage: () => void = () => {};
-  readonly #table = new ChunkTable(COLUMNS);
+  readonly #table = new ChunkTable(COLUMN_COUNT);
   /** The packs that hold indexed chunks, by number. */
   readonly #packs = new Map<number, Pack>();
   /** The unreadable chunks that were written again since the last successful read of any chunk. */
-  readonly #replaced = new Set<ChunkName>();
+  readonly #rewrittenChunks = new Set<ChunkName>();
   /** A logical clock that orders puts. It must stay below 2^32, which allows for a petabyte of puts. */
   clock = 1;
   /** Incremented when a chunk is lost or becomes unreadable, or a collection round starts, which invalidates all findings that a subtree is complete. */
@@ -55,40 +55,40 @@ export class ChunkIndex {
     const row = this.find(name);
     const pack = row === null ? null : this.packOf(row);
     if (row === null || pack === null) return null;
-    return { pack, at: this.#table.get(row, OFFSET), length: this.lengthOf(row) };
+    return { pack, at: this.#table.get(row, OFFSET_COLUMN), length: this.lengthOf(row) };
   }
 
   /** Records the location of a durable chunk. `isUnread` is true if only an index file shows that the chunk is there. */
   set(name: ChunkName, pack: Pack, at: number, length: number, isUnread = false): void {
     const found = this.find(name);
-    if (found !== null && this.isUnreadable(found)) this.#replaced.add(name);
+    if (found !== null && this.isUnreadable(found)) this.#rewrittenChunks.add(name);
     if (found !== null) this.#detachFromPack(found);
     const row = found ?? this.#table.add(name);
     pack.chunks += 1;
     this.#packs.set(pack.number, pack);
-    this.#table.set(row, PACK, pack.number);
-    this.#table.set(row, OFFSET, at);
-    this.#table.set(row, LENGTH, length);
-    this.#table.set(row, TOUCHED, this.clock);
-    this.#table.set(row, COPY_STATE, isUnread ? CopyState.unread : CopyState.intact);
+    this.#table.set(row, PACK_COLUMN, pack.number);
+    this.#table.set(row, OFFSET_COLUMN, at);
+    this.#table.set(row, LENGTH_COLUMN, length);
+    this.#table.set(row, TOUCHED_COLUMN, this.clock);
+    this.#table.set(row, COPY_STATE_COLUMN, isUnread ? CopyState.unread : CopyState.intact);
   }
 
   /** Returns true if a chunk is unreadable, or is known only from an index file, so that later damage has gone unnoticed. */
   isUnread(name: ChunkName): boolean {
     const row = this.find(name);
-    return row !== null && this.#table.get(row, COPY_STATE) !== CopyState.intact;
+    return row !== null && this.#table.get(row, COPY_STATE_COLUMN) !== CopyState.intact;
   }
 
   /** Records that a chunk was read and found intact. */
   markVerified(name: ChunkName): void {
     const row = this.find(name);
-    if (row !== null) this.#table.set(row, COPY_STATE, CopyState.intact);
-    if (this.#replaced.size > 0) this.#replaced.clear();
+    if (row !== null) this.#table.set(row, COPY_STATE_COLUMN, CopyState.intact);
+    if (this.#rewrittenChunks.size > 0) this.#rewrittenChunks.clear();
   }
 
   /** Returns true if the last read of a row's chunk failed with an I/O error. */
   isUnreadable(row: Row): boolean {
-    return this.#table.get(row, COPY_STATE) === CopyState.unreadable;
+    return this.#table.get(row, COPY_STATE_COLUMN) === CopyState.unreadable;
   }
 
   /**
@@ -99,12 +99,12 @@ export class ChunkIndex {
     const row = this.find(name);
     if (row === null) return false;
     this.touchRow(row);
-    return !this.isUnreadable(row) || this.#replaced.has(name);
+    return !this.isUnreadable(row) || this.#rewrittenChunks.has(name);
   }
 
   /** Protects a chunk from garbage collection as if it had just been put. */
   touchRow(row: Row): void {
-    this.#table.set(row, TOUCHED, this.clock);
+    this.#table.set(row, TOUCHED_COLUMN, this.clock);
   }
 
   /** Removes a damaged chunk. Does nothing if the chunk has moved meanwhile. */
@@ -121,20 +121,22 @@ export class ChunkIndex {
   setUnreadable(name: ChunkName, place: ChunkLocation): boolean {
     const row = this.#rowAt(name, place);
     if (row === null || this.isUnreadable(row)) return false;
-    this.#table.set(row, COPY_STATE, CopyState.unreadable);
+    this.#table.set(row, COPY_STATE_COLUMN, CopyState.unreadable);
     this.generation += 1;
     return true;
   }
 
   #rowAt(name: ChunkName, { pack, at }: ChunkLocation): Row | null {
     const row = this.find(name);
-    return row !== null && this.packOf(row) === pack && this.#table.get(row, OFFSET) === at ? row : null;
+    return row !== null && this.packOf(row) === pack && this.#table.get(row, OFFSET_COLUMN) === at
+      ? row
+      : null;
   }
 
   /** Returns true if the chunk's subtree was found complete in `generation`. */
   isComplete(name: ChunkName, generation: number): boolean {
     const row = this.find(name);
-    return row !== null && this.#table.get(row, COMPLETE_IN) === generation;
+    return row !== null && this.#table.get(row, COMPLETE_IN_COLUMN) === generation;
   }
 
   /** Iterates over the rows in use. Rows added or removed during the iteration may or may not be included. */
@@ -148,31 +150,31 @@ export class ChunkIndex {
 
   /** Returns the pack that holds a row's chunk, or null if the row is unused. */
   packOf(row: Row): Pack | null {
-    return this.#packs.get(this.#table.get(row, PACK)) ?? null;
+    return this.#packs.get(this.#table.get(row, PACK_COLUMN)) ?? null;
   }
 
   lengthOf(row: Row): number {
-    return this.#table.get(row, LENGTH);
+    return this.#table.get(row, LENGTH_COLUMN);
   }
 
   touchedAt(row: Row): number {
-    return this.#table.get(row, TOUCHED);
+    return this.#table.get(row, TOUCHED_COLUMN);
   }
 
   /** Returns the last generation in which the chunk's subtree was found complete, or 0. */
   completeIn(row: Row): number {
-    return this.#table.get(row, COMPLETE_IN);
+    return this.#table.get(row, COMPLETE_IN_COLUMN);
   }
 
   /** Records that the chunk's subtree is complete in `generation`. */
   setComplete(row: Row, generation: number): void {
-    this.#table.set(row, COMPLETE_IN, generation);
+    this.#table.set(row, COMPLETE_IN_COLUMN, generation);
   }
 
   /** Removes a chunk from the index. The chunk must be either damaged, or garbage that no live chunk references. */
   forget(row: Row): void {
     this.#detachFromPack(row);
-    this.#table.set(row, PACK, NO_PACK);
+    this.#table.set(row, PACK_COLUMN, NO_PACK);
     this.#table.remove(row);
   }
 

@@ -14,14 +14,14 @@ import {
 import { release, run, type Steps, syncDirectory } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
 import { Collector } from './collector.ts';
-import { closed, incompleteCheckpoint } from './errors.ts';
+import { closedError, incompleteCheckpoint } from './errors.ts';
 import type { Environment } from './files/environment.ts';
 import type { PackFiles } from './files/pack-files.ts';
 import { putFile, removeFile } from './files/small-files.ts';
 import { encodeManifest, manifestPath, UNFINISHED_MANIFEST } from './format/manifest-file.ts';
 import { Journal } from './journal.ts';
 import { Leases } from './leases.ts';
-import { Rescans } from './rescans.ts';
+import { Rescanner } from './rescans.ts';
 import { markTree } from './tree-marker.ts';
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
@@ -53,27 +53,27 @@ export class ChunkStore implements SnapshotStore {
   readonly #journal: Journal;
   readonly #leases: Leases;
   readonly #collector: Collector;
-  readonly #rescans: Rescans;
+  readonly #rescanner: Rescanner;
   #manifests: readonly Manifest[];
   /**
    * The indices of unreadable manifests. Any such manifest suspends garbage collection, because the chunks that it references are
    * unknown.
    */
-  #unreadable: readonly Index[];
+  #unreadableManifests: readonly Index[];
   /** A manifest whose file exists but whose directory entry is not synced yet. It suspends garbage collection. */
   #unsyncedManifest: Manifest | null = null;
-  #closed = false;
+  #isClosed = false;
 
   constructor(deps: ChunkStoreDeps) {
     const { env, index, files, manifests, unreadable } = deps;
     this.#deps = deps;
-    this.#unreadable = unreadable;
+    this.#unreadableManifests = unreadable;
     this.#manifests = [...manifests].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#journal = new Journal(env, index, files);
     if (deps.canReadNow) this.getNow = (name) => (this.#journal.fault === null ? files.getNow(name) : null);
     this.#leases = new Leases(env.clock, index, () => this.#collector.wake());
     const roots = (): ChunkName[] | null =>
-      this.#unreadable.length > 0 || this.#unsyncedManifest !== null
+      this.#unreadableManifests.length > 0 || this.#unsyncedManifest !== null
         ? null
         : this.#manifests.map(({ root }) => root);
     this.#collector = new Collector({
@@ -84,7 +84,7 @@ export class ChunkStore implements SnapshotStore {
       leases: this.#leases,
       roots,
     });
-    this.#rescans = new Rescans(deps, this.#journal, () => this.#collector.wake());
+    this.#rescanner = new Rescanner(deps, this.#journal, () => this.#collector.wake());
     // An earlier process may have left garbage from unfinished work.
     this.#collector.wake();
   }
@@ -99,7 +99,7 @@ export class ChunkStore implements SnapshotStore {
 
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const { env, files } = this.#deps;
-    const fault = this.#closed ? closed(env.disk.location) : this.#journal.fault;
+    const fault = this.#isClosed ? closedError(env.disk.location) : this.#journal.fault;
     if (fault !== null) env.scheduler.endOfTurn(() => done(fault, null));
     else files.get(name, (bytes) => done(null, bytes));
   }
@@ -116,7 +116,7 @@ export class ChunkStore implements SnapshotStore {
   }
 
   drop(anchor: Cursor, done: StoreCallback): void {
-    this.#journal.submit(() => this.#drop(anchor), done);
+    this.#journal.submit(() => this.#dropCheckpoint(anchor), done);
   }
 
   lease(root: ChunkName | null, untilMs: number): SnapshotLease {
@@ -129,18 +129,18 @@ export class ChunkStore implements SnapshotStore {
   }
 
   onFault(listener: (error: SmaltiError) => void): void {
-    if (!this.#closed) this.#journal.onFault(listener);
+    if (!this.#isClosed) this.#journal.onFault(listener);
   }
 
   close(done: StoreCallback): void {
     const { env } = this.#deps;
-    if (this.#closed) {
+    if (this.#isClosed) {
       env.scheduler.endOfTurn(() => done(null));
       return;
     }
-    this.#closed = true;
+    this.#isClosed = true;
     this.#collector.stop();
-    this.#rescans.stop();
+    this.#rescanner.stop();
     this.#journal.close(() => run(this.#releaseResources(), () => env.scheduler.endOfTurn(() => done(null))));
   }
 
@@ -170,11 +170,11 @@ export class ChunkStore implements SnapshotStore {
     this.#unsyncedManifest = null;
     const others = this.#manifests.filter(({ anchor }) => anchor.index !== manifest.anchor.index);
     this.#manifests = [...others, manifest].sort((a, b) => a.anchor.index - b.anchor.index);
-    this.#unreadable = this.#unreadable.filter((index) => index !== manifest.anchor.index);
+    this.#unreadableManifests = this.#unreadableManifests.filter((index) => index !== manifest.anchor.index);
     this.#collector.wake();
   }
 
-  *#drop(anchor: Cursor): Steps<void> {
+  *#dropCheckpoint(anchor: Cursor): Steps<void> {
     const { disk } = this.#deps.env;
     yield* this.#syncManifest();
     if (!this.#manifests.some((manifest) => sameCursor(manifest.anchor, anchor))) return;
@@ -182,12 +182,12 @@ export class ChunkStore implements SnapshotStore {
     // Callers cannot drop unreadable manifests. Such manifests become obsolete once a newer checkpoint is dropped, provided that an
     // agreed checkpoint remains.
     const outlived = kept.some(({ agreed }) => agreed)
-      ? this.#unreadable.filter((index) => index < anchor.index)
+      ? this.#unreadableManifests.filter((index) => index < anchor.index)
       : [];
     for (const index of [...outlived, anchor.index]) yield* removeFile(disk, manifestPath(index));
     yield* syncDirectory(disk);
     this.#manifests = kept;
-    this.#unreadable = this.#unreadable.filter((index) => !outlived.includes(index));
+    this.#unreadableManifests = this.#unreadableManifests.filter((index) => !outlived.includes(index));
     this.#collector.wake();
   }
 

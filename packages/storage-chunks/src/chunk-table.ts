@@ -23,22 +23,22 @@ export type Row = number;
  * rehashed all at once. Memory use is determined by the peak number of chunks.
  */
 export class ChunkTable {
-  readonly #words: number;
+  readonly #wordsPerRow: number;
   readonly #slabs: Uint32Array[] = [];
   /** Each slot holds its row number plus one, or 0 if it is empty. */
   readonly #shards: Uint32Array[] = Array.from({ length: 1 << SHARD_BITS }, () => NO_SLOTS);
-  readonly #sizes = new Uint32Array(1 << SHARD_BITS);
-  readonly #free: Row[] = [];
-  #rows = 0;
+  readonly #shardSizes = new Uint32Array(1 << SHARD_BITS);
+  readonly #freeRows: Row[] = [];
+  #rowCount = 0;
 
   /** @param columns the number of integers stored with each chunk. */
   constructor(columns: number) {
-    this.#words = NAME_WORDS + columns;
+    this.#wordsPerRow = NAME_WORDS + columns;
   }
 
   /** An exclusive upper bound on row numbers. Some rows below it may be unused. */
   get rows(): number {
-    return this.#rows;
+    return this.#rowCount;
   }
 
   find(name: ChunkName): Row | null {
@@ -48,20 +48,20 @@ export class ChunkTable {
     for (let slot = head & mask; ; slot = (slot + 1) & mask) {
       const row = (slots[slot] as number) - 1;
       if (row < 0) return null;
-      if (this.#word(row, 0) === head && this.#hasName(row, name)) return row;
+      if (this.#readWord(row, 0) === head && this.#hasName(row, name)) return row;
     }
   }
 
   /** Adds a name that is not in the table yet, with all columns set to 0. */
   add(name: ChunkName): Row {
-    const row = this.#free.pop() ?? this.#newRow();
+    const row = this.#freeRows.pop() ?? this.#newRow();
     const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
-    const from = (row & (SLAB_ROWS - 1)) * this.#words;
-    slab.fill(0, from, from + this.#words);
+    const from = (row & (SLAB_ROWS - 1)) * this.#wordsPerRow;
+    slab.fill(0, from, from + this.#wordsPerRow);
     for (let i = 0; i < NAME_WORDS; i++) slab[from + i] = parseWord(name, i);
-    const shard = shardOf(this.#word(row, 0));
-    const size = (this.#sizes[shard] as number) + 1;
-    this.#sizes[shard] = size;
+    const shard = shardOf(this.#readWord(row, 0));
+    const size = (this.#shardSizes[shard] as number) + 1;
+    this.#shardSizes[shard] = size;
     let slots = this.#shards[shard] as Uint32Array;
     if (3 * size > 2 * slots.length) {
       const old = slots;
@@ -75,7 +75,7 @@ export class ChunkTable {
 
   /** Removes a row that is in use. Its columns keep their values until the row is reused. */
   remove(row: Row): void {
-    const shard = shardOf(this.#word(row, 0));
+    const shard = shardOf(this.#readWord(row, 0));
     const slots = this.#shards[shard] as Uint32Array;
     const mask = slots.length - 1;
     let hole = this.#homeSlot(row, mask);
@@ -89,39 +89,40 @@ export class ChunkTable {
       hole = slot;
     }
     slots[hole] = 0;
-    this.#sizes[shard] = (this.#sizes[shard] as number) - 1;
-    this.#free.push(row);
+    this.#shardSizes[shard] = (this.#shardSizes[shard] as number) - 1;
+    this.#freeRows.push(row);
   }
 
   nameOf(row: Row): ChunkName {
     const bytes = new DataView(new ArrayBuffer(NAME_DIGITS / 2));
-    for (let i = 0; i < NAME_WORDS; i++) bytes.setUint32(4 * i, this.#word(row, i));
+    for (let i = 0; i < NAME_WORDS; i++) bytes.setUint32(4 * i, this.#readWord(row, i));
     return toHex(new Uint8Array(bytes.buffer)) as ChunkName;
   }
 
   get(row: Row, column: number): number {
-    return this.#word(row, NAME_WORDS + column);
+    return this.#readWord(row, NAME_WORDS + column);
   }
 
   set(row: Row, column: number, value: number): void {
     const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
-    slab[(row & (SLAB_ROWS - 1)) * this.#words + NAME_WORDS + column] = value;
+    slab[(row & (SLAB_ROWS - 1)) * this.#wordsPerRow + NAME_WORDS + column] = value;
   }
 
   #newRow(): Row {
-    const row = this.#rows;
-    if (row >>> SLAB_BITS === this.#slabs.length) this.#slabs.push(new Uint32Array(SLAB_ROWS * this.#words));
-    this.#rows += 1;
+    const row = this.#rowCount;
+    if (row >>> SLAB_BITS === this.#slabs.length)
+      this.#slabs.push(new Uint32Array(SLAB_ROWS * this.#wordsPerRow));
+    this.#rowCount += 1;
     return row;
   }
 
-  #word(row: Row, at: number): number {
+  #readWord(row: Row, at: number): number {
     const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
-    return slab[(row & (SLAB_ROWS - 1)) * this.#words + at] as number;
+    return slab[(row & (SLAB_ROWS - 1)) * this.#wordsPerRow + at] as number;
   }
 
   #hasName(row: Row, name: ChunkName): boolean {
-    for (let i = 1; i < NAME_WORDS; i++) if (this.#word(row, i) !== parseWord(name, i)) return false;
+    for (let i = 1; i < NAME_WORDS; i++) if (this.#readWord(row, i) !== parseWord(name, i)) return false;
     return name.length === NAME_DIGITS;
   }
 
@@ -134,7 +135,7 @@ export class ChunkTable {
 
   /** Returns the slot at which probing for the row starts. */
   #homeSlot(row: Row, mask: number): number {
-    return this.#word(row, 0) & mask;
+    return this.#readWord(row, 0) & mask;
   }
 }
 

@@ -2,11 +2,11 @@ import { backoffMs, type ChunkName } from '@smalti/core';
 import { isNameOf } from '@smalti/core/checkpoint';
 import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { ChunkIndex, Row } from './chunk-index.ts';
-import { closed } from './errors.ts';
+import { closedError } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { Pack } from './files/pack.ts';
 import type { NamedChunk, PackFiles } from './files/pack-files.ts';
-import { bytesInBatch, HEAD_BYTES, roundUp } from './format/batch.ts';
+import { bytesInBatch, HEAD_BYTES, roundUpToSector } from './format/batch.ts';
 import type { Journal } from './journal.ts';
 import type { Leases } from './leases.ts';
 import { type IncompleteTree, markTree, type Pause } from './tree-marker.ts';
@@ -59,10 +59,10 @@ interface PackUsage {
 export class Collector {
   readonly #deps: CollectorDeps;
   /** The leased roots that the current round has not marked yet. */
-  #unmarked = new Set<ChunkName>();
+  #unmarkedRoots = new Set<ChunkName>();
   /** No collection round starts before this time. */
   readonly #notBefore: number;
-  #wanted = false;
+  #isRoundWanted = false;
   /** True if a job of this collection round ran out of disk space. */
   #isDiskFull = false;
   /** The inner nodes whose loss has paused collection, with their bytes if a put has supplied them. */
@@ -70,8 +70,8 @@ export class Collector {
   /** The problems that the current round has met: an incomplete tree, a subtree that it cannot mark, and an I/O error. */
   #problems = { incomplete: false, unknown: false, unreadable: false };
   #retries = 0;
-  #running = false;
-  #stopped = false;
+  #isRunning = false;
+  #isStopped = false;
   #timer: { readonly due: number; cancel(): void } | null = null;
 
   constructor(deps: CollectorDeps) {
@@ -82,13 +82,13 @@ export class Collector {
 
   /** Schedules a collection round, because some chunks may have become garbage. */
   wake(): void {
-    this.#wanted = true;
+    this.#isRoundWanted = true;
     this.#schedule(this.#deps.env.options.collectAfterMs);
   }
 
   /** Keeps the current round from collecting the tree of a new lease. */
   protect(root: ChunkName): void {
-    if (this.#running) this.#unmarked.add(root);
+    if (this.#isRunning) this.#unmarkedRoots.add(root);
   }
 
   /** Takes the inner nodes that collection waits for from a put. On a full disk, that put cannot succeed until garbage is collected. */
@@ -102,7 +102,7 @@ export class Collector {
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#timer?.cancel();
   }
 
@@ -110,13 +110,13 @@ export class Collector {
   #schedule(afterMs: number): void {
     const { clock } = this.#deps.env;
     const due = Math.max(clock.now() + afterMs, this.#notBefore);
-    if (this.#stopped || this.#running || (this.#timer !== null && this.#timer.due <= due)) return;
+    if (this.#isStopped || this.#isRunning || (this.#timer !== null && this.#timer.due <= due)) return;
     this.#timer?.cancel();
     const timer = clock.setTimer(due - clock.now(), () => {
       this.#timer = null;
-      if (this.#stopped || this.#deps.journal.fault !== null) return;
-      this.#running = true;
-      this.#wanted = false;
+      if (this.#isStopped || this.#deps.journal.fault !== null) return;
+      this.#isRunning = true;
+      this.#isRoundWanted = false;
       this.#problems = { incomplete: false, unknown: false, unreadable: false };
       run(this.#collect(), () => this.#onRoundEnd());
     });
@@ -124,7 +124,7 @@ export class Collector {
   }
 
   #onRoundEnd(): void {
-    this.#running = false;
+    this.#isRunning = false;
     const { env, leases } = this.#deps;
     const { collectAfterMs } = env.options;
     const { nextEnd } = leases;
@@ -133,7 +133,7 @@ export class Collector {
     if (wasDiskFull) this.#schedule(Math.max(collectAfterMs, FULL_MS));
     if (this.#problems.unreadable) this.#schedule(backoffMs(FULL_MS, this.#retries++, MAX_RETRY_MS));
     else this.#retries = 0;
-    if (this.#wanted) this.#schedule(collectAfterMs);
+    if (this.#isRoundWanted) this.#schedule(collectAfterMs);
     // Wait at most a day: a lease may never expire, and timers need not support longer delays.
     else if (nextEnd !== null) {
       this.#schedule(Math.min(DAY_MS, Math.max(collectAfterMs, nextEnd - env.clock.now())));
@@ -146,7 +146,7 @@ export class Collector {
     if (round === null) return;
     const contents = yield* this.#measurePacks(round);
     const isHalfEmpty = ({ end }: Pack, { neededBytes }: PackUsage): boolean =>
-      2 * (neededBytes === 0 ? 0 : roundUp(HEAD_BYTES + neededBytes)) < end;
+      2 * (neededBytes === 0 ? 0 : roundUpToSector(HEAD_BYTES + neededBytes)) < end;
     // Replacing a pack with an unscanned part ends its rescans.
     const emptied = new Set(
       [...contents.keys()]
@@ -156,9 +156,9 @@ export class Collector {
     // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
     for (const [pack, content] of contents) {
-      if (this.#stopped || this.#problems.unknown) return;
+      if (this.#isStopped || this.#problems.unknown) return;
       if (emptied.has(pack)) yield* this.#compactPack(pack, content, round);
-      else yield* this.#forget(pack, content.unneeded, round);
+      else yield* this.#unindexDead(pack, content.unneeded, round);
     }
   }
 
@@ -179,26 +179,26 @@ export class Collector {
       }
       journal.submit(start, () => done(null, found));
     });
-    this.#unmarked = new Set(leases.roots);
-    if (kept === null || this.#stopped) return null;
+    this.#unmarkedRoots = new Set(leases.roots);
+    if (kept === null || this.#isStopped) return null;
     const pause: Pause = (workedMs, readBytes) => this.#pause(workedMs, readBytes);
     for (const root of kept) {
       const incomplete = yield* this.#markTree(root, pause);
       if (incomplete === null || incomplete.lostParents.length === 0) continue;
       // The children of a missing inner node are unknown, and may still be needed.
       env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', { root });
-      this.#waitFor(incomplete.lostParents);
+      this.#noteLostParents(incomplete.lostParents);
     }
-    for (const root of [...this.#unmarked]) yield* this.#markLeased(root, pause);
+    for (const root of [...this.#unmarkedRoots]) yield* this.#markLeased(root, pause);
     if (!this.#problems.incomplete) this.#lostParents.clear();
     return this.#problems.unknown ? null : { clock, generation };
   }
 
   /** Marks a leased tree. It may lack inner nodes, as during a download, so only an unreadable one pauses collection. */
   *#markLeased(root: ChunkName, pause?: Pause): Steps<void> {
-    this.#unmarked.delete(root);
+    this.#unmarkedRoots.delete(root);
     const incomplete = yield* this.#markTree(root, pause);
-    this.#waitFor(incomplete?.lostParents.filter((name) => this.#deps.index.has(name)) ?? []);
+    this.#noteLostParents(incomplete?.lostParents.filter((name) => this.#deps.index.has(name)) ?? []);
   }
 
   /** The chunks of an incomplete tree are only touched, so that a commit still checks them. */
@@ -213,7 +213,7 @@ export class Collector {
     return incomplete;
   }
 
-  #waitFor(lostParents: readonly ChunkName[]): void {
+  #noteLostParents(lostParents: readonly ChunkName[]): void {
     this.#problems.unknown ||= lostParents.length > 0;
     for (const name of lostParents) if (!this.#lostParents.has(name)) this.#lostParents.set(name, null);
   }
@@ -263,23 +263,23 @@ export class Collector {
         some.push(row);
         size += index.lengthOf(row);
       }
-      if (!(yield* this.#inJournal(() => this.#copy(pack, some)))) return;
+      if (!(yield* this.#runInJournal(() => this.#copyChunks(pack, some)))) return;
       yield* this.#pause(0, COPY_BYTES);
     }
     // The live chunks have been copied, unless they were damaged or unreadable. A chunk that was put, committed or leased meanwhile is live, and
     // prevents the pack's removal.
-    yield* this.#forget(pack, [...needed, ...content.unneeded], round);
-    yield* this.#inJournal(() => this.#remove(pack, round));
+    yield* this.#unindexDead(pack, [...needed, ...content.unneeded], round);
+    yield* this.#runInJournal(() => this.#removePack(pack, round));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
     else if (!this.#problems.unreadable) this.wake();
   }
 
-  *#forgetNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
+  *#unindexDeadNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
     const { index } = this.#deps;
     // The iteration includes roots that are leased while it runs. No chunk can be put during this job, so one walk per root is enough.
     const walked = new Set<ChunkName>();
-    for (const root of this.#unmarked) {
-      if (walked.has(root)) this.#unmarked.delete(root);
+    for (const root of this.#unmarkedRoots) {
+      if (walked.has(root)) this.#unmarkedRoots.delete(root);
       else yield* this.#markLeased(root);
       walked.add(root);
     }
@@ -291,14 +291,14 @@ export class Collector {
   }
 
   /** Removes dead chunks from the index. Their bytes stay in the pack, but the store treats them as missing. */
-  *#forget(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
+  *#unindexDead(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
     for (let at = 0; at < rows.length; at += ROWS_PER_REMOVAL) {
       const some = rows.slice(at, at + ROWS_PER_REMOVAL);
-      if (!(yield* this.#inJournal(() => this.#forgetNow(pack, some, round)))) return;
+      if (!(yield* this.#runInJournal(() => this.#unindexDeadNow(pack, some, round)))) return;
     }
   }
 
-  *#copy(pack: Pack, rows: readonly Row[]): Steps<void> {
+  *#copyChunks(pack: Pack, rows: readonly Row[]): Steps<void> {
     const { index, files } = this.#deps;
     const here = rows.filter((row) => index.packOf(row) === pack).map((row) => index.nameOf(row));
     const chunks = yield* files.read(here);
@@ -310,14 +310,14 @@ export class Collector {
     yield* files.write(good);
   }
 
-  *#remove(pack: Pack, round: Round): Steps<void> {
+  *#removePack(pack: Pack, round: Round): Steps<void> {
     if (this.#mayHoldLostChunk(pack, round)) return;
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
     if (pack.chunks === 0) yield* this.#deps.files.remove(pack);
   }
 
   /** Runs `work` as an exclusive journal job. Returns false if the work failed. */
-  #inJournal(work: () => Steps<void>): Steps<boolean> {
+  #runInJournal(work: () => Steps<void>): Steps<boolean> {
     const { journal } = this.#deps;
     return call((done) => {
       journal.submit(work, (error) => {
@@ -338,6 +338,6 @@ export class Collector {
     yield* yieldToForeground(clock, scheduler, workedMs);
     const cappedMs = (bytes * 1000) / options.collectBytesPerSecond;
     if (cappedMs >= 1) yield (resume) => clock.setTimer(cappedMs, () => resume(null, undefined));
-    if (this.#stopped) throw closed(disk.location);
+    if (this.#isStopped) throw closedError(disk.location);
   }
 }

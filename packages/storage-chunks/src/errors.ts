@@ -1,7 +1,7 @@
 import { type ChunkName, type Cursor, DiskError, SmaltiError, showCursor } from '@smalti/core';
 
 /** Returns true if the error only means that the disk is full. */
-export function isFull(error: unknown): error is DiskError {
+export function isDiskFull(error: unknown): error is DiskError {
   return error instanceof DiskError && error.code === 'full';
 }
 
@@ -12,7 +12,7 @@ export function fullError(location: string, cause: DiskError): SmaltiError {
 }
 
 /** Creates the fatal error `STORAGE_FAILED` for a disk failure. */
-export function failedError(location: string, cause: DiskError): SmaltiError {
+export function diskFailedError(location: string, cause: DiskError): SmaltiError {
   const message =
     `${location}: ${cause.path}: ${cause.message}. The state of the disk is unknown, so the checkpoints ` +
     'cannot be used. Check the device, then start the node again';
@@ -20,7 +20,7 @@ export function failedError(location: string, cause: DiskError): SmaltiError {
 }
 
 /** Creates the error `STORAGE_CLOSED` for a call on a closed store. */
-export function closed(location: string): SmaltiError {
+export function closedError(location: string): SmaltiError {
   return new SmaltiError('STORAGE_CLOSED', `the checkpoints at ${location} are closed`);
 }
 

@@ -2,7 +2,7 @@ import { type ChunkName, DiskError, type SmaltiError, type StoreCallback } from 
 import { isCachedAsVerified, isNameOf, nameOfChunk } from '@smalti/core/checkpoint';
 import { run, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
-import { closed, failedError, fullError, hashMismatch, isFull } from './errors.ts';
+import { closedError, diskFailedError, fullError, hashMismatch, isDiskFull } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 
@@ -30,7 +30,7 @@ export class Journal {
   readonly #index: ChunkIndex;
   readonly #files: PackFiles;
   readonly #queue: (Put | Job)[] = [];
-  #working = false;
+  #isWorking = false;
   #fault: SmaltiError | null = null;
   /** The fault listener. Null once it has been called or the store is closing. */
   #onFault: ((error: SmaltiError) => void) | null = null;
@@ -68,9 +68,9 @@ export class Journal {
 
   /** Refuses new work, and calls `done` when all submitted work has completed. */
   close(done: () => void): void {
-    this.#fault ??= closed(this.#env.disk.location);
+    this.#fault ??= closedError(this.#env.disk.location);
     this.#onFault = null;
-    if (this.#working) this.#idleCallbacks.push(done);
+    if (this.#isWorking) this.#idleCallbacks.push(done);
     else this.#env.scheduler.endOfTurn(done);
   }
 
@@ -81,20 +81,20 @@ export class Journal {
       return;
     }
     this.#queue.push(job);
-    if (this.#working) return;
-    this.#working = true;
+    if (this.#isWorking) return;
+    this.#isWorking = true;
     // Wait until the end of this event loop turn, so that puts submitted meanwhile share a batch.
-    this.#env.scheduler.endOfTurn(() => this.#next());
+    this.#env.scheduler.endOfTurn(() => this.#startNextJobs());
   }
 
-  #next(): void {
+  #startNextJobs(): void {
     const jobs = this.#takeJobs();
     if (jobs.length === 0) {
-      this.#working = false;
+      this.#isWorking = false;
       for (const idle of this.#idleCallbacks.splice(0)) idle();
       return;
     }
-    run(this.#work(jobs), (error) => {
+    run(this.#runJobs(jobs), (error) => {
       const storeError = this.#toStoreError(error);
       if (storeError?.code === 'STORAGE_FAILED') {
         this.#fault = storeError;
@@ -104,7 +104,7 @@ export class Journal {
       this.#env.scheduler.endOfTurn(() => {
         for (const job of jobs) job.done(storeError ?? ('chunks' in job ? job.refusal : null));
         this.#reportFault();
-        this.#next();
+        this.#startNextJobs();
       });
     });
   }
@@ -112,8 +112,8 @@ export class Journal {
   /** Maps a disk error to a store error. A full disk is not fatal: the job can be retried from any step. */
   #toStoreError(error: DiskError | SmaltiError | null): SmaltiError | null {
     const { location } = this.#env.disk;
-    if (isFull(error)) return fullError(location, error);
-    return error instanceof DiskError ? failedError(location, error) : error;
+    if (isDiskFull(error)) return fullError(location, error);
+    return error instanceof DiskError ? diskFailedError(location, error) : error;
   }
 
   #reportFault(): void {
@@ -128,16 +128,16 @@ export class Journal {
     const jobs = this.#queue.splice(0, 1);
     const [first] = jobs;
     if (first === undefined || 'work' in first) return jobs;
-    let bytes = putBytes(first);
+    let bytes = sizeOfPut(first);
     for (let next = this.#queue[0]; next !== undefined && 'chunks' in next; next = this.#queue[0]) {
-      bytes += putBytes(next);
+      bytes += sizeOfPut(next);
       if (bytes > this.#env.options.batchBytes) break;
       jobs.push(...this.#queue.splice(0, 1));
     }
     return jobs;
   }
 
-  *#work(jobs: readonly (Put | Job)[]): Steps<void> {
+  *#runJobs(jobs: readonly (Put | Job)[]): Steps<void> {
     yield* this.#files.indexFiles.removeDistrusted();
     this.#index.clock += 1;
     const fresh = new Map<ChunkName, Uint8Array>();
@@ -174,7 +174,7 @@ export class Journal {
   }
 }
 
-function putBytes({ chunks }: Put): number {
+function sizeOfPut({ chunks }: Put): number {
   let bytes = 0;
   for (const chunk of chunks.values()) bytes += chunk.length;
   return bytes;

@@ -22,7 +22,7 @@ import {
 } from '@smalti/core/steps';
 import { ChunkIndex } from './chunk-index.ts';
 import { ChunkStore } from './chunk-store.ts';
-import { failedError, fullError } from './errors.ts';
+import { diskFailedError, fullError } from './errors.ts';
 import type { Environment } from './files/environment.ts';
 import { type ChunksOwner, directoryChecks, encodeIdentity, readOwner } from './files/identity-file.ts';
 import { PackFiles } from './files/pack-files.ts';
@@ -68,7 +68,7 @@ export function openChunks(
   given: OpenChunks,
   done?: StoreCallback<SnapshotStore | null>,
 ): Promise<SnapshotStore> | undefined {
-  return openStore(openSteps(given), given, { full: fullError, failed: failedError }, done);
+  return openStore(openSteps(given), given, { full: fullError, failed: diskFailedError }, done);
 }
 
 /**
@@ -83,7 +83,7 @@ export function findChunksOwner(
 ): Promise<ChunksOwner | null> {
   return new Promise((resolve, reject) => {
     const steps = readOwner(given.disk, given.hasher);
-    openStore(steps, given, { full: fullError, failed: failedError }, (error, owner) =>
+    openStore(steps, given, { full: fullError, failed: diskFailedError }, (error, owner) =>
       error === null ? resolve(owner) : reject(error),
     );
   });

@@ -6,7 +6,14 @@ import type { Environment } from './files/environment.ts';
 import { type Pack, packNumber, packPath } from './files/pack.ts';
 import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 import { replaceFile } from './files/small-files.ts';
-import { type BatchHead, decodeHead, HEAD_BYTES, readBody, roundUp, SECTOR_BYTES } from './format/batch.ts';
+import {
+  type BatchHead,
+  decodeHead,
+  HEAD_BYTES,
+  readBody,
+  roundUpToSector,
+  SECTOR_BYTES,
+} from './format/batch.ts';
 import { type ListedBatch, listedChunk } from './format/index-file.ts';
 import {
   decodeManifest,
@@ -120,7 +127,11 @@ function* readPack(
         for (const chunk of entry.chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length, true);
         intact.push(entry);
       } else {
-        const { good, isIntact } = checkBody(env, yield* readAround(pack, at + HEAD_BYTES, bodyBytes), head);
+        const { good, isIntact } = goodChunks(
+          env,
+          yield* salvageRead(pack, at + HEAD_BYTES, bodyBytes),
+          head,
+        );
         const chunks = good.map(listedChunk);
         for (const chunk of chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length);
         if (isIntact) intact.push({ at, head, chunks });
@@ -131,20 +142,20 @@ function* readPack(
         newest.sequence = head.sequence;
         newest.chunks = toRewrite.map(({ name, bytes }) => [name, bytes]);
       }
-      pack.end = at + roundUp(HEAD_BYTES + head.bodyBytes);
+      pack.end = at + roundUpToSector(HEAD_BYTES + head.bodyBytes);
     }
   } catch (error) {
     // Keep the chunks found before the unreadable range.
     if (!(error instanceof DiskError)) throw error;
     env.logger.warn('a pack file cannot be read to its end', { file: packPath(pack.number), error });
-    pack.end = roundUp(length);
+    pack.end = roundUpToSector(length);
     pack.hasUnscanned = true;
   }
   return { intact, hasUnlisted };
 }
 
 /** Reads a range, with zeros in place of unreadable blocks. @throws DiskError if a whole scan window in a row is unreadable. */
-function* readAround(pack: Pack, from: number, length: number): Steps<Uint8Array> {
+function* salvageRead(pack: Pack, from: number, length: number): Steps<Uint8Array> {
   try {
     return yield* read(pack.file, from, length);
   } catch (error) {
@@ -178,7 +189,7 @@ function* findHead(
   length: number,
 ): Steps<{ readonly head: BatchHead; readonly at: number } | null> {
   for (let window = from; window < length; window += SCAN_WINDOW_BYTES) {
-    const bytes = yield* readAround(pack, window, Math.min(SCAN_WINDOW_BYTES, length - window));
+    const bytes = yield* salvageRead(pack, window, Math.min(SCAN_WINDOW_BYTES, length - window));
     for (let at = 0; at < bytes.length; at += SECTOR_BYTES) {
       const head = decodeHead(bytes.subarray(at, at + HEAD_BYTES), pack.number, env.hasher);
       if (head !== null) return { head, at: window + at };
@@ -188,7 +199,7 @@ function* findHead(
 }
 
 /** Returns a batch's good chunks: all if its CRC matches, and otherwise only those whose hash matches their name. */
-function checkBody({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
+function goodChunks({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
   const chunks = readBody(body);
   if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc)
     return { good: chunks, isIntact: true };

@@ -18,17 +18,17 @@ interface RescanDeps {
 }
 
 /** Scans the packs that had I/O errors at the start again, until they can be read or are removed. */
-export class Rescans {
+export class Rescanner {
   readonly #deps: RescanDeps;
   readonly #journal: Journal;
-  readonly #completed: () => void;
+  readonly #onCompleted: () => void;
   #timer: Timer | null = null;
 
   /** @param completed is called when a pack has been read to its end. */
   constructor(deps: RescanDeps, journal: Journal, completed: () => void) {
     this.#deps = deps;
     this.#journal = journal;
-    this.#completed = completed;
+    this.#onCompleted = completed;
     this.#schedule(0);
   }
 
@@ -60,6 +60,6 @@ export class Rescans {
     if (pack.removed) return;
     const { env, index, files } = this.#deps;
     yield* rescanPack(env, index, files, pack);
-    if (!pack.hasUnscanned) this.#completed();
+    if (!pack.hasUnscanned) this.#onCompleted();
   }
 }

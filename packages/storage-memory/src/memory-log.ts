@@ -31,49 +31,49 @@ export class MemoryLog implements GroupLog {
   readonly group: GroupId;
   readonly #host: LogHost;
   /** The state after all completed changes. It outlives the store. */
-  readonly #completed: LogState;
+  readonly #completedState: LogState;
   /** The state after all submitted changes. */
-  #visible: LogState;
-  #closed = false;
+  #visibleState: LogState;
+  #isClosed = false;
 
   constructor(group: GroupId, kept: LogState, host: LogHost) {
     this.group = group;
     this.#host = host;
-    this.#completed = kept;
-    this.#visible = kept.clone();
+    this.#completedState = kept;
+    this.#visibleState = kept.clone();
   }
 
   get hardState(): HardState {
-    return this.#visible.hardState;
+    return this.#visibleState.hardState;
   }
 
   get base(): Cursor {
-    return this.#visible.base;
+    return this.#visibleState.base;
   }
 
   get last(): Cursor {
-    return this.#visible.last;
+    return this.#visibleState.last;
   }
 
   get terms(): readonly TermStart[] {
-    return this.#visible.terms;
+    return this.#visibleState.terms;
   }
 
   get configurations(): readonly Entry[] {
-    return this.#visible.configurations;
+    return this.#visibleState.configurations;
   }
 
   get bytes(): number {
-    return this.#visible.bytes;
+    return this.#visibleState.bytes;
   }
 
   termAt(index: Index): Term | undefined {
-    return this.#visible.termAt(index);
+    return this.#visibleState.termAt(index);
   }
 
   write(write: LogWrite, done: StoreCallback): void {
-    if (this.#refuse(done)) return;
-    this.#visible.check(write);
+    if (this.#failIfRefused(done)) return;
+    this.#visibleState.check(write);
     // Copy the array, because the caller may change it before the write completes.
     const entries = [...(write.entries ?? [])];
     const change: LogWrite = { ...write, entries };
@@ -82,14 +82,14 @@ export class MemoryLog implements GroupLog {
   }
 
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void {
-    if (this.#refuse(done)) return;
-    const entries = this.#visible.read(first, last, maxBytes);
+    if (this.#failIfRefused(done)) return;
+    const entries = this.#visibleState.read(first, last, maxBytes);
     this.#host.defer(() => done(null, entries));
   }
 
   prunePrefix(through: Index, done: StoreCallback): void {
-    if (this.#refuse(done)) return;
-    const { last } = this.#visible;
+    if (this.#failIfRefused(done)) return;
+    const { last } = this.#visibleState;
     if (through > last.index) {
       const message = `cannot prune ${this.group} through ${through}: the log ends at ${last.index}`;
       this.#host.defer(() => done(new SmaltiError('STORAGE_RANGE', message)));
@@ -99,19 +99,19 @@ export class MemoryLog implements GroupLog {
   }
 
   resetTo(cursor: Cursor, hardState: HardState, configuration: Entry | null, done: StoreCallback): void {
-    if (this.#refuse(done)) return;
+    if (this.#failIfRefused(done)) return;
     this.#submit((state) => state.reset(cursor, hardState, configuration), 0, done);
   }
 
   probe(bytes: number, done: StoreCallback): void {
-    if (this.#refuse(done)) return;
+    if (this.#failIfRefused(done)) return;
     const error = this.#host.checkSpace(bytes);
     this.#host.defer(() => done(error));
   }
 
   close(done: StoreCallback): void {
-    if (this.#refuse(done)) return;
-    this.#closed = true;
+    if (this.#failIfRefused(done)) return;
+    this.#isClosed = true;
     const keep = (): null => {
       this.#host.closed(this);
       return null;
@@ -122,21 +122,21 @@ export class MemoryLog implements GroupLog {
 
   /** Reverts the getters to the completed state. The store calls this after refusing pending changes. */
   rollBack(): void {
-    this.#visible = this.#completed.clone();
+    this.#visibleState = this.#completedState.clone();
   }
 
   #submit(change: (state: LogState) => void, bytes: number, done: StoreCallback): void {
-    change(this.#visible);
+    change(this.#visibleState);
     const keep = (): SmaltiError | null => {
       const full = bytes > 0 ? this.#host.checkSpace(bytes) : null;
-      if (full === null) change(this.#completed);
+      if (full === null) change(this.#completedState);
       return full;
     };
     this.#host.submit(this, keep, done);
   }
 
-  #refuse<T>(done: StoreCallback<T>): boolean {
-    const closed = this.#closed
+  #failIfRefused<T>(done: StoreCallback<T>): boolean {
+    const closed = this.#isClosed
       ? new SmaltiError('STORAGE_CLOSED', `the log of ${this.group} is closed`)
       : null;
     const error = this.#host.fault() ?? closed;

@@ -67,9 +67,9 @@ export class MemorySnapshotStore implements SnapshotStore {
   readonly #queue: WriteQueue;
   readonly #leases = new Set<Lease>();
   #fault: SmaltiError | null = null;
-  #crashed = false;
+  #hasCrashed = false;
   #onDamage: () => void = () => {};
-  #timer: { cancel(): void } | null = null;
+  #collectTimer: { cancel(): void } | null = null;
   /** The fault listener. Null once it has been called or the store is closing. */
   #onFault: ((error: SmaltiError) => void) | null = null;
 
@@ -171,15 +171,15 @@ export class MemorySnapshotStore implements SnapshotStore {
       return;
     }
     this.#fault = new SmaltiError('STORAGE_CLOSED', 'the checkpoints are closed');
-    this.#timer?.cancel();
+    this.#collectTimer?.cancel();
     this.#queue.submit({ owner: this, keep: () => null, done });
   }
 
   /** Simulates a process crash, for tests. Pending changes are lost, and no more callbacks run. */
   crash(): void {
-    this.#crashed = true;
+    this.#hasCrashed = true;
     this.#queue.takeAll();
-    this.#timer?.cancel();
+    this.#collectTimer?.cancel();
     this.#fault = new SmaltiError('STORAGE_CLOSED', 'the store has crashed');
   }
 
@@ -219,7 +219,7 @@ export class MemorySnapshotStore implements SnapshotStore {
 
   #defer(work: () => void): void {
     this.#options.scheduler.nextTurn(() => {
-      if (!this.#crashed) work();
+      if (!this.#hasCrashed) work();
     });
   }
 
@@ -267,8 +267,8 @@ export class MemorySnapshotStore implements SnapshotStore {
 
   #collectLater(afterMs: number): void {
     if (this.#fault !== null) return;
-    this.#timer?.cancel();
-    this.#timer = this.#options.clock.setTimer(afterMs, () => this.#collect());
+    this.#collectTimer?.cancel();
+    this.#collectTimer = this.#options.clock.setTimer(afterMs, () => this.#collect());
   }
 
   #collect(): void {

@@ -59,10 +59,10 @@ export class MemoryStore implements LogStore {
   capacity: number;
   readonly #scheduler: Scheduler;
   readonly #queue: WriteQueue;
-  readonly #open = new Map<GroupId, MemoryLog>();
+  readonly #openLogs = new Map<GroupId, MemoryLog>();
   readonly #host: LogHost;
   #fault: SmaltiError | null = null;
-  #crashed = false;
+  #hasCrashed = false;
   #onFault: ((error: SmaltiError) => void) | null = null;
 
   constructor(options: MemoryStoreOptions) {
@@ -93,7 +93,7 @@ export class MemoryStore implements LogStore {
   }
 
   openGroup(group: GroupId, done: StoreCallback<GroupLog>): void {
-    const error = this.#fault ?? this.#openTwice(group);
+    const error = this.#fault ?? this.#alreadyOpenError(group);
     if (error !== null) {
       this.#defer(() => done(error, undefined as unknown as GroupLog));
       return;
@@ -101,7 +101,7 @@ export class MemoryStore implements LogStore {
     const kept = this.data.groups.get(group) ?? new LogState();
     this.data.groups.set(group, kept);
     const log = new MemoryLog(group, kept, this.#host);
-    this.#open.set(group, log);
+    this.#openLogs.set(group, log);
     this.#defer(() => done(null, log));
   }
 
@@ -129,7 +129,7 @@ export class MemoryStore implements LogStore {
    * the rest are lost.
    */
   crash(kept = 0): void {
-    this.#crashed = true;
+    this.#hasCrashed = true;
     for (const change of this.#queue.takeAll().slice(0, kept)) change.keep();
     this.#fault = new SmaltiError('STORAGE_CLOSED', `the store of ${this.identity.node} has crashed`);
     this.data.inUse = false;
@@ -148,15 +148,15 @@ export class MemoryStore implements LogStore {
     });
   }
 
-  #openTwice(group: GroupId): SmaltiError | null {
-    return this.#open.has(group)
+  #alreadyOpenError(group: GroupId): SmaltiError | null {
+    return this.#openLogs.has(group)
       ? new SmaltiError('STORAGE_LOCKED', `the log of ${group} is already open`)
       : null;
   }
 
   #defer(work: () => void): void {
     this.#scheduler.nextTurn(() => {
-      if (!this.#crashed) work();
+      if (!this.#hasCrashed) work();
     });
   }
 
@@ -166,7 +166,7 @@ export class MemoryStore implements LogStore {
       defer: (work) => this.#defer(work),
       fault: () => this.#fault,
       checkSpace: (bytes) => this.#checkSpace(bytes),
-      closed: (log) => this.#open.delete(log.group),
+      closed: (log) => this.#openLogs.delete(log.group),
     };
   }
 

@@ -1,7 +1,7 @@
 import type { Scheduler, SmaltiError, StoreCallback } from '@smalti/core';
 
 /** A change that was submitted to one log and has not completed. */
-export interface Submitted {
+export interface PendingChange {
   /** The log that the change belongs to. */
   readonly owner: object;
   /** Applies the change and returns null. Returning `STORAGE_FULL` refuses this change and all later changes of the same owner. */
@@ -15,31 +15,31 @@ export interface Submitted {
  */
 export class WriteQueue {
   readonly #scheduler: Scheduler;
-  readonly #refused: (owner: object) => void;
-  #queue: Submitted[] = [];
-  #scheduled = false;
+  readonly #onRefused: (owner: object) => void;
+  #queue: PendingChange[] = [];
+  #isScheduled = false;
 
   /** `refused` is called when a full store refuses an owner's changes, before their callbacks run. */
   constructor(scheduler: Scheduler, refused: (owner: object) => void) {
     this.#scheduler = scheduler;
-    this.#refused = refused;
+    this.#onRefused = refused;
   }
 
-  submit(change: Submitted): void {
+  submit(change: PendingChange): void {
     this.#queue.push(change);
     this.#schedule();
   }
 
   /** Removes and returns all pending changes, without calling their callbacks. */
-  takeAll(): Submitted[] {
+  takeAll(): PendingChange[] {
     return this.#queue.splice(0);
   }
 
   #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#scheduler.nextTurn(() => {
-      this.#scheduled = false;
+      this.#isScheduled = false;
       this.#complete(this.#queue.length);
       if (this.#queue.length > 0) this.#schedule();
     });
@@ -48,7 +48,7 @@ export class WriteQueue {
   /** Completes the first `count` changes. Changes that their callbacks submit wait for the next event loop turn. */
   #complete(count: number): void {
     for (let left = count; left > 0 && this.#queue.length > 0; left--) {
-      const change = this.#queue[0] as Submitted;
+      const change = this.#queue[0] as PendingChange;
       const error = change.keep();
       if (error === null) {
         this.#queue.shift();
@@ -57,7 +57,7 @@ export class WriteQueue {
       }
       const refused = this.#queue.filter(({ owner }) => owner === change.owner);
       this.#queue = this.#queue.filter(({ owner }) => owner !== change.owner);
-      this.#refused(change.owner);
+      this.#onRefused(change.owner);
       for (const { done } of refused) done(error);
       return;
     }

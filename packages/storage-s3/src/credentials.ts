@@ -16,7 +16,7 @@ export interface CredentialSource {
   expire?(): void;
 }
 
-const ROLE_LIBRARY = '@aws-sdk/credential-provider-node';
+const AWS_PROVIDER_PACKAGE = '@aws-sdk/credential-provider-node';
 
 /** Returns the credentials that the default provider chain of the AWS SDK finds. The SDK caches them, and renews them before they expire. */
 export function roleCredentials(location: string, region: string): CredentialSource {
@@ -27,7 +27,7 @@ export function roleCredentials(location: string, region: string): CredentialSou
       return await import('@aws-sdk/credential-provider-node');
     } catch (cause) {
       const reason = Object(cause).code ?? String(cause);
-      const message = `${location}: auth=role needs the package ${ROLE_LIBRARY}, which cannot be loaded (${reason}): run npm install ${ROLE_LIBRARY} where Smalti is installed, with --global if Smalti is`;
+      const message = `${location}: auth=role needs the package ${AWS_PROVIDER_PACKAGE}, which cannot be loaded (${reason}): run npm install ${AWS_PROVIDER_PACKAGE} where Smalti is installed, with --global if Smalti is`;
       throw new SmaltiError('BAD_OPTION', message, { cause });
     }
   };

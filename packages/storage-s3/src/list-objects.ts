@@ -6,7 +6,7 @@ import { findElements, findText } from './xml.ts';
 
 /** The storage classes whose objects must be restored before they can be read. `GLACIER_IR` is readable at once. */
 const COLD_CLASSES = new Set(['GLACIER', 'DEEP_ARCHIVE']);
-const RESTORE_STATUS = { 'x-amz-optional-object-attributes': 'RestoreStatus' };
+const RESTORE_STATUS_HEADER = { 'x-amz-optional-object-attributes': 'RestoreStatus' };
 /** The errors with which a server without ListObjectsV2 may reject its parameters. */
 const UNSUPPORTED_CODES = new Set(['NotImplemented', 'InvalidArgument']);
 
@@ -20,7 +20,7 @@ interface Page {
   readonly nextMarker: string;
 }
 
-const V2: Cursor = { 'list-type': '2' };
+const V2_CURSOR: Cursor = { 'list-type': '2' };
 
 /**
  * Yields each object under `prefix` once, with its full key.
@@ -39,7 +39,7 @@ export async function* listObjects(
   const tried = new Set<string>();
   let last = '';
   let ignoresStartAfter = false;
-  for (let cursor = V2; ; ) {
+  for (let cursor = V2_CURSOR; ; ) {
     tried.add(JSON.stringify(cursor));
     const page = await readPage(client, what, prefix, cursor, signal);
     for (const object of page?.objects ?? []) {
@@ -55,8 +55,8 @@ export async function* listObjects(
     if (page?.isTruncated === false) return;
     const choices: Cursor[] = [];
     if (page !== null && 'list-type' in cursor) {
-      if (last !== '' && !ignoresStartAfter) choices.push({ ...V2, 'start-after': last });
-      if (page.nextToken !== '') choices.push({ ...V2, 'continuation-token': page.nextToken });
+      if (last !== '' && !ignoresStartAfter) choices.push({ ...V2_CURSOR, 'start-after': last });
+      if (page.nextToken !== '') choices.push({ ...V2_CURSOR, 'continuation-token': page.nextToken });
     }
     choices.push(last === '' ? {} : { marker: last });
     if (page?.nextMarker) choices.push({ marker: page.nextMarker });
@@ -84,7 +84,7 @@ async function readPage(
   const page = parsePage(client, response, prefix);
   if (!page.objects.some(({ isCold }) => isCold)) return page;
   // AWS shows restored copies only on request. Other servers may reject that header, so it is sent only when it matters.
-  const detailed = await client.send({ ...request, headers: RESTORE_STATUS }, signal);
+  const detailed = await client.send({ ...request, headers: RESTORE_STATUS_HEADER }, signal);
   if (detailed.status === 200) return parsePage(client, detailed, prefix);
   const refusal = client.refusal(detailed);
   if (refusal.retryable) throw refusal;

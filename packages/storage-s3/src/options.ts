@@ -59,8 +59,8 @@ export interface S3Settings {
 }
 
 const MAX_PAGE_KEYS = 1_000;
-const PARAMETERS = ['endpoint', 'region', 'addressing', 'auth', 'sse', 'sseKmsKeyId'] as const;
-const S3_URL = /^s3:\/\/([^/?]*)([^?]*)(?:\?(.*))?$/is;
+const URL_PARAMETERS = ['endpoint', 'region', 'addressing', 'auth', 'sse', 'sseKmsKeyId'] as const;
+const S3_URL_PATTERN = /^s3:\/\/([^/?]*)([^?]*)(?:\?(.*))?$/is;
 const PREFIX_SEGMENT = /^(?!\.\.?$)[\w.=-]+$/;
 /** The domains of the AWS partitions outside `amazonaws.com`, by the first words of their regions' names. */
 const PARTITION_DOMAINS = Object.entries({
@@ -74,7 +74,7 @@ const PARTITION_DOMAINS = Object.entries({
 const HOST_ADVICE =
   'name a server other than AWS as in s3://bucket/prefix?endpoint=https://s3.example.com:9000';
 
-type Parameters = { [Name in (typeof PARAMETERS)[number]]?: string };
+type Parameters = { [Name in (typeof URL_PARAMETERS)[number]]?: string };
 
 /** @throws SmaltiError `BAD_OPTION`. Messages never show a part of the URL that may contain a secret. */
 export function resolveSettings(options: S3ArchiveOptions): S3Settings {
@@ -82,8 +82,8 @@ export function resolveSettings(options: S3ArchiveOptions): S3Settings {
   const { bucket, segments, search } = parseUrl(options.url);
   const location = `s3://${[bucket, ...segments].join('/')}`;
   const given = parseParameters(location, search);
-  for (const name of PARAMETERS) if (options[name]) given[name] = unwrap(options[name]);
-  const variable = (name: string): string => unwrap(environment[name]);
+  for (const name of URL_PARAMETERS) if (options[name]) given[name] = trimAndUnquote(options[name]);
+  const variable = (name: string): string => trimAndUnquote(environment[name]);
   const region = given.region || variable('AWS_REGION') || variable('AWS_DEFAULT_REGION') || 'us-east-1';
   if (!/^[\w-]+$/.test(region)) throw badOption(`${location}: invalid region: use one such as eu-west-1`);
   if (!Number.isInteger(pageKeys) || pageKeys < 1 || pageKeys > MAX_PAGE_KEYS) {
@@ -94,11 +94,11 @@ export function resolveSettings(options: S3ArchiveOptions): S3Settings {
   const endpoint = given.endpoint || variable('AWS_ENDPOINT_URL_S3') || variable('AWS_ENDPOINT_URL');
   // The TLS certificate of AWS does not cover host names for buckets with dots or capitals in their name.
   const addressing =
-    oneOf(location, 'addressing', given, ['path', 'virtual']) ??
+    parseChoice(location, 'addressing', given, ['path', 'virtual']) ??
     (endpoint === '' && /^[a-z0-9-]+$/.test(bucket) ? 'virtual' : 'path');
   const domain = PARTITION_DOMAINS.find(([start]) => region.startsWith(start))?.[1] ?? 'amazonaws.com';
   const server = endpoint || `https://s3.${region}.${domain}`;
-  const usesRole = oneOf(location, 'auth', given, ['key', 'role']) === 'role';
+  const usesRole = parseChoice(location, 'auth', given, ['key', 'role']) === 'role';
   if (usesRole && options.credentials !== undefined)
     throw badOption(`${location}: auth=role cannot be given with credentials; give only one of them`);
   return {
@@ -115,7 +115,7 @@ export function resolveSettings(options: S3ArchiveOptions): S3Settings {
 }
 
 function parseUrl(url: string): { bucket: string; segments: string[]; search: string } {
-  const [, bucket, path = '', search = ''] = S3_URL.exec(unwrap(url)) ?? [];
+  const [, bucket, path = '', search = ''] = S3_URL_PATTERN.exec(trimAndUnquote(url)) ?? [];
   const invalid = (rule: string) => badOption(`invalid S3 URL: ${rule}`);
   if (bucket === undefined) throw invalid(`use the form s3://bucket/prefix, and ${HOST_ADVICE}`);
   if (`${bucket}${path}`.includes('@'))
@@ -135,14 +135,16 @@ function parseUrl(url: string): { bucket: string; segments: string[]; search: st
 function parseParameters(location: string, search: string): Parameters {
   const parameters: Parameters = {};
   for (const [key, value] of new URLSearchParams(search)) {
-    const name = PARAMETERS.find((each) => each.toLowerCase() === key.replaceAll(/[-_]/g, '').toLowerCase());
+    const name = URL_PARAMETERS.find(
+      (each) => each.toLowerCase() === key.replaceAll(/[-_]/g, '').toLowerCase(),
+    );
     if (name === undefined) {
       const shown = value !== '' && /^[a-z_-]{1,24}$/i.test(key) ? ` ${key}` : '';
       throw badOption(
-        `${location}: unknown parameter${shown}: use ${PARAMETERS.join(', ')}, and put credentials into the AWS_* variables`,
+        `${location}: unknown parameter${shown}: use ${URL_PARAMETERS.join(', ')}, and put credentials into the AWS_* variables`,
       );
     }
-    parameters[name] ??= unwrap(value);
+    parameters[name] ??= trimAndUnquote(value);
   }
   return parameters;
 }
@@ -166,7 +168,7 @@ function buildBucketUrl(location: string, endpoint: string, bucket: string, addr
 }
 
 function buildSseHeaders(location: string, given: Parameters): Record<string, string> {
-  const sse = oneOf(location, 'sse', given, ['AES256', 'aws:kms', 'aws:kms:dsse']);
+  const sse = parseChoice(location, 'sse', given, ['AES256', 'aws:kms', 'aws:kms:dsse']);
   const { sseKmsKeyId: key } = given;
   if (key === undefined) return sse === undefined ? {} : { 'x-amz-server-side-encryption': sse };
   if (sse === 'AES256') throw badOption(`${location}: sseKmsKeyId needs sse=aws:kms, but sse is AES256`);
@@ -199,7 +201,7 @@ function keyCredentials(
 }
 
 /** Returns the word that a parameter names, in any case; undefined if the parameter is absent. */
-function oneOf(location: string, name: keyof Parameters, given: Parameters, words: readonly string[]) {
+function parseChoice(location: string, name: keyof Parameters, given: Parameters, words: readonly string[]) {
   const value = given[name]?.toLowerCase();
   const found = words.find((word) => word.toLowerCase() === value);
   if (value === undefined || found !== undefined) return found;
@@ -207,7 +209,7 @@ function oneOf(location: string, name: keyof Parameters, given: Parameters, word
 }
 
 /** Removes surrounding whitespace, and the quotation marks that `docker --env-file` and cmd.exe pass on. */
-function unwrap(value: unknown): string {
+function trimAndUnquote(value: unknown): string {
   return String(value ?? '')
     .trim()
     .replace(/^["'\u2018-\u201f]\s*(.*?)\s*["'\u2018-\u201f]$/, '$1');

@@ -2,9 +2,9 @@ import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError
 import { listObjects } from './list-objects.ts';
 import { resolveSettings, type S3ArchiveOptions, type S3Settings } from './options.ts';
 import { S3Client } from './s3-client.ts';
-import { isAbsent, isForeign, parseErrorCode } from './s3-response.ts';
+import { isNonS3Response, isObjectAbsent, parseErrorCode } from './s3-response.ts';
 
-const KEY = /^[\w-]+(\/[\w-]+)*$/;
+const KEY_PATTERN = /^[\w-]+(\/[\w-]+)*$/;
 
 /**
  * Returns a checkpoint archive in an S3 bucket. It sends no request until it is used.
@@ -44,7 +44,7 @@ class S3Archive implements CheckpointArchive {
   readonly location: string;
   readonly #client: S3Client;
   /** For each top-level folder, whether a lifecycle rule will delete its last upload. A rule may cover only some folders. */
-  readonly #isExpiring = new Map<string, boolean>();
+  readonly #expiresByFolder = new Map<string, boolean>();
 
   constructor(settings: S3Settings) {
     this.location = settings.location;
@@ -52,7 +52,7 @@ class S3Archive implements CheckpointArchive {
   }
 
   get warnings(): readonly string[] {
-    if (![...this.#isExpiring.values()].includes(true)) return [];
+    if (![...this.#expiresByFolder.values()].includes(true)) return [];
     return [
       `a lifecycle rule of the bucket deletes the objects of ${this.location} by age, but even the newest backup needs old objects: exempt the archive from that rule`,
     ];
@@ -64,9 +64,9 @@ class S3Archive implements CheckpointArchive {
       { what: `writing ${key}`, action: 'PutObject', path: this.#pathOf(key), headers, body },
       signal,
     );
-    if (response.status !== 200 || isForeign(response)) throw this.#client.refusal(response);
+    if (response.status !== 200 || isNonS3Response(response)) throw this.#client.refusal(response);
     const expiration = response.headers.get('x-amz-expiration') ?? '';
-    this.#isExpiring.set(key.replace(/\/.*/, ''), expiration.includes('expiry-date'));
+    this.#expiresByFolder.set(key.replace(/\/.*/, ''), expiration.includes('expiry-date'));
   }
 
   async get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
@@ -78,7 +78,7 @@ class S3Archive implements CheckpointArchive {
     );
     const { status, body } = response;
     if (status === 416) return new Uint8Array(0);
-    if (isAbsent(response)) return null;
+    if (isObjectAbsent(response)) return null;
     // AWS denies a missing key unless s3:ListBucket covers the whole bucket, but policies often limit that permission to a prefix.
     if (
       status === 403 &&
@@ -86,7 +86,7 @@ class S3Archive implements CheckpointArchive {
       (await this.#isUnlisted(key, signal))
     )
       return null;
-    if (status !== 206 && (status !== 200 || isForeign(response))) throw this.#client.refusal(response);
+    if (status !== 206 && (status !== 200 || isNonS3Response(response))) throw this.#client.refusal(response);
     const contentRange = response.headers.get('content-range');
     // A server or proxy may ignore the range and send the whole object. rclone sends the range, but with status 200.
     if (status === 200 && contentRange === null) return body.subarray(offset, offset + length);
@@ -105,7 +105,7 @@ class S3Archive implements CheckpointArchive {
     )) {
       const key = object.key.slice(base.length);
       // Consoles and sync tools add objects of their own, such as `v1/` for a folder.
-      if (KEY.test(key)) yield { ...object, key };
+      if (KEY_PATTERN.test(key)) yield { ...object, key };
     }
   }
 
@@ -114,7 +114,7 @@ class S3Archive implements CheckpointArchive {
       { what: `deleting ${key}`, action: 'DeleteObject', path: this.#pathOf(key) },
       signal,
     );
-    if (response.status < 300 ? isForeign(response) : !isAbsent(response))
+    if (response.status < 300 ? isNonS3Response(response) : !isObjectAbsent(response))
       throw this.#client.refusal(response);
   }
 
@@ -130,7 +130,7 @@ class S3Archive implements CheckpointArchive {
   }
 
   #pathOf(key: string): string {
-    if (KEY.test(key)) return `/${this.#client.settings.prefix}${key}`;
+    if (KEY_PATTERN.test(key)) return `/${this.#client.settings.prefix}${key}`;
     throw new SmaltiError('ARCHIVE_FAILED', `${this.location}: invalid key ${JSON.stringify(key)}`);
   }
 }

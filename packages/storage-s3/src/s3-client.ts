@@ -22,13 +22,18 @@ export interface S3Request {
   /** Describes the request in messages. */
   readonly what: string;
   /** The IAM permission that the request needs. */
-  readonly action: keyof typeof METHODS;
+  readonly action: keyof typeof METHOD_BY_ACTION;
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
 }
 
-const METHODS = { ListBucket: 'GET', GetObject: 'GET', PutObject: 'PUT', DeleteObject: 'DELETE' } as const;
+const METHOD_BY_ACTION = {
+  ListBucket: 'GET',
+  GetObject: 'GET',
+  PutObject: 'PUT',
+  DeleteObject: 'DELETE',
+} as const;
 
 /** Signs and sends the requests to one bucket. */
 export class S3Client {
@@ -44,7 +49,7 @@ export class S3Client {
   async send(request: S3Request, signal: AbortSignal): Promise<S3Response> {
     signal.throwIfAborted();
     const { what, action, body = null } = request;
-    const credentials = await this.#credentials(what);
+    const credentials = await this.#getCredentials(what);
     const { url, method, headers } = await this.#sign(request, credentials);
     try {
       // Redirects are not followed, so the data and the session token go only to the configured endpoint.
@@ -75,7 +80,7 @@ export class S3Client {
     return new SmaltiError('ARCHIVE_FAILED', message, { retryable, details });
   }
 
-  async #credentials(what: string): Promise<S3Credentials> {
+  async #getCredentials(what: string): Promise<S3Credentials> {
     try {
       return trimCredentials(await this.settings.credentials.get());
     } catch (error) {
@@ -95,7 +100,7 @@ export class S3Client {
     try {
       return await new AwsV4Signer({
         url: this.settings.bucketUrl + path,
-        method: METHODS[action],
+        method: METHOD_BY_ACTION[action],
         headers: { ...headers, ...checksum, 'x-amz-content-sha256': toHex(sha256) },
         service: 's3',
         region: this.settings.region,

@@ -26,9 +26,9 @@ const RETRYABLE_CODES = new Set([
   'XAmzContentSHA256Mismatch',
 ]);
 /** A write-once bucket can refuse with status 409, which otherwise asks for a retry. R2 then sends `ObjectLockedByBucketPolicy`. */
-const LOCKED_CODE = /ObjectLocked|Immutable/;
+const LOCKED_CODE_PATTERN = /ObjectLocked|Immutable/;
 /** AWS sends these codes with status 400, for example `ThrottlingException` and `KMS.ThrottlingException`. */
-const THROTTLING_CODE = /Throttl(ing|ed)/;
+const THROTTLING_PATTERN = /Throttl(ing|ed)/;
 const ENDPOINT_ADVICE = 'a server other than AWS needs ?endpoint=https://HOST after s3://bucket/prefix';
 const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map(
   Object.entries({
@@ -59,7 +59,7 @@ export function isExpiredToken(code: string): boolean {
 }
 
 /** A 404 can also mean a missing bucket, or a proxy without a route. */
-export function isAbsent(response: S3Response): boolean {
+export function isObjectAbsent(response: S3Response): boolean {
   return response.status === 404 && parseErrorCode(response) === 'NoSuchKey';
 }
 
@@ -67,7 +67,7 @@ export function isAbsent(response: S3Response): boolean {
  * Returns true if a successful response evidently comes from another kind of server, such as a web console, a login page or a proxy's
  * default route. S3 sends an ETag with each object, and answers a write with an ETag or without a body.
  */
-export function isForeign(response: S3Response): boolean {
+export function isNonS3Response(response: S3Response): boolean {
   const { action, headers, body } = response;
   const isPage = /^\s*<(!doctype html|html|head|body)\b/i.test(decodeBodyStart(response));
   if (action !== 'GetObject')
@@ -89,8 +89,8 @@ export function explainRefusal(
 ): { readonly reason: string; readonly retryable: boolean } {
   const { status } = response;
   const code = parseErrorCode(response);
-  const isBusy = RETRYABLE_STATUS.has(status) && !LOCKED_CODE.test(code);
-  const isOutage = isBusy || RETRYABLE_CODES.has(code) || THROTTLING_CODE.test(code);
+  const isBusy = RETRYABLE_STATUS.has(status) && !LOCKED_CODE_PATTERN.test(code);
+  const isOutage = isBusy || RETRYABLE_CODES.has(code) || THROTTLING_PATTERN.test(code);
   const isRenewable = isExpiredToken(code) && settings.credentials.expire !== undefined;
   const advice = isOutage ? 'the server is overloaded or unavailable' : adviceFor(response, code, settings);
   return {
@@ -135,7 +135,7 @@ function adviceFor(response: S3Response, code: string, settings: S3Settings): st
     /^(Signature|InvalidAccessKey|InvalidToken|Authorization)/.test(code) && findCredentialFlaw(credentials);
   const known = flaw || ADVICE_BY_CODE.get(code);
   if (known) return known;
-  if (LOCKED_CODE.test(code)) return 'a retention rule of the bucket protects the object';
+  if (LOCKED_CODE_PATTERN.test(code)) return 'a retention rule of the bucket protects the object';
   if (code.startsWith('KMS'))
     return 'check sseKmsKeyId, and that the key is enabled and in the region of the bucket';
   if (status === 507 || /Quota|StorageFull/.test(code))

@@ -5,21 +5,21 @@ import { checkWal } from './wal-check.ts';
 
 /** The application id ("SMLT") and schema version in the database header. */
 const APPLICATION_ID = 0x534d4c54;
-const VERSION = 1;
+const SCHEMA_VERSION = 1;
 
 /** `sum` is a checksum of the whole row, because SQLite detects damage to a page's structure but not to its contents. */
-const TABLES = `
+const TABLES_SQL = `
   CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL, sum INTEGER NOT NULL) WITHOUT ROWID;
   CREATE TABLE entries (
     log INTEGER, place INTEGER, frame BLOB NOT NULL, sum INTEGER NOT NULL, PRIMARY KEY (log, place)
   ) WITHOUT ROWID;
   CREATE TABLE room (bytes BLOB NOT NULL);
 `;
-const SCHEMA = `BEGIN; ${TABLES} PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${VERSION}; COMMIT;`;
-const TEMPORARY_SCHEMA = TABLES.replaceAll('CREATE TABLE', 'CREATE TEMP TABLE');
+const SCHEMA = `BEGIN; ${TABLES_SQL} PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT;`;
+const TEMPORARY_SCHEMA = TABLES_SQL.replaceAll('CREATE TABLE', 'CREATE TEMP TABLE');
 
 /** The approximate size at which the write-ahead log is checkpointed: 1 MiB. It is small so that an SQLite checkpoint needs little space. */
-const WAL_PAGES = 256;
+const WAL_CHECKPOINT_PAGES = 256;
 
 /** The largest blob that is written, which stays within SQLite's limit on the length of a value. */
 const MAX_BLOB_BYTES = 500_000_000;
@@ -33,7 +33,7 @@ export type MetadataValue = string | Uint8Array;
  */
 export class LogTables {
   readonly #database: DatabaseSync;
-  readonly #statements: ReturnType<typeof prepare>;
+  readonly #statements: ReturnType<typeof prepareStatements>;
 
   /**
    * Verifies a database that was just opened, and closes it if that fails. If `purpose` is `write`, it also locks the database, and
@@ -53,14 +53,14 @@ export class LogTables {
       if (purpose === 'write') {
         // A transaction is durable with one sync of the write-ahead log; a rollback journal needs three.
         this.#database.exec(
-          `PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = ${WAL_PAGES}`,
+          `PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = ${WAL_CHECKPOINT_PAGES}`,
         );
       }
       // Temporary tables let an empty database be read like any other.
       if (isNew) this.#database.exec(purpose === 'write' ? SCHEMA : TEMPORARY_SCHEMA);
       const damage = this.#queryValue('PRAGMA quick_check(1)');
       invariant(damage === 'ok', String(damage));
-      this.#statements = prepare(this.#database);
+      this.#statements = prepareStatements(this.#database);
     } catch (error) {
       this.#database.close();
       throw error;
@@ -153,8 +153,8 @@ export class LogTables {
       const text = `${file} is the database of another program: give the node a file of its own`;
       throw new SmaltiError('STORAGE_FOREIGN', text, { details: { file } });
     }
-    if (version === VERSION) return false;
-    const text = `${file} has format ${version}, but this version of @smalti/storage-sqlite supports ${VERSION}: upgrade the package`;
+    if (version === SCHEMA_VERSION) return false;
+    const text = `${file} has format ${version}, but this version of @smalti/storage-sqlite supports ${SCHEMA_VERSION}: upgrade the package`;
     throw new SmaltiError('STORAGE_VERSION', text, { details: { file, version } });
   }
 
@@ -168,7 +168,7 @@ function metadataChecksum(name: string, value: MetadataValue): number {
   return crc32(value, crc32(name));
 }
 
-function prepare(database: DatabaseSync) {
+function prepareStatements(database: DatabaseSync) {
   return {
     facts: database.prepare('SELECT name, value, sum FROM facts'),
     keepFact: database.prepare('REPLACE INTO facts (name, value, sum) VALUES (?, ?, ?)'),

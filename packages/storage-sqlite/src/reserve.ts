@@ -8,18 +8,18 @@ const RESERVE_BYTES = 2 * 1024 * 1024;
  * Disk space reserved in a file next to the database, for two kinds of write that must succeed on a full disk. Votes must be stored so
  * that a leader can be elected. Entries must be removable so that space can be freed.
  */
-export class Reserve {
-  readonly #file: string;
+export class DiskReserve {
+  readonly #path: string;
 
   constructor(file: string) {
-    this.#file = file;
+    this.#path = file;
   }
 
   /** Reserves the space, unless it is already reserved. @throws Error `ENOSPC`. */
   acquire(): void {
     if (this.#bytes() === RESERVE_BYTES) return;
     try {
-      writeFileSync(this.#file, new Uint8Array(RESERVE_BYTES), { mode: 0o600 });
+      writeFileSync(this.#path, new Uint8Array(RESERVE_BYTES), { mode: 0o600 });
     } catch (error) {
       this.release();
       throw error;
@@ -29,11 +29,11 @@ export class Reserve {
   /** Releases the reserved space. Returns false if there was none. */
   release(): boolean {
     const wasThere = this.#bytes() > 0;
-    removeFile(this.#file);
+    removeFile(this.#path);
     return wasThere;
   }
 
   #bytes(): number {
-    return statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0;
+    return statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0;
   }
 }

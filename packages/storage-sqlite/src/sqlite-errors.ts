@@ -20,7 +20,7 @@ export function lacksWalIndex(error: unknown): boolean {
 }
 
 /** Returns true if the error only means that the disk is full. */
-export function isFull(error: unknown): boolean {
+export function isDiskFull(error: unknown): boolean {
   return error instanceof DiskError && error.code === 'full';
 }
 

@@ -24,8 +24,8 @@ import {
 } from '@smalti/core/storage';
 import { LogTables } from './log-tables.ts';
 import { removeFile } from './private-file.ts';
-import { Reserve } from './reserve.ts';
-import { isFull, lacksWalIndex, translateError } from './sqlite-errors.ts';
+import { DiskReserve } from './reserve.ts';
+import { isDiskFull, lacksWalIndex, translateError } from './sqlite-errors.ts';
 import { checkWal } from './wal-check.ts';
 
 /** A log's metadata, stored as JSON under its group id. */
@@ -44,10 +44,10 @@ export class SqliteMedium implements LogMedium {
   readonly location: string;
   readonly #node: PeerId;
   readonly #connect: (path: string) => DatabaseSync;
-  readonly #reserve: Reserve;
+  readonly #diskReserve: DiskReserve;
   readonly #heads = new Map<GroupId, SavedHead>();
-  #logs = 0;
-  #opened: LogTables | null = null;
+  #lastLogNumber = 0;
+  #openTables: LogTables | null = null;
 
   /**
    * @param node the node that opens the file. Another node's database is read, but never written.
@@ -57,19 +57,19 @@ export class SqliteMedium implements LogMedium {
     this.location = file;
     this.#node = node;
     this.#connect = connect;
-    this.#reserve = new Reserve(`${file}-reserve`);
+    this.#diskReserve = new DiskReserve(`${file}-reserve`);
   }
 
   async load(): Promise<KeptLogs | null> {
     return this.#translateErrors(() => {
-      const inspected = this.#inspect();
+      const inspected = this.#verifyReadOnly();
       if (this.#isForeign(inspected)) return inspected;
-      this.#opened = new LogTables(this.#connect(this.location), this.location, 'write');
-      const kept = this.#verify(this.#opened);
+      this.#openTables = new LogTables(this.#connect(this.location), this.location, 'write');
+      const kept = this.#verify(this.#openTables);
       if (this.#isForeign(kept)) return kept;
       // After a failed sync, a process can read data that is not on the disk. The SQLite checkpoint writes that data to the disk again.
-      this.#unlessFull(() => this.#tables.checkpoint());
-      this.#unlessFull(() => this.#reserve.acquire());
+      this.#ignoreDiskFull(() => this.#tables.checkpoint());
+      this.#ignoreDiskFull(() => this.#diskReserve.acquire());
       return kept;
     });
   }
@@ -78,10 +78,10 @@ export class SqliteMedium implements LogMedium {
     try {
       this.#translateErrors(() => this.#writeChanges(changes));
     } catch (error) {
-      if (!isFull(error)) throw error;
-      if (changes.every(({ kind }) => kind !== 'append')) this.#reserve.release();
+      if (!isDiskFull(error)) throw error;
+      if (changes.every(({ kind }) => kind !== 'append')) this.#diskReserve.release();
       // An SQLite checkpoint may fit into the database's free pages, which makes the write-ahead log's space reusable.
-      this.#unlessFull(() => this.#tables.checkpoint());
+      this.#ignoreDiskFull(() => this.#tables.checkpoint());
       this.#translateErrors(() => this.#writeChanges(changes));
     }
   }
@@ -91,26 +91,26 @@ export class SqliteMedium implements LogMedium {
   }
 
   async makeRoom(bytes: number): Promise<void> {
-    this.#unlessFull(() => this.#tables.checkpoint());
+    this.#ignoreDiskFull(() => this.#tables.checkpoint());
     this.#translateErrors(() => this.#tables.preallocate(bytes));
-    this.#unlessFull(() => this.#reserve.acquire());
+    this.#ignoreDiskFull(() => this.#diskReserve.acquire());
   }
 
   async close(): Promise<void> {
-    this.#opened?.close();
-    this.#opened = null;
+    this.#openTables?.close();
+    this.#openTables = null;
   }
 
   get #tables(): LogTables {
-    if (this.#opened === null) throw new SmaltiError('STORAGE_CLOSED', `${this.location} is not open`);
-    return this.#opened;
+    if (this.#openTables === null) throw new SmaltiError('STORAGE_CLOSED', `${this.location} is not open`);
+    return this.#openTables;
   }
 
   /**
    * Verifies a database that has a write-ahead log, over a read-only connection. Closing a writable connection would merge the log into
    * the database and delete it, together with the evidence of any damage. Without a write-ahead log, closing changes nothing.
    */
-  #inspect(): KeptLogs | null {
+  #verifyReadOnly(): KeptLogs | null {
     const file = this.location;
     if (!existsSync(`${file}-wal`)) return null;
     const hadIndex = existsSync(`${file}-shm`);
@@ -142,8 +142,8 @@ export class SqliteMedium implements LogMedium {
       else if (name === 'record') record = fact as Uint8Array;
       else this.#heads.set(name as GroupId, JSON.parse(String(fact)) as SavedHead);
     }
-    for (const { log } of this.#heads.values()) this.#logs = Math.max(this.#logs, log);
-    const logs = [...this.#heads].map((head) => outlineIn(tables, ...head));
+    for (const { log } of this.#heads.values()) this.#lastLogNumber = Math.max(this.#lastLogNumber, log);
+    const logs = [...this.#heads].map((head) => readOutline(tables, ...head));
     const entries = logs.reduce((sum, { lengths }) => sum + lengths.length, 0);
     invariant(entries === tables.countEntries(), 'some entries belong to no log');
     return identity && { identity, record, logs };
@@ -195,15 +195,15 @@ export class SqliteMedium implements LogMedium {
 
   #headOf(group: GroupId): SavedHead {
     const fresh = { base: ORIGIN, configuration: null, hardState: NO_HARD_STATE };
-    return this.#heads.get(group) ?? { log: ++this.#logs, ...fresh };
+    return this.#heads.get(group) ?? { log: ++this.#lastLogNumber, ...fresh };
   }
 
   /** Runs work that can be postponed, and ignores a full disk. */
-  #unlessFull(work: () => void): void {
+  #ignoreDiskFull(work: () => void): void {
     try {
       this.#translateErrors(work);
     } catch (error) {
-      if (!isFull(error)) throw error;
+      if (!isDiskFull(error)) throw error;
     }
   }
 
@@ -216,7 +216,7 @@ export class SqliteMedium implements LogMedium {
   }
 }
 
-function outlineIn(
+function readOutline(
   tables: LogTables,
   group: GroupId,
   { log, configuration, ...head }: SavedHead,

@@ -17,7 +17,7 @@ const WORKER_ENTRY = new URL(
   import.meta.url,
 );
 
-interface Waiting {
+interface PendingRequest {
   resolve(value: unknown): void;
   reject(error: Error): void;
 }
@@ -26,7 +26,7 @@ interface Waiting {
 export class ThreadedMedium implements LogMedium {
   readonly location: string;
   readonly #thread: Worker;
-  #waiting: Waiting | null = null;
+  #pendingRequest: PendingRequest | null = null;
   #exitError: Error | null = null;
 
   constructor(file: string, node: PeerId) {
@@ -35,8 +35,8 @@ export class ThreadedMedium implements LogMedium {
     const execArgv = ['--disable-warning=ExperimentalWarning'];
     this.#thread = new Worker(WORKER_ENTRY, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
     this.#thread.on('message', (answer: WorkerReply) => this.#onReply(answer));
-    this.#thread.on('error', (error) => this.#end(error));
-    this.#thread.on('exit', () => this.#end(new Error('the database thread has exited')));
+    this.#thread.on('error', (error) => this.#onExit(error));
+    this.#thread.on('exit', () => this.#onExit(new Error('the database thread has exited')));
     this.#thread.unref();
   }
 
@@ -72,7 +72,7 @@ export class ThreadedMedium implements LogMedium {
         reject(this.#exitError);
         return;
       }
-      this.#waiting = { resolve: resolve as Waiting['resolve'], reject };
+      this.#pendingRequest = { resolve: resolve as PendingRequest['resolve'], reject };
       // The worker keeps the process alive only while a request is in flight.
       this.#thread.ref();
       this.#thread.postMessage(question, [...owned]);
@@ -80,16 +80,16 @@ export class ThreadedMedium implements LogMedium {
   }
 
   #onReply({ refusal, value }: WorkerReply): void {
-    const waiting = this.#waiting;
-    this.#waiting = null;
+    const waiting = this.#pendingRequest;
+    this.#pendingRequest = null;
     this.#thread.unref();
     if (refusal === null) waiting?.resolve(value);
     else waiting?.reject(new SmaltiError(refusal.code, refusal.message, refusal.facts));
   }
 
-  #end(error: Error): void {
+  #onExit(error: Error): void {
     this.#exitError ??= error;
-    this.#waiting?.reject(error);
-    this.#waiting = null;
+    this.#pendingRequest?.reject(error);
+    this.#pendingRequest = null;
   }
 }

@@ -59,8 +59,8 @@ function readWal(file: string): DataView {
 class Checksum {
   readonly #wal: DataView;
   readonly #isLittleEndian: boolean;
-  #first = 0;
-  #second = 0;
+  #firstSum = 0;
+  #secondSum = 0;
 
   constructor(wal: DataView) {
     this.#wal = wal;
@@ -70,14 +70,16 @@ class Checksum {
   /** Adds `bytes` bytes starting at `from`. The length must be a multiple of eight. */
   add(from: number, bytes: number): this {
     for (let at = from; at < from + bytes; at += 8) {
-      this.#first = (this.#first + this.#wal.getUint32(at, this.#isLittleEndian) + this.#second) >>> 0;
-      this.#second = (this.#second + this.#wal.getUint32(at + 4, this.#isLittleEndian) + this.#first) >>> 0;
+      this.#firstSum =
+        (this.#firstSum + this.#wal.getUint32(at, this.#isLittleEndian) + this.#secondSum) >>> 0;
+      this.#secondSum =
+        (this.#secondSum + this.#wal.getUint32(at + 4, this.#isLittleEndian) + this.#firstSum) >>> 0;
     }
     return this;
   }
 
   /** Returns true if the checksum equals the one stored at offset `at`. */
   isAt(at: number): boolean {
-    return this.#wal.getUint32(at) === this.#first && this.#wal.getUint32(at + 4) === this.#second;
+    return this.#wal.getUint32(at) === this.#firstSum && this.#wal.getUint32(at + 4) === this.#secondSum;
   }
 }

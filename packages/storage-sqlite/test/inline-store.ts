@@ -20,13 +20,13 @@ const TEMP_ROOT = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 class InlineHarness implements LogStoreHarness {
   readonly #folder = mkdtempSync(join(TEMP_ROOT, 'smalti-sqlite-'));
-  readonly #opened: DatabaseSync[] = [];
+  readonly #databases: DatabaseSync[] = [];
   #restarts = 0;
 
   async open(node: PeerId): Promise<LogStore> {
     const connect = (path: string): DatabaseSync => {
       const database = new DatabaseSync(path);
-      this.#opened.push(database);
+      this.#databases.push(database);
       return database;
     };
     const plugin = { name: 'inline', version: '0.0.0' };
@@ -61,19 +61,19 @@ class InlineHarness implements LogStoreHarness {
   }
 
   async fill(): Promise<void> {
-    this.#newest.exec('PRAGMA max_page_count = 1');
+    this.#newestDatabase.exec('PRAGMA max_page_count = 1');
   }
 
   async free(): Promise<void> {
-    this.#newest.exec('PRAGMA max_page_count = 4294967294');
+    this.#newestDatabase.exec('PRAGMA max_page_count = 4294967294');
   }
 
   async breakDown(): Promise<void> {
-    this.#newest.close();
+    this.#newestDatabase.close();
   }
 
   async dispose(): Promise<void> {
-    for (const database of this.#opened) if (database.isOpen) database.close();
+    for (const database of this.#databases) if (database.isOpen) database.close();
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
@@ -81,7 +81,7 @@ class InlineHarness implements LogStoreHarness {
     return join(this.#folder, `${this.#restarts}.db`);
   }
 
-  get #newest(): DatabaseSync {
-    return this.#opened.at(-1) as DatabaseSync;
+  get #newestDatabase(): DatabaseSync {
+    return this.#databases.at(-1) as DatabaseSync;
   }
 }

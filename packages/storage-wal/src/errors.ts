@@ -23,7 +23,7 @@ export function corrupt(
 }
 
 /** Returns true if the error only means that the disk is full. */
-export function isFull(error: unknown): error is DiskError {
+export function isDiskFull(error: unknown): error is DiskError {
   return error instanceof DiskError && error.code === 'full';
 }
 
@@ -35,7 +35,7 @@ export function fullError(location: string, cause: DiskError): SmaltiError {
 }
 
 /** Creates the fatal error `STORAGE_FAILED` for a disk failure. */
-export function failedError(location: string, cause: DiskError): SmaltiError {
+export function diskFailedError(location: string, cause: DiskError): SmaltiError {
   const message =
     `${location}: ${cause.path}: ${cause.message}. The state of the disk is unknown, so this node must stop. ` +
     'Check the device, then start the node again';
@@ -47,7 +47,7 @@ export function failedError(location: string, cause: DiskError): SmaltiError {
 }
 
 /** Creates the error `STORAGE_CLOSED` for a call on a closed store or log. */
-export function closed(location: string): SmaltiError {
+export function closedError(location: string): SmaltiError {
   return new SmaltiError('STORAGE_CLOSED', `the log at ${location} is closed`, { outcome: 'not-applied' });
 }
 

@@ -15,10 +15,10 @@ import {
   silentMeter,
 } from '@smalti/core';
 import { enterDirectory, type LockedDirectory, openStore, release, type Steps } from '@smalti/core/steps';
-import { failedError, fullError } from './errors.ts';
+import { diskFailedError, fullError } from './errors.ts';
 import { beginDirectory, directoryChecks, finishDirectory, readOwner } from './files/directory.ts';
 import type { StorePorts } from './files/environment.ts';
-import { OpenFiles } from './files/open-files.ts';
+import { FileTrackingDisk } from './files/open-files.ts';
 import { RecordFile } from './files/record-file.ts';
 import { checkOptions, type WalOptions } from './options.ts';
 import { makeFiles, recover } from './recovery/recover.ts';
@@ -73,7 +73,7 @@ export function openWal(
   return openStore(
     openSteps({ ...given, logger, meter }),
     given,
-    { full: fullError, failed: failedError },
+    { full: fullError, failed: diskFailedError },
     done,
   );
 }
@@ -89,7 +89,7 @@ export function findWalOwner(
   given: Pick<OpenWal, 'disk' | 'scheduler' | 'hasher'>,
 ): Promise<StoreIdentity | null> {
   return new Promise((resolve, reject) => {
-    openStore(readOwner(given), given, { full: fullError, failed: failedError }, (error, owner) =>
+    openStore(readOwner(given), given, { full: fullError, failed: diskFailedError }, (error, owner) =>
       error === null ? resolve(owner) : reject(error),
     );
   });
@@ -97,7 +97,7 @@ export function findWalOwner(
 
 function* openSteps(given: OpenWal & StorePorts): Steps<LogStore> {
   const options = checkOptions(given.options ?? {});
-  const disk = new OpenFiles(given.disk);
+  const disk = new FileTrackingDisk(given.disk);
   let directory: LockedDirectory<StoreIdentity> | null = null;
   try {
     directory = yield* enterDirectory(disk, directoryChecks(given.node, given));

@@ -36,11 +36,11 @@ export class WalStore implements LogStore {
   readonly #lock: DiskLock;
   readonly #journal: Journal;
   readonly #reader: FrameReader;
-  readonly #open = new Set<GroupId>();
+  readonly #openGroups = new Set<GroupId>();
   /** The number of groups that are being created. */
   #groupsInCreation = 0;
-  #closing: StoreCallback[] | null = null;
-  #closed = false;
+  #closeCallbacks: StoreCallback[] | null = null;
+  #isClosed = false;
 
   constructor(recovered: Recovered, record: RecordFile, lock: DiskLock) {
     const { env, segments, groups, use } = recovered;
@@ -61,14 +61,14 @@ export class WalStore implements LogStore {
   }
 
   openGroup(group: GroupId, done: StoreCallback<GroupLog>): void {
-    invariant(!this.#open.has(group), `the log of group ${group} is open at most once`);
-    this.#open.add(group);
+    invariant(!this.#openGroups.has(group), `the log of group ${group} is open at most once`);
+    this.#openGroups.add(group);
     const state = this.#recovered.groups.get(group) ?? this.#newState(group);
     const log = new WalGroupLog({
       journal: this.#journal,
       reader: this.#reader,
       state,
-      onClose: () => this.#open.delete(group),
+      onClose: () => this.#openGroups.delete(group),
     });
     const isNew = !this.#recovered.groups.has(group);
     const { capacity } = this.#recovered.hardStateFile;
@@ -77,7 +77,7 @@ export class WalStore implements LogStore {
     this.#groupsInCreation += making;
     const onOpened = (error: SmaltiError | null): void => {
       this.#groupsInCreation -= making;
-      if (error !== null) this.#open.delete(group);
+      if (error !== null) this.#openGroups.delete(group);
       // On an error there is no log, but the callback's type cannot express that.
       done(error, error === null ? log : (undefined as unknown as GroupLog));
     };
@@ -103,20 +103,20 @@ export class WalStore implements LogStore {
 
   close(done: StoreCallback): void {
     const { scheduler } = this.#recovered.env;
-    if (this.#closed) {
+    if (this.#isClosed) {
       scheduler.endOfTurn(() => done(null));
       return;
     }
-    if (this.#closing !== null) {
-      this.#closing.push(done);
+    if (this.#closeCallbacks !== null) {
+      this.#closeCallbacks.push(done);
       return;
     }
     const waiting = [done];
-    this.#closing = waiting;
+    this.#closeCallbacks = waiting;
     run(this.#shutDown(), (error) => {
       // All acknowledged writes are already durable, so a failure to close a file loses nothing.
       if (error !== null) this.#recovered.env.logger.warn('the log was not closed cleanly', { error });
-      this.#closed = true;
+      this.#isClosed = true;
       scheduler.endOfTurn(() => {
         for (const notify of waiting) notify(null);
       });

@@ -1,7 +1,7 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import type { Entry, GroupLog, HardState, SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { interruptOpening, type Opened, openCopy } from './image.ts';
+import { interruptOpening, type OpenResult, openCopy } from './image.ts';
 import {
   CallbackResult,
   configuration,
@@ -76,7 +76,7 @@ interface Found {
 }
 
 /** Returns the contents of an opened store, or the error that prevented opening it. */
-function readStore(opened: Opened): Found | SmaltiError {
+function readStore(opened: OpenResult): Found | SmaltiError {
   if ('error' in opened) return opened.error;
   const { store, sim } = opened;
   const wait = <T>(submit: (done: CallbackResult<T>['done']) => void): T => {

@@ -1,21 +1,23 @@
 import type { LogStore, SmaltiError } from '@smalti/core';
 import { type CrashChoice, type SimDisk, Simulation } from '@smalti/simulator';
 import { openWal, type WalOptions } from '../src/index.ts';
-import { CallbackResult, NODE, SMALL } from './world.ts';
+import { CallbackResult, NODE, SMALL_SEGMENTS } from './world.ts';
 
 /** The result of opening a directory. */
-export type Opened = { readonly store: LogStore; readonly sim: Simulation } | { readonly error: SmaltiError };
+export type OpenResult =
+  | { readonly store: LogStore; readonly sim: Simulation }
+  | { readonly error: SmaltiError };
 
 /** Copies a directory, applies `change` to the copy and opens it. The original is unchanged. */
 export function openCopy(
   original: SimDisk,
   change: (copy: SimDisk) => void,
-  options: WalOptions = SMALL,
-): Opened {
+  options: WalOptions = SMALL_SEGMENTS,
+): OpenResult {
   const { sim, copy } = cloneDisk(original);
   change(copy);
   while (sim.step());
-  const reported = begin(sim, copy, options);
+  const reported = startOpening(sim, copy, options);
   if (!sim.runUntilSync(() => reported.settled, 600_000)) throw new Error('never told');
   return reported.error === null ? { store: reported.value as LogStore, sim } : { error: reported.error };
 }
@@ -33,7 +35,7 @@ export function interruptOpening(original: SimDisk, stop: number, choice: CrashC
     crashed = true;
     copy.crash(choice);
   });
-  const reported = begin(sim, copy, SMALL);
+  const reported = startOpening(sim, copy, SMALL_SEGMENTS);
   while (!reported.settled && !crashed && sim.step());
   return crashed ? copy : null;
 }
@@ -43,7 +45,7 @@ function cloneDisk(original: SimDisk): { sim: Simulation; copy: SimDisk } {
   return { sim, copy: original.clone(sim) };
 }
 
-function begin(sim: Simulation, disk: SimDisk, options: WalOptions): CallbackResult<LogStore | null> {
+function startOpening(sim: Simulation, disk: SimDisk, options: WalOptions): CallbackResult<LogStore | null> {
   const { clock, scheduler, random, hasher } = sim.node('n1').ports;
   const reported = new CallbackResult<LogStore | null>();
   openWal({ disk, clock, scheduler, random, hasher, node: NODE, options }, reported.done);

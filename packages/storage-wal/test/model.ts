@@ -17,7 +17,7 @@ export type Change =
   | { readonly kind: 'prune'; readonly through: number }
   | { readonly kind: 'reset'; readonly cursor: Cursor; readonly hardState: HardState };
 
-export const NOTHING: Content = { base: ORIGIN, entries: [], hardState: NO_HARD_STATE };
+export const EMPTY_LOG: Content = { base: ORIGIN, entries: [], hardState: NO_HARD_STATE };
 
 export function lastOf({ base, entries }: Content): Cursor {
   return entries.at(-1) ?? base;

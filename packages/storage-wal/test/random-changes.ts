@@ -32,9 +32,9 @@ export class RandomChanges {
     const kind = random.next();
     const term = Math.max(1, last.term, random.chance(0.3) ? content.hardState.term : 0);
     if (kind < 0.45) {
-      const entries = this.#entries(last.index + 1, 1 + random.below(6), term);
+      const entries = this.#randomEntries(last.index + 1, 1 + random.below(6), term);
       const hardState = random.chance(0.3)
-        ? { hardState: this.#hardState(content, term, lastIndex(entries)) }
+        ? { hardState: this.#randomHardState(content, term, lastIndex(entries)) }
         : {};
       return { kind: 'write', write: { entries, ...hardState } };
     }
@@ -44,11 +44,11 @@ export class RandomChanges {
       // Often reuse the term: the store must distinguish entries with the same index and term.
       const before = content.entries.findLast(({ index }) => index < truncateFrom)?.term ?? content.base.term;
       const next = random.chance(0.5) ? Math.max(1, before) : term + 1;
-      const entries = this.#entries(truncateFrom, random.below(6), next);
+      const entries = this.#randomEntries(truncateFrom, random.below(6), next);
       return { kind: 'write', write: { truncateFrom, entries } };
     }
     if (kind < 0.75)
-      return { kind: 'write', write: { hardState: this.#hardState(content, term, last.index) } };
+      return { kind: 'write', write: { hardState: this.#randomHardState(content, term, last.index) } };
     if (kind < 0.79) return { kind: 'write', write: {} };
     if (kind < 0.94) {
       const limit = Math.max(Math.min(last.index, random.chance(0.7) ? last.index : commit), 0);
@@ -57,7 +57,7 @@ export class RandomChanges {
     const known = random.chance(0.5) ? random.pick([content.base, ...content.entries]) : null;
     const index = known?.index ?? last.index + 1 + random.below(9);
     const at = cursor(known?.term ?? term + 1, index);
-    const hardState = this.#hardState(content, at.term, index);
+    const hardState = this.#randomHardState(content, at.term, index);
     return {
       kind: 'reset',
       cursor: at,
@@ -65,7 +65,7 @@ export class RandomChanges {
     };
   }
 
-  #entries(first: number, count: number, term: number): Entry[] {
+  #randomEntries(first: number, count: number, term: number): Entry[] {
     const size = this.#random.pick([8, 40, 200, 700, 1500]);
     const drafts = Array.from({ length: count }, () => ({
       kind: this.#random.chance(0.1) ? EntryKind.configuration : EntryKind.command,
@@ -75,7 +75,7 @@ export class RandomChanges {
     return framer.seal(drafts, first as Index, term as Term, this.#stamp);
   }
 
-  #hardState({ hardState }: Content, atLeast: number, last: number): HardState {
+  #randomHardState({ hardState }: Content, atLeast: number, last: number): HardState {
     const random = this.#random;
     const term = Math.max(hardState.term, atLeast) + (random.chance(0.4) ? 1 : 0);
     const vote = term === hardState.term ? (hardState.vote ?? random.pick(VOTES)) : random.pick(VOTES);

@@ -13,11 +13,11 @@ import {
   type Change,
   type Content,
   type Contents,
+  EMPTY_LOG,
   formatContent,
   formatContents,
   formatLog,
   lastOf,
-  NOTHING,
   submit,
 } from './model.ts';
 import { RandomChanges } from './random-changes.ts';
@@ -43,10 +43,10 @@ interface InFlight {
  */
 export class RandomHistory {
   readonly #random: SimRandom;
-  readonly #changes: RandomChanges;
+  readonly #changeGenerator: RandomChanges;
   readonly #world: World;
-  readonly #groups: number;
-  readonly #rounds: number;
+  readonly #groupCount: number;
+  readonly #roundCount: number;
   /** The contents that the store has acknowledged as durable. */
   #durable: Contents;
   /** The changes submitted on top of the durable contents, in order. */
@@ -55,8 +55,8 @@ export class RandomHistory {
   #possibleContents = new Map<string, Contents>();
   #store: LogStore | null = null;
   #logs: GroupLog[] = [];
-  #refusing: InFlight[] = [];
-  #closing = false;
+  #refusedChanges: InFlight[] = [];
+  #isClosing = false;
   #wasFull = false;
   #problem: Error | null = null;
   #readsInFlight = 0;
@@ -66,34 +66,34 @@ export class RandomHistory {
   constructor(seed: number | string, options: HistoryOptions) {
     const { groups, rounds, segmentBytes = 8192, maxBatchBytes = 4096 } = options;
     this.#random = new SimRandom(`history ${seed}`);
-    this.#changes = new RandomChanges(this.#random);
+    this.#changeGenerator = new RandomChanges(this.#random);
     this.#world = new World(`world ${seed}`, { segmentBytes, maxBatchBytes });
-    this.#groups = groups;
-    this.#rounds = rounds;
-    this.#durable = Array.from({ length: groups }, () => NOTHING);
+    this.#groupCount = groups;
+    this.#roundCount = rounds;
+    this.#durable = Array.from({ length: groups }, () => EMPTY_LOG);
   }
 
   run(): void {
     this.#open();
-    for (let round = 0; round < this.#rounds; round++) {
+    for (let round = 0; round < this.#roundCount; round++) {
       const kind = this.#random.next();
-      if (kind < 0.12) this.#end(() => this.#stop());
+      if (kind < 0.12) this.#stopAndRestart(() => this.#killOrCrash());
       else if (kind < 0.16) this.#stopAtOperation();
       else if (kind < 0.2) this.#close();
       else if (kind < 0.27) this.#fillDisk();
       else if (kind < 0.3) this.#failWrite();
       else if (kind < 0.36) this.#freeDisk();
-      else this.#burst();
-      this.#check();
+      else this.#runBurst();
+      this.#throwIfFailed();
     }
-    this.#end(() => this.#stop());
+    this.#stopAndRestart(() => this.#killOrCrash());
   }
 
   get #current(): Contents {
     return this.#inFlight.at(-1)?.after ?? this.#durable;
   }
 
-  #count(what: string): void {
+  #countEvent(what: string): void {
     this.counts[what] = (this.counts[what] ?? 0) + 1;
   }
 
@@ -101,37 +101,37 @@ export class RandomHistory {
     this.#problem ??= new Error(what);
   }
 
-  #check(): void {
+  #throwIfFailed(): void {
     if (this.#problem !== null) throw this.#problem;
   }
 
-  #burst(): void {
+  #runBurst(): void {
     for (let left = 1 + this.#random.below(7); left > 0; left--) {
       if (this.#random.chance(0.2)) this.#read();
       else if (this.#random.chance(0.05)) this.#probe();
       else this.#submit();
     }
-    if (this.#random.chance(0.7)) this.#complete();
+    if (this.#random.chance(0.7)) this.#runUntilIdle();
     else for (let steps = this.#random.below(60); steps > 0; steps--) this.#world.sim.step();
   }
 
-  #complete(): void {
+  #runUntilIdle(): void {
     const { sim } = this.#world;
     const idle = (): boolean =>
       this.#problem !== null || (this.#inFlight.length === 0 && this.#readsInFlight === 0);
     if (!sim.runUntilSync(idle, 600_000)) this.#fail('something was never told');
-    this.#check();
+    this.#throwIfFailed();
   }
 
   #submit(): void {
-    const group = this.#random.below(this.#groups);
+    const group = this.#random.below(this.#groupCount);
     const log = this.#logs[group] as GroupLog;
     const before = this.#current;
-    const change = this.#changes.next(before[group] as Content);
+    const change = this.#changeGenerator.next(before[group] as Content);
     const after = before.with(group, applyChange(before[group] as Content, change));
     const operation: InFlight = { group, change, after };
     this.#inFlight.push(operation);
-    this.#count(change.kind);
+    this.#countEvent(change.kind);
     const store = this.#store;
     let reported = false;
     submit(log, change, (error) => {
@@ -145,7 +145,7 @@ export class RandomHistory {
 
   #settle(operation: InFlight, error: SmaltiError | null): void {
     if (error?.code === 'STORAGE_FULL') {
-      this.#refused(operation);
+      this.#onRefused(operation);
       return;
     }
     if (error !== null) this.#fail(`${error.code}: ${error.message}`);
@@ -157,17 +157,17 @@ export class RandomHistory {
   }
 
   /** Handles a refused operation. The first refusal also refuses every later operation, and their callbacks must run in order. */
-  #refused(operation: InFlight): void {
-    this.#count('refused');
-    if (!this.#refusing.includes(operation)) {
+  #onRefused(operation: InFlight): void {
+    this.#countEvent('refused');
+    if (!this.#refusedChanges.includes(operation)) {
       if (this.#inFlight[0] !== operation) this.#fail('refused out of order');
       // A partly failed write may have left its whole batch on disk, and that batch is some prefix of the refused operations.
       for (const { after } of this.#inFlight) this.#possibleContents.set(formatContents(after), after);
-      this.#refusing = this.#inFlight;
+      this.#refusedChanges = this.#inFlight;
       this.#inFlight = [];
-      for (let group = 0; group < this.#groups; group++) this.#compareGetters(group);
+      for (let group = 0; group < this.#groupCount; group++) this.#compareGetters(group);
     }
-    if (this.#refusing.shift() !== operation) this.#fail('refusals out of order');
+    if (this.#refusedChanges.shift() !== operation) this.#fail('refusals out of order');
   }
 
   #compareGetters(group: number): void {
@@ -195,7 +195,7 @@ export class RandomHistory {
   }
 
   #read(): void {
-    const group = this.#random.below(this.#groups);
+    const group = this.#random.below(this.#groupCount);
     const { base, entries } = this.#current[group] as Content;
     const first = base.index + this.#random.below(entries.length + 2);
     const until = first + this.#random.below(12) - 1;
@@ -206,7 +206,7 @@ export class RandomHistory {
       bytes += frame.length;
       return at === 0 || bytes <= maxBytes;
     });
-    this.#count('read');
+    this.#countEvent('read');
     this.#readsInFlight += 1;
     (this.#logs[group] as GroupLog).read(first as Index, until as Index, maxBytes, (error, found) => {
       this.#readsInFlight -= 1;
@@ -220,8 +220,8 @@ export class RandomHistory {
 
   #probe(): void {
     this.#logs[0]?.probe(this.#random.below(5000), (error) => {
-      this.#count(error === null ? 'probe' : 'probe full');
-      if (error?.code === 'STORAGE_CLOSED' && this.#closing) return;
+      this.#countEvent(error === null ? 'probe' : 'probe full');
+      if (error?.code === 'STORAGE_CLOSED' && this.#isClosing) return;
       if (error !== null && (error.code !== 'STORAGE_FULL' || !this.#wasFull))
         this.#fail(`a probe: ${error.code}: ${error.message}`);
     });
@@ -232,8 +232,8 @@ export class RandomHistory {
     disk.capacity = disk.used + this.#random.below(3) * 4096;
     disk.copyOnWrite = this.#random.chance(0.5);
     this.#wasFull = true;
-    this.#count('full');
-    if (disk.copyOnWrite) this.#count('full where nothing is written in place');
+    this.#countEvent('full');
+    if (disk.copyOnWrite) this.#countEvent('full where nothing is written in place');
   }
 
   #freeDisk(): void {
@@ -250,7 +250,7 @@ export class RandomHistory {
     const kind = this.#random.pick(['write', 'sync'] as const);
     disk.fail({ kind, code: 'full', path });
     this.#wasFull = true;
-    this.#count(path === segment ? `failed ${kind}` : 'failed second file');
+    this.#countEvent(path === segment ? `failed ${kind}` : 'failed second file');
   }
 
   /** Stops the process at a random disk operation of the next burst. */
@@ -262,19 +262,19 @@ export class RandomHistory {
     const end = disk.onOperation((operation, now) => {
       if (stopped || operation.sequence < at || now !== stage) return;
       stopped = true;
-      this.#stop();
+      this.#killOrCrash();
     });
     for (let left = 10; left > 0 && !stopped; left--) {
       this.#submit();
       for (let steps = this.#random.below(20); steps > 0 && !stopped; steps--) this.#world.sim.step();
     }
     end();
-    this.#end(() => {
-      if (!stopped) this.#stop();
+    this.#stopAndRestart(() => {
+      if (!stopped) this.#killOrCrash();
     });
   }
 
-  #stop(): void {
+  #killOrCrash(): void {
     const { node } = this.#world;
     if (this.#random.chance(0.35)) node.kill();
     else node.crash({ random: this.#random.fork(`crash ${node.disk.operations}`) });
@@ -283,23 +283,23 @@ export class RandomHistory {
   #close(): void {
     const reported = new CallbackResult<void>();
     const store = this.#store as LogStore;
-    this.#closing = true;
+    this.#isClosing = true;
     store.close(reported.done);
     const idle = (): boolean => reported.settled && this.#inFlight.length === 0;
     if (!this.#world.sim.runUntilSync(idle, 600_000)) this.#fail('close was never told');
-    this.#count('close');
-    this.#end(() => {
-      if (this.#random.chance(0.5)) this.#stop();
+    this.#countEvent('close');
+    this.#stopAndRestart(() => {
+      if (this.#random.chance(0.5)) this.#killOrCrash();
       else this.#world.node.restart();
     });
   }
 
   /** Stops and restarts the process. Some starts are interrupted. */
-  #end(stop: () => void): void {
+  #stopAndRestart(stop: () => void): void {
     this.#store = null;
-    this.#closing = false;
+    this.#isClosing = false;
     stop();
-    this.#check();
+    this.#throwIfFailed();
     this.#readsInFlight = 0;
     this.#freeDisk();
     for (let tries = 0; tries < 4 && this.#random.chance(0.3); tries++) this.#interruptedStart();
@@ -328,14 +328,14 @@ export class RandomHistory {
     const end = node.disk.onOperation((operation) => {
       if (stopped || operation.sequence < at) return;
       stopped = true;
-      this.#stop();
+      this.#killOrCrash();
     });
     while (!stopped && !reported.settled && sim.step());
     end();
     if (reported.error !== null) this.#fail(`${reported.error.code}: ${reported.error.message}`);
-    this.#check();
-    this.#count('interrupted start');
-    if (!stopped) this.#stop();
+    this.#throwIfFailed();
+    this.#countEvent('interrupted start');
+    if (!stopped) this.#killOrCrash();
   }
 
   #open(): void {
@@ -343,7 +343,7 @@ export class RandomHistory {
     if (!node.running) node.restart();
     this.#store = this.#world.open();
     this.#logs = [];
-    for (let group = 0; group < this.#groups; group++) {
+    for (let group = 0; group < this.#groupCount; group++) {
       const id = toGroupId(`${group + 10}`.padStart(2, '0').repeat(32));
       this.#logs.push(this.#world.openLog(this.#store, id));
     }
@@ -362,11 +362,11 @@ export class RandomHistory {
     }
     this.#durable = match;
     this.#inFlight = [];
-    this.#refusing = [];
+    this.#refusedChanges = [];
     this.#possibleContents.clear();
-    for (let group = 0; group < this.#groups; group++) this.#compareGetters(group);
-    this.#check();
-    this.#count('start');
+    for (let group = 0; group < this.#groupCount; group++) this.#compareGetters(group);
+    this.#throwIfFailed();
+    this.#countEvent('start');
   }
 }
 

@@ -32,7 +32,7 @@ export const OTHER_VOTE = `n3@${'1e'.repeat(16)}` as MemberKey;
 const framer = new Framer(toClusterId('c3'.repeat(16)), simHasher);
 
 /** Segments that are small enough for a test to fill many. */
-export const SMALL: WalOptions = { segmentBytes: 8 * 1024 };
+export const SMALL_SEGMENTS: WalOptions = { segmentBytes: 8 * 1024 };
 
 /** Returns entries `first` to `last` of a term, each with a distinct payload. */
 export function entries(first: number, last: number, term = 1, payloadBytes = 20): Entry[] {
@@ -80,7 +80,7 @@ export class World {
   readonly node: SimNode;
   readonly options: WalOptions;
 
-  constructor(seed: number | string = 1, options: WalOptions = SMALL, capacity?: number) {
+  constructor(seed: number | string = 1, options: WalOptions = SMALL_SEGMENTS, capacity?: number) {
     this.sim = new Simulation({ seed });
     this.node = this.sim.node('n1', capacity === undefined ? {} : { disk: { capacity } });
     this.options = options;

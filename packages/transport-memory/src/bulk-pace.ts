@@ -5,31 +5,31 @@ const BULK_BYTES_PER_TURN = 256 * 1024;
  * Spreads bulk delivery over several event loop turns when the hub has no network model (`medium`), so that control frames can overtake
  * bulk frames, as they do on a network.
  */
-export class BulkPace {
-  readonly #later: (work: () => void) => void;
+export class BulkPacer {
+  readonly #defer: (work: () => void) => void;
   #waiting: { readonly bytes: number; readonly deliver: () => void }[] = [];
-  #running = false;
+  #isRunning = false;
 
   constructor(later: (work: () => void) => void) {
-    this.#later = later;
+    this.#defer = later;
   }
 
   push(bytes: number, deliver: () => void): void {
     this.#waiting.push({ bytes, deliver });
-    if (this.#running) return;
-    this.#running = true;
-    this.#later(() => this.#turn());
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    this.#defer(() => this.#deliverTurn());
   }
 
-  #turn(): void {
+  #deliverTurn(): void {
     let bytes = 0;
     let count = 0;
     while (count < this.#waiting.length && bytes < BULK_BYTES_PER_TURN)
       bytes += this.#waiting[count++]?.bytes ?? 0;
     const now = this.#waiting.slice(0, count);
     this.#waiting = this.#waiting.slice(count);
-    this.#running = this.#waiting.length > 0;
-    if (this.#running) this.#later(() => this.#turn());
+    this.#isRunning = this.#waiting.length > 0;
+    if (this.#isRunning) this.#defer(() => this.#deliverTurn());
     for (const { deliver } of now) deliver();
   }
 }

@@ -13,7 +13,7 @@ import {
   silentLogger,
   type Transport,
 } from '@smalti/core';
-import { BulkPace } from './bulk-pace.ts';
+import { BulkPacer } from './bulk-pace.ts';
 import type { Medium } from './medium.ts';
 import { MemoryNode } from './memory-node.ts';
 import { MemoryWire } from './memory-wire.ts';
@@ -61,7 +61,7 @@ export class MemoryHub implements Hub {
   readonly #limits: BondLimits;
   readonly #nodes = new Map<string, MemoryNode>();
   readonly #wires = new Set<MemoryWire>();
-  readonly #paces = new Map<string, BulkPace>();
+  readonly #pacers = new Map<string, BulkPacer>();
 
   constructor(options: MemoryHubOptions) {
     this.#options = options;
@@ -137,7 +137,7 @@ export class MemoryHub implements Hub {
     const { medium } = this.#options;
     if (medium && from !== to) return medium.carry(from, to, bytes, deliver, lane, arriving);
     if (lane === 'control') this.later(deliver);
-    else this.#pace(`${from} ${to}`).push(bytes, deliver);
+    else this.#pacerFor(`${from} ${to}`).push(bytes, deliver);
     return true;
   }
 
@@ -145,9 +145,9 @@ export class MemoryHub implements Hub {
     this.#options.scheduler.nextTurn(work);
   }
 
-  #pace(route: string): BulkPace {
-    const pace = this.#paces.get(route) ?? new BulkPace((work) => this.later(work));
-    this.#paces.set(route, pace);
+  #pacerFor(route: string): BulkPacer {
+    const pace = this.#pacers.get(route) ?? new BulkPacer((work) => this.later(work));
+    this.#pacers.set(route, pace);
     return pace;
   }
 }

@@ -9,10 +9,10 @@ export class MemoryLink implements Link {
   readonly #wire: MemoryWire;
   readonly #events: LinkEvents;
   readonly #queueLimits: Readonly<Record<Lane, number>>;
-  readonly #queued: Record<Lane, number> = { control: 0, bulk: 0 };
-  readonly #full: Record<Lane, boolean> = { control: false, bulk: false };
-  #received = 0;
-  #open = true;
+  readonly #queuedBytes: Record<Lane, number> = { control: 0, bulk: 0 };
+  readonly #isLaneFull: Record<Lane, boolean> = { control: false, bulk: false };
+  #controlBytesReceived = 0;
+  #isOpen = true;
 
   constructor(
     wire: MemoryWire,
@@ -29,7 +29,7 @@ export class MemoryLink implements Link {
   }
 
   get open(): boolean {
-    return this.#open;
+    return this.#isOpen;
   }
 
   binding(): Uint8Array {
@@ -37,22 +37,22 @@ export class MemoryLink implements Link {
   }
 
   send(lane: Lane, head: Uint8Array, body: Uint8Array): void {
-    if (!this.#open) return;
+    if (!this.#isOpen) return;
     // Copy the bytes, so that the receiver does not see the sender's later changes to its buffer.
     const bytes = new Uint8Array(head.length + body.length);
     bytes.set(head);
     bytes.set(body, head.length);
-    this.#queued[lane] += bytes.length;
-    if (this.#queued[lane] * 2 > this.#queueLimits[lane]) this.#full[lane] = true;
+    this.#queuedBytes[lane] += bytes.length;
+    if (this.#queuedBytes[lane] * 2 > this.#queueLimits[lane]) this.#isLaneFull[lane] = true;
     this.#wire.carry(this, lane, bytes);
   }
 
   queued(lane: Lane): number {
-    return this.#queued[lane];
+    return this.#queuedBytes[lane];
   }
 
   received(): number {
-    return this.#received;
+    return this.#controlBytesReceived;
   }
 
   proven(): void {}
@@ -60,41 +60,41 @@ export class MemoryLink implements Link {
   forgotten(): void {}
 
   close(code: Refusal['code'], detail: string): void {
-    if (this.#open) this.#wire.close(this, code, detail);
+    if (this.#isOpen) this.#wire.close(this, code, detail);
   }
 
   /** Called by the wire when the other end has accepted the connection. */
   onAccepted(): void {
-    if (this.#open) this.#events.opened();
+    if (this.#isOpen) this.#events.opened();
   }
 
   /** Called by the wire when a frame sent from this end has arrived. */
   onDelivered(lane: Lane, bytes: number): void {
-    this.#queued[lane] -= bytes;
-    const low = this.#full[lane] && this.#queued[lane] * 2 <= this.#queueLimits[lane];
-    if (!low && this.#queued[lane] > 0) return;
-    this.#full[lane] = false;
-    if (this.#open) this.#events.drained(lane);
+    this.#queuedBytes[lane] -= bytes;
+    const low = this.#isLaneFull[lane] && this.#queuedBytes[lane] * 2 <= this.#queueLimits[lane];
+    if (!low && this.#queuedBytes[lane] > 0) return;
+    this.#isLaneFull[lane] = false;
+    if (this.#isOpen) this.#events.drained(lane);
   }
 
   /** Called by the wire when a part of a frame arrives at this end. */
   arriving(lane: Lane): void {
-    if (!this.#open) return;
-    if (lane === 'control') this.#received += 1;
+    if (!this.#isOpen) return;
+    if (lane === 'control') this.#controlBytesReceived += 1;
     this.#events.arriving?.(lane);
   }
 
   /** Called by the wire when a frame arrives at this end. */
   arrived(lane: Lane, bytes: Uint8Array): void {
-    if (!this.#open) return;
-    if (lane === 'control') this.#received += bytes.length;
+    if (!this.#isOpen) return;
+    if (lane === 'control') this.#controlBytesReceived += bytes.length;
     this.#events.frame(lane, bytes);
   }
 
   /** Stops sending and receiving. Returns true if the link was still open. */
   shut(): boolean {
-    const was = this.#open;
-    this.#open = false;
+    const was = this.#isOpen;
+    this.#isOpen = false;
     return was;
   }
 

@@ -11,39 +11,43 @@ const OPENING_BYTES = 64;
 /** A connection between two nodes of a hub: its two ends, and the frames in flight between them. */
 export class MemoryWire {
   readonly #hub: MemoryHub;
-  readonly #from: MemoryNode;
-  readonly #to: string;
+  readonly #dialler: MemoryNode;
+  readonly #targetAddress: string;
   readonly near: MemoryLink;
   #target: MemoryNode | null = null;
-  #far: MemoryLink | null = null;
+  #farEnd: MemoryLink | null = null;
 
   constructor(hub: MemoryHub, from: MemoryNode, to: string, events: LinkEvents) {
     this.#hub = hub;
-    this.#from = from;
-    this.#to = to;
+    this.#dialler = from;
+    this.#targetAddress = to;
     this.near = new MemoryLink(this, from.address, to, events, from.bounds);
   }
 
   /** Opens the connection, which takes one round trip. */
   dial(): void {
-    const { address: from } = this.#from;
-    const sent = this.#hub.carry(from, this.#to, OPENING_BYTES, 'control', () => this.#onDialArrived());
+    const { address: from } = this.#dialler;
+    const sent = this.#hub.carry(from, this.#targetAddress, OPENING_BYTES, 'control', () =>
+      this.#onDialArrived(),
+    );
     if (!sent)
-      this.#hub.later(() => this.#end(this.near, 'LINK_LOST', `no route from ${from} to ${this.#to}`));
+      this.#hub.later(() =>
+        this.#closeEnd(this.near, 'LINK_LOST', `no route from ${from} to ${this.#targetAddress}`),
+      );
   }
 
   /** Returns true if this wire connects `a` and `b`. */
   joins(a: string, b: string): boolean {
-    const from = this.#from.address;
-    return (from === a && this.#to === b) || (from === b && this.#to === a);
+    const from = this.#dialler.address;
+    return (from === a && this.#targetAddress === b) || (from === b && this.#targetAddress === a);
   }
 
   touches(node: MemoryNode): boolean {
-    return this.#from === node || this.#target === node;
+    return this.#dialler === node || this.#target === node;
   }
 
   carry(end: MemoryLink, lane: Lane, bytes: Uint8Array): void {
-    const other = end === this.near ? this.#to : this.#from.address;
+    const other = end === this.near ? this.#targetAddress : this.#dialler.address;
     // As with TCP, a lost frame stays queued until the link closes, so the stream has no gaps.
     const deliver = (): void => {
       end.onDelivered(lane, bytes.length);
@@ -62,17 +66,17 @@ export class MemoryWire {
       end.ended(code, detail);
       this.#forgetIfOver();
     });
-    const other = end === this.near ? this.#to : this.#from.address;
+    const other = end === this.near ? this.#targetAddress : this.#dialler.address;
     // Send the close on the control lane, behind any message that explains it. Frames in the bulk lane may be lost.
     this.#hub.carry(end.owner, other, CLOSING_BYTES, 'control', () => {
       const far = this.#otherEnd(end);
-      if (far) this.#end(far, code, detail);
+      if (far) this.#closeEnd(far, code, detail);
     });
   }
 
   /** Simulates a TCP reset: both ends are notified, and frames in flight are lost. */
   reset(detail: string): void {
-    for (const end of [this.near, this.#far]) {
+    for (const end of [this.near, this.#farEnd]) {
       if (end?.shut()) this.#hub.later(() => end.ended('LINK_LOST', detail));
     }
     this.#hub.forget(this);
@@ -80,50 +84,50 @@ export class MemoryWire {
 
   /** Notifies the surviving end that the other node was killed, as the killed node's operating system would. */
   killed(node: MemoryNode): void {
-    const dead = this.#from === node ? this.near : this.#far;
-    const other = this.#from === node ? this.#far : this.near;
+    const dead = this.#dialler === node ? this.near : this.#farEnd;
+    const other = this.#dialler === node ? this.#farEnd : this.near;
     dead?.shut();
     this.#forgetIfOver();
     if (!other?.open) return;
     const why = `the process at ${node.address} has ended`;
     this.#hub.carry(node.address, other.owner, CLOSING_BYTES, 'control', () =>
-      this.#end(other, 'LINK_LOST', why),
+      this.#closeEnd(other, 'LINK_LOST', why),
     );
   }
 
   #onDialArrived(): void {
     if (!this.near.open) return;
-    const target = this.#hub.find(this.#to);
-    const from = this.#from.address;
+    const target = this.#hub.find(this.#targetAddress);
+    const from = this.#dialler.address;
     if (!target) {
-      const why = `connection refused at ${this.#to}: check the address, and that the node is running`;
-      const back = (): void => this.#end(this.near, 'LINK_LOST', why);
-      this.#hub.carry(this.#to, from, OPENING_BYTES, 'control', back);
+      const why = `connection refused at ${this.#targetAddress}: check the address, and that the node is running`;
+      const back = (): void => this.#closeEnd(this.near, 'LINK_LOST', why);
+      this.#hub.carry(this.#targetAddress, from, OPENING_BYTES, 'control', back);
       return;
     }
     this.#target = target;
     const late: { events: LinkEvents | null } = { events: null };
-    this.#far = new MemoryLink(this, target.address, from, forwarding(late), target.bounds);
-    late.events = target.board.accept(this.#far);
-    this.#hub.carry(this.#to, from, OPENING_BYTES, 'control', () => this.near.onAccepted());
+    this.#farEnd = new MemoryLink(this, target.address, from, forwardEvents(late), target.bounds);
+    late.events = target.board.accept(this.#farEnd);
+    this.#hub.carry(this.#targetAddress, from, OPENING_BYTES, 'control', () => this.near.onAccepted());
   }
 
   #otherEnd(end: MemoryLink): MemoryLink | null {
-    return end === this.near ? this.#far : this.near;
+    return end === this.near ? this.#farEnd : this.near;
   }
 
-  #end(end: MemoryLink, code: Refusal['code'], detail: string): void {
+  #closeEnd(end: MemoryLink, code: Refusal['code'], detail: string): void {
     if (end.shut()) end.ended(code, detail);
     this.#forgetIfOver();
   }
 
   #forgetIfOver(): void {
-    if (!this.near.open && !this.#far?.open) this.#hub.forget(this);
+    if (!this.near.open && !this.#farEnd?.open) this.#hub.forget(this);
   }
 }
 
 /** Forwards events to a listener that is set later, because a link is created before its listener. */
-function forwarding(to: { readonly events: LinkEvents | null }): LinkEvents {
+function forwardEvents(to: { readonly events: LinkEvents | null }): LinkEvents {
   return {
     opened: () => to.events?.opened(),
     frame: (lane, bytes) => to.events?.frame(lane, bytes),

@@ -15,12 +15,12 @@ export function parseAddress(text: string): HostPort | null {
 }
 
 /** Formats an address as `host:port`, with brackets around an IPv6 host. */
-export function showAddress({ host, port }: HostPort): string {
+export function formatAddress({ host, port }: HostPort): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /** @throws SmaltiError `BAD_OPTION` naming the option. */
-export function addressOption(name: string, text: string): HostPort {
+export function parseAddressOption(name: string, text: string): HostPort {
   const address = parseAddress(text);
   if (address) return address;
   throw new SmaltiError(

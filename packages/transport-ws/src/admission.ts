@@ -31,7 +31,7 @@ export class Admission {
   readonly #limits: WsLimits;
   readonly #onRejected: OnRejected;
   readonly #unauthenticated = new Map<string, Unauthenticated>();
-  readonly #byHost = new Map<string, number>();
+  readonly #countByHost = new Map<string, number>();
 
   constructor(clock: Clock, limits: WsLimits, onRejected: OnRejected) {
     this.#clock = clock;
@@ -53,7 +53,7 @@ export class Admission {
       return false;
     }
     const name = connectionKey(socket);
-    const fromHost = this.#byHost.get(host) ?? 0;
+    const fromHost = this.#countByHost.get(host) ?? 0;
     const { maxStrangers, maxStrangersPerAddress, handshakeMs, closeMs } = this.#limits;
     if (fromHost >= maxStrangersPerAddress || this.#unauthenticated.size >= maxStrangers) {
       socket.destroy();
@@ -68,7 +68,7 @@ export class Admission {
     }
     // A `WsLink` reports its own handshake timeout. This timer covers connections that never become links.
     const timer = this.#clock.setTimer(handshakeMs + closeMs, () => socket.destroy());
-    this.#byHost.set(host, fromHost + 1);
+    this.#countByHost.set(host, fromHost + 1);
     this.#unauthenticated.set(name, { host, timer, bytes: 0 });
     socket.once('close', () => this.#release(name));
     return true;
@@ -107,8 +107,8 @@ export class Admission {
     if (!stranger) return;
     stranger.timer.cancel();
     this.#unauthenticated.delete(name);
-    const left = (this.#byHost.get(stranger.host) ?? 1) - 1;
-    if (left > 0) this.#byHost.set(stranger.host, left);
-    else this.#byHost.delete(stranger.host);
+    const left = (this.#countByHost.get(stranger.host) ?? 1) - 1;
+    if (left > 0) this.#countByHost.set(stranger.host, left);
+    else this.#countByHost.delete(stranger.host);
   }
 }

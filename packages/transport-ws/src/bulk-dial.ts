@@ -20,16 +20,16 @@ export interface BulkDialDeps {
 export class BulkDial {
   readonly #deps: BulkDialDeps;
   readonly #address: string;
-  readonly #connected: (ws: WebSocket, socket: Socket) => void;
-  #failures = 0;
+  readonly #onConnected: (ws: WebSocket, socket: Socket) => void;
+  #failureCount = 0;
   #timer: Timer | null = null;
   #stopAttempt: (() => void) | null = null;
 
   constructor(deps: BulkDialDeps, address: string, connected: (ws: WebSocket, socket: Socket) => void) {
     this.#deps = deps;
     this.#address = address;
-    this.#connected = connected;
-    this.#attempt();
+    this.#onConnected = connected;
+    this.#dialOnce();
   }
 
   stop(): void {
@@ -37,31 +37,31 @@ export class BulkDial {
     this.#stopAttempt?.();
   }
 
-  #attempt(): void {
+  #dialOnce(): void {
     const { dialler, clock, limits } = this.#deps;
     const stop = dialler.begin(this.#address, 'bulk', {
       connected: (ws, socket) => {
         this.#timer?.cancel();
-        this.#connected(ws, socket);
+        this.#onConnected(ws, socket);
       },
-      failed: (code, detail) => this.#failed(code, detail),
+      failed: (code, detail) => this.#onFailed(code, detail),
     });
     this.#stopAttempt = stop;
     this.#timer = clock.setTimer(limits.handshakeMs, () => {
       stop();
-      this.#failed('HANDSHAKE_TIMEOUT', `timed out after ${limits.handshakeMs} ms`);
+      this.#onFailed('HANDSHAKE_TIMEOUT', `timed out after ${limits.handshakeMs} ms`);
     });
   }
 
-  #failed(code: string, detail: string): void {
+  #onFailed(code: string, detail: string): void {
     const { clock, random, logger, limits } = this.#deps;
     const fields = { code, detail, address: this.#address };
     // Warn only once, because retries continue for the lifetime of the link.
-    if (this.#failures === 0)
+    if (this.#failureCount === 0)
       logger.warn('the bulk connection failed; continuing on the control connection', fields);
     else logger.debug('still no bulk connection', fields);
-    const longest = backoffMs(limits.redialMinMs, this.#failures++, limits.redialMaxMs);
+    const longest = backoffMs(limits.redialMinMs, this.#failureCount++, limits.redialMaxMs);
     this.#timer?.cancel();
-    this.#timer = clock.setTimer(withJitter(longest, random), () => this.#attempt());
+    this.#timer = clock.setTimer(withJitter(longest, random), () => this.#dialOnce());
   }
 }

@@ -17,9 +17,9 @@ export class BulkLanes {
   readonly #deps: BulkDialDeps;
   readonly #secrets = new Map<WsLink, Map<number, Uint8Array>>();
   /** The links accepted by this node that may receive a bulk connection, by the id of a secret. */
-  readonly #expected = new Map<string, { link: WsLink; secret: Uint8Array }>();
+  readonly #linksByTicketId = new Map<string, { link: WsLink; secret: Uint8Array }>();
   /** The outgoing links whose bulk connection should be dialled as soon as they have a bond (an authenticated peer channel). */
-  readonly #wanted = new Set<WsLink>();
+  readonly #linksToDial = new Set<WsLink>();
   readonly #dials = new Map<WsLink, BulkDial>();
 
   constructor(hasher: Hasher, deps: BulkDialDeps) {
@@ -30,8 +30,8 @@ export class BulkLanes {
   proven(link: WsLink, channel: number, secret: Uint8Array): void {
     const secrets = this.#secrets.get(link) ?? new Map<number, Uint8Array>();
     this.#secrets.set(link, secrets.set(channel, secret));
-    if (!link.dialled) this.#expected.set(this.#name(secret), { link, secret });
-    else if (this.#wanted.has(link)) this.open(link);
+    if (!link.dialled) this.#linksByTicketId.set(this.#ticketIdHex(secret), { link, secret });
+    else if (this.#linksToDial.has(link)) this.open(link);
   }
 
   forgotten(link: WsLink, channel: number): void {
@@ -39,7 +39,7 @@ export class BulkLanes {
     const secret = secrets?.get(channel);
     if (!secret) return;
     secrets?.delete(channel);
-    if (!link.dialled) this.#expected.delete(this.#name(secret));
+    if (!link.dialled) this.#linksByTicketId.delete(this.#ticketIdHex(secret));
   }
 
   ended(link: WsLink): void {
@@ -47,7 +47,7 @@ export class BulkLanes {
     this.#secrets.delete(link);
     this.#dials.get(link)?.stop();
     this.#dials.delete(link);
-    this.#wanted.delete(link);
+    this.#linksToDial.delete(link);
   }
 
   /**
@@ -55,7 +55,7 @@ export class BulkLanes {
    * bond's secret authenticates the bulk connection.
    */
   open(link: WsLink): void {
-    this.#wanted.add(link);
+    this.#linksToDial.add(link);
     if (!link.open || this.#dials.has(link) || this.#newestSecret(link) === undefined) return;
     const dial = new BulkDial(this.#deps, link.address, (ws, socket) => {
       this.#dials.delete(link);
@@ -65,7 +65,7 @@ export class BulkLanes {
         ws.terminate();
         return;
       }
-      this.#wanted.delete(link);
+      this.#linksToDial.delete(link);
       const proof = ticketProof(this.#hasher, secret, exportBinding(socket));
       ws.send(encodeTicket({ id: ticketId(this.#hasher, secret), proof }));
       link.attach('bulk', ws, socket);
@@ -95,7 +95,7 @@ export class BulkLanes {
     if (message[0] !== MessageKind.ticket) return null;
     try {
       const { id, proof } = decodeTicket(message);
-      const expected = this.#expected.get(toHex(id));
+      const expected = this.#linksByTicketId.get(toHex(id));
       if (!expected || expected.link.hasBulk) return null;
       const right = ticketProof(this.#hasher, expected.secret, binding);
       return this.#hasher.equal(proof, right) ? expected.link : null;
@@ -109,7 +109,7 @@ export class BulkLanes {
     return [...(this.#secrets.get(link)?.values() ?? [])].at(-1);
   }
 
-  #name(secret: Uint8Array): string {
+  #ticketIdHex(secret: Uint8Array): string {
     return toHex(ticketId(this.#hasher, secret));
   }
 }

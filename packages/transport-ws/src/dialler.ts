@@ -1,10 +1,10 @@
 import type { LookupFunction, Socket } from 'node:net';
 import type { Lane, Refusal } from '@smalti/core';
 import { WebSocket } from 'ws';
-import { parseAddress, showAddress } from './address.ts';
+import { formatAddress, parseAddress } from './address.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
-import { CHECK_PEER_PORT, describeSocketError, mayBeTlsMismatch } from './socket-errors.ts';
-import { commonSettings, noMask, PATHS } from './ws-settings.ts';
+import { describeSocketError, mayBeTlsMismatch, PEER_PORT_ADVICE } from './socket-errors.ts';
+import { commonSettings, LANE_PATHS, writeZeroMask } from './ws-settings.ts';
 
 /** The outcome of a dial. Exactly one method is called, once, and never synchronously from `begin`. */
 export interface DialEvents {
@@ -59,7 +59,7 @@ export class Dialler {
       over = true;
       outcome();
     };
-    const rest = `://${place ? showAddress(place) : ''}${PATHS[lane]}`;
+    const rest = `://${place ? formatAddress(place) : ''}${LANE_PATHS[lane]}`;
     // Some hosts pass `parseAddress` but are invalid, such as 256.1.1.1.
     if (!place || place.port === 0 || !URL.canParse(`ws${rest}`)) {
       const detail = `cannot connect to ${JSON.stringify(address.slice(0, 80))}: an address must be host:port`;
@@ -94,7 +94,7 @@ export class Dialler {
       ...commonSettings(this.#maxMessageBytes),
       ...this.#tlsSettings(),
       lookup: this.#lookup,
-      generateMask: noMask,
+      generateMask: writeZeroMask,
       followRedirects: false,
     });
     let socket: Socket | null = null;
@@ -119,7 +119,7 @@ export class Dialler {
     ws.on('unexpected-response', (_request, response) => {
       const status = response.statusCode ?? 0;
       response.destroy();
-      fail('BAD_HANDSHAKE', `${address} responded with HTTP status ${status}: ${CHECK_PEER_PORT}`, false);
+      fail('BAD_HANDSHAKE', `${address} responded with HTTP status ${status}: ${PEER_PORT_ADVICE}`, false);
       ws.terminate();
     });
     return () => {

@@ -1,5 +1,5 @@
 import { ownBytes } from '@smalti/core';
-import { batchSize, encodeBatch, encodeSingle, type Frame, MessageKind, writeFrame } from './messages.ts';
+import { encodeBatch, encodeSingle, type Frame, MessageKind, maxBatchBytes, writeFrame } from './messages.ts';
 
 /** The initial size of the buffer for waiting frames. It doubles as it fills. */
 const INITIAL_BUFFER_BYTES = 4 * 1024;
@@ -23,12 +23,12 @@ export class FrameBatch {
   #count = 0;
   #bytes = 0;
   /** The position in `#frames` of each topic's frame. */
-  #newest = new Map<string, number>();
+  #indexByTopic = new Map<string, number>();
   /** The buffer of the message being built, and the number of bytes written to it. */
   #buffer: Buffer | null = null;
-  #written = 0;
+  #bufferOffset = 0;
   /** The total size of the frames copied into `#buffer`. */
-  #copied = 0;
+  #copiedBytes = 0;
 
   /** @param maxBytes the maximum size in bytes of a message that holds more than one frame. */
   constructor(maxBytes: number) {
@@ -41,16 +41,19 @@ export class FrameBatch {
 
   /** Returns true if a frame of `bytes` bytes fits into this batch. */
   hasCapacity(bytes: number): boolean {
-    return this.isEmpty || this.#written + batchSize(this.#count + 1, this.#bytes + bytes) <= this.#maxBytes;
+    return (
+      this.isEmpty ||
+      this.#bufferOffset + maxBatchBytes(this.#count + 1, this.#bytes + bytes) <= this.#maxBytes
+    );
   }
 
   /** Adds a frame. Returns the size of the frame that it replaces, or 0. */
   add(head: Uint8Array, body: Uint8Array, topic?: string): number {
     let replaced = 0;
     if (topic !== undefined) {
-      const at = this.#newest.get(topic);
+      const at = this.#indexByTopic.get(topic);
       if (at !== undefined) replaced = this.#remove(at);
-      this.#newest.set(topic, this.#frames.length);
+      this.#indexByTopic.set(topic, this.#frames.length);
     }
     this.#frames.push({ head, body });
     this.#count += 1;
@@ -60,13 +63,13 @@ export class FrameBatch {
 
   /** Copies the frames that must wait, so that they no longer keep larger buffers alive. */
   copyFrames(): void {
-    const topics = new Map([...this.#newest].map(([topic, at]) => [at, topic]));
+    const topics = new Map([...this.#indexByTopic].map(([topic, at]) => [at, topic]));
     const frames = this.#frames;
     this.#forgetFrames();
     frames.forEach((frame, at) => {
       if (frame === null) return;
       const topic = topics.get(at);
-      if (topic === undefined) this.#copy(frame);
+      if (topic === undefined) this.#copyToBuffer(frame);
       // A frame with a topic may still be replaced, so it is not copied into the message buffer yet.
       else this.add(frame.head, ownBytes(frame.body), topic);
     });
@@ -85,7 +88,7 @@ export class FrameBatch {
     const bytes = this.#bytes;
     this.#forgetFrames();
     if (this.#buffer !== null) {
-      for (const frame of frames) this.#copy(frame);
+      for (const frame of frames) this.#copyToBuffer(frame);
       return this.#takeBuffer();
     }
     const [first] = frames as [Frame];
@@ -103,32 +106,32 @@ export class FrameBatch {
 
   #forgetFrames(): void {
     this.#frames = [];
-    this.#newest = new Map();
+    this.#indexByTopic = new Map();
     this.#count = 0;
     this.#bytes = 0;
   }
 
-  #copy(frame: Frame): void {
+  #copyToBuffer(frame: Frame): void {
     const bytes = frame.head.length + frame.body.length;
-    const need = this.#written + batchSize(1, bytes);
+    const need = this.#bufferOffset + maxBatchBytes(1, bytes);
     let memory = this.#buffer;
     if (memory === null || memory.length < need) {
       // Allocate outside Node's buffer pool: the frames are copied precisely so that they keep no slab of the pool alive.
       const twice = Math.min(this.#maxBytes, 2 * (memory?.length ?? 0));
       const grown = Buffer.allocUnsafeSlow(Math.max(need, INITIAL_BUFFER_BYTES, twice));
-      if (memory === null) this.#written = grown.writeUInt8(MessageKind.batch, 0);
-      else grown.set(memory.subarray(0, this.#written));
+      if (memory === null) this.#bufferOffset = grown.writeUInt8(MessageKind.batch, 0);
+      else grown.set(memory.subarray(0, this.#bufferOffset));
       memory = this.#buffer = grown;
     }
-    this.#written = writeFrame(memory, this.#written, frame);
-    this.#copied += bytes;
+    this.#bufferOffset = writeFrame(memory, this.#bufferOffset, frame);
+    this.#copiedBytes += bytes;
   }
 
   #takeBuffer(): Batch | null {
     if (this.#buffer === null) return null;
-    const batch = { message: this.#buffer.subarray(0, this.#written), bytes: this.#copied };
+    const batch = { message: this.#buffer.subarray(0, this.#bufferOffset), bytes: this.#copiedBytes };
     this.#buffer = null;
-    this.#written = this.#copied = 0;
+    this.#bufferOffset = this.#copiedBytes = 0;
     return batch;
   }
 }

@@ -26,7 +26,7 @@ export class HostResolver {
   readonly #resolve: Resolve;
   readonly #cache = new Map<string, LookupAddress[]>();
   /** The dials that wait for each lookup in flight. */
-  readonly #waiting = new Map<string, Set<(answer: Answer) => void>>();
+  readonly #waitersByHost = new Map<string, Set<(answer: Answer) => void>>();
 
   /** @param timeoutMs how long a dial waits for a name that was never resolved. */
   constructor(clock: Clock, timeoutMs: number, resolve = resolveBySystem) {
@@ -37,7 +37,7 @@ export class HostResolver {
 
   /** The `lookup` option of `net.connect`. */
   readonly lookup: LookupFunction = (host, options, done) => {
-    const waiting = this.#waiting.get(host) ?? this.#start(host, options);
+    const waiting = this.#waitersByHost.get(host) ?? this.#startLookup(host, options);
     const finish = (answer: Answer): void => {
       timer.cancel();
       waiting.delete(finish);
@@ -52,19 +52,19 @@ export class HostResolver {
     waiting.add(finish);
   };
 
-  #start(host: string, options: LookupOptions): Set<(answer: Answer) => void> {
+  #startLookup(host: string, options: LookupOptions): Set<(answer: Answer) => void> {
     const waiting = new Set<(answer: Answer) => void>();
-    this.#waiting.set(host, waiting);
+    this.#waitersByHost.set(host, waiting);
     const settle = (answer: Answer): void => {
-      this.#waiting.delete(host);
-      this.#remember(host, answer);
+      this.#waitersByHost.delete(host);
+      this.#updateCache(host, answer);
       for (const finish of waiting) finish(answer);
     };
     this.#resolve(host, options).then(settle, settle);
     return waiting;
   }
 
-  #remember(host: string, answer: Answer): void {
+  #updateCache(host: string, answer: Answer): void {
     // Keep the cached addresses if the name server failed. Only `ENOTFOUND` shows that the name no longer exists.
     if (!Array.isArray(answer) && answer.code !== 'ENOTFOUND') return;
     this.#cache.delete(host);

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Scheduler } from '@smalti/core';
 import type { WebSocket } from 'ws';
 import { type Batch, FrameBatch } from './frame-batch.ts';
-import { singleHead } from './messages.ts';
+import { encodeSingleHead } from './messages.ts';
 
 /** Frames of at least this many bytes get their own message and are not copied, because batching them costs more than it saves. */
 const MIN_UNBATCHED_FRAME_BYTES = 16 * 1024;
@@ -19,16 +19,16 @@ type ReadyMessage = Batch | { readonly head: Uint8Array; readonly body: Uint8Arr
 export class LaneWriter {
   readonly #scheduler: Scheduler;
   readonly #maxQueuedBytes: number;
-  readonly #dialled: boolean;
-  readonly #drained: () => void;
+  readonly #isDialler: boolean;
+  readonly #onDrained: () => void;
   #socket: { readonly ws: WebSocket; readonly socket: Socket } | null = null;
-  #ready: ReadyMessage[] = [];
+  #readyMessages: ReadyMessage[] = [];
   readonly #batch: FrameBatch;
-  #queued = 0;
+  #queuedBytes = 0;
   /** The number of messages whose socket write has not completed. */
   #writesInFlight = 0;
-  #full = false;
-  #scheduled = false;
+  #isFull = false;
+  #isScheduled = false;
   #isClosed = false;
 
   /**
@@ -44,15 +44,15 @@ export class LaneWriter {
     drained: () => void,
   ) {
     this.#scheduler = scheduler;
-    this.#dialled = dialled;
+    this.#isDialler = dialled;
     this.#maxQueuedBytes = bound;
     this.#batch = new FrameBatch(Math.min(MAX_BATCH_BYTES, maxMessageBytes));
-    this.#drained = drained;
+    this.#onDrained = drained;
   }
 
   /** The bytes that have been accepted but have not left this process. */
   get queued(): number {
-    return this.#queued;
+    return this.#queuedBytes;
   }
 
   get attached(): boolean {
@@ -62,22 +62,22 @@ export class LaneWriter {
   /** Sets the connection to write to, and sends any frames that were pushed earlier. */
   attach(ws: WebSocket, socket: Socket): void {
     this.#socket = { ws, socket };
-    if (this.#queued > 0) this.#schedule();
+    if (this.#queuedBytes > 0) this.#schedule();
   }
 
   /** @param topic if given, this frame supersedes any waiting frame with the same topic. */
   push(head: Uint8Array, body: Uint8Array, topic?: string): void {
     if (this.#isClosed) return;
     const bytes = head.length + body.length;
-    this.#queued += bytes;
-    if (this.#queued * 2 > this.#maxQueuedBytes) this.#full = true;
+    this.#queuedBytes += bytes;
+    if (this.#queuedBytes * 2 > this.#maxQueuedBytes) this.#isFull = true;
     if (bytes >= MIN_UNBATCHED_FRAME_BYTES) {
       this.#endBatch();
-      this.#ready.push({ head: singleHead(head, body.length, this.#dialled), body, bytes });
+      this.#readyMessages.push({ head: encodeSingleHead(head, body.length, this.#isDialler), body, bytes });
     } else {
       if (!this.#batch.hasCapacity(bytes)) this.#endBatch();
-      if (!this.#batch.hasCapacity(bytes)) this.#add(this.#batch.take());
-      this.#queued -= this.#batch.add(head, body, topic);
+      if (!this.#batch.hasCapacity(bytes)) this.#queueBatch(this.#batch.take());
+      this.#queuedBytes -= this.#batch.add(head, body, topic);
     }
     this.#schedule();
   }
@@ -86,7 +86,7 @@ export class LaneWriter {
   sendControl(message: Uint8Array): void {
     if (this.#isClosed) return;
     this.#endBatch();
-    this.#ready.push({ message, bytes: 0 });
+    this.#readyMessages.push({ message, bytes: 0 });
     if (this.#socket) this.#schedule();
   }
 
@@ -94,10 +94,10 @@ export class LaneWriter {
   flush(): void {
     if (!this.#socket || this.#isClosed) return;
     const { ws, socket } = this.#socket;
-    this.#add(this.#batch.take());
-    const ready = this.#ready;
+    this.#queueBatch(this.#batch.take());
+    const ready = this.#readyMessages;
     if (ready.length === 0 || ws.readyState !== ws.OPEN) return;
-    this.#ready = [];
+    this.#readyMessages = [];
     this.#writesInFlight += ready.length;
     socket.cork();
     for (const one of ready) {
@@ -117,15 +117,15 @@ export class LaneWriter {
   /** Discards everything that is waiting, and ignores later frames. */
   stop(): void {
     this.#isClosed = true;
-    this.#ready = [];
+    this.#readyMessages = [];
     this.#batch.take();
   }
 
   #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#scheduler.endOfTurn(() => {
-      this.#scheduled = false;
+      this.#isScheduled = false;
       if (this.#socket && this.#writesInFlight === 0) this.flush();
       else this.#batch.copyFrames();
     });
@@ -136,21 +136,22 @@ export class LaneWriter {
    * back.
    */
   #endBatch(): void {
-    this.#add(this.#writesInFlight === 0 ? this.#batch.take() : this.#batch.takeSettled());
+    this.#queueBatch(this.#writesInFlight === 0 ? this.#batch.take() : this.#batch.takeSettled());
   }
 
-  #add(batch: Batch | null): void {
-    if (batch !== null) this.#ready.push(batch);
+  #queueBatch(batch: Batch | null): void {
+    if (batch !== null) this.#readyMessages.push(batch);
   }
 
   #onWritten(bytes: number): void {
-    this.#queued -= bytes;
+    this.#queuedBytes -= bytes;
     this.#writesInFlight -= 1;
     if (this.#isClosed) return;
-    if (this.#writesInFlight === 0 && (this.#ready.length > 0 || !this.#batch.isEmpty)) this.#schedule();
-    const low = this.#full && this.#queued * 2 <= this.#maxQueuedBytes;
-    if (!low && this.#queued > 0) return;
-    this.#full = false;
-    this.#drained();
+    if (this.#writesInFlight === 0 && (this.#readyMessages.length > 0 || !this.#batch.isEmpty))
+      this.#schedule();
+    const low = this.#isFull && this.#queuedBytes * 2 <= this.#maxQueuedBytes;
+    if (!low && this.#queuedBytes > 0) return;
+    this.#isFull = false;
+    this.#onDrained();
   }
 }

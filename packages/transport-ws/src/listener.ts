@@ -8,20 +8,20 @@ import {
 } from 'node:tls';
 import { SmaltiError } from '@smalti/core';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { type HostPort, showAddress } from './address.ts';
+import { formatAddress, type HostPort } from './address.ts';
 import { type Admission, formatRemote, type OnRejected } from './admission.ts';
 import { createServer } from './node-http.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
-import { checkKeyPair, commonSettings, PATHS } from './ws-settings.ts';
+import { checkKeyPair, commonSettings, LANE_PATHS } from './ws-settings.ts';
 
 /** The maximum size of an HTTP request's headers, in bytes. */
-const MAX_HTTP_HEAD = 8 * 1024;
+const MAX_HTTP_HEAD_BYTES = 8 * 1024;
 /**
  * Error codes which mean that the listen address or host name is not assigned to this machine yet. DHCP, a VPN or a name server may
  * still assign it.
  */
-const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
-const ADVICE =
+const UNASSIGNED_ADDRESS_CODES: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
+const WRONG_PORT_ADVICE =
   'This is the peer port of a Smalti node. It accepts only WebSocket connections from other nodes.\n';
 
 /** The dependencies of a {@link Listener}. */
@@ -40,18 +40,18 @@ export class Listener {
   readonly #http: Server;
   readonly #net: NetServer;
   #tls: TlsServer | null = null;
-  readonly #upgrades: WebSocketServer;
+  readonly #wsServer: WebSocketServer;
   readonly #sockets = new Set<Socket>();
   #closed: Promise<void> | null = null;
 
   constructor(deps: ListenerDeps) {
     this.#deps = deps;
-    this.#upgrades = new WebSocketServer({
+    this.#wsServer = new WebSocketServer({
       noServer: true,
       clientTracking: false,
       ...commonSettings(deps.maxMessageBytes),
     });
-    this.#http = createServer({ maxHeaderSize: MAX_HTTP_HEAD, keepAlive: false });
+    this.#http = createServer({ maxHeaderSize: MAX_HTTP_HEAD_BYTES, keepAlive: false });
     this.#http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket as Socket, head));
     this.#http.on('request', (request, response) => {
       this.#reportRejected(
@@ -60,7 +60,7 @@ export class Listener {
       );
       response
         .writeHead(426, { Upgrade: 'websocket', Connection: 'close', 'Content-Type': 'text/plain' })
-        .end(ADVICE);
+        .end(WRONG_PORT_ADVICE);
     });
     this.#http.on('clientError', (error, socket) => {
       if ('remoteAddress' in socket)
@@ -79,7 +79,7 @@ export class Listener {
   async listen(at: HostPort): Promise<number> {
     await new Promise<void>((resolve, reject) => {
       // Once the server is listening, errors are failed accepts. They can be ignored, because the peer dials again.
-      this.#net.on('error', (error: NodeJS.ErrnoException) => reject(cannotListen(error, at)));
+      this.#net.on('error', (error: NodeJS.ErrnoException) => reject(listenError(error, at)));
       // Without `exclusive`, workers of node:cluster would share the port, and each would bootstrap its own group at the same address.
       this.#net.listen({ host: at.host, port: at.port, exclusive: true }, resolve);
     });
@@ -154,7 +154,8 @@ export class Listener {
   }
 
   #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
-    const lane = request.url === PATHS.control ? 'control' : request.url === PATHS.bulk ? 'bulk' : null;
+    const lane =
+      request.url === LANE_PATHS.control ? 'control' : request.url === LANE_PATHS.bulk ? 'bulk' : null;
     if (lane === null) {
       this.#reportRejected(
         socket,
@@ -163,7 +164,7 @@ export class Listener {
       socket.end('HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n');
       return;
     }
-    this.#upgrades.handleUpgrade(request, socket, head, (ws) => {
+    this.#wsServer.handleUpgrade(request, socket, head, (ws) => {
       this.#deps.admission.watch(socket, head.length);
       this.#deps.onConnection(lane, ws, socket);
     });
@@ -191,8 +192,8 @@ function shortUrl(url: string | undefined): string {
   return JSON.stringify((url ?? '').slice(0, 80));
 }
 
-function cannotListen(error: NodeJS.ErrnoException, at: HostPort): SmaltiError {
-  const address = showAddress(at);
+function listenError(error: NodeJS.ErrnoException, at: HostPort): SmaltiError {
+  const address = formatAddress(at);
   const details = { address };
   if (error.code === 'EADDRINUSE') {
     const advice = cluster.isWorker
@@ -211,7 +212,7 @@ function cannotListen(error: NodeJS.ErrnoException, at: HostPort): SmaltiError {
     {
       cause: error,
       details,
-      retryable: NOT_YET_ASSIGNED.has(error.code ?? ''),
+      retryable: UNASSIGNED_ADDRESS_CODES.has(error.code ?? ''),
     },
   );
 }

@@ -19,8 +19,8 @@ export const MessageKind = Object.freeze({
 });
 
 /** The first byte of an unfragmented binary WebSocket frame, and the mask bit of its second byte. */
-const WHOLE_BINARY = 0x82;
-const MASKED = 0x80;
+const FINAL_BINARY_FRAME = 0x82;
+const MASK_BIT = 0x80;
 const MASK_BYTES = 4;
 
 /** The length of the id in a bulk connection's ticket, in bytes. */
@@ -34,7 +34,7 @@ export interface Frame {
   readonly body: Uint8Array;
 }
 
-/** Copies one frame into a message. For large frames, see {@link singleHead}. */
+/** Copies one frame into a message. For large frames, see {@link encodeSingleHead}. */
 export function encodeSingle({ head, body }: Frame): Buffer {
   const message = Buffer.allocUnsafe(1 + head.length + body.length);
   message[0] = MessageKind.single;
@@ -50,13 +50,13 @@ export function encodeSingle({ head, body }: Frame): Buffer {
  * @param bodyBytes at least 126, because shorter lengths have a different encoding.
  * @param masked true on the dialling side, which must set the mask bit. The mask is all zeros, as everywhere in this transport.
  */
-export function singleHead(head: Uint8Array, bodyBytes: number, masked: boolean): Buffer {
+export function encodeSingleHead(head: Uint8Array, bodyBytes: number, masked: boolean): Buffer {
   const length = 1 + head.length + bodyBytes;
   const lengthBytes = length > 0xffff ? 8 : 2;
   const at = 2 + lengthBytes + (masked ? MASK_BYTES : 0);
   const bytes = Buffer.alloc(at + 1 + head.length);
-  bytes[0] = WHOLE_BINARY;
-  bytes[1] = (masked ? MASKED : 0) | (lengthBytes === 8 ? 127 : 126);
+  bytes[0] = FINAL_BINARY_FRAME;
+  bytes[1] = (masked ? MASK_BIT : 0) | (lengthBytes === 8 ? 127 : 126);
   // Six bytes are enough, because no message comes near 2^48 bytes.
   if (lengthBytes === 8) bytes.writeUIntBE(length, 4, 6);
   else bytes.writeUInt16BE(length, 2);
@@ -66,7 +66,7 @@ export function singleHead(head: Uint8Array, bodyBytes: number, masked: boolean)
 }
 
 /** Returns the maximum size of a batch of `frames` frames that total `bytes` bytes. */
-export function batchSize(frames: number, bytes: number): number {
+export function maxBatchBytes(frames: number, bytes: number): number {
   // A varint of a length below 2^28 takes at most 4 bytes.
   return 1 + bytes + frames * 4;
 }
@@ -88,7 +88,7 @@ export function writeFrame(message: Uint8Array, at: number, { head, body }: Fram
 
 /** Encodes several frames as one message. `bytes` is the sum of their lengths. */
 export function encodeBatch(frames: readonly Frame[], bytes: number): Buffer {
-  const message = Buffer.allocUnsafe(batchSize(frames.length, bytes));
+  const message = Buffer.allocUnsafe(maxBatchBytes(frames.length, bytes));
   let at = 0;
   message[at++] = MessageKind.batch;
   for (const frame of frames) at = writeFrame(message, at, frame);

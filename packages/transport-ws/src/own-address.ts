@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { type HostPort, isLoopback, isWildcard, parseAddress, showAddress } from './address.ts';
+import { formatAddress, type HostPort, isLoopback, isWildcard, parseAddress } from './address.ts';
 
 let lastHosts: readonly string[] = [];
 
@@ -15,7 +15,7 @@ function hostsOfThisMachine(): readonly string[] {
 }
 
 /** How a node learned its own address, from most to least reliable. */
-type Source =
+type AddressSource =
   /** The address was configured with `advertise`. */
   | 'advertised'
   /** The address comes from a member list, which may be out of date if the node has moved. */
@@ -33,19 +33,19 @@ type Source =
  * same machine can reach it.
  */
 export class OwnAddress {
-  readonly #hosts: () => readonly string[];
+  readonly #listLocalHosts: () => readonly string[];
   #address: HostPort | null = null;
-  #source: Source = 'guessed';
+  #source: AddressSource = 'guessed';
   #listenAddress: HostPort | null = null;
 
   /** @param hosts returns the IP addresses of this machine. */
   constructor(hosts: () => readonly string[] = hostsOfThisMachine) {
-    this.#hosts = hosts;
+    this.#listLocalHosts = hosts;
   }
 
   /** The node's address, or an empty string if it has none or none is known yet. */
   get address(): string {
-    return this.#address === null ? '' : showAddress(this.#address);
+    return this.#address === null ? '' : formatAddress(this.#address);
   }
 
   /** False if the node neither listens nor has a configured address, so that peers cannot dial it. */
@@ -100,22 +100,22 @@ export class OwnAddress {
     if (other === null || isWildcard(other.host)) return true;
     if (isLoopback(own.host) && !isLoopback(other.host)) return false;
     if (this.#source === 'advertised') return true;
-    if (!this.#isHere(own)) return false;
-    if (isLoopback(other.host)) return !isLoopback(own.host) || !this.#isHere(other);
-    return isIP(other.host) !== 0 && !this.#isHere(other);
+    if (!this.#listensOn(own)) return false;
+    if (isLoopback(other.host)) return !isLoopback(own.host) || !this.#listensOn(other);
+    return isIP(other.host) !== 0 && !this.#listensOn(other);
   }
 
-  #setAddress(place: HostPort, source: Source): void {
+  #setAddress(place: HostPort, source: AddressSource): void {
     this.#address = place;
     this.#source = source;
   }
 
   /** Returns true if the node listens on the given address. */
-  #isHere({ host, port }: HostPort): boolean {
+  #listensOn({ host, port }: HostPort): boolean {
     const listens = this.#listenAddress;
     if (listens === null || port !== listens.port) return false;
     if (!isWildcard(listens.host))
       return host === listens.host || (isLoopback(host) && isLoopback(listens.host));
-    return isLoopback(host) || this.#hosts().includes(host);
+    return isLoopback(host) || this.#listLocalHosts().includes(host);
   }
 }

@@ -1,11 +1,11 @@
 import type { Refusal } from '@smalti/core';
 
 /** A node has up to three ports, and only one of them accepts peers. */
-export const CHECK_PEER_PORT =
+export const PEER_PORT_ADVICE =
   'check that the address is the peer port (--listen) of a Smalti node, not its HTTP or Redis port';
-const CHECK_PORT_AND_TLS = `${CHECK_PEER_PORT}, and that both use TLS or neither does`;
+const PORT_TLS_ADVICE = `${PEER_PORT_ADVICE}, and that both use TLS or neither does`;
 
-const CODES: Readonly<Record<string, readonly [Refusal['code'], string]>> = {
+const REFUSALS_BY_CODE: Readonly<Record<string, readonly [Refusal['code'], string]>> = {
   ECONNREFUSED: ['LINK_LOST', 'connection refused: check the address, and that the node is running'],
   ENOTFOUND: ['LINK_LOST', 'host not found: check the address'],
   EAI_AGAIN: ['LINK_LOST', 'the host name lookup failed or timed out: check the name servers'],
@@ -25,7 +25,7 @@ const CODES: Readonly<Record<string, readonly [Refusal['code'], string]>> = {
 };
 
 /** Error codes that mean the peer was never reached. */
-const UNREACHED: ReadonlySet<string> = new Set([
+const UNREACHED_CODES: ReadonlySet<string> = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
   'EAI_AGAIN',
@@ -36,7 +36,7 @@ const UNREACHED: ReadonlySet<string> = new Set([
 
 /** Returns true if the peer was reached, and the opposite TLS setting might therefore succeed. */
 export function mayBeTlsMismatch(error: Error): boolean {
-  return !UNREACHED.has((error as NodeJS.ErrnoException).code ?? '') && !isRedisReply(error);
+  return !UNREACHED_CODES.has((error as NodeJS.ErrnoException).code ?? '') && !isRedisReply(error);
 }
 
 /** Node.js attaches the bytes that its HTTP parser has rejected. */
@@ -47,18 +47,18 @@ function isRedisReply(error: Error & { readonly rawPacket?: unknown }): boolean 
 /** Translates a socket error into the `code` and `detail` of a `Refusal`. */
 export function describeSocketError(error: Error, address: string): [code: Refusal['code'], detail: string] {
   const { code: name = '' } = error as NodeJS.ErrnoException;
-  const known = CODES[name];
+  const known = REFUSALS_BY_CODE[name];
   if (known) return [known[0], `${address}: ${known[1]}`];
   if (isRedisReply(error))
-    return ['BAD_HANDSHAKE', `${address} responded in the Redis protocol: ${CHECK_PEER_PORT}`];
+    return ['BAD_HANDSHAKE', `${address} responded in the Redis protocol: ${PEER_PORT_ADVICE}`];
   if (name.startsWith('WS_ERR_')) {
-    return ['BAD_MESSAGE', `${address}: invalid WebSocket data: ${error.message}: ${CHECK_PEER_PORT}`];
+    return ['BAD_MESSAGE', `${address}: invalid WebSocket data: ${error.message}: ${PEER_PORT_ADVICE}`];
   }
   // OpenSSL reports this for an answer that is not TLS at all, so no certificate is at fault.
   if (/wrong version number|packet length too long/.test(error.message))
     return [
       'BAD_HANDSHAKE',
-      `${address}: TLS failed, because the port does not speak it: ${CHECK_PORT_AND_TLS}`,
+      `${address}: TLS failed, because the port does not speak it: ${PORT_TLS_ADVICE}`,
     ];
   if (/^(ERR_TLS|ERR_SSL|CERT_|DEPTH_|SELF_|UNABLE_|EPROTO)/.test(name)) {
     const advice = 'check that both use TLS, and that each trusts the certificate of the other';
@@ -67,7 +67,7 @@ export function describeSocketError(error: Error, address: string): [code: Refus
   if (name.startsWith('HPE_') || /socket hang up|Sec-WebSocket|Upgrade/i.test(error.message)) {
     return [
       'BAD_HANDSHAKE',
-      `${address}: the WebSocket handshake failed (${error.message}): ${CHECK_PORT_AND_TLS}`,
+      `${address}: the WebSocket handshake failed (${error.message}): ${PORT_TLS_ADVICE}`,
     ];
   }
   return ['LINK_LOST', `${address}: ${error.message}`];

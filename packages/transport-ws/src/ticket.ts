@@ -2,9 +2,9 @@ import type { Hasher } from '@smalti/core';
 import { ByteReader, ByteWriter } from '@smalti/core';
 import { MessageKind, TICKET_ID_BYTES, TICKET_PROOF_BYTES } from './messages.ts';
 
-const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
-const NAME_LABEL = encode('smalti bulk lane: name of the ticket');
-const PROOF_LABEL = encode('smalti bulk lane: proof of the ticket');
+const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
+const NAME_LABEL = encodeUtf8('smalti bulk lane: name of the ticket');
+const PROOF_LABEL = encodeUtf8('smalti bulk lane: proof of the ticket');
 
 /** The first message of a bulk connection. It proves knowledge of a bond's secret. */
 export interface Ticket {

@@ -30,18 +30,18 @@ export interface LinkOwner {
   ended(link: WsLink): void;
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 
 /** A {@link Link} made of two WebSockets: one for control, and one for bulk that is opened on first use. */
 export class WsLink implements Link {
   readonly address: string;
   readonly dialled: boolean;
   readonly #owner: LinkOwner;
-  readonly #lanes: Readonly<Record<Lane, LaneWriter>>;
+  readonly #laneWriters: Readonly<Record<Lane, LaneWriter>>;
   readonly #sockets: WebSocket[] = [];
   #events: LinkEvents | null = null;
-  #control: Socket | null = null;
-  #binding: Uint8Array = NOTHING;
+  #controlSocket: Socket | null = null;
+  #channelBinding: Uint8Array = NO_BYTES;
   #bulkAsked = false;
   #phase: 'open' | 'closing' | 'closed' = 'open';
   #timer: Timer | null = null;
@@ -51,7 +51,7 @@ export class WsLink implements Link {
     this.dialled = dialled;
     this.#owner = owner;
     const { scheduler, limits } = owner;
-    this.#lanes = {
+    this.#laneWriters = {
       control: new LaneWriter(scheduler, limits.controlQueueBytes, limits.maxMessageBytes, dialled, () =>
         this.#events?.drained('control'),
       ),
@@ -71,30 +71,30 @@ export class WsLink implements Link {
   }
 
   get hasBulk(): boolean {
-    return this.#lanes.bulk.attached;
+    return this.#laneWriters.bulk.attached;
   }
 
   binding(): Uint8Array {
-    return this.#binding;
+    return this.#channelBinding;
   }
 
   /** The local address of the control connection, or an empty string if there is none. */
   get localHost(): string {
-    return this.#control?.localAddress ?? '';
+    return this.#controlSocket?.localAddress ?? '';
   }
 
   send(lane: Lane, head: Uint8Array, body: Uint8Array, topic?: string): void {
     if (this.#phase !== 'open') return;
-    this.#lanes[lane].push(head, body, topic);
+    this.#laneWriters[lane].push(head, body, topic);
     if (lane === 'bulk' && !this.hasBulk && !this.#bulkAsked) this.#askForBulk();
   }
 
   queued(lane: Lane): number {
-    return this.#lanes[lane].queued;
+    return this.#laneWriters[lane].queued;
   }
 
   received(): number {
-    return this.#control?.bytesRead ?? 0;
+    return this.#controlSocket?.bytesRead ?? 0;
   }
 
   proven(channel: number, secret: Uint8Array): void {
@@ -108,7 +108,7 @@ export class WsLink implements Link {
   close(code: Refusal['code'], detail: string): void {
     if (this.#phase !== 'open') return;
     this.#phase = 'closing';
-    const { control, bulk } = this.#lanes;
+    const { control, bulk } = this.#laneWriters;
     control.sendControl(encodeBye(code, detail));
     control.flush();
     bulk.flush();
@@ -121,14 +121,14 @@ export class WsLink implements Link {
   attach(lane: Lane, ws: WebSocket, socket: Socket): void {
     this.#sockets.push(ws);
     if (lane === 'control') {
-      this.#control = socket;
-      this.#binding = exportBinding(socket);
+      this.#controlSocket = socket;
+      this.#channelBinding = exportBinding(socket);
     }
     socket.prependListener('data', () => this.#events?.arriving?.(lane));
     ws.on('message', (data, isBinary) => this.#onMessage(lane, data, isBinary));
     ws.on('close', () => this.#onSocketClosed(lane));
     ws.on('error', (error) => this.lost(...describeSocketError(error, this.address)));
-    this.#lanes[lane].attach(ws, socket);
+    this.#laneWriters[lane].attach(ws, socket);
     if (this.#phase !== 'open') ws.terminate();
     else if (lane === 'control' && this.dialled) this.#events?.opened();
   }
@@ -138,7 +138,7 @@ export class WsLink implements Link {
     if (this.#phase === 'closed') return;
     this.#phase = 'closed';
     this.#timer?.cancel();
-    for (const lane of Object.values(this.#lanes)) lane.stop();
+    for (const lane of Object.values(this.#laneWriters)) lane.stop();
     for (const ws of this.#sockets.splice(0)) ws.terminate();
     this.#owner.ended(this);
     this.#events?.closed(code, detail);
@@ -147,7 +147,7 @@ export class WsLink implements Link {
   #askForBulk(): void {
     this.#bulkAsked = true;
     if (this.dialled) this.#owner.openBulk(this);
-    else this.#lanes.control.sendControl(Uint8Array.of(MessageKind.wantBulk));
+    else this.#laneWriters.control.sendControl(Uint8Array.of(MessageKind.wantBulk));
   }
 
   #onSocketClosed(lane: Lane): void {
@@ -189,7 +189,7 @@ export class WsLink implements Link {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       // Deliver an empty, invalid frame, so that the frame reader reports the error through its usual path.
-      events.frame(lane, NOTHING);
+      events.frame(lane, NO_BYTES);
     }
   }
 }

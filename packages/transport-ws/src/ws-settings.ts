@@ -6,7 +6,7 @@ import type { ClientOptions, ServerOptions } from 'ws';
 import type { WsCertificate } from './options.ts';
 
 /** The URL path of each lane. The number is the version of the link's framing. */
-export const PATHS = Object.freeze({ control: '/smalti/1/control', bulk: '/smalti/1/bulk' });
+export const LANE_PATHS = Object.freeze({ control: '/smalti/1/control', bulk: '/smalti/1/bulk' });
 
 /** The allowance for message overhead around a frame of the maximum size, in bytes. */
 const MESSAGE_OVERHEAD_BYTES = 64;
@@ -29,7 +29,7 @@ export function commonSettings(maxMessageBytes: number): ServerOptions & ClientO
  * Generates an all-zero mask for client frames. Masking protects proxies from browser scripts, and no browser is involved here. A zero
  * mask is accepted like any other, and neither side has to apply it.
  */
-export function noMask(mask: Buffer): void {
+export function writeZeroMask(mask: Buffer): void {
   mask.fill(0);
 }
 

@@ -12,7 +12,7 @@ import {
   type TransportGroup,
 } from '@smalti/core';
 import type { WebSocket } from 'ws';
-import { addressOption, isLoopback, isWildcard, parseAddress } from './address.ts';
+import { isLoopback, isWildcard, parseAddress, parseAddressOption } from './address.ts';
 import { Admission, formatRemote } from './admission.ts';
 import { BulkLanes } from './bulk-lanes.ts';
 import { Dialler } from './dialler.ts';
@@ -37,8 +37,8 @@ const LOCAL_HANDSHAKE_MS = 250;
  * The fraction of `handshakeMs` that a DNS lookup may take. The lookup thus times out before the dial does, and the error names the real
  * cause.
  */
-const LOOKUP_SHARE = 0.8;
-const CUT_OFF = 'this node was cut off from its peers by an injected fault';
+const DNS_TIME_SHARE = 0.8;
+const CUT_OFF_MESSAGE = 'this node was cut off from its peers by an injected fault';
 
 /** A {@link Transport} over WebSockets. */
 class WebSocketTransport implements WsTransport, LinkOwner {
@@ -54,13 +54,13 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   readonly maxMessageBytes: number;
   readonly #board: Switchboard;
   readonly #dialler: Dialler;
-  readonly #bulk: BulkLanes;
+  readonly #bulkLanes: BulkLanes;
   readonly #admission: Admission;
   readonly #listener: Listener;
   readonly #links = new Map<WsLink, { stop(): void; trusted(): void }>();
   readonly #ownAddress = new OwnAddress();
   #isCutOff = false;
-  #idle: (() => void) | null = null;
+  #onIdle: (() => void) | null = null;
   #closed: Promise<void> | null = null;
 
   constructor(options: WsTransportOptions) {
@@ -72,10 +72,10 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     const connect = (address: string, events: LinkEvents): Link => this.#connect(address, events);
     this.#board = new Switchboard({ clock, scheduler, random, hasher, logger, limits: this.limits, connect });
     const onRejected = this.#board.turnedAway.bind(this.#board);
-    const { lookup } = new HostResolver(clock, this.limits.handshakeMs * LOOKUP_SHARE);
+    const { lookup } = new HostResolver(clock, this.limits.handshakeMs * DNS_TIME_SHARE);
     this.#dialler = new Dialler({ tls, followTls, maxMessageBytes: this.maxMessageBytes, lookup });
     const dialler = this.#dialler;
-    this.#bulk = new BulkLanes(hasher, { dialler, clock, random, logger, limits: this.limits });
+    this.#bulkLanes = new BulkLanes(hasher, { dialler, clock, random, logger, limits: this.limits });
     this.#admission = new Admission(clock, this.limits, onRejected);
     this.#listener = new Listener({
       tls,
@@ -84,7 +84,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
       onRejected,
       onConnection: (lane, ws, socket) => {
         if (lane === 'control') this.#onConnection(ws, socket);
-        else this.#bulk.accept(ws, socket, this.#admission, onRejected);
+        else this.#bulkLanes.accept(ws, socket, this.#admission, onRejected);
       },
     });
   }
@@ -114,12 +114,12 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   async listen({ listen, advertise, namedAt }: WsTransportOptions): Promise<void> {
-    const advertised = advertise === undefined ? null : addressOption('advertise', advertise);
-    const named = namedAt === undefined ? null : addressOption('namedAt', namedAt);
+    const advertised = advertise === undefined ? null : parseAddressOption('advertise', advertise);
+    const named = namedAt === undefined ? null : parseAddressOption('namedAt', namedAt);
     if (advertised !== null && !isWildcard(advertised.host)) this.#ownAddress.advertise(advertised);
     if (named !== null && !isWildcard(named.host)) this.#ownAddress.name(named);
     if (listen === null) return;
-    const at = addressOption('listen', listen);
+    const at = parseAddressOption('listen', listen);
     const port = await this.#listener.listen(at);
     this.#ownAddress.listen({ host: at.host, port: advertised?.port ?? port });
   }
@@ -137,7 +137,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   cutOff(isCutOff: boolean): void {
     this.#isCutOff = isCutOff;
     if (!isCutOff) return;
-    for (const link of [...this.#links.keys()]) link.lost('LINK_LOST', CUT_OFF);
+    for (const link of [...this.#links.keys()]) link.lost('LINK_LOST', CUT_OFF_MESSAGE);
   }
 
   close(): Promise<void> {
@@ -146,29 +146,29 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   openBulk(link: WsLink): void {
-    this.#bulk.open(link);
+    this.#bulkLanes.open(link);
   }
 
   proven(link: WsLink, channel: number, secret: Uint8Array): void {
     this.#links.get(link)?.trusted();
     this.#ownAddress.connected(link.localHost, true);
-    this.#bulk.proven(link, channel, secret);
+    this.#bulkLanes.proven(link, channel, secret);
   }
 
   forgotten(link: WsLink, channel: number): void {
-    this.#bulk.forgotten(link, channel);
+    this.#bulkLanes.forgotten(link, channel);
   }
 
   ended(link: WsLink): void {
     this.#links.get(link)?.stop();
     this.#links.delete(link);
-    this.#bulk.ended(link);
-    if (this.#links.size === 0) this.#idle?.();
+    this.#bulkLanes.ended(link);
+    if (this.#links.size === 0) this.#onIdle?.();
   }
 
   async #close(): Promise<void> {
     const idle = new Promise<void>((resolve) => {
-      this.#idle = resolve;
+      this.#onIdle = resolve;
     });
     // Stop accepting first, or closing would also have to wait for new links.
     this.#listener.stop();
@@ -182,7 +182,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     link.listen(events);
     let unwatch = (): void => {};
     if (this.#isCutOff) {
-      const timer = this.clock.setTimer(0, () => link.lost('LINK_LOST', CUT_OFF));
+      const timer = this.clock.setTimer(0, () => link.lost('LINK_LOST', CUT_OFF_MESSAGE));
       this.#links.set(link, { stop: () => timer.cancel(), trusted: () => {} });
       return link;
     }

@@ -13,7 +13,7 @@ interface HostWebSocket {
 }
 
 /** The globals that browsers, Node.js, Bun and Deno share. */
-export interface Host {
+export interface HostGlobals {
   readonly WebSocket?: new (url: string) => HostWebSocket;
   readonly Date: { now(): number };
   readonly performance: { now(): number };
@@ -24,7 +24,7 @@ export interface Host {
 }
 
 /** The host is assumed to have slept if, between two readings, the wall clock has advanced this much more than the monotonic clock. */
-const MIN_SLEEP_MS = 50;
+const MIN_HOST_SLEEP_MS = 50;
 /** A long timer checks the clock at this interval, so that it fires soon after a sleep. */
 const TIMER_STEP_MS = 1_000;
 
@@ -34,18 +34,18 @@ const TIMER_STEP_MS = 1_000;
  * lease early.
  */
 export class SleepAwareClock implements Clock {
-  readonly #host: Pick<Host, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>;
+  readonly #host: Pick<HostGlobals, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>;
   #sleptMs = 0;
   #wallLeadMs = Number.POSITIVE_INFINITY;
 
-  constructor(host: Pick<Host, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>) {
+  constructor(host: Pick<HostGlobals, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>) {
     this.#host = host;
   }
 
   now(): number {
     const monotonic = this.#host.performance.now();
     const lead = this.wallNow() - monotonic;
-    if (lead - this.#wallLeadMs > MIN_SLEEP_MS) this.#sleptMs += lead - this.#wallLeadMs;
+    if (lead - this.#wallLeadMs > MIN_HOST_SLEEP_MS) this.#sleptMs += lead - this.#wallLeadMs;
     this.#wallLeadMs = lead;
     return monotonic + /* mark: slept-time */ this.#sleptMs;
   }
@@ -72,7 +72,7 @@ export async function hostPlatform(
   logger: Partial<Logger> | undefined,
   ca: readonly (string | Uint8Array)[] | undefined,
 ): Promise<ClientPlatform> {
-  const host = globalThis as unknown as Host;
+  const host = globalThis as unknown as HostGlobals;
   const dial = await nodeDialer(ca);
   if (dial === null && ca !== undefined) {
     const text =
@@ -102,7 +102,7 @@ export async function hostPlatform(
   };
 }
 
-function globalDialer({ WebSocket }: Host): Dial {
+function globalDialer({ WebSocket }: HostGlobals): Dial {
   if (WebSocket === undefined) throw new SmaltiError('BAD_OPTION', 'connectSmalti needs a global WebSocket');
   return (url, events) => {
     const socket = new WebSocket(url);

@@ -7,7 +7,7 @@ const CLOSE_TIMEOUT_MS = 1_000;
 const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.1');
 
 /** The advice for a failed connection, by the pattern of the error's code. The first match applies. */
-const ADVICE: readonly (readonly [RegExp, string])[] = [
+const ADVICE_BY_CODE: readonly (readonly [RegExp, string])[] = [
   [
     /^ECONNREFUSED$/,
     'nothing listens on this port; check that the node runs, and that this is its HTTP port',
@@ -33,13 +33,13 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
  */
 export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefined): Promise<Dial | null> {
   if (process.versions.bun !== undefined || process.versions.deno !== undefined) return null;
-  if (ca === undefined && isGlobalCustomized()) return null;
+  if (ca === undefined && isWebSocketCustomized()) return null;
   const { WebSocket } = await import('ws');
   const options = { perMessageDeflate: false, maxPayload: 0, ca: ca?.map((each) => Buffer.from(each)) };
   return (url, events) => {
     const socket = new WebSocket(url, options);
     socket.on('unexpected-response', (_, { statusCode = 0, statusMessage, headers }) => {
-      const why = headers['smalti-cause'] ?? adviceFor(statusCode);
+      const why = headers['smalti-cause'] ?? adviceForHttpStatus(statusCode);
       events.closed(new Error(`the server answered ${statusCode} ${statusMessage}: ${why}`));
       socket.terminate();
     });
@@ -77,7 +77,7 @@ function reportPartialFrames(socket: WebSocket, raw: Socket, events: SocketEvent
 }
 
 /** Returns true if the program has replaced the global `WebSocket`, or has given it a proxy or TLS options through undici's dispatcher. */
-function isGlobalCustomized(): boolean {
+function isWebSocketCustomized(): boolean {
   const { WebSocket } = globalThis;
   if (WebSocket === undefined) return false;
   if (Object.getPrototypeOf(WebSocket) !== EventTarget) return true;
@@ -89,13 +89,13 @@ function isGlobalCustomized(): boolean {
 
 function withAdvice(cause: Error & { readonly code?: string }): Error {
   const { code = '', message } = cause;
-  const advice = ADVICE.find(([pattern]) => pattern.test(code))?.[1];
+  const advice = ADVICE_BY_CODE.find(([pattern]) => pattern.test(code))?.[1];
   // The error for a host with several addresses has no message.
   const detail = message.trim() || code;
   return new Error(advice === undefined ? detail : `${detail}: ${advice}`, { cause });
 }
 
-function adviceFor(status: number): string {
+function adviceForHttpStatus(status: number): string {
   if (status === 503) return 'the node is starting, stopping or full, or a proxy has no node to forward to';
   if (status >= 500) return 'a proxy could not reach a node';
   if (status >= 300 && status < 400) return 'a client follows no redirect; use the final address';

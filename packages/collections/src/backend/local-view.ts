@@ -52,7 +52,7 @@ export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'condit
 }
 
 /** For each query, the parts of a queue's state whose changes can affect the result, and must therefore wake the query's observers. */
-const OBSERVED_PARTS: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
+const QUEUE_PARTS_BY_QUERY: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
   // The queue's indexes and rate limit log are not listed, because they change only together with the jobs or the settings.
   jobs: ['jobs', 'suspects', /* mark: wakes-workers */ 'settings'],
   getjobs: [/* mark: wakes-producers */ 'outcomes', 'progress', 'dead'],
@@ -65,7 +65,7 @@ export function observedKeys(query: KvQuery): readonly string[] {
   if (query.op === 'lockturn') return [leaseKey(query.name), waitersKey(query.name)];
   if (query.op === 'schedule') return [queueKey('schedule', query.name), CALENDAR_KEY];
   if (!('name' in query)) return [];
-  const keys = (OBSERVED_PARTS[query.op] ?? []).map((part) => queueKey(part, query.name));
+  const keys = (QUEUE_PARTS_BY_QUERY[query.op] ?? []).map((part) => queueKey(part, query.name));
   // A job that was put for a date is due earlier when the lead of group time shrinks.
   return query.op === 'jobs' ? [...keys, CALENDAR_KEY] : keys;
 }

@@ -26,7 +26,7 @@ const checkTimeout: Rule = (where, option, value) => {
  * The type check for each option name. An option has the same type wherever it occurs in the typed API. The code that uses an option
  * checks its range.
  */
-const RULES: Readonly<Record<string, Rule>> = {
+const RULES_BY_OPTION: Readonly<Record<string, Rule>> = {
   signal: checkSignal,
   timeoutMs: checkTimeout,
   ttlMs: toNumber,
@@ -46,7 +46,7 @@ const RULES: Readonly<Record<string, Rule>> = {
 };
 
 /** The names that BullMQ, Bull and common rate limiters use, where the nearest spelling would suggest nothing, or the wrong option. */
-const FOREIGN_NAMES: Readonly<Record<string, string>> = {
+const OTHER_LIBRARY_NAMES: Readonly<Record<string, string>> = {
   timeout: 'timeLimitMs',
   jobId: 'dedupKey',
   deduplication: 'dedupKey',
@@ -87,7 +87,7 @@ export function readOptions<Options extends object>(
     if (!(option in values)) continue;
     const value = values[option];
     if (value === null) continue;
-    read[option] = value === undefined ? value : (RULES[option]?.(where, option, value) ?? value);
+    read[option] = value === undefined ? value : (RULES_BY_OPTION[option]?.(where, option, value) ?? value);
   }
   return read as Options;
 }
@@ -97,7 +97,7 @@ function checkNames(where: string, given: object, known: Readonly<Record<string,
     checkOptions(where, given, known);
   } catch (error) {
     const option = String((error as SmaltiError).details?.option);
-    const ours = FOREIGN_NAMES[option];
+    const ours = OTHER_LIBRARY_NAMES[option];
     if (ours === undefined || !Object.hasOwn(known, ours)) throw error;
     const text = `${where}: unknown option ${option}; did you mean ${ours}?`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });

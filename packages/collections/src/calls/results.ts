@@ -69,7 +69,7 @@ const FINAL_CODES: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** Returns true if repeating the call would fail in the same way. */
-export function isFinal(error: unknown): boolean {
+export function isFinalError(error: unknown): boolean {
   return !(error instanceof SmaltiError) || FINAL_CODES.has(error.code);
 }
 

@@ -42,7 +42,7 @@ import { ReplicatedSet } from '../structures/replicated-set.ts';
 import { ReplicatedVec } from '../structures/replicated-vec.ts';
 import { Topic } from '../topics/topic.ts';
 import type { TransactionWork } from '../transaction/attempt.ts';
-import { addSource } from '../transaction/sources.ts';
+import { newHandle } from '../transaction/sources.ts';
 import { type Transacted, type TransactionOptions, transact } from '../transaction/transact.ts';
 import { Shutdown } from '../waiting/shutdown.ts';
 import { runSchedule, schedule, schedules, unschedule } from './declared-schedules.ts';
@@ -55,7 +55,7 @@ export interface CloseOptions {
 }
 
 const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true };
-const CLOSE_MS = 5_000;
+const CLOSE_TIMEOUT_MS = 5_000;
 
 /**
  * The typed API of a group. Each method returns a cheap handle to the collection of that name. The data is stored in the
@@ -245,10 +245,12 @@ export class Collections {
 
   /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
   queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
-    return new StoredKey(this.#client, 'list of', 'queues').iterate(options, (read) => this.#queues(read));
+    return new StoredKey(this.#client, 'list of', 'queues').iterate(options, (read) =>
+      this.#listQueues(read),
+    );
   }
 
-  async *#queues(options: ReadOptions): AsyncGenerator<QueueStats[]> {
+  async *#listQueues(options: ReadOptions): AsyncGenerator<QueueStats[]> {
     for await (const view of queueViews(this.#client, false, options))
       yield [toQueueStats(this.#client, view)];
   }
@@ -308,11 +310,11 @@ export class Collections {
   /** Yields the declared schedules with their recent runs, in the order of their names. */
   schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
     return new StoredKey(this.#client, 'list of', 'schedules').iterate(options, (read) =>
-      this.#schedules(read),
+      this.#listSchedules(read),
     );
   }
 
-  async *#schedules(options: ReadOptions): AsyncGenerator<ScheduleInfo[]> {
+  async *#listSchedules(options: ReadOptions): AsyncGenerator<ScheduleInfo[]> {
     for await (const info of schedules(this.#client, options)) yield [info];
   }
 
@@ -451,7 +453,7 @@ export class Collections {
    */
   async close(options: CloseOptions = {}): Promise<void> {
     checkOptions('close', options, CLOSE_OPTIONS);
-    const { timeoutMs = CLOSE_MS } =
+    const { timeoutMs = CLOSE_TIMEOUT_MS } =
       options.timeoutMs === Number.POSITIVE_INFINITY ? options : readOptions('close', options, CLOSE_OPTIONS);
     await this.#shutdown.close(timeoutMs);
   }
@@ -465,7 +467,7 @@ export class Collections {
   ): C {
     const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
     const read = readOptions(where, options === undefined ? ({} as Options) : options, known);
-    return addSource(this.#client, where, (client) => make(client, read));
+    return newHandle(this.#client, where, (client) => make(client, read));
   }
 }
 

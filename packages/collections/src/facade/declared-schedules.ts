@@ -17,7 +17,7 @@ import type { ProcessWorkers, Work } from '../jobs/worker/worker.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 
 const json = jsonCodec<{ readonly scheduledAt: number | string }>();
-const codec: Codec<ScheduledRun> = {
+const scheduledRunCodec: Codec<ScheduledRun> = {
   encode: ({ scheduledAt }) => json.encode({ scheduledAt: scheduledAt.getTime() }),
   decode: (bytes) => ({ scheduledAt: new Date(json.decode(bytes).scheduledAt) }),
 };
@@ -41,7 +41,12 @@ export function schedule(
   // Most programs never read `stored`. They get the error from the call's own promise.
   stored.catch(() => {});
   const workerOf: ScheduleCall['workerOf'] = (options) => {
-    const queue = new WorkQueue(client, SCHEDULE_QUEUE_PREFIX + given.name, { ...options, codec }, workers);
+    const queue = new WorkQueue(
+      client,
+      SCHEDULE_QUEUE_PREFIX + given.name,
+      { ...options, codec: scheduledRunCodec },
+      workers,
+    );
     return (work) => queue.work(handler, work);
   };
   const running = withCron((cron) =>

@@ -1,6 +1,6 @@
-import { type Subject, warnOnce } from '../calls/warnings.ts';
+import { type WarningSubject, warnOnce } from '../calls/warnings.ts';
 
-const PLAIN: ReadonlySet<string> = new Set(['Object', 'Array', 'String', 'Number', 'Boolean']);
+const JSON_SAFE_TYPES: ReadonlySet<string> = new Set(['Object', 'Array', 'String', 'Number', 'Boolean']);
 
 const ADVICE = {
   'a value': 'convert it, or open the collection with { codec: cborCodec() }',
@@ -15,13 +15,13 @@ const ADVICE = {
  * @param expectsDates true if the program has reason to expect a `Date` back, rather than its text.
  */
 export function warnOfJsonLoss(
-  at: Subject,
+  at: WarningSubject,
   what: keyof typeof ADVICE,
   value: unknown,
   expectsDates = false,
 ): void {
   warnOnce(at, what, () => {
-    const lost = firstLoss(value, expectsDates);
+    const lost = describeFirstLoss(value, expectsDates);
     return lost === null ? null : `${what} contains ${lost}, which JSON does not keep; ${ADVICE[what]}`;
   });
 }
@@ -30,7 +30,7 @@ export function warnOfJsonLoss(
  * Describes the first part of the value that JSON cannot represent, or returns null. The value has no cycle, because `JSON.stringify`
  * has already accepted it.
  */
-function firstLoss(value: unknown, expectsDates: boolean): string | null {
+function describeFirstLoss(value: unknown, expectsDates: boolean): string | null {
   if (typeof value === 'number') return Number.isFinite(value) ? null : String(value);
   if (typeof value !== 'object' || value === null) return null;
   // Unlike `instanceof`, the `toString` tag also identifies objects from other realms.
@@ -38,9 +38,9 @@ function firstLoss(value: unknown, expectsDates: boolean): string | null {
   // A `Buffer` has `toJSON`, but is read back as an object that holds an array of numbers.
   const isLostAnyway = tag === 'Uint8Array' || (tag === 'Date' && expectsDates);
   if (!isLostAnyway && typeof (value as { readonly toJSON?: unknown }).toJSON === 'function') return null;
-  if (!PLAIN.has(tag)) return `an object of type ${tag}`;
+  if (!JSON_SAFE_TYPES.has(tag)) return `an object of type ${tag}`;
   for (const each of Array.isArray(value) ? value : Object.values(value)) {
-    const lost = firstLoss(each, expectsDates);
+    const lost = describeFirstLoss(each, expectsDates);
     if (lost !== null) return lost;
   }
   return null;

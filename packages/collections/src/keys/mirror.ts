@@ -52,7 +52,7 @@ export function createMirror(
         if (type === 'string') snapshot = text === null ? undefined : decode(text);
         else if (type === 'list') snapshot = deepFreeze(texts.map(decode));
         else
-          snapshot = readOnly(
+          snapshot = makeReadOnly(
             type === 'set' ? new Set(texts.map((each) => decode(each))) : decodeMap(texts, decode),
           );
         builtContent = content;
@@ -88,7 +88,7 @@ function decodeMap(flat: readonly string[], decode: Decoder['fromStored']): Map<
 }
 
 /** Hides the methods that would change a map or a set, on which `Object.freeze` has no effect. Freezing keeps Vue from wrapping it. */
-function readOnly(collection: object): object {
+function makeReadOnly(collection: object): object {
   for (const name of ['set', 'add', 'delete', 'clear']) Object.defineProperty(collection, name, {});
   return Object.freeze(collection);
 }

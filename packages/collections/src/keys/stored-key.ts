@@ -27,7 +27,7 @@ import {
 import { readOptions, toList, toNumber, wholeNumber } from '../calls/option-checks.ts';
 import { type Changed, type Condition, integerOf, type Placed, throwIfError } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
-import { type Pages, readIterator } from '../waiting/iterators.ts';
+import { createReadIterator, type Pages } from '../waiting/iterators.ts';
 import { createMirror, type Decoder } from './mirror.ts';
 
 const MIRROR_OPTIONS: OptionNames<MirrorOptions> = { ...CALL_OPTIONS, maxBytes: true };
@@ -38,18 +38,18 @@ export class StoredKey {
   readonly key: string;
   /** Names the collection in messages: `map users`. */
   readonly where: string;
-  readonly #member: string;
+  readonly #memberLabel: string;
 
   constructor(client: Backend, what: string, name: Name) {
     this.client = client;
     this.key = toStored(name, `the name of a ${what}`);
     this.where = `${what} ${toText(this.key)}`;
-    this.#member = `a key of ${this.where}`;
+    this.#memberLabel = `a key of ${this.where}`;
   }
 
   /** Encodes a key within the collection, such as the key of a map entry. @throws SmaltiError `BAD_OPTION` */
   member(key: Name): string {
-    return toStored(key, this.#member);
+    return toStored(key, this.#memberLabel);
   }
 
   /** Encodes one key or several. @throws SmaltiError `BAD_OPTION` */
@@ -129,7 +129,7 @@ export class StoredKey {
 
   /** Returns an iterator over the values of the pages that `generate` yields. */
   iterate<T>(options: ReadOptions, generate: (options: ReadOptions) => Pages<T>): AsyncIterableIterator<T> {
-    return readIterator(this.client, () => this.options(options, READ_OPTIONS), generate);
+    return createReadIterator(this.client, () => this.options(options, READ_OPTIONS), generate);
   }
 
   /**

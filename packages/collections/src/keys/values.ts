@@ -40,18 +40,18 @@ export interface ValueOptions<V> {
 export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
 /** All collections use this one instance, because watchers share decoded values only if they use the same codec object. */
-const json = jsonCodec<unknown>();
+const defaultCodec = jsonCodec<unknown>();
 
 /** Validates, encodes and decodes the values of one collection. */
-export class Values<V> {
-  readonly #storage: Pick<StoredKey, 'client' | 'where'>;
+export class ValueCodec<V> {
+  readonly #storedKey: Pick<StoredKey, 'client' | 'where'>;
   readonly #where: string;
   readonly codec: Codec<V>;
   readonly #schema: Schema<V> | null;
 
   constructor(
     at: Pick<StoredKey, 'client' | 'where'>,
-    { codec = json as Codec<V>, schema }: ValueOptions<V> = {},
+    { codec = defaultCodec as Codec<V>, schema }: ValueOptions<V> = {},
   ) {
     const { where } = at;
     if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
@@ -62,7 +62,7 @@ export class Values<V> {
       throw invalidValue(
         `${where}: schema is not a Standard Schema, such as one from Zod, Valibot or ArkType`,
       );
-    this.#storage = at;
+    this.#storedKey = at;
     this.#where = where;
     this.codec = codec;
     this.#schema = schema ?? null;
@@ -159,7 +159,7 @@ export class Values<V> {
 
   #encodeForWrite(value: V): string {
     const stored = this.encoded(value);
-    if (this.codec === json) warnOfJsonLoss(this.#storage, 'a value', value);
+    if (this.codec === defaultCodec) warnOfJsonLoss(this.#storedKey, 'a value', value);
     return stored;
   }
 
@@ -167,10 +167,11 @@ export class Values<V> {
   encoded(value: V): string {
     try {
       // These two codecs write UTF-8, which `toStored` can produce without an intermediate byte array.
-      const text = this.codec === json ? JSON.stringify(value) : this.codec === textCodec ? value : null;
+      const text =
+        this.codec === defaultCodec ? JSON.stringify(value) : this.codec === textCodec ? value : null;
       if (typeof text === 'string') return toStored(text, 'its text');
       const bytes = this.codec.encode(value);
-      if (bytes.length === 0 && (this.codec === json || isNothing(value))) {
+      if (bytes.length === 0 && (this.codec === defaultCodec || hasNoJsonForm(value))) {
         const advice = value === undefined ? 'pass a value, such as null' : 'JSON omits it';
         throw new TypeError(`${describeValue(value)} cannot be stored: ${advice}`);
       }
@@ -194,7 +195,7 @@ export class Values<V> {
     } catch (cause) {
       const key = typeof name === 'function' ? name() : name;
       const advice =
-        this.codec === json
+        this.codec === defaultCodec
           ? "; if another program wrote it, use that program's codec, such as { codec: textCodec } for plain strings"
           : '';
       const value = key === undefined ? 'a value' : `the value at ${JSON.stringify(key)}`;
@@ -219,7 +220,7 @@ function messageOf(cause: unknown): string {
 }
 
 /** JSON cannot represent functions, symbols and `undefined`, so `jsonCodec` encodes them as empty bytes. */
-function isNothing(value: unknown): boolean {
+function hasNoJsonForm(value: unknown): boolean {
   return value === undefined || typeof value === 'function' || typeof value === 'symbol';
 }
 

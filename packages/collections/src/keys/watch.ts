@@ -32,8 +32,8 @@ export interface WatchOptions extends Pick<CallOptions, 'signal'> {
 const WATCH_OPTIONS: OptionNames<WatchOptions> = { signal: true, from: true, onError: true };
 
 /** Members of release 0.3.0 reject a position that names its cluster. None is left once this machine version is active. */
-const NAMED_POSITIONS_SINCE = 5;
-const POSITION = /^(\d{1,15})(?::(\d{1,15}|end)(?:@([0-9a-f]{32}))?)?$/;
+const CLUSTER_IN_POSITION_VERSION = 5;
+const POSITION_PATTERN = /^(\d{1,15})(?::(\d{1,15}|end)(?:@([0-9a-f]{32}))?)?$/;
 
 /** Where a change is in the log. */
 export interface Positioned {
@@ -130,7 +130,7 @@ async function* generateEvents<State, Event extends object>(
 /** @throws SmaltiError `BAD_OPTION` */
 function parseStart(stored: StoredKey, from: number | string): FeedStart {
   if (typeof from !== 'string') return { index: stored.whole('from', from, 0) };
-  const [, index, ordinal, cluster] = POSITION.exec(from) ?? [];
+  const [, index, ordinal, cluster] = POSITION_PATTERN.exec(from) ?? [];
   if (index === undefined) throw badOption(stored.where, 'from', from, 'the `position` or `at` of a change');
   if (ordinal === undefined) return { index: Number(index) };
   return {
@@ -142,7 +142,7 @@ function parseStart(stored: StoredKey, from: number | string): FeedStart {
 
 /** A position names its cluster, because a restored or recovered cluster uses the same log indexes for other entries. */
 function formatPosition(client: Backend, at: number, ordinal: number | 'end'): Positioned {
-  const cluster = (client.machineVersion?.() ?? 0) >= NAMED_POSITIONS_SINCE ? client.cluster?.() : null;
+  const cluster = (client.machineVersion?.() ?? 0) >= CLUSTER_IN_POSITION_VERSION ? client.cluster?.() : null;
   return { at, position: cluster == null ? `${at}:${ordinal}` : `${at}:${ordinal}@${cluster}` };
 }
 
@@ -189,7 +189,7 @@ function decodeEvent<State, Event extends object>(
   const known = cachedEvent(change, watched);
   if (known !== undefined) return known as Event;
   const where = formatPosition(client, change.index, change.ordinal);
-  const [event] = decoder(where, onError)(() => watched.event(change, where));
+  const [event] = createDecoder(where, onError)(() => watched.event(change, where));
   if (event !== undefined) cacheEvent(change, watched, new WeakRef(event));
   return event;
 }
@@ -214,7 +214,7 @@ async function readStateEvent<State, Event>(
     onError?.(error);
   };
   const read = watched
-    .state(checkedPages(pages(), name), decoder(where, onError && skip))
+    .state(checkedPages(pages(), name), createDecoder(where, onError && skip))
     .then((state): Cleared | Lagged<State> => {
       return state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state };
     });
@@ -239,7 +239,7 @@ async function* checkedPages(pages: AsyncIterable<KvResult>, where: string): Asy
   for await (const page of pages) if (!isWrongType(page)) yield throwIfError(page, where);
 }
 
-function decoder({ position }: Positioned, onError: WatchOptions['onError']): Decode {
+function createDecoder({ position }: Positioned, onError: WatchOptions['onError']): Decode {
   return (read) => {
     try {
       return [read()];

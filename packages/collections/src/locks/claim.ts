@@ -3,7 +3,7 @@ import { execute } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { throwIfError } from '../calls/results.ts';
-import type { Terms } from './lock-options.ts';
+import type { LockTerms } from './lock-options.ts';
 
 /** A granted lock. */
 export interface Permit {
@@ -23,13 +23,13 @@ export interface Refusal {
 const ASK_AGAIN: Refusal = { retryMs: 0, time: null };
 
 /** The caller's position among the waiters of all processes: see the `lock` operation. */
-export interface Rank {
+export interface WaiterRank {
   readonly process: string | null;
   readonly since: number | null;
   readonly next: number | null;
 }
 
-export const NOT_WAITING: Rank = { process: null, since: null, next: null };
+export const NOT_WAITING: WaiterRank = { process: null, since: null, next: null };
 
 /**
  * The fraction of a lease's TTL that its holder relies on. The rest is a safety margin: group time follows the wall clocks of a
@@ -51,11 +51,11 @@ export function randomId(client: Backend): string {
 /** Sends the commands of one holder, or would-be holder, of a lock. */
 export class Claim {
   readonly client: Backend;
-  readonly terms: Terms;
+  readonly terms: LockTerms;
   readonly holder: string;
   #mayHold = false;
 
-  constructor(client: Backend, terms: Terms) {
+  constructor(client: Backend, terms: LockTerms) {
     this.client = client;
     this.terms = terms;
     this.holder = randomId(client);
@@ -67,7 +67,7 @@ export class Claim {
   }
 
   /** Asks for a permit. A holder that asks again keeps its permit and its token. */
-  async ask(rank: Rank, call: CallOptions): Promise<Permit | Refusal> {
+  async ask(rank: WaiterRank, call: CallOptions): Promise<Permit | Refusal> {
     const { name, ttlMs: ttl, permits, note } = this.terms;
     const { result, until } = await this.#send(
       { op: 'lock', name, holder: this.holder, ttl, permits, note, ...rank },

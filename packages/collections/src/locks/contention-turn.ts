@@ -65,8 +65,8 @@ export class ContentionTurn {
   readonly #excludesQueueTime: boolean;
   /** When the caller began to queue; null while it is not queuing. */
   #queuedAt: number | null = null;
-  #eviction: Timer | null = null;
-  #conflicts = 0;
+  #evictionTimer: Timer | null = null;
+  #conflictCount = 0;
   #ignoresLock = false;
 
   /** @param maxTurnMs the next caller in the wait queue goes ahead after this time, so that one slow function cannot block the queue. */
@@ -93,8 +93,8 @@ export class ContentionTurn {
     await place.untilFirst(this.deadline);
     this.#startedAt = this.#timeoutStart;
     this.#queuedAt = null;
-    this.#conflicts = 0;
-    this.#eviction = this.#client.clock.setTimer(this.#maxTurnMs, () => this.#leave());
+    this.#conflictCount = 0;
+    this.#evictionTimer = this.#client.clock.setTimer(this.#maxTurnMs, () => this.#leaveQueue());
   }
 
   /** Returns a condition whose key other callers have queued for, if this caller must let them go first. */
@@ -110,20 +110,21 @@ export class ContentionTurn {
   /** Waits behind the callers that have queued for the key. */
   async yieldTo(condition: Condition): Promise<void> {
     if (this.#place === null) await this.queueFor(condition);
-    if (!this.#hasLock && (await this.#isLocked(lockNameOf(condition)))) await this.#lock(condition);
+    if (!this.#hasLock && (await this.#isLocked(lockNameOf(condition)))) await this.#acquireLock(condition);
   }
 
   /** Waits until it is time to try again, after the condition has failed. */
   async afterConflict(condition: Condition): Promise<void> {
     if (this.#place === null) await this.queueFor(condition);
-    else if (/* mark: conflict-count */ ++this.#conflicts >= MAX_CONFLICTS) await this.#lock(condition);
+    else if (/* mark: conflict-count */ ++this.#conflictCount >= MAX_CONFLICTS)
+      await this.#acquireLock(condition);
   }
 
   /** Must be called when the write has finished, whether or not it has committed. */
   end(hasCommitted: boolean): void {
     if (hasCommitted && this.#place !== null)
       this.#place.queue.shared.committedAt = continuous(this.#client.clock).now();
-    this.#leave();
+    this.#leaveQueue();
   }
 
   get #timeoutStart(): number {
@@ -135,7 +136,7 @@ export class ContentionTurn {
     return this.#client.clock.now() < (this.#place?.queue.shared.lock?.until ?? Number.NEGATIVE_INFINITY);
   }
 
-  #ignores(name: string): boolean {
+  #isLockIgnored(name: string): boolean {
     const { ignoredUntil } = this.#contention;
     for (const [each, until] of ignoredUntil)
       if (until <= this.#client.clock.now()) ignoredUntil.delete(each);
@@ -143,15 +144,15 @@ export class ContentionTurn {
   }
 
   async #isLocked(name: string): Promise<boolean> {
-    if (this.#ignores(name)) return false;
+    if (this.#isLockIgnored(name)) return false;
     const query = { op: 'lockturn', name, permits: 1, process: null, since: null } as const;
     return textIn((await viewOf(this.#client).look(query)).result) !== 'mine';
   }
 
-  async #lock(condition: Condition): Promise<void> {
+  async #acquireLock(condition: Condition): Promise<void> {
     const place = this.#place;
     const name = lockNameOf(condition);
-    if (place === null || this.#ignores(name)) return;
+    if (place === null || this.#isLockIgnored(name)) return;
     if (this.#hasLock && place.queue.shared.lock?.claim.terms.name === name) return;
     // A wait queue holds at most one lock, so wait queues cannot deadlock.
     unlock(place.queue.shared);
@@ -177,20 +178,20 @@ export class ContentionTurn {
         this.#contention.ignoredUntil.set(name, clock.now() + IGNORE_LOCK_MS);
       return null;
     });
-    this.#conflicts = 0;
+    this.#conflictCount = 0;
     if (granted === null) return;
     const { until } = granted;
     if (place !== this.#place) void claim.release();
     else place.queue.shared.lock = { claim, sliceEnd: clock.now() + LOCK_SLICE_MS, until };
   }
 
-  #leave(): void {
+  #leaveQueue(): void {
     const place = this.#place;
     if (place === null) return;
     const { shared, size } = place.queue;
     const isSliceOver = place.isFirst() && this.#client.clock.now() >= (shared.lock?.sliceEnd ?? 0);
     if (size === 1 || isSliceOver) unlock(shared);
-    this.#eviction?.cancel();
+    this.#evictionTimer?.cancel();
     this.#place = null;
     place.leave();
   }

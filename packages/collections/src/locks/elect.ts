@@ -1,9 +1,9 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { withSignal } from '@smalti/core/internal';
-import { isFinal } from '../calls/results.ts';
+import { isFinalError } from '../calls/results.ts';
 import { abortEvent, continuous, waitForAny } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';
-import type { LockOptions, Terms } from './lock-options.ts';
+import type { LockOptions, LockTerms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
 /** The options of an election. */
@@ -18,12 +18,12 @@ export const ELECT_OPTIONS: OptionNames<ElectOptions> = { ttlMs: true, note: tru
 export type Lead = (held: Held) => void | Promise<void>;
 
 /** The pause after a period of leadership or a failed campaign, so that neither becomes a busy loop. */
-const PAUSE_MS = 100;
+const CAMPAIGN_PAUSE_MS = 100;
 
 /** Campaigns for the lock and runs `lead` under it, again and again, until the signal aborts or this process closes. */
 export function elect(
   locks: ProcessLocks,
-  terms: Terms,
+  terms: LockTerms,
   lead: Lead,
   caller: AbortSignal | undefined,
 ): Promise<void> {
@@ -32,7 +32,7 @@ export function elect(
     while (!signal.aborted) {
       try {
         const held = await locks.acquire(terms, { signal }, caller).catch((error) => {
-          if (isFinal(error)) throw error;
+          if (isFinalError(error)) throw error;
           return null;
         });
         if (held !== null) await runTerm(held, signal.aborted ? () => {} : lead, shutdown.begin());
@@ -40,7 +40,7 @@ export function elect(
         if (signal.aborted || (error instanceof SmaltiError && error.code === 'GROUP_CLOSED')) return;
         throw error;
       }
-      await waitForAny(continuous(client.clock), PAUSE_MS, abortEvent(signal));
+      await waitForAny(continuous(client.clock), CAMPAIGN_PAUSE_MS, abortEvent(signal));
     }
   });
 }

@@ -2,14 +2,14 @@
 // lib="esnext.disposable" preserve="true" />
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
-import { isFinal, processFailure } from '../calls/results.ts';
+import { isFinalError, processFailure } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import { abortEvent, waitForAny } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { type Claim, type Permit, RENEW_SHARE } from './claim.ts';
 
 /** The fraction of the TTL after which a failed renewal is retried. */
-const RETRY_SHARE = 0.1;
+const RETRY_TTL_SHARE = 0.1;
 /** The longest wait for the release of a lock that is already lost. */
 const MAX_RELEASE_MS = 10_000;
 
@@ -63,7 +63,7 @@ export class Held implements AsyncDisposable {
     this.held = { key: leaseKey(terms.name), member: claim.holder, token: permit.token };
     this.signal = this.#stop.signal;
     this.lostSignal = this.#lost.signal;
-    this.#keepUntil(permit.until);
+    this.#setLeaseEnd(permit.until);
     const closing = (): SmaltiError =>
       new SmaltiError('LOCK_LOST', `${terms.where}: close() was called, so end the work under this lock`, {
         details: { reason: 'closing' },
@@ -79,10 +79,10 @@ export class Held implements AsyncDisposable {
       onAbort([caller], (reason) => this.#stop.abort(reason)),
       onAbort([closeSignal], /* mark: stops-at-close */ stop),
       () => lateStop?.cancel(),
-      onAbort([shutdown.timedOut], () => this.#lose('close() timed out, so it is no longer renewed')),
+      onAbort([shutdown.timedOut], () => this.#markLost('close() timed out, so it is no longer renewed')),
       onAbort([client.ended], () => {
         const failure = processFailure(client);
-        this.#lose(failure?.message ?? 'this process has left the group', failure ?? undefined);
+        this.#markLost(failure?.message ?? 'this process has left the group', failure ?? undefined);
       }),
     ];
     onAbort([this.#renewalsEnded.signal], () => {
@@ -118,7 +118,7 @@ export class Held implements AsyncDisposable {
       return await this.#shutdown.track(
         this.#claim.release({ timeoutMs: Math.min(terms.ttlMs, MAX_RELEASE_MS) }),
       );
-    this.#error = this.#notHeld('it was released');
+    this.#error = this.#notHeldError('it was released');
     this.#stop.abort(this.#error);
     // The release is queued behind any writes that the holder has not awaited. Keep renewing until the release is applied, so that those
     // writes are not applied while the next holder has the lock.
@@ -126,7 +126,7 @@ export class Held implements AsyncDisposable {
     await waitForAny(client.clock, Number.POSITIVE_INFINITY, abortEvent(this.#renewalsEnded.signal));
   }
 
-  #keepUntil(until: number): void {
+  #setLeaseEnd(until: number): void {
     const { client, terms } = this.#claim;
     this.#expiresAt = until;
     const left = until - client.clock.now();
@@ -152,15 +152,15 @@ export class Held implements AsyncDisposable {
         timeoutMs: Math.max(0, this.#expiresAt - client.clock.now()),
       });
       if (signal.aborted) return;
-      if (until === null) this.#lose('the group has granted it to another holder');
-      else this.#keepUntil(until);
+      if (until === null) this.#markLost('the group has granted it to another holder');
+      else this.#setLeaseEnd(until);
     } catch (error) {
       if (signal.aborted) return;
-      if (isFinal(error)) this.#lose((error as Error).message, error);
+      if (isFinalError(error)) this.#markLost((error as Error).message, error);
       else
         this.#timers = [
           ...this.#timers,
-          client.clock.setTimer(RETRY_SHARE * terms.ttlMs, () => void this.#renew()),
+          client.clock.setTimer(RETRY_TTL_SHARE * terms.ttlMs, () => void this.#renew()),
         ];
     }
   }
@@ -170,15 +170,15 @@ export class Held implements AsyncDisposable {
   }
 
   #expire(): void {
-    this.#lose(
+    this.#markLost(
       `the group was unreachable for ${this.#claim.terms.ttlMs} ms, or this process was paused or its event loop blocked`,
     );
   }
 
-  #lose(why: string, cause?: unknown): void {
+  #markLost(why: string, cause?: unknown): void {
     if (this.#error === null) {
       const { client, terms } = this.#claim;
-      this.#error = this.#notHeld(why, cause);
+      this.#error = this.#notHeldError(why, cause);
       client.logger.warn(this.#error.message, { lock: toText(terms.name), token: this.token });
       this.#lost.abort(this.#error);
       this.#stop.abort(this.#error);
@@ -191,7 +191,7 @@ export class Held implements AsyncDisposable {
     this.#renewalsEnded.abort(this.#error);
   }
 
-  #notHeld(why: string, cause?: unknown): SmaltiError {
+  #notHeldError(why: string, cause?: unknown): SmaltiError {
     return new SmaltiError('LOCK_LOST', `${this.#claim.terms.where} is no longer held: ${why}`, { cause });
   }
 }

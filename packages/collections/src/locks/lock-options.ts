@@ -19,7 +19,7 @@ export interface LockOptions {
 const LOCK_OPTIONS: OptionNames<LockOptions> = { ttlMs: true, permits: true, note: true };
 
 /** A lock's name and options, checked and encoded. */
-export interface Terms {
+export interface LockTerms {
   readonly name: string;
   /** Names the lock in messages. */
   readonly where: string;
@@ -33,7 +33,7 @@ const MIN_TTL_MS = 100;
 const MAX_PERMITS = 2 ** 32 - 1;
 
 /** @throws SmaltiError `BAD_OPTION` */
-export function parseLockTerms(name: Name, options: LockOptions): Terms {
+export function parseLockTerms(name: Name, options: LockOptions): LockTerms {
   const stored = toStored(name, 'the name of a lock');
   const where = `lock ${toText(stored)}`;
   const { ttlMs = DEFAULT_TTL_MS, permits = 1, note = '' } = readOptions(where, options, LOCK_OPTIONS);

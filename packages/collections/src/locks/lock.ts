@@ -9,7 +9,7 @@ import { checkFunction, readOptions } from '../calls/option-checks.ts';
 import { scoredOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { Held } from './held.ts';
-import type { Terms } from './lock-options.ts';
+import type { LockTerms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
 /** A current holder of a lock. */
@@ -26,10 +26,10 @@ export interface Holder {
  */
 export class Lock {
   readonly #locks: ProcessLocks;
-  readonly #terms: Terms;
+  readonly #terms: LockTerms;
 
   /** Instances are created by `Collections.lock`. */
-  constructor(locks: ProcessLocks, terms: Terms) {
+  constructor(locks: ProcessLocks, terms: LockTerms) {
     this.#locks = locks;
     this.#terms = terms;
   }
@@ -54,7 +54,7 @@ export class Lock {
    * @throws SmaltiError `TIMEOUT`, `ABORTED`, `GROUP_CLOSED`, or an error of the group, such as `OFFLINE` while it has no leader.
    */
   async acquire(options: CallOptions = {}): Promise<Held> {
-    return await this.#locks.acquire(this.#terms, this.#readOptions(options), undefined);
+    return await this.#locks.acquire(this.#terms, this.#parseCallOptions(options), undefined);
   }
 
   /**
@@ -70,7 +70,7 @@ export class Lock {
    * ```
    */
   async tryAcquire(options: CallOptions = {}): Promise<Held | undefined> {
-    return await this.#locks.tryAcquire(this.#terms, this.#readOptions(options), undefined);
+    return await this.#locks.tryAcquire(this.#terms, this.#parseCallOptions(options), undefined);
   }
 
   /**
@@ -87,7 +87,7 @@ export class Lock {
    */
   async run<T>(work: (held: Held) => T | Promise<T>, options: CallOptions = {}): Promise<T> {
     checkFunction(this.#terms.where, 'the work', work);
-    const call = this.#readOptions(options);
+    const call = this.#parseCallOptions(options);
     const held = await this.#locks.acquire(this.#terms, call, call.signal);
     // `close` waits for the work even if the lock is lost or released early.
     const end = this.#locks.shutdown.begin();
@@ -115,7 +115,7 @@ export class Lock {
     return holders.sort((a, b) => a.token - b.token);
   }
 
-  #readOptions(options: CallOptions): CallOptions {
+  #parseCallOptions(options: CallOptions): CallOptions {
     return readOptions(this.#terms.where, options, CALL_OPTIONS);
   }
 }

@@ -8,17 +8,17 @@ import { Deadline } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { Claim, NOT_WAITING, type Permit } from './claim.ts';
 import { Held } from './held.ts';
-import type { Terms } from './lock-options.ts';
+import type { LockTerms } from './lock-options.ts';
 import { Waiters } from './waiters.ts';
 
 /** If this process waits this long for a lock that it already holds, a possible deadlock is logged. */
-const SELF_WAIT_MS = 5_000;
+const DEADLOCK_WARNING_MS = 5_000;
 /**
  * The timeout for reading the holders' notes, which a client must fetch from its node. The read can delay a `TIMEOUT` error by this
  * long.
  */
 const NOTES_TIMEOUT_MS = 100;
-const NOT_REENTRANT = 'locks are not reentrant, so taking a lock inside its own work deadlocks';
+const NOT_REENTRANT_HINT = 'locks are not reentrant, so taking a lock inside its own work deadlocks';
 
 /** The permits of one lock that this process holds. */
 interface Holding {
@@ -40,7 +40,7 @@ export class ProcessLocks {
   }
 
   /** @param caller the caller's signal. When it aborts, so does the signal of the held lock. */
-  async acquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
+  async acquire(terms: LockTerms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
     let timeoutText: string | undefined;
     const message = (timeoutMs: number): string => {
       const holder = this.#holdsAllPermits(terms) ? 'this process itself' : 'others';
@@ -57,7 +57,7 @@ export class ProcessLocks {
       return await this.#request(terms, options, async (claim, call) => {
         this.#warnOfSelfWait(terms);
         const permit = await this.#waiters.acquire(claim, new Deadline(this.client.clock, call, message));
-        return this.#hold(claim, permit, closing, caller);
+        return this.#createHeld(claim, permit, closing, caller);
       });
     } catch (error) {
       if (!(error instanceof SmaltiError) || error.message !== timeoutText) throw error;
@@ -66,7 +66,11 @@ export class ProcessLocks {
     }
   }
 
-  tryAcquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held | undefined> {
+  tryAcquire(
+    terms: LockTerms,
+    options: CallOptions,
+    caller: AbortSignal | undefined,
+  ): Promise<Held | undefined> {
     const closing = this.shutdown.stop;
     return this.#request(terms, options, async (claim, { signal, timeoutMs }) => {
       let permit: Permit | null = null;
@@ -77,13 +81,13 @@ export class ProcessLocks {
       } finally {
         if (permit === null) void this.shutdown.track(claim.release());
       }
-      return permit === null ? undefined : this.#hold(claim, permit, closing, caller);
+      return permit === null ? undefined : this.#createHeld(claim, permit, closing, caller);
     });
   }
 
   /** Runs a lock request. `close` aborts the request once all work has drained. */
   async #request<T>(
-    terms: Terms,
+    terms: LockTerms,
     options: CallOptions,
     request: (claim: Claim, call: CallOptions & { readonly signal: AbortSignal }) => Promise<T>,
   ): Promise<T> {
@@ -103,7 +107,7 @@ export class ProcessLocks {
     }
   }
 
-  #hold(claim: Claim, permit: Permit, closing: AbortSignal, caller: AbortSignal | undefined): Held {
+  #createHeld(claim: Claim, permit: Permit, closing: AbortSignal, caller: AbortSignal | undefined): Held {
     if (this.shutdown.drained.aborted) {
       void this.shutdown.track(claim.release());
       this.shutdown.drained.throwIfAborted();
@@ -124,23 +128,23 @@ export class ProcessLocks {
    * Warns of a possible deadlock instead of throwing, because a nested call cannot be distinguished from an independent caller in the
    * same process.
    */
-  #warnOfSelfWait({ name, where, permits }: Terms): void {
+  #warnOfSelfWait({ name, where, permits }: LockTerms): void {
     const holding = this.#holdings.get(name);
     if (holding === undefined || holding.count < permits) return;
-    holding.warning ??= this.client.clock.setTimer(SELF_WAIT_MS, () => {
-      const text = `${where}: this process has waited ${SELF_WAIT_MS} ms for a lock that it holds itself; ${NOT_REENTRANT}`;
+    holding.warning ??= this.client.clock.setTimer(DEADLOCK_WARNING_MS, () => {
+      const text = `${where}: this process has waited ${DEADLOCK_WARNING_MS} ms for a lock that it holds itself; ${NOT_REENTRANT_HINT}`;
       if (this.#waiters.has(name)) this.client.logger.warn(text, { lock: toText(name) });
       else holding.warning = null;
     });
   }
 
-  #holdsAllPermits({ name, permits }: Terms): boolean {
+  #holdsAllPermits({ name, permits }: LockTerms): boolean {
     return (this.#holdings.get(name)?.count ?? 0) >= permits;
   }
 
   /** Returns the end of the message for a wait that has timed out. */
-  async #describeHolders(terms: Terms): Promise<string> {
-    if (this.#holdsAllPermits(terms)) return `; ${NOT_REENTRANT}`;
+  async #describeHolders(terms: LockTerms): Promise<string> {
+    if (this.#holdsAllPermits(terms)) return `; ${NOT_REENTRANT_HINT}`;
     const holders = await this.client
       .query({ op: 'holders', name: terms.name }, 'weak', { timeoutMs: NOTES_TIMEOUT_MS })
       .then(({ result }) => scoredOf(result))

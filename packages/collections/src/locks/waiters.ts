@@ -11,7 +11,7 @@ import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
  * If a free permit is reserved for another process for this long, a waiter sends a request anyway. That request starts evicting the
  * other process from the wait queue, since that process is not claiming its permit.
  */
-const NUDGE_MS = 250;
+const ASK_ANYWAY_AFTER_MS = 250;
 
 interface Waiter {
   /** When the waiter arrived, on the local clock. */
@@ -34,14 +34,14 @@ interface Registration {
  */
 export class Waiters {
   readonly #client: Backend;
-  readonly #track: (command: Promise<unknown>) => void;
+  readonly #trackCommand: (command: Promise<unknown>) => void;
   readonly #waitQueues = new WaitQueues<Waiter, Registration>(() => ({ mayExist: false, known: null }));
-  #id: string | null = null;
+  #cachedProcessId: string | null = null;
 
   /** @param track receives the commands that are sent without being awaited. The promises of those commands never reject. */
   constructor(client: Backend, track: (command: Promise<unknown>) => void = () => {}) {
     this.#client = client;
-    this.#track = track;
+    this.#trackCommand = track;
   }
 
   /** Returns true if a caller in this process waits for the lock. */
@@ -128,7 +128,8 @@ export class Waiters {
       while (!ended.aborted) {
         const current = state.current();
         const turn = current && textIn(current);
-        nudgeAt = turn === 'other' ? Math.min(nudgeAt, clock.now() + NUDGE_MS) : Number.POSITIVE_INFINITY;
+        nudgeAt =
+          turn === 'other' ? Math.min(nudgeAt, clock.now() + ASK_ANYWAY_AFTER_MS) : Number.POSITIVE_INFINITY;
         const waitMs = Math.min(askAt, nudgeAt) - clock.now();
         if (turn === 'mine' || waitMs <= 0) return;
         await deadline.wait(waitMs, abortEvent(ended), state.changed);
@@ -154,14 +155,14 @@ export class Waiters {
         holder: isGranted ? '' : claim.holder,
         process: this.#processId,
       } as const;
-      this.#track(execute(this.#client, command, {}).catch(() => {}));
+      this.#trackCommand(execute(this.#client, command, {}).catch(() => {}));
     } else if (!isGranted && claim.mayHold) {
-      this.#track(claim.release());
+      this.#trackCommand(claim.release());
     }
   }
 
   get #processId(): string {
-    this.#id ??= randomId(this.#client);
-    return this.#id;
+    this.#cachedProcessId ??= randomId(this.#client);
+    return this.#cachedProcessId;
   }
 }

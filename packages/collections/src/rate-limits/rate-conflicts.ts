@@ -29,17 +29,17 @@ const knownRates = new WeakMap<Backend, Map<string, KnownRate>>();
  * opens and fills.
  */
 export class RateConflicts {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   readonly #rate: RateLimit;
-  readonly #known: KnownRate;
+  readonly #knownRate: KnownRate;
 
   constructor(at: StoredKey, rate: RateLimit) {
     const names = knownRates.get(at.client) ?? new Map<string, KnownRate>();
-    this.#storage = at;
+    this.#storedKey = at;
     this.#rate = rate;
-    this.#known = names.get(at.key) ?? { rate };
-    if (names.size < MAX_NAMES) knownRates.set(at.client, names.set(at.key, this.#known));
-    const first = this.#known.rate;
+    this.#knownRate = names.get(at.key) ?? { rate };
+    if (names.size < MAX_NAMES) knownRates.set(at.client, names.set(at.key, this.#knownRate));
+    const first = this.#knownRate.rate;
     if (first.limit !== rate.limit || first.windowMs !== rate.windowMs)
       this.#warn(`a rate of ${first.limit} in ${first.windowMs} ms`);
   }
@@ -47,20 +47,20 @@ export class RateConflicts {
   /** Checks that this limiter's rate can explain the window of a decision. */
   check(seen: SeenWindow): void {
     const { limit, windowMs } = this.#rate;
-    const { sample = seen } = this.#known;
+    const { sample = seen } = this.#knownRate;
     const isSampled = sample.key === seen.key;
     // A window that has replaced the sampled one has opened after the sample was taken.
     const isNewer = isSampled && seen.used > 0 && seen.time > sample.time && seen.end !== sample.end;
     if (seen.end - seen.time > windowMs) this.#warn('a longer window in another process');
     else if (isNewer && seen.end < sample.time + windowMs) this.#warn('a shorter window in another process');
     else if (seen.used > limit) this.#warn('a higher limit in another process');
-    if (isSampled || seen.time - sample.time > MAX_SAMPLE_AGE_MS) this.#known.sample = seen;
+    if (isSampled || seen.time - sample.time > MAX_SAMPLE_AGE_MS) this.#knownRate.sample = seen;
   }
 
   #warn(other: string): void {
     const { limit, windowMs } = this.#rate;
     warnOnce(
-      this.#storage,
+      this.#storedKey,
       'rates',
       () =>
         `the rate of ${limit} in ${windowMs} ms shares its counters with ${other}; unless you are changing the rate, give each rate its own name`,

@@ -58,15 +58,15 @@ interface Answer {
  * pass in a short time around the end of a window.
  */
 export class RateLimiter {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   readonly #rate: RateLimit;
-  readonly #conflicts: RateConflicts;
+  readonly #rateCheck: RateConflicts;
 
   /** Instances are created by `Collections.rateLimiter`. */
   constructor(client: Backend, name: Name, rate: RateLimit) {
-    this.#storage = new StoredKey(client, 'rate limiter', name);
-    this.#rate = parseRateLimit(this.#storage.where, rate);
-    this.#conflicts = new RateConflicts(this.#storage, this.#rate);
+    this.#storedKey = new StoredKey(client, 'rate limiter', name);
+    this.#rate = parseRateLimit(this.#storedKey.where, rate);
+    this.#rateCheck = new RateConflicts(this.#storedKey, this.#rate);
   }
 
   /**
@@ -76,7 +76,7 @@ export class RateLimiter {
    * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve is used up.
    */
   async consume(key?: Name | number, options: ConsumeOptions = {}): Promise<RateLimitDecision> {
-    const at = this.#storage;
+    const at = this.#storedKey;
     const read = at.options(options, CONSUME_OPTIONS);
     const [member, cost] = [this.#encodeKey(key), this.#parseCost(read)];
     // biome-ignore lint/complexity/noArguments: a key that is undefined by accident differs from no key
@@ -92,13 +92,13 @@ export class RateLimiter {
       return { allowed: cost === 0, ...state, retryAfterMs: cost === 0 ? 0 : this.#rate.windowMs, window };
     }
     const { isApplied, state, window } = await this.#change('consume', member, cost, read);
-    this.#conflicts.check({ key: member, used: state.used, time: window - state.resetAfterMs, end: window });
+    this.#rateCheck.check({ key: member, used: state.used, time: window - state.resetAfterMs, end: window });
     return { allowed: isApplied, ...state, retryAfterMs: isApplied ? 0 : state.resetAfterMs, window };
   }
 
   /** Gives units back to the key's window. Pass the `window` of the decision, so that a late refund is not taken off the next window. */
   async refund(key: Name | number = '', options: RefundOptions = {}): Promise<RateLimitState> {
-    const read = this.#storage.options(options, REFUND_OPTIONS);
+    const read = this.#storedKey.options(options, REFUND_OPTIONS);
     const [member, cost] = [this.#encodeKey(key), Math.min(this.#parseCost(read), MAX_UNITS)];
     return (
       await (cost === 0
@@ -113,7 +113,7 @@ export class RateLimiter {
       'refund',
       this.#encodeKey(key),
       MAX_UNITS,
-      this.#storage.callOf(options, CALL_OPTIONS),
+      this.#storedKey.callOf(options, CALL_OPTIONS),
     );
   }
 
@@ -125,18 +125,18 @@ export class RateLimiter {
   /** Keys come from requests, and a server may let a request pass if the limiter throws. So no text, number or missing key is refused. */
   #encodeKey(key: Name | number | undefined): string {
     const isNumber = typeof key === 'number' || typeof key === 'bigint';
-    const member = this.#storage.member(isNumber ? String(key) : (key ?? ''));
+    const member = this.#storedKey.member(isNumber ? String(key) : (key ?? ''));
     return member.length <= MAX_KEY_BYTES ? member : shortenKey(member);
   }
 
   /** Returns a whole number or Infinity. @throws SmaltiError `BAD_OPTION` */
   #parseCost({ cost = 1 }: ConsumeOptions): number {
     if (cost >= 0) return Math.ceil(cost);
-    throw badOption(this.#storage.where, 'cost', cost, 'a number of at least 0');
+    throw badOption(this.#storedKey.where, 'cost', cost, 'a number of at least 0');
   }
 
   async #change(how: 'consume' | 'refund', key: string, cost: number, read: RefundOptions): Promise<Answer> {
-    const at = this.#storage;
+    const at = this.#storedKey;
     const window = read.window === undefined ? null : at.whole('window', read.window, 0);
     const command = { op: 'limit', name: at.key, key, how, cost, window, ...this.#rate } as const;
     return this.#parseAnswer((await at.execute(command, pickCallOptions(read))).result, null);
@@ -144,8 +144,11 @@ export class RateLimiter {
 
   /** A query answers as of the last log entry, which is old in an idle group. So this process counts the time that has passed since. */
   async #query(key: string, options: ReadOptions): Promise<Answer> {
-    const { result } = await this.#storage.query({ op: 'limitstate', name: this.#storage.key, key }, options);
-    return this.#parseAnswer(result, this.#storage.client.time());
+    const { result } = await this.#storedKey.query(
+      { op: 'limitstate', name: this.#storedKey.key, key },
+      options,
+    );
+    return this.#parseAnswer(result, this.#storedKey.client.time());
   }
 
   /** @param now the group time at which to describe the window; null for the time of the result. */

@@ -6,7 +6,7 @@ import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } fro
 import { type Changed, type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { type ValueOptions, Values } from '../keys/values.ts';
+import { ValueCodec, type ValueOptions } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -32,45 +32,45 @@ export interface CellOptions extends CallOptions {
 
 const CELL_OPTIONS: OptionNames<CellOptions> = { ...CALL_OPTIONS, ttlMs: true };
 
-interface CellWritten<V> extends Positioned {
+interface CellSetEvent<V> extends Positioned {
   readonly type: 'set';
   readonly value: V;
 }
 
 /** A change of a cell, as `watch` yields it. */
-export type CellChange<V> = CellWritten<V> | Cleared | Lagged<V>;
+export type CellChange<V> = CellSetEvent<V> | Cleared | Lagged<V>;
 
 /** A single replicated value. Redis clients see it as the string of that name. */
 export class ReplicatedCell<V> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#storage = new StoredKey(client, 'cell', name);
-    this.#values = new Values(this.#storage, options);
+    this.#storedKey = new StoredKey(client, 'cell', name);
+    this.#codec = new ValueCodec(this.#storedKey, options);
   }
 
   /** Writes the value. Resolves when a majority has the write on disk and this process has applied it. */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
-    const read = this.#storage.options(options, CELL_OPTIONS);
+    const read = this.#storedKey.options(options, CELL_OPTIONS);
     const call = pickCallOptions(read);
-    const expiry = this.#storage.ttlOf(read) ?? 'never';
-    const encoded = this.#values.toStored(value);
+    const expiry = this.#storedKey.ttlOf(read) ?? 'never';
+    const encoded = this.#codec.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     const command = {
       op: 'set',
-      key: this.#storage.key,
+      key: this.#storedKey.key,
       value: stored,
       when: 'always',
       expiry,
       get: false,
     } as const;
-    return { at: (await this.#storage.execute(command, call)).at.index, changed: true };
+    return { at: (await this.#storedKey.execute(command, call)).at.index, changed: true };
   }
 
   /** Empties the cell. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storage.clear(options);
+    return this.#storedKey.clear(options);
   }
 
   /** Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no value. The cell keeps its TTL. */
@@ -79,7 +79,7 @@ export class ReplicatedCell<V> {
     next: V | undefined,
     options: ReplaceOptions = {},
   ): Promise<Exchanged<V>> {
-    return this.#value.compareExchange(expected, next, options);
+    return this.#singleValue.compareExchange(expected, next, options);
   }
 
   /**
@@ -98,7 +98,7 @@ export class ReplicatedCell<V> {
     updater: Updater<V, Next>,
     options: ReplaceOptions = {},
   ): Promise<Updated<Next>> {
-    return this.#value.update(updater, options);
+    return this.#singleValue.update(updater, options);
   }
 
   /**
@@ -115,14 +115,14 @@ export class ReplicatedCell<V> {
    * @throws SmaltiError `REJECTED` if the cell holds no number.
    */
   increment(by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
-    return this.#value.increment(by, options);
+    return this.#singleValue.increment(by, options);
   }
 
   /** Sets the TTL without rewriting the value. Null removes the TTL, and 0 clears the cell. `changed` is false if the cell is empty. */
   async expire(ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
-    const { key } = this.#storage;
-    const ms = this.#storage.newTtl(ttlMs);
-    return await this.#storage.change(
+    const { key } = this.#storedKey;
+    const ms = this.#storedKey.newTtl(ttlMs);
+    return await this.#storedKey.change(
       ms === null ? { op: 'persist', key } : { op: 'expire', key, in: ms, when: 'always' },
       options,
     );
@@ -130,8 +130,8 @@ export class ReplicatedCell<V> {
 
   /** Returns the current value, and a condition that stops a transaction if the value has changed. */
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
-    const { result, at, conditions } = await this.#storage.look(
-      { op: 'get', key: this.#storage.key },
+    const { result, at, conditions } = await this.#storedKey.look(
+      { op: 'get', key: this.#storedKey.key },
       options,
     );
     return { at, value: this.#decode(textIn(result)), unchanged: conditions[0] as Condition };
@@ -139,7 +139,7 @@ export class ReplicatedCell<V> {
 
   /** Returns a condition that stops a transaction if the value changes from now on. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#storage.unchanged(options);
+    return this.#storedKey.unchanged(options);
   }
 
   /**
@@ -155,17 +155,17 @@ export class ReplicatedCell<V> {
    * ```
    */
   watch(options: WatchOptions = {}): EventStream<CellChange<V>> {
-    const { codec } = this.#values;
-    const event = ({ item }: FeedChange, place: Positioned): CellWritten<V> => {
-      return { type: 'set', ...place, value: this.#values.fromStored(item === null ? '' : textOf(item)) };
+    const { codec } = this.#codec;
+    const event = ({ item }: FeedChange, place: Positioned): CellSetEvent<V> => {
+      return { type: 'set', ...place, value: this.#codec.fromStored(item === null ? '' : textOf(item)) };
     };
     return watch(
-      this.#storage,
+      this.#storedKey,
       {
         type: 'string',
         codec,
         event,
-        content: { op: 'get', key: this.#storage.key },
+        content: { op: 'get', key: this.#storedKey.key },
         state: (pages, decode) => this.#readState(pages, decode),
       },
       options,
@@ -175,23 +175,23 @@ export class ReplicatedCell<V> {
   /** Returns the value, or undefined if the cell is empty. */
   async get(options: ReadOptions = {}): Promise<V | undefined> {
     return this.#decode(
-      textIn((await this.#storage.query({ op: 'get', key: this.#storage.key }, options)).result),
+      textIn((await this.#storedKey.query({ op: 'get', key: this.#storedKey.key }, options)).result),
     );
   }
 
   /** Keeps a live local copy of this cell that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
   mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
-    return this.#storage.mirror('string', { op: 'get', key: this.#storage.key }, this.#values, options);
+    return this.#storedKey.mirror('string', { op: 'get', key: this.#storedKey.key }, this.#codec, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(): V | undefined {
-    return this.#decode(textIn(this.#storage.peek({ op: 'get', key: this.#storage.key })));
+    return this.#decode(textIn(this.#storedKey.peek({ op: 'get', key: this.#storedKey.key })));
   }
 
-  get #value(): SingleValue<V> {
-    const { key } = this.#storage;
-    return new SingleValue(this.#storage, this.#values, {
+  get #singleValue(): SingleValue<V> {
+    const { key } = this.#storedKey;
+    return new SingleValue(this.#storedKey, this.#codec, {
       condition: { key, held: null },
       see: (options) => this.see(options),
       write: (value, when, expiry) => ({ op: 'set', key, value, when, expiry, get: false }),
@@ -206,6 +206,6 @@ export class ReplicatedCell<V> {
   }
 
   #decode(stored: string | null): V | undefined {
-    return stored === null ? undefined : this.#values.fromStored(stored);
+    return stored === null ? undefined : this.#codec.fromStored(stored);
   }
 }

@@ -13,7 +13,7 @@ import {
 } from '../calls/results.ts';
 import { describeValue, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { type ValueOptions, Values } from '../keys/values.ts';
+import { ValueCodec, type ValueOptions } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -53,12 +53,12 @@ export type MapChange<V> = MapEntryChange<V> | Cleared | Lagged<ReadonlyMap<stri
 
 /** A replicated map. Redis clients see it as the hash of that name. */
 export class ReplicatedMap<V> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#storage = new StoredKey(client, 'map', name);
-    this.#values = new Values(this.#storage, options);
+    this.#storedKey = new StoredKey(client, 'map', name);
+    this.#codec = new ValueCodec(this.#storedKey, options);
   }
 
   /**
@@ -78,33 +78,33 @@ export class ReplicatedMap<V> {
 
   /** Writes all entries atomically. */
   async extend(entries: Iterable<readonly [Name, V]>, options: EntryOptions = {}): Promise<Changed> {
-    const read = this.#storage.options(options, ENTRY_OPTIONS);
+    const read = this.#storedKey.options(options, ENTRY_OPTIONS);
     const call = pickCallOptions(read);
     const when = this.#parseCondition(read.if);
-    const expiry = this.#storage.ttlOf(read) ?? 'never';
+    const expiry = this.#storedKey.ttlOf(read) ?? 'never';
     const items: [string, string][] = [];
-    for (const entry of checkIterable(this.#storage.where, 'the list of entries', entries, PAIRS_HINT)) {
+    for (const entry of checkIterable(this.#storedKey.where, 'the list of entries', entries, PAIRS_HINT)) {
       const [key, value] = this.#parsePair(entry);
-      const field = this.#storage.member(key);
-      const encoded = this.#values.toStored(value);
+      const field = this.#storedKey.member(key);
+      const encoded = this.#codec.toStored(value);
       items.push([field, typeof encoded === 'string' ? encoded : await encoded]);
     }
-    if (items.length === 0) return await this.#storage.nothing(call);
-    const command = { op: 'hset', key: this.#storage.key, when, expiry, items } as const;
-    const { at, changed } = await this.#storage.change(command, call);
+    if (items.length === 0) return await this.#storedKey.nothing(call);
+    const command = { op: 'hset', key: this.#storedKey.key, when, expiry, items } as const;
+    const { at, changed } = await this.#storedKey.change(command, call);
     return { at, changed: when === 'always' || changed };
   }
 
   /** Deletes one entry, or several atomically. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
-    const fields = this.#storage.members(keys);
-    if (fields.length === 0) return await this.#storage.nothing(options);
-    return await this.#storage.change({ op: 'hdel', key: this.#storage.key, fields }, options);
+    const fields = this.#storedKey.members(keys);
+    if (fields.length === 0) return await this.#storedKey.nothing(options);
+    return await this.#storedKey.change({ op: 'hdel', key: this.#storedKey.key, fields }, options);
   }
 
   /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storage.clear(options);
+    return this.#storedKey.clear(options);
   }
 
   /**
@@ -126,7 +126,7 @@ export class ReplicatedMap<V> {
     next: V | undefined,
     options: ReplaceOptions = {},
   ): Promise<Exchanged<V>> {
-    return await this.#entry(key).compareExchange(expected, next, options);
+    return await this.#singleValueAt(key).compareExchange(expected, next, options);
   }
 
   /**
@@ -147,7 +147,7 @@ export class ReplicatedMap<V> {
     updater: Updater<V, Next>,
     options: ReplaceOptions = {},
   ): Promise<Updated<Next>> {
-    return await this.#entry(key).update(updater, options);
+    return await this.#singleValueAt(key).update(updater, options);
   }
 
   /**
@@ -166,17 +166,17 @@ export class ReplicatedMap<V> {
    * @throws SmaltiError `REJECTED` if the entry holds no number.
    */
   async increment(key: Name, by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
-    return await this.#entry(key).increment(by, options);
+    return await this.#singleValueAt(key).increment(by, options);
   }
 
   /** Sets an entry's TTL without rewriting its value. Null removes the TTL, and 0 deletes the entry. `changed` is false if there is no entry. */
   async expire(key: Name, ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
-    return await this.#storage.change(
+    return await this.#storedKey.change(
       {
         op: 'hexpire',
-        key: this.#storage.key,
-        field: this.#storage.member(key),
-        in: this.#storage.newTtl(ttlMs),
+        key: this.#storedKey.key,
+        field: this.#storedKey.member(key),
+        in: this.#storedKey.newTtl(ttlMs),
       },
       options,
     );
@@ -184,9 +184,9 @@ export class ReplicatedMap<V> {
 
   /** Returns the current value, and a condition that stops a transaction if the value has changed. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<V>> {
-    const { key: map } = this.#storage;
-    const member = this.#storage.member(key);
-    const { result, at } = await this.#storage.query({ op: 'hget', key: map, fields: [member] }, options);
+    const { key: map } = this.#storedKey;
+    const member = this.#storedKey.member(key);
+    const { result, at } = await this.#storedKey.query({ op: 'hget', key: map, fields: [member] }, options);
     // The condition holds the stored bytes, because encoding the value again could give different bytes.
     const held = valuesOf(result)[0] ?? null;
     return { at: at.index, value: this.#decode(held, member), unchanged: { key: map, member, held } };
@@ -197,7 +197,7 @@ export class ReplicatedMap<V> {
    * map.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#storage.unchanged(options);
+    return this.#storedKey.unchanged(options);
   }
 
   /**
@@ -212,34 +212,34 @@ export class ReplicatedMap<V> {
    * ```
    */
   async get(key: Name, options: ReadOptions = {}): Promise<V | undefined> {
-    const query = { op: 'hget', key: this.#storage.key, fields: [this.#storage.member(key)] } as const;
+    const query = { op: 'hget', key: this.#storedKey.key, fields: [this.#storedKey.member(key)] } as const;
     return this.#decode(
-      valuesOf((await this.#storage.query(query, options)).result)[0] ?? null,
+      valuesOf((await this.#storedKey.query(query, options)).result)[0] ?? null,
       query.fields[0],
     );
   }
 
   /** Keeps a live local copy of this map that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
   mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlyMap<string, V>>> {
-    return this.#storage.mirror('hash', this.#entriesQuery, this.#values, options);
+    return this.#storedKey.mirror('hash', this.#entriesQuery, this.#codec, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(key: Name): V | undefined {
-    const query = { op: 'hget', key: this.#storage.key, fields: [this.#storage.member(key)] } as const;
-    return this.#decode(valuesOf(this.#storage.peek(query))[0] ?? null, query.fields[0]);
+    const query = { op: 'hget', key: this.#storedKey.key, fields: [this.#storedKey.member(key)] } as const;
+    return this.#decode(valuesOf(this.#storedKey.peek(query))[0] ?? null, query.fields[0]);
   }
 
   /** Returns true if the map has an entry at `key`. */
   async has(key: Name, options: ReadOptions = {}): Promise<boolean> {
-    const query = { op: 'hget', key: this.#storage.key, fields: [this.#storage.member(key)] } as const;
-    return (valuesOf((await this.#storage.query(query, options)).result)[0] ?? null) !== null;
+    const query = { op: 'hget', key: this.#storedKey.key, fields: [this.#storedKey.member(key)] } as const;
+    return (valuesOf((await this.#storedKey.query(query, options)).result)[0] ?? null) !== null;
   }
 
   /** Returns the number of entries. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf(
-      (await this.#storage.query({ op: 'size', key: this.#storage.key, type: 'hash' }, options)).result,
+      (await this.#storedKey.query({ op: 'size', key: this.#storedKey.key, type: 'hash' }, options)).result,
     );
   }
 
@@ -255,11 +255,11 @@ export class ReplicatedMap<V> {
    * ```
    */
   entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
-    return this.#storage.iterate(options, (read) => this.#iterate(read));
+    return this.#storedKey.iterate(options, (read) => this.#iterate(read));
   }
 
   async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<[string, V]>> {
-    for await (const page of wholePairs(this.#storage.pages(this.#entriesQuery, options)))
+    for await (const page of regroupIntoPairs(this.#storedKey.pages(this.#entriesQuery, options)))
       yield this.#decodePairs(page, (read) => [read()]);
   }
 
@@ -280,9 +280,9 @@ export class ReplicatedMap<V> {
    * ```
    */
   watch(options: WatchOptions = {}): EventStream<MapChange<V>> {
-    const { codec } = this.#values;
+    const { codec } = this.#codec;
     return watch(
-      this.#storage,
+      this.#storedKey,
       {
         type: 'hash',
         codec,
@@ -298,13 +298,13 @@ export class ReplicatedMap<V> {
   #parsePair(entry: readonly [Name, V]): readonly [Name, V] {
     const pair = Array.isArray(entry) ? entry : isIterable(entry) ? Array.from(entry) : [];
     if (pair.length >= 2) return pair as [Name, V];
-    throw badOption(this.#storage.where, 'an entry', entry, 'a pair [key, value]');
+    throw badOption(this.#storedKey.where, 'an entry', entry, 'a pair [key, value]');
   }
 
-  #entry(name: Name): SingleValue<V> {
-    const { key } = this.#storage;
-    const field = this.#storage.member(name);
-    return new SingleValue(this.#storage, this.#values, {
+  #singleValueAt(name: Name): SingleValue<V> {
+    const { key } = this.#storedKey;
+    const field = this.#storedKey.member(name);
+    return new SingleValue(this.#storedKey, this.#codec, {
       condition: { key, member: field, held: null },
       see: (options) => this.see(name, options),
       write: (value, when, expiry) => ({ op: 'hset', key, when, expiry, items: [[field, value]] }),
@@ -316,7 +316,7 @@ export class ReplicatedMap<V> {
   #toEvent({ member, item }: FeedChange, place: Positioned): MapEntryChange<V> {
     const key = toText(member ?? '');
     if (item === null) return { type: 'delete', ...place, key };
-    return { type: 'set', ...place, key, value: this.#values.fromStored(textOf(item), key) };
+    return { type: 'set', ...place, key, value: this.#codec.fromStored(textOf(item), key) };
   }
 
   async #readState(
@@ -324,20 +324,20 @@ export class ReplicatedMap<V> {
     decode: Decode,
   ): Promise<ReadonlyMap<string, V> | undefined> {
     const state = new Map<string, V>();
-    for await (const page of wholePairs(pages)) {
+    for await (const page of regroupIntoPairs(pages)) {
       for (const [key, value] of this.#decodePairs(page, decode)) state.set(key, value);
     }
     return state.size === 0 ? undefined : state;
   }
 
   get #entriesQuery(): KvQuery {
-    return { op: 'hall', key: this.#storage.key, what: 'both' };
+    return { op: 'hall', key: this.#storedKey.key, what: 'both' };
   }
 
   *#decodePairs(flat: readonly (string | null)[], decode: Decode): IterableIterator<[string, V]> {
     for (let i = 0; i + 1 < flat.length; i += 2) {
       const key = toText(flat[i] ?? '');
-      yield* decode((): [string, V] => [key, this.#values.fromStored(flat[i + 1] ?? '', key)]);
+      yield* decode((): [string, V] => [key, this.#codec.fromStored(flat[i + 1] ?? '', key)]);
     }
   }
 
@@ -345,17 +345,17 @@ export class ReplicatedMap<V> {
     if (only === undefined) return 'always';
     if (only === 'absent') return 'nx';
     if (only === 'present') return 'xx';
-    const text = `${this.#storage.where}: the option "if" is ${describeValue(only)}, but must be "absent" or "present"; for other conditions, use a transaction`;
+    const text = `${this.#storedKey.where}: the option "if" is ${describeValue(only)}, but must be "absent" or "present"; for other conditions, use a transaction`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
 
   #decode(stored: string | null, member: string): V | undefined {
-    return stored === null ? undefined : this.#values.fromStored(stored, () => toText(member));
+    return stored === null ? undefined : this.#codec.fromStored(stored, () => toText(member));
   }
 }
 
 /** Regroups pages of alternating keys and values, because a page can end between a key and its value. */
-async function* wholePairs(pages: AsyncIterable<KvResult>): AsyncIterable<readonly (string | null)[]> {
+async function* regroupIntoPairs(pages: AsyncIterable<KvResult>): AsyncIterable<readonly (string | null)[]> {
   let unpaired: readonly (string | null)[] = [];
   for await (const page of pages) {
     const flat = unpaired.concat(valuesOf(page));

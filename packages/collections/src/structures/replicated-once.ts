@@ -4,22 +4,22 @@ import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-
 import { type Exchanged, textIn } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { type ValueOptions, Values } from '../keys/values.ts';
+import { ValueCodec, type ValueOptions } from '../keys/values.ts';
 import { untilAnswered } from '../waiting/deadline.ts';
 import { type CellChange, ReplicatedCell } from './replicated-cell.ts';
 
 /** This log index is never reached, so a wait for it ends only on a timeout, on an abort, or when the group closes. */
-const NEVER = Number.MAX_SAFE_INTEGER;
+const UNREACHABLE_INDEX = Number.MAX_SAFE_INTEGER;
 
 /** A value that is written once: the first write wins. Redis clients see it as a string that was set with NX. */
 export class ReplicatedOnce<V> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
   readonly #cell: ReplicatedCell<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#storage = new StoredKey(client, 'once', name);
-    this.#values = new Values(this.#storage, options);
+    this.#storedKey = new StoredKey(client, 'once', name);
+    this.#codec = new ValueCodec(this.#storedKey, options);
     this.#cell = new ReplicatedCell(client, name, options);
   }
 
@@ -28,19 +28,19 @@ export class ReplicatedOnce<V> {
    * value that won.
    */
   async set(value: V, options: CallOptions = {}): Promise<Exchanged<V>> {
-    const encoded = this.#values.toStored(value);
+    const encoded = this.#codec.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     const command = {
       op: 'set',
-      key: this.#storage.key,
+      key: this.#storedKey.key,
       value: stored,
       when: 'nx',
       expiry: 'never',
       get: true,
     } as const;
-    const { result, at } = await this.#storage.execute(command, options);
+    const { result, at } = await this.#storedKey.execute(command, options);
     const before = textIn(result);
-    const current = before === null ? value : this.#values.fromStored(before);
+    const current = before === null ? value : this.#codec.fromStored(before);
     return { at: at.index, exchanged: before === null, current };
   }
 
@@ -71,11 +71,11 @@ export class ReplicatedOnce<V> {
    * ```
    */
   async wait(options: CallOptions = {}): Promise<V> {
-    const { client } = this.#storage;
-    const call = this.#storage.callOf(options, CALL_OPTIONS);
+    const { client } = this.#storedKey;
+    const call = this.#storedKey.callOf(options, CALL_OPTIONS);
     const done = new AbortController();
     const ended = withSignal([call.signal, done.signal], (signal) =>
-      client.reaches(NEVER, { ...call, signal }),
+      client.reaches(UNREACHABLE_INDEX, { ...call, signal }),
     ).finally(() => done.abort());
     // Prevent an unhandled rejection: `ended` can reject after this call has returned.
     ended.catch(() => {});

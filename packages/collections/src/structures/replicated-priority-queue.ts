@@ -21,7 +21,7 @@ import {
 } from '../calls/results.ts';
 import { describeValue, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
+import { VALUE_OPTIONS, ValueCodec, type ValueOptions } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -30,7 +30,7 @@ import {
   type WatchOptions,
   watch,
 } from '../keys/watch.ts';
-import { type EventStream, readIterator } from '../waiting/iterators.ts';
+import { createReadIterator, type EventStream } from '../waiting/iterators.ts';
 import type { Taken } from './replicated-vec.ts';
 
 /** An entry of a priority queue. */
@@ -86,17 +86,17 @@ const IF_PRESENT = { ...ALWAYS, xx: true };
  * A replicated priority queue, with one value and one priority for each key. Redis clients see it as the sorted set of that name.
  */
 export class ReplicatedPriorityQueue<V> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
   readonly #capacity: number | null;
 
   constructor(client: Backend, name: Name, options: QueueOptions<V> = {}) {
     const { capacity = null } = options;
-    this.#storage = new StoredKey(client, 'priority queue', name);
-    this.#values = new Values(this.#storage, options);
+    this.#storedKey = new StoredKey(client, 'priority queue', name);
+    this.#codec = new ValueCodec(this.#storedKey, options);
     if (capacity !== null && !(Number.isSafeInteger(capacity) && capacity > 0))
       throw badArgument(
-        `the capacity of ${this.#storage.where} is ${capacity}, but must be a whole number of at least 1`,
+        `the capacity of ${this.#storedKey.where} is ${capacity}, but must be a whole number of at least 1`,
       );
     this.#capacity = capacity;
   }
@@ -112,33 +112,33 @@ export class ReplicatedPriorityQueue<V> {
     options: CallOptions = {},
   ): Promise<Changed> {
     const items: AddItem[] = [];
-    const { where } = this.#storage;
+    const { where } = this.#storedKey;
     for (const entry of checkIterable(where, 'the list of entries', entries, ENTRY_SHAPE)) {
       if (typeof entry !== 'object' || entry === null || !('key' in entry && 'priority' in entry))
         throw badOption(where, 'an entry', entry, ENTRY_SHAPE);
-      const [priority, member] = [this.#checkPriority(entry.priority), this.#storage.member(entry.key)];
-      const encoded = this.#values.toStored(entry.value);
+      const [priority, member] = [this.#checkPriority(entry.priority), this.#storedKey.member(entry.key)];
+      const encoded = this.#codec.toStored(entry.value);
       items.push([priority, member, typeof encoded === 'string' ? encoded : await encoded]);
     }
-    if (items.length === 0) return await this.#storage.nothing(options);
-    return await this.#storage.change(this.#addCommand(items), options, this.#trimSteps);
+    if (items.length === 0) return await this.#storedKey.nothing(options);
+    return await this.#storedKey.change(this.#buildAdd(items), options, this.#trimSteps);
   }
 
   /** Changes the priority of an existing key. */
   async updatePriority(key: Name, priority: number, options: CallOptions = {}): Promise<Changed> {
-    const item = [this.#checkPriority(priority), this.#storage.member(key), null] as const;
-    return await this.#storage.change(this.#addCommand([item], IF_PRESENT), options);
+    const item = [this.#checkPriority(priority), this.#storedKey.member(key), null] as const;
+    return await this.#storedKey.change(this.#buildAdd([item], IF_PRESENT), options);
   }
 
   /** Changes the value of an existing key. */
   async updateValue(key: Name, value: V, options: CallOptions = {}): Promise<Changed> {
-    const encoded = this.#values.toStored(value);
+    const encoded = this.#codec.toStored(value);
     const item = [
       0,
-      this.#storage.member(key),
+      this.#storedKey.member(key),
       typeof encoded === 'string' ? encoded : await encoded,
     ] as const;
-    return await this.#storage.change(this.#addCommand([item], IF_PRESENT, true), options);
+    return await this.#storedKey.change(this.#buildAdd([item], IF_PRESENT, true), options);
   }
 
   /**
@@ -153,49 +153,49 @@ export class ReplicatedPriorityQueue<V> {
     next: V | undefined,
     options: ExchangeOptions = {},
   ): Promise<Exchanged<V>> {
-    const member = this.#storage.member(key);
-    const call = this.#storage.callOf(options, EXCHANGE_OPTIONS);
-    const written = next === undefined ? null : await this.#values.toStored(next);
+    const member = this.#storedKey.member(key);
+    const call = this.#storedKey.callOf(options, EXCHANGE_OPTIONS);
+    const written = next === undefined ? null : await this.#codec.toStored(next);
     for (;;) {
       const { at, value: entry, unchanged } = await this.see(key, call);
       const current = entry?.value;
-      if (!this.#values.matches(current, expected)) return { at, exchanged: false, current };
+      if (!this.#codec.matches(current, expected)) return { at, exchanged: false, current };
       const priority = options.priority ?? entry?.priority;
       if (priority === undefined && written !== null)
         throw badArgument(
-          `${this.#storage.where} does not contain ${toText(member)} yet: give a priority for the new entry`,
+          `${this.#storedKey.where} does not contain ${toText(member)} yet: give a priority for the new entry`,
         );
       const steps: readonly KvStep[] =
         written === null
-          ? [{ op: 'zrem', key: this.#storage.key, members: [member] }]
-          : [this.#addCommand([[this.#checkPriority(priority ?? 0), member, written]]), ...this.#trimSteps];
-      const done = await this.#storage.transact([unchanged], steps, call);
+          ? [{ op: 'zrem', key: this.#storedKey.key, members: [member] }]
+          : [this.#buildAdd([[this.#checkPriority(priority ?? 0), member, written]]), ...this.#trimSteps];
+      const done = await this.#storedKey.transact([unchanged], steps, call);
       if (done !== null)
         return {
           at: done.at,
           exchanged: true,
-          current: written === null ? undefined : this.#values.fromStored(written),
+          current: written === null ? undefined : this.#codec.fromStored(written),
         };
     }
   }
 
   /** Deletes one entry, or several atomically. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
-    const members = this.#storage.members(keys);
-    if (members.length === 0) return await this.#storage.nothing(options);
-    return await this.#storage.change({ op: 'zrem', key: this.#storage.key, members }, options);
+    const members = this.#storedKey.members(keys);
+    if (members.length === 0) return await this.#storedKey.nothing(options);
+    return await this.#storedKey.change({ op: 'zrem', key: this.#storedKey.key, members }, options);
   }
 
   /** Deletes all entries with a priority from `min` to `max`, inclusive. */
   async deleteRange(min: number, max: number, options: CallOptions = {}): Promise<Changed> {
     const ends = { min: this.#checkPriority(min), max: this.#checkPriority(max) };
     const range = { by: 'score', ...ends, open: { min: false, max: false } } as const;
-    return await this.#storage.change({ op: 'zremrange', key: this.#storage.key, range }, options);
+    return await this.#storedKey.change({ op: 'zremrange', key: this.#storedKey.key, range }, options);
   }
 
   /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storage.clear(options);
+    return this.#storedKey.clear(options);
   }
 
   /** Removes and returns the entry with the lowest priority. */
@@ -210,12 +210,12 @@ export class ReplicatedPriorityQueue<V> {
 
   /** Returns the entry with the lowest priority, or undefined if the queue is empty. */
   min(options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
-    return this.#first('up', options);
+    return this.#peek('up', options);
   }
 
   /** Returns the entry with the highest priority, or undefined if the queue is empty. */
   max(options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
-    return this.#first('down', options);
+    return this.#peek('down', options);
   }
 
   /** Returns the entry at `key`, or undefined if there is none. */
@@ -225,9 +225,12 @@ export class ReplicatedPriorityQueue<V> {
 
   /** Returns the current entry, and a condition that stops a transaction if its value or priority has changed. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<QueueEntry<V>>> {
-    const { key: queue } = this.#storage;
-    const member = this.#storage.member(key);
-    const { result, at } = await this.#storage.query({ op: 'zget', key: queue, members: [member] }, options);
+    const { key: queue } = this.#storedKey;
+    const member = this.#storedKey.member(key);
+    const { result, at } = await this.#storedKey.query(
+      { op: 'zget', key: queue, members: [member] },
+      options,
+    );
     const found = scoredOf(result)[0] ?? null;
     const held = found === null ? null : encodeScored(found.score, found.value);
     return { at: at.index, value: this.#decode(found), unchanged: { key: queue, member, held } };
@@ -236,22 +239,22 @@ export class ReplicatedPriorityQueue<V> {
   /** Returns the number of entries. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf(
-      (await this.#storage.query({ op: 'size', key: this.#storage.key, type: 'zset' }, options)).result,
+      (await this.#storedKey.query({ op: 'size', key: this.#storedKey.key, type: 'zset' }, options)).result,
     );
   }
 
   /** Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances. */
   entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
-    const check = () => this.#storage.options(options, ENTRIES_OPTIONS);
-    return readIterator(this.#storage.client, check, (read) => this.#iterate(read));
+    const check = () => this.#storedKey.options(options, ENTRIES_OPTIONS);
+    return createReadIterator(this.#storedKey.client, check, (read) => this.#iterate(read));
   }
 
   async *#iterate({ order = 'up', ...read }: EntriesOptions): AsyncGenerator<Iterable<QueueEntry<V>>> {
     if (order !== 'up' && order !== 'down')
       throw badArgument(
-        `${this.#storage.where}: order is ${describeValue(order)}, but must be "up" or "down"`,
+        `${this.#storedKey.where}: order is ${describeValue(order)}, but must be "up" or "down"`,
       );
-    for await (const page of this.#storage.pages(this.#rangeQuery(order, null), read))
+    for await (const page of this.#storedKey.pages(this.#rangeQuery(order, null), read))
       yield this.#decodeAll(page, (decode) => [decode()]);
   }
 
@@ -264,7 +267,7 @@ export class ReplicatedPriorityQueue<V> {
    * queue.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#storage.unchanged(options);
+    return this.#storedKey.unchanged(options);
   }
 
   /**
@@ -272,9 +275,9 @@ export class ReplicatedPriorityQueue<V> {
    * values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): EventStream<QueueChange<V>> {
-    const { codec } = this.#values;
+    const { codec } = this.#codec;
     return watch(
-      this.#storage,
+      this.#storedKey,
       {
         type: 'zset',
         codec,
@@ -289,7 +292,7 @@ export class ReplicatedPriorityQueue<V> {
   #toEvent({ member, item }: FeedChange, place: Positioned): QueueEntryChange<V> {
     const key = member ?? '';
     if (item === null) return { type: 'delete', ...place, key: toText(key) };
-    return { type: 'set', ...place, entry: this.#entry(decodeScored(key, item)) };
+    return { type: 'set', ...place, entry: this.#toEntry(decodeScored(key, item)) };
   }
 
   async #readState(
@@ -304,51 +307,53 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   /** @param keep if true, leaves the priorities of existing keys unchanged. */
-  #addCommand(items: readonly AddItem[], when = ALWAYS, keep = false): KvPlainCommand {
-    return { op: 'zadd', key: this.#storage.key, when, options: { changed: true, keep }, items };
+  #buildAdd(items: readonly AddItem[], when = ALWAYS, keep = false): KvPlainCommand {
+    return { op: 'zadd', key: this.#storedKey.key, when, options: { changed: true, keep }, items };
   }
 
   /** The steps that enforce the capacity after a write. */
   get #trimSteps(): readonly KvStep[] {
     if (this.#capacity === null) return [];
     const range = { by: 'rank', from: 0, to: -1 - this.#capacity } as const;
-    return [{ op: 'zremrange', key: this.#storage.key, range }];
+    return [{ op: 'zremrange', key: this.#storedKey.key, range }];
   }
 
   async #pop(side: 'min' | 'max', options: CallOptions): Promise<Taken<QueueEntry<V>>> {
-    const command = { op: 'zpop', keys: [this.#storage.key], side, count: 1 } as const;
-    const { result, at } = await this.#storage.execute(command, options);
+    const command = { op: 'zpop', keys: [this.#storedKey.key], side, count: 1 } as const;
+    const { result, at } = await this.#storedKey.execute(command, options);
     return { at: at.index, value: this.#decode(scoredOf(result)[0]) };
   }
 
-  async #first(direction: 'up' | 'down', options: ReadOptions): Promise<QueueEntry<V> | undefined> {
+  async #peek(direction: 'up' | 'down', options: ReadOptions): Promise<QueueEntry<V> | undefined> {
     return this.#decode(
-      scoredOf((await this.#storage.query(this.#rangeQuery(direction, 1), options)).result)[0],
+      scoredOf((await this.#storedKey.query(this.#rangeQuery(direction, 1), options)).result)[0],
     );
   }
 
   #rangeQuery(direction: 'up' | 'down', count: number | null): KvQuery {
     const range = { by: 'rank', from: 0, to: -1 } as const;
-    return { op: 'zrange', key: this.#storage.key, range, direction, offset: 0, count };
+    return { op: 'zrange', key: this.#storedKey.key, range, direction, offset: 0, count };
   }
 
   *#decodeAll(result: KvResult, decode: Decode): IterableIterator<QueueEntry<V>> {
-    for (const each of scoredOf(result)) if (each !== null) yield* decode(() => this.#entry(each));
+    for (const each of scoredOf(result)) if (each !== null) yield* decode(() => this.#toEntry(each));
   }
 
   #decode(found: KvScored | null | undefined): QueueEntry<V> | undefined {
-    return found == null ? undefined : this.#entry(found);
+    return found == null ? undefined : this.#toEntry(found);
   }
 
-  #entry({ member, score, value }: KvScored): QueueEntry<V> {
+  #toEntry({ member, score, value }: KvScored): QueueEntry<V> {
     // A sorted set member that was added by a Redis client has no value.
-    const read = value === null ? (undefined as V) : this.#values.fromStored(value, () => toText(member));
+    const read = value === null ? (undefined as V) : this.#codec.fromStored(value, () => toText(member));
     return { key: toText(member), priority: score, value: read };
   }
 
   #checkPriority(priority: number): number {
     if (typeof priority !== 'number' || Number.isNaN(priority))
-      throw badArgument(`invalid priority ${String(priority)} for ${this.#storage.where}: must be a number`);
+      throw badArgument(
+        `invalid priority ${String(priority)} for ${this.#storedKey.where}: must be a number`,
+      );
     return priority;
   }
 }

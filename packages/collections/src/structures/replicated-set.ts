@@ -5,7 +5,7 @@ import { badOption, isIterable, toList } from '../calls/option-checks.ts';
 import { type Changed, type Condition, integerOf, valuesOf } from '../calls/results.ts';
 import { type Name, toStored, toText, utf8Codec } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { type ValueOptions, Values } from '../keys/values.ts';
+import { ValueCodec, type ValueOptions } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -29,51 +29,51 @@ export type SetChange<T> = SetValueChange<T> | Cleared | Lagged<ReadonlySet<T>>;
  * values as equal bytes.
  */
 export class ReplicatedSet<T = string> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<T>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<T>;
 
   constructor(client: Backend, name: Name, options: ValueOptions<T> = {}) {
-    this.#storage = new StoredKey(client, 'set', name);
-    this.#values = new Values(this.#storage, { codec: utf8Codec as never, ...options });
+    this.#storedKey = new StoredKey(client, 'set', name);
+    this.#codec = new ValueCodec(this.#storedKey, { codec: utf8Codec as never, ...options });
   }
 
   /** Adds the values atomically. `changed` is true if any of them was new. */
   async add(values: T | readonly T[], options: CallOptions = {}): Promise<Changed> {
-    const encoded = this.#values.allToStored(this.#toList(values));
+    const encoded = this.#codec.allToStored(this.#toList(values));
     const members = encoded instanceof Promise ? await encoded : encoded;
-    if (members.length === 0) return await this.#storage.nothing(options);
-    return await this.#storage.change({ op: 'sadd', key: this.#storage.key, members }, options);
+    if (members.length === 0) return await this.#storedKey.nothing(options);
+    return await this.#storedKey.change({ op: 'sadd', key: this.#storedKey.key, members }, options);
   }
 
   /** Deletes one value, or several atomically. */
   async delete(values: T | readonly T[], options: CallOptions = {}): Promise<Changed> {
-    const members = this.#toList(values).map((value) => this.#values.encoded(value));
-    if (members.length === 0) return await this.#storage.nothing(options);
-    return await this.#storage.change({ op: 'srem', key: this.#storage.key, members }, options);
+    const members = this.#toList(values).map((value) => this.#codec.encoded(value));
+    if (members.length === 0) return await this.#storedKey.nothing(options);
+    return await this.#storedKey.change({ op: 'srem', key: this.#storedKey.key, members }, options);
   }
 
   /** Deletes all values. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storage.clear(options);
+    return this.#storedKey.clear(options);
   }
 
   /** Returns true if the set contains `value`. */
   async has(value: T, options: ReadOptions = {}): Promise<boolean> {
-    const query = { op: 'shas', key: this.#storage.key, members: [this.#values.encoded(value)] } as const;
-    return valuesOf((await this.#storage.query(query, options)).result)[0] != null;
+    const query = { op: 'shas', key: this.#storedKey.key, members: [this.#codec.encoded(value)] } as const;
+    return valuesOf((await this.#storedKey.query(query, options)).result)[0] != null;
   }
 
   /** Keeps a live local copy of this set that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
   mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlySet<T>>> {
-    return this.#storage.mirror('set', this.#membersQuery, this.#values, options);
+    return this.#storedKey.mirror('set', this.#membersQuery, this.#codec, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(value: T): boolean {
-    const found = this.#storage.peek({
+    const found = this.#storedKey.peek({
       op: 'shas',
-      key: this.#storage.key,
-      members: [this.#values.encoded(value)],
+      key: this.#storedKey.key,
+      members: [this.#codec.encoded(value)],
     });
     return valuesOf(found)[0] != null;
   }
@@ -81,25 +81,26 @@ export class ReplicatedSet<T = string> {
   /** Returns the number of values. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf(
-      (await this.#storage.query({ op: 'size', key: this.#storage.key, type: 'set' }, options)).result,
+      (await this.#storedKey.query({ op: 'size', key: this.#storedKey.key, type: 'set' }, options)).result,
     );
   }
 
   /** Returns true if the other set contains every value of this set. Both sets are read from the same snapshot. */
   async isSubsetOf(other: Name, options: ReadOptions = {}): Promise<boolean> {
-    const keys = [this.#storage.key, toStored(other, 'the name of a set')];
+    const keys = [this.#storedKey.key, toStored(other, 'the name of a set')];
     return (
-      (await this.#storage.firstValue({ op: 'scombine', how: 'diff', keys, limit: 1 }, options)) === undefined
+      (await this.#storedKey.firstValue({ op: 'scombine', how: 'diff', keys, limit: 1 }, options)) ===
+      undefined
     );
   }
 
   /** Yields all values from one snapshot, in byte order. A large set is read as the loop advances. */
   values(options: ReadOptions = {}): AsyncIterableIterator<T> {
-    return this.#storage.iterate(options, (read) => this.#iterate(read));
+    return this.#storedKey.iterate(options, (read) => this.#iterate(read));
   }
 
   async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<T>> {
-    for await (const page of this.#storage.pages(this.#membersQuery, options))
+    for await (const page of this.#storedKey.pages(this.#membersQuery, options))
       yield this.#decodeAll(valuesOf(page), (read) => [read()]);
   }
 
@@ -112,7 +113,7 @@ export class ReplicatedSet<T = string> {
    * set.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#storage.unchanged(options);
+    return this.#storedKey.unchanged(options);
   }
 
   /**
@@ -120,9 +121,9 @@ export class ReplicatedSet<T = string> {
    * values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): EventStream<SetChange<T>> {
-    const { codec } = this.#values;
+    const { codec } = this.#codec;
     return watch(
-      this.#storage,
+      this.#storedKey,
       {
         type: 'set',
         codec,
@@ -136,9 +137,9 @@ export class ReplicatedSet<T = string> {
 
   /** Any other iterable than an array is one value, if the codec can store it. JSON would store a `Set` or an iterator as `{}`. */
   #toList(values: T | readonly T[]): T[] {
-    if (isIterable(values) && !Array.isArray(values) && !this.#values.keepsContent(values as T))
+    if (isIterable(values) && !Array.isArray(values) && !this.#codec.keepsContent(values as T))
       throw badOption(
-        this.#storage.where,
+        this.#storedKey.where,
         'the list of values',
         values,
         'an array, or one value that the codec can store',
@@ -159,7 +160,7 @@ export class ReplicatedSet<T = string> {
   }
 
   get #membersQuery() {
-    return { op: 'scombine', how: 'union', keys: [this.#storage.key], limit: 0 } as const;
+    return { op: 'scombine', how: 'union', keys: [this.#storedKey.key], limit: 0 } as const;
   }
 
   *#decodeAll(members: readonly (string | null)[], decode: Decode): IterableIterator<T> {
@@ -167,6 +168,6 @@ export class ReplicatedSet<T = string> {
   }
 
   #decode(member: string): T {
-    return this.#values.fromStored(member, () => toText(member));
+    return this.#codec.fromStored(member, () => toText(member));
   }
 }

@@ -4,7 +4,7 @@ import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import { type Changed, type Condition, integerOf, valuesOf } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { type ValueOptions, Values } from '../keys/values.ts';
+import { ValueCodec, type ValueOptions } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -34,12 +34,12 @@ export type VecChange<V> = VecSomeChange | Cleared | Lagged<readonly V[]>;
  * 0, or from the end if they are negative.
  */
 export class ReplicatedVec<V> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
-    this.#storage = new StoredKey(client, 'vec', name);
-    this.#values = new Values(this.#storage, options);
+    this.#storedKey = new StoredKey(client, 'vec', name);
+    this.#codec = new ValueCodec(this.#storedKey, options);
   }
 
   /** Adds one value to the end. */
@@ -49,21 +49,21 @@ export class ReplicatedVec<V> {
 
   /** Appends the values atomically, in order. */
   async extend(values: Iterable<V>, options: CallOptions = {}): Promise<Changed> {
-    const encoded = this.#values.allToStored(values);
+    const encoded = this.#codec.allToStored(values);
     const stored = encoded instanceof Promise ? await encoded : encoded;
-    if (stored.length === 0) return await this.#storage.nothing(options);
-    return await this.#storage.change(
-      { op: 'push', key: this.#storage.key, side: 'right', when: 'always', values: stored },
+    if (stored.length === 0) return await this.#storedKey.nothing(options);
+    return await this.#storedKey.change(
+      { op: 'push', key: this.#storedKey.key, side: 'right', when: 'always', values: stored },
       options,
     );
   }
 
   /** Adds one value at the start. */
   async pushFront(value: V, options: CallOptions = {}): Promise<Changed> {
-    const encoded = this.#values.allToStored([value]);
+    const encoded = this.#codec.allToStored([value]);
     const values = encoded instanceof Promise ? await encoded : encoded;
-    return await this.#storage.change(
-      { op: 'push', key: this.#storage.key, side: 'left', when: 'always', values },
+    return await this.#storedKey.change(
+      { op: 'push', key: this.#storedKey.key, side: 'left', when: 'always', values },
       options,
     );
   }
@@ -80,12 +80,12 @@ export class ReplicatedVec<V> {
 
   /** Inserts values before the index. @throws SmaltiError `REJECTED` if the index is beyond the end. */
   async insert(index: number, values: Iterable<V>, options: CallOptions = {}): Promise<Changed> {
-    const place = this.#storage.whole('the index', index);
-    const encoded = this.#values.allToStored(values);
+    const place = this.#storedKey.whole('the index', index);
+    const encoded = this.#codec.allToStored(values);
     const stored = encoded instanceof Promise ? await encoded : encoded;
-    if (stored.length === 0) return await this.#storage.nothing(options);
-    const { at } = await this.#storage.execute(
-      { op: 'splice', key: this.#storage.key, index: place, remove: 0, values: stored },
+    if (stored.length === 0) return await this.#storedKey.nothing(options);
+    const { at } = await this.#storedKey.execute(
+      { op: 'splice', key: this.#storedKey.key, index: place, remove: 0, values: stored },
       options,
     );
     return { at: at.index, changed: true };
@@ -93,34 +93,37 @@ export class ReplicatedVec<V> {
 
   /** Removes and returns the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
   async remove(index: number, options: CallOptions = {}): Promise<Taken<V>> {
-    const place = this.#storage.whole('the index', index);
-    const command = { op: 'splice', key: this.#storage.key, index: place, remove: 1, values: [] } as const;
-    const { result, at } = await this.#storage.execute(command, options);
+    const place = this.#storedKey.whole('the index', index);
+    const command = { op: 'splice', key: this.#storedKey.key, index: place, remove: 1, values: [] } as const;
+    const { result, at } = await this.#storedKey.execute(command, options);
     return { at: at.index, value: this.#decode(valuesOf(result)[0]) };
   }
 
   /** Replaces the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
   async set(index: number, value: V, options: CallOptions = {}): Promise<Changed> {
-    const place = this.#storage.whole('the index', index);
-    const encoded = this.#values.toStored(value);
+    const place = this.#storedKey.whole('the index', index);
+    const encoded = this.#codec.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
-    const command = { op: 'lset', key: this.#storage.key, index: place, value: stored } as const;
-    const { at } = await this.#storage.execute(command, options);
+    const command = { op: 'lset', key: this.#storedKey.key, index: place, value: stored } as const;
+    const { at } = await this.#storedKey.execute(command, options);
     return { at: at.index, changed: true };
   }
 
   /** Swaps the values at two indices. */
   async swap(a: number, b: number, options: CallOptions = {}): Promise<Changed> {
-    const places = { a: this.#storage.whole('the index', a), b: this.#storage.whole('the index', b) };
-    const { at } = await this.#storage.execute({ op: 'lswap', key: this.#storage.key, ...places }, options);
+    const places = { a: this.#storedKey.whole('the index', a), b: this.#storedKey.whole('the index', b) };
+    const { at } = await this.#storedKey.execute(
+      { op: 'lswap', key: this.#storedKey.key, ...places },
+      options,
+    );
     return { at: at.index, changed: a !== b };
   }
 
   /** Keeps the first `length` values. */
   async truncate(length: number, options: CallOptions = {}): Promise<Changed> {
-    if (this.#storage.whole('the length', length) <= 0) return await this.clear(options);
-    const { at } = await this.#storage.execute(
-      { op: 'ltrim', key: this.#storage.key, from: 0, to: length - 1 },
+    if (this.#storedKey.whole('the length', length) <= 0) return await this.clear(options);
+    const { at } = await this.#storedKey.execute(
+      { op: 'ltrim', key: this.#storedKey.key, from: 0, to: length - 1 },
       options,
     );
     return { at: at.index, changed: true };
@@ -128,52 +131,52 @@ export class ReplicatedVec<V> {
 
   /** Deletes all values. */
   clear(options: CallOptions = {}): Promise<Changed> {
-    return this.#storage.clear(options);
+    return this.#storedKey.clear(options);
   }
 
   /** Returns the value at `index`, or undefined if there is none. */
   async get(index: number, options: ReadOptions = {}): Promise<V | undefined> {
     return this.#decode(
-      valuesOf((await this.#storage.query(this.#elementQuery(index), options)).result)[0],
+      valuesOf((await this.#storedKey.query(this.#elementQuery(index), options)).result)[0],
       index,
     );
   }
 
   /** Keeps a live local copy of this vec that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. Each change transfers the whole vec. */
   mirror(options: MirrorOptions = {}): Promise<Mirror<readonly V[]>> {
-    return this.#storage.mirror('list', this.#allQuery, this.#values, options);
+    return this.#storedKey.mirror('list', this.#allQuery, this.#codec, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(index: number): V | undefined {
-    return this.#decode(valuesOf(this.#storage.peek(this.#elementQuery(index)))[0], index);
+    return this.#decode(valuesOf(this.#storedKey.peek(this.#elementQuery(index)))[0], index);
   }
 
   /** Returns the first index whose stored bytes equal those of `value`, or -1. */
   async indexOf(value: V, options: ReadOptions = {}): Promise<number> {
-    const stored = await this.#values.toStored(value);
+    const stored = await this.#codec.toStored(value);
     const query = {
       op: 'lfind',
-      key: this.#storage.key,
+      key: this.#storedKey.key,
       value: stored,
       rank: 1,
       count: 1,
       most: 0,
     } as const;
-    return Number((await this.#storage.firstValue(query, options)) ?? -1);
+    return Number((await this.#storedKey.firstValue(query, options)) ?? -1);
   }
 
   /** Returns the number of values. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf(
-      (await this.#storage.query({ op: 'size', key: this.#storage.key, type: 'list' }, options)).result,
+      (await this.#storedKey.query({ op: 'size', key: this.#storedKey.key, type: 'list' }, options)).result,
     );
   }
 
   /** Yields all values from one snapshot, in order. A large vec is read as the loop advances. */
   values(options: ReadOptions = {}): AsyncIterableIterator<V> {
-    return this.#storage.iterate(options, (call) =>
-      this.#decodePages(this.#storage.pages(this.#allQuery, call), (read) => [read()]),
+    return this.#storedKey.iterate(options, (call) =>
+      this.#decodePages(this.#storedKey.pages(this.#allQuery, call), (read) => [read()]),
     );
   }
 
@@ -186,7 +189,7 @@ export class ReplicatedVec<V> {
    * vec.
    */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
-    return this.#storage.unchanged(options);
+    return this.#storedKey.unchanged(options);
   }
 
   /**
@@ -194,10 +197,10 @@ export class ReplicatedVec<V> {
    * single event.
    */
   watch(options: WatchOptions = {}): EventStream<VecChange<V>> {
-    const { codec } = this.#values;
+    const { codec } = this.#codec;
     const event = (_: unknown, place: Positioned): VecSomeChange => ({ type: 'changed', ...place });
     return watch(
-      this.#storage,
+      this.#storedKey,
       {
         type: 'list',
         codec,
@@ -219,17 +222,17 @@ export class ReplicatedVec<V> {
   }
 
   #elementQuery(index: number) {
-    const place = this.#storage.whole('the index', index);
-    return { op: 'lrange', key: this.#storage.key, from: place, to: place } as const;
+    const place = this.#storedKey.whole('the index', index);
+    return { op: 'lrange', key: this.#storedKey.key, from: place, to: place } as const;
   }
 
   get #allQuery() {
-    return { op: 'lrange', key: this.#storage.key, from: 0, to: -1 } as const;
+    return { op: 'lrange', key: this.#storedKey.key, from: 0, to: -1 } as const;
   }
 
   /** Decodes each page lazily. The index continues across pages, so that an error reports the value's index in the whole vec. */
   async *#decodePages(pages: AsyncIterable<KvResult>, decode: Decode): AsyncIterable<Iterable<V>> {
-    const values = this.#values;
+    const values = this.#codec;
     let index = 0;
     function* valuesIn(page: KvResult): Iterable<V> {
       for (const value of valuesOf(page)) yield* decode(() => values.fromStored(value ?? '', index++));
@@ -238,8 +241,8 @@ export class ReplicatedVec<V> {
   }
 
   async #pop(side: 'left' | 'right', options: CallOptions): Promise<Taken<V>> {
-    const { result, at } = await this.#storage.execute(
-      { op: 'pop', keys: [this.#storage.key], side, count: null },
+    const { result, at } = await this.#storedKey.execute(
+      { op: 'pop', keys: [this.#storedKey.key], side, count: null },
       options,
     );
     // The result lists the key first, and then the popped value.
@@ -247,6 +250,6 @@ export class ReplicatedVec<V> {
   }
 
   #decode(stored: string | null | undefined, index?: number): V | undefined {
-    return stored == null ? undefined : this.#values.fromStored(stored, index);
+    return stored == null ? undefined : this.#codec.fromStored(stored, index);
   }
 }

@@ -5,7 +5,7 @@ import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
 import { type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
-import type { Values } from '../keys/values.ts';
+import type { ValueCodec } from '../keys/values.ts';
 import { ContentionTurn } from '../locks/contention-turn.ts';
 
 /** The options of `compareExchange` and `update`. */
@@ -51,13 +51,13 @@ export interface ValueAddress<V> {
 
 /** The read-modify-write operations that cells and the entries of maps share. */
 export class SingleValue<V> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
   readonly #address: ValueAddress<V>;
 
-  constructor(at: StoredKey, values: Values<V>, address: ValueAddress<V>) {
-    this.#storage = at;
-    this.#values = values;
+  constructor(at: StoredKey, values: ValueCodec<V>, address: ValueAddress<V>) {
+    this.#storedKey = at;
+    this.#codec = values;
     this.#address = address;
   }
 
@@ -66,12 +66,12 @@ export class SingleValue<V> {
     next: V | undefined,
     options: ReplaceOptions,
   ): Promise<Exchanged<V>> {
-    const read = this.#storage.options(options, TTL_OPTIONS);
-    const { step, value } = await this.#replacement(next, this.#storage.ttlOf(read) ?? 'keep');
+    const read = this.#storedKey.options(options, TTL_OPTIONS);
+    const { step, value } = await this.#buildWrite(next, this.#storedKey.ttlOf(read) ?? 'keep');
     for (;;) {
       const { at, value: current, unchanged } = await this.#address.see(pickCallOptions(read));
-      if (!this.#values.matches(current, expected)) return { at, exchanged: false, current };
-      const done = await this.#storage.transact([unchanged], [step], pickCallOptions(read));
+      if (!this.#codec.matches(current, expected)) return { at, exchanged: false, current };
+      const done = await this.#storedKey.transact([unchanged], [step], pickCallOptions(read));
       if (done !== null) return { at: done.at, exchanged: true, current: value };
     }
   }
@@ -80,17 +80,17 @@ export class SingleValue<V> {
     updater: Updater<V, Next>,
     options: ReplaceOptions,
   ): Promise<Updated<Next>> {
-    const { client, where } = this.#storage;
+    const { client, where } = this.#storedKey;
     const { condition } = this.#address;
     checkFunction(where, 'the updater', updater);
-    const read = this.#storage.options(options, TTL_OPTIONS);
-    const expiry = this.#storage.ttlOf(read) ?? 'keep';
+    const read = this.#storedKey.options(options, TTL_OPTIONS);
+    const expiry = this.#storedKey.ttlOf(read) ?? 'keep';
     const turn = new ContentionTurn(client, pickCallOptions(read), MAX_UPDATE_MS, (timeoutMs) => {
       return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or other writers keep changing the value`;
     });
     // One linearizable read brings this process up to date. That read runs while the call waits behind other updates of the same key.
     // Later reads can then be weak.
-    const upToDate = this.#storage.nothing(turn.deadline.call);
+    const upToDate = this.#storedKey.nothing(turn.deadline.call);
     upToDate.catch(() => {});
     let hasCommitted = false;
     try {
@@ -99,9 +99,9 @@ export class SingleValue<V> {
       for (;;) {
         await turn.yieldTo(condition);
         const seen = await this.#address.see({ ...turn.deadline.call, consistency: 'weak' });
-        const { step, value } = await this.#replacement(await updater(seen.value), expiry);
+        const { step, value } = await this.#buildWrite(await updater(seen.value), expiry);
         turn.deadline.check();
-        const done = await this.#storage.transact([seen.unchanged], [step], turn.deadline.call);
+        const done = await this.#storedKey.transact([seen.unchanged], [step], turn.deadline.call);
         hasCommitted = done !== null;
         if (done !== null) return { at: done.at, value: value as Next };
         await turn.afterConflict(condition);
@@ -112,42 +112,44 @@ export class SingleValue<V> {
   }
 
   async increment(by: number, options: IncrementOptions): Promise<Updated<number>> {
-    const { where } = this.#storage;
-    const read = this.#storage.options(options, TTL_OPTIONS);
+    const { where } = this.#storedKey;
+    const read = this.#storedKey.options(options, TTL_OPTIONS);
     const delta = toNumber(where, 'the increment', by);
     if (!Number.isFinite(delta)) throw badOption(where, 'the increment', by, 'a finite number');
-    if (!this.#values.storesDecimals) {
+    if (!this.#codec.storesDecimals) {
       const text = `${where}: increment needs numbers that are stored as decimal text, as the default codec does; use update with this codec`;
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'codec' } });
     }
-    const ttl = this.#storage.ttlOf(read);
+    const ttl = this.#storedKey.ttlOf(read);
     const create = ttl === undefined ? [] : [this.#address.write('0', 'nx', ttl)];
     const steps = [...create, this.#address.add(String(delta))];
-    const done = await this.#storage.transact([], steps, pickCallOptions(read)).catch((error) => {
-      throw error instanceof SmaltiError && error.message.endsWith('float') ? this.#notANumber(error) : error;
+    const done = await this.#storedKey.transact([], steps, pickCallOptions(read)).catch((error) => {
+      throw error instanceof SmaltiError && error.message.endsWith('float')
+        ? this.#notANumberError(error)
+        : error;
     });
     const last = done?.results.at(-1);
     return { at: done?.at ?? 0, value: Number(last === undefined ? null : textIn(last)) };
   }
 
-  #notANumber(cause: SmaltiError): SmaltiError {
+  #notANumberError(cause: SmaltiError): SmaltiError {
     const { condition } = this.#address;
     const value =
       'member' in condition ? `the value at ${JSON.stringify(toText(condition.member))}` : 'the value';
     return new SmaltiError(
       'REJECTED',
-      `${this.#storage.where}: ${value} is not a number, so it cannot be incremented`,
+      `${this.#storedKey.where}: ${value} is not a number, so it cannot be incremented`,
       { ...cause, cause },
     );
   }
 
   /** Returns the step that writes `next`, and the value as readers will get it. */
-  async #replacement(
+  async #buildWrite(
     next: V | undefined,
     expiry: number | 'keep',
   ): Promise<{ readonly step: KvStep; readonly value: V | undefined }> {
     if (next === undefined) return { step: this.#address.remove, value: undefined };
-    const stored = await this.#values.toStored(next);
-    return { step: this.#address.write(stored, 'always', expiry), value: this.#values.fromStored(stored) };
+    const stored = await this.#codec.toStored(next);
+    return { step: this.#address.write(stored, 'always', expiry), value: this.#codec.fromStored(stored) };
   }
 }

@@ -9,7 +9,7 @@ import { CALL_OPTIONS, type CallOptions } from '../calls/call-options.ts';
 import { readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
 import { throwIfFailed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
-import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
+import { VALUE_OPTIONS, ValueCodec, type ValueOptions } from '../keys/values.ts';
 import { abortEvent, Deadline, Notifier, waitForAny } from '../waiting/deadline.ts';
 import { endWith } from '../waiting/iterators.ts';
 
@@ -36,26 +36,26 @@ const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = { ...CALL_OPTIONS, maxB
  * The default timeout of `subscribe`. It is longer than a node's own timeout, so that the node can report which member has not
  * acknowledged the subscription.
  */
-const DEFAULT_SUBSCRIBE_MS = 15_000;
+const SUBSCRIBE_TIMEOUT_MS = 15_000;
 const DEFAULT_MAX_BYTES = 8 * 1024 * 1024;
 /** The memory of an unread message besides its payload. */
-const MESSAGE_BYTES = 64;
+const MESSAGE_OVERHEAD_BYTES = 64;
 
-const LAGGED = Object.freeze({ type: 'lagged' } as const);
+const LAGGED_EVENT = Object.freeze({ type: 'lagged' } as const);
 
 /** A channel for messages that are not stored. It is the Redis channel of the same name. */
 export class Topic<T> {
   readonly #client: Backend;
   readonly #name: string;
   readonly #where: string;
-  readonly #values: Values<T>;
+  readonly #codec: ValueCodec<T>;
 
   /** Instances are created by `Collections.topic`. */
   constructor(client: Backend, name: Name, options: ValueOptions<T>) {
     this.#client = client;
     this.#name = toStored(name, 'the name of a topic');
     this.#where = `topic ${toText(this.#name)}`;
-    this.#values = new Values(
+    this.#codec = new ValueCodec(
       { client, where: this.#where },
       readOptions(this.#where, options, VALUE_OPTIONS),
     );
@@ -70,8 +70,8 @@ export class Topic<T> {
    */
   async publish(value: T, options: CallOptions = {}): Promise<number> {
     const call = readOptions(this.#where, options, CALL_OPTIONS);
-    const payload = this.#values.toStored(value);
-    return this.#port.publish(this.#name, typeof payload === 'string' ? payload : await payload, call);
+    const payload = this.#codec.toStored(value);
+    return this.#topicPort.publish(this.#name, typeof payload === 'string' ? payload : await payload, call);
   }
 
   /**
@@ -88,14 +88,14 @@ export class Topic<T> {
     const { clock, ended } = this.#client;
     const deadline = new Deadline(
       clock,
-      { ...call, timeoutMs: call.timeoutMs ?? DEFAULT_SUBSCRIBE_MS },
+      { ...call, timeoutMs: call.timeoutMs ?? SUBSCRIBE_TIMEOUT_MS },
       (ms) => `timed out after ${ms} ms subscribing to ${where}`,
     );
     deadline.check();
     throwIfFailed(this.#client);
     if (ended.aborted)
       throw new SmaltiError('GROUP_CLOSED', `cannot subscribe to ${where}: this process has closed`);
-    const unsubscribe = this.#port.subscribe(this.#name, inbox);
+    const unsubscribe = this.#topicPort.subscribe(this.#name, inbox);
     try {
       while (!inbox.isSubscribed && inbox.failure === null)
         await deadline.wait(Infinity, inbox.changed.listen);
@@ -105,14 +105,14 @@ export class Topic<T> {
       throw error;
     }
     const subscription = new ClosableIterator<TopicEvent<T>>(({ closed }) =>
-      this.#events(inbox, closed, onError),
+      this.#generateEvents(inbox, closed, onError),
     );
     onAbort([subscription.closed], unsubscribe);
     endWith(subscription, this.#client, call.signal);
     return subscription;
   }
 
-  async *#events(
+  async *#generateEvents(
     inbox: Inbox,
     closed: AbortSignal,
     onError: SubscribeOptions['onError'],
@@ -122,14 +122,14 @@ export class Topic<T> {
       if (payload === undefined && inbox.failure !== null) throw inbox.failure;
       if (payload === undefined)
         await waitForAny(this.#client.clock, Infinity, inbox.changed.listen, abortEvent(closed));
-      else yield* payload === null ? [LAGGED] : this.#decode(payload, onError);
+      else yield* payload === null ? [LAGGED_EVENT] : this.#decode(payload, onError);
     }
   }
 
   /** Returns no event for a message that is skipped. */
   #decode(payload: string, onError: SubscribeOptions['onError']): TopicEvent<T>[] {
     try {
-      return [{ type: 'message', value: this.#values.fromStored(payload) }];
+      return [{ type: 'message', value: this.#codec.fromStored(payload) }];
     } catch (error) {
       if (onError === undefined) throw error;
       onError(error as SmaltiError);
@@ -137,7 +137,7 @@ export class Topic<T> {
     }
   }
 
-  get #port(): TopicPort {
+  get #topicPort(): TopicPort {
     const { topics } = this.#client;
     if (topics !== undefined) return topics;
     const text = `${this.#where}: this KeyspaceClient has no topics: use openSmalti, connectSmalti or openCollections`;
@@ -176,7 +176,7 @@ class Inbox implements TopicListener {
 
   message(payload: string | null): void {
     this.#items.add(payload);
-    this.#bytes += MESSAGE_BYTES + (payload?.length ?? 0);
+    this.#bytes += MESSAGE_OVERHEAD_BYTES + (payload?.length ?? 0);
     while (this.#bytes > this.#maxBytes && this.#items.size > 1) {
       this.#shift();
       this.#hasDropped = true;
@@ -202,7 +202,7 @@ class Inbox implements TopicListener {
 
   #shift(): string | null | undefined {
     const item = this.#items.shift();
-    if (item !== undefined) this.#bytes -= MESSAGE_BYTES + (item?.length ?? 0);
+    if (item !== undefined) this.#bytes -= MESSAGE_OVERHEAD_BYTES + (item?.length ?? 0);
     return item;
   }
 }

@@ -34,7 +34,7 @@ export interface WrittenStep {
 }
 
 /** A call that writes. Its steps are complete once its values are encoded. An asynchronous schema delays the encoding. */
-interface Call {
+interface WriteCall {
   readonly what: string;
   readonly steps: readonly KvStep[];
   readonly failure: Promise<{ readonly error: unknown } | null>;
@@ -53,12 +53,12 @@ export class Attempt implements Transaction {
   /** The conditions that check that every value read is still unchanged. */
   readonly read: Condition[] = [];
   readonly #client: Backend;
-  readonly #upToDate: () => Promise<Placed>;
-  readonly #drained: DrainedIterators;
-  readonly #calls: Call[] = [];
+  readonly #catchUp: () => Promise<Placed>;
+  readonly #drainedIterators: DrainedIterators;
+  readonly #writeCalls: WriteCall[] = [];
   readonly #jobs: Job<unknown>[] = [];
   /** The reads in flight. */
-  readonly #reads = new Set<string>();
+  readonly #pendingReads = new Set<string>();
   #isFinished = false;
 
   /**
@@ -66,9 +66,9 @@ export class Attempt implements Transaction {
    * @param drained is shared by all attempts of the transaction.
    */
   constructor(client: Backend, upToDate: () => Promise<Placed>, drained: DrainedIterators) {
-    this.#drained = drained;
+    this.#drainedIterators = drained;
     this.#client = client;
-    this.#upToDate = upToDate;
+    this.#catchUp = upToDate;
   }
 
   on<C extends object>(collection: C): InTransaction<C> {
@@ -77,7 +77,7 @@ export class Attempt implements Transaction {
       get: (_, name) => {
         const member: unknown = Reflect.get(collection, name);
         if (typeof member === 'function')
-          return (...given: readonly unknown[]) => this.#call(source, name, given);
+          return (...given: readonly unknown[]) => this.#callMethod(source, name, given);
         if (member !== undefined && isUnsupported(name))
           throw unsupportedError(`${String(name)} of ${source.where}`);
         return undefined;
@@ -93,7 +93,7 @@ export class Attempt implements Transaction {
     this.needed.push(job.held);
     this.#jobs.push(job);
     // Acknowledge the job first. Otherwise a job that this transaction puts could be dropped as a duplicate of the acknowledged job.
-    this.#calls.unshift({ what, steps: [job.endingWith(result)], failure: Promise.resolve(null) });
+    this.#writeCalls.unshift({ what, steps: [job.endingWith(result)], failure: Promise.resolve(null) });
   }
 
   /** Runs the transaction's function and returns its steps: first the job acknowledgements, and then the other writes in call order. */
@@ -103,12 +103,12 @@ export class Attempt implements Transaction {
     } finally {
       this.#isFinished = true;
     }
-    for (const what of this.#reads) throw finishedError(what);
-    for (const { failure } of this.#calls) {
+    for (const what of this.#pendingReads) throw finishedError(what);
+    for (const { failure } of this.#writeCalls) {
       const failed = await failure;
       if (failed !== null) throw failed.error;
     }
-    const written = this.#calls.flatMap(({ what, steps }) => steps.map((step) => ({ what, step })));
+    const written = this.#writeCalls.flatMap(({ what, steps }) => steps.map((step) => ({ what, step })));
     return withSharedRuns(written, this.#jobs);
   }
 
@@ -126,7 +126,7 @@ export class Attempt implements Transaction {
     for (const job of this.#jobs) job.endedElsewhere();
   }
 
-  #call({ where, make }: Source, name: PropertyKey, given: readonly unknown[]): unknown {
+  #callMethod({ where, make }: Source, name: PropertyKey, given: readonly unknown[]): unknown {
     const what = `${typeof name === 'symbol' ? 'iteration' : String(name)} of ${where}`;
     if (this.#isFinished) throw finishedError(what);
     if (name === 'update' || name === 'compareExchange')
@@ -139,25 +139,29 @@ export class Attempt implements Transaction {
       );
     };
     if (!isWrite(name)) {
-      if (this.#calls.length > 0)
+      if (this.#writeCalls.length > 0)
         throw usageError(`${what} comes after a write: a transaction must do all its reads first`);
-      return this.#trackRead(what, call(this.#readBackend(what)));
+      return this.#trackRead(what, call(this.#createReadBackend(what)));
     }
     const steps: KvStep[] = [];
-    const failure = Promise.resolve(call(writeBackend(what, steps, this.#client))).then(
+    const failure = Promise.resolve(call(createWriteBackend(what, steps, this.#client))).then(
       () => null,
       (error: unknown) => ({ error }),
     );
-    this.#calls.push({ what, steps, failure });
+    this.#writeCalls.push({ what, steps, failure });
     return undefined;
   }
 
   /** Replaces an iterator in the first argument with its values. A second attempt would otherwise find it empty, and write nothing. */
   #materializeIterator([values, ...rest]: readonly unknown[]): readonly unknown[] {
     const iterator = values as Partial<IterableIterator<unknown>> | undefined;
-    if (typeof iterator?.next === 'function' && Symbol.iterator in iterator && !this.#drained.has(values))
-      this.#drained.set(values, Array.from(values as Iterable<unknown>));
-    return [this.#drained.get(values) ?? values, ...rest];
+    if (
+      typeof iterator?.next === 'function' &&
+      Symbol.iterator in iterator &&
+      !this.#drainedIterators.has(values)
+    )
+      this.#drainedIterators.set(values, Array.from(values as Iterable<unknown>));
+    return [this.#drainedIterators.get(values) ?? values, ...rest];
   }
 
   /**
@@ -166,22 +170,22 @@ export class Attempt implements Transaction {
    */
   #trackRead(what: string, answer: unknown): unknown {
     if (!(answer instanceof Promise)) return answer;
-    const over = (): void => void this.#reads.delete(what);
-    this.#reads.add(what);
+    const over = (): void => void this.#pendingReads.delete(what);
+    this.#pendingReads.add(what);
     answer.then(over, over);
     return answer;
   }
 
-  #readBackend(what: string): Backend {
+  #createReadBackend(what: string): Backend {
     const look = async (query: KvQuery): Promise<Looked & { readonly placed: Placed }> => {
-      const { at } = await this.#upToDate();
+      const { at } = await this.#catchUp();
       const versioned = await viewOf(this.#client).look(this.#checkReadable(what, query));
       this.#addConditions(what, versioned.conditions);
       return { ...versioned, at: at.index, placed: { result: versioned.result, at } };
     };
     return restrictTo<RemoteBackend>(what, {
       query: async (query) => (await look(query)).placed,
-      pages: (query) => this.#pages(what, query),
+      pages: (query) => this.#readPages(what, query),
       logger: this.#client.logger,
       ended: this.#client.ended,
       peek: (query) => this.#peek(what, query),
@@ -196,8 +200,8 @@ export class Attempt implements Transaction {
     return client.peek(query);
   }
 
-  async *#pages(what: string, query: KvQuery): AsyncIterable<KvResult> {
-    await this.#upToDate();
+  async *#readPages(what: string, query: KvQuery): AsyncIterable<KvResult> {
+    await this.#catchUp();
     for await (const { result, conditions } of viewOf(this.#client).lookPages(
       this.#checkReadable(what, query),
     )) {
@@ -221,7 +225,7 @@ export class Attempt implements Transaction {
 }
 
 /** Returns a client that collects the steps of a call and returns placeholder results. */
-function writeBackend(what: string, steps: KvStep[], client: Backend): Backend {
+function createWriteBackend(what: string, steps: KvStep[], client: Backend): Backend {
   const { logger } = client;
   return restrictTo<RemoteBackend>(what, {
     logger,

@@ -1,5 +1,5 @@
 /** The methods that write. A transaction applies them together at its end. */
-const WRITES = [
+const WRITE_METHODS = [
   'add',
   'cancel',
   'clear',
@@ -26,10 +26,10 @@ const WRITES = [
   'updateValue',
 ] as const;
 
-type Write = (typeof WRITES)[number];
+type Write = (typeof WRITE_METHODS)[number];
 
 /** The members that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a whole. */
-const UNSUPPORTED = [
+const UNSUPPORTED_MEMBERS = [
   'compareExchange',
   'configure',
   'dead',
@@ -51,7 +51,7 @@ const UNSUPPORTED = [
   'work',
 ] as const;
 
-type Unsupported = (typeof UNSUPPORTED)[number];
+type Unsupported = (typeof UNSUPPORTED_MEMBERS)[number];
 
 /**
  * A collection within a transaction. Reads work as usual. Writes return nothing, because they are applied at the end of the
@@ -65,13 +65,13 @@ export type InTransaction<C> = {
     : C[Name];
 };
 
-const writes: ReadonlySet<PropertyKey> = new Set(WRITES);
-const unsupported: ReadonlySet<PropertyKey> = new Set(UNSUPPORTED);
+const writeMethods: ReadonlySet<PropertyKey> = new Set(WRITE_METHODS);
+const unsupportedMembers: ReadonlySet<PropertyKey> = new Set(UNSUPPORTED_MEMBERS);
 
 export function isWrite(name: PropertyKey): boolean {
-  return writes.has(name);
+  return writeMethods.has(name);
 }
 
 export function isUnsupported(name: PropertyKey): boolean {
-  return unsupported.has(name);
+  return unsupportedMembers.has(name);
 }

@@ -14,7 +14,7 @@ export interface Source {
 const SOURCE = Symbol('source');
 
 /** Makes a collection that can take part in transactions. */
-export function addSource<C extends object>(client: Backend, where: string, make: (client: Backend) => C): C {
+export function newHandle<C extends object>(client: Backend, where: string, make: (client: Backend) => C): C {
   return Object.defineProperty(make(client), SOURCE, { value: { client, where, make }, configurable: true });
 }
 

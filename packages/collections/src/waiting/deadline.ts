@@ -1,7 +1,7 @@
 import { type Clock, onAbort, SmaltiError } from '@smalti/core';
 import { abortedError } from '@smalti/core/internal';
 import { type CallOptions, pickCallOptions } from '../calls/call-options.ts';
-import { isFinal } from '../calls/results.ts';
+import { isFinalError } from '../calls/results.ts';
 
 /** Subscribes `wake` to an event, and returns a function that unsubscribes it. */
 export type Listen = (wake: () => void) => () => void;
@@ -21,13 +21,13 @@ export async function waitForAny(
   const woken = new Promise<void>((resolve) => {
     wake = () => resolve();
   });
-  const unsubscribes = [...events, after(clock, ms)].map((listen) => listen(wake));
+  const unsubscribes = [...events, timerEvent(clock, ms)].map((listen) => listen(wake));
   await woken;
   for (const unsubscribe of unsubscribes) unsubscribe();
 }
 
 /** Returns an event that fires after `ms`, which may be infinite. */
-function after(clock: Pick<Clock, 'setTimer'>, ms: number): Listen {
+function timerEvent(clock: Pick<Clock, 'setTimer'>, ms: number): Listen {
   return (wake) => {
     const timer = ms === Number.POSITIVE_INFINITY ? null : clock.setTimer(Math.max(0, ms), wake);
     return () => timer?.cancel();
@@ -40,7 +40,7 @@ export function abortEvent(...signals: readonly (AbortSignal | undefined)[]): Li
 }
 
 /** The pause before a read that has failed is repeated. */
-const REREAD_MS = 250;
+const READ_RETRY_MS = 250;
 
 /** Repeats a read until the group answers it. @throws SmaltiError `ABORTED`, or any error that retrying would not fix. */
 export async function untilAnswered<T>(
@@ -52,8 +52,8 @@ export async function untilAnswered<T>(
     try {
       return await read();
     } catch (error) {
-      if (isFinal(error)) throw error;
-      await waitForAny(clock, REREAD_MS, abortEvent(signal));
+      if (isFinalError(error)) throw error;
+      await waitForAny(clock, READ_RETRY_MS, abortEvent(signal));
       if (signal.aborted) throw abortedError({ outcome: 'not-applied' });
     }
   }
@@ -88,7 +88,7 @@ export class Notifier {
 export class Deadline {
   readonly #clock: Clock;
   readonly #options: CallOptions;
-  readonly #message: (timeoutMs: number) => string;
+  readonly #timeoutMessage: (timeoutMs: number) => string;
   readonly #startedAt: () => number;
 
   /**
@@ -104,7 +104,7 @@ export class Deadline {
     const now = continuous(clock).now();
     this.#clock = clock;
     this.#options = options;
-    this.#message = message;
+    this.#timeoutMessage = message;
     this.#startedAt = startedAt ?? (() => now);
   }
 
@@ -123,7 +123,7 @@ export class Deadline {
   check(): void {
     if (this.#options.signal?.aborted === true) throw abortedError({ outcome: 'not-applied' });
     if (this.leftMs > 0) return;
-    throw new SmaltiError('TIMEOUT', this.#message(this.#options.timeoutMs ?? 0), {
+    throw new SmaltiError('TIMEOUT', this.#timeoutMessage(this.#options.timeoutMs ?? 0), {
       outcome: 'not-applied',
       retryable: true,
     });
@@ -131,7 +131,7 @@ export class Deadline {
 
   /** Waits for one of the events, at most `ms`. It may return early. @throws SmaltiError `ABORTED`, `TIMEOUT` */
   async wait(ms: number, ...events: readonly Listen[]): Promise<void> {
-    const timeout = after(continuous(this.#clock), this.leftMs);
+    const timeout = timerEvent(continuous(this.#clock), this.leftMs);
     await waitForAny(this.#clock, ms, timeout, abortEvent(this.#options.signal), ...events);
     this.check();
   }

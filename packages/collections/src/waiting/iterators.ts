@@ -14,14 +14,14 @@ export interface EventStream<T> extends AsyncIterableIterator<T> {
   readonly ready: Promise<void>;
 }
 
-interface Ending {
+interface HasEndSignal {
   readonly ended: AbortSignal;
 }
 
 /** Closes the iterator when `signal` aborts or this process closes, and makes it throw if this process fails. */
 export function endWith<T>(
   iterator: ClosableIterator<T>,
-  client: Ending,
+  client: HasEndSignal,
   signal: AbortSignal | undefined,
 ): void {
   onAbort([signal, client.ended, iterator.closed], () => {
@@ -40,7 +40,7 @@ export function endWith<T>(
  * @param confirm settles `ready`. It is called when that property is first read, with a signal that aborts when the iterator ends.
  */
 export function eventIterator<T>(
-  client: Ending,
+  client: HasEndSignal,
   signal: AbortSignal | undefined,
   generate: (closed: AbortSignal) => IteratorSource<T>,
   confirm: (stop: AbortSignal) => Promise<unknown>,
@@ -65,8 +65,8 @@ export function eventIterator<T>(
  * @param check returns the checked options. It is called at the first `next`.
  * @param generate yields the values in pages. It receives those options, with a signal that aborts when the iterator ends.
  */
-export function readIterator<T, Options extends CallOptions>(
-  client: Ending,
+export function createReadIterator<T, Options extends CallOptions>(
+  client: HasEndSignal,
   check: () => Options,
   generate: (options: Options) => Pages<T>,
 ): ClosableIterator<T> {
@@ -94,7 +94,7 @@ export function readIterator<T, Options extends CallOptions>(
   });
 }
 
-function endedError(client: Ending): SmaltiError {
+function endedError(client: HasEndSignal): SmaltiError {
   return (
     processFailure(client) ?? new SmaltiError('GROUP_CLOSED', 'cannot read further: this process has closed')
   );
@@ -106,7 +106,7 @@ class PageReader<T> implements IteratorSource<T> {
   readonly #nextPage: () => Promise<IteratorResult<Iterable<T>>>;
   #page: Iterator<T> | undefined;
   /** The request for the next page, which concurrent calls of `next` share. */
-  #request: Promise<IteratorResult<Iterable<T>>> | null = null;
+  #pageRequest: Promise<IteratorResult<Iterable<T>>> | null = null;
 
   /** @param nextPage advances `pages`. */
   constructor(pages: AsyncIterator<Iterable<T>>, nextPage: () => Promise<IteratorResult<Iterable<T>>>) {
@@ -118,12 +118,12 @@ class PageReader<T> implements IteratorSource<T> {
     for (;;) {
       const item = this.#page?.next();
       if (item !== undefined && item.done !== true) return item;
-      this.#request ??= this.#nextPage();
-      const request = this.#request;
+      this.#pageRequest ??= this.#nextPage();
+      const request = this.#pageRequest;
       const page = await request;
       if (page.done === true) return page;
-      if (this.#request !== request) continue;
-      this.#request = null;
+      if (this.#pageRequest !== request) continue;
+      this.#pageRequest = null;
       this.#page = page.value[Symbol.iterator]();
     }
   }

@@ -23,8 +23,8 @@ export class Shutdown {
   readonly #timedOut = new AbortController();
   readonly #work = new Set<Work>();
   readonly #changed = new Notifier();
-  #earlyWork = 0;
-  #commands = 0;
+  #earlyWorkCount = 0;
+  #commandsInFlight = 0;
   #closed: Promise<void> | null = null;
 
   constructor(clock: Clock) {
@@ -62,10 +62,10 @@ export class Shutdown {
   begin(abandon?: () => void): () => void {
     const work = { isEarly: !this.closing.aborted, abandon };
     this.#work.add(work);
-    if (work.isEarly) this.#earlyWork++;
+    if (work.isEarly) this.#earlyWorkCount++;
     return () => {
       if (!this.#work.delete(work)) return;
-      if (work.isEarly) this.#earlyWork--;
+      if (work.isEarly) this.#earlyWorkCount--;
       this.#changed.notify();
     };
   }
@@ -73,10 +73,10 @@ export class Shutdown {
   /** Makes `close` wait briefly for a command that releases a lock or gives a job back. */
   track<T>(command: Promise<T>): Promise<T> {
     const ended = (): void => {
-      this.#commands--;
+      this.#commandsInFlight--;
       this.#changed.notify();
     };
-    this.#commands++;
+    this.#commandsInFlight++;
     command.then(ended, ended);
     return command;
   }
@@ -101,12 +101,12 @@ export class Shutdown {
       this.#changed.until(this.#clock, holds, ms);
     const reason = closedError('close() was called on this process');
     this.#closing.abort(reason);
-    if (this.#earlyWork > 0) await until(() => this.#earlyWork === 0 || this.timedOut.aborted);
+    if (this.#earlyWorkCount > 0) await until(() => this.#earlyWorkCount === 0 || this.timedOut.aborted);
     this.#drained.abort(reason);
     await until(() => this.#work.size === 0 || this.timedOut.aborted);
     await until(() => this.#work.size === 0, GRACE_MS);
     for (const { abandon } of [...this.#work]) abandon?.();
-    await until(() => this.#commands === 0, LAST_COMMANDS_MS);
+    await until(() => this.#commandsInFlight === 0, LAST_COMMANDS_MS);
   }
 }
 

@@ -5,8 +5,8 @@ export class WaitQueue<Value, Shared> {
   /** State that lasts as long as the queue is not empty. */
   readonly shared: Shared;
   size = 0;
-  #first: Link<Value> | null = null;
-  #last: Link<Value> | null = null;
+  #first: ListNode<Value> | null = null;
+  #last: ListNode<Value> | null = null;
   readonly #onEmpty: () => void;
 
   constructor(shared: Shared, emptied: () => void) {
@@ -15,7 +15,7 @@ export class WaitQueue<Value, Shared> {
   }
 
   join(value: Value): Place<Value, Shared> {
-    const link: Link<Value> = { value, before: this.#last, after: null, wake: null, hasLeft: false };
+    const link: ListNode<Value> = { value, before: this.#last, after: null, wake: null, hasLeft: false };
     if (this.#last === null) this.#first = link;
     else this.#last.after = link;
     this.#last = link;
@@ -37,7 +37,7 @@ export class WaitQueue<Value, Shared> {
     };
   }
 
-  #remove(link: Link<Value>): void {
+  #remove(link: ListNode<Value>): void {
     if (link.hasLeft) return;
     const { before, after } = link;
     Object.assign(link, { hasLeft: true, before: null, after: null });
@@ -50,10 +50,10 @@ export class WaitQueue<Value, Shared> {
   }
 }
 
-interface Link<Value> {
+interface ListNode<Value> {
   readonly value: Value;
-  before: Link<Value> | null;
-  after: Link<Value> | null;
+  before: ListNode<Value> | null;
+  after: ListNode<Value> | null;
   wake: (() => void) | null;
   hasLeft: boolean;
 }

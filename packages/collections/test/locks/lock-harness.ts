@@ -106,18 +106,18 @@ export class LockHarness {
     this.log.push(command.op);
     const context = { time: this.time, version: this.version };
     const result = this.machine.apply(commands.decode(commands.encode(command)), context);
-    this.#tickInTime();
+    this.#tickIfDue();
     return result;
   }
 
   /** Applies a tick, as a leader does when its clock has passed the state machine's next deadline. */
-  #tickInTime(): void {
+  #tickIfDue(): void {
     const deadline = this.machine.nextDeadline(this.version);
     if (deadline === null) return;
     this.sim.schedule(deadline - this.time, 'tick', () => {
       if (deadline !== this.machine.nextDeadline(this.version)) return;
       this.machine.tick({ time: this.time, version: this.version });
-      this.#tickInTime();
+      this.#tickIfDue();
     });
   }
 

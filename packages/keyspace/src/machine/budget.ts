@@ -35,43 +35,43 @@ export const TOO_MUCH_WORK = error(
 
 /** What is left of a command's limits while its steps run. */
 export class Budget {
-  readonly #spare: number;
-  #work: number;
-  #bytes: number;
+  readonly #spareBytes: number;
+  #workLeft: number;
+  #bytesLeft: number;
   /** The replies of earlier steps stay in memory until the last step has run. */
   #answerBytes = 0;
 
   /** @param database is null if `allowance` already leaves out what other commands have spent. */
   constructor(database: Database | null, { work, allowance, spent, spare }: KvLimits) {
-    this.#work = work;
-    this.#bytes = Math.max(0, allowance - (database === null ? 0 : spentSince(database, spent)));
-    this.#spare = spare;
+    this.#workLeft = work;
+    this.#bytesLeft = Math.max(0, allowance - (database === null ? 0 : spentSince(database, spent)));
+    this.#spareBytes = spare;
   }
 
   /** The size of the largest answer that fits in the remaining memory, assuming that each byte of the answer is copied once. */
   get maxAnswerBytes(): number {
-    return Math.floor((this.#bytes + this.#spare) / 2);
+    return Math.floor((this.#bytesLeft + this.#spareBytes) / 2);
   }
 
   /** Charges the memory allowance for growth of the state that was already checked elsewhere. */
   draw(bytes: number): void {
-    this.#bytes = Math.max(0, this.#bytes - bytes);
+    this.#bytesLeft = Math.max(0, this.#bytesLeft - bytes);
   }
 
   /** Charges a step before it runs. Returns its cost, or the error that refuses it. */
   charge(database: Database, operation: AnyOperation, step: KvStep): Cost | KvError {
-    const cost = costOf(database, operation, step, this.#work);
+    const cost = costOf(database, operation, step, this.#workLeft);
     const { work, temporaryBytes = 0, answerBytes = 0, retainedBytes = 0 } = cost;
-    if (work > this.#work) {
+    if (work > this.#workLeft) {
       // Computing the cost of a refused step takes time too. Halving the remaining work budget bounds the total time spent on that,
       // however many steps are refused.
-      this.#work = Math.floor(this.#work / 2);
+      this.#workLeft = Math.floor(this.#workLeft / 2);
       return TOO_MUCH_WORK;
     }
-    this.#work -= work;
+    this.#workLeft -= work;
     const peak = this.#answerBytes + answerBytes + temporaryBytes + retainedBytes;
-    if (retainedBytes > this.#bytes || peak > this.#bytes + this.#spare) return OUT_OF_MEMORY;
-    this.#bytes -= retainedBytes;
+    if (retainedBytes > this.#bytesLeft || peak > this.#bytesLeft + this.#spareBytes) return OUT_OF_MEMORY;
+    this.#bytesLeft -= retainedBytes;
     this.#answerBytes += answerBytes;
     return cost;
   }

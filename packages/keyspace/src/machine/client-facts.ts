@@ -78,13 +78,15 @@ export function isRenewal(command: KvCommand): boolean {
 /** Returns false if the command cannot change the result of the query. */
 export function overlaps(query: KvQuery, command: KvCommand | KvStep): boolean {
   if (command.op === 'transaction') return command.steps.some((step) => overlaps(query, step));
-  return intersect(namesOf(query), namesOf(command)) && intersect(hashFieldsOf(query), hashFieldsOf(command));
+  return (
+    namesOverlap(namesOf(query), namesOf(command)) && namesOverlap(hashFieldsOf(query), hashFieldsOf(command))
+  );
 }
 
 /** Null stands for all names. */
 type Names = readonly unknown[] | null;
 
-function intersect(first: Names, second: Names): boolean {
+function namesOverlap(first: Names, second: Names): boolean {
   if (first === null || second === null) return (first ?? second)?.length !== 0;
   return first.some((name) => second.includes(name));
 }

@@ -26,7 +26,7 @@ function revisionOf({ revision }: Collection, databases: Databases, db = 0): num
   return Math.max(revision, databases.swappedAt(db));
 }
 
-export function holds(condition: KvCondition, databases: Databases): boolean {
+export function conditionHolds(condition: KvCondition, databases: Databases): boolean {
   const { key, db } = condition;
   const [state, system] = [databases.at(db), databases.system];
   if ('token' in condition) {

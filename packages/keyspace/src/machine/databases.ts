@@ -79,8 +79,8 @@ export class Databases {
 
   /** The group time at which the first key or field expires, or null. */
   get deadline(): number | null {
-    let first = earlier(this.main.deadline, this.system.deadline);
-    for (const state of this.#others.values()) first = earlier(first, state.deadline);
+    let first = earlierDeadline(this.main.deadline, this.system.deadline);
+    for (const state of this.#others.values()) first = earlierDeadline(first, state.deadline);
     return first;
   }
 
@@ -97,13 +97,13 @@ export class Databases {
   /** Begins a transaction in all databases. */
   begin(): void {
     this.#inTransaction = true;
-    for (const state of this.#all) state.begin();
+    for (const state of this.#allStates) state.begin();
   }
 
   /** @param counts true to commit, false to roll back to the state at `begin`. */
   end(counts: boolean): void {
     this.#inTransaction = false;
-    for (const state of this.#all) state.end(counts);
+    for (const state of this.#allStates) state.end(counts);
   }
 
   /** Returns a copy of all data in O(1). */
@@ -122,7 +122,7 @@ export class Databases {
     for (const watches of this.#watches) watches?.allWritten();
   }
 
-  get #all(): readonly KvState[] {
+  get #allStates(): readonly KvState[] {
     return [this.main, this.system, ...this.#others.values()];
   }
 
@@ -150,6 +150,6 @@ export function isDatabase(db: number): boolean {
 }
 
 /** Returns the earlier of two deadlines, of which null means never. */
-export function earlier(a: number | null, b: number | null): number | null {
+export function earlierDeadline(a: number | null, b: number | null): number | null {
   return a === null || b === null ? (a ?? b) : Math.min(a, b);
 }

@@ -43,9 +43,9 @@ export class KeyWatch {
   readonly #watchesAt: (db?: number) => KeyWatches;
   readonly #state: WatchedState;
   readonly #conditions = new Map<string, KvCondition>();
-  #written = false;
+  #wasWritten = false;
   readonly #onWrite = (): void => {
-    this.#written = true;
+    this.#wasWritten = true;
   };
 
   constructor(watchesAt: (db?: number) => KeyWatches, state: WatchedState) {
@@ -55,7 +55,7 @@ export class KeyWatch {
 
   /** True if a key was written, or has expired, in the entries that this node has applied. */
   get changed(): boolean {
-    return this.#written || !this.conditions.every((each) => this.#state.holds(each));
+    return this.#wasWritten || !this.conditions.every((each) => this.#state.holds(each));
   }
 
   /**

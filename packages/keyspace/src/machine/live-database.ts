@@ -39,9 +39,9 @@ export class LiveDatabases {
 export class LiveDatabase implements Database {
   readonly number: number;
   readonly system: Database;
-  readonly #all: LiveDatabases;
+  readonly #databases: LiveDatabases;
   readonly #state: KvState;
-  readonly #entry: EntryBudget;
+  readonly #entryBudget: EntryBudget;
   /** Null in the system database, whose keys cannot be watched. */
   readonly #watches: KeyWatches | null;
   readonly #guardsKey: string;
@@ -51,9 +51,9 @@ export class LiveDatabase implements Database {
     const { databases } = all;
     this.number = db ?? 0;
     this.system = db === null ? this : all.system;
-    this.#all = all;
+    this.#databases = all;
     this.#state = db === null ? databases.system : databases.at(db);
-    this.#entry = all.entry;
+    this.#entryBudget = all.entry;
     this.#watches = db === null ? null : databases.watchesAt(db);
     this.#guardsKey = guardsKey(this.number);
   }
@@ -63,11 +63,11 @@ export class LiveDatabase implements Database {
   }
 
   get version(): number {
-    return this.#entry.version;
+    return this.#entryBudget.version;
   }
 
   get index(): number {
-    return this.#entry.index;
+    return this.#entryBudget.index;
   }
 
   read<Result>(key: string, type: Type, visit: (found: Content | null) => Result): Result | KvError {
@@ -139,17 +139,17 @@ export class LiveDatabase implements Database {
   }
 
   clearAll(): void {
-    for (const [, state] of this.#all.databases.numbered) state.clear();
+    for (const [, state] of this.#databases.databases.numbered) state.clear();
     // A database that this process has not created can still have guards: a checkpoint stores those, but not an empty database.
     for (let db = 0; db < DATABASE_COUNT; db++) this.system.remove(guardsKey(db));
   }
 
   sibling(db: number): Database {
-    return this.#all.at(db);
+    return this.#databases.at(db);
   }
 
   swapWith(db: number): void {
-    const other = this.#all.at(db);
+    const other = this.#databases.at(db);
     const [mine, theirs] = [this.#state.content(), other.#state.content()];
     // Change feeds, blocked clients and watches stay with the number of their database.
     this.#state.replace(theirs, this.time);
@@ -193,7 +193,7 @@ export class LiveDatabase implements Database {
     const item = this.#state.get(from);
     const found = item === undefined ? this.#state.collection(from) : undefined;
     if (found !== undefined && to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
-    const other = target === undefined ? this : this.#all.at(target);
+    const other = target === undefined ? this : this.#databases.at(target);
     other.#state.delete(to);
     other.#onKeyWritten(to);
     if (item !== undefined) other.#state.set(to, textOf(item), expiryOf(item));
@@ -205,20 +205,20 @@ export class LiveDatabase implements Database {
   }
 
   mayAnswer(values: number, bytes: number): boolean {
-    return this.#entry.mayAnswer(bytes, values);
+    return this.#entryBudget.mayAnswer(bytes, values);
   }
 
   mayLook(entries: number): boolean {
-    return this.#entry.mayLook(entries);
+    return this.#entryBudget.mayLook(entries);
   }
 
   /** Called when a command writes a key. Invalidates the key's local watches and its replicated guard. */
   #onKeyWritten(key: string): void {
-    this.#all.writes++;
+    this.#databases.writes++;
     if (this.#watches === null) return;
     this.#watches.written(key);
-    this.#all.onWrite?.(this.number, key);
-    if (this.#all.databases.system.collection(this.#guardsKey) === undefined) return;
+    this.#databases.onWrite?.(this.number, key);
+    if (this.#databases.databases.system.collection(this.#guardsKey) === undefined) return;
     this.system.change(this.#guardsKey, 'hash', (guards) => {
       guards.delete(key);
       return OK;

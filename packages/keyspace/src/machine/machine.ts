@@ -31,8 +31,8 @@ import { type Agenda, collectAgenda } from './agenda.ts';
 import { type AttentionPage, queuesNeedingAttention } from './attention.ts';
 import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
-import { conditionOn, holds } from './condition.ts';
-import { Databases, earlier, type ReplacedListener } from './databases.ts';
+import { conditionHolds, conditionOn } from './condition.ts';
+import { Databases, earlierDeadline, type ReplacedListener } from './databases.ts';
 import { EntryBudget } from './entry-budget.ts';
 import { type HeldJob, mayFree } from './freeing.ts';
 import { KeyWatch } from './key-watch.ts';
@@ -79,7 +79,7 @@ export interface KvContext {
 }
 
 /** Runs a script on a fork (the leader's copy of the machine), and returns its effects. */
-type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
+type RunScript = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 
 /** The state machine of the key-value server. Keys and values are binary-safe, and commands have Redis semantics. */
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
@@ -97,18 +97,18 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly freshResults = true;
   /** Called after stored schedules were set, paused or resumed, while the entry is being applied. It must not use the machine. */
   onSchedulesSet: (() => void) | null = null;
-  readonly #entry = new EntryBudget();
+  readonly #entryBudget = new EntryBudget();
   readonly #databases = new Databases();
-  readonly #state = this.#databases.main;
+  readonly #mainState = this.#databases.main;
   readonly #system = this.#databases.system;
-  readonly #live = new LiveDatabases(this.#databases, this.#entry);
-  readonly #database = this.#live.at(0);
+  readonly #liveDatabases = new LiveDatabases(this.#databases, this.#entryBudget);
+  readonly #mainDatabase = this.#liveDatabases.at(0);
   /**
    * Costs are computed on the same state, but with a separate `EntryBudget`, so that computing them does not count against the log
    * entry's answer limit.
    */
-  readonly #costEntry = new EntryBudget();
-  readonly #costDatabases = new LiveDatabases(this.#databases, this.#costEntry);
+  readonly #costBudget = new EntryBudget();
+  readonly #costDatabases = new LiveDatabases(this.#databases, this.#costBudget);
   #notifier: Notifier | null = null;
   /**
    * The index of the newest entry that was applied before a snapshot was installed. A repair installs an older snapshot, so the entries
@@ -121,7 +121,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Group time of the last entry that was applied here, in milliseconds. */
   get time(): number {
-    return this.#state.time;
+    return this.#mainState.time;
   }
 
   /** The number of keys in all databases. */
@@ -158,17 +158,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Returns the size of a job's data; 0 if the lease is no longer the job's. */
   jobBytes({ name, id, token }: HeldJob): number {
-    return new StoredQueue(this.#database.system, name).findLeased(id, token)?.payload.length ?? 0;
+    return new StoredQueue(this.#mainDatabase.system, name).findLeased(id, token)?.payload.length ?? 0;
   }
 
   /** Returns true if the job was put before all other running jobs of its queue. */
   isOldestRunning({ name, id }: HeldJob): boolean {
-    return new StoredQueue(this.#database.system, name).part('running').content?.at(0)?.[0] === id;
+    return new StoredQueue(this.#mainDatabase.system, name).part('running').content?.at(0)?.[0] === id;
   }
 
   /** Returns true if the job has recorded steps, and was put before all other running jobs of its queue that have some. */
   isOldestWithSteps({ name, id }: HeldJob): boolean {
-    const queue = new StoredQueue(this.#database.system, name);
+    const queue = new StoredQueue(this.#mainDatabase.system, name);
     const hasSteps = (job: string): boolean => queue.notesOf(job).steps !== undefined;
     if (!hasSteps(id)) return false;
     for (const [each] of queue.part('running').content?.walk(0) ?? []) if (hasSteps(each)) return each === id;
@@ -177,7 +177,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Returns true if a live job of the queue has recorded steps. It examines only the oldest `count` jobs that have notes. */
   hasHalfFinishedJob(name: string, count: number): boolean {
-    const queue = new StoredQueue(this.#database.system, name);
+    const queue = new StoredQueue(this.#mainDatabase.system, name);
     let left = count;
     for (const [id] of queue.part('notes').content?.walk(0) ?? []) {
       if (left-- === 0) break;
@@ -188,12 +188,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** The bytes that commands have used of their memory allowances so far: see {@link KvLimits}. */
   get spentBytes(): number {
-    return spentBytes(this.#database);
+    return spentBytes(this.#mainDatabase);
   }
 
   /** The number of cached scripts, and the bytes that they count against the cache's size limit. */
   get scriptCache(): { readonly count: number; readonly bytes: number } {
-    return cacheSize(this.#database);
+    return cacheSize(this.#mainDatabase);
   }
 
   /** The number of keys that have an expiry. */
@@ -222,7 +222,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Returns the change feed of a database. */
   changesAt(db: number): Changes {
-    return this.#databases.at(db).follow(() => this.#entry.index, CHANGE_LIMITS);
+    return this.#databases.at(db).follow(() => this.#entryBudget.index, CHANGE_LIMITS);
   }
 
   /**
@@ -230,32 +230,32 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * got from another process.
    */
   keepRecentChanges(): void {
-    this.#state.follow(() => this.#entry.index, RECENT_CHANGE_LIMITS);
+    this.#mainState.follow(() => this.#entryBudget.index, RECENT_CHANGE_LIMITS);
   }
 
   /** The change feed of the system database, which holds locks and job queues. */
   get systemChanges(): Changes {
-    return this.#system.follow(() => this.#entry.index, CHANGE_LIMITS);
+    return this.#system.follow(() => this.#entryBudget.index, CHANGE_LIMITS);
   }
 
   /** The keyspace notification flags that the group has stored, or null if it has stored none. */
   get eventFlags(): string | null {
-    return storedEventFlags(this.#database);
+    return storedEventFlags(this.#mainDatabase);
   }
 
   /** The index of the last log entry in which a script or a transaction has published a message, or 0. */
   get lastMessageIndex(): number {
-    return lastMessageIndex(this.#database);
+    return lastMessageIndex(this.#mainDatabase);
   }
 
   /** The index of the last log entry that this machine has applied itself. An installed snapshot does not change it. */
   get lastIndex(): number {
-    return this.#entry.index;
+    return this.#entryBudget.index;
   }
 
   /** Returns the number of a stream's entries that are new to a consumer group; null if there is no such group. */
   undelivered(key: string, group: string, db = 0): number | null {
-    return undeliveredCount(this.#live.at(db), key, group);
+    return undeliveredCount(this.#liveDatabases.at(db), key, group);
   }
 
   /**
@@ -263,7 +263,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * unaffected.
    */
   notifyTo(sink: NotificationSink | null): void {
-    const notifier = sink === null ? null : new Notifier(this.#live, sink);
+    const notifier = sink === null ? null : new Notifier(this.#liveDatabases, sink);
     this.#notifier = notifier;
     this.#databases.onExpired = notifier === null ? null : (db, key) => notifier.expired(db, key);
   }
@@ -273,7 +273,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * @param evaluate is given only on the leader's fork. Without it, a script is not run.
    * @throws RejectCommand if the command is newer than the active machine version.
    */
-  apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
+  apply(command: KvCommand, context: KvContext, evaluate?: RunScript): KvResult {
     const before = needsMemory(command) ? this.memory : null;
     const result = this.#apply(command, context, evaluate);
     if (before !== null && mayFree(command)) this.#gainedBytes += Math.max(0, this.memory - before);
@@ -284,15 +284,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   #flushEvents(): void {
-    this.#notifier?.flush(this.#entry.index > /* mark: last-repeated-entry */ this.#reappliedThrough);
+    this.#notifier?.flush(this.#entryBudget.index > /* mark: last-repeated-entry */ this.#reappliedThrough);
   }
 
-  #apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
+  #apply(command: KvCommand, context: KvContext, evaluate?: RunScript): KvResult {
     if (command.op !== 'transaction' && evaluate === undefined)
-      return this.#run(command, context.time, this.#beginCommand(command, context));
+      return this.#runStep(command, context.time, this.#beginCommand(command, context));
     const scripts = this.#applyInSteps(command, context, evaluate !== undefined);
     let next = scripts.next();
-    while (!next.done) next = scripts.next((evaluate as Evaluate)(...next.value));
+    while (!next.done) next = scripts.next((evaluate as RunScript)(...next.value));
     return next.value;
   }
 
@@ -304,7 +304,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   *#applyInSteps(command: KvCommand, context: KvContext, runsScripts: boolean): PendingScripts<KvResult> {
     const { time } = context;
     const budget = this.#beginCommand(command, context);
-    const run = (step: KvStep): KvResult => this.#run(step, time, budget);
+    const run = (step: KvStep): KvResult => this.#runStep(step, time, budget);
     const runScript = (request: ScriptRequest) => this.#runScript(request, time, budget);
     if (command.op !== 'transaction') return command.op === 'eval' ? yield* runScript(command) : run(command);
     this.#advanceTime(time, MAX_EXPIRED_PER_COMMAND);
@@ -316,8 +316,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     for (const each of undoable) each?.begin();
     const answer = yield* runTransaction(
       command,
-      this.#live,
-      this.#entry,
+      this.#liveDatabases,
+      this.#entryBudget,
       run,
       runsScripts ? runScript : null,
     );
@@ -331,33 +331,33 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       throw new RejectCommand('version', `${command.op} ${needed}`);
     }
     this.#beginEntry(at, version);
-    return command.limits === undefined ? null : new Budget(this.#database, command.limits);
+    return command.limits === undefined ? null : new Budget(this.#mainDatabase, command.limits);
   }
 
   /** Every log entry starts here. The version is not part of a checkpoint, so it must never be left over from an earlier entry. */
   #beginEntry(at: KvContext['at'], version: number): void {
-    this.#entry.begin(at?.index ?? this.#entry.index + 1);
-    this.#entry.version = version;
+    this.#entryBudget.begin(at?.index ?? this.#entryBudget.index + 1);
+    this.#entryBudget.version = version;
   }
 
-  #run(step: KvStep, time: number, budget: Budget | null): KvResult {
+  #runStep(step: KvStep, time: number, budget: Budget | null): KvResult {
     const operation = operationOf(step.op);
     if (!isQueryOpcode(operation.number)) {
       this.#advanceTime(time, MAX_EXPIRED_PER_COMMAND);
       this.#appliedWrites++;
     }
-    if (step.op === 'effects') return this.#replay(step, time, budget);
+    if (step.op === 'effects') return this.#applyScriptEffects(step, time, budget);
     if (budget === null) return this.#execute(operation, step);
     const cost = this.#charge(budget, step);
     if ('kind' in cost) return cost;
-    if (operation.shortens) this.#entry.shortenAnswer(budget.maxAnswerBytes);
+    if (operation.shortens) this.#entryBudget.shortenAnswer(budget.maxAnswerBytes);
     const result = this.#execute(operation, step);
-    if (result.kind !== 'error') spend(this.#database, cost);
+    if (result.kind !== 'error') spend(this.#mainDatabase, cost);
     return result;
   }
 
   #execute(operation: AnyOperation, step: KvStep): KvResult {
-    const database = this.#live.at(step.db);
+    const database = this.#liveDatabases.at(step.db);
     return this.#notifier === null
       ? operation.run(database, step)
       : this.#notifier.run(operation, database, step);
@@ -368,8 +368,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#finishScript(yield [request, this.#scriptTarget], budget);
   }
 
-  #replay(effects: ScriptEffects, time: number, budget: Budget | null): KvResult {
-    if (effects.index !== this.#entry.index || effects.time !== time) return MISPLACED_EFFECTS;
+  #applyScriptEffects(effects: ScriptEffects, time: number, budget: Budget | null): KvResult {
+    if (effects.index !== this.#entryBudget.index || effects.time !== time) return MISPLACED_EFFECTS;
     for (const step of effects.steps) this.#runForScript(step as KvStep);
     return this.#finishScript(effects, budget);
   }
@@ -384,13 +384,13 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #runForScript(step: KvStep, log?: KvStep[]): KvResult {
     const operation = operationOf(step.op);
     // The effects of a script must hold only steps that every member can decode.
-    if (log !== undefined && operation.since > /* mark: script-step-version */ this.#entry.version)
+    if (log !== undefined && operation.since > /* mark: script-step-version */ this.#entryBudget.version)
       return inactiveVersionError(operation.since);
-    const { writes } = this.#live;
-    const result = this.#entry.withFreshBudget(() => this.#execute(operation, step));
+    const { writes } = this.#liveDatabases;
+    const result = this.#entryBudget.withFreshBudget(() => this.#execute(operation, step));
     if (result.kind === 'error' || isQueryOpcode(operation.number)) return result;
     // Replicas treat a no-op like any write, because an earlier release logs it and has removed expired keys after it.
-    if (log !== undefined && operation.mayBeNoOp && writes === this.#live.writes) return result;
+    if (log !== undefined && operation.mayBeNoOp && writes === this.#liveDatabases.writes) return result;
     log?.push(step);
     this.#advanceTime(this.time, MAX_EXPIRED_PER_COMMAND);
     return result;
@@ -398,20 +398,20 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   #finishScript(effects: ScriptEffects, budget: Budget | null): KvResult {
     budget?.draw(effects.grownBytes);
-    return operationOf(effects.op).run(this.#database, effects);
+    return operationOf(effects.op).run(this.#mainDatabase, effects);
   }
 
   get #scriptTarget(): ScriptTarget {
     return {
       machine: this,
-      database: this.#database,
+      database: this.#mainDatabase,
       run: (step, log) => this.#runForScript(step, log),
       charge: (budget, step) => this.#charge(budget, step),
     };
   }
 
   #charge(budget: Budget, step: KvStep): Cost | KvError {
-    this.#costEntry.begin(this.#entry.index);
+    this.#costBudget.begin(this.#entryBudget.index);
     return budget.charge(this.#costDatabases.at(step.db), operationOf(step.op), step);
   }
 
@@ -421,7 +421,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * the writes of earlier steps.
    */
   estimate(command: KvCommand, limits: KvLimits): number | KvError {
-    const budget = new Budget(this.#database, limits);
+    const budget = new Budget(this.#mainDatabase, limits);
     let bytes = 0;
     for (const step of command.op === 'transaction' ? command.steps : [command]) {
       const cost = this.#charge(budget, step);
@@ -433,7 +433,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Estimates the work of a command's steps on the current state, like {@link estimate}. Returns infinity if it exceeds `limits`. */
   workOf(command: KvCommand, limits: KvLimits): number {
-    const budget = new Budget(this.#database, limits);
+    const budget = new Budget(this.#mainDatabase, limits);
     let work = 0;
     for (const step of command.op === 'transaction' ? command.steps : [command]) {
       const cost = this.#charge(budget, step);
@@ -456,13 +456,13 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     if (version < 4) return;
     this.#beginEntry(at, version);
     const extraMs = Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS);
-    extendLeases(this.#database.system, extraMs);
-    extendJobLeases(this.#database.system, extraMs);
+    extendLeases(this.#mainDatabase.system, extraMs);
+    extendJobLeases(this.#mainDatabase.system, extraMs);
   }
 
   /** How far group time is ahead of calendar time, in milliseconds. */
   get leadMs(): number {
-    return this.#databases.system.isEmpty ? 0 : (loggedLead(this.#database) ?? 0);
+    return this.#databases.system.isEmpty ? 0 : (loggedLead(this.#mainDatabase) ?? 0);
   }
 
   calendarLead(version: number): number | null {
@@ -473,50 +473,54 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   setCalendarLead(ms: number, { at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 5) return;
     this.#beginEntry(at, version);
-    storeLead(this.#database, ms);
+    storeLead(this.#mainDatabase, ms);
   }
 
   /** Returns the longest time that a lock or job lease had left at the last entry, in milliseconds. It reads every lease. */
   longestLeaseMs(): number {
-    const { system } = this.#database;
+    const { system } = this.#mainDatabase;
     return Math.max(0, lastLeaseEnd(system) - this.time, lastJobLeaseEnd(system) - this.time);
   }
 
   /** Returns what the state is waiting for at the group time `now`. It reads every lease, queue and schedule. */
   agenda(now: number): Agenda {
-    return collectAgenda(this.#databases, this.#database.system, now, this.leadMs);
+    return collectAgenda(this.#databases, this.#mainDatabase.system, now, this.leadMs);
   }
 
   /** Returns the names of up to `max` queues after the name `after` that have dead jobs or are paused. The work is bounded. */
   queuesNeedingAttention(after: string | null, max: number): AttentionPage {
-    return queuesNeedingAttention(this.#database.system, after, max);
+    return queuesNeedingAttention(this.#mainDatabase.system, after, max);
   }
 
   /** Returns up to `max` stored schedules that are due at the calendar time `now`. */
   dueSchedules(now: number, max: number): DueSchedules {
-    return dueSchedules(this.#database.system, now, max);
+    return dueSchedules(this.#mainDatabase.system, now, max);
   }
 
   /** Returns a page of the runs of batches whose results no job needs. `after` is the previous page's `next`. The work is bounded. */
   unneededResults(after: string | null): UnneededResults {
-    return unneededResults(this.#database.system, after);
+    return unneededResults(this.#mainDatabase.system, after);
   }
 
   tick({ time, at, version = KV_VERSION }: KvContext): void {
     this.#beginEntry(at, version);
     this.#advanceTime(time, MAX_EXPIRED_PER_TICK);
-    tickQueues(this.#database.system);
+    tickQueues(this.#mainDatabase.system);
     this.#flushEvents();
   }
 
   nextDeadline(version = 1): number | null {
     const { deadline, system } = this.#databases;
     // A leader calls this after every write, and finding that no queue has an alarm takes several lookups.
-    return system.isEmpty ? deadline : earlier(deadline, queueDeadline(this.#database.system, version));
+    return system.isEmpty
+      ? deadline
+      : earlierDeadline(deadline, queueDeadline(this.#mainDatabase.system, version));
   }
 
   query(query: KvQuery): KvResult {
-    return this.#entry.withFreshBudget(() => operationOf(query.op).run(this.#live.at(query.db), query));
+    return this.#entryBudget.withFreshBudget(() =>
+      operationOf(query.op).run(this.#liveDatabases.at(query.db), query),
+    );
   }
 
   /**
@@ -526,12 +530,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * @param defer streams even a small list, for a caller that could not send it yet.
    */
   read(query: KvQuery, defer = false): KvResult | KvStream {
-    return this.#entry.withFreshBudget(() => this.#read(query, defer));
+    return this.#entryBudget.withFreshBudget(() => this.#read(query, defer));
   }
 
   #read(query: KvQuery, defer: boolean): KvResult | KvStream {
     const operation = operationOf(query.op);
-    const database = this.#live.at(query.db);
+    const database = this.#liveDatabases.at(query.db);
     if (operation.list === undefined) return operation.run(database, query);
     const listing = operation.list(database, query);
     if (listing.kind === 'error') return listing;
@@ -553,7 +557,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #streamSource(db = 0, keys: readonly string[] = []): StreamSource {
     const [key] = keys;
     if (key === undefined || keys.length > 1) return { db, key: null, bytes: this.#databases.at(db).memory };
-    return { db, key, bytes: this.#live.at(db).memoryOf(key) ?? 0 };
+    return { db, key, bytes: this.#liveDatabases.at(db).memoryOf(key) ?? 0 };
   }
 
   /** Calls `listener` during each write, so that it can tell how much old data the open streams keep. It must not use the machine. */
@@ -566,12 +570,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * release the stream.
    */
   keys(matches: KeyFilter, among?: readonly string[], db = 0): KvStream {
-    return new KvStream(listKeys(this.#live.at(db).capture(), matches, among), this.#streamSource(db));
+    return new KvStream(
+      listKeys(this.#liveDatabases.at(db).capture(), matches, among),
+      this.#streamSource(db),
+    );
   }
 
   /** Returns true if the key holds a hash with a field that will expire. */
   hasExpiringFields(key: string, db = 0): boolean {
-    return this.#live.at(db).read(key, 'hash', (found) => found?.nextExpiry != null) === true;
+    return this.#liveDatabases.at(db).read(key, 'hash', (found) => found?.nextExpiry != null) === true;
   }
 
   /** Returns a transaction condition that the key, or the given member, still holds its current value. */
@@ -586,7 +593,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Returns true if the transaction condition holds now. */
   holds(condition: KvCondition): boolean {
-    return holds(condition, this.#databases);
+    return conditionHolds(condition, this.#databases);
   }
 
   /**
@@ -615,7 +622,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * less heap the machine copies more blocks, which makes V8 run full collections more often. The setting does not affect the state.
    */
   allowHeap(bytes: number): void {
-    this.#state.spareHeap = bytes;
+    this.#mainState.spareHeap = bytes;
   }
 
   /** Takes a snapshot of the current state in O(1). Later commands do not change the snapshot. */
@@ -657,7 +664,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const before = this.memory;
     this.#databases.replace(snapshot.content);
     this.#writtenBytes += this.memory - before;
-    this.#reappliedThrough = Math.max(this.#reappliedThrough, this.#entry.index);
+    this.#reappliedThrough = Math.max(this.#reappliedThrough, this.#entryBudget.index);
     this.#notifier?.onSnapshotInstalled(this.#reappliedThrough);
   }
 }

@@ -1,5 +1,5 @@
 import type { Database } from '../operation/database.ts';
-import { type EventClass, enables } from '../operation/event-flags.ts';
+import { type EventClass, enablesClass } from '../operation/event-flags.ts';
 import type { KeyState, KeyWrite } from '../operation/events.ts';
 import type { AnyOperation } from '../operation/operation.ts';
 import type { KvResult } from '../operation/result.ts';
@@ -41,16 +41,16 @@ const ABSENT: KeyState = { expiry: undefined, entries: 0, hasConsumer: false };
  * only while the node has subscribers.
  */
 export class Notifier {
-  readonly #live: LiveDatabases;
+  readonly #databases: LiveDatabases;
   readonly #sink: NotificationSink;
   /** The active notification flags, or empty if they enable no channel. Null if they must be read again. */
   #flags: string | null = null;
   /** The notifications and messages of the entry that is being applied. */
   readonly #events: (readonly [channel: string, payload: string, kind?: Message['kind']])[] = [];
-  #eventsAtBegin = 0;
+  #eventCountAtBegin = 0;
 
   constructor(live: LiveDatabases, sink: NotificationSink) {
-    this.#live = live;
+    this.#databases = live;
     this.#sink = sink;
   }
 
@@ -67,33 +67,33 @@ export class Notifier {
       ]),
     );
     const written = new Set<string>();
-    this.#live.onWrite = (db, key) => written.add(idOf(db, key));
+    this.#databases.onWrite = (db, key) => written.add(idOf(db, key));
     const result = operation.run(database, step);
-    this.#live.onWrite = null;
+    this.#databases.onWrite = null;
     if (result.kind === 'error') return result;
     const at = (key: string, db = database.number): KeyWrite => ({
       isWritten: written.has(idOf(db, key)),
       before: before.get(idOf(db, key)) ?? ABSENT,
       after: this.#stateOf(step, db, key),
-      emit: (eventClass, event) => this.#add(eventClass, db, key, event),
+      emit: (eventClass, event) => this.#addEvent(eventClass, db, key, event),
     });
     rule(step, at, result);
     return result;
   }
 
   expired(db: number, key: string): void {
-    this.#add('x', db, key, 'expired');
+    this.#addEvent('x', db, key, 'expired');
   }
 
   /** Begins a transaction that can be rolled back. */
   begin(): void {
-    this.#eventsAtBegin = this.#events.length;
+    this.#eventCountAtBegin = this.#events.length;
   }
 
   /** @param counts true to commit, false to drop the events since `begin`. */
   end(counts: boolean): void {
     if (counts) return;
-    this.#events.length = this.#eventsAtBegin;
+    this.#events.length = this.#eventCountAtBegin;
     this.#flags = null;
   }
 
@@ -105,7 +105,7 @@ export class Notifier {
     if (this.#events.length === 0) return;
     const events = this.#events.splice(0);
     if (!isNew) return;
-    this.#sink.flushing?.(this.#live.entry.index);
+    this.#sink.flushing?.(this.#databases.entry.index);
     for (const [channel, payload, kind] of events) {
       if (kind === undefined) this.#sink.publish(channel, payload);
       else this.#sink.message?.(kind, channel, payload);
@@ -118,26 +118,26 @@ export class Notifier {
     const wasActive = this.#flags !== null && this.#flags !== '';
     this.#flags = null;
     if (wasActive || this.#activeFlags !== '') this.#sink.lost();
-    if (lastMessageIndex(this.#live.system) > /* mark: last-delivered-entry */ appliedIndex)
+    if (lastMessageIndex(this.#databases.system) > /* mark: last-delivered-entry */ appliedIndex)
       this.#sink.lostMessages?.();
   }
 
   get #activeFlags(): string {
     if (this.#flags !== null) return this.#flags;
-    const flags = storedEventFlags(this.#live.system) ?? this.#sink.defaultFlags;
+    const flags = storedEventFlags(this.#databases.system) ?? this.#sink.defaultFlags;
     this.#flags = /[KE]/.test(flags) && this.#sink.wantsOnlyMessages !== true ? flags : '';
     return this.#flags;
   }
 
-  #add(eventClass: EventClass, db: number, key: string, event: string): void {
+  #addEvent(eventClass: EventClass, db: number, key: string, event: string): void {
     const flags = this.#activeFlags;
-    if (!enables(flags, eventClass)) return;
+    if (!enablesClass(flags, eventClass)) return;
     if (flags.includes('K')) this.#events.push([`__keyspace@${db}__:${key}`, event]);
     if (flags.includes('E')) this.#events.push([`__keyevent@${db}__:${event}`, key]);
   }
 
   #stateOf(step: KvStep, db: number, key: string): KeyState {
-    const database: Database = this.#live.at(db);
+    const database: Database = this.#databases.at(db);
     const expiry = database.expiry(key);
     if (database.typeOf(key) !== 'stream') return { ...ABSENT, expiry };
     return readStream(database, key, (stream) => ({

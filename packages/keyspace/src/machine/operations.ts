@@ -34,7 +34,7 @@ import { stringCommands, stringQueries } from '../types/strings/operations.ts';
 import { scriptCommands, scriptQueries } from './scripts/operations.ts';
 
 /** A length-prefixed write command that a script issued. */
-const scriptStep: Field<{ readonly op: string }> = {
+const scriptStepField: Field<{ readonly op: string }> = {
   bytes(step) {
     const length = operationBytes(step);
     if (!isScriptStep(operationOf(step.op)))
@@ -84,7 +84,7 @@ const commands = [
   ...guardCommands,
   ...notificationCommands,
   ...publishCommands,
-  ...scriptCommands(scriptStep),
+  ...scriptCommands(scriptStepField),
 ] as const satisfies readonly Record<keyof CommandFacts<never>, unknown>[];
 
 const queries = [
@@ -162,7 +162,7 @@ const queryOpcodes: ReadonlySet<number> = new Set(queries.map(({ number }) => nu
 
 /** This opcode is followed by the number of a database other than 0, and then by an operation. */
 const DATABASE_OPCODE = 160;
-const otherDatabase = atLeast(1, databaseNumber);
+const otherDatabaseField = atLeast(1, databaseNumber);
 
 interface Row {
   readonly operation: AnyOperation;
@@ -212,7 +212,7 @@ export function readOpcode(bytes: Uint8Array, at = 0): number {
 
 /** Returns the length of the encoded operation. @throws RangeError if a value cannot be encoded. */
 export function operationBytes(sent: { readonly op: string } & InDatabase): number {
-  const prefix = sent.db === undefined || sent.db === 0 ? 0 : 1 + otherDatabase.bytes(sent.db);
+  const prefix = sent.db === undefined || sent.db === 0 ? 0 : 1 + otherDatabaseField.bytes(sent.db);
   return prefix + 1 + rowOf(sent.op).codec.bytes(sent);
 }
 
@@ -242,7 +242,7 @@ export function decodeOperation(
 ): KvPlainCommand | KvQuery {
   const number = reader.u8();
   if (number !== DATABASE_OPCODE) return decodeRow(reader, number, check);
-  const db = otherDatabase.read(reader);
+  const db = otherDatabaseField.read(reader);
   return { ...decodeRow(reader, reader.u8(), check), db };
 }
 

@@ -8,7 +8,7 @@ import type { KvCommand, KvStep } from './types.ts';
 export const RANDOM_JOB_IDS_SINCE = 5;
 
 /** The fields of `enqueue` that `putjobs` lacks. */
-const PLAIN_JOBS = {
+const ENQUEUE_DEFAULTS = {
   extras: NO_EXTRAS,
   dedupUntil: 'finished',
   dedupMs: null,
@@ -28,7 +28,7 @@ export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes
     if (!addsJobs(step)) return step;
     const bytes = latin1Of(random.bytes(step.payloads.length * RANDOM_ID_BYTES), 0);
     return {
-      ...PLAIN_JOBS,
+      ...ENQUEUE_DEFAULTS,
       ...step,
       op: step.op === 'putlinked' || step.op === 'putstrict' ? step.op : 'enqueue',
       random: bytes,

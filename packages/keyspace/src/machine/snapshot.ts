@@ -12,12 +12,12 @@ import {
   databaseOf,
   holdsStrings,
   laterSections,
-  MAIN,
+  MAIN_COLLECTIONS,
   MAIN_STRINGS,
   type Section,
-  SYSTEM,
+  SYSTEM_SECTION,
   stringSection,
-  TIME,
+  TIME_SECTION,
 } from '../storage/items/sections.ts';
 import { currentSection, currentValue } from '../storage/items/value.ts';
 import { emptyState, type StateContent } from '../storage/state.ts';
@@ -25,8 +25,8 @@ import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import { isDatabase, type KvContent } from './databases.ts';
 
 /** Machine version 3 introduced collections. Version 4 introduced streams, and databases other than 0. */
-const COLLECTIONS_SINCE = 3;
-const DATABASES_SINCE = 4;
+const COLLECTIONS_VERSION = 3;
+const DATABASES_VERSION = 4;
 
 /** The database whose items are being appended, and the loader for the expiries of its keys. */
 interface LoadTarget {
@@ -44,16 +44,16 @@ export class KvSnapshot implements Snapshot {
   /** Null until items are read, and again after items were appended. */
   #sections: readonly Section[] | null = null;
   /** The section of the last item that was appended. */
-  #section = TIME;
+  #section = TIME_SECTION;
   /** The loader for the database whose collections are being appended. */
   #collectionLoader: CollectionLoader | null = null;
-  #target: LoadTarget | null = null;
+  #loadTarget: LoadTarget | null = null;
   /** The loaders of all expiry indexes so far. */
   #expiryLoaders: DeadlineLoader[] = [];
 
   /** @param content the state to expose, or, for an empty snapshot, the version of the items that will be appended. */
   constructor(content: KvContent | number) {
-    this.#version = typeof content === 'number' ? content : DATABASES_SINCE;
+    this.#version = typeof content === 'number' ? content : DATABASES_VERSION;
     this.#content = typeof content === 'number' ? emptyContent() : content;
   }
 
@@ -100,15 +100,15 @@ export class KvSnapshot implements Snapshot {
     this.#sections = null;
     for (let hasMore = item.next(); hasMore; ) {
       const section = currentSection(item);
-      if (section === TIME || (section > MAIN_STRINGS && this.#version < COLLECTIONS_SINCE)) {
+      if (section === TIME_SECTION || (section > MAIN_STRINGS && this.#version < COLLECTIONS_VERSION)) {
         // Group time appears once, before all keys.
-        if (this.#section !== TIME || this.#content.time !== 0) throw unsortedError();
+        if (this.#section !== TIME_SECTION || this.#content.time !== 0) throw unsortedError();
         this.#content = { ...this.#content, time: decodeTime(item) };
         hasMore = item.next();
         continue;
       }
       const { database, keyExpiries } =
-        (section === this.#section && this.#target) || this.#enterSection(section);
+        (section === this.#section && this.#loadTarget) || this.#enterSection(section);
       if (this.#collectionLoader === null) {
         if (!database.items.precedes(item)) throw unsortedError();
         hasMore = database.items.appendFrom(item, keyExpiries);
@@ -130,7 +130,7 @@ export class KvSnapshot implements Snapshot {
     for (const { items } of [main, system, ...others.values()]) items.release();
     this.#sections = null;
     this.#collectionLoader = null;
-    this.#target = null;
+    this.#loadTarget = null;
     this.#expiryLoaders = [];
     this.#content = emptyContent();
   }
@@ -158,18 +158,19 @@ export class KvSnapshot implements Snapshot {
 
   /** Ends the current section, and begins a later one. */
   #enterSection(section: number): LoadTarget {
-    if (section > SYSTEM && (this.#version < DATABASES_SINCE || !isDatabase(databaseOf(section))))
+    if (section > SYSTEM_SECTION && (this.#version < DATABASES_VERSION || !isDatabase(databaseOf(section))))
       throw new DecodeError('an item of an unknown database', 0);
     if (section < this.#section) throw unsortedError();
     this.#endSection();
     this.#section = section;
     const { main, system, others } = this.#content;
-    if (section > SYSTEM && !others.has(databaseOf(section))) others.set(databaseOf(section), emptyState());
-    const database = section <= MAIN ? main : (others.get(databaseOf(section)) ?? system);
+    if (section > SYSTEM_SECTION && !others.has(databaseOf(section)))
+      others.set(databaseOf(section), emptyState());
+    const database = section <= MAIN_COLLECTIONS ? main : (others.get(databaseOf(section)) ?? system);
     // The strings and the collections of a database share one index.
-    if (this.#target?.database !== database) {
-      this.#target = { database, keyExpiries: new DeadlineLoader(database.deadlines) };
-      this.#expiryLoaders.push(this.#target.keyExpiries);
+    if (this.#loadTarget?.database !== database) {
+      this.#loadTarget = { database, keyExpiries: new DeadlineLoader(database.deadlines) };
+      this.#expiryLoaders.push(this.#loadTarget.keyExpiries);
     }
     this.#collectionLoader = null;
     if (!holdsStrings(section)) {
@@ -178,11 +179,11 @@ export class KvSnapshot implements Snapshot {
       this.#collectionLoader = new CollectionLoader(
         database,
         this.#version,
-        this.#target.keyExpiries,
+        this.#loadTarget.keyExpiries,
         fieldExpiries,
       );
     }
-    return this.#target;
+    return this.#loadTarget;
   }
 }
 
@@ -195,11 +196,11 @@ function unsortedError(): DecodeError {
 }
 
 function timeItem(time: number): SnapshotItem {
-  return { key: Uint8Array.of(TIME), value: new Latin1Writer(8).i64(BigInt(time)).finish() };
+  return { key: Uint8Array.of(TIME_SECTION), value: new Latin1Writer(8).i64(BigInt(time)).finish() };
 }
 
 function decodeTime(item: ItemCursor): number {
-  if (item.keyTo - item.keyFrom !== 1 || item.keyBytes[item.keyFrom] !== TIME)
+  if (item.keyTo - item.keyFrom !== 1 || item.keyBytes[item.keyFrom] !== TIME_SECTION)
     throw new DecodeError('an item does not belong to the key-value machine', 0);
   const reader = new Latin1Reader(currentValue(item));
   const time = Number(reader.i64());

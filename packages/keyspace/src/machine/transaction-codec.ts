@@ -9,7 +9,7 @@ import {
   text,
   tuple,
 } from '../operation/fields.ts';
-import { compact } from '../storage/values/integer.ts';
+import { narrowInteger } from '../storage/values/integer.ts';
 import { expiryOf, type KvItem, textOf } from '../storage/values/item.ts';
 import { fieldBytes, type Latin1Reader, Latin1Writer, varintBytes } from '../storage/values/latin1-bytes.ts';
 import type { KvCondition, KvStep, KvTransaction } from './types.ts';
@@ -64,28 +64,28 @@ export function decodeTransaction(
 /** Returns the encoded size of a condition. */
 export function conditionBytes(condition: KvCondition): number {
   const key = 1 + fieldBytes(condition.key) + (condition.db ? 1 + databaseNumber.bytes(condition.db) : 0);
-  if ('revision' in condition) return key + revision.bytes([condition.revision, condition.size]);
-  if ('token' in condition) return key + token.bytes([condition.member, condition.token]);
-  if ('member' in condition) return key + entry.bytes([condition.member, condition.held]);
+  if ('revision' in condition) return key + revisionFields.bytes([condition.revision, condition.size]);
+  if ('token' in condition) return key + tokenFields.bytes([condition.member, condition.token]);
+  if ('member' in condition) return key + memberFields.bytes([condition.member, condition.held]);
   const { held } = condition;
   if (held === null) return key;
   const at = expiryOf(held);
   return key + (at === null ? 0 : integer.bytes(at)) + fieldBytes(textOf(held));
 }
 
-const revision = tuple(position, natural);
-const entry = tuple(text, optional(text));
-const token = tuple(text, position);
+const revisionFields = tuple(position, natural);
+const memberFields = tuple(text, optional(text));
+const tokenFields = tuple(text, position);
 
 function writeCondition(writer: Latin1Writer, condition: KvCondition): void {
   const { key, db } = condition;
   if (db) writer.u8(ConditionKind.database).u8(db);
   if ('revision' in condition) {
-    revision.write(writer.u8(ConditionKind.revision).field(key), [condition.revision, condition.size]);
+    revisionFields.write(writer.u8(ConditionKind.revision).field(key), [condition.revision, condition.size]);
   } else if ('token' in condition) {
-    token.write(writer.u8(ConditionKind.token).field(key), [condition.member, condition.token]);
+    tokenFields.write(writer.u8(ConditionKind.token).field(key), [condition.member, condition.token]);
   } else if ('member' in condition) {
-    entry.write(writer.u8(ConditionKind.entry).field(key), [condition.member, condition.held]);
+    memberFields.write(writer.u8(ConditionKind.entry).field(key), [condition.member, condition.held]);
   } else if (condition.held === null) {
     writer.u8(ConditionKind.absent).field(key);
   } else {
@@ -112,15 +112,15 @@ function readKeyCondition(reader: Latin1Reader, form: number): KvCondition {
     case ConditionKind.expiring:
       return { key, held: readItem(reader, form === ConditionKind.expiring) };
     case ConditionKind.revision: {
-      const [index, size] = revision.read(reader);
+      const [index, size] = revisionFields.read(reader);
       return { key, revision: index, size };
     }
     case ConditionKind.entry: {
-      const [member, held] = entry.read(reader);
+      const [member, held] = memberFields.read(reader);
       return { key, member, held };
     }
     case ConditionKind.token: {
-      const [member, held] = token.read(reader);
+      const [member, held] = tokenFields.read(reader);
       return { key, member, token: held };
     }
     default:
@@ -130,6 +130,6 @@ function readKeyCondition(reader: Latin1Reader, form: number): KvCondition {
 
 function readItem(reader: Latin1Reader, expires: boolean): KvItem {
   if (!expires) return reader.field();
-  const at = compact(reader.i64());
+  const at = narrowInteger(reader.i64());
   return { value: reader.field(), at };
 }

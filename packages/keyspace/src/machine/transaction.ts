@@ -6,7 +6,7 @@ import type { ScriptRequest } from './scripts/operations.ts';
 import type { PendingScripts } from './scripts/script-run.ts';
 import type { KvStep, KvTransaction } from './types.ts';
 
-const TOO_LONG = error(
+const ANSWER_TOO_LONG = error(
   `ERR the transaction would answer with more than ${MAX_ANSWER_BYTES} bytes of values: ask for less at a time`,
 );
 
@@ -27,7 +27,7 @@ export function* runTransaction(
     // Check the size before running the step. If the step removes a value, its result is the only remaining copy and must not be
     // dropped.
     const bytes = operationOf(step.op).answerBytes?.(databases.at(step.db), step) ?? 0;
-    let result: KvResult = TOO_LONG;
+    let result: KvResult = ANSWER_TOO_LONG;
     if (turn.mayAnswer(bytes))
       result = runScript !== null && step.op === 'eval' ? yield* runScript(step) : run(step);
     results.push(result);

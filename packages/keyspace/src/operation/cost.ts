@@ -46,9 +46,9 @@ const STORE_WORK = { set: 1, zset: 3 } as const;
 export const BYTES_PER_WORK = 512;
 
 /** The temporary memory of one member that is returned or moved. */
-const ITEM_BYTES = 192;
+const TEMP_BYTES_PER_ITEM = 192;
 /** The temporary memory of one member that is removed. */
-const REMOVED_BYTES = 64;
+const TEMP_BYTES_PER_REMOVAL = 64;
 /** An item longer than this is shared with the state rather than copied into the reply. */
 const MAX_COPIED_BYTES = 16 * 1024;
 
@@ -80,7 +80,7 @@ export function answerCost(items: Steps<string | KvScored | null>, maxWork: numb
   for (const item of items) {
     if (item === undefined) continue;
     work += ANSWER_WORK + workEach + (typeof item === 'string' ? 0 : LOOKUP_WORK);
-    answerBytes += ITEM_BYTES + Math.min(itemBytes(item), MAX_COPIED_BYTES);
+    answerBytes += TEMP_BYTES_PER_ITEM + Math.min(itemBytes(item), MAX_COPIED_BYTES);
     if (work > maxWork) break;
   }
   return { work, answerBytes };
@@ -88,7 +88,7 @@ export function answerCost(items: Steps<string | KvScored | null>, maxWork: numb
 
 /** Returns the cost of returning `count` items that are short, or that are not copied. */
 export function itemsCost(count: number): Cost {
-  return { work: count * ANSWER_WORK, answerBytes: count * ITEM_BYTES };
+  return { work: count * ANSWER_WORK, answerBytes: count * TEMP_BYTES_PER_ITEM };
 }
 
 /** Returns the cost of choosing and returning members at random. @param count is negative to allow repetitions. */
@@ -97,13 +97,13 @@ export function sampleCost(found: Content, count: number): Cost {
   const { size } = found.stored;
   // While a hash holds expired fields, each random choice scans the hash.
   const search = size === found.size ? LOOKUP_WORK : size * SCAN_WORK;
-  const bytes = 2 * ITEM_BYTES + Math.min(found.bytes / size, MAX_COPIED_BYTES);
+  const bytes = 2 * TEMP_BYTES_PER_ITEM + Math.min(found.bytes / size, MAX_COPIED_BYTES);
   return { work: chosen * (ANSWER_WORK + search), answerBytes: chosen * bytes };
 }
 
 /** Returns the cost of removing members one by one. */
 export function removalCost(type: Type, count: number): Cost {
-  return { work: count * WRITE_WORK[type], temporaryBytes: count * REMOVED_BYTES };
+  return { work: count * WRITE_WORK[type], temporaryBytes: count * TEMP_BYTES_PER_REMOVAL };
 }
 
 /**
@@ -117,7 +117,7 @@ export function rangeRemovalCost(type: Type, removed: number, size: number): Cos
 
 /** Returns the cost of building a collection again from `count` of its members. */
 export function rebuildCost(type: Type, count: number): Cost {
-  return { work: count * WRITE_WORK[type], temporaryBytes: count * ITEM_BYTES };
+  return { work: count * WRITE_WORK[type], temporaryBytes: count * TEMP_BYTES_PER_ITEM };
 }
 
 /** Returns the cost of replacing the key `to` by a collection of these members. It stops counting above `maxWork`. */
@@ -139,7 +139,7 @@ export function storeCost(
   const stored = DATA_TYPES[type].size(count, bytes);
   const retainedBytes = Math.max(0, stored - bytesAt(database, to));
   // The old value of `to` stays in memory until the new one is complete.
-  return { work, retainedBytes, temporaryBytes: stored - retainedBytes + count * ITEM_BYTES };
+  return { work, retainedBytes, temporaryBytes: stored - retainedBytes + count * TEMP_BYTES_PER_ITEM };
 }
 
 /** Returns the work of looking up `count` members of a sorted set, and sorting them by name. */

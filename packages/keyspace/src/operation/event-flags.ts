@@ -14,6 +14,6 @@ export function normalizeEventFlags(flags: string): string | null {
 }
 
 /** Returns true if the flags enable events of that class. */
-export function enables(flags: string, eventClass: EventClass): boolean {
+export function enablesClass(flags: string, eventClass: EventClass): boolean {
   return flags.includes(eventClass) || (eventClass !== 'n' && flags.includes('A'));
 }

@@ -1,6 +1,6 @@
 import { DecodeError } from '@smalti/core';
 import { DATABASE_COUNT } from '../storage/limits.ts';
-import { inRange, type KvInteger } from '../storage/values/integer.ts';
+import { fitsInt64, type KvInteger } from '../storage/values/integer.ts';
 import {
   fieldBytes,
   type Latin1Reader,
@@ -77,7 +77,7 @@ export const databaseNumber: Field<number> = {
 /** A signed 64-bit integer. */
 export const integer: Field<KvInteger> = {
   bytes(value) {
-    if (typeof value === 'bigint' ? !inRange(value) : !Number.isSafeInteger(value))
+    if (typeof value === 'bigint' ? !fitsInt64(value) : !Number.isSafeInteger(value))
       throw unencodableError(value);
     return 8;
   },

@@ -1,5 +1,5 @@
 import { type Codec, DecodeError } from '@smalti/core';
-import { compact } from '../storage/values/integer.ts';
+import { narrowInteger } from '../storage/values/integer.ts';
 import { fieldBytes, Latin1Reader, Latin1Writer, varintBytes } from '../storage/values/latin1-bytes.ts';
 import { type Field, float, list, natural, optional, position, text, tuple } from './fields.ts';
 import type { KvJob, KvResult, KvScored } from './result.ts';
@@ -47,14 +47,14 @@ export const kvResults: Codec<KvResult> = {
       case 'float':
         return encodeField(Kind.float, float, result.value);
       case 'scored':
-        return encodeField(Kind.scored, scored, [
+        return encodeField(Kind.scored, scoredField, [
           result.key,
           result.members.map((each) => each && ([each.member, each.score, each.value] as const)),
         ]);
       case 'jobs':
         return encodeField(
           Kind.jobs,
-          jobs,
+          jobsField,
           result.jobs.map(({ id, token, attempt, value }) => [id, token, attempt, value]),
         );
     }
@@ -73,7 +73,7 @@ export const kvResults: Codec<KvResult> = {
       case Kind.value:
         return { kind: 'value', value: reader.rest() };
       case Kind.integer: {
-        const value = compact(reader.i64());
+        const value = narrowInteger(reader.i64());
         reader.end();
         return { kind: 'integer', value };
       }
@@ -90,19 +90,19 @@ export const kvResults: Codec<KvResult> = {
       case Kind.float:
         return { kind: 'float', value: decodeField(reader, float) };
       case Kind.scored: {
-        const [key, members] = decodeField(reader, scored);
+        const [key, members] = decodeField(reader, scoredField);
         return { kind: 'scored', key, members: members.map((each) => each && toScored(...each)) };
       }
       case Kind.jobs:
-        return { kind: 'jobs', jobs: decodeField(reader, jobs).map((each) => toJob(...each)) };
+        return { kind: 'jobs', jobs: decodeField(reader, jobsField).map((each) => toJob(...each)) };
       default:
         throw new DecodeError(`unknown result kind ${kind}`, 0);
     }
   },
 };
 
-const scored = tuple(optional(text), list(optional(tuple(text, float, optional(text)))));
-const jobs = list(tuple(text, position, natural, text));
+const scoredField = tuple(optional(text), list(optional(tuple(text, float, optional(text)))));
+const jobsField = list(tuple(text, position, natural, text));
 
 function toScored(member: string, score: number, value: string | null): KvScored {
   return { member, score, value };
@@ -172,9 +172,9 @@ function decodeTexts(reader: Latin1Reader): (string | null)[] {
 
 function decodeExpiry(reader: Latin1Reader): KvResult {
   const expires = readPresenceFlag(reader);
-  const time = compact(reader.i64());
+  const time = narrowInteger(reader.i64());
   if (typeof time !== 'number') throw new DecodeError('group time exceeds 2^53', 2);
-  const at = expires ? compact(reader.i64()) : null;
+  const at = expires ? narrowInteger(reader.i64()) : null;
   reader.end();
   return { kind: 'expiry', at, time };
 }

@@ -10,12 +10,12 @@ export function crc32(text: string): number {
   let sum = -1;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    if (code >= 0x80) sum = withByte(sum, 0xc0 | (code >> 6));
-    sum = withByte(sum, code < 0x80 ? code : 0x80 | (code & 0x3f));
+    if (code >= 0x80) sum = updateCrc(sum, 0xc0 | (code >> 6));
+    sum = updateCrc(sum, code < 0x80 ? code : 0x80 | (code & 0x3f));
   }
   return (sum ^ -1) >>> 0;
 }
 
-function withByte(sum: number, byte: number): number {
+function updateCrc(sum: number, byte: number): number {
   return (sum >>> 8) ^ (TABLE[(sum ^ byte) & 0xff] as number);
 }

@@ -1,5 +1,5 @@
 import { DecodeError, type SnapshotItem } from '@smalti/core';
-import { decodeScore, memberAt, sortableScore } from './entries/number-text.ts';
+import { decodeScore, memberOfOrderKey, sortableScore } from './entries/number-text.ts';
 import { isStreamMember } from './entries/stream-format.ts';
 import type { Content, Entries, Entry, Type } from './entries/types.ts';
 import { concatLatin1, decodeText, textItem } from './items/value.ts';
@@ -57,7 +57,7 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     tag: 3,
     since: 3,
     encode: plainItem,
-    load: /* @__PURE__ */ loadIf((_, text) => text === '', 'a set member has a value'),
+    load: /* @__PURE__ */ checkingLoader((_, text) => text === '', 'a set member has a value'),
     size: (count, bytes) => 48 * count + bytes,
     orderOf: () => null,
     scan: (content, rank, backwards) => walk(content, rank, backwards, ([member]) => member),
@@ -67,18 +67,18 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     tag: 4,
     since: 3,
     encode: plainItem,
-    load: /* @__PURE__ */ loadIf((_, text) => isScored(text), 'a sorted set member has no score'),
+    load: /* @__PURE__ */ checkingLoader((_, text) => isScored(text), 'a sorted set member has no score'),
     // A sorted set stores its members a second time in the `order` index.
     size: (count, bytes) => 128 * count + 2 * bytes,
     orderOf: (member, item) => sortableScore(decodeScore(textOf(item))) + member,
-    scan: ({ order }, rank, backwards) => walk(order, rank, backwards, ([place]) => memberAt(place)),
+    scan: ({ order }, rank, backwards) => walk(order, rank, backwards, ([place]) => memberOfOrderKey(place)),
     redisEncoding: 'skiplist',
   },
   stream: {
     tag: 5,
     since: 4,
     encode: plainItem,
-    load: /* @__PURE__ */ loadIf(isStreamMember, 'invalid item of a stream'),
+    load: /* @__PURE__ */ checkingLoader(isStreamMember, 'invalid item of a stream'),
     size: (count, bytes) => 72 * count + bytes,
     orderOf: () => null,
     scan: null,
@@ -110,7 +110,10 @@ function plainItem(prefix: string, member: string, item: KvItem): SnapshotItem {
 }
 
 /** Returns a `load` function that rejects an entry with the message `problem` unless the entry is valid. */
-function loadIf(isValid: (member: string, text: string) => boolean, problem: string): DataType['load'] {
+function checkingLoader(
+  isValid: (member: string, text: string) => boolean,
+  problem: string,
+): DataType['load'] {
   return (member, value) => {
     const text = latin1Of(value, 0);
     if (!isValid(member, text)) throw new DecodeError(problem, 0);

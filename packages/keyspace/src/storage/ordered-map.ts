@@ -9,7 +9,7 @@ export type OrderedMap = PackedMap;
 export type MapOf<Value> = OrderedTree<string, Value>;
 
 /** Creates an empty map. */
-export function mapOf<Value>(): MapOf<Value> {
+export function createMap<Value>(): MapOf<Value> {
   return new OrderedTree<string, Value>(textOrder);
 }
 
@@ -23,7 +23,7 @@ export interface Deadline {
 export type DeadlineSet = OrderedTree<Deadline, undefined>;
 
 /** Creates an empty set of deadlines. */
-export function deadlineSet(): DeadlineSet {
+export function createDeadlineSet(): DeadlineSet {
   return new OrderedTree<Deadline, undefined>(timeOrder);
 }
 

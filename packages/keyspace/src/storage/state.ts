@@ -1,9 +1,9 @@
 import { type ChangeLimits, Changes } from './changes/changes.ts';
 import { type Collection, collectionMemory } from './entries/collection.ts';
 import { CollectionStore } from './entries/collection-store.ts';
-import { COPIED_BYTES, isUnexpired, type OpenCollection } from './entries/open-collection.ts';
+import { COPIED_BYTES_PER_WRITE, isUnexpired, type OpenCollection } from './entries/open-collection.ts';
 import type { Type } from './entries/types.ts';
-import { type DeadlineSet, deadlineSet } from './ordered-map.ts';
+import { createDeadlineSet, type DeadlineSet } from './ordered-map.ts';
 import { PackedMap } from './packed/index.ts';
 import { KeyIndex } from './scans/key-index.ts';
 import { MemberIndexes } from './scans/member-indexes.ts';
@@ -26,7 +26,7 @@ export interface StateContent {
 }
 
 export function emptyState(): StateContent {
-  return { items: new PackedMap(), deadlines: deadlineSet(), collections: new CollectionStore() };
+  return { items: new PackedMap(), deadlines: createDeadlineSet(), collections: new CollectionStore() };
 }
 
 /** The approximate limit on the bytes of keys in one page, because keys can be long. */
@@ -39,14 +39,14 @@ const PAGE_BYTES = 1024 * 1024;
 export class KvState {
   /** The heap bytes available for strings that are overwritten while a copy of the state is held. */
   spareHeap = 0;
-  #items = new PackedMap();
+  #strings = new PackedMap();
   #collections = new CollectionStore();
   /** The change feed; null until it is first requested on this node. */
-  #changes: Changes | null = null;
+  #changeFeed: Changes | null = null;
   /** True once a snapshot was installed or the state was cleared. */
   #wasReplaced = false;
   /** The expiries of keys. The collections track the expiries of hash fields. */
-  #deadlines: DeadlineSet = deadlineSet();
+  #deadlines: DeadlineSet = createDeadlineSet();
   #time = 0;
   /** The state to restore if the current transaction is rolled back. */
   #rollbackState: StateContent | null = null;
@@ -77,20 +77,20 @@ export class KvState {
    * @param index returns the index of the entry that is being applied, or was applied last.
    */
   follow(index: () => number, limits: ChangeLimits): Changes {
-    if (this.#changes === null) {
-      this.#changes = new Changes(index, (key, type) => this.collection(key)?.type === type, limits);
+    if (this.#changeFeed === null) {
+      this.#changeFeed = new Changes(index, (key, type) => this.collection(key)?.type === type, limits);
       // An installed snapshot does not record its log index, so the feed cannot know its own start index.
-      if (this.#wasReplaced) this.#changes.replaced();
+      if (this.#wasReplaced) this.#changeFeed.replaced();
     }
-    if (limits.records > this.#changes.limits.records) this.#changes.limits = limits;
-    return this.#changes;
+    if (limits.records > this.#changeFeed.limits.records) this.#changeFeed.limits = limits;
+    return this.#changeFeed;
   }
 
   #afterReplace(): void {
     this.#keyIndex.reset();
     this.#pruneMemberIndexes();
     this.#wasReplaced = true;
-    this.#changes?.replaced();
+    this.#changeFeed?.replaced();
   }
 
   /** Group time of the last entry that was applied, in milliseconds. */
@@ -110,7 +110,7 @@ export class KvState {
 
   /** The estimated memory of the database, in bytes. */
   get memory(): number {
-    return this.#items.memory + this.#collections.memory;
+    return this.#strings.memory + this.#collections.memory;
   }
 
   /** The number of keys that have an expiry. */
@@ -151,13 +151,13 @@ export class KvState {
       const first = this.#deadlines.minKey();
       if (first === undefined || first.at > this.#time) break;
       this.#remove(first.key);
-      this.#changes?.add(first.key, null, null);
+      this.#changeFeed?.add(first.key, null, null);
     }
     return this.#collections.size > 0 ? this.#removeExpiredFields(left) : left;
   }
 
   get(key: string): KvItem | undefined {
-    const item = this.#items.get(key);
+    const item = this.#strings.get(key);
     return item !== undefined && isLive(item, this.#time) ? item : undefined;
   }
 
@@ -170,15 +170,15 @@ export class KvState {
   /** Opens a collection for reading or writing. Pass null to create one. */
   open(type: Type, found: Collection | null): OpenCollection {
     const open = this.#collections.open(type, found, this.#time);
-    if (this.#changes === null) return open;
+    if (this.#changeFeed === null) return open;
     open.changed = [];
-    open.maxChanged = this.#changes.maxPerWrite;
+    open.maxChanged = this.#changeFeed.maxPerWrite;
     return open;
   }
 
   /** Returns true if the key holds a string. */
   hasText(key: string): boolean {
-    const at = this.#items.expiry(key);
+    const at = this.#strings.expiry(key);
     return at === null || (at !== undefined && at > this.#time);
   }
 
@@ -188,7 +188,7 @@ export class KvState {
 
   /** Returns the key's expiry: null for never, undefined if the key is absent. */
   expiry(key: string): KvInteger | null | undefined {
-    return this.hasText(key) ? this.#items.expiry(key) : this.collection(key)?.at;
+    return this.hasText(key) ? this.#strings.expiry(key) : this.collection(key)?.at;
   }
 
   /**
@@ -198,14 +198,14 @@ export class KvState {
   set(key: string, value: string, at: KvInteger | null): void {
     const item = at === null ? value : at > this.#time ? { value, at } : null;
     if (item === null) this.#remove(key);
-    else this.#put(key, item);
-    this.#changes?.add(key, null, item, item === null ? null : 'string');
+    else this.#putString(key, item);
+    this.#changeFeed?.add(key, null, item, item === null ? null : 'string');
   }
 
   /** Stores a collection, replacing any that was at the key. */
   put(key: string, collection: Collection): void {
     this.#storeCollection(key, collection);
-    this.#changes?.add(key, null, null);
+    this.#changeFeed?.add(key, null, null);
   }
 
   /** Stores a collection that another key also holds. Writes to one of them do not affect the other. */
@@ -220,27 +220,27 @@ export class KvState {
     const keys = this.#storedKeyCount;
     this.#storeCollection(key, collection);
     if (collection !== null) this.#onReplaced?.(key, open.replacedBytes);
-    if (this.#changes === null) return;
+    if (this.#changeFeed === null) return;
     // Expired data that is dropped here will not be removed by a tick, so watchers would miss its removal. Report the whole key as
     // changed instead.
     const dropsExpired = open.isNew
       ? this.#storedKeyCount < keys + (collection === null ? 0 : 1)
       : open.size === 0 && open.hasExpired;
-    if (open.changed?.length === open.maxChanged) this.#changes.replaced();
-    else if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
+    if (open.changed?.length === open.maxChanged) this.#changeFeed.replaced();
+    else if (open.changed === null || dropsExpired) this.#changeFeed.add(key, null, null);
     // List elements have no stable names, so the change does not name an element.
-    else if (open.type === 'list') this.#changes.add(key, '', null, 'list');
-    else for (const entry of open.changed) this.#changes.add(key, entry[0], entry[1], open.type);
+    else if (open.type === 'list') this.#changeFeed.add(key, '', null, 'list');
+    else for (const entry of open.changed) this.#changeFeed.add(key, entry[0], entry[1], open.type);
   }
 
   /** Returns true if the key holds data, even if the data has expired. */
   #isStored(key: string): boolean {
-    return this.#items.expiry(key) !== undefined || this.#collections.get(key) !== undefined;
+    return this.#strings.expiry(key) !== undefined || this.#collections.get(key) !== undefined;
   }
 
   /** The number of keys that hold data, even if the data has expired. */
   get #storedKeyCount(): number {
-    return this.#items.size + this.#collections.size;
+    return this.#strings.size + this.#collections.size;
   }
 
   /** Sets the expiry of an existing key, with null for never. If that time has been reached, the key is removed. */
@@ -250,7 +250,7 @@ export class KvState {
     if (item !== undefined) this.set(key, textOf(item), at);
     if (found === undefined) return;
     this.#storeCollection(key, { ...found, at, revision });
-    if (at !== null && at <= this.#time) this.#changes?.add(key, null, null);
+    if (at !== null && at <= this.#time) this.#changeFeed?.add(key, null, null);
   }
 
   #storeCollection(key: string, collection: Collection | null): void {
@@ -260,7 +260,7 @@ export class KvState {
     }
     const before = this.#collections.set(key, collection);
     // A key without a collection may still hold an expired string.
-    const expiry = before === undefined ? this.#items.delete(key) : before.at;
+    const expiry = before === undefined ? this.#strings.delete(key) : before.at;
     if (expiry === undefined) this.#keyIndex.add(key);
     else if (expiry !== null) this.#dropDeadline(expiry, key);
     if (collection.at !== null) this.#deadlines.set({ at: collection.at, key }, undefined);
@@ -273,16 +273,16 @@ export class KvState {
     const keys = this.#storedKeyCount;
     const found = this.#remove(key);
     // An expired key counts as absent, but watchers have not been notified of its removal yet.
-    if (this.#storedKeyCount < keys) this.#changes?.add(key, null, null);
+    if (this.#storedKeyCount < keys) this.#changeFeed?.add(key, null, null);
     return found;
   }
 
   clear(): void {
     this.#onReplaced?.(null, this.memory);
-    this.#items.release();
-    this.#items = new PackedMap();
+    this.#strings.release();
+    this.#strings = new PackedMap();
     this.#collections = new CollectionStore();
-    this.#deadlines = deadlineSet();
+    this.#deadlines = createDeadlineSet();
     this.#afterReplace();
   }
 
@@ -347,11 +347,11 @@ export class KvState {
   /** Returns the key that `fraction`, from 0 to below 1, selects; null if there are no keys. All keys are about equally likely. */
   randomKey(fraction: number): string | null {
     if (this.size === 0) return null;
-    const strings = this.#items.size;
+    const strings = this.#strings.size;
     const place = fraction * (strings + this.#collections.size);
     const start =
       place < strings
-        ? this.#items.keyNear(place / strings)
+        ? this.#strings.keyNear(place / strings)
         : this.#collections.keyAt(Math.floor(place) - strings);
     for (const from of [start ?? null, null])
       for (const key of this.#keysFrom(from)) if (this.has(key)) return key;
@@ -360,7 +360,7 @@ export class KvState {
 
   /** Returns a copy of the content in O(1), unaffected by later changes. Writes are slower until the copy's strings are released. */
   content(): StateContent {
-    const [items, deadlines, collections] = [this.#items, this.#deadlines, this.#collections];
+    const [items, deadlines, collections] = [this.#strings, this.#deadlines, this.#collections];
     return { items: items.clone(), deadlines: deadlines.clone(), collections: collections.clone() };
   }
 
@@ -381,7 +381,7 @@ export class KvState {
   begin(): void {
     this.#rollbackState = this.content();
     this.#keyIndex.begin();
-    this.#changes?.hold();
+    this.#changeFeed?.hold();
   }
 
   /** @param counts true to commit, false to roll back to the state at `begin`. */
@@ -390,12 +390,12 @@ export class KvState {
     this.#rollbackState?.items.release();
     this.#rollbackState = null;
     this.#keyIndex.end(counts);
-    this.#changes?.release(counts);
+    this.#changeFeed?.release(counts);
   }
 
   #adoptContent({ items, deadlines, collections }: StateContent): void {
-    this.#items.release();
-    this.#items = items.clone();
+    this.#strings.release();
+    this.#strings = items.clone();
     this.#deadlines = deadlines.clone();
     this.#collections = collections.clone();
   }
@@ -415,17 +415,17 @@ export class KvState {
 
   /** Iterates over the keys in order, starting at `from`, including expired ones. */
   #keysFrom(from: string | null): Iterable<string> {
-    const strings = this.#items.keys(from ?? '');
+    const strings = this.#strings.keys(from ?? '');
     return this.#collections.size === 0
       ? strings
-      : merged(strings, this.#collections.keys(from ?? undefined));
+      : mergeSorted(strings, this.#collections.keys(from ?? undefined));
   }
 
-  #put(key: string, item: KvItem): void {
-    const { memory } = this.#items;
-    const before = this.#items.set(key, item, this.spareHeap);
-    const overwritten = Math.max(0, memory + textOf(item).length - this.#items.memory);
-    this.#onReplaced?.(key, overwritten + COPIED_BYTES);
+  #putString(key: string, item: KvItem): void {
+    const { memory } = this.#strings;
+    const before = this.#strings.set(key, item, this.spareHeap);
+    const overwritten = Math.max(0, memory + textOf(item).length - this.#strings.memory);
+    this.#onReplaced?.(key, overwritten + COPIED_BYTES_PER_WRITE);
     if (before === undefined) {
       if (this.#takeCollection(key) === undefined) this.#keyIndex.add(key);
     } else if (before !== null) {
@@ -437,9 +437,9 @@ export class KvState {
 
   /** Removes the value at the key. Returns false if the key was absent or had expired. */
   #remove(key: string): boolean {
-    const { memory } = this.#items;
-    const before = this.#items.delete(key);
-    if (before !== undefined) this.#onReplaced?.(key, memory - this.#items.memory + COPIED_BYTES);
+    const { memory } = this.#strings;
+    const before = this.#strings.delete(key);
+    if (before !== undefined) this.#onReplaced?.(key, memory - this.#strings.memory + COPIED_BYTES_PER_WRITE);
     const collection = before === undefined ? this.#takeCollection(key) : undefined;
     if (before === undefined && collection === undefined) return false;
     if (before != null) this.#dropDeadline(before, key);
@@ -466,7 +466,7 @@ export class KvState {
 }
 
 /** Merges two sorted iterators. */
-function* merged(a: Iterator<string>, b: Iterator<string>): IterableIterator<string> {
+function* mergeSorted(a: Iterator<string>, b: Iterator<string>): IterableIterator<string> {
   let [first, second] = [a.next(), b.next()];
   while (first.done !== true || second.done !== true) {
     if (second.done === true || (first.done !== true && first.value < second.value)) {

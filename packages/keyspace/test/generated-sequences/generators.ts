@@ -50,7 +50,7 @@ const expireIf = oneOf('always', 'always', 'always', 'nx', 'xx', 'gt', 'lt', 'xx
 const memberType = oneOf('hash', 'list', 'set', 'zset');
 const combination = oneOf('inter', 'union', 'diff');
 
-const sorting = {
+const sortFields = {
   key,
   by: optional(oneOf('*', '*->a', 'nosort')),
   get: list(oneOf('#', '*', '*->a'), between(0, 2)),
@@ -60,7 +60,7 @@ const sorting = {
   alpha: boolean,
 };
 
-const KEYS = {
+const KEY_GENERATORS = {
   del: { keys },
   expire: { when: expireIf, in: either(duration, integer), key },
   expireat: { when: expireIf, at: either(groupTime, integer), key },
@@ -74,11 +74,11 @@ const KEYS = {
   type: { key },
   size: { key, type: memberType },
   members: { key, type: memberType, after: optional(text), count },
-  sort: sorting,
-  sortstore: { ...sorting, to: otherKey },
+  sort: sortFields,
+  sortstore: { ...sortFields, to: otherKey },
 } satisfies Partial<Generators>;
 
-const DATABASES = {
+const DATABASE_GENERATORS = {
   guard: { keys },
   dbsize: {},
   scan: { after: optional(key), count: between(1, 3) },
@@ -95,7 +95,7 @@ const offset = rarely(oneOf(3_000), between(0, 9));
 const bitField = tuple(boolean, between(1, 64), rarely(oneOf(24_000), between(0, 20)));
 const bitRange = { key, from: integer, to: optional(integer), unit: oneOf('byte', 'bit') };
 
-const STRINGS = {
+const STRING_GENERATORS = {
   set: { when: setIf, expiry, get: boolean, key, value: text },
   setat: { key, value: text, when: setIf, at: groupTime, get: oneOf('no', 'yes') },
   mset: { items: list(tuple(key, text)) },
@@ -120,7 +120,7 @@ const STRINGS = {
   bitpos: { ...bitRange, bit: boolean },
 } satisfies Partial<Generators>;
 
-const HASHES = {
+const HASH_GENERATORS = {
   hset: { key, when: setIf, expiry, items: pairs },
   hdel: { key, fields: texts },
   hexpire: { key, field: text, in: optional(delay) },
@@ -141,7 +141,7 @@ const HASHES = {
 
 const side = oneOf('left', 'right');
 
-const LISTS = {
+const LIST_GENERATORS = {
   push: { key, side, when: oneOf('always', 'always', 'xx'), values: texts },
   pop: { keys, side, count: optional(count) },
   lset: { key, index: integer, value: text },
@@ -155,7 +155,7 @@ const LISTS = {
   lfind: { key, value: text, rank: oneOf(1, 2, -1), count, most: count },
 } satisfies Partial<Generators>;
 
-const SETS = {
+const SET_GENERATORS = {
   sadd: { key, members: texts },
   srem: { key, members: texts },
   spop: { key, seed, count: optional(count) },
@@ -175,14 +175,14 @@ const range = either(
 );
 const direction = oneOf('up', 'down');
 const page = { key, range, direction, offset: between(0, 1), count: optional(count) };
-const weighted = {
+const combineFields = {
   how: combination,
   keys,
   weights: list(float, between(0, 3)),
   aggregate: oneOf('sum', 'min', 'max'),
 };
 
-const SORTED_SETS = {
+const SORTED_SET_GENERATORS = {
   zadd: {
     key,
     when: scoreIf,
@@ -193,11 +193,11 @@ const SORTED_SETS = {
   zrem: { key, members: texts },
   zremrange: { key, range },
   zpop: { keys, side: oneOf('min', 'max'), count },
-  zstore: { to: otherKey, ...weighted },
+  zstore: { to: otherKey, ...combineFields },
   zstorerange: { to: otherKey, ...page },
   zget: { key, members: list(text) },
   zrange: page,
-  zcombine: { ...weighted, limit: count },
+  zcombine: { ...combineFields, limit: count },
   zrandom: { key, seed, count: signedCount },
   zcount: { key, range },
   zrank: { key, member: text, direction },
@@ -217,7 +217,7 @@ const cursor = { key, group, id: optional(either(oneOf(0n), entryId)), read: opt
 const streams = list(tuple(key, either(oneOf(null), optional(entryId))), oneOf(1, 1, 2));
 const claim = { key, group, consumer, minIdleMs: oneOf(0, 0, 100), idsOnly: boolean };
 
-const STREAMS = {
+const STREAM_GENERATORS = {
   xadd: newEntry,
   xaddtrim: newEntry,
   xtrim: { key, trim },
@@ -260,11 +260,11 @@ const STREAMS = {
 } satisfies Partial<Generators>;
 
 const permits = between(1, 2);
-const holding = { name, holder: text, ttl: duration, permits, note: text };
+const holderFields = { name, holder: text, ttl: duration, permits, note: text };
 
-const LOCKS = {
-  acquire: { ...holding, when: oneOf('always', 'held') },
-  lock: { ...holding, process: optional(text), since: optional(groupTime), next: optional(groupTime) },
+const LOCK_GENERATORS = {
+  acquire: { ...holderFields, when: oneOf('always', 'held') },
+  lock: { ...holderFields, process: optional(text), since: optional(groupTime), next: optional(groupTime) },
   release: { name, holder: text },
   abandon: { name, holder: text, process: text },
   holders: { name },
@@ -272,7 +272,7 @@ const LOCKS = {
   locks: { after: optional(name) },
 } satisfies Partial<Generators>;
 
-const RATE_LIMITS = {
+const RATE_LIMIT_GENERATORS = {
   limit: {
     name,
     key: text,
@@ -299,7 +299,7 @@ const terms = record({ attempts: between(0, 2), leaseMs: delay, maxLostLeases: b
 const jobKey = oneOf('', 'a', 'b');
 const jobKeys = list(jobKey, between(0, 3));
 
-const addition = {
+const addJobFields = {
   name,
   delay,
   terms,
@@ -313,7 +313,7 @@ const addition = {
 
 const batch = record({ name: oneOf('a', 'a', 'b', 'b', ''), run: oneOf(0, 0, 0, 0, 0, 1) });
 const linkedPut = {
-  ...addition,
+  ...addJobFields,
   at: optional(groupTime),
   replaces: oneOf(false, false, false, true),
   trace: text,
@@ -327,16 +327,16 @@ const linkedPut = {
 
 const unneededRun: Value<number> = (source) => source.unneededRun;
 
-const BATCH_RESULTS = {
+const BATCH_RESULT_GENERATORS = {
   dropresults: { runs: list(either(unneededRun, token)) },
 } satisfies Partial<Generators>;
 
-const JOBS = {
+const JOB_GENERATORS = {
   put: { name, delay, payloads: texts },
   putjobs: { name, delay, terms, payloads: texts },
-  addjobs: addition,
+  addjobs: addJobFields,
   enqueue: {
-    ...addition,
+    ...addJobFields,
     at: optional(groupTime),
     replaces: boolean,
     trace: text,
@@ -412,7 +412,7 @@ const due = {
 };
 const dueAt: Value<number> = ({ due }) => due.record?.next?.[0] ?? 0;
 
-const STORED_SCHEDULES = {
+const STORED_SCHEDULE_GENERATORS = {
   setschedules: {
     name,
     schedules: list(
@@ -442,7 +442,7 @@ const STORED_SCHEDULES = {
   storedschedules: { name, from: text, count },
 } satisfies Partial<Generators>;
 
-const SCHEDULES = {
+const SCHEDULE_GENERATORS = {
   declare: declaration,
   calendardeclare: { ...declaration, leadMs, replaces: optional(tuple(revision, optional(at))) },
   fire: firing,
@@ -453,7 +453,7 @@ const SCHEDULES = {
 
 const sha = oneOf('a'.repeat(40), 'b'.repeat(40));
 
-const SCRIPTS = {
+const SCRIPT_GENERATORS = {
   eval: { mode: oneOf('write', 'read', 'load'), sha, source: optional(text), keys, args: list(text) },
   effects: {
     index: ({ index }) => index,
@@ -470,40 +470,40 @@ const SCRIPTS = {
 } satisfies Partial<Generators>;
 
 export const GENERATORS: Generators = {
-  ...KEYS,
-  ...DATABASES,
-  ...STRINGS,
-  ...HASHES,
-  ...LISTS,
-  ...SETS,
-  ...SORTED_SETS,
-  ...STREAMS,
-  ...LOCKS,
-  ...RATE_LIMITS,
-  ...JOBS,
-  ...BATCH_RESULTS,
-  ...SCHEDULES,
-  ...STORED_SCHEDULES,
-  ...SCRIPTS,
+  ...KEY_GENERATORS,
+  ...DATABASE_GENERATORS,
+  ...STRING_GENERATORS,
+  ...HASH_GENERATORS,
+  ...LIST_GENERATORS,
+  ...SET_GENERATORS,
+  ...SORTED_SET_GENERATORS,
+  ...STREAM_GENERATORS,
+  ...LOCK_GENERATORS,
+  ...RATE_LIMIT_GENERATORS,
+  ...JOB_GENERATORS,
+  ...BATCH_RESULT_GENERATORS,
+  ...SCHEDULE_GENERATORS,
+  ...STORED_SCHEDULE_GENERATORS,
+  ...SCRIPT_GENERATORS,
 };
 
 export type Op = keyof Generators;
 
 /** Operations that work on the same data, and the commands that create that data. */
 export const FAMILIES: readonly (readonly [operations: Partial<Generators>, creators: readonly Op[]])[] = [
-  [KEYS, ['set', 'hset', 'push']],
-  [DATABASES, ['set']],
-  [STRINGS, ['set']],
-  [HASHES, ['hset']],
-  [LISTS, ['push']],
-  [SETS, ['sadd']],
-  [SORTED_SETS, ['zadd']],
-  [STREAMS, ['xadd', 'xgroupadd', 'xreadgroup']],
-  [LOCKS, ['lock']],
-  [RATE_LIMITS, ['limit']],
-  [JOBS, ['addjobs', 'putlinked', 'takejobs']],
-  [BATCH_RESULTS, ['putlinked', 'takejobs', 'takejobs', 'finish', 'finish', 'drainjobs']],
-  [SCHEDULES, ['declare']],
-  [STORED_SCHEDULES, ['setschedules', 'fireschedules']],
-  [SCRIPTS, ['effects']],
+  [KEY_GENERATORS, ['set', 'hset', 'push']],
+  [DATABASE_GENERATORS, ['set']],
+  [STRING_GENERATORS, ['set']],
+  [HASH_GENERATORS, ['hset']],
+  [LIST_GENERATORS, ['push']],
+  [SET_GENERATORS, ['sadd']],
+  [SORTED_SET_GENERATORS, ['zadd']],
+  [STREAM_GENERATORS, ['xadd', 'xgroupadd', 'xreadgroup']],
+  [LOCK_GENERATORS, ['lock']],
+  [RATE_LIMIT_GENERATORS, ['limit']],
+  [JOB_GENERATORS, ['addjobs', 'putlinked', 'takejobs']],
+  [BATCH_RESULT_GENERATORS, ['putlinked', 'takejobs', 'takejobs', 'finish', 'finish', 'drainjobs']],
+  [SCHEDULE_GENERATORS, ['declare']],
+  [STORED_SCHEDULE_GENERATORS, ['setschedules', 'fireschedules']],
+  [SCRIPT_GENERATORS, ['effects']],
 ];

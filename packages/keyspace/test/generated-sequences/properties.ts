@@ -52,9 +52,9 @@ interface Step {
   readonly root: string;
 }
 
-const STEPS = 40;
+const STEPS_PER_RUN = 40;
 /** An operation may add this many bytes, and as many for each item that it changes, without declaring that it adds memory. */
-const SMALL_BYTES = 128;
+const UNDECLARED_BYTES = 128;
 
 const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
   'a machine that was restored just before the step behaves the same'({
@@ -69,7 +69,11 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     const restored = before.restore();
     assert.deepEqual(apply(restored, entry), result);
     assertSameState(new StoredState(restored), after);
-    assert.equal(cut(restored, null).root, root, 'a full checkpoint has the root of an incremental one');
+    assert.equal(
+      cutChunks(restored, null).root,
+      root,
+      'a full checkpoint has the root of an incremental one',
+    );
     assert.deepEqual(observe(after.restore(), query), observe(machine, query));
   },
 
@@ -105,7 +109,7 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
       .filter((member) => !hasDueEntry(liveBefore, member) && hasDueEntry(liveAfter, member))
       .join('').length;
     const declared = bytes + (reserve?.bytes ?? 0) + spentBytes + answer + prepaid;
-    const small = SMALL_BYTES * (1 + changedItems(liveBefore, liveAfter));
+    const small = UNDECLARED_BYTES * (1 + countChangedItems(liveBefore, liveAfter));
     const stored = storedBytes(liveAfter) - storedBytes(liveBefore);
     // A destination that is replaced also frees the overhead of its members, which only the estimate includes.
     const replaces = stepsOf(command).some(({ op }) => op.endsWith('store'));
@@ -127,9 +131,12 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     query,
   }) {
     const mayRead = (touches: Touches) => (key: StoredKey) => isShared(key) || isGranted(touches, key, false);
-    assert.deepEqual(after.restore(mayRead(reachOf(query, after))).query(query), machine.query(query));
+    assert.deepEqual(
+      after.restore(mayRead(effectiveTouches(query, after))).query(query),
+      machine.query(query),
+    );
     if (entry.command === null) return;
-    const touches = reachOf(entry.command, before);
+    const touches = effectiveTouches(entry.command, before);
     const written = liveBefore.differences(liveAfter);
     assert.deepEqual(idsOf(written.filter((key) => !isShared(key) && !isGranted(touches, key, true))), []);
     assert.deepEqual(apply(before.restore(mayRead(touches)), entry), result);
@@ -153,7 +160,7 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     for (const { place, changes, from } of feeds) {
       for (const { key } of before.differences(after).filter((each) => each.place === place)) {
         const id = idOf(place, key);
-        const copy = replay(changes, key, from, before.keys.get(id));
+        const copy = replayChanges(changes, key, from, before.keys.get(id));
         if (copy !== 'read again')
           assert.ok(
             hasSameMembers(copy, after.keys.get(id)?.members ?? new Map()),
@@ -198,7 +205,7 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     const { effects, seen, state } = runAsScript(fork(), command as KvStep, context as ApplyContext);
     if (result?.kind !== 'error' && effects.op === 'effects' && effects.steps.length === 0)
       assert.deepEqual(
-        signalsOf(fork(), command, context),
+        applyAndListEvents(fork(), command, context),
         [],
         'a no-op has no events, and leaves watches intact',
       );
@@ -229,7 +236,7 @@ export function checkRun(leading: Op, seed: number): boolean {
   let tookEffect = false;
   let base: CheckpointBase | null = null;
   let before = new StoredState(machine);
-  while (log.length < STEPS) {
+  while (log.length < STEPS_PER_RUN) {
     const [entry, query] = [sequence.next(), sequence.query()];
     log.push(entry.command ?? { jumpMs: entry.jumpMs, leadMs: entry.leadMs });
     const feeds = places.map((place) => {
@@ -239,7 +246,7 @@ export function checkRun(leading: Op, seed: number): boolean {
     const [earlier, spent] = [machine.fork(), machine.spentBytes];
     const result = apply(machine, entry);
     const after = new StoredState(machine);
-    const checkpoint = cut(machine, base);
+    const checkpoint = cutChunks(machine, base);
     base = checkpoint.base;
     const step: Step = {
       entry,
@@ -316,7 +323,7 @@ function liveState(machine: KvMachine, { context }: Entry, stored?: StoredState)
   return state;
 }
 
-const HEADER = {
+const CHECKPOINT_HEADER = {
   format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 },
   cluster: 'c'.repeat(32),
   group: 'd'.repeat(64),
@@ -326,10 +333,10 @@ const HEADER = {
   configuration: new Uint8Array(0),
 } as CheckpointHeader;
 
-function cut(machine: KvMachine, base: CheckpointBase | null) {
+function cutChunks(machine: KvMachine, base: CheckpointBase | null) {
   const snapshot = machine.createSnapshot();
   const sections = new Map([['machine', snapshot]]);
-  const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher, base });
+  const cutter = new CheckpointCutter({ header: CHECKPOINT_HEADER, sections, hasher: simHasher, base });
   while (cutter.result === null) cutter.step(1 << 20);
   snapshot.release();
   return { root: cutter.result.name, base: cutter.base };
@@ -347,7 +354,7 @@ function storedBytes({ keys }: StoredState): number {
   return bytes;
 }
 
-function changedItems(before: StoredState, after: StoredState): number {
+function countChangedItems(before: StoredState, after: StoredState): number {
   let count = 0;
   for (const [id, { members }] of after.keys)
     for (const [member, value] of members) if (before.keys.get(id)?.members.get(member) !== value) count++;
@@ -367,7 +374,7 @@ function isShared(stored: StoredKey): boolean {
 const QUEUE_PREFIXES: readonly string[] = Object.values(QUEUE_PARTS).map(([prefix]) => prefix);
 
 /** Returns an operation's touches. Reading or cancelling a batch also reaches the queues that have jobs of that batch. */
-function reachOf(operation: KvCommand | KvQuery, state: StoredState): Touches {
+function effectiveTouches(operation: KvCommand | KvQuery, state: StoredState): Touches {
   const touches = touchesOf(operation);
   if (touches === 'all' || (operation.op !== 'getbatch' && operation.op !== 'cancelbatch')) return touches;
   const isLinked = (item: string): boolean => {
@@ -392,7 +399,7 @@ function isGranted(touches: Touches, { place, key }: StoredKey, writes: boolean)
 }
 
 /** Applies a key's changes to a copy of its members, as a watcher does. */
-function replay(
+function replayChanges(
   changes: Changes,
   key: string,
   from: number,
@@ -410,7 +417,7 @@ function replay(
 }
 
 /** Applies the command, and returns its keyspace events, and `watch` if it invalidates a watch of its keys. */
-function signalsOf(machine: KvMachine, command: KvCommand, context: Entry['context']): string[] {
+function applyAndListEvents(machine: KvMachine, command: KvCommand, context: Entry['context']): string[] {
   machine.tick(context);
   const signals: string[] = [];
   machine.notifyTo({ defaultFlags: 'KAn', publish: (...event) => signals.push(event.join(' ')), lost() {} });

@@ -31,9 +31,9 @@ export interface Entry {
 export const AMPLE_LIMITS = { work: 400_000, allowance: 2 ** 40, spare: 0 };
 const TIGHT_LIMITS = { work: 20, allowance: 600, spare: 600 };
 
-const ALL = Object.keys(GENERATORS) as Op[];
-const QUERIES = ALL.filter(isQuery);
-const COMMANDS = ALL.filter((op) => !isQuery(op));
+const ALL_OPS = Object.keys(GENERATORS) as Op[];
+const QUERIES = ALL_OPS.filter(isQuery);
+const COMMANDS = ALL_OPS.filter((op) => !isQuery(op));
 const SCRIPT_WRITES = COMMANDS.filter(isScriptStep);
 
 export function isQuery(op: string): boolean {
@@ -64,7 +64,10 @@ export class Sequence {
   /** @param leading is the operation that the run uses most. */
   constructor(leading: Op, seed: number, machine: KvMachine) {
     const random = new SimRandom(`${leading} ${seed}`);
-    this.source = new Source(random, () => this.#operation(random.pick(SCRIPT_WRITES)) as KvPlainCommand);
+    this.source = new Source(
+      random,
+      () => this.#randomOperation(random.pick(SCRIPT_WRITES)) as KvPlainCommand,
+    );
     this.#machine = machine;
     const other = random.chance(0.3) ? random.pick(COMMANDS) : leading;
     const share = random.pick([0.3, 0.6, 1]);
@@ -93,16 +96,18 @@ export class Sequence {
     }
     source.due = this.#machine.dueSchedules(Number.POSITIVE_INFINITY, 1).due[0] ?? source.due;
     source.unneededRun = this.#machine.unneededResults(null).runs[0]?.run ?? source.unneededRun;
-    const command = random.chance(0.15) ? this.#transaction() : this.#operation(random.pick(this.#commands));
+    const command = random.chance(0.15)
+      ? this.#randomTransaction()
+      : this.#randomOperation(random.pick(this.#commands));
     return {
       context,
-      command: kvCommands.decode(kvCommands.encode(this.#limited(command as KvCommand))),
+      command: kvCommands.decode(kvCommands.encode(this.#withLimits(command as KvCommand))),
       jumpMs,
     };
   }
 
   query(): KvQuery {
-    const query = this.#operation(this.source.random.pick(this.#queries));
+    const query = this.#randomOperation(this.source.random.pick(this.#queries));
     return kvQueries.decode(kvQueries.encode(query as KvQuery));
   }
 
@@ -116,7 +121,7 @@ export class Sequence {
       this.#conditions.push(this.#machine.conditionOn(key(source), member, database(source)));
   }
 
-  #operation(op: Op): KvStep {
+  #randomOperation(op: Op): KvStep {
     const { source } = this;
     source.chooseLease();
     const fields = record(GENERATORS[op] as Record<string, Value<unknown>>)(source);
@@ -124,7 +129,7 @@ export class Sequence {
     return { op, ...fields, db: 'name' in fields ? 0 : database(source) } as KvStep;
   }
 
-  #transaction(): KvCommand {
+  #randomTransaction(): KvCommand {
     const { random } = this.source;
     const ops = Array.from({ length: 1 + random.below(3) }, () =>
       random.pick(random.chance(0.7) ? this.#commands : this.#queries),
@@ -132,13 +137,13 @@ export class Sequence {
     return {
       op: 'transaction',
       conditions: this.#conditions.slice(-2).filter(() => random.chance(0.4)),
-      steps: ops.filter(isStep).map((op) => this.#operation(op)),
+      steps: ops.filter(isStep).map((op) => this.#randomOperation(op)),
       ...(random.chance(0.5) ? { whole: true } : {}),
     };
   }
 
   /** Adds limits to a command whose cost depends on the state, as the gateway does. */
-  #limited(command: KvCommand): KvCommand {
+  #withLimits(command: KvCommand): KvCommand {
     if (!demandsOf(command).dependsOnState) return command;
     const limits = this.source.random.chance(0.1) ? TIGHT_LIMITS : AMPLE_LIMITS;
     return { ...command, limits: { ...limits, spent: this.#machine.spentBytes } };

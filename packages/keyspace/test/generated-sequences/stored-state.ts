@@ -1,7 +1,13 @@
 import type { SnapshotItem } from '@smalti/core';
 import { KvMachine, latin1Of } from '../../src/index.ts';
 import { keyOfHead } from '../../src/storage/items/collection-key.ts';
-import { databaseOf, holdsStrings, MAIN, SYSTEM, TIME } from '../../src/storage/items/sections.ts';
+import {
+  databaseOf,
+  holdsStrings,
+  MAIN_COLLECTIONS,
+  SYSTEM_SECTION,
+  TIME_SECTION,
+} from '../../src/storage/items/sections.ts';
 
 export type Place = number | 'system';
 
@@ -21,17 +27,18 @@ export class StoredState {
   readonly keys = new Map<string, StoredKey>();
   /** The machine's estimate of its memory. */
   readonly memory: number;
-  readonly #time: SnapshotItem[] = [];
+  readonly #timeItems: SnapshotItem[] = [];
 
   constructor(machine: KvMachine) {
     this.memory = machine.memory;
     const snapshot = machine.createSnapshot();
     let collection: { prefix: string; stored: StoredKey } | null = null;
     for (const item of snapshot.items(0, snapshot.length)) {
-      const [section = TIME] = item.key;
+      const [section = TIME_SECTION] = item.key;
       const [name, value] = [latin1Of(item.key, 0), latin1Of(item.value, 0)];
-      const place = section === SYSTEM ? 'system' : section <= MAIN ? 0 : databaseOf(section);
-      if (section === TIME) this.#time.push(item);
+      const place =
+        section === SYSTEM_SECTION ? 'system' : section <= MAIN_COLLECTIONS ? 0 : databaseOf(section);
+      if (section === TIME_SECTION) this.#timeItems.push(item);
       else if (holdsStrings(section)) this.#add(place, name.slice(1), '', item).members.set('', value);
       else if (collection === null || !name.startsWith(collection.prefix))
         collection = { prefix: `${name}\x01`, stored: this.#add(place, keyOfHead(name), value, item) };
@@ -47,7 +54,10 @@ export class StoredState {
   restore(keeps: (key: StoredKey) => boolean = () => true): KvMachine {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(machine.version);
-    snapshot.append([...this.#time, ...[...this.keys.values()].filter(keeps).flatMap(({ items }) => items)]);
+    snapshot.append([
+      ...this.#timeItems,
+      ...[...this.keys.values()].filter(keeps).flatMap(({ items }) => items),
+    ]);
     machine.installSnapshot(snapshot);
     snapshot.release();
     return machine;

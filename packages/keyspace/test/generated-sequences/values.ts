@@ -111,7 +111,7 @@ export const record =
     Object.fromEntries(Object.entries(values).map(([name, value]) => [name, value(source)])) as never;
 
 /** The first length is within the limit of names and of a collection's key, and the second is beyond it. */
-const long = oneOf('x'.repeat(1_000), 'y'.repeat(2_000));
+const longText = oneOf('x'.repeat(1_000), 'y'.repeat(2_000));
 
 /** Most operations of a run use the same key, so that they build on each other. */
 function favourFirst<T>(random: SimRandom, values: readonly T[]): T {
@@ -121,12 +121,12 @@ function favourFirst<T>(random: SimRandom, values: readonly T[]): T {
 export const boolean = oneOf(false, true);
 /** A flag that is usually off, because it usually keeps the operation from doing anything. */
 export const flag = oneOf(false, false, false, true);
-export const key = rarely(long, ({ random, keys }) => favourFirst(random, keys));
-export const name = rarely(long, ({ random, names }) => favourFirst(random, names));
+export const key = rarely(longText, ({ random, keys }) => favourFirst(random, keys));
+export const name = rarely(longText, ({ random, names }) => favourFirst(random, names));
 export const database: Value<number> = ({ random, databases }) => favourFirst(random, databases);
-export const otherKey = rarely(long, ({ random, keys }) => random.pick(keys));
+export const otherKey = rarely(longText, ({ random, keys }) => random.pick(keys));
 export const otherDatabase: Value<number> = ({ random, databases }) => random.pick(databases);
-export const text = rarely(long, oneOf('', '1', '-2', '0.5', 'a', 'b', '\0\xff'));
+export const text = rarely(longText, oneOf('', '1', '-2', '0.5', 'a', 'b', '\0\xff'));
 export const count = rarely(oneOf(0, 100), between(1, 3));
 export const integer = rarely(oneOf(2 ** 53 - 1, 2n ** 63n - 1n, -(2n ** 63n)), between(-3, 3));
 export const float = rarely(oneOf(-0, 1e308, Infinity, -Infinity), oneOf(0, 1, 2, -1.5));

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KvMachine, type KvPlainCommand } from '../../src/index.ts';
 import type { KvSnapshot } from '../../src/machine/snapshot.ts';
 import { DeadlineLoader } from '../../src/storage/items/deadline-loader.ts';
-import { deadlineSet } from '../../src/storage/ordered-map.ts';
+import { createDeadlineSet } from '../../src/storage/ordered-map.ts';
 import { OrderedTree } from '../../src/storage/tree/index.ts';
 
 const HEADER = {
@@ -136,7 +136,7 @@ describe('a keyspace that is loaded from a checkpoint', () => {
 
 it('the loader of deadlines sorts any times, and adds a bounded number in each step', () => {
   const random = new SimRandom('deadlines');
-  const [loaded, inserted] = [deadlineSet(), deadlineSet()];
+  const [loaded, inserted] = [createDeadlineSet(), createDeadlineSet()];
   const loader = new DeadlineLoader(loaded);
   const extremes = [-(2n ** 63n), -1, 0, Number.MAX_SAFE_INTEGER, 2n ** 53n, 2n ** 63n - 1n];
   for (let i = 0; i < 10_000; i++) {

@@ -17,18 +17,18 @@ type QueryName = 'get' | 'mget' | 'strlen' | 'exists' | 'dbsize' | 'expiry' | 's
 type StringCommand = Extract<KvPlainCommand, { op: CommandName }>;
 export type StringQuery = Extract<KvQuery, { op: QueryName }>;
 
-interface Kept {
+interface StoredString {
   readonly value: string;
   readonly at: bigint | null;
 }
 
 /** A minimal reference model of the string operations. Every number is a bigint, and every lookup scans all keys. */
 export class KvModel {
-  readonly items = new Map<string, Kept>();
+  readonly items = new Map<string, StoredString>();
   time = 0;
 
   apply(command: KvCommand): KvResult {
-    this.#expire();
+    this.#removeExpired();
     switch (command.op) {
       case 'set':
         return this.#set(command);
@@ -64,7 +64,7 @@ export class KvModel {
       case 'expireat':
         return this.#expireAt(command.key, BigInt(command.at), command.when);
       case 'transaction':
-        return this.#transaction(command);
+        return this.#runTransaction(command);
       default:
         throw new Error(`the model has no ${command.op}`);
     }
@@ -82,7 +82,7 @@ export class KvModel {
     if (query.op === 'strlen') return { kind: 'integer', value: found?.value.length ?? 0 };
     if (found === undefined) return { kind: 'value', value: null };
     if (query.op === 'get') return { kind: 'value', value: found.value };
-    return { kind: 'expiry', at: found.at === null ? null : compact(found.at), time: this.time };
+    return { kind: 'expiry', at: found.at === null ? null : narrowInteger(found.at), time: this.time };
   }
 
   sorted(): [string, string][] {
@@ -90,17 +90,17 @@ export class KvModel {
     return all.sort(([a], [b]) => Buffer.compare(Buffer.from(a, 'latin1'), Buffer.from(b, 'latin1')));
   }
 
-  #transaction({ conditions, steps }: KvTransaction): KvResult {
+  #runTransaction({ conditions, steps }: KvTransaction): KvResult {
     for (const { key, held } of conditions as readonly StringCondition[]) {
       const { value = null, at = null } = this.items.get(key) ?? {};
       const wanted = typeof held === 'string' ? { value: held, at: null } : held;
       const same = wanted === null ? null : wanted.at === null ? null : BigInt(wanted.at);
       if (value !== (wanted?.value ?? null) || at !== same) return { kind: 'value', value: null };
     }
-    return { kind: 'results', results: steps.map((step) => this.#step(step)) };
+    return { kind: 'results', results: steps.map((step) => this.#runStep(step)) };
   }
 
-  #step(step: KvStep): KvResult {
+  #runStep(step: KvStep): KvResult {
     switch (step.op) {
       case 'get':
       case 'mget':
@@ -114,7 +114,7 @@ export class KvModel {
     }
   }
 
-  #expire(): void {
+  #removeExpired(): void {
     for (const [key, { at }] of this.items) if (at !== null && at <= this.time) this.items.delete(key);
   }
 
@@ -123,7 +123,7 @@ export class KvModel {
     let at: bigint | null = null;
     if (expiry === 'keep') at = before?.at ?? null;
     else if (expiry !== 'never') at = BigInt(this.time) + BigInt(expiry);
-    if (at !== null && !fits(at)) return { kind: 'error', message: 'ERR invalid expire time' };
+    if (at !== null && !fitsInt64(at)) return { kind: 'error', message: 'ERR invalid expire time' };
     const done = when === 'always' || (when === 'nx' ? before === undefined : before !== undefined);
     if (done) this.items.set(key, { value, at });
     if (get) return { kind: 'value', value: before?.value ?? null };
@@ -133,17 +133,17 @@ export class KvModel {
   #increment(key: string, delta: bigint): KvResult {
     const before = this.items.get(key) ?? { value: '0', at: null };
     const canonical = /^-?\d+$/.test(before.value) && String(BigInt(before.value)) === before.value;
-    if (!canonical || !fits(BigInt(before.value))) {
+    if (!canonical || !fitsInt64(BigInt(before.value))) {
       return { kind: 'error', message: 'ERR value is not an integer or out of range' };
     }
     const after = BigInt(before.value) + delta;
-    if (!fits(after)) return { kind: 'error', message: 'ERR increment or decrement would overflow' };
+    if (!fitsInt64(after)) return { kind: 'error', message: 'ERR increment or decrement would overflow' };
     this.items.set(key, { ...before, value: String(after) });
-    return { kind: 'integer', value: compact(after) };
+    return { kind: 'integer', value: narrowInteger(after) };
   }
 
   #expireAt(key: string, at: bigint, when: string): KvResult {
-    if (!fits(at)) return { kind: 'error', message: 'ERR invalid expire time' };
+    if (!fitsInt64(at)) return { kind: 'error', message: 'ERR invalid expire time' };
     const before = this.items.get(key);
     const had = before?.at ?? null;
     const wrong =
@@ -154,16 +154,16 @@ export class KvModel {
       (when.includes('lt') && had !== null && at >= had);
     if (wrong) return { kind: 'integer', value: 0 };
     this.items.set(key, { ...before, at });
-    this.#expire();
+    this.#removeExpired();
     return { kind: 'integer', value: 1 };
   }
 }
 
-function fits(value: bigint): boolean {
+function fitsInt64(value: bigint): boolean {
   return BigInt.asIntN(64, value) === value;
 }
 
-function compact(value: bigint): KvInteger {
+function narrowInteger(value: bigint): KvInteger {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;
 }

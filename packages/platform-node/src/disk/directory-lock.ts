@@ -68,9 +68,9 @@ async function acquire(folder: string, name: string): Promise<DiskLock> {
   if (file.state === 'taken') throw await lockedError(folder, name);
   const releaseFile = file.state === 'held' ? file.release : () => {};
   try {
-    const socket = await takeSocket(found, folder, name);
-    if (file.state === 'unsupported') warn(folder, file.why);
-    return heldLock(join(folder, name), socket, releaseFile);
+    const socket = await acquireSocketLock(found, folder, name);
+    if (file.state === 'unsupported') warnOfWeakLock(folder, file.why);
+    return createDiskLock(join(folder, name), socket, releaseFile);
   } catch (error) {
     releaseFile();
     throw error;
@@ -78,11 +78,11 @@ async function acquire(folder: string, name: string): Promise<DiskLock> {
 }
 
 /** Acquires the socket lock, and writes the file that names the holder. */
-async function takeSocket(found: BigIntStats, folder: string, name: string): Promise<SocketLock> {
+async function acquireSocketLock(found: BigIntStats, folder: string, name: string): Promise<SocketLock> {
   const socket = await lockSocket(found, name);
   if (socket === null) throw await lockedError(folder, name);
   try {
-    const holder = `${thisProcess()}\n`;
+    const holder = `${describeThisProcess()}\n`;
     await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
   } catch (error) {
     // Opening a store must succeed on a full disk too, because pruning the store's data may be the way to free space.
@@ -94,7 +94,7 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
   return socket;
 }
 
-function heldLock(note: string, socket: SocketLock, releaseFile: () => void): DiskLock {
+function createDiskLock(note: string, socket: SocketLock, releaseFile: () => void): DiskLock {
   let released: Promise<void> | null = null;
   const release = async (): Promise<void> => {
     // Remove the holder file first. Once the lock is released, the file may belong to the next holder.
@@ -113,10 +113,10 @@ function heldLock(note: string, socket: SocketLock, releaseFile: () => void): Di
 async function lockedError(folder: string, name: string): Promise<DiskError> {
   const holder = (await readHolder(folder, name)) || UNKNOWN_HOLDER;
   const hint = ' (this same process; in a module that is hot-reloaded, use sharedSmalti)';
-  return new DiskError('locked', name, `${holder}${holder === thisProcess() ? hint : ''} holds it`);
+  return new DiskError('locked', name, `${holder}${holder === describeThisProcess() ? hint : ''} holds it`);
 }
 
-function thisProcess(): string {
+function describeThisProcess(): string {
   return `process ${process.pid} on ${hostname()}`;
 }
 
@@ -125,7 +125,7 @@ async function readHolder(folder: string, name: string): Promise<string> {
   return (await readFile(join(folder, name), 'utf8').catch(() => '')).trim();
 }
 
-function warn(folder: string, why: string): void {
+function warnOfWeakLock(folder: string, why: string): void {
   const text =
     `${folder} cannot be locked on its disk (${why}), so only processes on this machine and in the same ` +
     'container are detected: make sure that no other process opens it, or its data will be corrupted';

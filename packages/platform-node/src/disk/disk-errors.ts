@@ -11,9 +11,9 @@ const RESOURCE_ERROR_CODES: ReadonlySet<string> = new Set([
 ]);
 
 /** The error codes that Windows returns while a virus scanner, an indexer or a backup program has the file open. */
-const BUSY: ReadonlySet<string> = new Set(['EPERM', 'EBUSY', 'EACCES']);
+const BUSY_ERROR_CODES: ReadonlySet<string> = new Set(['EPERM', 'EBUSY', 'EACCES']);
 
-const CODES: Readonly<Record<string, DiskErrorCode>> = {
+const DISK_CODE_BY_ERRNO: Readonly<Record<string, DiskErrorCode>> = {
   ENOSPC: 'full',
   EDQUOT: 'full',
   EFBIG: 'full',
@@ -44,13 +44,13 @@ export function isResourceError(error: Error): boolean {
 
 /** True if the call may have failed only because another program has the file open. */
 export function mayBeBusy(error: Error): boolean {
-  return BUSY.has((error as NodeJS.ErrnoException).code ?? '');
+  return BUSY_ERROR_CODES.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
 /** Translates a system error. Any error that is not known to be harmless becomes `io`. */
 export function toDiskError(error: Error, path: string): DiskError {
   const { code = '' } = error as NodeJS.ErrnoException;
-  const meaning = isResourceError(error) ? 'full' : (CODES[code] ?? 'io');
+  const meaning = isResourceError(error) ? 'full' : (DISK_CODE_BY_ERRNO[code] ?? 'io');
   return new DiskError(meaning, path, error.message, error);
 }
 

@@ -20,12 +20,12 @@ export type FileLock =
   /** The file system or the runtime does not support locks. */
   | { readonly state: 'unsupported'; readonly why: string };
 
-const BUSY = 5;
-const CORRUPT = 11;
-const NO_DATABASE = 26;
+const SQLITE_BUSY = 5;
+const SQLITE_CORRUPT = 11;
+const SQLITE_NOTADB = 26;
 
 /** Keeps this process's locks alive: an unreferenced database would be garbage-collected and closed. */
-const held = new Set<DatabaseSync>();
+const heldDatabases = new Set<DatabaseSync>();
 
 const NO_SQLITE =
   'this Node.js has no node:sqlite: use Node.js 22.13 or newer, without --no-experimental-sqlite';
@@ -60,7 +60,7 @@ export function lockFile(file: string): FileLock {
 
 function tryLock(sqlite: typeof import('node:sqlite'), file: string): FileLock {
   for (;;) {
-    makeFile(file);
+    ensureWritableFile(file);
     const before = inodeOf(file);
     let database: DatabaseSync | undefined;
     try {
@@ -69,33 +69,33 @@ function tryLock(sqlite: typeof import('node:sqlite'), file: string): FileLock {
       database.exec('PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE');
     } catch (error) {
       database?.close();
-      return refusal(file, error as Error & { errcode?: number });
+      return handleLockError(file, error as Error & { errcode?: number });
     }
-    if (before !== null && before === inodeOf(file)) return hold(database);
+    if (before !== null && before === inodeOf(file)) return holdLock(database);
     // The file was removed or replaced meanwhile, so the next process would not see this lock. Try again.
     database.close();
   }
 }
 
-function hold(database: DatabaseSync): FileLock {
-  held.add(database);
+function holdLock(database: DatabaseSync): FileLock {
+  heldDatabases.add(database);
   return {
     state: 'held',
     release: () => {
-      if (held.delete(database)) database.close();
+      if (heldDatabases.delete(database)) database.close();
     },
   };
 }
 
-function refusal(file: string, error: Error & { errcode?: number }): FileLock {
+function handleLockError(file: string, error: Error & { errcode?: number }): FileLock {
   const code = (error.errcode ?? 0) & 0xff;
-  if (code === BUSY) return { state: 'taken' };
-  if (code !== CORRUPT && code !== NO_DATABASE) return { state: 'unsupported', why: error.message };
+  if (code === SQLITE_BUSY) return { state: 'taken' };
+  if (code !== SQLITE_CORRUPT && code !== SQLITE_NOTADB) return { state: 'unsupported', why: error.message };
   throw new Error(`${file} should be empty: remove it while no process uses the directory`);
 }
 
 /** Ensures that the file exists and is writable. SQLite would open an unwritable file read-only, and lock nothing. */
-function makeFile(file: string): void {
+function ensureWritableFile(file: string): void {
   try {
     // Closing is safe here: the file is new, so nothing in this process can have locked it yet.
     fs.closeSync(fs.openSync(file, 'wx', PRIVATE_FILE));

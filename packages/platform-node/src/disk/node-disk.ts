@@ -72,13 +72,13 @@ const LOST_AND_FOUND = 'lost+found';
 
 class NodeDisk implements Disk {
   readonly location: string;
-  readonly #mode: SyncMode;
+  readonly #syncMode: SyncMode;
   /** The flag with which existing files are opened. */
   readonly #openFlag: 'r' | 'r+';
 
   constructor(location: string, mode: SyncMode, existing: 'r' | 'r+') {
     this.location = location;
-    this.#mode = mode;
+    this.#syncMode = mode;
     this.#openFlag = existing;
   }
 
@@ -87,7 +87,7 @@ class NodeDisk implements Disk {
     retryTemporaryErrors<number>(
       (opened) => fs.open(at, mode === 'create' ? 'wx+' : this.#openFlag, PRIVATE_FILE, opened),
       (error, descriptor) => {
-        if (error === null) done(null, new NodeFile(path, descriptor, this.#mode));
+        if (error === null) done(null, new NodeFile(path, descriptor, this.#syncMode));
         else done(toDiskError(error, path), undefined as unknown as DiskFile);
       },
     );

@@ -13,31 +13,31 @@ const ZEROS = new Uint8Array(1024 * 1024);
 export class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
-  readonly #mode: SyncMode;
+  readonly #syncMode: SyncMode;
   #inFlight = 0;
-  #closing: (() => void) | null = null;
-  #closed = false;
-  #syncFailed: DiskError | null = null;
+  #pendingClose: (() => void) | null = null;
+  #isClosed = false;
+  #syncError: DiskError | null = null;
   /** Incremented at the start and at the end of every change that a later sync must cover. */
-  #changes = 0;
-  /** The value of `#changes` when the last successful sync was submitted. */
-  #syncedChanges = -1;
-  readonly #synced: SyncedWriter;
+  #changeCount = 0;
+  /** The value of `#changeCount` when the last successful sync was submitted. */
+  #syncedChangeCount = -1;
+  readonly #syncedWriter: SyncedWriter;
 
   constructor(path: string, descriptor: number, mode: SyncMode) {
     this.path = path;
     this.#descriptor = descriptor;
-    this.#mode = mode;
-    this.#synced = new SyncedWriter(descriptor);
+    this.#syncMode = mode;
+    this.#syncedWriter = new SyncedWriter(descriptor);
   }
 
   writeAt(offset: number, bytes: Uint8Array, done: DiskCallback): void {
-    const finished = this.#begin(done);
+    const finished = this.#beginOperation(done);
     if (finished !== null) this.#write(offset, bytes, finished);
   }
 
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
-    const finished = this.#begin(done);
+    const finished = this.#beginOperation(done);
     if (finished === null) return;
     const bytes = new Uint8Array(length);
     const read = (at: number): void => {
@@ -54,7 +54,7 @@ export class NodeFile implements DiskFile {
   }
 
   readNow(offset: number, length: number): Uint8Array {
-    if (this.#closed) throw this.#closedError();
+    if (this.#isClosed) throw this.#closedError();
     const bytes = new Uint8Array(length);
     try {
       for (let at = 0; at < length; ) {
@@ -69,14 +69,14 @@ export class NodeFile implements DiskFile {
   }
 
   sync(done: DiskCallback): void {
-    const finished = this.#begin(done);
+    const finished = this.#beginOperation(done);
     if (finished !== null) this.#sync(finished);
   }
 
   writeAndSync(offset: number, bytes: Uint8Array, done: DiskCallback): void {
-    const finished = this.#begin(done);
+    const finished = this.#beginOperation(done);
     if (finished === null) return;
-    if (this.#mode === 'inline') {
+    if (this.#syncMode === 'inline') {
       const error = this.#writeAndSyncInline(offset, bytes);
       setImmediate(() => finished(error));
       return;
@@ -87,20 +87,20 @@ export class NodeFile implements DiskFile {
         else this.#sync(finished);
       });
     // Use a single synced write, unless the file has other changes that must be synced too.
-    const isClean = this.#changes === this.#syncedChanges && this.#syncFailed === null;
+    const isClean = this.#changeCount === this.#syncedChangeCount && this.#syncError === null;
     const inFlight =
       isClean &&
-      this.#synced.write(offset, bytes, (error) => {
-        if (error === null) finished(this.#syncFailed);
+      this.#syncedWriter.write(offset, bytes, (error) => {
+        if (error === null) finished(this.#syncError);
         // Retrying is safe: all the bytes are written again, and nothing else was waiting for a sync.
         else if (isResourceError(error)) inTwo();
-        else finished(this.#failedSync(error));
+        else finished(this.#recordSyncFailure(error));
       });
     if (!inFlight) inTwo();
   }
 
   allocate(length: number, done: DiskCallback): void {
-    const finished = this.#begin(done);
+    const finished = this.#beginOperation(done);
     if (finished === null) return;
     fs.fstat(this.#descriptor, (error, stats) => {
       if (error) finished(toDiskError(error, this.path));
@@ -109,52 +109,52 @@ export class NodeFile implements DiskFile {
   }
 
   truncate(length: number, done: DiskCallback): void {
-    const finished = this.#begin(done);
+    const finished = this.#beginOperation(done);
     if (finished === null) return;
-    this.#changes += 1;
+    this.#changeCount += 1;
     fs.ftruncate(this.#descriptor, length, (error) => {
-      this.#changes += 1;
+      this.#changeCount += 1;
       finished(this.#mapError(error));
     });
   }
 
   size(done: DiskCallback<number>): void {
-    const finished = this.#begin(done);
+    const finished = this.#beginOperation(done);
     if (finished === null) return;
     fs.fstat(this.#descriptor, (error, stats) => finished(this.#mapError(error), stats?.size ?? 0));
   }
 
   /** Closes the file after all calls in flight have completed. A descriptor closed too early could be reused for another file. */
   close(done: DiskCallback): void {
-    if (this.#closed) {
+    if (this.#isClosed) {
       setImmediate(() => done(this.#closedError()));
       return;
     }
-    this.#closed = true;
+    this.#isClosed = true;
     const close = (): void =>
-      this.#synced.close(() => fs.close(this.#descriptor, (error) => done(this.#mapError(error))));
+      this.#syncedWriter.close(() => fs.close(this.#descriptor, (error) => done(this.#mapError(error))));
     if (this.#inFlight === 0) close();
-    else this.#closing = close;
+    else this.#pendingClose = close;
   }
 
   /** Registers an operation and returns its wrapped callback. If the file is closed, fails `done` and returns null. */
-  #begin<T>(done: DiskCallback<T>): DiskCallback<T> | null {
-    if (this.#closed) {
+  #beginOperation<T>(done: DiskCallback<T>): DiskCallback<T> | null {
+    if (this.#isClosed) {
       setImmediate(() => done(this.#closedError(), undefined as T));
       return null;
     }
     this.#inFlight += 1;
     return (error, value) => {
       this.#inFlight -= 1;
-      if (this.#inFlight === 0) this.#closing?.();
+      if (this.#inFlight === 0) this.#pendingClose?.();
       done(error, value);
     };
   }
 
   #write(offset: number, bytes: Uint8Array, onWritten: (error: DiskError | null) => void): void {
-    this.#changes += 1;
+    this.#changeCount += 1;
     const done = (error: DiskError | null): void => {
-      this.#changes += 1;
+      this.#changeCount += 1;
       onWritten(error);
     };
     const write = (at: number): void => {
@@ -177,20 +177,20 @@ export class NodeFile implements DiskFile {
    * is reported once: the caller may then write the data again and retry the sync.
    */
   #sync(done: (error: DiskError | null) => void): void {
-    if (this.#syncFailed !== null) {
-      const error = this.#syncFailed;
+    if (this.#syncError !== null) {
+      const error = this.#syncError;
       setImmediate(() => done(error));
       return;
     }
-    const changes = this.#changes;
+    const changes = this.#changeCount;
     fs.fdatasync(this.#descriptor, (error) => {
-      if (!error) this.#syncedChanges = Math.max(this.#syncedChanges, changes);
-      done(error ? this.#failedSync(error) : this.#syncFailed);
+      if (!error) this.#syncedChangeCount = Math.max(this.#syncedChangeCount, changes);
+      done(error ? this.#recordSyncFailure(error) : this.#syncError);
     });
   }
 
   #writeAndSyncInline(offset: number, bytes: Uint8Array): DiskError | null {
-    if (this.#syncFailed !== null) return this.#syncFailed;
+    if (this.#syncError !== null) return this.#syncError;
     let syncing = false;
     try {
       for (let at = 0; at < bytes.length; ) {
@@ -202,16 +202,16 @@ export class NodeFile implements DiskFile {
       fs.fdatasyncSync(this.#descriptor);
       return null;
     } catch (error) {
-      return syncing ? this.#failedSync(error as Error) : toDiskError(error as Error, this.path);
+      return syncing ? this.#recordSyncFailure(error as Error) : toDiskError(error as Error, this.path);
     }
   }
 
-  #failedSync(cause: Error): DiskError {
+  #recordSyncFailure(cause: Error): DiskError {
     const error = toSyncError(cause, this.path);
     // The next sync must cover anything that was written.
-    this.#changes += 1;
-    if (error.code !== 'full') this.#syncFailed ??= error;
-    return this.#syncFailed ?? error;
+    this.#changeCount += 1;
+    if (error.code !== 'full') this.#syncError ??= error;
+    return this.#syncError ?? error;
   }
 
   /** Writes zeros from `at` up to `length`. Node.js has no fallocate, but writing allocates blocks too. */
@@ -226,7 +226,7 @@ export class NodeFile implements DiskFile {
       // Release the blocks allocated so far, and report the original error.
       else {
         fs.ftruncate(this.#descriptor, before, () => {
-          this.#changes += 1;
+          this.#changeCount += 1;
           done(error);
         });
       }

@@ -30,7 +30,7 @@ export class OverlayDisk implements Disk {
   readonly #disk: ReadableDisk;
   readonly #onRead: (bytes: number) => void;
   /** The files that have been opened, created, renamed or removed. Null marks a removed file. */
-  readonly #changed = new Map<string, Content | null>();
+  readonly #contentByPath = new Map<string, Content | null>();
 
   /** @param wasRead called with the size of each read from a real file. */
   constructor(disk: ReadableDisk, wasRead: (bytes: number) => void) {
@@ -40,27 +40,28 @@ export class OverlayDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
-    const known = this.#changed.get(path);
+    const known = this.#contentByPath.get(path);
     if (mode === 'create') {
       this.#exists(path, (error, isThere) => {
-        if (error === null && isThere) refuse(new DiskError('exists', path, `${path} already exists`), done);
-        else if (error !== null) refuse(error, done);
-        else this.#begin(path, { origin: null, shown: 0, length: 0, patches: [] }, done);
+        if (error === null && isThere)
+          failOpen(new DiskError('exists', path, `${path} already exists`), done);
+        else if (error !== null) failOpen(error, done);
+        else this.#openInMemory(path, { origin: null, shown: 0, length: 0, patches: [] }, done);
       });
-    } else if (known === null) later(() => refuse(missingError(path), done));
-    else if (known?.origin === null) later(() => done(null, this.#wrapFile(path, known, null)));
+    } else if (known === null) defer(() => failOpen(missingError(path), done));
+    else if (known?.origin === null) defer(() => done(null, this.#wrapFile(path, known, null)));
     else this.#openReal(path, known, done);
   }
 
   makeDirectory(path: string, done: DiskCallback): void {
-    later(() => done(new DiskError('denied', path, 'cannot create folders on a read-only disk')));
+    defer(() => done(new DiskError('denied', path, 'cannot create folders on a read-only disk')));
   }
 
   list(path: string, done: DiskCallback<readonly string[]>): void {
     this.#disk.list(path, (error, found) => {
       const names = new Set(found);
       const folder = path === '' ? '' : `${path}/`;
-      for (const [each, content] of this.#changed) {
+      for (const [each, content] of this.#contentByPath) {
         const name = each.slice(folder.length);
         if (!each.startsWith(folder) || name.includes('/')) continue;
         if (content === null) names.delete(name);
@@ -73,21 +74,21 @@ export class OverlayDisk implements Disk {
   rename(from: string, to: string, done: DiskCallback): void {
     this.open(from, 'existing', (error, file) => {
       if (error !== null) return done(error);
-      this.#changed.set(to, this.#changed.get(from) ?? null);
-      this.#changed.set(from, null);
+      this.#contentByPath.set(to, this.#contentByPath.get(from) ?? null);
+      this.#contentByPath.set(from, null);
       file.close(done);
     });
   }
 
   unlink(path: string, done: DiskCallback): void {
     this.#exists(path, (error, isThere) => {
-      if (error === null && isThere) this.#changed.set(path, null);
+      if (error === null && isThere) this.#contentByPath.set(path, null);
       done(error ?? (isThere ? null : missingError(path)));
     });
   }
 
   syncDirectory(_path: string, done: DiskCallback): void {
-    later(() => done(null));
+    defer(() => done(null));
   }
 
   lock(path: string, done: DiskCallback<DiskLock>): void {
@@ -101,20 +102,20 @@ export class OverlayDisk implements Disk {
     );
   }
 
-  #begin(path: string, content: Content, done: DiskCallback<DiskFile>): void {
-    this.#changed.set(path, content);
+  #openInMemory(path: string, content: Content, done: DiskCallback<DiskFile>): void {
+    this.#contentByPath.set(path, content);
     done(null, this.#wrapFile(path, content, null));
   }
 
   #openReal(path: string, known: Content | undefined, done: DiskCallback<DiskFile>): void {
     this.#disk.open(known?.origin ?? path, 'existing', (error, file) => {
-      if (error !== null) return refuse(error, done);
+      if (error !== null) return failOpen(error, done);
       if (known !== undefined) return done(null, this.#wrapFile(path, known, file));
       file.size((unknown, length) => {
-        if (unknown !== null) return file.close(() => refuse(unknown, done));
+        if (unknown !== null) return file.close(() => failOpen(unknown, done));
         // Another caller may have opened the file meanwhile.
-        const content = this.#changed.get(path) ?? { origin: path, shown: length, length, patches: [] };
-        this.#changed.set(path, content);
+        const content = this.#contentByPath.get(path) ?? { origin: path, shown: length, length, patches: [] };
+        this.#contentByPath.set(path, content);
         done(null, this.#wrapFile(path, content, file));
       });
     });
@@ -145,12 +146,12 @@ class OverlayFile implements DiskFile {
     const content = this.#content;
     content.patches.push({ at: offset, bytes: bytes.slice() });
     content.length = Math.max(content.length, offset + bytes.length);
-    later(() => done(null));
+    defer(() => done(null));
   }
 
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
-    const { through, patched } = this.#overlay(offset, length);
-    if (this.#file === null || through <= 0) later(() => done(null, patched(new Uint8Array(0))));
+    const { through, patched } = this.#planRead(offset, length);
+    if (this.#file === null || through <= 0) defer(() => done(null, patched(new Uint8Array(0))));
     else
       this.#file.readAt(offset, through, (error, below) => {
         this.#onRead(through);
@@ -159,7 +160,7 @@ class OverlayFile implements DiskFile {
   }
 
   sync(done: DiskCallback): void {
-    later(() => done(null));
+    defer(() => done(null));
   }
 
   writeAndSync(offset: number, bytes: Uint8Array, done: DiskCallback): void {
@@ -168,7 +169,7 @@ class OverlayFile implements DiskFile {
 
   allocate(length: number, done: DiskCallback): void {
     this.#content.length = Math.max(this.#content.length, length);
-    later(() => done(null));
+    defer(() => done(null));
   }
 
   truncate(length: number, done: DiskCallback): void {
@@ -178,27 +179,27 @@ class OverlayFile implements DiskFile {
     content.patches = content.patches
       .filter(({ at }) => at < length)
       .map(({ at, bytes }) => ({ at, bytes: bytes.subarray(0, length - at) }));
-    later(() => done(null));
+    defer(() => done(null));
   }
 
   size(done: DiskCallback<number>): void {
-    later(() => done(null, this.#content.length));
+    defer(() => done(null, this.#content.length));
   }
 
   close(done: DiskCallback): void {
-    if (this.#file === null) later(() => done(null));
+    if (this.#file === null) defer(() => done(null));
     else this.#file.close(done);
   }
 
   #readNow(offset: number, length: number): Uint8Array {
-    const { through, patched } = this.#overlay(offset, length);
+    const { through, patched } = this.#planRead(offset, length);
     if (this.#file?.readNow === undefined || through <= 0) return patched(new Uint8Array(0));
     this.#onRead(through);
     return patched(this.#file.readNow(offset, through));
   }
 
   /** Returns how many bytes of a read come from the real file, and a function that applies the changes in memory to those bytes. */
-  #overlay(offset: number, length: number): { through: number; patched(below: Uint8Array): Uint8Array } {
+  #planRead(offset: number, length: number): { through: number; patched(below: Uint8Array): Uint8Array } {
     const { shown, length: end, patches } = this.#content;
     const bytes = new Uint8Array(Math.max(0, Math.min(length, end - offset)));
     const patched = (below: Uint8Array): Uint8Array => {
@@ -215,7 +216,7 @@ class OverlayFile implements DiskFile {
 }
 
 /** Defers a callback, which must never run synchronously. */
-function later(work: () => void): void {
+function defer(work: () => void): void {
   setImmediate(work);
 }
 
@@ -223,6 +224,6 @@ function missingError(path: string): DiskError {
   return new DiskError('missing', path, `${path} does not exist`);
 }
 
-function refuse(error: DiskError, done: DiskCallback<DiskFile>): void {
+function failOpen(error: DiskError, done: DiskCallback<DiskFile>): void {
   done(error, undefined as unknown as DiskFile);
 }

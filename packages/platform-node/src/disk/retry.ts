@@ -29,7 +29,7 @@ export function retryTemporaryErrors<T>(
     call((error, value) => {
       if (error && isResourceError(error)) {
         lackingAttempts += 1;
-        if (lackingAttempts % WARN_EVERY_ATTEMPTS === WARN_AFTER_ATTEMPTS) warn(error);
+        if (lackingAttempts % WARN_EVERY_ATTEMPTS === WARN_AFTER_ATTEMPTS) warnOfResourceWait(error);
         setTimeout(attempt, RETRY_MS);
       } else if (error && mayBeBusy(error) && busyMs < maxBusyMs()) {
         busyMs += RETRY_MS;
@@ -58,7 +58,7 @@ function maxBusyMs(): number {
   return process.platform === 'win32' ? MAX_BUSY_WINDOWS_MS : MAX_BUSY_MS;
 }
 
-function warn(error: Error): void {
+function warnOfResourceWait(error: Error): void {
   const text =
     `disk I/O is waiting for a system resource (${error.message}): raise the process's limits, such as open ` +
     'files (ulimit -n), or reduce its connections';

@@ -17,7 +17,7 @@ import { join } from 'node:path';
  */
 
 /** How long the owner of a socket file has to answer. */
-const PROBE_MS = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 /** The socket path limit of macOS and the BSDs. A longer path is rejected, or truncated so that different locks collide. */
 const MAX_SOCKET_PATH_BYTES = 103;
 
@@ -33,7 +33,7 @@ export interface SocketLock {
  */
 export async function lockSocket(folder: BigIntStats, name: string): Promise<SocketLock | null> {
   const address = addressOf(folder, name);
-  const server = (await listen(address)) ?? (await removeDead(address));
+  const server = (await listen(address)) ?? (await replaceStaleSocket(address));
   return server && { release: () => new Promise((resolve) => server.close(() => resolve())) };
 }
 
@@ -70,7 +70,7 @@ function listen(address: string): Promise<Server | null> {
 }
 
 /** Replaces a stale socket file and listens on it. Returns null if the address is not a file, or its owner is alive. */
-async function removeDead(address: string): Promise<Server | null> {
+async function replaceStaleSocket(address: string): Promise<Server | null> {
   const isFile = !address.startsWith('\0') && process.platform !== 'win32';
   if (!isFile || (await isListening(address))) return null;
   await unlink(address).catch(() => {});
@@ -86,7 +86,7 @@ function isListening(address: string): Promise<boolean> {
       socket.destroy();
       resolve(alive);
     };
-    socket.setTimeout(PROBE_MS, () => answer(true));
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => answer(true));
     socket.once('connect', () => answer(true));
     socket.once('error', (error: NodeJS.ErrnoException) => {
       answer(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT');

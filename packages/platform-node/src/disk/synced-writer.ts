@@ -10,9 +10,9 @@ const MIN_WRITES_FOR_DSYNC = 4;
  */
 export class SyncedWriter {
   readonly #mainDescriptor: number;
-  #writes = 0;
-  #descriptor: number | null = null;
-  #opening = false;
+  #writeCount = 0;
+  #dsyncDescriptor: number | null = null;
+  #isOpening = false;
   #whenOpened: (() => void) | null = null;
 
   constructor(descriptor: number) {
@@ -21,10 +21,10 @@ export class SyncedWriter {
 
   /** Starts a synced write, or returns false without writing if that is not possible. An error may come from the write or the sync. */
   write(offset: number, bytes: Uint8Array, done: (error: Error | null) => void): boolean {
-    const descriptor = this.#descriptor;
+    const descriptor = this.#dsyncDescriptor;
     if (descriptor === null) {
-      this.#writes += 1;
-      if (this.#writes === MIN_WRITES_FOR_DSYNC && process.platform === 'linux') this.#open();
+      this.#writeCount += 1;
+      if (this.#writeCount === MIN_WRITES_FOR_DSYNC && process.platform === 'linux') this.#open();
       return false;
     }
     const write = (at: number): void => {
@@ -41,12 +41,12 @@ export class SyncedWriter {
 
   /** Closes the second descriptor. No write may be in flight. */
   close(done: () => void): void {
-    if (this.#opening) {
+    if (this.#isOpening) {
       this.#whenOpened = () => this.close(done);
       return;
     }
-    const descriptor = this.#descriptor;
-    this.#descriptor = null;
+    const descriptor = this.#dsyncDescriptor;
+    this.#dsyncDescriptor = null;
     if (descriptor === null) done();
     else fs.close(descriptor, () => done());
   }
@@ -56,13 +56,13 @@ export class SyncedWriter {
    * `fdatasync`.
    */
   #open(): void {
-    this.#opening = true;
+    this.#isOpening = true;
     fs.open(
       `/proc/self/fd/${this.#mainDescriptor}`,
       fs.constants.O_WRONLY | fs.constants.O_DSYNC,
       (error, descriptor) => {
-        this.#opening = false;
-        if (!error) this.#descriptor = descriptor;
+        this.#isOpening = false;
+        if (!error) this.#dsyncDescriptor = descriptor;
         this.#whenOpened?.();
       },
     );

@@ -4,11 +4,11 @@ import type { SimProcess } from '@smalti/simulator';
 import type { ProcessContext } from './process-context.ts';
 
 /** The methods that return a promise which stays pending for as long as the process runs. */
-const LOOPS = ['work', 'schedule', 'elect'];
+const LOOP_METHODS = ['work', 'schedule', 'elect'];
 /** The methods that call a handler, which is code of their process. */
-const WITH_HANDLERS = [...LOOPS, 'run'];
+const HANDLER_METHODS = [...LOOP_METHODS, 'run'];
 /** The methods that return an endless iterator, or a promise of one. */
-const STREAMS = [
+const STREAM_METHODS = [
   'watch',
   'subscribe',
   'events',
@@ -20,7 +20,7 @@ const STREAMS = [
   'reverts',
 ];
 /** The methods that return an object with loops, streams or handlers. */
-const FACTORIES = ['map', 'cell', 'set', 'vec', 'priorityQueue', 'queue', 'topic', 'lock'];
+const FACTORY_METHODS = ['map', 'cell', 'set', 'vec', 'priorityQueue', 'queue', 'topic', 'lock'];
 
 type Method = (...args: unknown[]) => unknown;
 
@@ -31,12 +31,12 @@ type Method = (...args: unknown[]) => unknown;
 export class ClosableLoops {
   /** If set, handlers run as code of their process. That adds frames to the stack traces which failed jobs store. */
   context: ProcessContext | null = null;
-  readonly #pending = new Set<() => void>();
+  readonly #closers = new Set<() => void>();
   #isClosed = false;
 
   /** Makes the loops and streams that are started through a process's API end at {@link close}, and its handlers run as that process. */
   track<Api extends object>(api: Api, process: SimProcess): Api {
-    mapResults(api, FACTORIES, (made) => this.#trackMethods(made as object, process));
+    mapResults(api, FACTORY_METHODS, (made) => this.#trackMethods(made as object, process));
     const { group } = api as { readonly group?: { readonly when: object } };
     for (const owner of group === undefined ? [api] : [api, group, group.when])
       this.#trackMethods(owner, process);
@@ -45,8 +45,8 @@ export class ClosableLoops {
 
   close(): void {
     this.#isClosed = true;
-    for (const end of this.#pending) end();
-    this.#pending.clear();
+    for (const end of this.#closers) end();
+    this.#closers.clear();
   }
 
   #trackMethods(owner: object, process: SimProcess): object {
@@ -55,9 +55,11 @@ export class ClosableLoops {
       typeof arg === 'function' && context !== null
         ? (...args: unknown[]) => context.run(process, () => arg(...args))
         : arg;
-    wrapMethods(owner, WITH_HANDLERS, (method, args) => method(...args.map(bound)));
-    mapResults(owner, LOOPS, (loop) => Object.assign(this.#untilClosed(loop), storedOf(loop)));
-    mapResults(owner, STREAMS, (stream) =>
+    wrapMethods(owner, HANDLER_METHODS, (method, args) => method(...args.map(bound)));
+    mapResults(owner, LOOP_METHODS, (loop) =>
+      Object.assign(this.#untilClosed(loop), pickStoredProperty(loop)),
+    );
+    mapResults(owner, STREAM_METHODS, (stream) =>
       stream instanceof Promise ? stream.then((each) => this.#trackStream(each)) : this.#trackStream(stream),
     );
     return owner;
@@ -66,8 +68,8 @@ export class ClosableLoops {
   #trackStream(stream: unknown): unknown {
     const { close, closed } = stream as ClosableIterator<unknown>;
     if (this.#isClosed) close();
-    if (!closed.aborted) this.#pending.add(close);
-    onAbort([closed], () => this.#pending.delete(close));
+    if (!closed.aborted) this.#closers.add(close);
+    onAbort([closed], () => this.#closers.delete(close));
     return stream;
   }
 
@@ -76,10 +78,10 @@ export class ClosableLoops {
     return new Promise((resolve, reject) => {
       const end = (): void => resolve(undefined);
       if (this.#isClosed) end();
-      else this.#pending.add(end);
+      else this.#closers.add(end);
       Promise.resolve(work)
         .then(resolve, reject)
-        .finally(() => this.#pending.delete(end));
+        .finally(() => this.#closers.delete(end));
     });
   }
 }
@@ -104,7 +106,7 @@ function wrapMethods(
 }
 
 /** Returns the property of the promise of `schedule`, which its replacement must have too. */
-function storedOf(loop: unknown): { readonly stored?: unknown } {
+function pickStoredProperty(loop: unknown): { readonly stored?: unknown } {
   const { stored } = loop as { readonly stored?: unknown };
   return stored === undefined ? {} : { stored };
 }

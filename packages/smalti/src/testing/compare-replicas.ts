@@ -2,7 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import type { ClusterInternals } from './cluster-internals.ts';
 
 /** The comparison waits this many virtual milliseconds for nodes that are paused, cut off or without a leader. */
-const COMPARISON_MS = 5_000;
+const COMPARISON_TIMEOUT_MS = 5_000;
 
 /**
  * Takes a checkpoint, and throws if the running nodes compute different ones. A checkpoint covers the state and the stored results of
@@ -21,7 +21,7 @@ export async function compareReplicas({ time, nodes }: ClusterInternals): Promis
     });
   });
   await new Promise<void>((resolve) => {
-    const timer = time.setTimer(COMPARISON_MS, resolve);
+    const timer = time.setTimer(COMPARISON_TIMEOUT_MS, resolve);
     void Promise.allSettled(taken).then(() => {
       timer.cancel();
       resolve();

@@ -22,14 +22,14 @@ export class DrivenCalls {
       if (this.hasEnded)
         return Promise.reject(new SmaltiError('STOPPED', this.#stoppedText, { outcome: 'not-applied' }));
       const result = this.#time.whenResumed(this.#process, () => call(...args));
-      return this.#time.driveCall(result, this.#abandoned(result), this.#process);
+      return this.#time.driveCall(result, this.#whenProcessDies(result), this.#process);
     };
   }
 
   /** Runs the `close` of the process, and moves the clock until it has ended, even if the clock is already moving. */
   close(close: () => Promise<void>): Promise<void> {
     const result = this.#time.whenResumed(this.#process, close);
-    return this.#time.drive(result, this.#abandoned(result), this.#process);
+    return this.#time.drive(result, this.#whenProcessDies(result), this.#process);
   }
 
   /** Records that the process has died. Its pending calls stop moving the clock. */
@@ -39,7 +39,7 @@ export class DrivenCalls {
   }
 
   /** Resolves if the process dies before `result` has settled. */
-  #abandoned(result: Promise<unknown>): Promise<void> {
+  #whenProcessDies(result: Promise<unknown>): Promise<void> {
     return new Promise((abandon) => {
       const forget = () => this.#pending.delete(abandon);
       this.#pending.add(abandon);

@@ -11,7 +11,7 @@ import { HeldLeases } from './held-leases.ts';
 import { ProcessSteps } from './process-steps.ts';
 import { type Host, RandomFaults } from './random-faults.ts';
 import type { TestClient } from './test-client.ts';
-import { type ClientOf, invalid, TestCluster, type TestClusterOptions } from './test-cluster.ts';
+import { type ClientOf, invalidOption, TestCluster, type TestClusterOptions } from './test-cluster.ts';
 import type { TestNode } from './test-node.ts';
 import { Timeline } from './timeline.ts';
 
@@ -63,7 +63,7 @@ export interface Exploration<Node = Smalti> {
 type Scenario<Node> = (run: Exploration<Node>) => unknown;
 type Worker = (api: unknown, context: WorkerContext) => unknown;
 
-const OPTIONS: OptionNames<ExploreOptions> = {
+const OPTION_NAMES: OptionNames<ExploreOptions> = {
   seeds: true,
   timeoutMs: true,
   nodes: true,
@@ -120,18 +120,18 @@ export function explore<Command, Query, Result>(
  */
 export function explore(options: ExploreOptions, scenario: Scenario<Smalti>): Promise<void>;
 export async function explore(options: ExploreOptions, scenario: Scenario<never>): Promise<void> {
-  checkOptions('explore', options, OPTIONS);
+  checkOptions('explore', options, OPTION_NAMES);
   const { seeds, clients = 3, now = DEFAULT_NOW, timeoutMs = DEFAULT_RUN_TIMEOUT_MS, ...rest } = options;
   const list: unknown = Number.isSafeInteger(seeds)
     ? Array.from({ length: Number(seeds) }, (_, at) => at + 1)
     : seeds;
   if (!Array.isArray(list) || list.length === 0 || !list.every(Number.isSafeInteger))
-    throw invalid('seeds', seeds, 'a number of seeds, 1 or more, or a list of integers such as [7]');
+    throw invalidOption('seeds', seeds, 'a number of seeds, 1 or more, or a list of integers such as [7]');
   if (!Number.isFinite(timeoutMs) || timeoutMs <= 0)
-    throw invalid('timeoutMs', timeoutMs, 'a number of milliseconds above 0');
+    throw invalidOption('timeoutMs', timeoutMs, 'a number of milliseconds above 0');
   if (!Number.isInteger(clients) || clients < 1 || clients > MAX_CLIENTS)
-    throw invalid('clients', clients, `an integer from 1 to ${MAX_CLIENTS}`);
-  if (typeof scenario !== 'function') throw invalid('the scenario', scenario, 'a function');
+    throw invalidOption('clients', clients, `an integer from 1 to ${MAX_CLIENTS}`);
+  if (typeof scenario !== 'function') throw invalidOption('the scenario', scenario, 'a function');
   let hasInjected = false;
   for (const seed of list) {
     let run: SeedRun | undefined;
@@ -143,7 +143,7 @@ export async function explore(options: ExploreOptions, scenario: Scenario<never>
     hasInjected ||= run.hasInjected;
   }
   if (!hasInjected)
-    throw invalid('the scenario', 'one without faults', 'a function that awaits injectFaults()');
+    throw invalidOption('the scenario', 'one without faults', 'a function that awaits injectFaults()');
 }
 
 /** Runs a scenario with one seed. */
@@ -160,9 +160,9 @@ class SeedRun {
   readonly #steps: ProcessSteps;
   readonly #nodeWorkers: Worker[] = [];
   readonly #clientWorkers: Worker[] = [];
-  #fail: (error: unknown) => void = () => {};
+  #failRun: (error: unknown) => void = () => {};
   /** The processes whose start has completed. Any other process gets its workers when it does. */
-  readonly #attached = new WeakSet<SimProcess>();
+  readonly #startedProcesses = new WeakSet<SimProcess>();
   /** The time by which pauses have prolonged the periods of faults, and which the timeout has yet to wait for. */
   #overrunMs = 0;
   #hasEnded = false;
@@ -188,12 +188,14 @@ class SeedRun {
       seed: this.#seed,
       cluster: this.#cluster,
       onEachNode: (start) => {
-        if (typeof start !== 'function') throw invalid('the argument of onEachNode', start, 'a function');
+        if (typeof start !== 'function')
+          throw invalidOption('the argument of onEachNode', start, 'a function');
         this.#nodeWorkers.push(start);
         for (const node of nodes) this.#startWorker(node, start);
       },
       onEachClient: (start) => {
-        if (typeof start !== 'function') throw invalid('the argument of onEachClient', start, 'a function');
+        if (typeof start !== 'function')
+          throw invalidOption('the argument of onEachClient', start, 'a function');
         this.#clientWorkers.push(start as Worker);
         for (const client of this.#workerClients) this.#startWorker(client, start as Worker);
         if (this.#clientWorkers.length === 1) for (const id of this.#clientIds) void this.#connectWorker(id);
@@ -205,7 +207,7 @@ class SeedRun {
     for (const node of nodes) this.#attachNode(node);
     this.#attachCluster();
     const outcome = new Promise((resolve, reject) => {
-      this.#fail = reject;
+      this.#failRun = reject;
       const text = `the scenario timed out after ${timeoutMs} ms of virtual time. Raise timeoutMs, or check whether it waits for real I/O, or for a call on a node that has crashed`;
       const expire = (): void => {
         if (this.#overrunMs > 0) time.setTimer(this.#overrunMs, expire);
@@ -231,9 +233,9 @@ class SeedRun {
   }
 
   async #injectFaults(ms: number): Promise<void> {
-    if (!Number.isFinite(ms) || ms <= 0) throw invalid('ms', ms, 'a number of milliseconds above 0');
+    if (!Number.isFinite(ms) || ms <= 0) throw invalidOption('ms', ms, 'a number of milliseconds above 0');
     if (this.#steps.faults !== null)
-      throw invalid('injectFaults', 'overlapping', 'awaited before it is called again');
+      throw invalidOption('injectFaults', 'overlapping', 'awaited before it is called again');
     const { time, nodes, workerIds } = this.#internals;
     this.hasInjected = true;
     this.#steps.faults = new RandomFaults({
@@ -243,7 +245,7 @@ class SeedRun {
       leases: this.#leases,
       random: this.#faultRandom,
       restart: ({ id }) =>
-        workerIds.has(id) ? this.#connectWorker(id) : this.#cluster.restart(id).catch(this.#fail),
+        workerIds.has(id) ? this.#connectWorker(id) : this.#cluster.restart(id).catch(this.#failRun),
       note: (text) => this.timeline.event(text),
       onOverrun: (overrunMs) => {
         this.#overrunMs += overrunMs;
@@ -262,7 +264,7 @@ class SeedRun {
     if (this.#hasEnded) return;
     this.#internals.workerIds.add(id);
     await this.#cluster.connect({ id }).catch(async (error) => {
-      if (!(error instanceof SmaltiError && error.code === 'OFFLINE')) return this.#fail(error);
+      if (!(error instanceof SmaltiError && error.code === 'OFFLINE')) return this.#failRun(error);
       await this.#connectWorker(id);
     });
   }
@@ -292,7 +294,7 @@ class SeedRun {
       if (started.has(client)) this.timeline.event(`${client.id} restarts`);
       started.add(client);
       this.#steps.attachClient(client);
-      this.#attached.add(client.host.process);
+      this.#startedProcesses.add(client.host.process);
       if (workerIds.has(client.id)) for (const start of this.#clientWorkers) this.#startWorker(client, start);
       return api;
     };
@@ -304,7 +306,7 @@ class SeedRun {
     if (node.process === null) return;
     const { group } = node.process.member;
     this.#steps.attachNode(node);
-    this.#attached.add(node.host.process);
+    this.#startedProcesses.add(node.host.process);
     const noteElections = async (): Promise<void> => {
       for await (const role of group.when.roles())
         if (role === 'leader') this.timeline.event(`${node.id} leads`);
@@ -315,7 +317,7 @@ class SeedRun {
 
   #startWorker({ id, process, host }: Host, start: Worker): void {
     const owner = host.process;
-    if (process === null || !this.#attached.has(owner)) return;
+    if (process === null || !this.#startedProcesses.has(owner)) return;
     const context: WorkerContext = {
       id,
       sleep: (ms) => this.#steps.workerSleep(owner, ms),
@@ -326,7 +328,7 @@ class SeedRun {
       .catch((error) => {
         if (!owner.alive) return;
         this.timeline.event(`the worker of ${id} throws`);
-        this.#fail(error);
+        this.#failRun(error);
       });
   }
 }

@@ -69,7 +69,7 @@ export class HeldLeases {
           kind: 'job',
           subject: `a job of ${toText(name)}`,
           durationMs: leaseMs,
-          isAtRisk: isClose(lostLeases, maxLostLeases) || isClose(attempt - 1 - lostLeases, attempts),
+          isAtRisk: isNearLimit(lostLeases, maxLostLeases) || isNearLimit(attempt - 1 - lostLeases, attempts),
           endsAt: now + leaseMs,
         });
       }
@@ -122,6 +122,6 @@ function keyOf(name: string, holderOrJob: string): string {
 }
 
 /** A first attempt is never close to its limit: a program that allows no retry should see what a fault does to it. */
-function isClose(count: number, limit: number): boolean {
+function isNearLimit(count: number, limit: number): boolean {
   return count >= Math.max(1, limit - SPARE_ATTEMPTS);
 }

@@ -13,7 +13,7 @@ import type { VirtualTime } from './virtual-time.ts';
  */
 
 /** The interval between checks for idleness. */
-const CHECK_MS = 5_000;
+const CHECK_INTERVAL_MS = 5_000;
 /** The cluster must not have changed for this long, so that retries and reconnections have ended. */
 const MIN_QUIET_MS = 15_000;
 /** The same while a node is down. The autopilot replaces a voter after a minute of silence, which does not count skipped time. */
@@ -43,11 +43,11 @@ export class IdleSkipper {
   readonly #nodes: readonly TestNode[];
   #checkAt = 0;
   /** The first outlook with the current signature, and the monotonic time at which it was seen. */
-  #quiet: { readonly outlook: Outlook; readonly since: number } | null = null;
+  #quietPeriod: { readonly outlook: Outlook; readonly since: number } | null = null;
   /** The remaining steps of a skip. Each runs when the events that the previous step caused have run, all at one instant. */
-  #steps: (() => void)[] = [];
+  #skipSteps: (() => void)[] = [];
   /** The time that was skipped since the log entry with this timestamp. The next entry will extend the leases by it. */
-  #unlogged = { after: 0, ms: 0 };
+  #unloggedSkip = { after: 0, ms: 0 };
 
   constructor(time: VirtualTime, nodes: readonly TestNode[]) {
     this.#time = time;
@@ -56,29 +56,29 @@ export class IdleSkipper {
 
   /** Called when no event is due, before the clock moves. Returns true if it has done a step of a skip, so that the clock must wait. */
   step(): boolean {
-    if (this.#steps.length === 0) this.#plan();
-    const step = this.#steps.shift();
+    if (this.#skipSteps.length === 0) this.#planSkip();
+    const step = this.#skipSteps.shift();
     step?.();
     return step !== undefined;
   }
 
-  #plan(): void {
+  #planSkip(): void {
     const { now } = this.#time.simulation;
     // The default timeout of a call does not count skipped time, so a skip would prolong the call.
     if (now < this.#checkAt || this.#time.pendingCalls > 0) return;
-    this.#checkAt = now + CHECK_MS;
+    this.#checkAt = now + CHECK_INTERVAL_MS;
     const leader = this.#healthyLeader();
     if (leader === null || this.#skippableMs(leader) === 0) return;
     // A node compares its clock with group time at most once a second, and warns of a difference. The first round uses up that comparison.
     // The second round brings the voters' new clocks to the leader, and the third brings the new group time to the followers.
     const round = (): void => startHeartbeatRound(leader);
-    this.#steps = [round, () => this.#skip(leader), round, round];
+    this.#skipSteps = [round, () => this.#skip(leader), round, round];
   }
 
   #skip(leader: AnyMember): void {
     const ms = this.#healthyLeader() === leader ? this.#skippableMs(leader) : 0;
-    this.#quiet = null;
-    this.#unlogged.ms += ms;
+    this.#quietPeriod = null;
+    this.#unloggedSkip.ms += ms;
     this.#time.skip(ms);
   }
 
@@ -93,7 +93,7 @@ export class IdleSkipper {
       members.every(({ online, group }) => online && group.status().leader === leader?.node.id) &&
       running.every((from) => running.every((to) => !network.isCut(from, to)));
     if (isHealthy && leader !== undefined) return leader;
-    this.#quiet = null;
+    this.#quietPeriod = null;
     return null;
   }
 
@@ -101,8 +101,9 @@ export class IdleSkipper {
   #skippableMs(leader: AnyMember): number {
     const { now } = this.#time.simulation;
     const outlook = this.#computeOutlook(leader);
-    if (this.#quiet?.outlook.signature !== outlook.signature) this.#quiet = { outlook, since: now };
-    const { since, outlook: first } = this.#quiet;
+    if (this.#quietPeriod?.outlook.signature !== outlook.signature)
+      this.#quietPeriod = { outlook, since: now };
+    const { since, outlook: first } = this.#quietPeriod;
     const quietMs = this.#nodes.some(({ process }) => process === null)
       ? MIN_DEGRADED_QUIET_MS
       : MIN_QUIET_MS;
@@ -134,9 +135,9 @@ export class IdleSkipper {
       const nextAt = machine.timeJumped === undefined ? (machine.nextDeadline?.() ?? Infinity) : now;
       return { nextAt, leaseEnds: new Map<string, number>(), hasLockWaiters: false };
     }
-    if (this.#unlogged.after !== machine.time) this.#unlogged = { after: machine.time, ms: 0 };
+    if (this.#unloggedSkip.after !== machine.time) this.#unloggedSkip = { after: machine.time, ms: 0 };
     const agenda = machine.agenda(now);
-    const ends = [...agenda.leaseEnds].map(([name, end]) => [name, end + this.#unlogged.ms] as const);
+    const ends = [...agenda.leaseEnds].map(([name, end]) => [name, end + this.#unloggedSkip.ms] as const);
     return { ...agenda, leaseEnds: new Map(ends.filter(([, end]) => end > now)) };
   }
 }

@@ -15,7 +15,7 @@ export class ProcessSteps {
   readonly #time: VirtualTime;
   readonly #leases: HeldLeases | null;
   /** The process whose step has ended last, and the number of the simulation's event in which it ended. */
-  #latest: { readonly process: SimProcess; readonly event: number } | null = null;
+  #lastStep: { readonly process: SimProcess; readonly event: number } | null = null;
 
   /** @param leases is null for a custom state machine, whose commands are not those of locks and jobs. */
   constructor(time: VirtualTime, leases: HeldLeases | null) {
@@ -66,8 +66,8 @@ export class ProcessSteps {
   }
 
   #continuingHolder(): SimProcess | undefined {
-    if (this.#latest?.event !== this.#time.simulation.events) return undefined;
-    const { process } = this.#latest;
+    if (this.#lastStep?.event !== this.#time.simulation.events) return undefined;
+    const { process } = this.#lastStep;
     // A scenario that has paused the holder itself sleeps to let the lease run out.
     return !process.paused && this.#leases?.of(process).length ? process : undefined;
   }
@@ -75,7 +75,7 @@ export class ProcessSteps {
   async #step<T>(process: SimProcess, run: () => Promise<T>): Promise<T> {
     this.faults?.beforeStep(process);
     const result = await run();
-    this.#latest = { process, event: this.#time.simulation.events };
+    this.#lastStep = { process, event: this.#time.simulation.events };
     return result;
   }
 

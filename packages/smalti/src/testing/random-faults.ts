@@ -5,12 +5,12 @@ import type { TestNode } from './test-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /** The ranges of durations, in milliseconds. The longer outages outlast the default leases of locks and jobs. */
-const GAP_MS = [50, 30_000] as const;
-const DOWNTIME_MS = [200, 40_000] as const;
-const SPLIT_MS = [1_000, 45_000] as const;
-const PAUSE_MS = [100, 20_000] as const;
+const GAP_RANGE_MS = [50, 30_000] as const;
+const DOWNTIME_RANGE_MS = [200, 40_000] as const;
+const SPLIT_RANGE_MS = [1_000, 45_000] as const;
+const PAUSE_RANGE_MS = [100, 20_000] as const;
 /** The pause of a holder outlasts its lease by this long, so that the next holder can do its work, even after an election. */
-const TAKEOVER_MS = [5_000, 25_000] as const;
+const TAKEOVER_RANGE_MS = [5_000, 25_000] as const;
 /** The pause of a holder may last this long after the period of faults, so that a short period can also outlast a lease. */
 const MAX_OVERRUN_MS = 60_000;
 /**
@@ -51,16 +51,16 @@ export class RandomFaults {
   /** The functions that end the current faults. */
   readonly #repairs = new Set<() => void>();
   /** The repairs that have begun, and the pauses of holders, which end by themselves. */
-  readonly #repaired: Promise<unknown>[] = [];
+  readonly #startedRepairs: Promise<unknown>[] = [];
   readonly #writeCrashRate: number;
   /** In half of the periods, no fault begins while a holder is paused. Such a fault often takes the majority that the next holder needs. */
-  readonly #sparesTakeovers: boolean;
+  readonly #protectsTakeovers: boolean;
   #writeCrashesLeft = MAX_WRITE_CRASHES;
   readonly #holderPauseRates = new Map<string, number>();
   /** At most one holder of each kind is paused at a time, so that others are left to take over. */
   readonly #pausedKinds = new Set<Lease['kind']>();
-  #end = 0;
-  /** How long the pauses of holders last after `#end`. */
+  #endsAt = 0;
+  /** How long the pauses of holders last after `#endsAt`. */
   #overrunMs = 0;
   #isSplit = false;
   #isOver = false;
@@ -68,20 +68,20 @@ export class RandomFaults {
   constructor(deps: FaultDeps) {
     this.#deps = deps;
     this.#writeCrashRate = deps.random.pick(WRITE_CRASH_RATES);
-    this.#sparesTakeovers = deps.random.chance(0.5);
+    this.#protectsTakeovers = deps.random.chance(0.5);
   }
 
   /** Injects faults for `ms`, and resolves when all of them are repaired. The caller must drive the clock. */
   async run(ms: number): Promise<void> {
     const { time, leases } = this.#deps;
     const end = time.now + ms;
-    this.#end = end;
+    this.#endsAt = end;
     for (const holder of leases.holders) this.beforeStep(holder);
     // The first fault comes within the period, however short that is.
     for (
-      let gapMs = this.#randomDuration(GAP_MS) % ms;
+      let gapMs = this.#randomDuration(GAP_RANGE_MS) % ms;
       time.now + gapMs < end;
-      gapMs = this.#randomDuration(GAP_MS)
+      gapMs = this.#randomDuration(GAP_RANGE_MS)
     ) {
       await this.#sleep(gapMs);
       this.#inject();
@@ -89,7 +89,7 @@ export class RandomFaults {
     await this.#sleep(end - time.now);
     this.#isOver = true;
     for (const repair of [...this.#repairs]) repair();
-    await Promise.all(this.#repaired);
+    await Promise.all(this.#startedRepairs);
   }
 
   /**
@@ -106,15 +106,15 @@ export class RandomFaults {
     this.#holderPauseRates.set(subject, probability);
     if (!random.chance(probability) || !this.#mayInject) return;
     const ms = Math.min(
-      durationMs + this.#randomDuration(TAKEOVER_MS),
-      this.#end + MAX_OVERRUN_MS - time.now,
+      durationMs + this.#randomDuration(TAKEOVER_RANGE_MS),
+      this.#endsAt + MAX_OVERRUN_MS - time.now,
     );
-    const addedMs = Math.max(0, time.now + ms - this.#end - this.#overrunMs);
+    const addedMs = Math.max(0, time.now + ms - this.#endsAt - this.#overrunMs);
     this.#overrunMs += addedMs;
     this.#deps.onOverrun(addedMs);
     const resume = this.#pause(process, ` while it holds ${subject}`);
     this.#pausedKinds.add(kind);
-    this.#repaired.push(
+    this.#startedRepairs.push(
       this.#sleep(ms).then(() => {
         this.#pausedKinds.delete(kind);
         return resume();
@@ -142,7 +142,7 @@ export class RandomFaults {
   }
 
   get #mayInject(): boolean {
-    if (this.#isOver || (this.#sparesTakeovers && this.#pausedKinds.size > 0)) return false;
+    if (this.#isOver || (this.#protectsTakeovers && this.#pausedKinds.size > 0)) return false;
     return !this.#deps.leases.isJobAtRisk;
   }
 
@@ -163,15 +163,15 @@ export class RandomFaults {
     );
     const victim = leader !== undefined && random.chance(0.3) ? leader : random.pick(targets);
     const isAlone = nodes.length + workerClients().length === 1;
-    if (random.chance(0.2)) this.#repairAfter(PAUSE_MS, this.#pause(victim.host.process, ''));
+    if (random.chance(0.2)) this.#repairAfter(PAUSE_RANGE_MS, this.#pause(victim.host.process, ''));
     else if (this.#isSplit || isAlone || random.chance(0.5)) this.#crash(victim, '');
-    else this.#split(victim);
+    else this.#splitNetwork(victim);
   }
 
   #crash(host: Host, when: string): void {
     this.#deps.note(`${host.id} crashes${when}`);
     host.crash();
-    this.#repairAfter(DOWNTIME_MS, () => this.#deps.restart(host));
+    this.#repairAfter(DOWNTIME_RANGE_MS, () => this.#deps.restart(host));
   }
 
   /** Returns the function that ends the pause. */
@@ -186,7 +186,7 @@ export class RandomFaults {
   }
 
   /** Cuts the victim off, alone or with some nodes, or cuts its link to one node. */
-  #split(victim: Host): void {
+  #splitNetwork(victim: Host): void {
     const { time, nodes, random, note } = this.#deps;
     const { network } = time.simulation;
     const others = random.shuffle(nodes.filter((node) => node !== victim)).map(({ id }) => id);
@@ -202,7 +202,7 @@ export class RandomFaults {
       network.partition([side]);
     }
     this.#isSplit = true;
-    this.#repairAfter(SPLIT_MS, async () => {
+    this.#repairAfter(SPLIT_RANGE_MS, async () => {
       note('the network heals');
       network.heal();
       this.#isSplit = false;
@@ -217,7 +217,7 @@ export class RandomFaults {
     const repair = (): void => {
       timer.cancel();
       this.#repairs.delete(repair);
-      this.#repaired.push(undo());
+      this.#startedRepairs.push(undo());
     };
     const timer = this.#deps.time.setTimer(this.#randomDuration(range), repair);
     this.#repairs.add(repair);

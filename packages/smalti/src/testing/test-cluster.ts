@@ -50,7 +50,7 @@ export type ClientOf<Node> =
       ? MachineClient<Command, Query, Result>
       : SmaltiClient;
 
-const OPTIONS = {
+const OPTION_NAMES = {
   nodes: true,
   seed: true,
   now: true,
@@ -63,21 +63,21 @@ const OPTIONS = {
   logger: true,
   plugins: true,
 } as const;
-const STORE_REASON =
+const STORE_REFUSAL_REASON =
   'a store works on real files, and virtual time does not wait for them. Test it with @smalti/compliance, or with openSmalti';
 /** The reason why a test cluster refuses each kind of plugin that its `plugins` option omits. */
 const REFUSED_PLUGINS: Record<
   Exclude<keyof Plugins, keyof Required<TestClusterOptions>['plugins']>,
   string
 > = {
-  logStore: STORE_REASON,
-  checkpointStore: STORE_REASON,
+  logStore: STORE_REFUSAL_REASON,
+  checkpointStore: STORE_REFUSAL_REASON,
   transport:
     'its nodes use the simulated network, on which partitions and pauses act. Test a transport with @smalti/compliance, or with openSmalti',
 };
 const MAX_NODES = 9;
 /** The default limit of a wait, in virtual milliseconds. */
-const WAIT_MS = 600_000;
+const WAIT_TIMEOUT_MS = 600_000;
 /** How far the clock moves between two checks of a condition. */
 const POLL_MS = 50;
 
@@ -122,10 +122,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     ...options
   }: TestClusterOptions) {
     if (!Number.isInteger(nodes) || nodes < 1 || nodes > MAX_NODES)
-      throw invalid('nodes', nodes, `an integer from 1 to ${MAX_NODES}`);
+      throw invalidOption('nodes', nodes, `an integer from 1 to ${MAX_NODES}`);
     if (typeof now === 'string' || !(Number(now) >= 0))
-      throw invalid('now', now, 'a Date, or milliseconds since 1970');
-    if (typeof skipIdleTime !== 'boolean') throw invalid('skipIdleTime', skipIdleTime, 'true or false');
+      throw invalidOption('now', now, 'a Date, or milliseconds since 1970');
+    if (typeof skipIdleTime !== 'boolean') throw invalidOption('skipIdleTime', skipIdleTime, 'true or false');
     refusePlugins(options.plugins);
     const hosts = new TestHosts(seed, Number(now));
     const ids = Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
@@ -146,11 +146,11 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /** Starts a cluster. Tests use `testCluster`, which calls this method. */
   static async start(options: TestClusterOptions): Promise<TestCluster<unknown>> {
-    checkOptions('testCluster', options, OPTIONS);
+    checkOptions('testCluster', options, OPTION_NAMES);
     const cluster = new TestCluster<unknown>(options);
     try {
       await cluster.run(Promise.all(cluster.#nodes.map((node) => node.start())));
-      await cluster.#until('the cluster to start', () =>
+      await cluster.#advanceUntil('the cluster to start', () =>
         cluster.#nodes.every(({ process }) => {
           const version = process?.member.group.status().machineVersion;
           return process?.member.online === true && version?.inForce === version?.newest;
@@ -175,7 +175,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /** Returns the running node with that name. @throws SmaltiError `BAD_OPTION`, or `STOPPED` if it is down. */
   node(id: string): Node {
-    const { process } = this.#find(id);
+    const { process } = this.#findNode(id);
     if (process === null)
       throw new SmaltiError('STOPPED', `${id} is down: call cluster.restart('${id}') first`);
     return process.api as Node;
@@ -193,11 +193,16 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     while (this.#clients.some((client) => client.id === `c${number}`)) number += 1;
     const { id = `c${number}`, nodes = this.ids, ticket } = options;
     if (typeof id !== 'string' || id === '' || id === 'network' || this.ids.includes(id))
-      throw invalid('id', id, "a name such as 'worker', other than 'network' and the names of the nodes");
-    if (!Array.isArray(nodes) || nodes.length === 0) throw invalid('nodes', nodes, "a list such as ['n1']");
-    for (const node of nodes) this.#find(node);
+      throw invalidOption(
+        'id',
+        id,
+        "a name such as 'worker', other than 'network' and the names of the nodes",
+      );
+    if (!Array.isArray(nodes) || nodes.length === 0)
+      throw invalidOption('nodes', nodes, "a list such as ['n1']");
+    for (const node of nodes) this.#findNode(node);
     if (ticket !== undefined && typeof ticket !== 'string' && typeof ticket !== 'function')
-      throw invalid('ticket', ticket, 'a string, or a function that returns one');
+      throw invalidOption('ticket', ticket, 'a string, or a function that returns one');
     const known = this.#clients.find((client) => client.id === id);
     const client = known ?? new TestClient(id, this.#hosts);
     if (known === undefined) this.#clients.push(client);
@@ -228,7 +233,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
         return 2 * followers.length > this.ids.length;
       })?.id;
     let leader: string | undefined;
-    await this.#until('a leader, which needs a majority of the nodes', () => {
+    await this.#advanceUntil('a leader, which needs a majority of the nodes', () => {
       leader = find();
       return leader !== undefined;
     });
@@ -237,7 +242,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /** Moves the clock by `ms` milliseconds, and runs everything that becomes due: expiry, renewals, elections and jobs. */
   async advance(ms: number): Promise<void> {
-    if (!Number.isFinite(ms) || ms < 0) throw invalid('ms', ms, 'a number of milliseconds, 0 or more');
+    if (!Number.isFinite(ms) || ms < 0) throw invalidOption('ms', ms, 'a number of milliseconds, 0 or more');
     await this.#time.drive(new Promise<void>((resolve) => this.#time.setTimer(ms, resolve)));
   }
 
@@ -260,12 +265,12 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
    * @param timeoutMs in virtual milliseconds. Default: ten minutes.
    * @throws SmaltiError `TIMEOUT`.
    */
-  async run<T>(work: Promise<T>, timeoutMs = WAIT_MS): Promise<T> {
+  async run<T>(work: Promise<T>, timeoutMs = WAIT_TIMEOUT_MS): Promise<T> {
     if (!Number.isFinite(timeoutMs) || timeoutMs < 0)
-      throw invalid('timeoutMs', timeoutMs, 'a number of milliseconds, 0 or more');
+      throw invalidOption('timeoutMs', timeoutMs, 'a number of milliseconds, 0 or more');
     return await this.#time.drive(
       new Promise<T>((resolve, reject) => {
-        const timeOut = () => reject(timedOut(timeoutMs, 'the promise that was passed to run'));
+        const timeOut = () => reject(timeoutError(timeoutMs, 'the promise that was passed to run'));
         const timer = this.#time.setTimer(timeoutMs, timeOut);
         Promise.resolve(work).then(resolve, reject).finally(timer.cancel);
       }),
@@ -288,7 +293,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   pause(id: string, ms?: number): void {
     const { process } = this.#findHost(id).host;
     if (ms !== undefined && !(Number.isFinite(ms) && ms >= 0))
-      throw invalid('ms', ms, 'a number of milliseconds, 0 or more');
+      throw invalidOption('ms', ms, 'a number of milliseconds, 0 or more');
     if (!process.alive) throw new SmaltiError('STOPPED', `${id} is down: start it before you pause it`);
     this.#time.pause(process, ms);
   }
@@ -300,7 +305,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /** Starts a node again with its data, killing it first if it runs or is paused. Returns the new instance, which may still be catching up. */
   async restart(id: string): Promise<Node> {
-    const node = this.#find(id);
+    const node = this.#findNode(id);
     this.crash(id);
     await this.run(node.start());
     return this.node(id);
@@ -313,7 +318,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   partition(...groups: readonly (readonly string[])[]): void {
     for (const group of groups) {
       if (!Array.isArray(group))
-        throw invalid('each group', group, "a list of names, as in partition(['n1'])");
+        throw invalidOption('each group', group, "a list of names, as in partition(['n1'])");
       for (const id of group) this.#findHost(id);
     }
     this.#time.simulation.network.partition(groups);
@@ -321,7 +326,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
 
   /** Cuts the link between two nodes, or between a client and a node, in both directions. All other links keep working. */
   cut(a: string, b: string): void {
-    if (this.#findHost(a) === this.#findHost(b)) throw invalid('the other end', b, `different from ${a}`);
+    if (this.#findHost(a) === this.#findHost(b))
+      throw invalidOption('the other end', b, `different from ${a}`);
     this.#time.simulation.network.cut(a, b);
   }
 
@@ -342,20 +348,20 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     await this.close();
   }
 
-  #find(id: string): TestNode {
+  #findNode(id: string): TestNode {
     const node = this.#nodes.find((each) => each.id === id);
-    if (node === undefined) throw invalid('the node', id, `one of ${this.ids.join(', ')}`);
+    if (node === undefined) throw invalidOption('the node', id, `one of ${this.ids.join(', ')}`);
     return node;
   }
 
   #findHost(id: string): TestNode | TestClient {
-    return this.#clients.find((client) => client.id === id) ?? this.#find(id);
+    return this.#clients.find((client) => client.id === id) ?? this.#findNode(id);
   }
 
-  async #until(what: string, holds: () => boolean): Promise<void> {
-    const end = this.now + WAIT_MS;
+  async #advanceUntil(what: string, holds: () => boolean): Promise<void> {
+    const end = this.now + WAIT_TIMEOUT_MS;
     while (!holds()) {
-      if (this.now >= end) throw timedOut(WAIT_MS, what);
+      if (this.now >= end) throw timeoutError(WAIT_TIMEOUT_MS, what);
       await this.advance(POLL_MS);
     }
   }
@@ -367,11 +373,11 @@ function refusePlugins(plugins: Plugins | undefined): void {
       throw new SmaltiError('BAD_OPTION', `a test cluster cannot use plugins.${kind}: ${reason}`);
 }
 
-function timedOut(ms: number, what: string): SmaltiError {
+function timeoutError(ms: number, what: string): SmaltiError {
   return new SmaltiError('TIMEOUT', `timed out after ${ms} ms of virtual time waiting for ${what}`);
 }
 
-export function invalid(name: string, value: unknown, rule: string): SmaltiError {
+export function invalidOption(name: string, value: unknown, rule: string): SmaltiError {
   const shown = typeof value === 'object' && !Array.isArray(value) ? inspect(value) : String(value);
   return new SmaltiError('BAD_OPTION', `${name} must be ${rule}, not ${shown}`);
 }

@@ -22,7 +22,7 @@ export class TestEndpoint implements ProtocolServer {
   #context: ClientContext | null = null;
   #isDraining = false;
   /** Ends the wait of `drain`. */
-  #drained: (() => void) | null = null;
+  #onDrained: (() => void) | null = null;
 
   constructor(deps: ProtocolDeps, ports: NonNullable<NodeDeps['ports']>) {
     this.#deps = deps;
@@ -30,7 +30,7 @@ export class TestEndpoint implements ProtocolServer {
   }
 
   readonly accept: Accept = (socket: ClientSocket) => {
-    const context = this.#serving();
+    const context = this.#contextOrError();
     if (context instanceof Error) return context;
     if (this.#isFull) return new Error('the node has reached its limit of connections');
     const { nextTurn } = this.#ports.scheduler;
@@ -50,7 +50,7 @@ export class TestEndpoint implements ProtocolServer {
       closed: () => {
         this.#connections.delete(connection);
         connection.closed();
-        if (this.#connections.size === 0) this.#drained?.();
+        if (this.#connections.size === 0) this.#onDrained?.();
       },
     };
   };
@@ -70,7 +70,7 @@ export class TestEndpoint implements ProtocolServer {
     if (this.#connections.size === 0) return;
     await new Promise<void>((resolve) => {
       const timer = this.#ports.clock.setTimer(maxMs, resolve);
-      this.#drained = () => {
+      this.#onDrained = () => {
         timer.cancel();
         resolve();
       };
@@ -90,7 +90,7 @@ export class TestEndpoint implements ProtocolServer {
   }
 
   /** Returns the reason instead if the node serves no clients. */
-  #serving(): ClientContext | Error {
+  #contextOrError(): ClientContext | Error {
     const { service, access, settings, logger } = this.#deps;
     if (this.#isDraining)
       return this.#context ? dismissalError(this.#context) : new Error('the node is stopping');

@@ -6,7 +6,7 @@ import type { MachineOpener, MemberSettings } from '@smalti/node';
 import { openMachine } from '@smalti/node/internal';
 import type { VirtualTime } from './virtual-time.ts';
 
-type Setting = MemberSettings['machine'];
+type MachineSetting = MemberSettings['machine'];
 
 /** Opens and closes the state machines of one test node. Both may use real I/O, so the simulation waits for them. */
 export class TestMachine {
@@ -16,7 +16,7 @@ export class TestMachine {
   #directory: string | null = null;
   #current: AnyCheckedMachine | null = null;
   /** Counts the ends of processes, so that a start notices a crash while it waits. */
-  #crashes = 0;
+  #processEndCount = 0;
 
   constructor(id: string, time: VirtualTime) {
     this.#id = id;
@@ -45,12 +45,12 @@ export class TestMachine {
    * there is nothing to wait for.
    * @throws SmaltiError `STOPPED` if the node crashes meanwhile; the errors of `open`.
    */
-  prepare(setting: Setting): Promise<Setting> | undefined {
+  prepare(setting: MachineSetting): Promise<MachineSetting> | undefined {
     if (typeof setting !== 'object' && typeof this.#current?.inner.close !== 'function') return undefined;
-    const crashes = this.#crashes;
+    const crashes = this.#processEndCount;
     return this.#time.hold(async () => {
       const opened = typeof setting === 'object' ? await this.#open(setting) : null;
-      if (crashes === this.#crashes) return opened === null ? setting : () => opened;
+      if (crashes === this.#processEndCount) return opened === null ? setting : () => opened;
       await opened?.close?.();
       throw new SmaltiError('STOPPED', `${this.#id} has crashed while it was starting`);
     });
@@ -58,7 +58,7 @@ export class TestMachine {
 
   /** Closes the machine of a process that has ended, as an operating system would free its files. An error has no caller to go to. */
   crash(): void {
-    this.#crashes += 1;
+    this.#processEndCount += 1;
     this.#current?.close()?.catch(() => {});
   }
 

@@ -113,7 +113,7 @@ export class TestNode {
     })) as Member<AnyStateMachine>;
     // The endpoint has no address that a program could dial.
     member.node = { ...member.node, http: '' };
-    this.process = this.#driven(
+    this.process = this.#withDrivenCalls(
       member,
       this.#hosts.loops.track(createApi(member, options, logger), this.host.process),
     );
@@ -178,7 +178,7 @@ export class TestNode {
   }
 
   /** Wraps a process so that its reads, its writes and its `close` advance the virtual clock while they wait. */
-  #driven(member: Member<AnyStateMachine>, api: MemberApi): Process {
+  #withDrivenCalls(member: Member<AnyStateMachine>, api: MemberApi): Process {
     const { time } = this.#hosts;
     const text = `this instance of ${this.id} has stopped: use the one that cluster.restart('${this.id}') returns`;
     const driven = new DrivenCalls(time, this.host.process, text);

@@ -6,7 +6,7 @@ import type { VirtualTime } from './virtual-time.ts';
 export type Accept = (socket: ClientSocket) => Omit<SocketEvents, 'opened'> | Error;
 
 /** One end of a connection. `events` is null before the server has accepted, and after the end has closed. */
-interface End {
+interface SocketEnd {
   readonly process: SimProcess;
   events: Omit<SocketEvents, 'opened'> | null;
 }
@@ -15,7 +15,7 @@ interface End {
 export class TestSockets {
   readonly #time: VirtualTime;
   readonly #listeners = new Map<string, { readonly process: SimProcess; readonly accept: Accept }>();
-  readonly #connections = new Set<readonly [End, End]>();
+  readonly #connections = new Set<readonly [SocketEnd, SocketEnd]>();
 
   constructor(time: VirtualTime) {
     this.#time = time;
@@ -34,17 +34,17 @@ export class TestSockets {
   }
 
   dial({ process }: SimNode, address: string, events: SocketEvents): ClientSocket {
-    const near: End = { process, events };
+    const near: SocketEnd = { process, events };
     const listener = this.#listeners.get(address);
     if (listener?.process.alive !== true) {
       process.post(0, 'socket refused', () => closeEnd(near, new Error('the node is not running')));
       this.#time.wake();
       return { send() {}, close() {} };
     }
-    const far: End = { process: listener.process, events: null };
+    const far: SocketEnd = { process: listener.process, events: null };
     const ends = [near, far] as const;
     this.#connections.add(ends);
-    const close = (from: End, to: End, refusal?: Error): void =>
+    const close = (from: SocketEnd, to: SocketEnd, refusal?: Error): void =>
       this.#transmit(from, to, 0, () => {
         closeEnd(to, refusal);
         this.#transmit(to, from, 0, () => {
@@ -52,7 +52,7 @@ export class TestSockets {
           closeEnd(from);
         });
       });
-    const socketOf = (from: End, to: End): ClientSocket => ({
+    const socketOf = (from: SocketEnd, to: SocketEnd): ClientSocket => ({
       send: (bytes) => {
         const copy = new Uint8Array(bytes);
         this.#transmit(from, to, copy.length, () => to.events?.received(copy));
@@ -68,7 +68,7 @@ export class TestSockets {
     return socketOf(near, far);
   }
 
-  #transmit(from: End, to: End, bytes: number, deliver: () => void): void {
+  #transmit(from: SocketEnd, to: SocketEnd, bytes: number, deliver: () => void): void {
     if (!from.process.alive) return;
     const { network } = this.#time.simulation;
     network.carry(from.process.node, to.process.node, bytes, () => to.process.run('socket', deliver));
@@ -76,7 +76,7 @@ export class TestSockets {
   }
 }
 
-function closeEnd(end: End, refusal?: Error): void {
+function closeEnd(end: SocketEnd, refusal?: Error): void {
   const { events } = end;
   end.events = null;
   events?.closed(refusal);

@@ -9,24 +9,24 @@ const CONTEXT_LINES = 4;
 export class Timeline {
   readonly lines: string[] = [];
   /** The positions of the lines that `event` has added. */
-  readonly #events: number[] = [];
+  readonly #eventLineIndexes: number[] = [];
   readonly #time: VirtualTime;
-  readonly #began: number;
+  readonly #startedAt: number;
 
   constructor(time: VirtualTime) {
     this.#time = time;
-    this.#began = time.now;
+    this.#startedAt = time.now;
   }
 
   /** Adds a fault, an election or a warning. */
   event(text: string): void {
-    this.#events.push(this.lines.length);
+    this.#eventLineIndexes.push(this.lines.length);
     this.routine(text);
   }
 
   /** Adds a line of which a run can have thousands: a lock's grant, or a note of the scenario. */
   routine(text: string): void {
-    this.lines.push(`${((this.#time.now - this.#began) / 1_000).toFixed(3).padStart(10)} s  ${text}`);
+    this.lines.push(`${((this.#time.now - this.#startedAt) / 1_000).toFixed(3).padStart(10)} s  ${text}`);
   }
 
   /** Returns the lines for an error's message. A long timeline is reduced to its end, and to the events with the lines around them. */
@@ -34,7 +34,7 @@ export class Timeline {
     const { lines } = this;
     if (lines.length <= MAX_SHOWN_LINES) return [...lines];
     const near = new Set<number>();
-    for (const event of [...this.#events, lines.length - 1]) {
+    for (const event of [...this.#eventLineIndexes, lines.length - 1]) {
       const last = Math.min(event + CONTEXT_LINES, lines.length - 1);
       for (let at = Math.max(0, event - CONTEXT_LINES); at <= last; at++) near.add(at);
     }

@@ -55,7 +55,7 @@ export class VirtualTime {
   readonly #drivers = new Set<{ readonly process: SimProcess | undefined }>();
   readonly #pauses = new WeakMap<SimProcess, Pause>();
   /** The processes that resume once no event is due. Until then, a message in flight could overtake those that the pause holds back. */
-  readonly #resuming = new Set<SimProcess>();
+  readonly #processesToResume = new Set<SimProcess>();
   /** True from the moment that the clock starts to move until it stops again. */
   #isMoving = false;
   #isRunning = false;
@@ -122,7 +122,7 @@ export class VirtualTime {
   pause(process: SimProcess, ms?: number): void {
     const pause = this.#pauses.get(process) ?? newPause();
     this.#pauses.set(process, pause);
-    this.#resuming.delete(process);
+    this.#processesToResume.delete(process);
     pause.timer?.cancel();
     pause.timer = ms === undefined ? null : this.setTimer(ms, () => this.resume(process));
     process.pause();
@@ -131,7 +131,7 @@ export class VirtualTime {
   /** Ends the pause of a process, if it has one, before the clock moves again. */
   resume(process: SimProcess): void {
     if (!this.isPaused(process)) return;
-    this.#resuming.add(process);
+    this.#processesToResume.add(process);
     this.wake();
   }
 
@@ -242,7 +242,7 @@ export class VirtualTime {
         await simulation.settle();
         if (this.#realWork !== null) await this.#realWork;
         else if (simulation.nextAt <= simulation.now) simulation.step();
-        else if (this.#resuming.size > 0) this.#endPauses();
+        else if (this.#processesToResume.size > 0) this.#endPauses();
         else if (this.#idleCallbacks.length > 0) {
           if (!this.#isDriven) this.#isMoving = false;
           for (const resolve of this.#idleCallbacks.splice(0)) resolve();
@@ -256,14 +256,14 @@ export class VirtualTime {
   }
 
   #endPauses(): void {
-    for (const process of this.#resuming) {
+    for (const process of this.#processesToResume) {
       const pause = this.#pauses.get(process);
       this.#pauses.delete(process);
       pause?.timer?.cancel();
       if (process.alive) pause?.end();
       process.resume();
     }
-    this.#resuming.clear();
+    this.#processesToResume.clear();
   }
 }
 

@@ -33,11 +33,11 @@ export interface Scenario {
 }
 
 /** A map that takes three frames to send. */
-const LARGE = 'run large';
+const LARGE_MAP = 'run large';
 const LARGE_KEYS = upTo(9).map((number) => `key ${number}`);
 
-function fillLarge(other: Collections): Promise<unknown> {
-  return other.map(LARGE).extend(LARGE_KEYS.map((key) => [key, 'v'.repeat(64 * 1024)]));
+function fillLargeMap(other: Collections): Promise<unknown> {
+  return other.map(LARGE_MAP).extend(LARGE_KEYS.map((key) => [key, 'v'.repeat(64 * 1024)]));
 }
 
 /** Returns the numbers from 1 to `count`. */
@@ -46,7 +46,7 @@ function upTo(count: number): number[] {
 }
 
 /** Starts `count` calls at intervals, without waiting for the earlier ones. */
-function paced<T>(
+function callAtIntervals<T>(
   { sleep }: Pick<ScenarioContext, 'sleep'>,
   count: number,
   intervalMs: number,
@@ -78,7 +78,7 @@ export const SCENARIOS = {
     also: ['late', 'drained'],
     async run({ client, other, name, sleep }) {
       const counter = client.cell<number>(name);
-      const results = await paced({ sleep }, 4, 5, () => counter.increment());
+      const results = await callAtIntervals({ sleep }, 4, 5, () => counter.increment());
       expect(results.map(({ value }) => value)).toEqual(upTo(4));
       const last = counter.increment();
       await client.close();
@@ -92,7 +92,7 @@ export const SCENARIOS = {
     sends: ['write'],
     also: ['drained'],
     async run({ client, other, name, sleep }) {
-      const errors = await paced({ sleep }, 4, 4, (number) =>
+      const errors = await callAtIntervals({ sleep }, 4, 4, (number) =>
         errorOf(client.vec(number === 2 ? 'secret' : name).push(number)),
       );
       expect(errors).toMatchObject([null, { code: 'DENIED', outcome: 'not-applied' }, null, null]);
@@ -119,7 +119,7 @@ export const SCENARIOS = {
         () => ({ timeoutMs: 6 }),
         () => ({}),
       ];
-      const errors = await paced({ sleep }, 5, 2, (number) =>
+      const errors = await callAtIntervals({ sleep }, 5, 2, (number) =>
         errorOf(list.push(number + 1, options[number - 1]?.())),
       );
       expect([errors[1], errors[4]]).toEqual([null, null]);
@@ -134,7 +134,7 @@ export const SCENARIOS = {
     async run({ client, other, name, sleep, connections }) {
       const [written, quiet] = [client.cell(name), client.cell(`${name} quiet`)];
       await Promise.all([written.set(0), other.cell(`${name} quiet`).set('quiet')]);
-      await paced({ sleep }, 3, 3, async (number) => {
+      await callAtIntervals({ sleep }, 3, 3, async (number) => {
         const reads = [written.get(), written.get({ consistency: { maxAgeMs: 0 } })].map(async (read) => {
           const error = await errorOf(read);
           if (error === null || connections() === 1) expect(await read).toBe(number - 1);
@@ -153,7 +153,7 @@ export const SCENARIOS = {
   'weak reads never go back in time': {
     sends: ['weak'],
     async run({ client, other, name, sleep }) {
-      const writing = paced({ sleep }, 3, 3, () => other.cell(name).increment());
+      const writing = callAtIntervals({ sleep }, 3, 3, () => other.cell(name).increment());
       const counter = client.cell<number>(name);
       await sleep(6);
       const seen: number[] = [];
@@ -167,12 +167,12 @@ export const SCENARIOS = {
 
   'a paged read is whole or fails, and one that is left frees its snapshot': {
     sends: ['page', 'nextPages', 'cancel'],
-    prepare: fillLarge,
+    prepare: fillLargeMap,
     async run({ client, sleep, connections }) {
       const read = async (count: number): Promise<string[]> => {
         const [keys, before] = [[] as string[], connections()];
         try {
-          for await (const [key] of client.map(LARGE).entries()) {
+          for await (const [key] of client.map(LARGE_MAP).entries()) {
             if (keys.push(key) === count) break;
             if (keys.length === 2) await sleep(6);
           }
@@ -186,7 +186,7 @@ export const SCENARIOS = {
       expect(await read(Number.POSITIVE_INFINITY)).toEqual(LARGE_KEYS);
       expect(await read(1)).toEqual(LARGE_KEYS.slice(0, 1));
       // The first pages arrive after the caller has given up.
-      const error = await errorOf(client.map(LARGE).entries({ timeoutMs: 1 }).next());
+      const error = await errorOf(client.map(LARGE_MAP).entries({ timeoutMs: 1 }).next());
       expect(error).toMatchObject({ outcome: 'none', retryable: true });
     },
   },
@@ -214,7 +214,7 @@ export const SCENARIOS = {
       );
       const pair = (number: number) => ['a', 'b'].map((key) => [key, number] as const);
       await other.map(name).extend(pair(0));
-      await paced({ sleep }, 3, 4, (number) => other.map(name).extend(pair(number)));
+      await callAtIntervals({ sleep }, 3, 4, (number) => other.map(name).extend(pair(number)));
       await client.map(name).set('last', 4);
       const changes = [...[0, 1, 2, 3].flatMap(pair), ['last', 4]];
       expect(await watched).toMatchObject(changes.map(([key, value]) => ({ type: 'set', key, value })));
@@ -223,12 +223,12 @@ export const SCENARIOS = {
 
   'a watch from 0 yields the whole content, and then every later change once': {
     sends: ['follow', 'credit'],
-    prepare: fillLarge,
+    prepare: fillLargeMap,
     async run({ client, other, sleep }) {
-      const map = other.map<number>(LARGE);
+      const map = other.map<number>(LARGE_MAP);
       await client.reaches((await map.set('count', 0)).at);
-      const watch = client.map<number>(LARGE).watch({ from: 0 });
-      const writing = paced({ sleep }, 3, 5, (number) => map.set('count', number));
+      const watch = client.map<number>(LARGE_MAP).watch({ from: 0 });
+      const writing = callAtIntervals({ sleep }, 3, 5, (number) => map.set('count', number));
       const { value: whole } = await watch.next();
       expect([...whole.state.keys()].sort()).toEqual(['count', ...LARGE_KEYS]);
       await writing;
@@ -246,7 +246,7 @@ export const SCENARIOS = {
     sends: ['follow'],
     async run({ client, other, name, sleep }) {
       const [map, list] = [client.map<number>(name), client.vec(`${name} list`)];
-      const writing = paced({ sleep }, 3, 4, (number) =>
+      const writing = callAtIntervals({ sleep }, 3, 4, (number) =>
         other.map(name).extend(Object.entries({ a: number, b: number })),
       );
       using mirror = await map.mirror();
@@ -288,7 +288,9 @@ export const SCENARIOS = {
         return false;
       });
       const writing = client.cell(name).set(1);
-      const errors = await paced({ sleep }, 4, 7, (number) => errorOf(client.topic(name).publish(number)));
+      const errors = await callAtIntervals({ sleep }, 4, 7, (number) =>
+        errorOf(client.topic(name).publish(number)),
+      );
       for (const error of errors)
         if (error !== null) expect(error).toMatchObject({ code: 'LINK_LOST', outcome: 'unknown' });
       await Promise.all([writing, sleep(SETTLE_MS)]);
@@ -307,7 +309,7 @@ export const SCENARIOS = {
     async run({ client, other, name, sleep, connections }) {
       const subscription = await client.topic<number>(name).subscribe();
       const receiving = eventsUntil(subscription, (event) => event.type === 'message' && event.value === 6);
-      await paced({ sleep }, 5, 4, (number) => other.topic(name).publish(number));
+      await callAtIntervals({ sleep }, 5, 4, (number) => other.topic(name).publish(number));
       await sleep(2 * SETTLE_MS);
       const before = connections();
       expect(await other.topic(name).publish(6), 'the client is subscribed, once').toBe(1);

@@ -9,8 +9,8 @@ import type { Smalti } from '../../src/index.ts';
 import { CLUSTER_INTERNALS, type ClusterInternals } from '../../src/testing/cluster-internals.ts';
 import { type TestCluster, testCluster } from '../../src/testing.ts';
 
-const SOCKET_MS = 1;
-const PEER_MS = 2;
+const SOCKET_LATENCY_MS = 1;
+const PEER_LATENCY_MS = 2;
 /** The second follower receives the log this much later than it was sent, so a client that moves there is ahead of it. */
 const LAGGING_PEER_MS = 9;
 /** A client has resent a call through the next node by this time. */
@@ -19,8 +19,13 @@ const LATE_MS = 12;
 export const SETTLE_MS = 40;
 
 /** The ticket allows the names of `newName`. It is limited, so a node counts what its holder uses. */
-const NAMES = ['run*', 'schedule:run*'];
-const GRANTS: TicketGrants = { write: NAMES, lock: NAMES, put: NAMES, work: NAMES };
+const GRANTED_NAMES = ['run*', 'schedule:run*'];
+const GRANTS: TicketGrants = {
+  write: GRANTED_NAMES,
+  lock: GRANTED_NAMES,
+  put: GRANTED_NAMES,
+  work: GRANTED_NAMES,
+};
 
 /**
  * How a connection ends at a frame:
@@ -52,7 +57,7 @@ export class Rig {
   readonly ids: readonly [string, string, string];
   readonly #leaks = new Leaks();
   readonly #endpoints = new Map<string, ClientContext>();
-  #runs = 0;
+  #runCount = 0;
 
   static async start(): Promise<Rig> {
     const cluster = await testCluster({ now: 1e12, skipIdleTime: false });
@@ -65,7 +70,7 @@ export class Rig {
     this.cluster = cluster;
     this.time = time;
     this.ids = [...(cluster.ids.filter((id) => id !== leader) as [string, string]), leader];
-    time.simulation.network.set({ delay: [PEER_MS, PEER_MS] });
+    time.simulation.network.set({ delay: [PEER_LATENCY_MS, PEER_LATENCY_MS] });
     time.simulation.network.setDirection(leader, this.ids[1], { delay: [LAGGING_PEER_MS, LAGGING_PEER_MS] });
     for (const { id, process } of nodes)
       this.#endpoints.set(id, this.#createEndpoint(process?.member as Member));
@@ -81,7 +86,7 @@ export class Rig {
 
   /** Returns a name that no earlier run on this rig has used. */
   newName(): string {
-    return `run${++this.#runs}`;
+    return `run${++this.#runCount}`;
   }
 
   readonly sleep = (ms: number): Promise<void> => this.cluster.sleep(ms);
@@ -94,7 +99,7 @@ export class Rig {
     const { clock, random } = this.time.portsOf(this.time.simulation.node('client'));
     const connection = new Connection(
       {
-        clock: this.#counted(clock),
+        clock: this.#withCountedTimers(clock),
         random: { next: () => 0, bytes: (length) => random.bytes(length) },
         logger: { ...silentLogger, warn: (message) => void this.#leaks.open(`warning: ${message}`) },
         dial: (id, events) => this.#socket(this.#endpoints.get(id) as ClientContext, events, tap),
@@ -132,7 +137,7 @@ export class Rig {
     });
   }
 
-  #counted(clock: Clock): Clock {
+  #withCountedTimers(clock: Clock): Clock {
     return { ...this.#leaks.timersOf(clock), continuous: this.#leaks.timersOf(clock.continuous ?? clock) };
   }
 
@@ -146,7 +151,7 @@ export class Rig {
         grants: GRANTS,
       }),
     };
-    const clock = this.#counted(member.ports.clock);
+    const clock = this.#withCountedTimers(member.ports.clock);
     const { random } = member.ports;
     const shares = new Shares(member.ports.clock);
     const context = createClientContext({
@@ -191,11 +196,11 @@ export class Rig {
     const end = (lateMs: number | null): void => {
       heldMs = lateMs;
       after(0, events.closed);
-      after(lateMs === null ? 0 : lateMs + 2 * SOCKET_MS, () => connection.closed());
+      after(lateMs === null ? 0 : lateMs + 2 * SOCKET_LATENCY_MS, () => connection.closed());
     };
     const carry = (frame: Uint8Array, isFromClient: boolean, deliver: (copy: Buffer) => void): void => {
       const copy = Buffer.from(frame);
-      after(SOCKET_MS, () => {
+      after(SOCKET_LATENCY_MS, () => {
         const ending = heldMs === 0 ? tap(copy, isFromClient) : undefined;
         if (ending === 'lost' || ending === 'late') end(ending === 'late' ? LATE_MS : null);
         if (heldMs === 0) deliver(copy);
@@ -204,7 +209,7 @@ export class Rig {
         if (ending === 'drained') connection.end(new SmaltiError('OFFLINE', 'the node is stopping'));
       });
     };
-    const close = (): void => after(SOCKET_MS, () => heldMs === 0 && end(null));
+    const close = (): void => after(SOCKET_LATENCY_MS, () => heldMs === 0 && end(null));
     const connection: ClientConnection = new ClientConnection(endpoint, {
       remoteAddress: '127.0.0.1',
       unsentBytes: 0,
@@ -215,7 +220,7 @@ export class Rig {
       close,
       defer: (work) => after(0, work),
     });
-    after(SOCKET_MS, events.opened);
+    after(SOCKET_LATENCY_MS, events.opened);
     return { send: (frame) => carry(frame, true, (copy) => connection.receive(copy)), close };
   }
 }

@@ -17,7 +17,7 @@ interface ChunkRequest extends ChunkLocation {
 }
 
 /** The bytes that were read, and their offset in the pack. */
-interface Found {
+interface ReadResult {
   readonly bytes: Uint8Array;
   readonly at: number;
   readonly kept: (chunk: Uint8Array) => Uint8Array;
@@ -32,8 +32,8 @@ export class ChunkReads {
   readonly #index: ChunkIndex;
   readonly #indexFiles: IndexFiles;
   #requests: ChunkRequest[] = [];
-  #missing: (() => void)[] = [];
-  #due = false;
+  #missingCallbacks: (() => void)[] = [];
+  #isScheduled = false;
 
   constructor(env: Environment, index: ChunkIndex, indexFiles: IndexFiles) {
     this.#env = env;
@@ -45,16 +45,16 @@ export class ChunkReads {
   get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
     const place = this.#index.get(name);
     if (place === null) {
-      this.#missing.push(() => done(null));
+      this.#missingCallbacks.push(() => done(null));
     } else {
       const { pack, at, length } = place;
       // Keep the file open until this read has finished.
       pack.reading += 1;
       this.#requests.push({ name, pack, at, length, done });
     }
-    if (this.#due) return;
-    this.#due = true;
-    this.#env.scheduler.endOfTurn(() => this.#begin());
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#env.scheduler.endOfTurn(() => this.#startReads());
   }
 
   /**
@@ -70,20 +70,20 @@ export class ChunkReads {
     try {
       bytes = retryOnce(readNow);
     } catch (error) {
-      this.#failed(name, place, error);
+      this.#onReadFailed(name, place, error);
       return null;
     }
     if (this.#verify(name, place, bytes)) return bytes;
-    this.#failed(name, place, null);
+    this.#onReadFailed(name, place, null);
     return null;
   }
 
-  #begin(): void {
+  #startReads(): void {
     const wanted = this.#requests;
-    const missing = this.#missing;
+    const missing = this.#missingCallbacks;
     this.#requests = [];
-    this.#missing = [];
-    this.#due = false;
+    this.#missingCallbacks = [];
+    this.#isScheduled = false;
     for (const run of groupIntoRuns(wanted)) this.#read(run);
     for (const notify of missing) notify();
   }
@@ -113,14 +113,14 @@ export class ChunkReads {
    * Verifies and delivers the chunks of one read. There can be hundreds, so the work is spread over several event loop turns. The time
    * is charged as background work, but this method never waits for the pacer: the callers do that before they request more chunks.
    */
-  *#deliver(run: readonly ChunkRequest[], found: Found | null, error: Error | null): Steps<void> {
+  *#deliver(run: readonly ChunkRequest[], found: ReadResult | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
     const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
     for (const one of run) {
       const from = one.at - (found?.at ?? 0);
       const chunk = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
       const isGood = chunk !== null && this.#verify(one.name, one, chunk);
-      if (!isGood) this.#failed(one.name, one, error);
+      if (!isGood) this.#onReadFailed(one.name, one, error);
       one.done(isGood ? chunk : null);
       if (!timeSlice.did(one.length)) continue;
       scheduler.pacer?.worked(timeSlice.elapsedMs);
@@ -136,7 +136,7 @@ export class ChunkReads {
   }
 
   /** Handles wrong bytes (`error` is null) or a failed read. An I/O error may pass, so it is no evidence of damage. */
-  #failed(name: ChunkName, place: ChunkLocation, error: unknown): void {
+  #onReadFailed(name: ChunkName, place: ChunkLocation, error: unknown): void {
     const { logger, meter, disk } = this.#env;
     const fields = { file: `${disk.location}/${place.pack.file.path}`, offset: place.at, part: name, error };
     const isDamage = error === null || (error instanceof DiskError && error.code === 'missing');

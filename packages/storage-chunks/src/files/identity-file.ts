@@ -35,7 +35,7 @@ export interface ChunksOwner {
 
 const IDENTITY_PREFIX = 'smalti chunks ';
 /** The format version, which covers every file in the directory but the index files. */
-const VERSION = `${IDENTITY_PREFIX}1`;
+const VERSION_LINE = `${IDENTITY_PREFIX}1`;
 const BODY_PATTERN = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a-f]{64})$/;
 
 const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, UNFINISHED_MANIFEST];
@@ -56,7 +56,7 @@ function formatLines({ node, incarnation, group }: ChunksOwner): readonly string
 }
 
 export function encodeIdentity(owner: ChunksOwner, hasher: Hasher): Uint8Array {
-  return encodeText([VERSION, ...formatLines(owner)], hasher);
+  return encodeText([VERSION_LINE, ...formatLines(owner)], hasher);
 }
 
 /** Returns the checks that recognize the directory at `location` as belonging to `owner`. */
@@ -110,8 +110,8 @@ function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: s
 function parseLines(bytes: Uint8Array, location: string, hasher: Hasher, repair?: string): readonly string[] {
   const [version, ...lines] = decodeText(bytes, hasher) ?? [];
   if (version === undefined) throw damageError(location, 'damaged', repair);
-  if (version !== VERSION) {
-    const message = `${location} has format "${version}", but this program reads "${VERSION}": use the release that wrote it`;
+  if (version !== VERSION_LINE) {
+    const message = `${location} has format "${version}", but this program reads "${VERSION_LINE}": use the release that wrote it`;
     throw new SmaltiError('STORAGE_VERSION', message, { details: { location, version } });
   }
   return lines;

@@ -1,6 +1,6 @@
 import { DiskError } from '@smalti/core';
 import { abandon, open, readFile, type Steps, syncDirectory, writeAndSync } from '@smalti/core/steps';
-import { isFull } from '../errors.ts';
+import { isDiskFull } from '../errors.ts';
 import {
   decodeIndex,
   encodeEntry,
@@ -20,11 +20,11 @@ import { removeFile } from './small-files.ts';
 export class IndexFiles {
   readonly #env: Environment;
   /** The encoded entries of the packs whose index has yet to be written, by batch number. */
-  readonly #unwritten = new Map<Pack, Map<number, Uint8Array>>();
+  readonly #unwrittenEntries = new Map<Pack, Map<number, Uint8Array>>();
   /** The numbers of the packs that have an index file, or may have one again after a crash. */
-  readonly #stored = new Set<number>();
+  readonly #packsWithIndex = new Set<number>();
   /** The numbers of the packs whose index file must be removed, because it may list a damaged chunk. */
-  readonly #distrusted = new Set<number>();
+  readonly #distrustedPacks = new Set<number>();
   #onDistrust = (): void => {};
 
   constructor(env: Environment) {
@@ -34,17 +34,17 @@ export class IndexFiles {
   /** Takes over the index files among a directory's `names`, and distrusts all but those of the packs in `trusted`. */
   adopt(names: readonly string[], trusted: readonly number[]): void {
     for (const number of names.flatMap((name) => packOfIndex(name) ?? [])) {
-      this.#stored.add(number);
-      this.#distrusted.add(number);
+      this.#packsWithIndex.add(number);
+      this.#distrustedPacks.add(number);
     }
-    for (const number of trusted) this.#distrusted.delete(number);
+    for (const number of trusted) this.#distrustedPacks.delete(number);
   }
 
   /** Returns the batches that a pack's index lists, by offset. A missing, distrusted, unreadable or damaged index lists none. */
   *read(pack: Pack): Steps<ReadonlyMap<number, ListedBatch>> {
     const { disk, hasher } = this.#env;
     const { number } = pack;
-    if (!this.#stored.has(number) || this.#distrusted.has(number)) return new Map();
+    if (!this.#packsWithIndex.has(number) || this.#distrustedPacks.has(number)) return new Map();
     let batches: readonly ListedBatch[] | null = null;
     try {
       batches = decodeIndex(yield* readFile(disk, indexPath(number)), number, hasher);
@@ -58,25 +58,25 @@ export class IndexFiles {
 
   /** Adds a batch to the index that will be written for its pack. */
   add(pack: Pack, batch: ListedBatch): void {
-    const entries = this.#unwritten.get(pack) ?? new Map<number, Uint8Array>();
-    this.#unwritten.set(pack, entries.set(batch.head.sequence, encodeEntry(batch)));
+    const entries = this.#unwrittenEntries.get(pack) ?? new Map<number, Uint8Array>();
+    this.#unwrittenEntries.set(pack, entries.set(batch.head.sequence, encodeEntry(batch)));
   }
 
   /** Takes back the batch with this number. */
   omit(sequence: number): void {
-    for (const entries of this.#unwritten.values()) entries.delete(sequence);
+    for (const entries of this.#unwrittenEntries.values()) entries.delete(sequence);
   }
 
   /** Takes back all batches that were added for a pack. */
   discard(pack: Pack): void {
-    this.#unwritten.delete(pack);
+    this.#unwrittenEntries.delete(pack);
   }
 
   /** Makes the next start scan what a pack holds now, because it may have damage. This is durable after {@link removeDistrusted}. */
   distrust(pack: Pack): void {
     this.discard(pack);
-    if (!this.#stored.has(pack.number) || this.#distrusted.has(pack.number)) return;
-    this.#distrusted.add(pack.number);
+    if (!this.#packsWithIndex.has(pack.number) || this.#distrustedPacks.has(pack.number)) return;
+    this.#distrustedPacks.add(pack.number);
     this.#onDistrust();
   }
 
@@ -87,43 +87,45 @@ export class IndexFiles {
 
   /** Durably removes the distrusted indexes. If the disk is full, they are left for the next call. */
   *removeDistrusted(): Steps<void> {
-    if (this.#distrusted.size > 0) yield* unlessFull(this.#removeDurably([...this.#distrusted]));
+    if (this.#distrustedPacks.size > 0)
+      yield* ignoreDiskFull(this.#removeDurably([...this.#distrustedPacks]));
   }
 
   /** Writes the index of every pack with added batches, except `current`. If the disk is full, that is left to the next start. */
   *writeAllBut(current: Pack | null): Steps<void> {
-    for (const [pack, entries] of this.#unwritten) {
+    for (const [pack, entries] of this.#unwrittenEntries) {
       if (pack === current) continue;
       this.discard(pack);
-      yield* unlessFull(this.#write(pack.number, entries.values()));
+      yield* ignoreDiskFull(this.#write(pack.number, entries.values()));
     }
   }
 
   /** Removes the index of a pack that is being removed. The removal need not be durable: a start removes an index without a pack. */
   *remove({ number }: Pack): Steps<void> {
-    if (this.#stored.delete(number)) yield* unlessFull(removeFile(this.#env.disk, indexPath(number)));
+    if (this.#packsWithIndex.delete(number))
+      yield* ignoreDiskFull(removeFile(this.#env.disk, indexPath(number)));
   }
 
   *#removeDurably(numbers: readonly number[]): Steps<void> {
     for (const number of numbers) yield* removeFile(this.#env.disk, indexPath(number));
     yield* syncDirectory(this.#env.disk);
     for (const number of numbers) {
-      this.#stored.delete(number);
-      this.#distrusted.delete(number);
+      this.#packsWithIndex.delete(number);
+      this.#distrustedPacks.delete(number);
     }
   }
 
   *#write(number: number, entries: Iterable<Uint8Array>): Steps<void> {
     const { disk, hasher } = this.#env;
     const path = indexPath(number);
-    if (this.#stored.has(number)) yield* removeFile(disk, path);
+    if (this.#packsWithIndex.has(number)) yield* removeFile(disk, path);
     // From here on, damage that a read finds leads to the removal of this file.
-    this.#stored.add(number);
+    this.#packsWithIndex.add(number);
     const file = yield* open(disk, path, 'create');
     try {
       yield* writeAndSync(file, 0, encodeIndex(number, entries, hasher));
     } catch (error) {
-      if (isFull(error)) yield* removeFile(disk, path);
+      if (isDiskFull(error)) yield* removeFile(disk, path);
       throw error;
     } finally {
       yield* abandon(file);
@@ -132,10 +134,10 @@ export class IndexFiles {
 }
 
 /** Runs `work`, and ignores a full disk. */
-function* unlessFull(work: Steps<void>): Steps<void> {
+function* ignoreDiskFull(work: Steps<void>): Steps<void> {
   try {
     yield* work;
   } catch (error) {
-    if (!isFull(error)) throw error;
+    if (!isDiskFull(error)) throw error;
   }
 }

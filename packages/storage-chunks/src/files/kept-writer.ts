@@ -4,15 +4,15 @@ import { ByteWriter } from '@smalti/core';
 const MAX_SPARE_BYTES = 5 * 1024 * 1024;
 
 /** All stores in a process share one spare `ByteWriter`: there may be thousands of stores, but few write at the same time. */
-let spare: ByteWriter | null = null;
+let spareWriter: ByteWriter | null = null;
 
 /**
  * Returns a writer for a batch, reusing the previous writer's buffer if that buffer is free. New buffers would be allocated off-heap,
  * and V8 runs a full garbage collection for about every 64 MiB of such memory.
  */
 export function takeWriter(): ByteWriter {
-  const writer = spare ?? new ByteWriter();
-  spare = null;
+  const writer = spareWriter ?? new ByteWriter();
+  spareWriter = null;
   return writer;
 }
 
@@ -21,5 +21,5 @@ export function takeWriter(): ByteWriter {
  * flight.
  */
 export function returnWriter(writer: ByteWriter): void {
-  if (writer.length <= MAX_SPARE_BYTES) spare = writer;
+  if (writer.length <= MAX_SPARE_BYTES) spareWriter = writer;
 }

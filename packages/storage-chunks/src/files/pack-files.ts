@@ -11,8 +11,8 @@ import {
   writeAndSync,
 } from '@smalti/core/steps';
 import type { ChunkIndex } from '../chunk-index.ts';
-import { isFull } from '../errors.ts';
-import { bytesInBatch, encodeBatch, roundUp } from '../format/batch.ts';
+import { isDiskFull } from '../errors.ts';
+import { bytesInBatch, encodeBatch, roundUpToSector } from '../format/batch.ts';
 import { listedChunk } from '../format/index-file.ts';
 import { ChunkReads } from './chunk-reads.ts';
 import type { Environment } from './environment.ts';
@@ -32,19 +32,19 @@ export class PackFiles {
   readonly #env: Environment;
   readonly #index: ChunkIndex;
   readonly #packs = new Set<Pack>();
-  readonly #reads: ChunkReads;
+  readonly #reader: ChunkReads;
   /** The pack being written, or null if a new one must be created. */
-  #current: Pack | null = null;
+  #currentPack: Pack | null = null;
   /** True if a new pack's directory entry has not been synced yet. */
   #needsDirectorySync = false;
-  #lastNumber = 0;
-  #sequence = 0;
+  #lastPackNumber = 0;
+  #batchSequence = 0;
 
   constructor(env: Environment, index: ChunkIndex) {
     this.#env = env;
     this.#index = index;
     this.indexFiles = new IndexFiles(env);
-    this.#reads = new ChunkReads(env, index, this.indexFiles);
+    this.#reader = new ChunkReads(env, index, this.indexFiles);
   }
 
   get packs(): ReadonlySet<Pack> {
@@ -54,13 +54,13 @@ export class PackFiles {
   /** Adds a pack found by recovery. Writing continues in the pack with the highest number, if it has space. */
   adopt(pack: Pack): void {
     this.#packs.add(pack);
-    this.#lastNumber = Math.max(this.#lastNumber, pack.number);
-    if (pack.number === this.#lastNumber) this.#current = pack;
+    this.#lastPackNumber = Math.max(this.#lastPackNumber, pack.number);
+    if (pack.number === this.#lastPackNumber) this.#currentPack = pack;
   }
 
   /** Continues batch numbering after `sequence`, the highest number that recovery found. */
   continueAfter(sequence: number): void {
-    this.#sequence = Math.max(this.#sequence, sequence);
+    this.#batchSequence = Math.max(this.#batchSequence, sequence);
   }
 
   /**
@@ -68,12 +68,12 @@ export class PackFiles {
    * is removed from the index.
    */
   get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
-    this.#reads.get(name, done);
+    this.#reader.get(name, done);
   }
 
   /** Reads a chunk as {@link get} does, but synchronously. The disk's files must have `readNow`. */
   getNow(name: ChunkName): Uint8Array | null {
-    return this.#reads.getNow(name);
+    return this.#reader.getNow(name);
   }
 
   /** Reads several chunks, each as {@link get} does. */
@@ -114,13 +114,13 @@ export class PackFiles {
 
   /** Writes the missing index files of the packs that are no longer written to. */
   writeIndexFiles(): Steps<void> {
-    return this.indexFiles.writeAllBut(this.#current);
+    return this.indexFiles.writeAllBut(this.#currentPack);
   }
 
   /** Stops writing to a pack, because it is about to be removed or the disk is full. It then gets no index file. */
   seal(pack: Pack): void {
     this.indexFiles.discard(pack);
-    if (this.#current === pack) this.#current = null;
+    if (this.#currentPack === pack) this.#currentPack = null;
   }
 
   /** Removes a pack that has no chunks left in the index. The removal need not be durable. */
@@ -143,8 +143,8 @@ export class PackFiles {
     const pack = yield* this.#packToWrite();
     const began = clock.now();
     // Never reuse a batch's sequence number, even if the batch failed: that batch may still be on disk.
-    this.#sequence += 1;
-    const numbers = { sequence: this.#sequence, pack: pack.number };
+    this.#batchSequence += 1;
+    const numbers = { sequence: this.#batchSequence, pack: pack.number };
     const writer = takeWriter();
     const { bytes, head, placed } = encodeBatch(chunks, numbers, hasher, writer);
     scheduler.pacer?.worked(clock.now() - began);
@@ -154,13 +154,13 @@ export class PackFiles {
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
     for (const { name, bytes: chunk, at } of placed) this.#index.set(name, pack, pack.end + at, chunk.length);
     this.indexFiles.add(pack, { at: pack.end, head, chunks: placed.map(listedChunk) });
-    pack.end += roundUp(bytes.length);
+    pack.end += roundUpToSector(bytes.length);
     returnWriter(writer);
     meter.count('chunks.written_bytes', bytes.length);
   }
 
   *#packToWrite(): Steps<Pack> {
-    const pack = this.#hasSpace(this.#current) ? this.#current : yield* this.#newPack();
+    const pack = this.#hasSpace(this.#currentPack) ? this.#currentPack : yield* this.#newPack();
     // The pack's directory entry must be durable before any write to it is acknowledged.
     if (this.#needsDirectorySync) yield* syncDirectory(this.#env.disk);
     this.#needsDirectorySync = false;
@@ -172,13 +172,13 @@ export class PackFiles {
   }
 
   *#newPack(): Steps<Pack> {
-    const number = this.#lastNumber + 1;
-    this.#lastNumber = number;
+    const number = this.#lastPackNumber + 1;
+    this.#lastPackNumber = number;
     const file = yield* open(this.#env.disk, packPath(number), 'create');
     this.#needsDirectorySync = true;
     const pack = { number, file, end: 0, allocated: 0, chunks: 0, reading: 0, removed: false };
     this.#packs.add(pack);
-    this.#current = pack;
+    this.#currentPack = pack;
     return pack;
   }
 
@@ -195,12 +195,12 @@ export class PackFiles {
     try {
       yield* work;
     } catch (error) {
-      if (!isFull(error)) throw error;
+      if (!isDiskFull(error)) throw error;
       try {
         yield* truncate(pack.file, pack.end);
         pack.allocated = pack.end;
       } catch (uncut) {
-        if (!isFull(uncut)) throw uncut;
+        if (!isDiskFull(uncut)) throw uncut;
         // The partial write must not be overwritten, so continue in a new pack.
         this.seal(pack);
       }

@@ -32,7 +32,7 @@ export function bytesInBatch(length: number): number {
 }
 
 /** Rounds `bytes` up to the next batch boundary. */
-export function roundUp(bytes: number): number {
+export function roundUpToSector(bytes: number): number {
   return Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
 }
 

@@ -5,10 +5,10 @@ import { decodeText, encodeText } from '@smalti/core/steps';
 /** The temporary name of a manifest while it is being written. */
 export const UNFINISHED_MANIFEST = 'manifest.new';
 
-const DIGITS = 16;
+const INDEX_DIGITS = 16;
 
 export function manifestPath(index: Index): string {
-  return `manifest-${String(index).padStart(DIGITS, '0')}`;
+  return `manifest-${String(index).padStart(INDEX_DIGITS, '0')}`;
 }
 
 /** Returns the log index in a manifest's file name, or null for any other name. */

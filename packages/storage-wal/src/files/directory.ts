@@ -61,7 +61,7 @@ export function directoryChecks(
       if (names.length === 0 || names.includes(UNFINISHED_IDENTITY_FILE)) return;
       const ours = names.find(isLogFile);
       if (ours === undefined) throw notEmpty(location, 'is not a Smalti data directory', names, node);
-      throw noIdentity(location, ours);
+      throw noIdentityError(location, ours);
     },
   };
 }
@@ -80,11 +80,11 @@ export function* readOwner({
     return readIdentity(yield* readFile(disk, IDENTITY_FILE), disk.location, hasher);
   const ours = names.find(isLogFile);
   if (ours === undefined || names.includes(UNFINISHED_IDENTITY_FILE)) return null;
-  throw noIdentity(disk.location, ours);
+  throw noIdentityError(disk.location, ours);
 }
 
 /** @param found the name of a log file that exists although the identity file does not. */
-function noIdentity(location: string, found: string): SmaltiError {
+function noIdentityError(location: string, found: string): SmaltiError {
   return corrupt(location, IDENTITY_FILE, 0, `the file is missing, but a log exists (${found})`);
 }
 

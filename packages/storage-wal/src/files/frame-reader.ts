@@ -34,7 +34,7 @@ export class FrameReader {
    */
   read(index: EntryIndex, first: Index, count: number): Steps<Entry[]> {
     const spans: Span[] = [];
-    for (let i = 0; i < count; i++) this.#add(spans, index.at(offset(first, i)));
+    for (let i = 0; i < count; i++) this.#addToSpans(spans, index.at(offset(first, i)));
     for (const { segment } of spans) this.#segments.hold(segment);
     return this.#readSpans(spans, first);
   }
@@ -51,7 +51,7 @@ export class FrameReader {
     } finally {
       for (const { segment } of spans) this.#segments.release(segment);
     }
-    return this.#open(bytes, spans, first);
+    return this.#decodeEntries(bytes, spans, first);
   }
 
   *#readSpan({ segment, frames }: Span, into: Uint8Array, start: number): Steps<number> {
@@ -84,7 +84,7 @@ export class FrameReader {
     return at;
   }
 
-  #open(bytes: Uint8Array, spans: readonly Span[], first: Index): Entry[] {
+  #decodeEntries(bytes: Uint8Array, spans: readonly Span[], first: Index): Entry[] {
     let entries: Entry[] = [];
     let cause: unknown;
     try {
@@ -103,7 +103,7 @@ export class FrameReader {
     return entries;
   }
 
-  #add(spans: Span[], frame: FrameLocation): void {
+  #addToSpans(spans: Span[], frame: FrameLocation): void {
     const span = spans.at(-1);
     const last = span?.frames.at(-1);
     if (span !== undefined && last !== undefined && span.segment.number === frame.segment) {

@@ -12,7 +12,7 @@ import {
 } from '@smalti/core';
 import { allocate, read, type Steps, size, sync, writeAndSync } from '@smalti/core/steps';
 import { corrupt } from '../errors.ts';
-import { groupBytes, readHardState, writeHardState } from '../format/records.ts';
+import { encodeGroupId, readHardState, writeHardState } from '../format/records.ts';
 import type { Environment } from './environment.ts';
 
 /** The name of the file that holds the second copy of each group's hard state. The first copy is in the log. */
@@ -94,7 +94,7 @@ export class HardStateFile {
     let unreadable: DiskError | null = null;
     for (const at of [0, slotBytes]) {
       try {
-        const slot = readSlot(yield* readUsed(file, at, slotBytes), env.hasher);
+        const slot = readSlot(yield* readUsedSlotBytes(file, at, slotBytes), env.hasher);
         if (slot !== null) slots.push(slot);
       } catch (error) {
         // Treat an unreadable slot like a damaged one: the other slot and the log remain.
@@ -123,7 +123,7 @@ export class HardStateFile {
    */
   *makeDurable(): Steps<void> {
     const at = (this.#version % 2) * this.#slotBytes;
-    yield* writeAndSync(this.#file, at, (yield* readUsed(this.#file, at, this.#slotBytes)).slice());
+    yield* writeAndSync(this.#file, at, (yield* readUsedSlotBytes(this.#file, at, this.#slotBytes)).slice());
   }
 
   /** Makes the hard states of all groups durable. Calls must not overlap. */
@@ -145,7 +145,7 @@ export class HardStateFile {
 }
 
 /** Reads only the used bytes of a slot, according to its unverified header. Most of a slot is space for more groups. */
-function* readUsed(file: DiskFile, at: number, slotBytes: number): Steps<Uint8Array> {
+function* readUsedSlotBytes(file: DiskFile, at: number, slotBytes: number): Steps<Uint8Array> {
   const head = yield* read(file, at, Math.min(HEAD_BYTES, slotBytes));
   if (head.length < HEAD_BYTES) return head;
   const length = new DataView(head.buffer, head.byteOffset, head.byteLength).getUint32(4, true);
@@ -157,7 +157,7 @@ function encodeSlot(slot: HardStateSlot, hasher: Hasher): Uint8Array {
   writer.u64(slot.version).u64(slot.sequence).u64(slot.segment);
   writer.varint(slot.cut?.segment ?? 0).varint(slot.cut?.sectors ?? 0);
   writer.varint(slot.groups.size);
-  for (const [group, state] of slot.groups) writeHardState(writer.raw(groupBytes(group)), state);
+  for (const [group, state] of slot.groups) writeHardState(writer.raw(encodeGroupId(group)), state);
   const body = writer.finish();
   const bytes = new Uint8Array(HEAD_BYTES + body.length);
   const view = new DataView(bytes.buffer);

@@ -2,7 +2,7 @@ import type { Disk, DiskCallback, DiskFile, DiskLock, OpenMode } from '@smalti/c
 import { abandon, type Steps } from '@smalti/core/steps';
 
 /** A disk that tracks the files it opens, so that a failed start leaks no file handles. A failed start may be retried. */
-export class OpenFiles implements Disk {
+export class FileTrackingDisk implements Disk {
   readonly location: string;
   readonly #disk: Disk;
   #files: DiskFile[] | null = [];

@@ -11,7 +11,7 @@ import {
   unlink,
   writeAndSync,
 } from '@smalti/core/steps';
-import { closed, failedError, fullError } from '../errors.ts';
+import { closedError, diskFailedError, fullError } from '../errors.ts';
 import type { StorePorts } from './environment.ts';
 
 /** The name of the file that holds the node record. */
@@ -32,15 +32,15 @@ export class RecordFile implements NodeRecord {
   readonly #ports: StorePorts;
   #bytes: Uint8Array;
   /** True if an unfinished temporary file exists. */
-  #unfinished: boolean;
-  #closed = false;
+  #hasTempFile: boolean;
+  #isClosed = false;
   /** Extra callbacks to run when the write in flight ends, or null if no write is in flight. */
-  #waiting: (() => void)[] | null = null;
+  #afterWriteCallbacks: (() => void)[] | null = null;
 
   private constructor(ports: StorePorts, bytes: Uint8Array, unfinished: boolean) {
     this.#ports = ports;
     this.#bytes = bytes;
-    this.#unfinished = unfinished;
+    this.#hasTempFile = unfinished;
   }
 
   /** Reads the file if it exists. Changes nothing on disk. */
@@ -75,47 +75,47 @@ export class RecordFile implements NodeRecord {
 
   replace(bytes: Uint8Array, done: StoreCallback): void {
     const { disk, scheduler } = this.#ports;
-    if (this.#closed) {
-      scheduler.endOfTurn(() => done(closed(disk.location), undefined));
+    if (this.#isClosed) {
+      scheduler.endOfTurn(() => done(closedError(disk.location), undefined));
       return;
     }
-    this.#waiting = [];
+    this.#afterWriteCallbacks = [];
     run(this.#write(encode(bytes, this.#ports)), (error) => {
       if (error === null) this.#bytes = bytes;
-      const waiting = this.#waiting ?? [];
-      this.#waiting = null;
-      done(error === null ? null : this.#errorOf(error), undefined);
+      const waiting = this.#afterWriteCallbacks ?? [];
+      this.#afterWriteCallbacks = null;
+      done(error === null ? null : this.#toStoreError(error), undefined);
       for (const notify of waiting) notify();
     });
   }
 
   /** Refuses further writes, and waits for the write in flight. */
   *close(): Steps<void> {
-    this.#closed = true;
-    const waiting = this.#waiting;
+    this.#isClosed = true;
+    const waiting = this.#afterWriteCallbacks;
     if (waiting !== null) yield* call<void>((done) => waiting.push(() => done(null, undefined)));
   }
 
   *#write(content: Uint8Array): Steps<void> {
     const { disk } = this.#ports;
-    if (this.#unfinished) yield* unlink(disk, UNFINISHED_RECORD_FILE);
-    this.#unfinished = false;
+    if (this.#hasTempFile) yield* unlink(disk, UNFINISHED_RECORD_FILE);
+    this.#hasTempFile = false;
     const file = yield* open(disk, UNFINISHED_RECORD_FILE, 'create');
-    this.#unfinished = true;
+    this.#hasTempFile = true;
     try {
       yield* writeAndSync(file, 0, content);
     } finally {
       yield* close(file);
     }
     yield* rename(disk, UNFINISHED_RECORD_FILE, RECORD_FILE);
-    this.#unfinished = false;
+    this.#hasTempFile = false;
     yield* syncDirectory(disk);
   }
 
-  #errorOf(error: DiskError | SmaltiError): SmaltiError {
+  #toStoreError(error: DiskError | SmaltiError): SmaltiError {
     if (!(error instanceof DiskError)) return error;
     const { location } = this.#ports.disk;
-    return error.code === 'full' ? fullError(location, error) : failedError(location, error);
+    return error.code === 'full' ? fullError(location, error) : diskFailedError(location, error);
   }
 }
 

@@ -44,16 +44,16 @@ export class SegmentFiles {
   readonly #env: Environment;
   readonly #segments: Segment[];
   #nextNumber: number;
-  #prepared: Segment | null = null;
-  #preparing = false;
+  #preparedSegment: Segment | null = null;
+  #isPreparing = false;
   /** True if a caller is waiting for the segment that is being prepared. */
   #isAwaited = false;
   /** Ends the current pause between two pieces. Null if there is no pause. */
   #endPause: (() => void) | null = null;
   /** Segments queued for removal. The first one is being removed. */
-  readonly #unneeded: Segment[] = [];
-  #problem: DiskError | null = null;
-  #stopped = false;
+  readonly #removalQueue: Segment[] = [];
+  #diskError: DiskError | null = null;
+  #isStopped = false;
   #waiters: (() => void)[] = [];
 
   /** `segments` must be in log order. Numbers from `nextNumber` upwards must never have been used. */
@@ -85,7 +85,9 @@ export class SegmentFiles {
 
   /** True while segments are being created, removed or read. */
   get busy(): boolean {
-    return this.#preparing || this.#unneeded.length > 0 || this.#segments.some(({ readers }) => readers > 0);
+    return (
+      this.#isPreparing || this.#removalQueue.length > 0 || this.#segments.some(({ readers }) => readers > 0)
+    );
   }
 
   get(number: number): Segment {
@@ -96,18 +98,18 @@ export class SegmentFiles {
 
   /** Starts to preallocate the next segment, unless preallocation has already started. Never throws: `take` reports any failure. */
   prepare(): void {
-    if (this.#prepared !== null || this.#preparing || this.#stopped) return;
-    this.#preparing = true;
-    this.#problem = null;
+    if (this.#preparedSegment !== null || this.#isPreparing || this.#isStopped) return;
+    this.#isPreparing = true;
+    this.#diskError = null;
     this.#isAwaited = false;
     const number = this.#nextNumber++;
     const pause = (made: number): Steps<void> => this.#pause(made);
     run(
       createSegment(this.#env, number, segmentBytesOf(this.#env.options, number), pause),
       (error, segment) => {
-        this.#preparing = false;
-        if (error instanceof DiskError) this.#problem = error;
-        else if (segment !== undefined) this.#prepared = segment;
+        this.#isPreparing = false;
+        if (error instanceof DiskError) this.#diskError = error;
+        else if (segment !== undefined) this.#preparedSegment = segment;
         this.#wake();
       },
     );
@@ -138,7 +140,7 @@ export class SegmentFiles {
   /** Takes an empty segment of at least `bytes` bytes. @throws DiskError if there is no space for it. */
   *take(bytes: number): Steps<Segment> {
     const segment = yield* this.ensureAhead(bytes);
-    this.#prepared = null;
+    this.#preparedSegment = null;
     return segment;
   }
 
@@ -146,13 +148,13 @@ export class SegmentFiles {
   *ensureAhead(bytes: number): Steps<Segment> {
     for (;;) {
       this.prepare();
-      while (this.#preparing) {
+      while (this.#isPreparing) {
         this.#stopPausing();
         yield* this.#waitForChange();
       }
-      if (this.#stopped) throw new DiskError('closed', '', 'the store is closed');
-      if (this.#problem !== null) throw this.#problem;
-      const segment = this.#prepared;
+      if (this.#isStopped) throw new DiskError('closed', '', 'the store is closed');
+      if (this.#diskError !== null) throw this.#diskError;
+      const segment = this.#preparedSegment;
       if (segment !== null && segment.bytes >= bytes) return segment;
       if (segment !== null) yield* this.#extend(segment, bytes);
     }
@@ -161,13 +163,13 @@ export class SegmentFiles {
   /** Grows the prepared segment. Other callers must wait meanwhile, because a caller that took the segment might discard and close it. */
   *#extend(segment: Segment, bytes: number): Steps<void> {
     const whole = Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
-    this.#preparing = true;
+    this.#isPreparing = true;
     try {
       yield* allocate(segment.file, whole);
       yield* this.#syncOrDrop(segment);
       segment.bytes = whole;
     } finally {
-      this.#preparing = false;
+      this.#isPreparing = false;
       this.#wake();
     }
   }
@@ -177,7 +179,7 @@ export class SegmentFiles {
     try {
       yield* sync(segment.file);
     } catch (error) {
-      this.#prepared = null;
+      this.#preparedSegment = null;
       yield* abandonSegment(this.#env, segment.file, segmentName(segment.number));
       throw error;
     }
@@ -191,11 +193,11 @@ export class SegmentFiles {
    */
   *probeSpace(bytes: number): Steps<void> {
     const segment = yield* this.ensureAhead(bytes);
-    this.#preparing = true;
+    this.#isPreparing = true;
     try {
       yield* writeAndSync(segment.file, 0, new Uint8Array(bytes));
     } finally {
-      this.#preparing = false;
+      this.#isPreparing = false;
       this.#wake();
     }
   }
@@ -217,8 +219,8 @@ export class SegmentFiles {
   dropOldest(): void {
     const segment = this.#segments.shift();
     invariant(segment !== undefined && this.#segments.length > 0, 'the current segment stays');
-    this.#unneeded.push(segment);
-    if (this.#unneeded.length === 1) run(this.#removeUnneeded(), () => this.#wake());
+    this.#removalQueue.push(segment);
+    if (this.#removalQueue.length === 1) run(this.#removeUnneeded(), () => this.#wake());
   }
 
   /** Keeps a segment's file open while it is read. */
@@ -234,12 +236,12 @@ export class SegmentFiles {
 
   /** Stops preparing segments, waits for all I/O in flight, and closes all files. */
   *close(): Steps<void> {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#stopPausing();
     while (this.busy) yield* this.#waitForChange();
     for (const { file } of this.#segments) yield* close(file);
-    const ready = this.#prepared;
-    this.#prepared = null;
+    const ready = this.#preparedSegment;
+    this.#preparedSegment = null;
     if (ready !== null) {
       yield* close(ready.file);
       yield* unlink(this.#env.disk, segmentName(ready.number));
@@ -248,17 +250,17 @@ export class SegmentFiles {
 
   /** Removes segments one at a time: each unlink blocks an I/O thread while space is reclaimed, and log writes need a thread too. */
   *#removeUnneeded(): Steps<void> {
-    for (let segment = this.#unneeded[0]; segment !== undefined; segment = this.#unneeded[0]) {
+    for (let segment = this.#removalQueue[0]; segment !== undefined; segment = this.#removalQueue[0]) {
       try {
         yield* unlink(this.#env.disk, segmentName(segment.number));
-        if (this.#unneeded.length === 1) yield* syncDirectory(this.#env.disk);
+        if (this.#removalQueue.length === 1) yield* syncDirectory(this.#env.disk);
       } catch (error) {
         // A failed removal only wastes space: the next start removes the leftover file.
         this.#env.logger.warn('an old segment could not be removed', { error });
       }
       segment.dropped = true;
       if (segment.readers === 0) yield* abandon(segment.file);
-      this.#unneeded.shift();
+      this.#removalQueue.shift();
     }
   }
 
@@ -303,11 +305,11 @@ export function* createSegment(
     yield* abandonSegment(env, file, name);
     throw error;
   }
-  return openedSegment(env, number, file, bytes);
+  return toSegment(env, number, file, bytes);
 }
 
 /** Creates the `Segment` for an open file. */
-export function openedSegment(
+export function toSegment(
   env: Pick<Environment, 'hasher'> & { readonly identity: StoreIdentity },
   number: number,
   file: DiskFile,

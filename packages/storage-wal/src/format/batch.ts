@@ -23,7 +23,7 @@ export interface ChainEnd {
 }
 
 /** The chain before the first batch. */
-export const NO_CHAIN: ChainEnd = Object.freeze({ sequence: 0, digest: 0 });
+export const EMPTY_CHAIN: ChainEnd = Object.freeze({ sequence: 0, digest: 0 });
 
 /** A batch encoded for writing to disk. */
 export interface EncodedBatch {

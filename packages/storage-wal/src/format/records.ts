@@ -104,7 +104,7 @@ const MAX_VOTE_BYTES = 128;
 /** Writes one record of a table. Frames are not part of the table. */
 export function writeRecord(writer: ByteWriter, record: WalRecord): void {
   writer.u8(KINDS.indexOf(record.kind) + 1);
-  if (record.kind !== 'segment') writer.raw(groupBytes(record.group));
+  if (record.kind !== 'segment') writer.raw(encodeGroupId(record.group));
   switch (record.kind) {
     case 'segment':
       writer.text(record.node).text(record.incarnation);
@@ -258,7 +258,7 @@ const groupBytesCache = new Map<GroupId, Uint8Array>();
 const MAX_CACHED_GROUPS = 1024;
 
 /** Returns the 32 bytes of a group id. The bytes are cached because nearly every record includes a group id. */
-export function groupBytes(group: GroupId): Uint8Array {
+export function encodeGroupId(group: GroupId): Uint8Array {
   let bytes = groupBytesCache.get(group);
   if (bytes === undefined) {
     bytes = fromHex(group);

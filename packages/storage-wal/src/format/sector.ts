@@ -33,7 +33,7 @@ export function offsetOf(place: number): number {
 export class SectorWriter {
   readonly bytes: Uint8Array;
   #at = PAYLOAD_AT;
-  #left = SECTOR_PAYLOAD;
+  #leftInSector = SECTOR_PAYLOAD;
 
   constructor(payloadBytes: number) {
     this.bytes = new Uint8Array(sectorsFor(payloadBytes) * SECTOR_BYTES);
@@ -42,16 +42,16 @@ export class SectorWriter {
   write(source: Uint8Array): void {
     let from = 0;
     while (from < source.length) {
-      if (this.#left === 0) {
+      if (this.#leftInSector === 0) {
         this.#at += SECTOR_BYTES - SECTOR_PAYLOAD;
-        this.#left = SECTOR_PAYLOAD;
+        this.#leftInSector = SECTOR_PAYLOAD;
       }
-      const count = Math.min(this.#left, source.length - from);
+      const count = Math.min(this.#leftInSector, source.length - from);
       const whole = from === 0 && count === source.length;
       this.bytes.set(whole ? source : source.subarray(from, from + count), this.#at);
       from += count;
       this.#at += count;
-      this.#left -= count;
+      this.#leftInSector -= count;
     }
   }
 

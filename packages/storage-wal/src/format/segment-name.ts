@@ -1,6 +1,6 @@
 import { ByteWriter, fromHex, type Hasher, type StoreIdentity } from '@smalti/core';
 
-const NAME = /^wal-(\d{10})\.log$/;
+const NAME_PATTERN = /^wal-(\d{10})\.log$/;
 
 /** Returns the file name of a segment. Numbers start at 1 and are never reused. */
 export function segmentName(number: number): string {
@@ -9,7 +9,7 @@ export function segmentName(number: number): string {
 
 /** Returns the number in a segment's file name, or null for any other name. */
 export function segmentNumber(name: string): number | null {
-  const digits = NAME.exec(name)?.[1];
+  const digits = NAME_PATTERN.exec(name)?.[1];
   return digits === undefined || Number(digits) === 0 ? null : Number(digits);
 }
 

@@ -14,8 +14,8 @@ export class EntryIndex {
   /** The index of the first entry. */
   first: Index;
   count = 0;
-  #segments = new Uint32Array(64);
-  #places = new Uint32Array(64);
+  #segmentNumbers = new Uint32Array(64);
+  #payloadOffsets = new Uint32Array(64);
   #lengths = new Uint32Array(64);
   #head = 0;
 
@@ -30,8 +30,8 @@ export class EntryIndex {
       this.push(segment, place, length);
       return;
     }
-    this.#segments[slot] = segment;
-    this.#places[slot] = place;
+    this.#segmentNumbers[slot] = segment;
+    this.#payloadOffsets[slot] = place;
     this.#lengths[slot] = length;
     this.count += 1;
   }
@@ -39,14 +39,14 @@ export class EntryIndex {
   at(index: Index): FrameLocation {
     const slot = this.#slot(index);
     return {
-      segment: this.#segments[slot] as number,
-      place: this.#places[slot] as number,
+      segment: this.#segmentNumbers[slot] as number,
+      place: this.#payloadOffsets[slot] as number,
       length: this.#lengths[slot] as number,
     };
   }
 
   segmentOf(index: Index): number {
-    return this.#segments[this.#slot(index)] as number;
+    return this.#segmentNumbers[this.#slot(index)] as number;
   }
 
   lengthOf(index: Index): number {
@@ -55,8 +55,8 @@ export class EntryIndex {
 
   set(index: Index, segment: number, place: number, length: number): void {
     const slot = this.#slot(index);
-    this.#segments[slot] = segment;
-    this.#places[slot] = place;
+    this.#segmentNumbers[slot] = segment;
+    this.#payloadOffsets[slot] = place;
     this.#lengths[slot] = length;
   }
 
@@ -89,8 +89,8 @@ export class EntryIndex {
       larger.set(old.subarray(this.#head, end));
       return larger;
     };
-    this.#segments = moved(this.#segments);
-    this.#places = moved(this.#places);
+    this.#segmentNumbers = moved(this.#segmentNumbers);
+    this.#payloadOffsets = moved(this.#payloadOffsets);
     this.#lengths = moved(this.#lengths);
     this.#head = 0;
   }

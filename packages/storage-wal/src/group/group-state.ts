@@ -14,14 +14,14 @@ import { EntryIndex } from './entry-index.ts';
 import type { SegmentUse } from './segment-use.ts';
 
 export function newLogIndex(): LogIndex<Entry> {
-  return new LogIndex<Entry>((entry) => (bringsConfiguration(entry) ? detached(entry) : null));
+  return new LogIndex<Entry>((entry) => (bringsConfiguration(entry) ? withOwnBuffer(entry) : null));
 }
 
 /**
  * Returns the entry, copied if necessary so that its frame (its encoded bytes) has its own memory. A frame that is a slice of a Buffer
  * would keep the whole batch in memory.
  */
-export function detached(entry: Entry): Entry {
+export function withOwnBuffer(entry: Entry): Entry {
   const { index, term, kind, stamp, frame } = entry;
   if (frame.byteLength === frame.buffer.byteLength) return entry;
   // List the fields explicitly: an object spread would assign `frame` twice, which makes V8 deoptimize all code that reads an entry.
@@ -37,12 +37,12 @@ export class GroupState {
   readonly log = newLogIndex();
   hardState: HardState = NO_HARD_STATE;
   readonly index = new EntryIndex(offset(ORIGIN.index, 1));
-  readonly #use: SegmentUse;
+  readonly #segmentUse: SegmentUse;
   #bytes = 0;
 
   constructor(group: GroupId, use: SegmentUse) {
     this.group = group;
-    this.#use = use;
+    this.#segmentUse = use;
   }
 
   /** The total size of the frames of all entries. */
@@ -56,7 +56,7 @@ export class GroupState {
     invariant(record.count === entries.length, `${record.count} entries recorded, ${entries.length} found`);
     let at = place;
     for (const { frame } of entries) {
-      this.#push(segment, at, frame.length);
+      this.#indexFrame(segment, at, frame.length);
       at += frame.length;
     }
     this.log.append(entries);
@@ -71,7 +71,7 @@ export class GroupState {
   reset(record: ResetRecord): void {
     const { cursor, keep, hardState, configuration } = record;
     this.#dropFront(keep ? cursor.index - this.log.base.index : this.index.count);
-    const isHere = this.log.rebase(cursor, configuration && detached(configuration));
+    const isHere = this.log.rebase(cursor, configuration && withOwnBuffer(configuration));
     invariant(isHere === keep, 'a reset keeps only the entries after an existing entry');
     this.hardState = hardState;
     this.index.first = offset(cursor.index, 1);
@@ -84,10 +84,10 @@ export class GroupState {
     for (const length of lengths) {
       if (index > this.log.base.index && index <= this.log.last.index) {
         const old = this.index.at(index);
-        this.#forget(old.segment, old.length);
+        this.#subtractUse(old.segment, old.length);
         this.index.set(index, segment, at, length);
         this.#bytes += length;
-        this.#use.add(segment, length);
+        this.#segmentUse.add(segment, length);
       }
       at += length;
       index = offset(index, 1);
@@ -117,7 +117,7 @@ export class GroupState {
     const { last } = this.log;
     for (let index = from; index <= last.index; index = offset(index, 1)) {
       const { segment, length } = this.index.at(index);
-      this.#forget(segment, length);
+      this.#subtractUse(segment, length);
     }
     if (from <= last.index) this.index.dropBack(last.index - from + 1);
     this.log.truncate(from);
@@ -127,20 +127,20 @@ export class GroupState {
     if (count <= 0) return;
     for (let i = 0; i < count; i++) {
       const { segment, length } = this.index.at(offset(this.index.first, i));
-      this.#forget(segment, length);
+      this.#subtractUse(segment, length);
     }
     this.index.dropFront(count);
   }
 
-  #push(segment: number, place: number, length: number): void {
+  #indexFrame(segment: number, place: number, length: number): void {
     this.index.push(segment, place, length);
     this.#bytes += length;
-    this.#use.add(segment, length);
+    this.#segmentUse.add(segment, length);
   }
 
-  #forget(segment: number, length: number): void {
+  #subtractUse(segment: number, length: number): void {
     if (segment === 0) return;
     this.#bytes -= length;
-    this.#use.remove(segment, length);
+    this.#segmentUse.remove(segment, length);
   }
 }

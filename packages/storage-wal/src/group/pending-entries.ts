@@ -2,7 +2,7 @@ import { type Entry, type Index, invariant, offset } from '@smalti/core';
 import type { GroupState } from './group-state.ts';
 
 /** A write that was submitted and is not durable yet. */
-interface Pending {
+interface PendingWrite {
   readonly ticket: number;
   /** The entries of this write that no later write has truncated. */
   entries: readonly Entry[];
@@ -21,8 +21,8 @@ export interface ReadPlan {
 /** The submitted entries that are not durable yet, as an overlay on the durable ones. */
 export class PendingEntries {
   readonly #state: GroupState;
-  #writes: Pending[] = [];
-  #tickets = 0;
+  #writes: PendingWrite[] = [];
+  #ticketCounter = 0;
 
   constructor(state: GroupState) {
     this.#state = state;
@@ -38,7 +38,7 @@ export class PendingEntries {
         }
       }
     }
-    const ticket = ++this.#tickets;
+    const ticket = ++this.#ticketCounter;
     this.#writes.push({ ticket, entries, cut });
     return ticket;
   }

@@ -1,34 +1,34 @@
 /** Counts the live entries in each segment, and their bytes. */
 export class SegmentUse {
-  readonly #entries = new Map<number, number>();
-  readonly #bytes = new Map<number, number>();
+  readonly #entryCounts = new Map<number, number>();
+  readonly #byteCounts = new Map<number, number>();
   /** The total size of the frames of all live entries. */
   total = 0;
 
   add(segment: number, bytes: number): void {
-    this.#change(segment, 1, bytes);
+    this.#adjustCounts(segment, 1, bytes);
   }
 
   remove(segment: number, bytes: number): void {
-    this.#change(segment, -1, -bytes);
+    this.#adjustCounts(segment, -1, -bytes);
   }
 
   isUsed(segment: number): boolean {
-    return (this.#entries.get(segment) ?? 0) > 0;
+    return (this.#entryCounts.get(segment) ?? 0) > 0;
   }
 
   bytesIn(segment: number): number {
-    return this.#bytes.get(segment) ?? 0;
+    return this.#byteCounts.get(segment) ?? 0;
   }
 
   forget(segment: number): void {
-    this.#entries.delete(segment);
-    this.#bytes.delete(segment);
+    this.#entryCounts.delete(segment);
+    this.#byteCounts.delete(segment);
   }
 
-  #change(segment: number, entries: number, bytes: number): void {
-    this.#entries.set(segment, (this.#entries.get(segment) ?? 0) + entries);
-    this.#bytes.set(segment, this.bytesIn(segment) + bytes);
+  #adjustCounts(segment: number, entries: number, bytes: number): void {
+    this.#entryCounts.set(segment, (this.#entryCounts.get(segment) ?? 0) + entries);
+    this.#byteCounts.set(segment, this.bytesIn(segment) + bytes);
     this.total += bytes;
   }
 }

@@ -14,11 +14,11 @@ import {
   type TermStart,
 } from '@smalti/core';
 import { run } from '@smalti/core/steps';
-import { closed, outOfRange } from '../errors.ts';
+import { closedError, outOfRange } from '../errors.ts';
 import type { FrameReader } from '../files/frame-reader.ts';
 import type { PruneRecord, ResetRecord, WriteRecord } from '../format/records.ts';
 import type { Journal } from '../writing/journal.ts';
-import { detached, type GroupState, newLogIndex } from './group-state.ts';
+import { type GroupState, newLogIndex, withOwnBuffer } from './group-state.ts';
 import { PendingEntries } from './pending-entries.ts';
 
 /** The dependencies that a log receives from its store. */
@@ -38,19 +38,19 @@ const NO_FRAMES: readonly Uint8Array[] = [];
 export class WalGroupLog implements GroupLog {
   readonly group: GroupId;
   readonly #deps: LogDeps;
-  readonly #state: GroupState;
+  readonly #durableState: GroupState;
   readonly #pending: PendingEntries;
-  readonly #log = newLogIndex();
+  readonly #logIndex = newLogIndex();
   #hardState: HardState;
   #bytes: number;
-  #closed = false;
+  #isClosed = false;
 
   constructor(deps: LogDeps) {
     this.#deps = deps;
-    this.#state = deps.state;
+    this.#durableState = deps.state;
     this.group = deps.state.group;
     this.#pending = new PendingEntries(deps.state);
-    this.#log.take(deps.state.log);
+    this.#logIndex.take(deps.state.log);
     this.#hardState = deps.state.hardState;
     this.#bytes = deps.state.bytes;
   }
@@ -60,19 +60,19 @@ export class WalGroupLog implements GroupLog {
   }
 
   get base(): Cursor {
-    return this.#log.base;
+    return this.#logIndex.base;
   }
 
   get last(): Cursor {
-    return this.#log.last;
+    return this.#logIndex.last;
   }
 
   get terms(): readonly TermStart[] {
-    return this.#log.terms;
+    return this.#logIndex.terms;
   }
 
   get configurations(): readonly Entry[] {
-    return this.#log.configurations;
+    return this.#logIndex.configurations;
   }
 
   get bytes(): number {
@@ -80,13 +80,13 @@ export class WalGroupLog implements GroupLog {
   }
 
   termAt(index: Index): Term | undefined {
-    return index === 0 ? (0 as Term) : this.#log.termAt(index);
+    return index === 0 ? (0 as Term) : this.#logIndex.termAt(index);
   }
 
   write(write: LogWrite, done: StoreCallback): void {
     if (this.#failIfRefused(done)) return;
     const { entries = [], truncateFrom, hardState } = write;
-    this.#log.check(write);
+    this.#logIndex.check(write);
     const record: WriteRecord = {
       kind: 'write',
       group: this.group,
@@ -100,19 +100,19 @@ export class WalGroupLog implements GroupLog {
     const empty = record.truncateFrom === 0 && entries.length === 0 && hardState === undefined;
     if (record.truncateFrom > 0) {
       this.#bytes -= this.#pending.bytesFrom(record.truncateFrom);
-      this.#log.truncate(record.truncateFrom);
+      this.#logIndex.truncate(record.truncateFrom);
     }
-    this.#log.append(entries);
+    this.#logIndex.append(entries);
     if (hardState !== undefined) this.#hardState = hardState;
     this.#bytes += record.frameBytes;
     const ticket = this.#pending.add(entries, record.truncateFrom === 0 ? null : record.truncateFrom);
     this.#submit(
       empty ? null : record,
-      adjacentFrames(entries),
+      mergeAdjacentFrames(entries),
       record.frameBytes,
       done,
       (segment, place) => {
-        if (!empty) this.#state.write(record, entries, segment, place);
+        if (!empty) this.#durableState.write(record, entries, segment, place);
         this.#pending.settle(ticket);
       },
     );
@@ -120,7 +120,7 @@ export class WalGroupLog implements GroupLog {
 
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void {
     const { journal, reader } = this.#deps;
-    const refusal = this.#refusal();
+    const refusal = this.#refusalError();
     if (refusal !== null) {
       journal.env.scheduler.endOfTurn(() => done(refusal, []));
       return;
@@ -132,7 +132,7 @@ export class WalGroupLog implements GroupLog {
       journal.env.scheduler.endOfTurn(() => done(null, inMemory));
       return;
     }
-    run(reader.read(this.#state.index, from, onDisk), (error, entries = []) => {
+    run(reader.read(this.#durableState.index, from, onDisk), (error, entries = []) => {
       if (error !== null) done(journal.fail(error), []);
       else done(null, inMemory.length === 0 ? entries : [...entries, ...inMemory]);
     });
@@ -145,12 +145,12 @@ export class WalGroupLog implements GroupLog {
     const empty = through <= this.base.index || beyond !== null;
     if (!empty) {
       this.#bytes -= this.#pending.bytesBetween(offset(this.base.index, 1), through);
-      this.#log.prune(through);
+      this.#logIndex.prune(through);
     }
     const ticket = this.#pending.add([], null);
     const onWritten: StoreCallback = (error) => done(error ?? beyond);
     this.#submit(empty ? null : record, NO_FRAMES, 0, onWritten, () => {
-      if (!empty) this.#state.prune(record);
+      if (!empty) this.#durableState.prune(record);
       this.#pending.settle(ticket);
     });
   }
@@ -158,14 +158,14 @@ export class WalGroupLog implements GroupLog {
   resetTo(cursor: Cursor, hardState: HardState, configuration: Entry | null, done: StoreCallback): void {
     if (this.#failIfRefused(done)) return;
     const { base } = this;
-    const keep = this.#log.rebase(cursor, configuration && detached(configuration));
+    const keep = this.#logIndex.rebase(cursor, configuration && withOwnBuffer(configuration));
     const record: ResetRecord = { kind: 'reset', group: this.group, cursor, keep, hardState, configuration };
     if (keep) this.#bytes -= this.#pending.bytesBetween(offset(base.index, 1), cursor.index);
     else this.#bytes = 0;
     this.#hardState = hardState;
     const ticket = this.#pending.add([], keep ? null : (1 as Index));
     this.#submit(record, NO_FRAMES, 0, done, () => {
-      this.#state.reset(record);
+      this.#durableState.reset(record);
       this.#pending.settle(ticket);
     });
   }
@@ -180,11 +180,11 @@ export class WalGroupLog implements GroupLog {
   }
 
   close(done: StoreCallback): void {
-    if (this.#closed) {
+    if (this.#isClosed) {
       this.#deps.journal.env.scheduler.endOfTurn(() => done(null));
       return;
     }
-    this.#closed = true;
+    this.#isClosed = true;
     const finish = (): void => {
       this.#deps.onClose();
       done(null);
@@ -206,18 +206,18 @@ export class WalGroupLog implements GroupLog {
 
   #revert(): void {
     this.#pending.clear();
-    this.#log.take(this.#state.log);
-    this.#hardState = this.#state.hardState;
-    this.#bytes = this.#state.bytes;
+    this.#logIndex.take(this.#durableState.log);
+    this.#hardState = this.#durableState.hardState;
+    this.#bytes = this.#durableState.bytes;
   }
 
-  #refusal(): SmaltiError | null {
+  #refusalError(): SmaltiError | null {
     const { journal } = this.#deps;
-    return journal.refusal ?? (this.#closed ? closed(journal.env.disk.location) : null);
+    return journal.refusal ?? (this.#isClosed ? closedError(journal.env.disk.location) : null);
   }
 
   #failIfRefused(done: StoreCallback): boolean {
-    const refusal = this.#refusal();
+    const refusal = this.#refusalError();
     if (refusal === null) return false;
     this.#deps.journal.refuse(this.group, refusal, done);
     return true;
@@ -231,7 +231,7 @@ function frameBytes(entries: readonly Entry[]): number {
 }
 
 /** Returns the frames of the entries, merging those that are adjacent in memory into one view. */
-function adjacentFrames(entries: readonly Entry[]): readonly Uint8Array[] {
+function mergeAdjacentFrames(entries: readonly Entry[]): readonly Uint8Array[] {
   const runs: Uint8Array[] = [];
   let memory: ArrayBufferLike | null = null;
   let start = 0;

@@ -18,14 +18,14 @@ import {
   type TruncationPoint,
 } from '../files/hard-state-file.ts';
 import { createSegment, type Segment, SegmentFiles } from '../files/segment-files.ts';
-import { type ChainEnd, encodeBatch, NO_CHAIN, readBatch } from '../format/batch.ts';
+import { type ChainEnd, EMPTY_CHAIN, encodeBatch, readBatch } from '../format/batch.ts';
 import { SECTOR_BYTES, SectorReader } from '../format/sector.ts';
 import { segmentName, segmentNumber } from '../format/segment-name.ts';
 import { GroupState } from '../group/group-state.ts';
 import { SegmentUse } from '../group/segment-use.ts';
 import { segmentBytesOf } from '../options.ts';
 import type { JournalDeps } from '../writing/journal.ts';
-import { headSectors, segmentHead } from '../writing/segment-head.ts';
+import { encodeSegmentHead, headSectors } from '../writing/segment-head.ts';
 import { corruptError, Replay } from './replay.ts';
 import { openSegments, type SegmentChain, type StartedSegment } from './segment-chain.ts';
 import { classifyTail, type Tail } from './tail.ts';
@@ -70,12 +70,12 @@ export function* recover(
   const use = new SegmentUse();
   const replay = new Replay(use);
   const logEnd = yield* replaySegments(env, found.chain, replay, second, progress);
-  yield* checkNotBegun(env, found, logEnd, second.cut);
+  yield* checkHeaderlessSegments(env, found, logEnd, second.cut);
   const { groups } = replay;
-  checkComplete(env, groups, found);
+  checkNoEntryMissing(env, groups, found);
   const doubtful = doubtfulGroups(logEnd.tail, [...groups.keys(), ...second.groups.keys()]);
   const states = mergeHardStates(env, groups, second, use, doubtful);
-  checkCommit(env, groups, second, logEnd);
+  checkTailUncommitted(env, groups, second, logEnd);
   accept([...states.keys()]);
   for (const state of groups.values()) state.hardState = states.get(state.group) ?? state.hardState;
 
@@ -84,7 +84,7 @@ export function* recover(
   const cut = isClean ? null : { segment: segment.number, sectors: segment.sectors };
   // Sync the data before recording it as synced. Otherwise a crash in between would make unsynced data look like synced data that was
   // lost.
-  yield* settleLastBatch(logEnd);
+  yield* makeLastBatchDurable(logEnd);
   yield* syncDirectory(env.disk);
   yield* hardStateFile.makeDurable();
   const reached = { sequence: Math.max(second.sequence, end.sequence), segment: segment.number };
@@ -117,7 +117,7 @@ export function* recover(
  * Makes the last batch durable: after a process crash it may exist only in the page cache. The batch is rewritten because, after
  * a failed fsync, the next fsync succeeds without writing the lost data.
  */
-function* settleLastBatch({ segment, lastBatch }: LogEnd): Steps<void> {
+function* makeLastBatchDurable({ segment, lastBatch }: LogEnd): Steps<void> {
   const offset = lastBatch * SECTOR_BYTES;
   const bytes = yield* read(segment.file, offset, (segment.sectors - lastBatch) * SECTOR_BYTES);
   yield* writeAndSync(segment.file, offset, bytes);
@@ -128,7 +128,7 @@ export function* makeFiles(env: Environment): Steps<Recovered> {
   const file = yield* open(env.disk, HARD_STATE_FILE, 'create');
   const hardStateFile = yield* HardStateFile.create(file, env);
   const groups = new Map<GroupId, GroupState>();
-  const first = yield* beginSegment(env, 1, NO_CHAIN, { previous: 0, previousSectors: 0 }, groups);
+  const first = yield* beginSegment(env, 1, EMPTY_CHAIN, { previous: 0, previousSectors: 0 }, groups);
   const segments = new SegmentFiles(env, [first.segment], 2);
   return { env, hardStateFile, groups, use: new SegmentUse(), segments, end: first.end };
 }
@@ -146,7 +146,7 @@ function* beginSegment(
     number,
     Math.max(segmentBytesOf(env.options, number), neededBytes),
   );
-  const table = segmentHead(env.identity, segment, continued, groups.values());
+  const table = encodeSegmentHead(env.identity, segment, continued, groups.values());
   const { bytes, end } = encodeBatch(before, table, [], 0, segment.salt, env.hasher);
   yield* writeAndSync(segment.file, 0, bytes);
   segment.sectors = bytes.length / SECTOR_BYTES;
@@ -164,7 +164,7 @@ function* replaySegments(
   const { location } = env.disk;
   const all = chain.reduce((sum, { segment }) => sum + segment.bytes, 0);
   let done = 0;
-  let end = NO_CHAIN;
+  let end = EMPTY_CHAIN;
   let result: LogEnd | null = null;
   for (const [i, { segment, head, record }] of chain.entries()) {
     const start = { location, segment: segment.number, offset: 0 };
@@ -226,7 +226,7 @@ function* replaySegments(
  * a truncation of that segment's tail was recorded. So a non-blank segment may hold no more than a torn header. Such a segment may
  * follow a damaged batch only if the truncation was recorded.
  */
-function* checkNotBegun(
+function* checkHeaderlessSegments(
   env: Environment,
   found: SegmentChain,
   logEnd: LogEnd,
@@ -256,7 +256,7 @@ function* checkNotBegun(
   }
 }
 
-function checkComplete(
+function checkNoEntryMissing(
   env: Environment,
   groups: ReadonlyMap<GroupId, GroupState>,
   found: SegmentChain,
@@ -275,7 +275,7 @@ function checkComplete(
 }
 
 /** Checks that discarding the tail loses no entry that is known to be committed. */
-function checkCommit(
+function checkTailUncommitted(
   env: Environment,
   groups: ReadonlyMap<GroupId, GroupState>,
   second: HardStateSlot,

@@ -49,10 +49,10 @@ export function checkSegmentRecord(
 /** Rebuilds the state of every group by applying batches in order. */
 export class Replay {
   readonly groups = new Map<GroupId, GroupState>();
-  readonly #use: SegmentUse;
+  readonly #segmentUse: SegmentUse;
 
   constructor(use: SegmentUse) {
-    this.#use = use;
+    this.#segmentUse = use;
   }
 
   /** Initializes the groups from the header of the oldest remaining segment. */
@@ -140,7 +140,7 @@ export class Replay {
     const known = this.groups.get(group);
     if (known !== undefined) return known;
     invariant(make, `group ${group} was opened`);
-    const state = new GroupState(group, this.#use);
+    const state = new GroupState(group, this.#segmentUse);
     this.groups.set(group, state);
     return state;
   }

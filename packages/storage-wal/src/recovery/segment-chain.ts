@@ -2,7 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import { open, read, type Steps, size } from '@smalti/core/steps';
 import { corrupt } from '../errors.ts';
 import type { Environment } from '../files/environment.ts';
-import { openedSegment, type Segment } from '../files/segment-files.ts';
+import { type Segment, toSegment } from '../files/segment-files.ts';
 import { type Batch, readBatch, readBatchHead } from '../format/batch.ts';
 import type { SegmentRecord } from '../format/records.ts';
 import { SECTOR_BYTES, SectorReader } from '../format/sector.ts';
@@ -41,7 +41,7 @@ export function* openSegments(
   const all: { segment: Segment; begun: StartedSegment | null }[] = [];
   for (const number of [...numbers].sort((a, b) => a - b)) {
     const file = yield* open(env.disk, segmentName(number), 'existing');
-    const segment = openedSegment(env, number, file, yield* size(file));
+    const segment = toSegment(env, number, file, yield* size(file));
     all.push({ segment, begun: yield* readHead(env, segment) });
   }
   const byNumber = new Map(all.map(({ segment, begun }) => [segment.number, begun]));
@@ -50,7 +50,7 @@ export function* openSegments(
   if (reached > (next?.segment.number ?? 0) && !numbers.includes(reached)) {
     throw corrupt(env.disk.location, segmentName(reached), 0, 'the file is missing');
   }
-  if (next === null) throw noSegment(env, numbers[0]);
+  if (next === null) throw noSegmentError(env, numbers[0]);
   while (next !== null) {
     chain.unshift(next);
     const { previous } = next.record;
@@ -81,6 +81,6 @@ function* readHead(env: Environment, segment: Segment): Steps<StartedSegment | n
   return { segment, head, record: checkSegmentRecord(head, env.identity, where) };
 }
 
-function noSegment(env: Environment, number: number | undefined): SmaltiError {
+function noSegmentError(env: Environment, number: number | undefined): SmaltiError {
   return corrupt(env.disk.location, segmentName(number ?? 1), 0, 'the log has no readable segment');
 }

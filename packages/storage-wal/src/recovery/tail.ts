@@ -29,7 +29,7 @@ export function classifyTail(sectors: SectorReader, first: number, end: ChainEnd
     if (!sectors.isBlank(sector)) lastWritten = sector;
   if (lastWritten < first) return wasSynced ? { kind: 'doubtful', groups: null } : { kind: 'clean' };
 
-  const later = laterBatch(sectors, first, lastWritten, end.sequence + 1);
+  const later = laterSector(sectors, first, lastWritten, end.sequence + 1);
   if (later !== null) return { kind: 'corrupt', sector: later };
 
   const head = readBatchHead(sectors, first);
@@ -37,12 +37,12 @@ export function classifyTail(sectors: SectorReader, first: number, end: ChainEnd
   const until = trusted ? Math.min(first + head.sectors, sectors.count) : lastWritten + 1;
   // Data beyond the known end of this batch can only belong to a later batch.
   if (trusted && lastWritten >= until) return { kind: 'corrupt', sector: lastWritten };
-  if (!wasSynced && someBlank(sectors, first, until)) return { kind: 'unsynced' };
+  if (!wasSynced && hasBlankSector(sectors, first, until)) return { kind: 'unsynced' };
   return { kind: 'doubtful', groups: trusted ? groupsIn(readTable(sectors, first, head)) : null };
 }
 
 /** Returns a sector that belongs to a batch later than `sequence`, or null. */
-function laterBatch(sectors: SectorReader, first: number, last: number, sequence: number): number | null {
+function laterSector(sectors: SectorReader, first: number, last: number, sequence: number): number | null {
   for (let sector = first; sector <= last; sector++) {
     const number = sectors.numberOf(sector);
     if (number < 0 || number === sector - first) continue;
@@ -53,7 +53,7 @@ function laterBatch(sectors: SectorReader, first: number, last: number, sequence
   return null;
 }
 
-function someBlank(sectors: SectorReader, from: number, until: number): boolean {
+function hasBlankSector(sectors: SectorReader, from: number, until: number): boolean {
   for (let sector = from; sector < until; sector++) if (sectors.isBlank(sector)) return true;
   return false;
 }

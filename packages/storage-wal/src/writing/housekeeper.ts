@@ -24,10 +24,10 @@ const MAX_SPREAD = 2.5;
 export class Housekeeper {
   readonly #segments: SegmentFiles;
   readonly #groups: ReadonlyMap<GroupId, GroupState>;
-  readonly #use: SegmentUse;
+  readonly #segmentUse: SegmentUse;
   readonly #reader: FrameReader;
   /** The bytes that may still be copied. After a restart, the volume of earlier writes is unknown, so the whole log may be copied once. */
-  #copyBudget = Number.POSITIVE_INFINITY;
+  #copyBudgetBytes = Number.POSITIVE_INFINITY;
 
   constructor(
     segments: SegmentFiles,
@@ -37,20 +37,20 @@ export class Housekeeper {
   ) {
     this.#segments = segments;
     this.#groups = groups;
-    this.#use = use;
+    this.#segmentUse = use;
     this.#reader = reader;
   }
 
   /** Called between batches with the bytes written since the last call. Returns the copies to write now, or null. */
   work(written: number): Steps<readonly Operation[]> | null {
     const segments = this.#segments;
-    this.#copyBudget = Math.min(this.#copyBudget + written, segments.bytes);
-    while (segments.oldest !== segments.current && !this.#use.isUsed(segments.oldest.number)) {
-      this.#use.forget(segments.oldest.number);
+    this.#copyBudgetBytes = Math.min(this.#copyBudgetBytes + written, segments.bytes);
+    while (segments.oldest !== segments.current && !this.#segmentUse.isUsed(segments.oldest.number)) {
+      this.#segmentUse.forget(segments.oldest.number);
       segments.dropOldest();
     }
-    if (segments.count <= SPARE_SEGMENTS || this.#copyBudget <= 0) return null;
-    const wanted = this.#use.total * MAX_SPREAD + SPARE_SEGMENTS * (segments.bytes / segments.count);
+    if (segments.count <= SPARE_SEGMENTS || this.#copyBudgetBytes <= 0) return null;
+    const wanted = this.#segmentUse.total * MAX_SPREAD + SPARE_SEGMENTS * (segments.bytes / segments.count);
     return segments.bytes > wanted ? this.#copySlice(segments.oldest.number) : null;
   }
 
@@ -65,20 +65,20 @@ export class Housekeeper {
       }
       if (bytes >= SLICE_BYTES) break;
     }
-    this.#copyBudget -= bytes;
+    this.#copyBudgetBytes -= bytes;
     return operations;
   }
 }
 
-interface Run {
+interface EntryRun {
   readonly first: Index;
   count: number;
   size: number;
 }
 
 /** Returns a group's entries in `segment` as runs of consecutive indices, up to about `limit` bytes. */
-function runsIn({ index }: GroupState, segment: number, limit: number): Run[] {
-  const runs: Run[] = [];
+function runsIn({ index }: GroupState, segment: number, limit: number): EntryRun[] {
+  const runs: EntryRun[] = [];
   let total = 0;
   for (let i = 0; i < index.count && total < limit; i++) {
     const at = offset(index.first, i);

@@ -8,7 +8,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { call, run, type Steps, writeAndSync } from '@smalti/core/steps';
-import { closed, failedError, fullError, isFull } from '../errors.ts';
+import { closedError, diskFailedError, fullError, isDiskFull } from '../errors.ts';
 import type { Environment } from '../files/environment.ts';
 import type { HardStateFile, TruncationPoint } from '../files/hard-state-file.ts';
 import type { Segment, SegmentFiles } from '../files/segment-files.ts';
@@ -17,7 +17,7 @@ import { writeRecord } from '../format/records.ts';
 import { SECTOR_BYTES, SECTOR_PAYLOAD } from '../format/sector.ts';
 import type { GroupState } from '../group/group-state.ts';
 import { hardStateOf, type Operation } from './operation.ts';
-import { headSectors, segmentHead } from './segment-head.ts';
+import { encodeSegmentHead, headSectors } from './segment-head.ts';
 
 /** The recovered state that the journal starts from. */
 export interface JournalDeps {
@@ -34,7 +34,7 @@ export interface JournalDeps {
  */
 const RESERVED_SECTORS = 4;
 /** The minimum ratio of a segment's size to its header's size. It keeps headers a small share of all writes. */
-const HEAD_SHARE = 4;
+const SEGMENT_TO_HEAD_RATIO = 4;
 
 /**
  * Writes one batch at a time, and collects the operations submitted meanwhile into the next batch (group commit). One write and
@@ -48,15 +48,15 @@ export class Journal {
   /** Called after each batch and when the journal is idle. Returns the housekeeping operations to write, or null. */
   housekeeping: (written: number) => Steps<readonly Operation[]> | null = () => null;
   #onFault: (error: SmaltiError) => void = () => {};
-  #end: ChainEnd;
+  #chainEnd: ChainEnd;
   #queue: Operation[] = [];
-  #busy = false;
-  #scheduled = false;
-  #closing = false;
+  #isBusy = false;
+  #isScheduled = false;
+  #isClosing = false;
   /** True if housekeeping runs next. Batches and housekeeping take turns. */
   #housekeepingIsNext = true;
   /** The bytes written since housekeeping last ran, excluding its own writes. */
-  #written = 0;
+  #bytesSinceHousekeeping = 0;
   /** True if a failed write may have left data at the end of the current segment. */
   #hasDirtyTail = false;
   /** True until the hard-state file records the current segment's number. Meanwhile no segment is removed and no batch is written. */
@@ -69,12 +69,12 @@ export class Journal {
     this.groups = deps.groups;
     this.#segments = deps.segments;
     this.#hardStateFile = deps.hardStateFile;
-    this.#end = deps.end;
+    this.#chainEnd = deps.end;
   }
 
   /** The error with which submissions are refused, or null if they are accepted. */
   get refusal(): SmaltiError | null {
-    return this.#fault ?? (this.#closing ? closed(this.env.disk.location) : null);
+    return this.#fault ?? (this.#isClosing ? closedError(this.env.disk.location) : null);
   }
 
   onFault(listener: (error: SmaltiError) => void): void {
@@ -114,15 +114,15 @@ export class Journal {
    */
   fail(error: DiskError | SmaltiError, batch: readonly Operation[] = []): SmaltiError {
     const first = this.#fault === null;
-    this.#fault ??= error instanceof SmaltiError ? error : failedError(this.env.disk.location, error);
+    this.#fault ??= error instanceof SmaltiError ? error : diskFailedError(this.env.disk.location, error);
     const fault = this.#fault;
     // If a batch is in flight, it completes first, and the queue is failed afterwards.
-    if (!this.#busy) this.#failPending(batch);
+    if (!this.#isBusy) this.#failPending(batch);
     if (first) {
       this.env.logger.error('the log failed', { error: fault });
       this.#onFault(fault);
     }
-    this.#checkIdle();
+    this.#notifyIfIdle();
     return fault;
   }
 
@@ -134,20 +134,20 @@ export class Journal {
     // space.
     const wasRefused = this.#hasDirtyTail || this.#isSegmentUnrecorded;
     if (!wasRefused && (current.sectors + sectors) * SECTOR_BYTES <= current.bytes) return;
-    const wanted = this.#bytesOfNext(sectors);
+    const wanted = this.#minNextSegmentBytes(sectors);
     try {
       if (wasRefused) yield* this.#segments.probeSpace(wanted);
       else yield* this.#segments.ensureAhead(wanted);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       if (error.code === 'full') throw fullError(this.env.disk.location, error);
-      throw error.code === 'closed' ? closed(this.env.disk.location) : error;
+      throw error.code === 'closed' ? closedError(this.env.disk.location) : error;
     }
   }
 
   /** Refuses new operations, and waits until all submitted ones have completed. */
   *drain(): Steps<void> {
-    this.#closing = true;
+    this.#isClosing = true;
     if (!this.#isIdle()) yield* call<void>((done) => this.#idleCallbacks.push(() => done(null, undefined)));
   }
 
@@ -157,20 +157,20 @@ export class Journal {
   }
 
   #schedule(): void {
-    if (this.#busy || this.#scheduled || this.#fault !== null) return;
-    this.#scheduled = true;
+    if (this.#isBusy || this.#isScheduled || this.#fault !== null) return;
+    this.#isScheduled = true;
     this.env.scheduler.endOfTurn(() => {
-      this.#scheduled = false;
-      this.#next();
+      this.#isScheduled = false;
+      this.#startNext();
     });
   }
 
-  #next(): void {
-    if (this.#busy || this.#fault !== null) return;
+  #startNext(): void {
+    if (this.#isBusy || this.#fault !== null) return;
     if (this.#housekeepingIsNext) {
       this.#housekeepingIsNext = false;
       this.#startHousekeeping();
-      if (this.#busy) return;
+      if (this.#isBusy) return;
     }
     const batch = this.#takeBatch();
     if (batch.length === 0) return;
@@ -179,14 +179,14 @@ export class Journal {
   }
 
   #start(steps: Steps<void>, batch: readonly Operation[]): void {
-    this.#busy = true;
+    this.#isBusy = true;
     run(steps, (error) => {
-      this.#busy = false;
+      this.#isBusy = false;
       if (error === null) for (const operation of batch) operation.done(null);
-      else this.#refuse(batch, error);
+      else this.#refuseBatch(batch, error);
       this.#failPending([]);
-      this.#next();
-      this.#checkIdle();
+      this.#startNext();
+      this.#notifyIfIdle();
     });
   }
 
@@ -203,16 +203,16 @@ export class Journal {
   }
 
   #startHousekeeping(): void {
-    if (this.#closing || this.#isSegmentUnrecorded) return;
-    const work = this.housekeeping(this.#written);
-    this.#written = 0;
+    if (this.#isClosing || this.#isSegmentUnrecorded) return;
+    const work = this.housekeeping(this.#bytesSinceHousekeeping);
+    this.#bytesSinceHousekeeping = 0;
     if (work === null) return;
-    this.#start(this.#commitWork(work), []);
+    this.#start(this.#commitHousekeeping(work), []);
   }
 
-  *#commitWork(work: Steps<readonly Operation[]>): Steps<void> {
+  *#commitHousekeeping(work: Steps<readonly Operation[]>): Steps<void> {
     yield* this.#commit(yield* work);
-    this.#written = 0;
+    this.#bytesSinceHousekeeping = 0;
     this.#housekeepingIsNext = true;
   }
 
@@ -248,7 +248,7 @@ export class Journal {
     yield* this.#ensureSpace(sectors, frameBytes > 0 ? RESERVED_SECTORS : 0);
     const { current } = this.#segments;
     const frames = operations.flatMap((operation) => operation.frames);
-    const { bytes, end } = encodeBatch(this.#end, table, frames, frameBytes, current.salt, env.hasher);
+    const { bytes, end } = encodeBatch(this.#chainEnd, table, frames, frameBytes, current.salt, env.hasher);
     const started = env.clock.now();
     try {
       yield* writeAndSync(current.file, current.sectors * SECTOR_BYTES, bytes);
@@ -256,7 +256,7 @@ export class Journal {
       env.meter.count('wal.bytes', bytes.length);
       yield* this.#recordHardStates(operations, end);
     } catch (error) {
-      if (!isFull(error)) throw error;
+      if (!isDiskFull(error)) throw error;
       // Some or all of the batch may be on disk, so never overwrite it. The next batch goes into a new segment, whose header
       // records that the log continues from the last successful batch.
       this.#hasDirtyTail = true;
@@ -264,8 +264,8 @@ export class Journal {
     }
     const place = current.sectors * SECTOR_PAYLOAD + BATCH_HEAD_BYTES + table.length;
     current.sectors += sectors;
-    this.#written += bytes.length;
-    this.#end = end;
+    this.#bytesSinceHousekeeping += bytes.length;
+    this.#chainEnd = end;
     return { segment: current.number, place };
   }
 
@@ -291,7 +291,7 @@ export class Journal {
   *#writeHardStates(
     states: ReadonlyMap<GroupId, HardState>,
     cut: TruncationPoint | null,
-    end: ChainEnd = this.#end,
+    end: ChainEnd = this.#chainEnd,
   ): Steps<void> {
     const reached = { sequence: end.sequence, segment: this.#segments.current.number };
     yield* this.#hardStateFile.write(reached, states, cut);
@@ -304,14 +304,14 @@ export class Journal {
       if (this.#isSegmentUnrecorded) yield* this.#writeHardStates(this.#hardStates(), null);
       if (!this.#hasDirtyTail && (current.sectors + sectors + reserved) * SECTOR_BYTES <= current.bytes)
         return;
-      yield* this.#roll(this.#bytesOfNext(sectors + reserved));
+      yield* this.#rollSegment(this.#minNextSegmentBytes(sectors + reserved));
     } catch (error) {
-      throw isFull(error) ? fullError(this.env.disk.location, error) : error;
+      throw isDiskFull(error) ? fullError(this.env.disk.location, error) : error;
     }
   }
 
   /** Switches to a new segment of at least `bytes` bytes. */
-  *#roll(bytes: number): Steps<void> {
+  *#rollSegment(bytes: number): Steps<void> {
     const { env } = this;
     const { current } = this.#segments;
     if (this.#hasDirtyTail) {
@@ -319,16 +319,16 @@ export class Journal {
     }
     const next = yield* this.#segments.take(bytes);
     const continued = { previous: current.number, previousSectors: current.sectors };
-    const table = segmentHead(env.identity, next, continued, this.groups.values());
-    const { bytes: head, end } = encodeBatch(this.#end, table, [], 0, next.salt, env.hasher);
+    const table = encodeSegmentHead(env.identity, next, continued, this.groups.values());
+    const { bytes: head, end } = encodeBatch(this.#chainEnd, table, [], 0, next.salt, env.hasher);
     try {
       yield* writeAndSync(next.file, 0, head);
     } catch (error) {
-      if (isFull(error)) yield* this.#discard(next);
+      if (isDiskFull(error)) yield* this.#discardSegment(next);
       throw error;
     }
     next.sectors = head.length / SECTOR_BYTES;
-    this.#end = end;
+    this.#chainEnd = end;
     this.#hasDirtyTail = false;
     this.#isSegmentUnrecorded = true;
     this.#segments.begin(next);
@@ -341,7 +341,7 @@ export class Journal {
    * Removes a segment whose header write failed. The header may still be on disk, so if the removal fails, nothing more may be
    * written to the previous segment.
    */
-  *#discard(segment: Segment): Steps<void> {
+  *#discardSegment(segment: Segment): Steps<void> {
     try {
       yield* this.#segments.discard(segment);
     } catch (error) {
@@ -351,9 +351,9 @@ export class Journal {
   }
 
   /** Returns the minimum size of a new segment. Most of it must remain free after the header. */
-  #bytesOfNext(sectors: number): number {
+  #minNextSegmentBytes(sectors: number): number {
     const head = headSectors(this.env.identity, this.groups.values());
-    return Math.max(head + sectors, head * HEAD_SHARE) * SECTOR_BYTES;
+    return Math.max(head + sectors, head * SEGMENT_TO_HEAD_RATIO) * SECTOR_BYTES;
   }
 
   #hardStates(): Map<GroupId, HardState> {
@@ -363,7 +363,7 @@ export class Journal {
   }
 
   /** Fails a batch that could not be written, and every operation submitted after it. */
-  #refuse(batch: readonly Operation[], error: DiskError | SmaltiError): void {
+  #refuseBatch(batch: readonly Operation[], error: DiskError | SmaltiError): void {
     if (!(error instanceof SmaltiError) || error.code !== 'STORAGE_FULL') {
       this.fail(error, batch);
       return;
@@ -386,12 +386,12 @@ export class Journal {
   }
 
   #isIdle(): boolean {
-    return !this.#busy && this.#queue.length === 0;
+    return !this.#isBusy && this.#queue.length === 0;
   }
 
-  #checkIdle(): void {
+  #notifyIfIdle(): void {
     if (!this.#isIdle()) return;
-    invariant(!this.#busy, 'idle is not busy');
+    invariant(!this.#isBusy, 'idle is not busy');
     const waiting = this.#idleCallbacks;
     this.#idleCallbacks = [];
     for (const resume of waiting) resume();

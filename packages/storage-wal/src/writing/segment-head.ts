@@ -16,7 +16,7 @@ export interface Predecessor {
 }
 
 /** Encodes the table of a segment's first batch. It holds everything that recovery needs to start from this segment. */
-export function segmentHead(
+export function encodeSegmentHead(
   identity: StoreIdentity,
   begins: SegmentInfo,
   continued: Predecessor,
@@ -39,7 +39,7 @@ export function headSectors(identity: StoreIdentity, groups: Iterable<GroupState
   const largest = 2 ** 32;
   const continued = { previous: largest, previousSectors: largest };
   return batchSectors(
-    segmentHead(identity, { number: largest, bytes: largest }, continued, groups).length,
+    encodeSegmentHead(identity, { number: largest, bytes: largest }, continued, groups).length,
     0,
   );
 }

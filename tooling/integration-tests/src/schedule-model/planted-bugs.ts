@@ -24,7 +24,7 @@ export const BUGS: readonly Bug[] = [
       file: 'packages/keyspace/src/types/schedules/declared.ts',
       find: 'if (!isChange && ',
       replace:
-        'if (record?.spec === spec && next !== null && next[0] > now) store(queue, { ...record, next });\n  if (!isChange && ',
+        'if (record?.spec === spec && next !== null && next[0] > now) storeRecord(queue, { ...record, next });\n  if (!isChange && ',
     },
     'declares-the-past': {
       what: 'A late declaration repeats an occurrence',

@@ -83,21 +83,21 @@ const MEMBERS_PER_PAGE = 1_000;
 const DEFAULT_KEEP_MS = 7 * 86_400_000;
 
 /** The handles that `job.batch` has returned. */
-const memberHandles = new WeakSet<Batch>();
+const ownBatchHandles = new WeakSet<Batch>();
 
 /** A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members' results. */
 export class Batch<R = unknown> {
   readonly name: string;
   /** The run to which this handle refers; undefined if it follows the newest run. */
   readonly run: number | undefined;
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   readonly #reference: RunReference;
 
   /** Instances are created by `Collections.batch` and by `Job`. */
   constructor(client: Backend, reference: RunReference) {
     this.name = toText(reference.name);
     this.run = reference.run || undefined;
-    this.#storage = new StoredKey(client, 'batch', this.name);
+    this.#storedKey = new StoredKey(client, 'batch', this.name);
     this.#reference = reference;
   }
 
@@ -118,7 +118,7 @@ export class Batch<R = unknown> {
    * @throws SmaltiError `REJECTED` before version 7 of the state machine is active.
    */
   async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
-    const [at, { name }] = [this.#storage, this.#reference];
+    const [at, { name }] = [this.#storedKey, this.#reference];
     const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
     const keepMs = at.whole(
       'keepMs',
@@ -132,14 +132,14 @@ export class Batch<R = unknown> {
 
   /** Returns the counts; undefined if the run does not exist, or has been removed. */
   async status(options: ReadOptions = {}): Promise<BatchStatus | undefined> {
-    const page = await this.#page(this.#reference, '', 0, options);
+    const page = await this.#readPage(this.#reference, '', 0, options);
     if (page === null) return undefined;
     const { run, createdAt, unfinished, completed, failed, held, hasEnded } = page.batch;
     const counts = { total: unfinished + completed + failed, unfinished, completed, failed, held };
     return {
       name: this.name,
       run,
-      createdAt: dateOf(this.#storage.client, createdAt),
+      createdAt: dateOf(this.#storedKey.client, createdAt),
       ...counts,
       ended: hasEnded,
       cancelled: page.batch.isCancelled === true,
@@ -148,19 +148,23 @@ export class Batch<R = unknown> {
 
   /** Yields the members of one run with their results, in the order of their puts. */
   members(options: ReadOptions = {}): AsyncIterableIterator<BatchMember<R>> {
-    return this.#storage.iterate(options, (read) => this.#members(read));
+    return this.#storedKey.iterate(options, (read) => this.#listMembers(read));
   }
 
-  async *#members(options: ReadOptions): AsyncGenerator<BatchMember<R>[]> {
-    let page = await this.#page(this.#reference, '', MEMBERS_PER_PAGE, options);
+  async *#listMembers(options: ReadOptions): AsyncGenerator<BatchMember<R>[]> {
+    let page = await this.#readPage(this.#reference, '', MEMBERS_PER_PAGE, options);
     while (page !== null) {
       yield page.members.map(toBatchMember<R>);
       if (page.next === null) return;
-      page = await this.#page(page.batch, page.next, MEMBERS_PER_PAGE, options);
+      page = await this.#readPage(page.batch, page.next, MEMBERS_PER_PAGE, options);
       if (page === null)
-        throw new SmaltiError('REJECTED', `${this.#storage.where} was removed while its members were read`, {
-          details: { reason: 'not-found' },
-        });
+        throw new SmaltiError(
+          'REJECTED',
+          `${this.#storedKey.where} was removed while its members were read`,
+          {
+            details: { reason: 'not-found' },
+          },
+        );
     }
   }
 
@@ -170,7 +174,7 @@ export class Batch<R = unknown> {
    * are not cancelled. A run without live or dead jobs drops its results.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
-    const { running, call } = readCancelOptions(this.#storage.where, options);
+    const { running, call } = readCancelOptions(this.#storedKey.where, options);
     const { name, run } = this.#reference;
     for (let [cancelled, next] = [0, { run, before: null as string | null }]; ; ) {
       const command = {
@@ -179,7 +183,7 @@ export class Batch<R = unknown> {
         before: next.before,
         running,
       } as const;
-      const { result, at } = await this.#storage.execute(command, call);
+      const { result, at } = await this.#storedKey.execute(command, call);
       const page = parseJson<CancelledPage>(result);
       cancelled += page.cancelled;
       if (page.next === null) return { at: at.index, changed: cancelled > 0, cancelled };
@@ -187,8 +191,8 @@ export class Batch<R = unknown> {
     }
   }
 
-  async #page({ name, run }: RunReference, after: string, count: number, options: ReadOptions) {
-    const { result } = await this.#storage.query(
+  async #readPage({ name, run }: RunReference, after: string, count: number, options: ReadOptions) {
+    const { result } = await this.#storedKey.query(
       { op: 'getbatch', batch: { name, run }, after, count },
       options,
     );
@@ -198,7 +202,7 @@ export class Batch<R = unknown> {
 
 /** Marks the handle of a job's own run. A put with it adds nothing to a cancelled run, and does not throw, so that the job can complete. */
 export function asMemberHandle(batch: Batch | undefined): Batch | undefined {
-  if (batch !== undefined) memberHandles.add(batch);
+  if (batch !== undefined) ownBatchHandles.add(batch);
   return batch;
 }
 
@@ -207,7 +211,7 @@ export function asMemberHandle(batch: Batch | undefined): Batch | undefined {
  * version is unknown the put is strict, and the node downgrades it if necessary.
  */
 export function linkedPutOp(client: Backend, batch: string | Batch | undefined): 'putlinked' | 'putstrict' {
-  const isStrict = batch instanceof Batch && batch.run !== undefined && !memberHandles.has(batch);
+  const isStrict = batch instanceof Batch && batch.run !== undefined && !ownBatchHandles.has(batch);
   return isStrict && client.machineVersion?.() !== 6 ? 'putstrict' : 'putlinked';
 }
 

@@ -1,6 +1,6 @@
 /* Warnings about options that are valid, but do not do what their author probably expects. */
 import { effectiveTerms, type JobBackoff, type JobTerms, NO_TERMS } from '@smalti/keyspace/wire';
-import { type Subject, warnOnce } from '../../calls/warnings.ts';
+import { type WarningSubject, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { JobOptions } from './job-options.ts';
 
@@ -13,7 +13,7 @@ const MIN_TIMESTAMP_MS = 1e12;
  * @param given the option as it was passed, and `stored` its stored form.
  */
 export function warnOfCappedBackoff(
-  at: Subject,
+  at: WarningSubject,
   given: JobOptions['backoff'],
   stored: JobBackoff | null,
   terms: JobTerms,
@@ -29,7 +29,7 @@ export function warnOfCappedBackoff(
     );
 }
 
-export function warnOfTimestamp(at: Subject, delayMs: number, option = 'delayMs'): void {
+export function warnOfTimestamp(at: WarningSubject, delayMs: number, option = 'delayMs'): void {
   if (delayMs >= MIN_TIMESTAMP_MS)
     warnOnce(
       at,
@@ -76,7 +76,7 @@ export function warnOfEarlyDeadline(
     warn(`${delay} startBy`, `startBy (${date(startBy)}) passes before ${delay} (${delayMs}) ends`);
 }
 
-const INEFFECTIVE = {
+const WARNINGS_BY_OPTION = {
   retryMs:
     'both backoff and retryMs are set: backoff applies to the jobs that are put with it, and retryMs to the others; set only one',
   timeLimitMs: 'timeLimitMs has no effect on a job from take(); use work(), or enforce the limit yourself',
@@ -90,6 +90,6 @@ const INEFFECTIVE = {
   limit: 'a limit is null, which leaves the stored limit as it is; pass false to remove the limit',
 };
 
-export function warnOfIneffective(at: Subject, option: keyof typeof INEFFECTIVE): void {
-  warnOnce(at, option, () => INEFFECTIVE[option]);
+export function warnOfIneffective(at: WarningSubject, option: keyof typeof WARNINGS_BY_OPTION): void {
+  warnOnce(at, option, () => WARNINGS_BY_OPTION[option]);
 }

@@ -37,18 +37,18 @@ const MAX_NESTED_ERRORS = 7;
 const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_OUTCOME', 'LINK_LOST'];
 
 /** The refusals for the machine version that steps or their effects have thrown. Elsewhere in a handler, such a refusal is a failure. */
-const refusedInSteps = new WeakSet<SmaltiError>();
+const stepVersionErrors = new WeakSet<SmaltiError>();
 
 /** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
 export function toFailure(thrown: unknown): Failure {
-  const error = describe(thrown, 1, { left: MAX_NESTED_ERRORS });
-  let reason = isError(thrown) ? attempt(() => String(thrown), error.message) : error.message;
+  const error = toJobError(thrown, 1, { left: MAX_NESTED_ERRORS });
+  let reason = isError(thrown) ? tryOr(() => String(thrown), error.message) : error.message;
   // Node.js reports a failed connection with an `AggregateError` that has no message of its own.
   const inner = error.message === '' ? (error.errors?.[0] ?? error.cause) : undefined;
   if (inner !== undefined) reason += `: ${inner.message}`;
   // Check the name too, to recognize errors that were created by another copy of this package.
   const isUnrecoverable =
-    error.name === 'UnrecoverableError' || attempt(() => thrown instanceof UnrecoverableError, false);
+    error.name === 'UnrecoverableError' || tryOr(() => thrown instanceof UnrecoverableError, false);
   const refusal = isUnrecoverable ? undefined : findRefusal(thrown);
   return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error, isUnrecoverable, refusal };
 }
@@ -74,7 +74,7 @@ export function isInterruption(thrown: unknown, reason: unknown): boolean {
 }
 
 /** Returns true if a call was refused because its machine version is not active. Released nodes state that only in the message. */
-export function lacksVersion(error: unknown): boolean {
+export function isVersionError(error: unknown): boolean {
   return (
     error instanceof SmaltiError &&
     error.code === 'REJECTED' &&
@@ -84,13 +84,13 @@ export function lacksVersion(error: unknown): boolean {
 
 /** Records that a step or its effect has thrown, so that a refusal for the machine version costs no attempt. */
 export function noteStepError(thrown: unknown): void {
-  const refusal = findCause(thrown, lacksVersion);
-  if (refusal !== undefined) refusedInSteps.add(refusal);
+  const refusal = findCause(thrown, isVersionError);
+  if (refusal !== undefined) stepVersionErrors.add(refusal);
 }
 
 /** Returns the error, or the first of its causes, that is a refusal: see {@link Failure.refusal}. */
 export function findRefusal(thrown: unknown): SmaltiError | undefined {
-  return findCause(thrown, (error) => isRefusal(error) || refusedInSteps.has(error));
+  return findCause(thrown, (error) => isRefusal(error) || stepVersionErrors.has(error));
 }
 
 function findCause(thrown: unknown, matches: (error: SmaltiError) => boolean): SmaltiError | undefined {
@@ -100,7 +100,7 @@ function findCause(thrown: unknown, matches: (error: SmaltiError) => boolean): S
     depth <= MAX_NESTED_ERRORS && error != null;
     depth++, error = safeProperty(error, 'cause')
   )
-    if (attempt(() => error instanceof SmaltiError && matches(error), false)) return error as SmaltiError;
+    if (tryOr(() => error instanceof SmaltiError && matches(error), false)) return error as SmaltiError;
   return undefined;
 }
 
@@ -111,15 +111,15 @@ function isRefusal({ code, outcome, details }: SmaltiError): boolean {
   return code === 'TIMEOUT' ? details.reason === 'unanswered' : NO_QUORUM_CODES.includes(code);
 }
 
-function describe(thrown: unknown, share: number, budget: { left: number }): JobError {
+function toJobError(thrown: unknown, share: number, budget: { left: number }): JobError {
   const [name, stack, code, cause, errors] = ['name', 'stack', 'code', 'cause', 'errors'].map((key) =>
     safeProperty(thrown, key),
   );
   const message = isError(thrown) ? safeString(safeProperty(thrown, 'message') ?? '') : safeString(thrown);
   const nested = (values: readonly unknown[]): JobError[] =>
-    values.flatMap((each) => (budget.left-- > 0 ? [describe(each, 1 / 4, budget)] : []));
+    values.flatMap((each) => (budget.left-- > 0 ? [toJobError(each, 1 / 4, budget)] : []));
   const [described] = cause === undefined ? [] : nested([cause]);
-  const all = nested(attempt(() => (Array.isArray(errors) ? errors.slice(0, MAX_NESTED_ERRORS) : []), []));
+  const all = nested(tryOr(() => (Array.isArray(errors) ? errors.slice(0, MAX_NESTED_ERRORS) : []), []));
   // A stack trace begins with the message. A long message must not push the stack frames past the length limit.
   const frames =
     typeof stack === 'string' ? stack.replace(message, () => message.slice(0, MAX_NAME_LENGTH)) : null;
@@ -139,23 +139,23 @@ function describe(thrown: unknown, share: number, budget: { left: number }): Job
 
 /** Errors of other realms fail `instanceof`, so a value with a stack trace also counts as an error. */
 function isError(value: unknown): boolean {
-  return attempt(() => value instanceof Error, false) || typeof safeProperty(value, 'stack') === 'string';
+  return tryOr(() => value instanceof Error, false) || typeof safeProperty(value, 'stack') === 'string';
 }
 
 function safeString(value: unknown): string {
-  const text = attempt(() => String(value), '[object Object]');
+  const text = tryOr(() => String(value), '[object Object]');
   if (text !== '[object Object]') return text;
   const message = safeProperty(value, 'message');
-  const json = attempt(() => JSON.stringify(value) as string | undefined, undefined);
+  const json = tryOr(() => JSON.stringify(value) as string | undefined, undefined);
   if (json !== undefined && json !== '{}' && json.length <= MAX_MESSAGE_LENGTH) return json;
   return typeof message === 'string' ? message : (json ?? 'an object that cannot be converted to text');
 }
 
 function safeProperty(value: unknown, name: string): unknown {
-  return attempt(() => (value as Readonly<Record<string, unknown>> | undefined)?.[name], undefined);
+  return tryOr(() => (value as Readonly<Record<string, unknown>> | undefined)?.[name], undefined);
 }
 
-function attempt<T>(get: () => T, otherwise: T): T {
+function tryOr<T>(get: () => T, otherwise: T): T {
   try {
     return get();
   } catch {

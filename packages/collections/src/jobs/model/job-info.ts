@@ -13,7 +13,7 @@ import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import { parseJson, valuesOf } from '../../calls/results.ts';
 import { describeValue, toText } from '../../calls/stored-text.ts';
-import type { Values } from '../../keys/values.ts';
+import type { ValueCodec } from '../../keys/values.ts';
 import type { JobError } from './job-error.ts';
 
 export type { JobState };
@@ -78,7 +78,7 @@ export interface JobInfo<V, R = unknown> extends JobStatus<R> {
 }
 
 /** Converts an id to its stored form. @throws SmaltiError `BAD_OPTION` */
-export function storedId(where: string, id: string | null): string {
+export function toStoredJobId(where: string, id: string | null): string {
   const stored = parseJobId(id?.toString?.() ?? '');
   if (stored !== null) return stored;
   const text = `${where}: invalid job id ${typeof id === 'string' || id == null ? JSON.stringify(id) : `(${describeValue(id)})`}; expected one such as 1798140000000000-0`;
@@ -118,7 +118,7 @@ export function toJobStatus<R>(client: Backend, view: JobView): JobStatus<R> {
  * Returns undefined if there is no payload, or if the codec rejects it. One undecodable job must not prevent the other jobs from being
  * listed.
  */
-export function decodedValue<V>(values: Values<V>, payload: string | null | undefined): V | undefined {
+export function tryDecodeValue<V>(values: ValueCodec<V>, payload: string | null | undefined): V | undefined {
   try {
     return payload == null ? undefined : values.fromStored(payload);
   } catch {

@@ -178,7 +178,7 @@ export const PUT_OPTIONS: OptionNames<PutOptions> = {
 
 /** Checks the options, and takes those that are not given from `base`. @throws SmaltiError `BAD_OPTION` */
 export function resolveJobTerms(where: string, options: JobOptions, base = NO_TERMS): JobTerms {
-  return storedOptions(where, options, base);
+  return mergeOptions(where, options, base);
 }
 
 /**
@@ -190,12 +190,12 @@ export function resolveJobExtras(
   options: JobOptions & ProducerOptions,
   base = NO_EXTRAS,
 ): JobExtras {
-  const extras = storedOptions(where, options, base);
+  const extras = mergeOptions(where, options, base);
   return Object.values(extras).some(Boolean) ? extras : NO_EXTRAS;
 }
 
 /** Returns `base` with the options that are given in place of its own. */
-function storedOptions<Stored extends Partial<StoredOptions>>(
+function mergeOptions<Stored extends Partial<StoredOptions>>(
   where: string,
   options: Partial<GivenOptions>,
   base: Stored,

@@ -3,7 +3,7 @@ import type { CallOptions } from '../../calls/call-options.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 
 /** The machine version that introduced each feature. */
-export const SINCE = {
+export const FEATURE_VERSIONS = {
   overlap: 5,
   'a stored schedule': 5,
   'running a schedule by hand': 5,
@@ -13,10 +13,10 @@ export const SINCE = {
   open: 7,
 } as const;
 
-export type Feature = keyof typeof SINCE;
+export type Feature = keyof typeof FEATURE_VERSIONS;
 
 export function hasFeature({ client }: StoredKey, feature: Feature): boolean {
-  return (client.machineVersion?.() ?? SINCE[feature]) >= SINCE[feature];
+  return (client.machineVersion?.() ?? FEATURE_VERSIONS[feature]) >= FEATURE_VERSIONS[feature];
 }
 
 /** A node of an older release can neither decode the newer operations nor compute an interval, so they must not be sent to it. */
@@ -29,6 +29,6 @@ export async function demandFeature(at: StoredKey, feature: Feature, options: Ca
 /** @throws SmaltiError `REJECTED` if the version that this process knows lacks the feature. */
 export function checkFeature(at: StoredKey, feature: Feature): void {
   if (hasFeature(at, feature)) return;
-  const text = `${at.where}: ${feature} needs version ${SINCE[feature]} of the state machine: upgrade all members first; see machineVersion in the status`;
+  const text = `${at.where}: ${feature} needs version ${FEATURE_VERSIONS[feature]} of the state machine: upgrade all members first; see machineVersion in the status`;
   throw new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
 }

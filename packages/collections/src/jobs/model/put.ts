@@ -60,7 +60,7 @@ const MIN_RUN_AT_MS = 1e11;
 const MAX_RUN_AT_MS = 1e14;
 const ISO_DATE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)$/i;
 
-const SHARED_KEY_EFFECTS = {
+const SHARED_KEY_WARNINGS = {
   key: 'unrelated jobs may wait for each other',
   dedupKey: 'unrelated jobs may be dropped as duplicates',
   batch: 'unrelated jobs may share a batch',
@@ -72,7 +72,7 @@ const SHARED_KEY_EFFECTS = {
  *
  * @throws SmaltiError `BAD_OPTION`
  */
-export function putCommand<V>(
+export function preparePut<V>(
   at: StoredKey,
   values: readonly V[],
   options: PutOptions<V>,
@@ -175,7 +175,7 @@ function parseLinkedFields<V>(at: StoredKey, options: PutOptions<V>, delayMs: nu
     parseBatchOption(where, 'batch', options.batch),
     parseBatchOption(where, 'after', options.after),
   ];
-  if (batch !== null) warnOfAccidentalKey(at, 'batch', batch.name, SHARED_KEY_EFFECTS.batch);
+  if (batch !== null) warnOfAccidentalKey(at, 'batch', batch.name, SHARED_KEY_WARNINGS.batch);
   const startWithin = startWithinMs === undefined ? null : parseMs(where, 'startWithinMs', startWithinMs, 1);
   if (startWithin !== null && startWithin <= delayMs)
     throw badOption(
@@ -206,7 +206,7 @@ function parseBatchOption(where: string, option: string, given: string | Batch |
 
 function resolveKeys<V>(
   at: StoredKey,
-  option: keyof typeof SHARED_KEY_EFFECTS,
+  option: keyof typeof SHARED_KEY_WARNINGS,
   given: JobKey<V> | undefined,
   values: readonly V[],
 ): string[] {
@@ -214,7 +214,7 @@ function resolveKeys<V>(
   const { where } = at;
   return values.map((value) => {
     const key = toStored(typeof given === 'function' ? given(value) : given, `${where}: ${option}`);
-    warnOfAccidentalKey(at, option, key, SHARED_KEY_EFFECTS[option]);
+    warnOfAccidentalKey(at, option, key, SHARED_KEY_WARNINGS[option]);
     if (key.length > 0 && key.length <= MAX_JOB_KEY_BYTES) return key;
     throw badOption(where, `the length of ${option}`, key.length, `from 1 to ${MAX_JOB_KEY_BYTES} bytes`);
   });

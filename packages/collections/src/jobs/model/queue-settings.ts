@@ -2,12 +2,12 @@ import type { OptionNames } from '@smalti/core';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toBoolean, toNumber } from '../../calls/option-checks.ts';
-import { type Changed, integerOf, isFinal } from '../../calls/results.ts';
+import { type Changed, integerOf, isFinalError } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { parseRateLimit, type RateLimit } from '../../rate-limits/rate-limit.ts';
 import { Deadline } from '../../waiting/deadline.ts';
 import { warnOfTimestamp } from './ineffective-options.ts';
-import { lacksVersion } from './job-error.ts';
+import { isVersionError } from './job-error.ts';
 import { MAX_COUNT, parseMs, RESEND_DELAY_MS } from './job-options.ts';
 
 /** Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. */
@@ -39,7 +39,7 @@ export interface DeadJobRetention {
   readonly maxJobs?: number;
 }
 
-export const QUEUE_LIMITS: OptionNames<QueueLimits> = {
+export const QUEUE_LIMIT_OPTIONS: OptionNames<QueueLimits> = {
   rateLimit: true,
   keyConcurrency: true,
   queueConcurrency: true,
@@ -59,16 +59,16 @@ export interface QueueSettings extends QueueLimits {
   readonly events?: boolean;
 }
 
-type Configure = Extract<KvPlainCommand, { readonly op: 'configure' }>;
-type SetLimits = Extract<KvPlainCommand, { readonly op: 'setlimits' }>;
-type SettingsCommand = Configure | SetLimits;
+type ConfigureCommand = Extract<KvPlainCommand, { readonly op: 'configure' }>;
+type SetLimitsCommand = Extract<KvPlainCommand, { readonly op: 'setlimits' }>;
+type SettingsCommand = ConfigureCommand | SetLimitsCommand;
 
 /** @throws SmaltiError `BAD_OPTION` */
 export function configureCommand(
   at: StoredKey,
   { rateLimit, keyConcurrency, events }: QueueSettings,
   paused: boolean | null = null,
-): Configure {
+): ConfigureCommand {
   return {
     op: 'configure',
     name: at.key,
@@ -79,7 +79,11 @@ export function configureCommand(
   };
 }
 
-function setLimitsCommand(at: StoredKey, limits: QueueLimits, pauseMs: number | null = null): SetLimits {
+function setLimitsCommand(
+  at: StoredKey,
+  limits: QueueLimits,
+  pauseMs: number | null = null,
+): SetLimitsCommand {
   const { queueConcurrency: slots, keyRateLimit, keepDead } = limits;
   const isUnlimited = slots === false || Number(slots) === Number.POSITIVE_INFINITY;
   return {
@@ -116,7 +120,7 @@ function parseRate(at: StoredKey, option: string, given: RateLimit | false | und
   return [limit, windowMs] as const;
 }
 
-function parseRetention(at: StoredKey, given: DeadJobRetention | false): SetLimits['keepDead'] {
+function parseRetention(at: StoredKey, given: DeadJobRetention | false): SetLimitsCommand['keepDead'] {
   if (given === false) return [0, null];
   const read =
     typeof given === 'object'
@@ -148,7 +152,7 @@ export async function configure(
   for (const command of commands.length > 0 ? commands : [configureCommand(at, {})]) {
     const { result, at: placed } = await at.execute(command, options);
     index = placed.index;
-    changed ||= command.op === 'configure' ? parseConfigured(result).changed : integerOf(result) === 1;
+    changed ||= command.op === 'configure' ? parseConfigureResult(result).changed : integerOf(result) === 1;
   }
   return { at: index, changed };
 }
@@ -163,7 +167,7 @@ export async function pause(at: StoredKey, options: PauseOptions): Promise<Chang
   return await configure(at, [setLimitsCommand(at, {}, at.whole('forMs', pauseMs))], call);
 }
 
-export function parseConfigured(result: KvResult): {
+export function parseConfigureResult(result: KvResult): {
   readonly changed: boolean;
   readonly lastSequence: number;
 } {
@@ -191,7 +195,7 @@ export async function sendUntilApplied(
       const command = build();
       return (await at.execute(command instanceof Promise ? await command : command, options)).result;
     } catch (error) {
-      if (isFinal(error) && !lacksVersion(error)) throw error;
+      if (isFinalError(error) && !isVersionError(error)) throw error;
       if (!isLogged)
         at.client.logger.warn(`${at.where}: could not ${what}, and will retry: ${(error as Error).message}`);
       await new Deadline(at.client.clock, options, String).wait(RESEND_DELAY_MS);

@@ -2,7 +2,7 @@ import { SmaltiError } from '@smalti/core';
 import { formatJobId, type JobView } from '@smalti/keyspace/wire';
 import { viewOf } from '../../backend/local-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
-import { isFinal } from '../../calls/results.ts';
+import { isFinalError } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { abortEvent, Deadline, Notifier, waitForAny } from '../../waiting/deadline.ts';
@@ -38,29 +38,29 @@ interface Waiter {
  * looked up in batches.
  */
 export class ResultWaiters {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   readonly #onEmpty: () => void;
   readonly #waiters = new Set<Waiter>();
-  readonly #woken = new Notifier();
+  readonly #wakeUp = new Notifier();
   #isStale = false;
   #isFollowing = false;
 
   constructor(at: StoredKey, emptied: () => void) {
-    this.#storage = at;
+    this.#storedKey = at;
     this.#onEmpty = emptied;
   }
 
   async wait(id: string, options: ResultOptions): Promise<unknown> {
-    const job = `${this.#storage.where}: job ${formatJobId(id)}`;
+    const job = `${this.#storedKey.where}: job ${formatJobId(id)}`;
     const deadline = new Deadline(
-      this.#storage.client.clock,
+      this.#storedKey.client.clock,
       options,
       (ms) => `${job} has not ended within ${ms} ms`,
     );
     const waiter: Waiter = { id, changed: new Notifier() };
     this.#waiters.add(waiter);
     this.#markStale();
-    if (!this.#isFollowing) void this.#follow();
+    if (!this.#isFollowing) void this.#followQueue();
     try {
       for (let progress: string | undefined; ; ) {
         const { view } = waiter;
@@ -77,18 +77,18 @@ export class ResultWaiters {
       }
     } finally {
       this.#waiters.delete(waiter);
-      this.#woken.notify();
+      this.#wakeUp.notify();
     }
   }
 
   #markStale(): void {
     this.#isStale = true;
-    this.#woken.notify();
+    this.#wakeUp.notify();
   }
 
   /** Subscribes to the queue's changes before the first lookup, so that no change is missed between the two. It never rejects. */
-  async #follow(): Promise<void> {
-    const { client, key: name } = this.#storage;
+  async #followQueue(): Promise<void> {
+    const { client, key: name } = this.#storedKey;
     this.#isFollowing = true;
     const ends: (() => void)[] = [];
     try {
@@ -100,9 +100,9 @@ export class ResultWaiters {
       while (this.#waiters.size > 0) {
         observation.current();
         this.#isStale = false;
-        const pauseMs = await this.#lookUp();
+        const pauseMs = await this.#refreshWaiters();
         if (pauseMs >= 1) await waitForAny(client.clock, pauseMs, abortEvent(client.ended));
-        await this.#woken.until(client.clock, () => this.#isStale || this.#waiters.size === 0);
+        await this.#wakeUp.until(client.clock, () => this.#isStale || this.#waiters.size === 0);
       }
     } catch (error) {
       for (const waiter of this.#waiters) {
@@ -115,7 +115,7 @@ export class ResultWaiters {
   }
 
   /** Updates all waiters, and returns how long to pause afterwards. @throws any error that retrying would not fix. */
-  async #lookUp(): Promise<number> {
+  async #refreshWaiters(): Promise<number> {
     const waiters = [...this.#waiters];
     // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can be weak, since they are at
     // least as new as that lookup.
@@ -125,26 +125,26 @@ export class ResultWaiters {
         const ids = waiters.slice(from, from + IDS_PER_QUERY).map(({ id }) => id);
         const query = {
           op: 'getjobs',
-          name: this.#storage.key,
+          name: this.#storedKey.key,
           ids: [...new Set(ids)],
           values: false,
         } as const;
-        const { jobs, next } = parseJobPage((await this.#storage.query(query, { consistency })).result);
+        const { jobs, next } = parseJobPage((await this.#storedKey.query(query, { consistency })).result);
         const views = new Map(jobs.map((view) => [view.id, view]));
         const end = from + (next === null ? ids.length : ids.indexOf(next));
-        for (const waiter of waiters.slice(from, end)) update(waiter, views.get(waiter.id) ?? null);
+        for (const waiter of waiters.slice(from, end)) updateWaiter(waiter, views.get(waiter.id) ?? null);
         from = end;
       }
       return this.#waiters.size / IDS_PER_PAUSE_MS;
     } catch (error) {
-      if (isFinal(error)) throw error;
+      if (isFinalError(error)) throw error;
       this.#isStale = true;
       return RESEND_DELAY_MS;
     }
   }
 }
 
-function update(waiter: Waiter, view: JobView | null): void {
+function updateWaiter(waiter: Waiter, view: JobView | null): void {
   const { view: before } = waiter;
   if (view !== null && WATCHED_FIELDS.every((field) => view[field] === before?.[field])) return;
   waiter.view = view;

@@ -39,11 +39,11 @@ type TracedJob = Readonly<{ id: string; attempt: number; traceContext: TraceCont
 type TracedLease = Readonly<{ failure: Failure | undefined; lostReason: unknown }>;
 
 /** The values of OpenTelemetry's `SpanKind.CONSUMER` and `SpanStatusCode.ERROR`. */
-const [CONSUMER, FAILED] = [4, 2];
+const [SPAN_KIND_CONSUMER, SPAN_STATUS_ERROR] = [4, 2];
 
 /** Carries the OpenTelemetry context from a queue's producers to its workers. */
 export class JobTracing {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   readonly #api: JobTelemetry;
 
   /** @throws SmaltiError `BAD_OPTION` */
@@ -55,7 +55,7 @@ export class JobTracing {
         api,
         "the whole module: import * as api from '@opentelemetry/api'",
       );
-    this.#storage = at;
+    this.#storedKey = at;
     this.#api = api;
   }
 
@@ -67,7 +67,7 @@ export class JobTracing {
     const whole = toStored(JSON.stringify(carrier), 'the trace context');
     if (whole.length <= MAX_TRACE_BYTES) return whole;
     warnOnce(
-      this.#storage,
+      this.#storedKey,
       'telemetry',
       () =>
         `the trace context has ${whole.length} bytes, but the limit is ${MAX_TRACE_BYTES}, so only traceparent is stored`,
@@ -78,7 +78,7 @@ export class JobTracing {
   /** Runs an attempt in a span whose parent is the producer's. Like all spans of Smalti, it contains no keys or values. */
   during(job: TracedJob, lease: TracedLease, run: () => unknown): unknown {
     const { ROOT_CONTEXT, propagation, trace } = this.#api;
-    const queue = toText(this.#storage.key);
+    const queue = toText(this.#storedKey.key);
     const attributes = {
       'messaging.system': 'smalti',
       'messaging.operation.type': 'process',
@@ -99,13 +99,13 @@ export class JobTracing {
       } finally {
         if (failure !== undefined) {
           span.setAttribute('error.type', String(failure.error?.code ?? failure.error?.name ?? 'Error'));
-          span.setStatus({ code: FAILED });
+          span.setStatus({ code: SPAN_STATUS_ERROR });
         }
         span.end();
       }
     };
     return trace
       .getTracer('smalti')
-      .startActiveSpan(`process ${queue}`, { kind: CONSUMER, attributes }, parent, inSpan);
+      .startActiveSpan(`process ${queue}`, { kind: SPAN_KIND_CONSUMER, attributes }, parent, inSpan);
   }
 }

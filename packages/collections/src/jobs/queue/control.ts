@@ -4,7 +4,7 @@ import { type Changed, integerOf } from '../../calls/results.ts';
 import { type Name, toStored } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from '../model/cancel-options.ts';
-import { parseJobPage, storedId } from '../model/job-info.ts';
+import { parseJobPage, toStoredJobId } from '../model/job-info.ts';
 
 /** Names a job by its id, or by the `dedupKey` with which it was put. */
 export type JobReference = string | null | { readonly dedupKey: Name };
@@ -15,15 +15,15 @@ export interface Drained extends Changed {
   readonly removed: number;
 }
 
-function storedReference(at: StoredKey, job: JobReference) {
-  if (typeof job !== 'object' || job === null) return { by: 'id', id: storedId(at.where, job) } as const;
+function parseJobReference(at: StoredKey, job: JobReference) {
+  if (typeof job !== 'object' || job === null) return { by: 'id', id: toStoredJobId(at.where, job) } as const;
   const { dedupKey } = at.options(job, { dedupKey: true });
   return { by: 'dedupKey', id: toStored(dedupKey, `${at.where}: dedupKey`) } as const;
 }
 
 /** Returns a page with the job, or an empty one. @param values true to include the job's data. */
-export async function lookUp(at: StoredKey, job: JobReference, values: boolean, options: ReadOptions) {
-  const [{ by, id }, name] = [storedReference(at, job), at.key];
+export async function lookUpJob(at: StoredKey, job: JobReference, values: boolean, options: ReadOptions) {
+  const [{ by, id }, name] = [parseJobReference(at, job), at.key];
   const { result } = await at.query(
     by === 'id' ? { op: 'getjobs', name, ids: [id], values } : { op: 'findjob', name, dedupKey: id, values },
     options,
@@ -33,7 +33,7 @@ export async function lookUp(at: StoredKey, job: JobReference, values: boolean, 
 
 export async function cancel(at: StoredKey, job: JobReference, options: CancelOptions): Promise<Changed> {
   const { running, call } = readCancelOptions(at.where, options);
-  const [{ by, id }, name] = [storedReference(at, job), at.key];
+  const [{ by, id }, name] = [parseJobReference(at, job), at.key];
   return await at.change(
     by === 'id' && !running
       ? { op: 'changejob', name, id, how: 'cancel' }

@@ -5,9 +5,9 @@ import { toList } from '../../calls/option-checks.ts';
 import type { Changed } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import type { Values } from '../../keys/values.ts';
+import type { ValueCodec } from '../../keys/values.ts';
 import type { JobError } from '../model/job-error.ts';
-import { decodedValue, storedId } from '../model/job-info.ts';
+import { toStoredJobId, tryDecodeValue } from '../model/job-info.ts';
 import { parseQueueState, type QueueState } from '../model/queue-state.ts';
 
 /** A job in the dead-letter queue. */
@@ -26,42 +26,42 @@ export interface DeadJob<V> {
   readonly diedAt: Date;
 }
 
-const PAGE_JOBS = 100;
+const JOBS_PER_PAGE = 100;
 
 /** The dead-letter queue of a job queue. Dead jobs stay until they are removed or requeued. */
 export class DeadJobs<V> {
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
 
   /** Instances are created by `WorkQueue`. */
-  constructor(at: StoredKey, values: Values<V>) {
-    this.#storage = at;
-    this.#values = values;
+  constructor(at: StoredKey, values: ValueCodec<V>) {
+    this.#storedKey = at;
+    this.#codec = values;
   }
 
   /** Returns the number of dead jobs. */
   async size(options: ReadOptions = {}): Promise<number> {
-    return (await this.#state(null, 0, options)).deadSize;
+    return (await this.#readQueueState(null, 0, options)).deadSize;
   }
 
   /** Yields the dead jobs, in the order in which they were put into the queue. */
   values(options: ReadOptions = {}): AsyncIterableIterator<DeadJob<V>> {
-    return this.#storage.iterate(options, (read) => this.#list(read));
+    return this.#storedKey.iterate(options, (read) => this.#list(read));
   }
 
   async *#list(options: ReadOptions): AsyncGenerator<DeadJob<V>[]> {
     for (let after: string | null = null; ; ) {
-      const { dead }: QueueState = await this.#state(after, PAGE_JOBS, options);
+      const { dead }: QueueState = await this.#readQueueState(after, JOBS_PER_PAGE, options);
       yield dead.map(({ member, score, value }) => {
         const { attempt: attempts, header, reason, error, payload } = decodeDeadJob(value ?? '');
         return {
           id: formatJobId(member),
-          value: decodedValue(this.#values, payload),
+          value: tryDecodeValue(this.#codec, payload),
           attempts,
           lostLeases: header.lostLeases,
           reason: toText(reason),
           ...(error === '' ? {} : { error: JSON.parse(toText(error)) as JobError }),
-          diedAt: dateOf(this.#storage.client, score),
+          diedAt: dateOf(this.#storedKey.client, score),
         };
       });
       after = dead.at(-1)?.member ?? null;
@@ -86,26 +86,29 @@ export class DeadJobs<V> {
    * ```
    */
   putBack(ids: string | readonly string[], options: CallOptions = {}): Promise<Changed> {
-    return this.#change('revive', ids, options);
+    return this.#removeOrRequeue('revive', ids, options);
   }
 
   /** Deletes dead jobs permanently. */
   remove(ids: string | readonly string[], options: CallOptions = {}): Promise<Changed> {
-    return this.#change('remove', ids, options);
+    return this.#removeOrRequeue('remove', ids, options);
   }
 
-  async #change(
+  async #removeOrRequeue(
     how: 'revive' | 'remove',
     ids: string | readonly string[],
     options: CallOptions,
   ): Promise<Changed> {
-    const kept = toList(ids).map((id) => storedId(this.#storage.where, id));
-    return await this.#storage.change({ op: 'deadjobs', name: this.#storage.key, ids: kept, how }, options);
+    const kept = toList(ids).map((id) => toStoredJobId(this.#storedKey.where, id));
+    return await this.#storedKey.change(
+      { op: 'deadjobs', name: this.#storedKey.key, ids: kept, how },
+      options,
+    );
   }
 
-  async #state(after: string | null, dead: number, options: ReadOptions): Promise<QueueState> {
-    const { result } = await this.#storage.query(
-      { op: 'jobs', name: this.#storage.key, after, dead },
+  async #readQueueState(after: string | null, dead: number, options: ReadOptions): Promise<QueueState> {
+    const { result } = await this.#storedKey.query(
+      { op: 'jobs', name: this.#storedKey.key, after, dead },
       options,
     );
     return parseQueueState(result);

@@ -10,7 +10,7 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { abortEvent, untilAnswered, waitForAny } from '../../waiting/deadline.ts';
 import { type EventStream, eventIterator } from '../../waiting/iterators.ts';
 import { RESEND_DELAY_MS } from '../model/job-options.ts';
-import { configureCommand, parseConfigured, sendUntilApplied } from '../model/queue-settings.ts';
+import { configureCommand, parseConfigureResult, sendUntilApplied } from '../model/queue-settings.ts';
 import { hasVersion5 } from '../model/queue-state.ts';
 
 /**
@@ -59,7 +59,7 @@ export function watchEvents(
     () => begun,
   );
   const begun: Promise<JobEventPage> = withSignal([signal, iterator.closed], (stop) =>
-    recordEvents(at, stop),
+    startRecording(at, stop),
   );
   // Prevent an unhandled rejection. If the caller iterates over the events, the iterator throws the error.
   begun.catch(() => {});
@@ -67,11 +67,11 @@ export function watchEvents(
 }
 
 /** Turns recording on. Returns the sequence number of the last event before that write, and the series to which it belongs. */
-async function recordEvents(at: StoredKey, signal: AbortSignal): Promise<JobEventPage> {
+async function startRecording(at: StoredKey, signal: AbortSignal): Promise<JobEventPage> {
   const command = configureCommand(at, { events: true });
   for (;;) {
     const marksSeries = hasVersion5(at.client);
-    const last = parseConfigured(
+    const last = parseConfigureResult(
       await sendUntilApplied(at, () => command, 'record events', signal),
     ).lastSequence;
     const page = await readPage(at, 0, 0, signal);
@@ -80,7 +80,7 @@ async function recordEvents(at: StoredKey, signal: AbortSignal): Promise<JobEven
   }
 }
 
-/** @param begun the result of the call's own {@link recordEvents}. */
+/** @param begun the result of the call's own {@link startRecording}. */
 async function* generateEvents(
   at: StoredKey,
   begun: Promise<JobEventPage>,
@@ -92,13 +92,13 @@ async function* generateEvents(
   if (start !== undefined && start > last) yield { type: 'lagged', missed: last };
   yield* eventsOfSeries(at, first, /* mark: first-event */ Math.min(start ?? last, last), closed);
   while (!closed.aborted) {
-    const next = await recordEvents(at, closed);
+    const next = await startRecording(at, closed);
     yield { type: 'lagged', missed: 0 };
     yield* eventsOfSeries(at, next, 0, closed);
   }
 }
 
-/** Yields the events after the sequence number `start`, until the queue is deleted. @param known the result of {@link recordEvents}. */
+/** Yields the events after the sequence number `start`, until the queue is deleted. @param known the result of {@link startRecording}. */
 async function* eventsOfSeries(
   at: StoredKey,
   known: JobEventPage,

@@ -11,18 +11,18 @@ import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { type Changed, parseJson } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
-import { Values } from '../../keys/values.ts';
+import { ValueCodec } from '../../keys/values.ts';
 import type { EventStream } from '../../waiting/iterators.ts';
 import type { CancelOptions } from '../model/cancel-options.ts';
 import { warnOfCappedBackoff, warnOfIneffective } from '../model/ineffective-options.ts';
 import {
-  decodedValue,
   type JobInfo,
   type JobState,
   type JobStatus,
   parseJobPage,
-  storedId,
   toJobStatus,
+  toStoredJobId,
+  tryDecodeValue,
 } from '../model/job-info.ts';
 import {
   PUT_OPTIONS,
@@ -36,14 +36,14 @@ import {
   type PutDefaults,
   type PutResult,
   parsePutResult,
-  putCommand,
+  preparePut,
 } from '../model/put.ts';
 import {
   configure,
   configureCommand,
   type PauseOptions,
   pause,
-  QUEUE_LIMITS,
+  QUEUE_LIMIT_OPTIONS,
   type QueueSettings,
   settingsCommands,
 } from '../model/queue-settings.ts';
@@ -56,7 +56,7 @@ import { Job } from '../worker/job.ts';
 import { Taker } from '../worker/taker.ts';
 import { withValidation } from '../worker/validation.ts';
 import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from '../worker/worker.ts';
-import { cancel, type Drained, drain, type JobReference, lookUp } from './control.ts';
+import { cancel, type Drained, drain, type JobReference, lookUpJob } from './control.ts';
 import { DeadJobs } from './dead-jobs.ts';
 import { type JobEvent, type JobEventOptions, type JobEventsLagged, watchEvents } from './events.ts';
 
@@ -71,8 +71,8 @@ export class WorkQueue<V, R = unknown> {
   readonly dead: DeadJobs<V>;
   /** The cron schedules that put jobs into this queue. */
   readonly schedules: StoredSchedules<V>;
-  readonly #storage: StoredKey;
-  readonly #values: Values<V>;
+  readonly #storedKey: StoredKey;
+  readonly #codec: ValueCodec<V>;
   readonly #taker: Taker;
   readonly #defaults: PutDefaults;
   readonly #workers: ProcessWorkers;
@@ -80,23 +80,24 @@ export class WorkQueue<V, R = unknown> {
   /** Instances are created by `Collections.queue`. */
   constructor(client: Backend, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
     this.#workers = workers;
-    this.#storage = new StoredKey(client, 'queue', name);
-    this.#values = new Values(this.#storage, options);
-    const tracing = options.telemetry === undefined ? null : new JobTracing(this.#storage, options.telemetry);
-    const terms = resolveJobTerms(this.#storage.where, options);
-    this.#taker = new Taker(this.#storage, terms, workers.shutdown, options.codec !== undefined);
+    this.#storedKey = new StoredKey(client, 'queue', name);
+    this.#codec = new ValueCodec(this.#storedKey, options);
+    const tracing =
+      options.telemetry === undefined ? null : new JobTracing(this.#storedKey, options.telemetry);
+    const terms = resolveJobTerms(this.#storedKey.where, options);
+    this.#taker = new Taker(this.#storedKey, terms, workers.shutdown, options.codec !== undefined);
     this.#defaults = {
       terms,
-      extras: resolveJobExtras(this.#storage.where, options),
+      extras: resolveJobExtras(this.#storedKey.where, options),
       backoff: options.backoff,
       tracing,
     };
     this.schedules = new StoredSchedules({
-      at: this.#storage,
-      values: this.#values,
+      at: this.#storedKey,
+      values: this.#codec,
       defaults: this.#defaults,
     });
-    this.dead = new DeadJobs(this.#storage, this.#values);
+    this.dead = new DeadJobs(this.#storedKey, this.#codec);
   }
 
   /**
@@ -117,14 +118,14 @@ export class WorkQueue<V, R = unknown> {
 
   /** Adds all the jobs atomically, in order. With `batch`, an empty list creates the batch too. */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
-    const read = this.#storage.options(options, PUT_OPTIONS);
-    const all = this.#values.toArray(values);
-    const commandOf = putCommand(this.#storage, all, read, this.#defaults);
-    const encoded = this.#values.allToStored(all);
+    const read = this.#storedKey.options(options, PUT_OPTIONS);
+    const all = this.#codec.toArray(values);
+    const commandOf = preparePut(this.#storedKey, all, read, this.#defaults);
+    const encoded = this.#codec.allToStored(all);
     const payloads = encoded instanceof Promise ? await encoded : encoded;
     if (payloads.length === 0 && read.batch === undefined)
-      return { ...(await this.#storage.nothing(pickCallOptions(read))), ids: [], duplicates: [] };
-    const { result, at } = await this.#storage.execute(commandOf(payloads), pickCallOptions(read));
+      return { ...(await this.#storedKey.nothing(pickCallOptions(read))), ids: [], duplicates: [] };
+    const { result, at } = await this.#storedKey.execute(commandOf(payloads), pickCallOptions(read));
     return { at: at.index, ...parsePutResult(result, payloads.length) };
   }
 
@@ -141,14 +142,14 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
-    checkFunction(this.#storage.where, 'the handler', work);
-    const read = this.#storage.options(options, WORK_OPTIONS);
+    checkFunction(this.#storedKey.where, 'the handler', work);
+    const read = this.#storedKey.options(options, WORK_OPTIONS);
     const { terms, extras, backoff, tracing } = this.#defaults;
-    const handler = withValidation(this.#storage, this.#values, read.validate, work);
-    if (read.retryMs === undefined) warnOfCappedBackoff(this.#storage, backoff, extras.backoff, terms);
-    else if (backoff !== undefined) warnOfIneffective(this.#storage, 'retryMs');
+    const handler = withValidation(this.#storedKey, this.#codec, read.validate, work);
+    if (read.retryMs === undefined) warnOfCappedBackoff(this.#storedKey, backoff, extras.backoff, terms);
+    else if (backoff !== undefined) warnOfIneffective(this.#storedKey, 'retryMs');
     await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
-      return new Worker(this.#taker, this.#values, this.#workers, handler, {
+      return new Worker(this.#taker, this.#codec, this.#workers, handler, {
         ...read,
         signal,
         defaults: extras,
@@ -171,7 +172,7 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   async take(options: CallOptions = {}): Promise<Job<V> | undefined> {
-    const call = this.#storage.callOf(options, CALL_OPTIONS);
+    const call = this.#storedKey.callOf(options, CALL_OPTIONS);
     const { drained } = this.#workers.shutdown;
     try {
       const [lease] = await withSignal([call.signal, drained], (signal) =>
@@ -179,8 +180,8 @@ export class WorkQueue<V, R = unknown> {
       );
       if (lease === undefined) return undefined;
       if (lease.job.extras.timeLimitMs > 0 || this.#defaults.extras.timeLimitMs > 0)
-        warnOfIneffective(this.#storage, 'timeLimitMs');
-      return new Job(lease, this.#values);
+        warnOfIneffective(this.#storedKey, 'timeLimitMs');
+      return new Job(lease, this.#codec);
     } catch (error) {
       if (call.signal?.aborted !== true) drained.throwIfAborted();
       throw error;
@@ -189,15 +190,17 @@ export class WorkQueue<V, R = unknown> {
 
   /** Returns the number of jobs that are waiting, delayed or running. */
   async size(options: ReadOptions = {}): Promise<number> {
-    const query = { op: 'jobs', name: this.#storage.key, after: null, dead: 0 } as const;
-    return parseQueueState((await this.#storage.query(query, options)).result).size;
+    const query = { op: 'jobs', name: this.#storedKey.key, after: null, dead: 0 } as const;
+    return parseQueueState((await this.#storedKey.query(query, options)).result).size;
   }
 
   /** Returns the number of jobs in each state, the totals and the limits. */
   async stats(options: ReadOptions = {}): Promise<QueueStats> {
     return toQueueStats(
-      this.#storage.client,
-      parseJson((await this.#storage.query({ op: 'queuestats', name: this.#storage.key }, options)).result),
+      this.#storedKey.client,
+      parseJson(
+        (await this.#storedKey.query({ op: 'queuestats', name: this.#storedKey.key }, options)).result,
+      ),
     );
   }
 
@@ -209,35 +212,35 @@ export class WorkQueue<V, R = unknown> {
     const {
       jobs: [job],
       payloads,
-    } = await lookUp(this.#storage, id, true, options);
+    } = await lookUpJob(this.#storedKey, id, true, options);
     return (
-      job && { ...toJobStatus(this.#storage.client, job), value: decodedValue(this.#values, payloads[0]) }
+      job && { ...toJobStatus(this.#storedKey.client, job), value: tryDecodeValue(this.#codec, payloads[0]) }
     );
   }
 
   /** Like {@link get}, but without the job's data, so a ticket that only allows `put` is enough. */
   async status(id: JobReference, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
-    const [job] = (await lookUp(this.#storage, id, false, options)).jobs;
-    return job && toJobStatus(this.#storage.client, job);
+    const [job] = (await lookUpJob(this.#storedKey, id, false, options)).jobs;
+    return job && toJobStatus(this.#storedKey.client, job);
   }
 
   /** Yields the jobs in a state. It reads them in pages, so a job that changes meanwhile may be missed or repeated. */
   list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
-    return this.#storage.iterate(options, (read) => this.#list(state, read));
+    return this.#storedKey.iterate(options, (read) => this.#list(state, read));
   }
 
   async *#list(state: JobState, options: ReadOptions): AsyncGenerator<JobInfo<V, R>[]> {
     if (!JOB_STATES.includes(state))
-      throw badOption(this.#storage.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
+      throw badOption(this.#storedKey.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
     for (let after: string | null = ''; after !== null; ) {
-      const { result } = await this.#storage.query(
-        { op: 'listjobs', name: this.#storage.key, state, after, count: JOBS_PER_PAGE },
+      const { result } = await this.#storedKey.query(
+        { op: 'listjobs', name: this.#storedKey.key, state, after, count: JOBS_PER_PAGE },
         options,
       );
       const { jobs, payloads, next } = parseJobPage(result);
       yield jobs.map((job, i) => ({
-        ...toJobStatus<R>(this.#storage.client, job),
-        value: decodedValue(this.#values, payloads[i]),
+        ...toJobStatus<R>(this.#storedKey.client, job),
+        value: tryDecodeValue(this.#codec, payloads[i]),
       }));
       after = next;
     }
@@ -259,11 +262,11 @@ export class WorkQueue<V, R = unknown> {
    * @throws SmaltiError `REJECTED` if the job is dead, was cancelled or is not retained, as after a debounced put without `keepResultMs`; `TIMEOUT` after `timeoutMs`.
    */
   async result(id: string | null, options: ResultOptions = {}): Promise<R> {
-    const read = this.#storage.options(options, { ...CALL_OPTIONS, onProgress: true });
-    const stored = storedId(this.#storage.where, id);
-    const [{ key }, { resultWaiters }] = [this.#storage, this.#workers];
+    const read = this.#storedKey.options(options, { ...CALL_OPTIONS, onProgress: true });
+    const stored = toStoredJobId(this.#storedKey.where, id);
+    const [{ key }, { resultWaiters }] = [this.#storedKey, this.#workers];
     const waiters =
-      resultWaiters.get(key) ?? new ResultWaiters(this.#storage, () => resultWaiters.delete(key));
+      resultWaiters.get(key) ?? new ResultWaiters(this.#storedKey, () => resultWaiters.delete(key));
     resultWaiters.set(key, waiters);
     return (await waiters.wait(stored, read)) as R;
   }
@@ -274,7 +277,7 @@ export class WorkQueue<V, R = unknown> {
    * for that handler. Neither applies to a key that is held for `afterMs`.
    */
   cancel(id: JobReference, options: CancelOptions = {}): Promise<Changed> {
-    return cancel(this.#storage, id, options);
+    return cancel(this.#storedKey, id, options);
   }
 
   /**
@@ -282,12 +285,12 @@ export class WorkQueue<V, R = unknown> {
    * `timeoutMs` applies, and workers go on meanwhile.
    */
   drain(options: CallOptions = {}): Promise<Drained> {
-    return drain(this.#storage, options);
+    return drain(this.#storedKey, options);
   }
 
   /** Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. */
   destroy(options: CallOptions = {}): Promise<Changed> {
-    return this.#storage.change({ op: 'deletequeue', name: this.#storage.key }, options);
+    return this.#storedKey.change({ op: 'deletequeue', name: this.#storedKey.key }, options);
   }
 
   /**
@@ -295,28 +298,33 @@ export class WorkQueue<V, R = unknown> {
    * job whose `dedupKey` another job holds.
    */
   async retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
-    return await this.#storage.change(
-      { op: 'changejob', name: this.#storage.key, id: storedId(this.#storage.where, id), how: 'retry' },
+    return await this.#storedKey.change(
+      {
+        op: 'changejob',
+        name: this.#storedKey.key,
+        id: toStoredJobId(this.#storedKey.where, id),
+        how: 'retry',
+      },
       options,
     );
   }
 
   /** Stops all workers from taking jobs, until {@link resume} or for `forMs`. Running jobs go on, and jobs can still be put. */
   pause(options: PauseOptions = {}): Promise<Changed> {
-    return pause(this.#storage, options);
+    return pause(this.#storedKey, options);
   }
 
   /** Lets workers take jobs again. */
   resume(options: CallOptions = {}): Promise<Changed> {
-    return configure(this.#storage, [configureCommand(this.#storage, {}, false)], options);
+    return configure(this.#storedKey, [configureCommand(this.#storedKey, {}, false)], options);
   }
 
   /** Stores the settings that are given, for all processes. */
   async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
-    const read = this.#storage.options(settings, { ...QUEUE_LIMITS, events: true });
+    const read = this.#storedKey.options(settings, { ...QUEUE_LIMIT_OPTIONS, events: true });
     const { events, keyConcurrency, ...removable } = { ...settings };
-    if (Object.values<unknown>(removable).includes(null)) warnOfIneffective(this.#storage, 'limit');
-    return await configure(this.#storage, settingsCommands(this.#storage, read), options);
+    if (Object.values<unknown>(removable).includes(null)) warnOfIneffective(this.#storedKey, 'limit');
+    return await configure(this.#storedKey, settingsCommands(this.#storedKey, read), options);
   }
 
   /**
@@ -334,6 +342,6 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   events(options: JobEventOptions = {}): EventStream<JobEvent | JobEventsLagged> {
-    return watchEvents(this.#storage, options);
+    return watchEvents(this.#storedKey, options);
   }
 }

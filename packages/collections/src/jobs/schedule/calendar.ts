@@ -7,8 +7,8 @@ const MAX_CACHED_FORMATS = 1_000;
 const MAX_CACHED_PATTERNS = 100;
 
 /* Formats and patterns are expensive to create and to keep, so calendars share them. */
-const formats = new Map<string, Intl.DateTimeFormat>();
-const patterns = new Map<string, Cron>();
+const formatCache = new Map<string, Intl.DateTimeFormat>();
+const cronCache = new Map<string, Cron>();
 
 function cached<Value>(cache: Map<string, Value>, max: number, key: string, create: () => Value): Value {
   const value = cache.get(key) ?? create();
@@ -52,7 +52,7 @@ export class Calendar {
   readonly #cron: Cron;
   /** Is added to each match of the pattern. */
   readonly #timeOfDayMs: number;
-  readonly #format: Intl.DateTimeFormat;
+  readonly #zoneFormat: Intl.DateTimeFormat;
   readonly #hasFixedHours: boolean;
   /** The last call of `next`. Stored schedules with the same expression repeat it. */
   #cachedNext: {
@@ -69,11 +69,11 @@ export class Calendar {
     if (fields.length !== 1 && fields.length !== 5 && fields.length !== 6)
       throw new TypeError(`it has ${fields.length} fields, but must have five, or six with seconds first`);
     const [pattern, timeOfDayMs] = splitTimeOfDay(expression, fields);
-    this.#cron = cached(patterns, MAX_CACHED_PATTERNS, pattern, () => new Cron(pattern, { utcOffset: 0 }));
+    this.#cron = cached(cronCache, MAX_CACHED_PATTERNS, pattern, () => new Cron(pattern, { utcOffset: 0 }));
     this.#timeOfDayMs = timeOfDayMs;
     if (this.#cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it');
-    this.#format = cached(
-      formats,
+    this.#zoneFormat = cached(
+      formatCache,
       MAX_CACHED_FORMATS,
       timeZone,
       () => new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }),
@@ -99,7 +99,7 @@ export class Calendar {
    */
   next(after: number, lastLocal = Number.NEGATIVE_INFINITY): Occurrence | null {
     if (this.#cachedNext?.after !== after || this.#cachedNext.lastLocal !== lastLocal)
-      this.#cachedNext = { after, lastLocal, next: this.#search(after, lastLocal) };
+      this.#cachedNext = { after, lastLocal, next: this.#findNext(after, lastLocal) };
     return this.#cachedNext.next;
   }
 
@@ -117,7 +117,7 @@ export class Calendar {
     return found;
   }
 
-  #search(after: number, lastLocal: number): Occurrence | null {
+  #findNext(after: number, lastLocal: number): Occurrence | null {
     let [since, offset] = [after, this.#offsetAt(after)];
     let afterLocal = this.#hasFixedHours ? Math.max(this.#latestLocal(after), lastLocal) : after + offset;
     for (;;) {
@@ -163,7 +163,8 @@ export class Calendar {
   }
 
   #offsetAt(time: number): number {
-    const [, sign, hours = 0, minutes = 0] = /GMT([+−-])(\d+):(\d+)/.exec(this.#format.format(time)) ?? [];
+    const [, sign, hours = 0, minutes = 0] =
+      /GMT([+−-])(\d+):(\d+)/.exec(this.#zoneFormat.format(time)) ?? [];
     return (sign === '+' ? 1 : -1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
   }
 }

@@ -27,7 +27,7 @@ export interface ScheduleCall {
   readonly onStored: () => void;
 }
 
-interface Running {
+interface RunningCall {
   readonly name: string;
   readonly timing: Timing;
   readonly handler: unknown;
@@ -35,7 +35,7 @@ interface Running {
 }
 
 /** The calls of `schedule` that have not returned, for each process. */
-const running = new WeakMap<ProcessWorkers, Set<Running>>();
+const runningCalls = new WeakMap<ProcessWorkers, Set<RunningCall>>();
 
 /** Declares a schedule and works off its queue, until the call's signal aborts or the process closes. */
 export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): Promise<void> {
@@ -56,8 +56,8 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
   const timing = resolveTiming(`schedule ${name}`, expression, options);
   warnOfMisleadingTiming(at, timing.spec);
   const work = call.workerOf(jobOptions);
-  const calls = running.get(workers) ?? new Set();
-  running.set(workers, calls);
+  const calls = runningCalls.get(workers) ?? new Set();
+  runningCalls.set(workers, calls);
   const failed = new AbortController();
   await withSignal([signal, workers.shutdown.closing, failed.signal], async (stop) => {
     const own = { name, timing, handler, stop };
@@ -73,7 +73,7 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
   failed.signal.throwIfAborted();
 }
 
-function warnOfSameName({ client }: StoredKey, own: Running, others: Iterable<Running>): void {
+function warnOfSameName({ client }: StoredKey, own: RunningCall, others: Iterable<RunningCall>): void {
   for (const { name, timing, handler, stop } of others) {
     const isSame = timing.text === own.timing.text;
     if (name !== own.name || stop.aborted || (isSame && handler === own.handler)) continue;

@@ -6,7 +6,7 @@ import {
 } from '@smalti/keyspace/wire';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { SINCE } from '../model/needed-version.ts';
+import { FEATURE_VERSIONS } from '../model/needed-version.ts';
 import type { FiringPlan } from './plans.ts';
 import type { Spec } from './schedule-types.ts';
 
@@ -58,14 +58,14 @@ function formatIso(time: number): string {
 
 /** Logs the warnings of one process about a declared schedule. A lasting condition is logged when it starts. */
 export class ScheduleWarnings {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   readonly #spec: Spec;
   /** The firing in flight, and whether its result reports what it did. */
   #firing: { readonly plan: FiringPlan; readonly isReported: boolean } | null = null;
   #warnedLeadMs = 0;
-  #pileLimit = PILED_UP_RUNS;
+  #backlogLimit = PILED_UP_RUNS;
   /** The group times of the last firings that found piled-up runs, and an overlap. */
-  #piledAt = Number.NEGATIVE_INFINITY;
+  #backlogSeenAt = Number.NEGATIVE_INFINITY;
   #overlappedAt = Number.NEGATIVE_INFINITY;
   #isOverlapping = false;
   /** True if the last firing left an occurrence that was already due. */
@@ -75,7 +75,7 @@ export class ScheduleWarnings {
   #supersededAt: number | null = null;
 
   constructor(at: StoredKey, spec: Spec) {
-    this.#storage = at;
+    this.#storedKey = at;
     this.#spec = spec;
   }
 
@@ -102,7 +102,7 @@ export class ScheduleWarnings {
     if (isReported || this.#spec.overlap === 'queue' || this.#lacksVersion) return;
     this.#lacksVersion = true;
     this.#warn(
-      `overlap needs version ${SINCE.overlap} of the state machine; until all members are upgraded, runs wait as with 'queue'`,
+      `overlap needs version ${FEATURE_VERSIONS.overlap} of the state machine; until all members are upgraded, runs wait as with 'queue'`,
     );
   }
 
@@ -118,22 +118,22 @@ export class ScheduleWarnings {
     const isBehind = isNextOccurrenceDue(plan, time - leadMs);
     const isCatchingUp = isBehind || this.#wasBehind;
     this.#wasBehind = isBehind;
-    if (fired !== undefined) this.#fired(isCatchingUp ? { ...fired, unfinished: 0 } : fired, time);
+    if (fired !== undefined) this.#warnAfterFiring(isCatchingUp ? { ...fired, unfinished: 0 } : fired, time);
   }
 
-  #fired({ overlapped, unfinished }: Fired, time: number): void {
+  #warnAfterFiring({ overlapped, unfinished }: Fired, time: number): void {
     if (overlapped > 0) {
       if (!this.#isOverlapping) this.#warn(overlapText(this.#spec.overlap));
       [this.#isOverlapping, this.#overlappedAt] = [true, time];
     } else if (time - this.#overlappedAt >= QUIET_PERIOD_MS) this.#isOverlapping = false;
-    if (unfinished >= PILED_UP_RUNS) this.#piledAt = time;
-    else if (time - this.#piledAt >= QUIET_PERIOD_MS) this.#pileLimit = PILED_UP_RUNS;
-    if (unfinished < this.#pileLimit || this.#spec.overlap !== 'queue') return;
-    this.#pileLimit = 10 * unfinished;
+    if (unfinished >= PILED_UP_RUNS) this.#backlogSeenAt = time;
+    else if (time - this.#backlogSeenAt >= QUIET_PERIOD_MS) this.#backlogLimit = PILED_UP_RUNS;
+    if (unfinished < this.#backlogLimit || this.#spec.overlap !== 'queue') return;
+    this.#backlogLimit = 10 * unfinished;
     this.#warn(pileUpText(unfinished));
   }
 
   #warn(text: string): void {
-    this.#storage.client.logger.warn(`${this.#storage.where}: ${text}`);
+    this.#storedKey.client.logger.warn(`${this.#storedKey.where}: ${text}`);
   }
 }

@@ -29,14 +29,14 @@ const UNKNOWN_TIME_PAUSE_MS = 200;
  * process.
  */
 export class Scheduler {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   readonly #timing: Timing;
   readonly #warnings: ScheduleWarnings;
   /**
    * The declaration is refreshed when it has this long left. The value is random for each process, so that one process refreshes first
    * and the others need not.
    */
-  readonly #refreshMs: number;
+  readonly #refreshMarginMs: number;
   /**
    * How far ahead to look for the first occurrence. The group refuses a first occurrence that is already in the past, so a slow process
    * must look further ahead.
@@ -46,10 +46,10 @@ export class Scheduler {
   #declarationToken: number | null = null;
 
   constructor(at: StoredKey, timing: Timing) {
-    this.#storage = at;
+    this.#storedKey = at;
     this.#timing = timing;
     this.#warnings = new ScheduleWarnings(at, timing.spec);
-    this.#refreshMs = DECLARATION_MS * (0.5 + 0.1 * at.client.random.next());
+    this.#refreshMarginMs = DECLARATION_MS * (0.5 + 0.1 * at.client.random.next());
   }
 
   /**
@@ -58,13 +58,13 @@ export class Scheduler {
    * @param onStored is called, repeatedly, once the group holds this declaration's record, or that of a newer declaration.
    */
   async run(signal: AbortSignal, onStored: () => void): Promise<void> {
-    const { client, key: name } = this.#storage;
+    const { client, key: name } = this.#storedKey;
     const isOver = (): boolean => signal.aborted || client.ended.aborted;
     const ending = abortEvent(signal, client.ended);
     const observation = viewOf(client).observe({ op: 'schedule', name });
     try {
       for (let view = await this.#send(() => this.#firstDeclaration(signal), signal); !isOver(); ) {
-        view = newer(view, observation.current());
+        view = newerView(view, observation.current());
         this.#observeView(view, onStored);
         const now = client.time();
         const step = now === null ? UNKNOWN_TIME_PAUSE_MS : this.#nextStep(view, now);
@@ -90,9 +90,9 @@ export class Scheduler {
    * current view.
    */
   #firstDeclaration(signal: AbortSignal): KvPlainCommand | Promise<KvPlainCommand> {
-    const declaration = this.#declaration([0, 0]);
-    if (!this.#timing.isInterval || hasFeature(this.#storage, 'an interval schedule')) return declaration;
-    return demandFeature(this.#storage, 'an interval schedule', { signal }).then(() => declaration);
+    const declaration = this.#buildDeclaration([0, 0]);
+    if (!this.#timing.isInterval || hasFeature(this.#storedKey, 'an interval schedule')) return declaration;
+    return demandFeature(this.#storedKey, 'an interval schedule', { signal }).then(() => declaration);
   }
 
   async #send(
@@ -100,7 +100,7 @@ export class Scheduler {
     signal: AbortSignal,
   ): Promise<ScheduleView> {
     const view = parseJson<ScheduleView>(
-      await sendUntilApplied(this.#storage, build, 'store the schedule', signal),
+      await sendUntilApplied(this.#storedKey, build, 'store the schedule', signal),
     );
     this.#warnings.answered(view);
     return view;
@@ -114,11 +114,11 @@ export class Scheduler {
     this.#warnings.superseded(newest === text ? undefined : newest, time);
   }
 
-  #declaration(next: Occurrence | null) {
+  #buildDeclaration(next: Occurrence | null) {
     const { text: spec, skipAfterMs } = this.#timing;
     return {
       op: 'declare',
-      name: this.#storage.key,
+      name: this.#storedKey.key,
       spec,
       since: this.#declarationToken,
       skipAfterMs,
@@ -133,20 +133,20 @@ export class Scheduler {
    * Before machine version 5, group time is calendar time, and the commands are those of release 0.3.0.
    */
   #nextStep(view: ScheduleView, now: number): (() => KvPlainCommand) | number {
-    const { client, key: name } = this.#storage;
+    const { client, key: name } = this.#storedKey;
     const { text, spec } = this.#timing;
     const { record } = view;
     const leadMs = view.leadMs ?? (hasVersion5(client) ? 0 : undefined);
     const date = (): number => Math.floor(client.time() ?? now) - (leadMs ?? 0);
     const declared = view.declarations.find((each) => each.spec === text);
-    const refreshInMs = (declared?.until ?? 0) - this.#refreshMs - now;
+    const refreshInMs = (declared?.until ?? 0) - this.#refreshMarginMs - now;
     const mustStart = this.#mustStart(view, now);
     if (refreshInMs <= 0 || mustStart) {
       const correction = correctionOf(record, leadMs ?? 0, now);
       if (mustStart) this.#warnings.corrected(correction, leadMs ?? 0, date());
       return () => {
         const calendar = this.#timing.calendar.continuing(record?.next, date());
-        const first = this.#declaration(
+        const first = this.#buildDeclaration(
           calendar.next(Math.max(date() + this.#lookaheadMs, correction.after)),
         );
         if (leadMs === undefined) return first;
@@ -183,7 +183,7 @@ export class Scheduler {
   }
 }
 
-function newer(view: ScheduleView, observed: KvResult | undefined): ScheduleView {
+function newerView(view: ScheduleView, observed: KvResult | undefined): ScheduleView {
   const other = observed === undefined ? view : parseJson<ScheduleView>(observed);
   return other.time >= view.time ? other : view;
 }

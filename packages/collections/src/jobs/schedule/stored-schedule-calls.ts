@@ -20,8 +20,8 @@ import { badOption, checkIterable, readOptions, toList } from '../../calls/optio
 import { type Changed, integerOf, parseJson, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import type { Values } from '../../keys/values.ts';
-import { decodedValue } from '../model/job-info.ts';
+import type { ValueCodec } from '../../keys/values.ts';
+import { tryDecodeValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, PRODUCER_OPTIONS, resolveJobExtras, resolveJobTerms } from '../model/job-options.ts';
 import { demandFeature, type Feature, hasFeature } from '../model/needed-version.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
@@ -53,12 +53,12 @@ const STORED_OPTIONS: OptionNames<StoredScheduleOptions> = {
 /** The queue that stored schedules feed. */
 export interface TargetQueue<V> {
   readonly at: StoredKey;
-  readonly values: Values<V>;
+  readonly values: ValueCodec<V>;
   readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
 }
 
 type Entry<V> = StoredScheduleEntry<V, string | Interval>;
-type Setting = Extract<KvPlainCommand, { readonly op: 'setschedules' }>['schedules'][number];
+type ScheduleToStore = Extract<KvPlainCommand, { readonly op: 'setschedules' }>['schedules'][number];
 
 export function setSchedule<V>(
   queue: TargetQueue<V>,
@@ -76,7 +76,7 @@ export async function setSchedules<V>(
   options: CallOptions,
 ): Promise<Changed> {
   const { at } = queue;
-  const commands: Setting[][] = [];
+  const commands: ScheduleToStore[][] = [];
   let bytes = 0;
   let feature: Feature = 'a stored schedule';
   for (const entry of checkIterable(
@@ -98,7 +98,7 @@ export async function setSchedules<V>(
     }
     commands.at(-1)?.push(setting);
   }
-  return await changeAll(
+  return await sendEach(
     at,
     feature,
     commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules })),
@@ -109,18 +109,18 @@ export async function setSchedules<V>(
 function parseEntry<V>(
   { at, values, defaults }: TargetQueue<V>,
   entry: Entry<V>,
-): Setting | Promise<Setting> {
+): ScheduleToStore | Promise<ScheduleToStore> {
   if (typeof entry !== 'object' || entry === null)
     throw badOption(at.where, 'a schedule', entry, '{ id, expression, value }');
   const { id: givenId, expression, value, ...given } = entry;
-  const id = storedId(at, givenId);
+  const id = toStoredId(at, givenId);
   const where = describeSchedule(at, id);
   const options = readOptions(where, given, STORED_OPTIONS);
   const { text: spec, skipAfterMs, spec: timing } = resolveTiming(where, expression, options);
   warnOfMisleadingTiming(at, timing);
   const terms = resolveJobTerms(where, options, defaults.terms);
   const extras = resolveJobExtras(where, options, defaults.extras);
-  const withPayload = (payload: string): Setting => {
+  const withPayload = (payload: string): ScheduleToStore => {
     if (payload.length <= MAX_SCHEDULE_VALUE_BYTES) return { id, spec, skipAfterMs, terms, extras, payload };
     throw badOption(
       where,
@@ -138,7 +138,7 @@ export function deleteSchedules(
   given: Name | readonly Name[],
   options: CallOptions,
 ): Promise<Changed> {
-  const ids = toList(given).map((id) => storedId(at, id));
+  const ids = toList(given).map((id) => toStoredId(at, id));
   const commands: KvPlainCommand[] = [];
   for (let from = 0; from < ids.length; from += SCHEDULES_PER_COMMAND)
     commands.push({
@@ -146,11 +146,11 @@ export function deleteSchedules(
       name: at.key,
       ids: ids.slice(from, from + SCHEDULES_PER_COMMAND),
     });
-  return changeAll(at, 'a stored schedule', commands, options);
+  return sendEach(at, 'a stored schedule', commands, options);
 }
 
 /** Sends one command at a time, so that other writes get their turn. */
-async function changeAll(
+async function sendEach(
   at: StoredKey,
   feature: Feature,
   commands: readonly KvPlainCommand[],
@@ -167,14 +167,14 @@ async function changeAll(
 
 /** @param id null for the queue's declared schedule. */
 export async function runNow(at: StoredKey, id: Name | null, options: CallOptions): Promise<PutResult> {
-  const stored = id === null ? '' : storedId(at, id);
+  const stored = id === null ? '' : toStoredId(at, id);
   if (!hasFeature(at, 'running a schedule by hand'))
     await demandFeature(at, 'running a schedule by hand', options);
   const random = latin1Of(at.client.random.bytes(RANDOM_ID_BYTES), 0);
   const placed = await at.execute({ op: 'runschedule', name: at.key, id: stored, random }, options);
   const jobId = textIn(placed.result);
   if (jobId !== null) return { at: placed.at.index, changed: true, id: formatJobId(jobId) };
-  throw notFound(at, stored);
+  throw notFoundError(at, stored);
 }
 
 export async function setPaused(
@@ -183,14 +183,14 @@ export async function setPaused(
   paused: boolean,
   options: CallOptions,
 ): Promise<Changed> {
-  const [stored, feature] = [storedId(at, id), 'pausing or resuming a schedule'] as const;
+  const [stored, feature] = [toStoredId(at, id), 'pausing or resuming a schedule'] as const;
   if (!hasFeature(at, feature)) await demandFeature(at, feature, options);
   const placed = await at.execute({ op: 'pauseschedule', name: at.key, id: stored, paused }, options);
-  if (placed.result.kind !== 'integer') throw notFound(at, stored);
+  if (placed.result.kind !== 'integer') throw notFoundError(at, stored);
   return { at: placed.at.index, changed: integerOf(placed.result) > 0 };
 }
 
-function notFound(at: StoredKey, stored: string): SmaltiError {
+function notFoundError(at: StoredKey, stored: string): SmaltiError {
   const text =
     stored === ''
       ? `${at.where}: schedule not found; schedules() lists the names, and the property stored of schedule() resolves once it exists`
@@ -203,7 +203,7 @@ export async function getSchedule<V>(
   id: Name,
   options: ReadOptions,
 ): Promise<StoredScheduleInfo<V> | undefined> {
-  const stored = storedId(queue.at, id);
+  const stored = toStoredId(queue.at, id);
   const { firstId, infos } = await readPage(queue, stored, 1, options);
   return firstId === stored ? infos[0] : undefined;
 }
@@ -242,7 +242,7 @@ async function readPage<V>(
     return {
       id: toText(record.id),
       ...state,
-      value: decodedValue(values, valuesOf(payloads)[place]),
+      value: tryDecodeValue(values, valuesOf(payloads)[place]),
       paused: record.isPaused === true,
       ...(record.job && { options: toJobOptions(state, record.job) }),
     };
@@ -276,7 +276,7 @@ export function nextOccurrenceOf(
   }
 }
 
-function storedId(at: StoredKey, id: Name): string {
+function toStoredId(at: StoredKey, id: Name): string {
   const stored = toStored(id, `${at.where}: the id of a schedule`);
   if (stored.length > 0 && stored.length <= MAX_JOB_KEY_BYTES) return stored;
   throw badOption(

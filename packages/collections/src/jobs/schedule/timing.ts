@@ -2,7 +2,7 @@ import { type OptionNames, SmaltiError } from '@smalti/core';
 import { OVERLAPS } from '@smalti/keyspace/wire';
 import { badOption } from '../../calls/option-checks.ts';
 import { toStored } from '../../calls/stored-text.ts';
-import { type Subject, warnOnce } from '../../calls/warnings.ts';
+import { type WarningSubject, warnOnce } from '../../calls/warnings.ts';
 import { parseStoredJson } from '../model/job-info.ts';
 import { parseMs } from '../model/job-options.ts';
 import { Calendar, type Occurrences } from './calendar.ts';
@@ -33,7 +33,7 @@ export interface Timing {
 }
 
 /** The timings by their texts, because many stored schedules share one. */
-const timings = new Map<string, Timing>();
+const timingCache = new Map<string, Timing>();
 
 /** @param where names the schedule in errors. @throws SmaltiError `BAD_OPTION` */
 export function resolveTiming(where: string, given: string | Interval, options: TimingOptions): Timing {
@@ -56,21 +56,21 @@ export function resolveTiming(where: string, given: string | Interval, options: 
     JSON.stringify({ ...spec, overlap: overlap === 'queue' ? undefined : overlap }),
     'the schedule',
   );
-  const timing = timings.get(text) ?? {
+  const timing = timingCache.get(text) ?? {
     spec,
     text,
     skipAfterMs: missed === 'skip' ? graceMs : null,
     calendar: interval === null ? createCalendar(where, spec) : new IntervalCalendar(interval),
     isInterval: interval !== null,
   };
-  if (timings.size === MAX_CACHED_TIMINGS) timings.clear();
-  timings.set(text, timing);
+  if (timingCache.size === MAX_CACHED_TIMINGS) timingCache.clear();
+  timingCache.set(text, timing);
   return timing;
 }
 
 /** Reads a stored text, which any client may have written. @throws SmaltiError `BAD_OPTION` */
 export function parseTiming(where: string, text: string): Timing {
-  const known = timings.get(text);
+  const known = timingCache.get(text);
   if (known !== undefined) return known;
   const spec = { ...(parseStoredJson(text) as Spec) };
   return resolveTiming(where, spec.expression, spec);
@@ -88,7 +88,7 @@ function createCalendar(where: string, { expression, timeZone }: Spec): Calendar
 }
 
 /** Warns of an expression or a time zone that is valid, but probably means something else to its author. */
-export function warnOfMisleadingTiming(at: Subject, { expression, timeZone }: Spec): void {
+export function warnOfMisleadingTiming(at: WarningSubject, { expression, timeZone }: Spec): void {
   if (/^(?!UTC|UCT|GMT|[CEMW]ET)[a-z]{3}$/i.test(timeZone))
     warnOnce(at, 'timeZone', () => {
       const { timeZone: resolved } = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions();

@@ -7,14 +7,14 @@ import { hasVersion5 } from '../model/queue-state.ts';
 
 /** Notifies the running jobs of one queue in this process when they are cancelled. */
 export class Cancellations {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   /** The listener of each lease, with the stored id of its job. */
   readonly #listeners = new Map<() => void, string>();
   #subscription: { readonly observation: Observation; readonly unlisten: () => void } | null = null;
   readonly #holds = new Set<() => void>();
 
   constructor(at: StoredKey) {
-    this.#storage = at;
+    this.#storedKey = at;
   }
 
   /**
@@ -23,23 +23,24 @@ export class Cancellations {
    */
   subscribe(): () => void {
     const release = (): void => {
-      if (this.#holds.delete(release) && this.#holds.size === 0) this.#close();
+      if (this.#holds.delete(release) && this.#holds.size === 0) this.#unsubscribe();
     };
     this.#holds.add(release);
-    if (this.#subscription === null && viewOf(this.#storage.client).isCrowded?.() !== true) this.#open();
+    if (this.#subscription === null && viewOf(this.#storedKey.client).isCrowded?.() !== true)
+      this.#subscribe();
     return release;
   }
 
   /** Calls `listener` when the job is cancelled, possibly at once and more than once. The job's lease must have subscribed. */
   watch(id: string, listener: () => void): () => void {
-    this.#open();
+    this.#subscribe();
     this.#listeners.set(listener, id);
     this.#notify([[listener, id]]);
     return () => void this.#listeners.delete(listener);
   }
 
-  #open(): void {
-    const { client, key: name } = this.#storage;
+  #subscribe(): void {
+    const { client, key: name } = this.#storedKey;
     if (this.#subscription !== null || !hasVersion5(client)) return;
     const observation = viewOf(client).observe({ op: 'cancelledjobs', name });
     const unlisten = observation.changed(() => {
@@ -49,28 +50,28 @@ export class Cancellations {
   }
 
   #notify(listeners: Iterable<readonly [listener: () => void, id: string]>): void {
-    const cancelled = new Set(this.#cancelled());
+    const cancelled = new Set(this.#readCancelledIds());
     if (cancelled.size > 0) for (const [listener, id] of listeners) if (cancelled.has(id)) listener();
   }
 
-  #cancelled(): readonly (string | null)[] {
+  #readCancelledIds(): readonly (string | null)[] {
     try {
       const result = this.#subscription?.observation.current();
       return result === undefined ? [] : valuesOf(result);
     } catch (error) {
-      if (!this.#storage.client.ended.aborted)
+      if (!this.#storedKey.client.ended.aborted)
         warnOnce(
-          this.#storage,
+          this.#storedKey,
           'cancel',
           () => `job.signal cannot report cancellations: ${(error as Error).message}`,
         );
       // The next job subscribes again.
-      this.#close();
+      this.#unsubscribe();
       return [];
     }
   }
 
-  #close(): void {
+  #unsubscribe(): void {
     this.#subscription?.unlisten();
     this.#subscription?.observation.close();
     this.#subscription = null;

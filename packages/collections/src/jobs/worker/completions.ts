@@ -4,7 +4,7 @@ import { valuesOf } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 
 /** A request for the next jobs. */
-type Take = readonly [terms: JobTerms, count: number];
+type TakeRequest = readonly [terms: JobTerms, count: number];
 
 interface Batch {
   readonly leases: [id: string, token: number][];
@@ -19,17 +19,17 @@ interface Batch {
  * take follows at once, the acknowledgements are sent alone. Sharing an entry requires state machine version 4.
  */
 export class Completions {
-  readonly #storage: StoredKey;
+  readonly #storedKey: StoredKey;
   #batch: Batch | null = null;
 
   constructor(at: StoredKey) {
-    this.#storage = at;
+    this.#storedKey = at;
   }
 
   /** Resolves with false if the job's lease was lost. */
   add({ id, token }: TakenJob): Promise<boolean> {
     if (this.#batch?.leases.length === MAX_JOBS_PER_ENTRY) void this.send(null);
-    this.#batch ??= this.#begin();
+    this.#batch ??= this.#beginBatch();
     this.#batch.leases.push([id, token]);
     return this.#batch.lost.then((lost) => !lost.has(id));
   }
@@ -38,26 +38,26 @@ export class Completions {
    * Sends the collected acknowledgements together with the request for the next jobs, and returns the result. Returns null if there are
    * no acknowledgements.
    */
-  send(next: Take | null): Promise<KvResult> | null {
+  send(next: TakeRequest | null): Promise<KvResult> | null {
     if (this.#batch === null) return null;
     const { leases, timer, sent } = this.#batch;
     this.#batch = null;
     timer.cancel();
-    const result = this.#storage
-      .execute({ op: 'finishjobs', name: this.#storage.key, leases, next }, {})
+    const result = this.#storedKey
+      .execute({ op: 'finishjobs', name: this.#storedKey.key, leases, next }, {})
       .then((answer) => answer.result);
     sent(result);
     return result;
   }
 
-  #begin(): Batch {
+  #beginBatch(): Batch {
     let sent: Batch['sent'] = () => {};
     const lost = new Promise<KvResult>((resolve) => {
       sent = resolve;
     }).then((result) => new Set(valuesOf((result.kind === 'results' && result.results[2]) || result)));
     return {
       leases: [],
-      timer: this.#storage.client.clock.setTimer(0, () => void this.send(null)),
+      timer: this.#storedKey.client.clock.setTimer(0, () => void this.send(null)),
       lost,
       sent,
     };

@@ -60,7 +60,7 @@ export class JobLease {
   readonly #cancellations: Cancellations;
   readonly #takenAt: number;
   readonly #hasCodec: boolean;
-  readonly #unregister: (() => void)[];
+  readonly #cleanups: (() => void)[];
   /** Most handlers never read the signal, so it is created on demand. */
   #controller: AbortController | null = null;
   #abortReason: unknown;
@@ -70,8 +70,8 @@ export class JobLease {
   #progressSent: Promise<void> | null = null;
   /** The end of the lease on the local clock. */
   #expiresAt: number;
-  #expiry: Timer | null = null;
-  #renewal: Timer | null = null;
+  #expiryTimer: Timer | null = null;
+  #renewalTimer: Timer | null = null;
   #isRunning = false;
   #hasWarned = false;
   #isDisposed = false;
@@ -79,7 +79,7 @@ export class JobLease {
   /** The command that ends the job, once it is sent. Only the first such command counts, unless it fails. */
   #settlement: Promise<void> | null = null;
   /** Set once it is certain that the job no longer belongs to this worker. */
-  #refusal: SmaltiError | null = null;
+  #notOwnerError: SmaltiError | null = null;
   /** Set by {@link turnAway}. Its `send` replaces every other outcome. */
   #forcedOutcome: { readonly refusal: SmaltiError; readonly send: () => Promise<void> } | null = null;
 
@@ -100,22 +100,22 @@ export class JobLease {
     this.#hasCodec = hasCodec;
     this.#expiresAt = sentAt + SAFE_TTL_SHARE * terms.leaseMs;
     this.#watchExpiry();
-    this.#unregister = [
+    this.#cleanups = [
       cancellations.subscribe(),
       shutdown.begin(() => this.#handBack()),
       onAbort([/* mark: aborts-job */ shutdown.timedOut], (reason) => {
-        this.#renewal?.cancel();
+        this.#renewalTimer?.cancel();
         this.#lostReason ??= reason;
         this.abort(reason);
       }),
     ];
     // The listener runs at once if the client has already failed, and then needs the list.
-    this.#unregister.push(
+    this.#cleanups.push(
       onAbort([at.client.ended], () => {
         const failure = processFailure(at.client);
         if (failure === null) return;
-        if (!this.isEnded) this.#lose(failure);
-        this.#settled();
+        if (!this.isEnded) this.#markLost(failure);
+        this.#onSettled();
       }),
     );
   }
@@ -124,7 +124,7 @@ export class JobLease {
     if (this.#controller === null) {
       this.#controller = new AbortController();
       if (!this.#isDisposed)
-        this.#unregister.push(this.#cancellations.watch(this.job.id, () => this.#cancel()));
+        this.#cleanups.push(this.#cancellations.watch(this.job.id, () => this.#onCancelled()));
     }
     if (this.#abortReason !== undefined) this.#controller.abort(this.#abortReason);
     return this.#controller.signal;
@@ -190,7 +190,7 @@ export class JobLease {
 
   /** Calls `listener` when this process no longer follows the job: its attempt has ended, or `close()` has timed out. */
   onDisposed(listener: () => void): void {
-    this.#unregister.push(listener);
+    this.#cleanups.push(listener);
   }
 
   done(options: CallOptions, result?: unknown): Promise<void> {
@@ -208,7 +208,7 @@ export class JobLease {
     const sendsResult = this.job.isMember ? result !== undefined : this.job.extras.keepResultMs > 0;
     if (!this.job.isTracked || sendsResult) return this.done({}, result);
     return this.#settle(async () => {
-      if (!(await completions.add(this.job))) throw this.#refuse();
+      if (!(await completions.add(this.job))) throw this.#markNotOwner();
     });
   }
 
@@ -240,7 +240,7 @@ export class JobLease {
     this.failure ??= failure;
     this.hasFailed = true;
     if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded)
-      return this.#settle(this.#giveBackAfter(refusal, delayMs, options), ready);
+      return this.#settle(this.#prepareGiveBack(refusal, delayMs, options), ready);
     const isLast =
       /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
     const reason = toStored(failure.reason, 'the reason');
@@ -267,7 +267,7 @@ export class JobLease {
   turnAway(refusal: SmaltiError): SmaltiError {
     this.failure ??= { ...toFailure(refusal), refusal };
     this.hasFailed = true;
-    this.#forcedOutcome = { refusal, send: this.#giveBackAfter(refusal, 0, {}) };
+    this.#forcedOutcome = { refusal, send: this.#prepareGiveBack(refusal, 0, {}) };
     // If the command fails, the next call that ends the job repeats it.
     this.giveBack().catch(() => {});
     return refusal;
@@ -290,8 +290,8 @@ export class JobLease {
     const { result } = await this.at.execute(this.command('keep', this.terms.leaseMs), options);
     // A lease extension can be applied before or after the command that ends the job, so a refused extension is an error only if the job
     // has not ended.
-    if (integerOf(result) !== 1 && !this.isEnded) throw this.#refuse();
-    if (integerOf(result) !== 1 || this.#expiry === null) return;
+    if (integerOf(result) !== 1 && !this.isEnded) throw this.#markNotOwner();
+    if (integerOf(result) !== 1 || this.#expiryTimer === null) return;
     this.#expiresAt = Math.max(this.#expiresAt, until);
     this.#watchExpiry();
   }
@@ -299,14 +299,14 @@ export class JobLease {
   /** Logs that the job's outcome has not reached the group, unless the loss of its lease has already been logged. */
   reportUnsettled(error: unknown): void {
     const why = error instanceof Error ? error.message : String(error);
-    this.#warn(this.#leaseLostError(`its outcome could not be recorded, so it may run again: ${why}`));
+    this.#warnOnce(this.#leaseLostError(`its outcome could not be recorded, so it may run again: ${why}`));
   }
 
   /** Records that a transaction has acknowledged the job. */
   endedElsewhere(): void {
     this.isCompleted = true;
     this.#settlement = Promise.resolve();
-    this.#settled();
+    this.#onSettled();
   }
 
   command(how: SettleMode, delay = 0, reason = ''): KvPlainCommand {
@@ -315,17 +315,17 @@ export class JobLease {
   }
 
   /** Returns the call that gives the job back after a refusal. */
-  #giveBackAfter(refusal: SmaltiError, minDelayMs: number, options: CallOptions): () => Promise<void> {
+  #prepareGiveBack(refusal: SmaltiError, minDelayMs: number, options: CallOptions): () => Promise<void> {
     const delayMs = noteRefusal(this.at, refusal, this.at.client.clock.now() - this.#takenAt);
     return () => this.send(this.command('back', Math.max(minDelayMs, delayMs)), options);
   }
 
   /** @param ready delays the command. The outcome is decided at once, so a later one cannot overtake it. */
   #settle(sendOutcome: () => Promise<void>, ready?: Promise<void>): Promise<void> {
-    if (this.#refusal !== null) return Promise.reject(this.#refusal);
+    if (this.#notOwnerError !== null) return Promise.reject(this.#notOwnerError);
     const send = this.#forcedOutcome?.send ?? sendOutcome;
     this.#settlement ??= this.#shutdown.track(ready?.then(send) ?? send()).then(
-      () => this.#settled(),
+      () => this.#onSettled(),
       (error) => {
         this.#settlement = null;
         throw error;
@@ -360,16 +360,16 @@ export class JobLease {
   /** Sends a command that the lease fences. @throws SmaltiError `REJECTED` if the lease is lost. */
   async send(command: KvPlainCommand, options: CallOptions): Promise<void> {
     const { result } = await this.at.execute(command, options);
-    if (integerOf(result) !== 1) throw this.#refuse();
+    if (integerOf(result) !== 1) throw this.#markNotOwner();
   }
 
-  #refuse(): SmaltiError {
-    this.#refusal ??= this.#leaseLostError(
+  #markNotOwner(): SmaltiError {
+    this.#notOwnerError ??= this.#leaseLostError(
       'either its lease expired, and another worker may have it, or its queue was deleted',
     );
-    this.#lose(this.#refusal);
-    this.#settled();
-    return this.#refusal;
+    this.#markLost(this.#notOwnerError);
+    this.#onSettled();
+    return this.#notOwnerError;
   }
 
   #leaseLostError(why: string): SmaltiError {
@@ -382,18 +382,18 @@ export class JobLease {
    * the rest of its lease.
    */
   #handBack(): void {
-    if (!this.isEnded && this.#refusal === null) {
+    if (!this.isEnded && this.#notOwnerError === null) {
       const leftMs = this.#expiresAt + (1 - SAFE_TTL_SHARE) * this.terms.leaseMs - this.at.client.clock.now();
       this.giveBack(/* mark: rest-of-lease */ Math.max(0, Math.ceil(leftMs))).catch(() => {});
-      this.#refusal = this.#leaseLostError('close() timed out waiting for it, so it will run again');
-      this.#warn(this.#refusal);
+      this.#notOwnerError = this.#leaseLostError('close() timed out waiting for it, so it will run again');
+      this.#warnOnce(this.#notOwnerError);
     }
     this.#dispose();
   }
 
   #renewIn(ms: number): void {
     if (this.#shutdown.timedOut.aborted) return;
-    this.#renewal = this.at.client.clock.setTimer(Math.max(0, ms), () => {
+    this.#renewalTimer = this.at.client.clock.setTimer(Math.max(0, ms), () => {
       if (this.at.client.ended.aborted) return;
       this.#renewIn(this.terms.leaseMs / 3);
       // A client derives from the timeout when to try another node.
@@ -406,28 +406,28 @@ export class JobLease {
 
   #watchExpiry(): void {
     const { clock } = this.at.client;
-    this.#expiry?.cancel();
-    this.#expiry = clock.setTimer(Math.max(0, this.#expiresAt - clock.now()), () => {
+    this.#expiryTimer?.cancel();
+    this.#expiryTimer = clock.setTimer(Math.max(0, this.#expiresAt - clock.now()), () => {
       const text = `${this.at.where}: the lease of job ${this.id} expired: the job was not finished or extended within ${this.terms.leaseMs} ms`;
       // If the job is being ended, the reply to that command will show whether the lease was lost.
-      if (!this.isEnded) this.#lose(new SmaltiError('TIMEOUT', text));
+      if (!this.isEnded) this.#markLost(new SmaltiError('TIMEOUT', text));
       if (!this.#isRunning) this.#dispose();
     });
   }
 
-  #cancel(): void {
+  #onCancelled(): void {
     this.#isCancelled = true;
     const text = `${this.at.where}: job ${this.id} was cancelled`;
     this.abort(new SmaltiError('ABORTED', text, { details: { reason: 'cancelled' } }));
   }
 
-  #lose(error: SmaltiError): void {
-    this.#warn(error);
+  #markLost(error: SmaltiError): void {
+    this.#warnOnce(error);
     this.#lostReason ??= error;
     this.abort(error);
   }
 
-  #warn({ message }: SmaltiError): void {
+  #warnOnce({ message }: SmaltiError): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
     this.at.client.logger.warn(message, {
@@ -437,20 +437,20 @@ export class JobLease {
     });
   }
 
-  #settled(): void {
+  #onSettled(): void {
     this.#stopTimers();
     if (!this.#isRunning) this.#dispose();
   }
 
   #stopTimers(): void {
-    this.#renewal?.cancel();
-    this.#expiry?.cancel();
-    this.#expiry = null;
+    this.#renewalTimer?.cancel();
+    this.#expiryTimer?.cancel();
+    this.#expiryTimer = null;
   }
 
   #dispose(): void {
     this.#isDisposed = true;
     this.#stopTimers();
-    for (const unregister of this.#unregister) unregister();
+    for (const unregister of this.#cleanups) unregister();
   }
 }

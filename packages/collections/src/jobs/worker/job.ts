@@ -12,7 +12,7 @@ import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../../calls/cal
 import { toNumber } from '../../calls/option-checks.ts';
 import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
-import type { Values } from '../../keys/values.ts';
+import type { ValueCodec } from '../../keys/values.ts';
 import { asMemberHandle, Batch } from '../model/batch.ts';
 import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';
 import { failureFromReason, toFailure } from '../model/job-error.ts';
@@ -68,15 +68,15 @@ export class Job<V> {
    */
   readonly held: Condition;
   readonly #lease: JobLease;
-  readonly #values: Values<V>;
+  readonly #codec: ValueCodec<V>;
   #decoded: { readonly value: V } | null = null;
   #steps: Steps | undefined;
   #createdAt: Date | undefined;
-  #errors: readonly FailedAttempt[] | undefined;
+  #failedAttempts: readonly FailedAttempt[] | undefined;
   #traceContext: TraceContext | undefined;
 
   /** Instances are created by `WorkQueue`. */
-  constructor(lease: JobLease, values: Values<V>) {
+  constructor(lease: JobLease, values: ValueCodec<V>) {
     const { at, job } = lease;
     this.id = lease.id;
     this.attempt = job.attempt;
@@ -88,12 +88,12 @@ export class Job<V> {
     this.schedule = !run?.id ? undefined : { id: toText(run.id), scheduledAt: new Date(run.at) };
     this.held = { key: jobsKey(at.key), member: job.id, token: job.token };
     this.#lease = lease;
-    this.#values = values;
+    this.#codec = values;
   }
 
   /** The job's data. It is decoded once for each attempt, and changes to it are not stored. @throws SmaltiError `ENCODING` if the queue's codec cannot decode it. */
   get value(): V {
-    this.#decoded ??= { value: this.#values.fromStored(this.#lease.job.value, this.id) };
+    this.#decoded ??= { value: this.#codec.fromStored(this.#lease.job.value, this.id) };
     return this.#decoded.value;
   }
 
@@ -105,8 +105,11 @@ export class Job<V> {
 
   /** The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or the worker was of release 0.3.0. */
   get errors(): readonly FailedAttempt[] {
-    this.#errors ??= toFailedAttempts(this.#lease.at.client, decodeJobNotes(this.#lease.job.notes).errors);
-    return this.#errors;
+    this.#failedAttempts ??= toFailedAttempts(
+      this.#lease.at.client,
+      decodeJobNotes(this.#lease.job.notes).errors,
+    );
+    return this.#failedAttempts;
   }
 
   /** The producer's trace context, for `propagation.extract` of OpenTelemetry. It is empty unless the producer's queue has `telemetry`. */
@@ -184,7 +187,7 @@ export class Job<V> {
   /** Acknowledges the job, which removes it. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
   async done(options: DoneOptions = {}): Promise<void> {
     const call = this.#lease.at.callOf(options, DONE_OPTIONS);
-    this.#warnIfDropped(options.result);
+    this.#warnIfResultDropped(options.result);
     await this.#lease.done(call, options.result);
   }
 
@@ -250,7 +253,7 @@ export class Job<V> {
 
   /** Returns the same transaction step as `ending`, but with a result. */
   endingWith(result: unknown): KvPlainCommand {
-    this.#warnIfDropped(result);
+    this.#warnIfResultDropped(result);
     return this.#lease.completion(result);
   }
 
@@ -272,7 +275,7 @@ export class Job<V> {
   }
 
   /** A handler may return a value by accident, but a result that is passed explicitly is meant to be read. */
-  #warnIfDropped(result: unknown): void {
+  #warnIfResultDropped(result: unknown): void {
     const { at, job } = this.#lease;
     if (result !== undefined && job.extras.keepResultMs === 0) warnOfIneffective(at, 'result');
   }

@@ -29,8 +29,8 @@ export class Slots {
   /** The leases of the running handlers, and the promises of those that have outlasted their attempts. */
   readonly #holders = new Set<object>();
   /** The bytes that each parked job keeps in this process. */
-  readonly #parked = new Map<Lease, number>();
-  readonly #waiting = new Set<Lease>();
+  readonly #parkedBytes = new Map<Lease, number>();
+  readonly #waitingLeases = new Set<Lease>();
   #lastWait = Promise.resolve();
   #congestedUntil = Number.NEGATIVE_INFINITY;
 
@@ -41,7 +41,7 @@ export class Slots {
 
   /** The number of jobs that the worker may take. It can be negative. */
   get free(): number {
-    return this.#concurrency - this.#holders.size - this.#waiting.size;
+    return this.#concurrency - this.#holders.size - this.#waitingLeases.size;
   }
 
   /** True if jobs should not begin their steps. They would be parked too, ahead of the half-finished jobs that can free memory. */
@@ -54,7 +54,7 @@ export class Slots {
   }
 
   isAwaitedBy(lease: Lease): boolean {
-    return this.#waiting.has(lease);
+    return this.#waitingLeases.has(lease);
   }
 
   /**
@@ -64,12 +64,12 @@ export class Slots {
   acquire(lease: Lease): Promise<void> | undefined {
     if (this.free > 0) return void this.#holders.add(lease);
     const isOver = (): boolean =>
-      this.#holders.size < this.#concurrency || !this.#waiting.has(lease) || lease.isLost;
-    this.#waiting.add(lease);
+      this.#holders.size < this.#concurrency || !this.#waitingLeases.has(lease) || lease.isLost;
+    this.#waitingLeases.add(lease);
     lease.onDisposed(() => this.changed.notify());
     this.#lastWait = this.#lastWait.then(async () => {
       await this.changed.until(this.#clock, isOver, lease.terms.leaseMs);
-      if (this.#waiting.delete(lease)) this.#holders.add(lease);
+      if (this.#waitingLeases.delete(lease)) this.#holders.add(lease);
     });
     return this.#lastWait;
   }
@@ -77,8 +77,8 @@ export class Slots {
   /** Forgets a job whose attempt has ended. */
   release(lease: Lease): void {
     this.#holders.delete(lease);
-    this.#parked.delete(lease);
-    this.#waiting.delete(lease);
+    this.#parkedBytes.delete(lease);
+    this.#waitingLeases.delete(lease);
     this.changed.notify();
   }
 
@@ -94,14 +94,14 @@ export class Slots {
   /** Parks a job that holds a slot, unless too many are parked. */
   park(lease: Lease, bytes: number): void {
     if (!(/* mark: parks-job */ this.#canPark) || !this.#holders.delete(lease)) return;
-    this.#parked.set(lease, bytes);
+    this.#parkedBytes.set(lease, bytes);
     this.#congestedUntil = this.#clock.now() + CONGESTION_MS;
     this.changed.notify();
   }
 
   /** Like {@link acquire} for a parked job. It does nothing for any other. */
   resume(lease: Lease): Promise<void> | undefined {
-    return this.#parked.delete(lease) ? this.acquire(lease) : undefined;
+    return this.#parkedBytes.delete(lease) ? this.acquire(lease) : undefined;
   }
 
   /** Records that a job has completed, which frees memory. */
@@ -111,7 +111,7 @@ export class Slots {
 
   get #canPark(): boolean {
     let bytes = 0;
-    for (const each of this.#parked.values()) bytes += each;
-    return this.#parked.size < MAX_PARKED_JOBS && bytes < MAX_PARKED_BYTES;
+    for (const each of this.#parkedBytes.values()) bytes += each;
+    return this.#parkedBytes.size < MAX_PARKED_JOBS && bytes < MAX_PARKED_BYTES;
   }
 }

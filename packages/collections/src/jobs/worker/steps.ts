@@ -7,11 +7,11 @@ import {
   MAX_STEPS,
 } from '@smalti/keyspace/wire';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
-import { isFinal } from '../../calls/results.ts';
+import { isFinalError } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
-import { lacksVersion, noteStepError, UnrecoverableError } from '../model/job-error.ts';
+import { isVersionError, noteStepError, UnrecoverableError } from '../model/job-error.ts';
 import { parseStoredJson } from '../model/job-info.ts';
 import { checkFeature } from '../model/needed-version.ts';
 import type { JobLease } from './job-lease.ts';
@@ -54,11 +54,11 @@ export class Steps {
   readonly #changed = new Notifier();
   /** The calls that wait for their turn to settle, ordered by position. */
   readonly #settleQueue: SettleWaiter[] = [];
-  #lastRecord: Promise<unknown> = Promise.resolve();
-  #recorded: number;
+  #lastRecordWrite: Promise<unknown> = Promise.resolve();
+  #recordedCount: number;
   #hasThrown = false;
   /** The number of calls of {@link settled} that are waiting. */
-  #waits = 0;
+  #settledWaitCount = 0;
 
   constructor(lease: JobLease) {
     this.#lease = lease;
@@ -68,7 +68,7 @@ export class Steps {
         result,
         position: /* mark: record-position */ this.#earlierResults.size,
       });
-    this.#recorded = this.#earlierResults.size;
+    this.#recordedCount = this.#earlierResults.size;
     lease.onDisposed(() => this.#changed.notify());
   }
 
@@ -79,7 +79,7 @@ export class Steps {
 
   /** True while a result waits for its record. */
   get isRecording(): boolean {
-    return this.#recording.length > 0;
+    return this.#stepsBeingRecorded.length > 0;
   }
 
   async run(name: string, effect: () => unknown): Promise<unknown> {
@@ -96,7 +96,7 @@ export class Steps {
     if (this.#usedNames.has(step))
       throw badOption(where, 'the name of a step', name, 'used once in an attempt; in a loop, add the index');
     const earlier = /* mark: recorded-step */ this.#earlierResults.get(step);
-    const isNested = (this.#callers ?? this.#effects).some(({ endsAttempt }) => !endsAttempt);
+    const isNested = (this.#enclosingSteps ?? this.#stepsInEffect).some(({ endsAttempt }) => !endsAttempt);
     if (earlier === undefined) this.#checkStart(where, isNested);
     this.#usedNames.add(step);
     let result = earlier?.result;
@@ -116,23 +116,23 @@ export class Steps {
     const lease = this.#lease;
     const isOver = (): boolean => lease.isLost || [...this.#running].every(({ endsAttempt }) => endsAttempt);
     if (lease.isEnded) return;
-    this.#waits++;
+    this.#settledWaitCount++;
     this.#changed.notify();
     for (let isHeldUp = true, ms = effectsMs; isHeldUp && !isOver(); ms = lease.terms.leaseMs) {
       await this.#changed.until(this.#clock, isOver, ms);
       if (lease.slots === undefined) break;
       // An effect that has spent its time waiting for the record of a nested step gets another lease.
-      isHeldUp = this.#recording.some(({ isNested }) => isNested);
+      isHeldUp = this.#stepsBeingRecorded.some(({ isNested }) => isNested);
       await this.#changed.until(this.#clock, () => lease.isLost || !this.isRecording);
     }
-    this.#waits--;
+    this.#settledWaitCount--;
   }
 
   /** Returns the wait of `giveBack` or `retry`, which leaves out the steps that make the call. */
   othersSettled(): Promise<void> | undefined {
-    const [lease, effects] = [this.#lease, this.#effects];
+    const [lease, effects] = [this.#lease, this.#stepsInEffect];
     if (!this.isRunning) return undefined;
-    for (const step of this.#callers ?? (effects.length === 1 && !this.#hasThrown ? effects : []))
+    for (const step of this.#enclosingSteps ?? (effects.length === 1 && !this.#hasThrown ? effects : []))
       step.endsAttempt = true;
     this.#changed.notify();
     // Nothing renews the lease of a job from `take`. Only the siblings of a failed step are worth the risk of losing it.
@@ -141,18 +141,18 @@ export class Steps {
     );
   }
 
-  get #effects(): RunningStep[] {
+  get #stepsInEffect(): RunningStep[] {
     return [...this.#running].filter(({ resultBytes }) => resultBytes === null);
   }
 
-  get #recording(): RunningStep[] {
+  get #stepsBeingRecorded(): RunningStep[] {
     return [...this.#running].filter(({ resultBytes }) => resultBytes !== null);
   }
 
   /** The running effects inside which the current call is made; undefined if the host cannot determine them. */
-  get #callers(): RunningStep[] | undefined {
+  get #enclosingSteps(): RunningStep[] | undefined {
     const enclosing = enclosingSteps();
-    return enclosing && this.#effects.filter((step) => enclosing.includes(step));
+    return enclosing && this.#stepsInEffect.filter((step) => enclosing.includes(step));
   }
 
   /** Throws before the effect if its record is bound to fail, or if the attempt should stop. */
@@ -160,13 +160,13 @@ export class Steps {
     const lease = this.#lease;
     lease.signal.throwIfAborted();
     // A nested step is part of a step that has started. Refusing it would repeat the enclosing effect.
-    const isAwaited = /* mark: nested-step */ isNested && this.#waits > 0 && !lease.isCompleted;
+    const isAwaited = /* mark: nested-step */ isNested && this.#settledWaitCount > 0 && !lease.isCompleted;
     if (!isAwaited || lease.isLost) lease.checkActive();
-    if (this.#recorded + this.#running.size >= MAX_STEPS)
+    if (this.#recordedCount + this.#running.size >= MAX_STEPS)
       throw new UnrecoverableError(
         `${where}: a job has at most ${MAX_STEPS} steps; split it into a batch of jobs`,
       );
-    if (this.#recorded > 0 || this.isRunning || this.#hasThrown) return;
+    if (this.#recordedCount > 0 || this.isRunning || this.#hasThrown) return;
     try {
       checkFeature(lease.at, 'step');
     } catch (error) {
@@ -195,7 +195,7 @@ export class Steps {
         const text = `step ${toText(name)} has run, but must return a smaller JSON value; a requeue runs it again: ${cause.message}`;
         throw new UnrecoverableError(text, { cause });
       });
-      this.#recorded++;
+      this.#recordedCount++;
       return result;
     } catch (error) {
       this.#hasThrown = true;
@@ -211,28 +211,28 @@ export class Steps {
     const lease = this.#lease;
     const result = lease.json('step result', value, MAX_STEP_RESULT_BYTES);
     step.resultBytes = result.length;
-    const previous = /* mark: previous-record */ this.#lastRecord;
-    const sent = previous.then(() => this.#send(step, result));
+    const previous = /* mark: previous-record */ this.#lastRecordWrite;
+    const sent = previous.then(() => this.#sendRecord(step, result));
     const resume = (): void => void lease.slots?.resume(lease)?.then(() => this.#changed.notify());
-    this.#lastRecord = sent.then(resume, resume);
+    this.#lastRecordWrite = sent.then(resume, resume);
     await sent;
     return result;
   }
 
   /** Repeats a record while the lease lasts. It never throws a refusal, which would give the job back and repeat the effect at no cost. */
-  async #send({ name: step, endsAttempt }: RunningStep, result: string): Promise<void> {
+  async #sendRecord({ name: step, endsAttempt }: RunningStep, result: string): Promise<void> {
     const [lease, { at, job }] = [this.#lease, this.#lease];
     // A step that has completed its job needs no record.
     for (let refusals = 0; !lease.isCompleted; ) {
       // A lease that has run out on the local clock is worth one try, because the group may still accept its token.
-      if (lease.isEnded && (endsAttempt || this.#waits === 0)) lease.checkActive();
+      if (lease.isEnded && (endsAttempt || this.#settledWaitCount === 0)) lease.checkActive();
       try {
         return await lease.send(
           { op: 'savestep', name: at.key, id: job.id, token: job.token, step, result },
           {},
         );
       } catch (error) {
-        if (isFinal(error) && !lacksVersion(error)) throw error;
+        if (isFinalError(error) && !isVersionError(error)) throw error;
         const { code, message } = error as SmaltiError;
         warnOnce(at, 'step', () => `a step waits until its result can be stored: ${message}`);
         const isFull = code === 'OUT_OF_MEMORY';
@@ -249,7 +249,7 @@ export class Steps {
   get #heldBytes(): number {
     const { value, notes } = this.#lease.job;
     const bytes = value.length + (notes?.length ?? 0);
-    return this.#recording.reduce((sum, { resultBytes }) => sum + (resultBytes ?? 0), bytes);
+    return this.#stepsBeingRecorded.reduce((sum, { resultBytes }) => sum + (resultBytes ?? 0), bytes);
   }
 
   /** Resolves in a turn of its own, after the waiting calls whose position is not higher. */
@@ -265,7 +265,7 @@ export class Steps {
     const lease = this.#lease;
     // An attempt that is ending needs no slot. Waiting for one could leave an enclosing step unrecorded.
     const mayContinue = (): boolean =>
-      !lease.slots?.isAwaitedBy(lease) || this.#waits > 0 || lease.signal.aborted;
+      !lease.slots?.isAwaitedBy(lease) || this.#settledWaitCount > 0 || lease.signal.aborted;
     while (this.#settleQueue.length > 0) {
       // A microtask would not do, because the branches of a race pass a result through different numbers of promises.
       await waitForAny(this.#clock, 0);

@@ -12,7 +12,7 @@ import {
 import { queueObservation, viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
-import { integerOf, isFinal } from '../../calls/results.ts';
+import { integerOf, isFinalError } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { abortEvent, Deadline, type Listen, Notifier } from '../../waiting/deadline.ts';
@@ -48,9 +48,9 @@ export class Taker {
   readonly #wakeUp = new Notifier();
   #isJobExpected = false;
   #observation: Observation | null = null;
-  #observers = 0;
+  #observerCount = 0;
   /** The number of followers that are `work()` calls. */
-  #workers = 0;
+  #workerCount = 0;
 
   constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown, hasCodec: boolean) {
     this.at = at;
@@ -71,14 +71,14 @@ export class Taker {
 
   /** All followers share one observation. It states the number of workers, so it is replaced when that number changes. */
   #addObservers(change: 1 | -1, isWorker: boolean): void {
-    this.#observers += change;
-    if (isWorker) this.#workers += change;
-    if (isWorker || this.#observers === 0) {
+    this.#observerCount += change;
+    if (isWorker) this.#workerCount += change;
+    if (isWorker || this.#observerCount === 0) {
       this.#observation?.close();
       this.#observation = null;
     }
-    if (this.#observers > 0)
-      this.#observation ??= viewOf(this.at.client).observe(queueObservation(this.at.key, this.#workers));
+    if (this.#observerCount > 0)
+      this.#observation ??= viewOf(this.at.client).observe(queueObservation(this.at.key, this.#workerCount));
     if (isWorker) this.#wakeUp.notify();
   }
 
@@ -87,7 +87,7 @@ export class Taker {
    * isolation.
    */
   get hasSuspects(): boolean {
-    const { suspectDue, time } = this.#state;
+    const { suspectDue, time } = this.#queueState;
     return suspectDue !== null && suspectDue <= (this.at.client.time() ?? time);
   }
 
@@ -117,9 +117,9 @@ export class Taker {
     options: CallOptions,
     interrupt: Interrupt | null,
   ): Promise<readonly JobLease[]> {
-    const deadline = this.#deadline(options);
+    const deadline = this.#createDeadline(options);
     const request = (): Promise<readonly JobLease[]> =>
-      this.#request(count(), interrupt === null, options.signal, deadline);
+      this.#requestJobs(count(), interrupt === null, options.signal, deadline);
     if (options.timeoutMs !== undefined) {
       // Ask the group at once. The local replica may lag, and a caller with a timeout expects every job that was put before the call.
       const leases = await request();
@@ -149,10 +149,10 @@ export class Taker {
    * for a job.
    */
   async takeSuspect(signal: AbortSignal): Promise<JobLease | undefined> {
-    return (await this.#request(1, true, signal, this.#deadline({ signal })))[0];
+    return (await this.#requestJobs(1, true, signal, this.#createDeadline({ signal })))[0];
   }
 
-  #deadline(options: CallOptions): Deadline {
+  #createDeadline(options: CallOptions): Deadline {
     return new Deadline(this.at.client.clock, options, () => `${this.at.where} has no job`);
   }
 
@@ -162,7 +162,7 @@ export class Taker {
     // Once this process has left the group, stop waiting. The request that follows then fails with the reason.
     for (let min = minWaitMs; !client.ended.aborted; min = 0) {
       if (interrupt?.holds() === true) return false;
-      const { due, suspectDue, time } = this.#state;
+      const { due, suspectDue, time } = this.#queueState;
       // Asking early would take each slot of `queueConcurrency` as it becomes free, and leave none for a suspect.
       if (this.#isJobExpected && suspectDue === null) break;
       const now = client.time() ?? time;
@@ -186,12 +186,12 @@ export class Taker {
   }
 
   /** The queue counts as empty until its state is known. */
-  get #state(): QueueState {
+  get #queueState(): QueueState {
     return parseQueueState(this.#observation?.current() ?? OK);
   }
 
   /** Repeats the request until the group answers or the deadline passes. */
-  async #request(
+  async #requestJobs(
     count: number,
     suspect: boolean,
     signal: AbortSignal | undefined,
@@ -201,7 +201,7 @@ export class Taker {
       try {
         return await this.#sendUnlessAborted(count, suspect, signal);
       } catch (error) {
-        if (isFinal(error)) throw error;
+        if (isFinalError(error)) throw error;
         await deadline.wait(RESEND_DELAY_MS).catch((end: SmaltiError) => {
           throw end.code === 'TIMEOUT' ? error : end;
         });

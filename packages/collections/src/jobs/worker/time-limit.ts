@@ -35,7 +35,7 @@ export function withinTimeLimit(
       timer.cancel();
       reject(lease.lostReason);
     });
-    const ended = timed(clock, handler).then(({ outcome, elapsedMs }) => {
+    const ended = runTimed(clock, handler).then(({ outcome, elapsedMs }) => {
       timer.cancel();
       // Synchronous work keeps the timer from firing.
       if (elapsedMs > limitMs) expire();
@@ -53,7 +53,7 @@ export function withinTimeLimit(
  * Runs a handler, and resolves with its settled promise and its duration. A handler that is done when it returns is measured at that moment,
  * because the other handlers of its batch start before any promise callback runs.
  */
-function timed(
+function runTimed(
   clock: Clock,
   handler: () => unknown,
 ): Promise<{ readonly outcome: Promise<unknown>; readonly elapsedMs: number }> {

@@ -1,7 +1,7 @@
 import { badOption } from '../../calls/option-checks.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { type Schema, Values } from '../../keys/values.ts';
+import { type Schema, ValueCodec } from '../../keys/values.ts';
 import type { Work } from './worker.ts';
 
 const STORED_FORM_HINT =
@@ -15,23 +15,25 @@ const STORED_FORM_HINT =
  */
 export function withValidation<V>(
   at: StoredKey,
-  values: Values<V>,
+  values: ValueCodec<V>,
   validate: boolean | Schema<unknown> | undefined,
   handler: Work<V>,
 ): Work<V> {
   if (validate !== undefined && typeof validate !== 'boolean') {
     if (validate['~standard'] === undefined)
       throw badOption(at.where, 'validate', validate, 'true, false or a Standard Schema');
-    const stored = new Values(at, { schema: validate as Schema<V> });
+    const stored = new ValueCodec(at, { schema: validate as Schema<V> });
     return (job) =>
-      then(stored.validated(job.value), (value) => handler(Object.defineProperty(job, 'value', { value })));
+      whenResolved(stored.validated(job.value), (value) =>
+        handler(Object.defineProperty(job, 'value', { value })),
+      );
   }
   if (validate === true && !values.hasSchema)
     throw badOption(at.where, 'schema', undefined, 'an option of the queue if validate is true');
   if (validate === false || !values.hasSchema) return handler;
   // The output is dropped, because `put` has already applied the schema's transformations.
   if (validate === true)
-    return (job) => then(values.validated(job.value, STORED_FORM_HINT), () => handler(job));
+    return (job) => whenResolved(values.validated(job.value, STORED_FORM_HINT), () => handler(job));
   let hasWarned = false;
   const check = async (read: () => V, id: string): Promise<void> => {
     try {
@@ -53,6 +55,6 @@ export function withValidation<V>(
 }
 
 /** Calls `next` at once unless the schema is asynchronous, so that handlers start in the order of their jobs. */
-function then<T>(value: T | Promise<T>, next: (value: T) => unknown): unknown {
+function whenResolved<T>(value: T | Promise<T>, next: (value: T) => unknown): unknown {
   return value instanceof Promise ? value.then(next) : next(value);
 }

@@ -1,16 +1,16 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
-import { isFinal } from '../../calls/results.ts';
+import { isFinalError } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
-import type { Schema, Values } from '../../keys/values.ts';
+import type { Schema, ValueCodec } from '../../keys/values.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { isInterruption, toFailure } from '../model/job-error.ts';
 import { MAX_COUNT, RESEND_DELAY_MS } from '../model/job-options.ts';
 import {
-  QUEUE_LIMITS,
+  QUEUE_LIMIT_OPTIONS,
   type QueueLimits,
   sendUntilApplied,
   settingsCommands,
@@ -54,7 +54,7 @@ export interface WorkOptions extends QueueLimits {
 }
 
 export const WORK_OPTIONS: OptionNames<WorkOptions> = {
-  ...QUEUE_LIMITS,
+  ...QUEUE_LIMIT_OPTIONS,
   signal: true,
   concurrency: true,
   retryMs: true,
@@ -85,7 +85,7 @@ export class ProcessWorkers {
 /** The loop behind `WorkQueue.work`. */
 export class Worker<V> {
   readonly #taker: Taker;
-  readonly #values: Values<V>;
+  readonly #codec: ValueCodec<V>;
   readonly #process: ProcessWorkers;
   readonly #handler: Work<V>;
   readonly #slots: Slots;
@@ -93,16 +93,16 @@ export class Worker<V> {
   readonly #abandonsHandlers: boolean;
   readonly #defaults: JobExtras;
   readonly #tracing: JobTracing | null;
-  readonly #limits: ReturnType<typeof settingsCommands>;
-  readonly #stop: AbortSignal;
+  readonly #limitCommands: ReturnType<typeof settingsCommands>;
+  readonly #stopSignal: AbortSignal;
   readonly #jobEnded = new Notifier();
   /** The number of running jobs, plus the jobs whose outcome the group has not confirmed yet. */
-  #unsettled = 0;
+  #unsettledCount = 0;
 
   /** @throws SmaltiError `BAD_OPTION` */
   constructor(
     taker: Taker,
-    values: Values<V>,
+    values: ValueCodec<V>,
     process: ProcessWorkers,
     handler: Work<V>,
     options: WorkOptions & {
@@ -112,7 +112,7 @@ export class Worker<V> {
     },
   ) {
     this.#taker = taker;
-    this.#values = values;
+    this.#codec = values;
     this.#process = process;
     this.#handler = handler;
     const concurrency = wholeNumber(taker.at.where, 'concurrency', options.concurrency ?? 1, 1);
@@ -124,8 +124,8 @@ export class Worker<V> {
     this.#abandonsHandlers = onTimeLimit === 'abandon';
     this.#defaults = options.defaults;
     this.#tracing = options.tracing;
-    this.#limits = settingsCommands(taker.at, options);
-    this.#stop = options.signal;
+    this.#limitCommands = settingsCommands(taker.at, options);
+    this.#stopSignal = options.signal;
   }
 
   /** Runs jobs until the signal aborts or the group is closed, and then waits for the running jobs. */
@@ -135,7 +135,7 @@ export class Worker<V> {
 
   async #run(): Promise<void> {
     const { clock } = this.#taker.at.client;
-    const signal = this.#stop;
+    const signal = this.#stopSignal;
     const slots = this.#slots;
     const interrupt = {
       // A parked job may resume in the last free slot while the worker waits for jobs.
@@ -144,7 +144,7 @@ export class Worker<V> {
     };
     const count = (): number => Math.min(Math.max(1, slots.free), MAX_COUNT);
     try {
-      for (const command of /* mark: worker-limits */ this.#limits)
+      for (const command of /* mark: worker-limits */ this.#limitCommands)
         await sendUntilApplied(this.#taker.at, () => command, 'store the limits of the worker', signal);
       while (!signal.aborted) {
         if (slots.free <= 0)
@@ -156,13 +156,14 @@ export class Worker<V> {
           );
         else if (interrupt.holds()) await this.#isolateSuspect();
         else
-          for (const lease of await this.#taker.take(count, { signal }, interrupt)) void this.#start(lease);
+          for (const lease of await this.#taker.take(count, { signal }, interrupt))
+            void this.#startJob(lease);
       }
     } catch (error) {
       const isClosed = error instanceof SmaltiError && error.code === 'GROUP_CLOSED';
       if (!isClosed && !signal.aborted) throw error;
     } finally {
-      await this.#jobEnded.until(clock, () => this.#unsettled === 0);
+      await this.#jobEnded.until(clock, () => this.#unsettledCount === 0);
     }
   }
 
@@ -174,8 +175,8 @@ export class Worker<V> {
   async #isolateSuspect(): Promise<void> {
     const taker = this.#taker;
     const clock = continuous(taker.at.client.clock);
-    const stopping = abortEvent(this.#stop);
-    const isIdle = (): boolean => this.#unsettled === 0 || this.#stop.aborted;
+    const stopping = abortEvent(this.#stopSignal);
+    const isIdle = (): boolean => this.#unsettledCount === 0 || this.#stopSignal.aborted;
     const endIsolation = (): void => {
       this.#process.isIsolating = false;
       this.#process.isolationEnded.notify();
@@ -186,16 +187,16 @@ export class Worker<V> {
       const { leaseMs } = effectiveTerms(NO_TERMS, taker.terms);
       const isOver = (): boolean => isIdle() || !taker.hasSuspects || taker.at.client.ended.aborted;
       await this.#jobEnded.until(clock, isOver, leaseMs, stopping, ...taker.changes);
-      const lease = taker.hasSuspects ? await taker.takeSuspect(this.#stop) : undefined;
+      const lease = taker.hasSuspects ? await taker.takeSuspect(this.#stopSignal) : undefined;
       if (lease === undefined) return;
       let hasEnded = false;
-      ended = this.#start(lease, () => {
+      ended = this.#startJob(lease, () => {
         hasEnded = true;
       });
       if (lease.job.lostLeases > 0)
         await this.#jobEnded.until(
           clock,
-          () => hasEnded || this.#stop.aborted,
+          () => hasEnded || this.#stopSignal.aborted,
           lease.terms.leaseMs,
           stopping,
         );
@@ -205,11 +206,11 @@ export class Worker<V> {
   }
 
   /** Never rejects. */
-  async #start(lease: JobLease, ended?: () => void): Promise<void> {
+  async #startJob(lease: JobLease, ended?: () => void): Promise<void> {
     lease.slots = this.#slots;
-    this.#unsettled++;
-    await lease.during(() => this.#handle(lease)).catch(() => {});
-    this.#unsettled--;
+    this.#unsettledCount++;
+    await lease.during(() => this.#runJob(lease)).catch(() => {});
+    this.#unsettledCount--;
     ended?.();
     this.#jobEnded.notify();
   }
@@ -218,7 +219,7 @@ export class Worker<V> {
    * Runs a job and records its outcome. The job's concurrency slot is freed before the group has confirmed the outcome. The next request
    * for jobs can therefore share a log entry with an acknowledgement, or share a commit with any other outcome.
    */
-  async #handle(lease: JobLease): Promise<void> {
+  async #runJob(lease: JobLease): Promise<void> {
     let end: () => Promise<void>;
     let sent: Promise<void>;
     try {
@@ -226,7 +227,7 @@ export class Worker<V> {
       const slot = this.#slots.acquire(lease);
       if (slot !== undefined) await slot;
       // Synchronous work in an earlier job of the batch may have used up this lease.
-      end = lease.isLost ? () => lease.giveBack() : await this.#attempt(lease);
+      end = lease.isLost ? () => lease.giveBack() : await this.#runHandler(lease);
       sent = end();
     } finally {
       if (lease.job.hasSlot) this.#taker.expectJob();
@@ -236,17 +237,17 @@ export class Worker<V> {
       try {
         return await sent;
       } catch (error) {
-        if (isFinal(error) || lease.isLost) return lease.reportUnsettled(error);
+        if (isFinalError(error) || lease.isLost) return lease.reportUnsettled(error);
         await waitForAny(lease.at.client.clock, RESEND_DELAY_MS);
       }
     }
   }
 
   /** Runs the handler, and returns the call that records its outcome. */
-  async #attempt(lease: JobLease): Promise<() => Promise<void>> {
+  async #runHandler(lease: JobLease): Promise<() => Promise<void>> {
     const { timedOut } = this.#process.shutdown;
     const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
-    const job = new Job(lease, this.#values);
+    const job = new Job(lease, this.#codec);
     const run = (): unknown => this.#handler(job);
     let isAbandoned = false;
     const abandon = (ended: Promise<void>): void => {
@@ -268,7 +269,7 @@ export class Worker<V> {
       lease.hasFailed = true;
       if (lease.steps?.isRunning) await lease.steps.settled(isAbandoned ? 0 : lease.terms.leaseMs);
       const isShutdown =
-        timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
+        timedOut.aborted || (this.#stopSignal.aborted && isInterruption(thrown, this.#stopSignal.reason));
       return isShutdown
         ? () => /* mark: interrupted-job */ lease.giveBack()
         : this.#handleFailure(lease, thrown);

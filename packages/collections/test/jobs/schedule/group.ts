@@ -13,7 +13,7 @@ const START = MIDNIGHT + 10_000;
 export class Group extends LockHarness {
   /** The occurrences that have run, in minutes since midnight. */
   readonly runs: number[] = [];
-  #processes = 0;
+  #processCount = 0;
 
   constructor(aheadMs = 0) {
     super();
@@ -28,7 +28,7 @@ export class Group extends LockHarness {
   }
 
   start(expression: string | Interval = '* * * * *', options: ScheduleOptions = {}): Process {
-    const process = this.process(`p${this.#processes++}`);
+    const process = this.process(`p${this.#processCount++}`);
     void process.collections.schedule('report', expression, options, ({ value }) => {
       this.runs.push((value.scheduledAt.getTime() - MIDNIGHT) / MINUTE_MS);
     });

@@ -22,7 +22,7 @@ const SOURCE_PREFIX = 's';
  */
 const EVICTABLE_PREFIX = '!';
 /** A script's eviction position is the index of the log entry that added it. A script that is never evicted has this value instead. */
-const PINNED = '-'.repeat(16);
+const PINNED_POSITION = '-'.repeat(16);
 
 export const MAX_CACHE_BYTES = 32 * 1024 * 1024;
 /** The number of scripts that are kept for EVAL, as in Redis 7.4. */
@@ -41,7 +41,10 @@ export interface CachedScript {
 export function cachedScript({ system }: Database, sha: string): CachedScript | null {
   const item = contentAt(system, CACHE_KEY, 'hash')?.get(SOURCE_PREFIX + sha);
   if (item === undefined) return null;
-  return { source: textOf(item).slice(PINNED.length), pinned: textOf(item).startsWith(PINNED) };
+  return {
+    source: textOf(item).slice(PINNED_POSITION.length),
+    pinned: textOf(item).startsWith(PINNED_POSITION),
+  };
 }
 
 /** Returns the bytes that a script counts against the cache's size limit. */
@@ -64,11 +67,11 @@ export function cacheScript(
     const excess = (): boolean => bytesIn(cache) + scriptBytes(source) > MAX_CACHE_BYTES;
     for (let count = cache.rank(BYTES_FIELD); count > 0; count--) {
       if (!excess() && (pinned || count < /* mark: script-cache-limit */ MAX_EVICTABLE_SCRIPTS)) break;
-      remove(cache, cache.at(0)?.[0].slice(EVICTABLE_PREFIX.length + PINNED.length) ?? '');
+      remove(cache, cache.at(0)?.[0].slice(EVICTABLE_PREFIX.length + PINNED_POSITION.length) ?? '');
     }
     fits = !excess();
     if (!fits) return OK;
-    const place = pinned ? PINNED : String(index).padStart(PINNED.length, '0');
+    const place = pinned ? PINNED_POSITION : String(index).padStart(PINNED_POSITION.length, '0');
     cache.set(SOURCE_PREFIX + sha, place + source);
     if (!pinned) cache.set(EVICTABLE_PREFIX + place + sha, '');
     cache.set(BYTES_FIELD, String(bytesIn(cache) + scriptBytes(source)));
@@ -94,8 +97,8 @@ function remove(cache: Draft, sha: string): void {
   if (item === undefined) return;
   const text = textOf(item);
   cache.delete(SOURCE_PREFIX + sha);
-  cache.delete(EVICTABLE_PREFIX + text.slice(0, PINNED.length) + sha);
-  cache.set(BYTES_FIELD, String(bytesIn(cache) - scriptBytes(text.slice(PINNED.length))));
+  cache.delete(EVICTABLE_PREFIX + text.slice(0, PINNED_POSITION.length) + sha);
+  cache.set(BYTES_FIELD, String(bytesIn(cache) - scriptBytes(text.slice(PINNED_POSITION.length))));
 }
 
 function bytesIn(cache: Pick<Draft, 'get'>): number {

@@ -35,7 +35,7 @@ export class ScriptPreparer {
   #engine: ScriptEngine | null = null;
   /** Replaces the script engine for one round of commands after loading the engine has failed. */
   #failingEngine: ScriptEngine | null = null;
-  #loading = false;
+  #isLoading = false;
 
   constructor(deps: ScriptPreparerDeps) {
     this.#deps = deps;
@@ -48,7 +48,7 @@ export class ScriptPreparer {
 
   isReady(loaded: () => void): boolean {
     if (this.#engine !== null || this.#failingEngine !== null) return true;
-    if (!this.#loading) void this.#load().then(loaded);
+    if (!this.#isLoading) void this.#loadEngine().then(loaded);
     return false;
   }
 
@@ -58,14 +58,14 @@ export class ScriptPreparer {
     return new ScriptFork(this.#deps, engine, limits, this.#lastMicroseconds);
   }
 
-  async #load(): Promise<void> {
-    this.#loading = true;
+  async #loadEngine(): Promise<void> {
+    this.#isLoading = true;
     try {
       this.#engine = await this.#deps.loadEngine();
     } catch (error) {
       this.#failingEngine = failingEngine(String(error).replace(/[^ -~]+/g, ' '));
     }
-    this.#loading = false;
+    this.#isLoading = false;
   }
 }
 

@@ -92,14 +92,14 @@ export class ScriptFork {
       });
     } catch (error) {
       if (error instanceof ScriptOverLimit && mayBeSlow) return { command, diverged: true, isSlow: true };
-      return { command: this.#aborted(command, context, error), diverged: true };
+      return { command: this.#handleAbort(command, context, error), diverged: true };
     }
     return { command: withEffects(command, replaced), diverged: false };
   }
 
   /** Like {@link prepare}, but in time slices and with the limits of a slow command. */
   *prepareSlowly(command: KvCommand, context: ApplyContext): Generator<void, KvCommand> {
-    if (this.#limits.maxMs === 0) return refusal(command, context, WAITED_TOO_LONG);
+    if (this.#limits.maxMs === 0) return errorEffects(command, context, WAITED_TOO_LONG);
     const deps = this.#deps;
     const slice = new ScriptTimeSlice(deps);
     const slices = this.#runInSlices(command, context, slice);
@@ -111,7 +111,7 @@ export class ScriptFork {
         slice.begin();
       }
     } catch (error) {
-      return this.#aborted(command, context, error);
+      return this.#handleAbort(command, context, error);
     }
   }
 
@@ -152,10 +152,10 @@ export class ScriptFork {
     return withEffects(command, replaced);
   }
 
-  #aborted(command: KvCommand, context: ApplyContext, error: unknown): KvCommand {
+  #handleAbort(command: KvCommand, context: ApplyContext, error: unknown): KvCommand {
     if (/* mark: is-script-bug */ !(error instanceof ScriptAborted)) throw error;
     if (error instanceof ScriptOverLimit) this.#deps.stopped?.(this.#sha, error);
-    return refusal(command, context, error.message);
+    return errorEffects(command, context, error.message);
   }
 
   #resolveLimits(command: KvCommand, isSlow: boolean, maxMs: number): ScriptLimits {
@@ -207,7 +207,7 @@ function withEffects(command: KvCommand, replaced: ReadonlyMap<KvStep, ScriptEff
 }
 
 /** Returns a command that changes nothing, and whose result is the error `message`. */
-function refusal({ op }: KvCommand, { at, time }: ApplyContext, message: string): ScriptEffects {
+function errorEffects({ op }: KvCommand, { at, time }: ApplyContext, message: string): ScriptEffects {
   const reply = (op === 'transaction' ? 'EXECABORT Transaction discarded because of: ' : '') + message;
   return {
     op: 'effects',

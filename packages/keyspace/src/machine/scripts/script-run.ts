@@ -22,7 +22,7 @@ import type { ScriptEffects, ScriptRequest } from './operations.ts';
 
 const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n';
 /** An upper bound on the encoded size of an `effects` command, excluding its steps, source and reply. */
-const EFFECTS_BYTES = 128;
+const EFFECTS_OVERHEAD_BYTES = 128;
 /** The maximum size of the length prefix of a step or a string, in bytes. */
 const LENGTH_BYTES = 5;
 /** The work of decoding and applying one write of a slow script, besides its elements. In other scripts, the time limit bounds this work. */
@@ -82,7 +82,7 @@ export class ScriptRun implements ScriptHost {
   readonly #services: ScriptServices;
   #memoryBefore: number;
   /** The maximum net growth of the state, in bytes, measured when the script ends. */
-  readonly #allowance: number;
+  readonly #maxGrowthBytes: number;
   /** True once a write has succeeded. As in Redis, a write that changed nothing counts. */
   #hasWritten = false;
 
@@ -92,11 +92,11 @@ export class ScriptRun implements ScriptHost {
     this.#target = target;
     this.#limits = limits;
     this.#memoryBefore = target.machine.memory;
-    this.#allowance = Math.max(0, limits.allowance - spentSince(target.database, limits.spent));
+    this.#maxGrowthBytes = Math.max(0, limits.allowance - spentSince(target.database, limits.spent));
   }
 
   get isFull(): boolean {
-    return this.#allowance === 0;
+    return this.#maxGrowthBytes === 0;
   }
 
   get maxMs(): number {
@@ -109,7 +109,7 @@ export class ScriptRun implements ScriptHost {
 
   /** Runs or loads the script, and returns its effects. The writes have then been made on the fork. @throws ScriptAborted */
   evaluate(request: ScriptRequest, engine: ScriptEngine): ScriptEffects {
-    const opened = this.#open(request, engine);
+    const opened = this.#prepareScript(request, engine);
     if (!('script' in opened)) return opened;
     const reply = engine.run(opened.script, this);
     return this.#finish(opened, reply);
@@ -117,34 +117,40 @@ export class ScriptRun implements ScriptHost {
 
   /** Like {@link evaluate}, but yields whenever the script pauses. */
   *evaluateInSlices(request: ScriptRequest, engine: PausableEngine): Generator<void, ScriptEffects> {
-    const opened = this.#open(request, engine);
+    const opened = this.#prepareScript(request, engine);
     return 'script' in opened ? this.#finish(opened, yield* engine.run(opened.script, this)) : opened;
   }
 
   /** Returns the effects of a request that has no script to run. */
-  #open(
+  #prepareScript(
     { mode, sha, source: given, keys, args, db = 0 }: ScriptRequest,
     engine: Pick<ScriptEngine, 'compile'>,
   ): ReadyScript | ScriptEffects {
     const cached = cachedScript(this.#target.database, sha);
     const source = given ?? cached?.source;
-    if (source === undefined) return this.#effects(NO_SCRIPT);
+    if (source === undefined) return this.#buildEffects(NO_SCRIPT);
     const script: Script = { sha, source, keys, args, db, readOnly: mode === 'read' };
     const problem = engine.compile(script, this);
-    if (problem !== null) return this.#effects(problem);
+    if (problem !== null) return this.#buildEffects(problem);
     if (mode === 'load') {
-      if (cached === null && scriptBytes(source) > this.#allowance)
-        return this.#effects(`-${OUT_OF_MEMORY.message}\r\n`);
-      return this.#effects(`$${sha.length}\r\n${sha}\r\n`, cached?.pinned ? null : [sha, source, true]);
+      if (cached === null && scriptBytes(source) > this.#maxGrowthBytes)
+        return this.#buildEffects(`-${OUT_OF_MEMORY.message}\r\n`);
+      return this.#buildEffects(`$${sha.length}\r\n${sha}\r\n`, cached?.pinned ? null : [sha, source, true]);
     }
     return { script, isCached: cached !== null };
   }
 
   #finish({ script: { sha, source }, isCached }: ReadyScript, reply: string): ScriptEffects {
-    if (this.#grownBytes > this.#allowance) throw new ScriptAborted(OUT_OF_MEMORY.message);
+    if (this.#grownBytes > this.#maxGrowthBytes) throw new ScriptAborted(OUT_OF_MEMORY.message);
     // Caching is optional, so it never makes a script fail.
-    const freeBytes = Math.min(this.#allowance - this.#grownBytes, this.#limits.entryBytes - reply.length);
-    return this.#effects(reply, !isCached && scriptBytes(source) <= freeBytes ? [sha, source, false] : null);
+    const freeBytes = Math.min(
+      this.#maxGrowthBytes - this.#grownBytes,
+      this.#limits.entryBytes - reply.length,
+    );
+    return this.#buildEffects(
+      reply,
+      !isCached && scriptBytes(source) <= freeBytes ? [sha, source, false] : null,
+    );
   }
 
   run(step: KvStep): KvResult {
@@ -152,20 +158,20 @@ export class ScriptRun implements ScriptHost {
     const { bytes, elements, dependsOnState } = demandsOf(step as Parameters<typeof demandsOf>[0]);
     // As in Redis, a script gets a catchable out-of-memory error only if it has not written yet.
     if (bytes > 0 && this.isFull && !this.#hasWritten) return OUT_OF_MEMORY;
-    const freeBytes = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
+    const freeBytes = this.#maxGrowthBytes + this.#limits.spare - this.#grownBytes - bytes;
     if (freeBytes < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
     const limits = this.#limits;
     const isSummed = isWrite || !limits.isSlow;
     let left = (isSummed ? limits.work : limits.readWork) - elements;
     if (isWrite && limits.isSlow) left -= WRITE_WORK;
     if (dependsOnState && left >= 0) left -= this.#stateWork(step, left, freeBytes);
-    if (/* mark: script-work-left */ left < 0) throw tooMuchWork(isSummed);
+    if (/* mark: script-work-left */ left < 0) throw tooMuchWorkError(isSummed);
     if (isSummed) limits.work = left;
     // Computing the encoded size also validates the step before it runs, so that the fork never holds a write that cannot be logged.
     const encoded = isWrite ? operationBytes(step) + LENGTH_BYTES : 0;
     const logged = this.#steps.length;
     const result = this.#target.run(step, this.#steps);
-    if (this.#steps.length > logged) this.#reserveEntry(encoded);
+    if (this.#steps.length > logged) this.#reserveEntryBytes(encoded);
     this.#hasWritten ||= isWrite && result.kind !== 'error';
     return result;
   }
@@ -179,7 +185,7 @@ export class ScriptRun implements ScriptHost {
       this.#hasWritten = hasWritten;
       this.#memoryBefore += Math.max(0, this.machine.memory - memory);
     } else {
-      this.#reserveEntry(1 + 2 * LENGTH_BYTES + channel.length + payload.length);
+      this.#reserveEntryBytes(1 + 2 * LENGTH_BYTES + channel.length + payload.length);
       this.#messages.push([kind, channel, payload]);
     }
     return this.#services.receiversOf(message);
@@ -214,15 +220,15 @@ export class ScriptRun implements ScriptHost {
     return cost.work;
   }
 
-  #reserveEntry(bytes: number): void {
+  #reserveEntryBytes(bytes: number): void {
     this.#limits.entryBytes -= bytes;
     if (/* mark: script-bytes-left */ this.#limits.entryBytes >= 0) return;
     const reason = `its writes and its reply exceed ${this.#limits.maxBytes} bytes`;
     throw new ScriptOverLimit('size', `${reason}. Do less in one call, or raise limits.maxCommandBytes`);
   }
 
-  #effects(reply: string, cache: ScriptEffects['cache'] = null): ScriptEffects {
-    this.#reserveEntry(EFFECTS_BYTES + reply.length + (cache?.[1].length ?? 0));
+  #buildEffects(reply: string, cache: ScriptEffects['cache'] = null): ScriptEffects {
+    this.#reserveEntryBytes(EFFECTS_OVERHEAD_BYTES + reply.length + (cache?.[1].length ?? 0));
     const { index, time } = this.#target.database;
     const grownBytes = this.#grownBytes + (cache === null ? 0 : scriptBytes(cache[1]));
     return {
@@ -239,7 +245,7 @@ export class ScriptRun implements ScriptHost {
   }
 }
 
-function tooMuchWork(isSummed: boolean): ScriptOverLimit {
+function tooMuchWorkError(isSummed: boolean): ScriptOverLimit {
   const reason = `${isSummed ? 'its commands are' : 'one of its reads is'} too large, and would block the nodes for too long`;
   return new ScriptOverLimit(
     'work',

@@ -5,7 +5,7 @@ import { toPage } from './stream.ts';
 
 /** Returns the values as a result. As soon as they exceed the size limit for one log entry's answer, it stops and returns `ANSWER_TOO_LARGE`. */
 export function answerWith(database: Database, values: Steps<string | null>): KvResult {
-  const found = collect(database, values);
+  const found = collectWithinBudget(database, values);
   return found === null ? ANSWER_TOO_LARGE : { kind: 'values', values: found };
 }
 
@@ -15,18 +15,18 @@ export function answerScored(
   key: string | null,
   members: Steps<KvScored | null>,
 ): KvResult {
-  const found = collect(database, members);
+  const found = collectWithinBudget(database, members);
   return found === null ? ANSWER_TOO_LARGE : { kind: 'scored', key, members: found };
 }
 
 /** The same as {@link answerWith}, for the items of a listing. */
 export function answerListing(database: Database, listing: Listing | KvError): KvResult {
   if (listing.kind === 'error') return listing;
-  const found = collect<string | KvScored | null>(database, listing.steps());
+  const found = collectWithinBudget<string | KvScored | null>(database, listing.steps());
   return found === null ? ANSWER_TOO_LARGE : toPage(listing.kind, found);
 }
 
-function collect<Item extends string | KvScored | null>(
+function collectWithinBudget<Item extends string | KvScored | null>(
   database: Database,
   steps: Steps<Item>,
 ): Item[] | null {

@@ -45,11 +45,11 @@ export function sample(
   if (count < 0 && !database.mayAnswer(-count, 0)) return ANSWER_TOO_LARGE;
   const { time } = database;
   const length = count < 0 ? -count : Math.min(count, found.size);
-  const choose = count < 0 ? withRepetitions : withoutRepetitions;
+  const choose = count < 0 ? sampleWithRepeats : sampleDistinct;
   return { kind: 'sample', length, steps: () => choose(found, time, new CommandRandom(seed), length) };
 }
 
-function* withRepetitions(
+function* sampleWithRepeats(
   { stored }: Content,
   time: number,
   random: CommandRandom,
@@ -63,7 +63,7 @@ function* withRepetitions(
   }
 }
 
-function* withoutRepetitions(
+function* sampleDistinct(
   { stored, size }: Content,
   time: number,
   random: CommandRandom,

@@ -37,7 +37,7 @@ export const CHANGE_LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 *
  */
 export const RECENT_CHANGE_LIMITS: ChangeLimits = { records: 4_096, bytes: 1024 * 1024 };
 /** The memory of a change record, excluding its member and value. */
-const RECORD_BYTES = 128;
+const RECORD_OVERHEAD_BYTES = 128;
 
 /** A subscriber to the changes of a key. */
 interface Subscriber {
@@ -86,9 +86,9 @@ export class Changes {
   /** An index of `#retained` by key. It is updated only when it is read, because most changes are evicted before any reader asks. */
   readonly #histories = new Map<string, KeyHistory>();
   /** The number of changes at the start of `#retained` that are in `#histories`. */
-  #indexed = 0;
+  #indexedCount = 0;
   readonly #subscribers = new Map<string, Set<Subscriber>>();
-  readonly #touched = new Set<string>();
+  readonly #keysToWake = new Set<string>();
   #sequence = 0;
   #bytes = 0;
   /** The sequence number at which the feed started or the state was last replaced. Earlier cursors are invalid for every key. */
@@ -96,14 +96,14 @@ export class Changes {
   /** The newest change that the feed no longer retains. Its ordinal is infinite if the number of changes in that entry is unknown. */
   #lastEvicted: Position;
   /** The position of the last change that was added. */
-  readonly #last = { index: -1, ordinal: 0 };
+  readonly #lastPosition = { index: -1, ordinal: 0 };
   /**
    * The index of the last log entry that was applied before the state was replaced by a snapshot. The field is reset to null when the
    * next entry is applied, because that entry's index reveals the index of the new state.
    */
-  #replacedAt: number | null = null;
-  #waking = false;
-  #held: UncommittedChanges | null = null;
+  #replacedAtIndex: number | null = null;
+  #isWakeScheduled = false;
+  #uncommitted: UncommittedChanges | null = null;
   readonly #now: () => number;
 
   /**
@@ -192,17 +192,17 @@ export class Changes {
 
   /** Records a change to the key: see {@link Change}. */
   add(key: string, member: string | null, item: KvItem | null, type: Change['type'] = null): void {
-    if (this.#held !== null) {
-      this.#buffer(this.#held, { key, member, item, type });
+    if (this.#uncommitted !== null) {
+      this.#bufferChange(this.#uncommitted, { key, member, item, type });
       return;
     }
     this.#inferInstalledIndex();
     const place = ++this.#sequence;
     const index = this.#now();
-    const ordinal = index === this.#last.index ? this.#last.ordinal + 1 : 0;
+    const ordinal = index === this.#lastPosition.index ? this.#lastPosition.ordinal + 1 : 0;
     const change = { key, place, index, ordinal, member, type, item };
-    this.#last.index = index;
-    this.#last.ordinal = ordinal;
+    this.#lastPosition.index = index;
+    this.#lastPosition.ordinal = ordinal;
     this.#retained.add(change);
     this.#bytes += recordBytes(change);
     while (this.#retained.size > this.limits.records || this.#bytes > this.limits.bytes) this.#evictOldest();
@@ -219,11 +219,11 @@ export class Changes {
 
   /** Buffers changes from now on, until {@link release} publishes or discards them. */
   hold(): void {
-    this.#held = { changes: [], evicted: 0, bytes: 0 };
+    this.#uncommitted = { changes: [], evicted: 0, bytes: 0 };
   }
 
   /** A short transaction can write a long value many times, so the buffer keeps no more values than the feed would. */
-  #buffer(held: UncommittedChanges, change: UncommittedChanges['changes'][number]): void {
+  #bufferChange(held: UncommittedChanges, change: UncommittedChanges['changes'][number]): void {
     const { changes } = held;
     changes.push(change);
     held.bytes += recordBytes(change);
@@ -236,8 +236,8 @@ export class Changes {
   }
 
   release(counts: boolean): void {
-    const held = this.#held;
-    this.#held = null;
+    const held = this.#uncommitted;
+    this.#uncommitted = null;
     if (held === null || !counts) return;
     for (const [i, { key, member, item, type }] of held.changes.entries()) {
       this.add(key, member, item, type);
@@ -247,23 +247,23 @@ export class Changes {
 
   /** Records that the whole state was replaced, so all subscribers must read it again. */
   replaced(): void {
-    if (this.#held !== null) this.hold();
+    if (this.#uncommitted !== null) this.hold();
     while (this.#retained.size > 0) this.#evictOldest();
     for (const trail of this.#histories.values()) trail.state = null;
     this.#startSequence = ++this.#sequence;
-    this.#replacedAt = this.#now();
+    this.#replacedAtIndex = this.#now();
     // A repair can apply the last entry again. If an entry itself replaces the state, no reader gets any of its changes.
-    this.#last.index = -1;
+    this.#lastPosition.index = -1;
     this.#lastEvicted = { index: Number.POSITIVE_INFINITY, ordinal: Number.POSITIVE_INFINITY };
     for (const key of this.#subscribers.keys()) this.#scheduleWake(key);
   }
 
   /** Infers the log index of a newly installed state. That index is one less than the index of the next entry that is applied. */
   #inferInstalledIndex(): void {
-    if (this.#replacedAt === null) return;
+    if (this.#replacedAtIndex === null) return;
     const now = this.#now();
-    if (this.#replacedAt === now) return;
-    this.#replacedAt = null;
+    if (this.#replacedAtIndex === now) return;
+    this.#replacedAtIndex = null;
     this.#lastEvicted = { index: now - 1, ordinal: Number.POSITIVE_INFINITY };
   }
 
@@ -275,8 +275,8 @@ export class Changes {
 
   /** Brings the index up to date, and returns the key's retained changes. */
   #indexedHistory(key: string): KeyHistory | undefined {
-    while (this.#indexed < this.#retained.size) {
-      const change = this.#retained.at(this.#indexed++) as KeyChange;
+    while (this.#indexedCount < this.#retained.size) {
+      const change = this.#retained.at(this.#indexedCount++) as KeyChange;
       const trail = this.#ensureHistory(change.key);
       trail.changes.add(change);
       trail.state = null;
@@ -300,8 +300,8 @@ export class Changes {
     const hasTrail = this.#histories.size > 0 && this.#histories.has(key);
     if (!hasTrail && !this.#hasSubscribers(key)) return;
     const trail = this.#ensureHistory(key);
-    if (this.#indexed > 0) {
-      this.#indexed -= 1;
+    if (this.#indexedCount > 0) {
+      this.#indexedCount -= 1;
       trail.changes.shift();
     } else trail.state = null;
     trail.lost = change.place;
@@ -340,17 +340,17 @@ export class Changes {
   }
 
   #scheduleWake(key: string): void {
-    this.#touched.add(key);
-    if (this.#waking) return;
-    this.#waking = true;
+    this.#keysToWake.add(key);
+    if (this.#isWakeScheduled) return;
+    this.#isWakeScheduled = true;
     // Wake subscribers after the synchronous work of this event loop turn, such as applying a batch of entries.
-    void Promise.resolve().then(() => this.#wake());
+    void Promise.resolve().then(() => this.#wakeSubscribers());
   }
 
-  #wake(): void {
-    const keys = [...this.#touched];
-    this.#touched.clear();
-    this.#waking = false;
+  #wakeSubscribers(): void {
+    const keys = [...this.#keysToWake];
+    this.#keysToWake.clear();
+    this.#isWakeScheduled = false;
     for (const key of keys) {
       const served = new Set<string>();
       // A subscriber that unsubscribes during this loop is not called.
@@ -372,5 +372,5 @@ function isAfter(a: Position, b: Position): boolean {
 }
 
 function recordBytes({ member, item }: Pick<Change, 'member' | 'item'>): number {
-  return RECORD_BYTES + (member?.length ?? 0) + (item === null ? 0 : textOf(item).length);
+  return RECORD_OVERHEAD_BYTES + (member?.length ?? 0) + (item === null ? 0 : textOf(item).length);
 }

@@ -1,5 +1,5 @@
 import { DeadlineLoader } from '../items/deadline-loader.ts';
-import { type DeadlineSet, deadlineSet, type MapOf, mapOf } from '../ordered-map.ts';
+import { createDeadlineSet, createMap, type DeadlineSet, type MapOf } from '../ordered-map.ts';
 import { leavesOf } from '../tree/index.ts';
 import { type Collection, collectionMemory, expiryMemory } from './collection.ts';
 import { OpenCollection } from './open-collection.ts';
@@ -16,16 +16,21 @@ export interface CollectionLeaf {
 export class CollectionStore {
   readonly #records: MapOf<Collection>;
   /** The hashes that have expiring fields, ordered by their earliest expiry. */
-  readonly #expiring: DeadlineSet;
+  readonly #expiries: DeadlineSet;
   #generation: object = {};
-  #memory: number;
-  #length: number;
+  #bytes: number;
+  #itemCount: number;
 
-  constructor(records: MapOf<Collection> = mapOf(), expiring = deadlineSet(), memory = 0, length = 0) {
+  constructor(
+    records: MapOf<Collection> = createMap(),
+    expiring = createDeadlineSet(),
+    memory = 0,
+    length = 0,
+  ) {
     this.#records = records;
-    this.#expiring = expiring;
-    this.#memory = memory;
-    this.#length = length;
+    this.#expiries = expiring;
+    this.#bytes = memory;
+    this.#itemCount = length;
   }
 
   /** The number of collections. */
@@ -35,22 +40,22 @@ export class CollectionStore {
 
   /** The estimated memory of all collections, in bytes. */
   get memory(): number {
-    return this.#memory;
+    return this.#bytes;
   }
 
   /** The number of snapshot items: one for each collection, and one for each of its entries. */
   get length(): number {
-    return this.#length;
+    return this.#itemCount;
   }
 
   /** The number of hashes that have expiring fields. */
   get expiringHashes(): number {
-    return this.#expiring.size;
+    return this.#expiries.size;
   }
 
   /** The hash whose field expires first, and the time of that expiry. */
   get firstExpiring(): ReturnType<DeadlineSet['minKey']> {
-    return this.#expiring.minKey();
+    return this.#expiries.minKey();
   }
 
   get(key: string): Collection | undefined {
@@ -85,20 +90,20 @@ export class CollectionStore {
   /** Stores a collection at the key; null removes it. Returns the previous one. */
   set(key: string, collection: Collection | null): Collection | undefined {
     const before = collection === null ? this.#records.delete(key) : this.#records.set(key, collection);
-    if (before !== undefined) this.#count(key, before, -1);
-    if (collection !== null) this.#count(key, collection, 1);
+    if (before !== undefined) this.#accountFor(key, before, -1);
+    if (collection !== null) this.#accountFor(key, collection, 1);
     return before;
   }
 
   /** Returns a loader for the index of hashes with expiring fields. See {@link append}. */
   fieldExpiryLoader(): DeadlineLoader {
-    return new DeadlineLoader(this.#expiring);
+    return new DeadlineLoader(this.#expiries);
   }
 
   /** Like {@link set}, and faster for a key that sorts after all others. The store is complete only once the loader has finished. */
   append(key: string, collection: Collection, fieldExpiries: DeadlineLoader): void {
     if (this.#records.append(key, collection)) {
-      this.#countSize(key, collection, 1);
+      this.#adjustTotals(key, collection, 1);
       if (collection.nextExpiry !== null) fieldExpiries.add(key, collection.nextExpiry);
     } else {
       while (!fieldExpiries.finish());
@@ -114,19 +119,19 @@ export class CollectionStore {
   /** Returns a copy-on-write clone. Changes to either side do not affect the other. */
   clone(): CollectionStore {
     this.share();
-    return new CollectionStore(this.#records.clone(), this.#expiring.clone(), this.#memory, this.#length);
+    return new CollectionStore(this.#records.clone(), this.#expiries.clone(), this.#bytes, this.#itemCount);
   }
 
-  #countSize(key: string, collection: Collection, sign: 1 | -1): void {
-    this.#memory += sign * (collectionMemory(key, collection) + expiryMemory(key, collection));
-    this.#length += sign * (1 + collection.size);
+  #adjustTotals(key: string, collection: Collection, sign: 1 | -1): void {
+    this.#bytes += sign * (collectionMemory(key, collection) + expiryMemory(key, collection));
+    this.#itemCount += sign * (1 + collection.size);
   }
 
-  #count(key: string, collection: Collection, sign: 1 | -1): void {
-    this.#countSize(key, collection, sign);
+  #accountFor(key: string, collection: Collection, sign: 1 | -1): void {
+    this.#adjustTotals(key, collection, sign);
     const { nextExpiry: at } = collection;
     if (at === null) return;
-    if (sign === 1) this.#expiring.set({ at, key }, undefined);
-    else this.#expiring.delete({ at, key });
+    if (sign === 1) this.#expiries.set({ at, key }, undefined);
+    else this.#expiries.delete({ at, key });
   }
 }

@@ -1,6 +1,6 @@
 import { DATA_TYPES } from '../data-types.ts';
 import type { KvInteger } from '../values/integer.ts';
-import { EXPIRY_BYTES, type KvItem, textOf } from '../values/item.ts';
+import { EXPIRY_OVERHEAD_BYTES, type KvItem, textOf } from '../values/item.ts';
 import type { Tree } from './tree.ts';
 import type { Type } from './types.ts';
 
@@ -37,22 +37,22 @@ export function entryBytes(member: string, item: KvItem): number {
 }
 
 /** The memory overhead of a packed collection, including its record and its slot in the key tree. */
-const PACKED_BYTES = 200;
+const PACKED_OVERHEAD_BYTES = 200;
 /** The memory overhead of a collection with empty trees, including its record and its slot in the key tree. */
-const TREE_BYTES = 400;
+const TREE_OVERHEAD_BYTES = 400;
 
 /**
  * Estimates the memory of a key and its collection, in bytes. The estimate is the same on all replicas. A logged transaction can return it,
  * so it must not change.
  */
 export function collectionMemory(key: string, { type, entries, size, bytes }: Collection): number {
-  if (typeof entries === 'string') return PACKED_BYTES + key.length + entries.length;
-  return TREE_BYTES + key.length + DATA_TYPES[type].size(size, bytes);
+  if (typeof entries === 'string') return PACKED_OVERHEAD_BYTES + key.length + entries.length;
+  return TREE_OVERHEAD_BYTES + key.length + DATA_TYPES[type].size(size, bytes);
 }
 
 /** Estimates the memory of the indexes by which the collection and its fields expire, in bytes. {@link collectionMemory} leaves that out. */
 export function expiryMemory(key: string, { at, order, nextExpiry, expiringBytes }: Collection): number {
   const deadlines = (at === null ? 0 : 1) + (nextExpiry === null ? 0 : 1);
   const fields = order === null ? 0 : expiringBytes;
-  return deadlines * (key.length + EXPIRY_BYTES) + fields;
+  return deadlines * (key.length + EXPIRY_OVERHEAD_BYTES) + fields;
 }

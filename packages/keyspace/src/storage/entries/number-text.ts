@@ -1,6 +1,6 @@
-import { compact, type KvInteger } from '../values/integer.ts';
+import { type KvInteger, narrowInteger } from '../values/integer.ts';
 
-const view = new DataView(new ArrayBuffer(8));
+const scratch = new DataView(new ArrayBuffer(8));
 
 /**
  * Encodes a number other than NaN as eight characters that sort with `<` as the numbers do; -0 equals 0. A suffix appended to these
@@ -8,10 +8,10 @@ const view = new DataView(new ArrayBuffer(8));
  */
 export function sortableScore(score: number): string {
   // Adding 0 turns -0 into 0.
-  view.setFloat64(0, score + 0);
-  const negative = view.getUint8(0) >= 0x80;
-  const high = view.getUint32(0);
-  const low = view.getUint32(4);
+  scratch.setFloat64(0, score + 0);
+  const negative = scratch.getUint8(0) >= 0x80;
+  const high = scratch.getUint32(0);
+  const low = scratch.getUint32(4);
   return negative ? packWords(~high, ~low) : packWords(high | 0x8000_0000, low);
 }
 
@@ -30,8 +30,8 @@ function packWords(high: number, low: number): string {
 
 /** Encodes a score as the 8 characters that a sorted set stores before the member's value. The encoding is lossless, even for -0. */
 export function encodeScore(score: number): string {
-  view.setFloat64(0, score, true);
-  return packWords(view.getUint32(0), view.getUint32(4));
+  scratch.setFloat64(0, score, true);
+  return packWords(scratch.getUint32(0), scratch.getUint32(4));
 }
 
 /** Encodes a safe integer of at least 0 as eight big-endian characters. */
@@ -48,23 +48,23 @@ export function decodeUint64(text: string, from: number): number {
 
 /** Encodes an expiry time as eight characters. */
 export function encodeExpiry(at: KvInteger): string {
-  view.setBigInt64(0, BigInt(at));
-  return packWords(view.getUint32(0), view.getUint32(4));
+  scratch.setBigInt64(0, BigInt(at));
+  return packWords(scratch.getUint32(0), scratch.getUint32(4));
 }
 
 /** Decodes the expiry time from the eight characters at offset `from`. */
 export function decodeExpiry(text: string, from: number): KvInteger {
-  for (let at = 0; at < 8; at++) view.setUint8(at, text.charCodeAt(from + at));
-  return compact(view.getBigInt64(0));
+  for (let at = 0; at < 8; at++) scratch.setUint8(at, text.charCodeAt(from + at));
+  return narrowInteger(scratch.getBigInt64(0));
 }
 
 /** Decodes the score at the start of a sorted set's stored value. */
 export function decodeScore(text: string): number {
-  for (let at = 0; at < 8; at++) view.setUint8(at, text.charCodeAt(at));
-  return view.getFloat64(0, true);
+  for (let at = 0; at < 8; at++) scratch.setUint8(at, text.charCodeAt(at));
+  return scratch.getFloat64(0, true);
 }
 
 /** Returns the member that a key of a collection's `order` index refers to. */
-export function memberAt(place: string): string {
+export function memberOfOrderKey(place: string): string {
   return place.slice(8);
 }

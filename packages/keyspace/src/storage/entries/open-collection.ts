@@ -1,8 +1,8 @@
 import { DATA_TYPES, type DataType } from '../data-types.ts';
 import type { KvInteger } from '../values/integer.ts';
-import { EXPIRY_BYTES, expiryOf, isLive, type KvItem } from '../values/item.ts';
+import { EXPIRY_OVERHEAD_BYTES, expiryOf, isLive, type KvItem } from '../values/item.ts';
 import { type Collection, entryBytes } from './collection.ts';
-import { memberAt, sortableScore } from './number-text.ts';
+import { memberOfOrderKey, sortableScore } from './number-text.ts';
 import { PackedEntries } from './packed-entries.ts';
 import { Tree } from './tree.ts';
 import type { Draft, Entries, Entry, Pair, Type } from './types.ts';
@@ -11,7 +11,7 @@ import type { Draft, Entries, Entry, Pair, Type } from './types.ts';
 const MAX_PACKED_ENTRIES = 64;
 const MAX_PACKED_BYTES = 1024;
 /** The approximate memory of the tree nodes that a write has to copy while a snapshot shares them, averaged over many writes. */
-export const COPIED_BYTES = 256;
+export const COPIED_BYTES_PER_WRITE = 256;
 
 /** Returns false if the key has expired, or if all fields of the hash have expired. */
 export function isUnexpired(collection: Collection, time: number): boolean {
@@ -44,12 +44,12 @@ export class OpenCollection implements Draft {
   readonly #generation: object;
   #entries: PackedEntries | Tree;
   /** For a packed collection, this index is built on demand. */
-  #order: PackedEntries | Tree | null;
+  #orderIndex: PackedEntries | Tree | null;
   #bytes: number;
   #expiringBytes: number;
   /** False while no field of the hash has an expiry. */
   #hasExpiries: boolean;
-  #written = false;
+  #wasWritten = false;
 
   /**
    * @param found null for a new collection.
@@ -62,7 +62,7 @@ export class OpenCollection implements Draft {
     this.#time = time;
     this.#generation = generation;
     this.#entries = found === null ? new PackedEntries() : entriesOf(found);
-    this.#order = found?.order ?? null;
+    this.#orderIndex = found?.order ?? null;
     this.#bytes = found?.bytes ?? 0;
     this.#expiringBytes = found?.expiringBytes ?? 0;
     this.#hasExpiries = found !== null && found.nextExpiry !== null;
@@ -70,7 +70,7 @@ export class OpenCollection implements Draft {
 
   /** True if the collection was modified. */
   get written(): boolean {
-    return this.#written;
+    return this.#wasWritten;
   }
 
   get size(): number {
@@ -91,8 +91,8 @@ export class OpenCollection implements Draft {
   }
 
   get order(): Entries {
-    this.#order ??= PackedEntries.from(this.#orderKeys().map((place) => [place, '']));
-    return this.#order;
+    this.#orderIndex ??= PackedEntries.from(this.#orderKeys().map((place) => [place, '']));
+    return this.#orderIndex;
   }
 
   get nextExpiry(): KvInteger | null {
@@ -122,7 +122,9 @@ export class OpenCollection implements Draft {
   }
 
   walk(rank = 0, backwards = false): IterableIterator<Entry> {
-    return this.#expiredCount === 0 ? this.#entries.walk(rank, backwards) : this.#live(rank, backwards);
+    return this.#expiredCount === 0
+      ? this.#entries.walk(rank, backwards)
+      : this.#walkUnexpired(rank, backwards);
   }
 
   set(member: string, item: KvItem): boolean {
@@ -188,9 +190,9 @@ export class OpenCollection implements Draft {
   }
 
   refill(all: Iterable<Entry>): void {
-    this.#written = true;
+    this.#wasWritten = true;
     this.changed = null;
-    this.replacedBytes += this.#bytes + this.#entries.size * COPIED_BYTES;
+    this.replacedBytes += this.#bytes + this.#entries.size * COPIED_BYTES_PER_WRITE;
     this.#buildTree(all);
   }
 
@@ -199,10 +201,10 @@ export class OpenCollection implements Draft {
     this.#bytes = 0;
     this.#expiringBytes = 0;
     for (const [member, item] of this.#entries.walk()) {
-      this.#countBytes(member, item, 1);
+      this.#adjustBytes(member, item, 1);
       this.#hasExpiries ||= expiryOf(item) !== null;
     }
-    this.#order = Tree.from(
+    this.#orderIndex = Tree.from(
       this.#orderKeys().map((place) => [place, '']),
       this.#generation,
     );
@@ -213,7 +215,7 @@ export class OpenCollection implements Draft {
     const count = Math.min(this.#expiredCount, max);
     if (count > 0) this.#beginWrite();
     for (let left = count; left > 0; left--) {
-      const member = memberAt(this.order.at(0)?.[0] ?? '');
+      const member = memberOfOrderKey(this.order.at(0)?.[0] ?? '');
       this.#remove(member);
     }
     return count;
@@ -229,7 +231,7 @@ export class OpenCollection implements Draft {
     let entries = this.#entries instanceof PackedEntries ? this.#entries.text : this.#entries;
     if (typeof entries !== 'string' && isSmall(size, bytes))
       entries = PackedEntries.from(entries.walk()).text;
-    const order = typeof entries === 'string' ? null : (this.#order as Tree);
+    const order = typeof entries === 'string' ? null : (this.#orderIndex as Tree);
     return {
       type: this.type,
       revision,
@@ -251,12 +253,12 @@ export class OpenCollection implements Draft {
   /** Returns the expiry of the hash field at `rank` among the expiring fields. */
   #expiryAt(rank: number): KvInteger | null {
     const place = this.#hasExpiries ? this.order.at(rank) : undefined;
-    const item = place === undefined ? undefined : this.#entries.get(memberAt(place[0]));
+    const item = place === undefined ? undefined : this.#entries.get(memberOfOrderKey(place[0]));
     return item === undefined ? null : expiryOf(item);
   }
 
   /** A linear scan is acceptable here, because few hashes hold expired fields, and only briefly. */
-  *#live(rank: number, backwards: boolean): IterableIterator<Entry> {
+  *#walkUnexpired(rank: number, backwards: boolean): IterableIterator<Entry> {
     let left = backwards ? this.size - 1 - rank : rank;
     for (const entry of this.#entries.walk(backwards ? this.#entries.size - 1 : 0, backwards)) {
       if (isLive(entry[1], this.#time) && left-- <= 0) yield entry;
@@ -264,11 +266,11 @@ export class OpenCollection implements Draft {
   }
 
   #beginWrite(): void {
-    if (this.#written) return;
-    this.#written = true;
+    if (this.#wasWritten) return;
+    this.#wasWritten = true;
     // Packed entries are private to this instance, but trees may be shared with a state snapshot.
     if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);
-    if (this.#order instanceof Tree) this.#order = this.#order.of(this.#generation);
+    if (this.#orderIndex instanceof Tree) this.#orderIndex = this.#orderIndex.of(this.#generation);
   }
 
   #remove(member: string): void {
@@ -278,35 +280,35 @@ export class OpenCollection implements Draft {
   }
 
   #recordChange(member: string, item: KvItem | null): void {
-    this.replacedBytes += COPIED_BYTES;
+    this.replacedBytes += COPIED_BYTES_PER_WRITE;
     if (this.changed === null || this.changed.length >= this.maxChanged) return;
     // Most writes change one entry, and the first `push` onto an empty array would allocate 17 slots.
     if (this.changed.length === 0) this.changed = [[member, item]];
     else this.changed.push([member, item]);
   }
 
-  #countBytes(member: string, item: KvItem, sign: 1 | -1): void {
+  #adjustBytes(member: string, item: KvItem, sign: 1 | -1): void {
     this.#bytes += sign * entryBytes(member, item);
-    if (expiryOf(item) !== null) this.#expiringBytes += sign * (member.length + EXPIRY_BYTES);
+    if (expiryOf(item) !== null) this.#expiringBytes += sign * (member.length + EXPIRY_OVERHEAD_BYTES);
   }
 
   #indexEntry(member: string, item: KvItem): void {
-    this.#countBytes(member, item, 1);
+    this.#adjustBytes(member, item, 1);
     const place = this.#dataType.orderOf(member, item);
     if (place === null) return;
     this.#hasExpiries ||= this.type === 'hash';
-    if (this.#order instanceof Tree) this.#order.set(place, '');
-    else this.#order = null;
+    if (this.#orderIndex instanceof Tree) this.#orderIndex.set(place, '');
+    else this.#orderIndex = null;
   }
 
   /** Removes an entry from the byte count and the `order` index. */
   #unindexEntry(member: string, item: KvItem): void {
-    this.#countBytes(member, item, -1);
+    this.#adjustBytes(member, item, -1);
     this.replacedBytes += entryBytes(member, item);
     const place = this.#dataType.orderOf(member, item);
     if (place === null) return;
-    if (this.#order instanceof Tree) this.#order.delete(place);
-    else this.#order = null;
+    if (this.#orderIndex instanceof Tree) this.#orderIndex.delete(place);
+    else this.#orderIndex = null;
   }
 
   /** Returns the sorted keys of the `order` index. */

@@ -18,9 +18,9 @@ export class PackedEntries implements Entries {
   #text: string;
   #size: number;
   /** The member of the last search, because a write usually follows a read of the same member. Null once the text has changed. */
-  #sought: string | null = null;
+  #lastSearched: string | null = null;
   /** The offset that the last search returned, and whether the entry there has the sought member. */
-  #soughtAt = 0;
+  #lastSearchOffset = 0;
   #isFound = false;
 
   /** @param text the {@link text} of another instance. */
@@ -32,7 +32,7 @@ export class PackedEntries implements Entries {
   /** Packs entries that are already sorted. */
   static from(all: Iterable<Entry>): PackedEntries {
     const parts: string[] = [];
-    for (const [member, item] of all) parts.push(entryText(member, item));
+    for (const [member, item] of all) parts.push(encodeEntry(member, item));
     // `join` produces a flat string. Concatenation would produce a rope that retains all the pieces.
     return new PackedEntries(parts.join(''), parts.length);
   }
@@ -77,8 +77,8 @@ export class PackedEntries implements Entries {
   /** Stores the item, and returns the previous one. */
   set(member: string, item: KvItem): KvItem | undefined {
     const before = this.get(member);
-    const at = this.#soughtAt;
-    this.#replace(at, before === undefined ? at : this.#endOf(at), entryText(member, item));
+    const at = this.#lastSearchOffset;
+    this.#spliceText(at, before === undefined ? at : this.#endOf(at), encodeEntry(member, item));
     if (before === undefined) this.#size++;
     return before;
   }
@@ -95,7 +95,7 @@ export class PackedEntries implements Entries {
       if (i + 1 < sorted.length && (sorted[i + 1] as Pair)[0] === member) continue;
       const at = this.#search(member, copied);
       if (at > copied) parts.push(text.slice(copied, at));
-      parts.push(numberText(member.length), member, numberText(2 * value.length), value);
+      parts.push(encodeNumber(member.length), member, encodeNumber(2 * value.length), value);
       copied = this.#isFound ? this.#endOf(at) : at;
       bytes += entryBytes(member, value);
       if (this.#isFound) bytes -= entryBytes(member, this.#itemAt(at));
@@ -103,7 +103,7 @@ export class PackedEntries implements Entries {
     }
     parts.push(text.slice(copied));
     this.#text = parts.join('');
-    this.#sought = null;
+    this.#lastSearched = null;
     return bytes;
   }
 
@@ -111,19 +111,19 @@ export class PackedEntries implements Entries {
   delete(member: string): KvItem | undefined {
     const before = this.get(member);
     if (before === undefined) return undefined;
-    this.#replace(this.#soughtAt, this.#endOf(this.#soughtAt), '');
+    this.#spliceText(this.#lastSearchOffset, this.#endOf(this.#lastSearchOffset), '');
     this.#size--;
     return before;
   }
 
-  #replace(from: number, to: number, by: string): void {
+  #spliceText(from: number, to: number, by: string): void {
     this.#text = [this.#text.slice(0, from), by, this.#text.slice(to)].join('');
-    this.#sought = null;
+    this.#lastSearched = null;
   }
 
   /** Returns the offset of the first entry that does not sort before `member`, and sets `#isFound`. */
   #find(member: string): number {
-    return member === this.#sought ? this.#soughtAt : this.#search(member, 0);
+    return member === this.#lastSearched ? this.#lastSearchOffset : this.#search(member, 0);
   }
 
   /** Like `#find`, for a member that sorts after all entries before the offset `start`. */
@@ -142,8 +142,8 @@ export class PackedEntries implements Entries {
       if (difference >= 0) break;
       at = valueEnd(text, from + length);
     }
-    this.#sought = member;
-    this.#soughtAt = at;
+    this.#lastSearched = member;
+    this.#lastSearchOffset = at;
     this.#isFound = difference === 0;
     return at;
   }
@@ -195,15 +195,15 @@ function sortByMember(pairs: readonly Pair[]): Pair[] {
   return sorted;
 }
 
-function entryText(member: string, item: KvItem): string {
+function encodeEntry(member: string, item: KvItem): string {
   const text = textOf(item);
   const at = expiryOf(item);
   const entry =
-    numberText(member.length) + member + numberText(2 * text.length + (at === null ? 0 : 1)) + text;
+    encodeNumber(member.length) + member + encodeNumber(2 * text.length + (at === null ? 0 : 1)) + text;
   return at === null ? entry : entry + encodeExpiry(at);
 }
 
-function numberText(number: number): string {
+function encodeNumber(number: number): string {
   if (number < ONE_CHAR_LIMIT) return String.fromCharCode(number);
   return String.fromCharCode(ONE_CHAR_LIMIT | (number & 0x7f), number >> 7);
 }

@@ -11,8 +11,8 @@
  *
  * `m` always exists, so a stream without entries is not an empty collection and keeps its key.
  */
-export const META = 'm';
-export const END = '\0\0';
+export const META_MEMBER = 'm';
+export const NAME_END = '\0\0';
 /** The length of a stored entry ID. */
 export const ID_BYTES = 16;
 
@@ -45,7 +45,7 @@ export function unpackFields(text: string, from = 0): string[] | null {
 
 /** Returns true if a member and its value have one of the forms that a stream stores. */
 export function isStreamMember(member: string, value: string): boolean {
-  const hasNames = (idBytes: number): boolean => member.endsWith(END, member.length - idBytes);
+  const hasNames = (idBytes: number): boolean => member.endsWith(NAME_END, member.length - idBytes);
   switch (member[0]) {
     case 'c':
       return hasNames(0) && value.length === 8;
@@ -58,6 +58,6 @@ export function isStreamMember(member: string, value: string): boolean {
     case 'q':
       return hasNames(ID_BYTES) && value === '';
     default:
-      return member === META && value.length === 2 * ID_BYTES + 8;
+      return member === META_MEMBER && value.length === 2 * ID_BYTES + 8;
   }
 }

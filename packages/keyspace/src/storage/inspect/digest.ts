@@ -6,7 +6,7 @@ const CHUNK_BYTES = 64 * 1024;
 /** An item's header holds two lengths and the expiry. */
 const HEADER_BYTES = 16;
 /** Stands for a missing expiry. Group times are never negative. */
-const NEVER = -1n;
+const NO_EXPIRY = -1n;
 
 /** The Node.js modules that a digest needs. They are looked up on use, so that this package loads in any JavaScript host. */
 interface Builtins {
@@ -31,7 +31,7 @@ export async function computeDigest(
   collections: Iterator<SnapshotItem>,
   signal?: AbortSignal,
 ): Promise<string> {
-  const sink = new ItemSink();
+  const sink = new BufferedHasher();
   // Hashing one long value can use up a whole time slice.
   await inSlices(strings, ([key, item]) => (sink.add(key, item) ? 'pause' : 'next'), signal);
   await inSlices(collections, (item) => (sink.addItem(item) ? 'pause' : 'next'), signal);
@@ -39,7 +39,7 @@ export async function computeDigest(
 }
 
 /** Collects small items so that the hash is fed in large pieces. */
-class ItemSink {
+class BufferedHasher {
   readonly #hash: Hash;
   readonly #chunk: Chunk;
   #length = 0;
@@ -63,7 +63,7 @@ class ItemSink {
     if (length > CHUNK_BYTES - this.#length) this.#flush();
     this.#length = this.#chunk.writeUInt32LE(key.length, this.#length);
     this.#length = this.#chunk.writeUInt32LE(value.length, this.#length);
-    this.#length = this.#chunk.writeBigInt64LE(BigInt(expiryOf(item) ?? NEVER), this.#length);
+    this.#length = this.#chunk.writeBigInt64LE(BigInt(expiryOf(item) ?? NO_EXPIRY), this.#length);
     if (length > CHUNK_BYTES) {
       this.#flush();
       this.#hash.update(key, 'latin1').update(value, 'latin1');

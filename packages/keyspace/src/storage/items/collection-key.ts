@@ -6,17 +6,17 @@ import { DecodeError } from '@smalti/core';
  * key, and the items of different collections never interleave. The key of an entry continues with the byte 1 and the member.
  */
 
-const END = '\0\0';
-const ENTRY = '\x01';
+const KEY_TERMINATOR = '\0\0';
+const ENTRY_MARKER = '\x01';
 
 /** Returns the key of the head item as a latin1 string. It is the prefix of all the collection's item keys. */
 export function headKey(database: string, key: string): string {
-  return database + (key.includes('\0') ? key.replaceAll('\0', '\0\xff') : key) + END;
+  return database + (key.includes('\0') ? key.replaceAll('\0', '\0\xff') : key) + KEY_TERMINATOR;
 }
 
 /** Returns the prefix of the item keys of a collection's entries. Each key consists of this prefix and the member. */
 export function entryPrefix(head: string): string {
-  return head + ENTRY;
+  return head + ENTRY_MARKER;
 }
 
 /**
@@ -24,9 +24,9 @@ export function entryPrefix(head: string): string {
  * @throws DecodeError if `head` is not a valid head key.
  */
 export function keyOfHead(head: string): string {
-  const key = head.slice(1, -END.length);
+  const key = head.slice(1, -KEY_TERMINATOR.length);
   // A zero that remains after the escaped zeros are removed is a misplaced terminator.
-  if (!head.endsWith(END) || key.replaceAll('\0\xff', '').includes('\0')) {
+  if (!head.endsWith(KEY_TERMINATOR) || key.replaceAll('\0\xff', '').includes('\0')) {
     throw new DecodeError('an invalid key, or an entry without its collection', 0);
   }
   return key.includes('\0') ? key.replaceAll('\0\xff', '\0') : key;

@@ -28,8 +28,8 @@ interface LoadingCollection {
 export class CollectionLoader {
   readonly #content: StateContent;
   readonly #version: number;
-  readonly #keyExpiries: DeadlineLoader;
-  readonly #fieldExpiries: DeadlineLoader;
+  readonly #keyExpiryLoader: DeadlineLoader;
+  readonly #fieldExpiryLoader: DeadlineLoader;
   #current: LoadingCollection | null = null;
 
   /**
@@ -42,8 +42,8 @@ export class CollectionLoader {
     keyExpiries: DeadlineLoader,
     fieldExpiries: DeadlineLoader,
   ) {
-    this.#keyExpiries = keyExpiries;
-    this.#fieldExpiries = fieldExpiries;
+    this.#keyExpiryLoader = keyExpiries;
+    this.#fieldExpiryLoader = fieldExpiries;
     this.#version = version;
     this.#content = content;
   }
@@ -72,8 +72,8 @@ export class CollectionLoader {
     if (current !== null && head < current.prefix) return false;
     this.flush();
     if (this.lacksEntries) throw new DecodeError('a collection without entries', 0);
-    this.#current = this.#begin(head, currentValue(item));
-    if (this.#current.at !== null) this.#keyExpiries.add(this.#current.key, this.#current.at);
+    this.#current = this.#beginCollection(head, currentValue(item));
+    if (this.#current.at !== null) this.#keyExpiryLoader.add(this.#current.key, this.#current.at);
     return true;
   }
 
@@ -83,10 +83,10 @@ export class CollectionLoader {
     const collection = current?.open?.close(current.revision, current.at) ?? null;
     if (current === null || collection === null) return;
     current.open = null;
-    this.#content.collections.append(current.key, collection, this.#fieldExpiries);
+    this.#content.collections.append(current.key, collection, this.#fieldExpiryLoader);
   }
 
-  #begin(text: string, value: Uint8Array): LoadingCollection {
+  #beginCollection(text: string, value: Uint8Array): LoadingCollection {
     const reader = new Latin1Reader(value);
     const number = reader.u8();
     const type = typeWithTag(number, this.#version);

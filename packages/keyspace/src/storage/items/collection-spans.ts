@@ -26,7 +26,7 @@ interface LeafLayout {
  * Caching by leaf is safe. Every write to a collection replaces its record, and a leaf that a snapshot shares is copied before such a
  * write.
  */
-const layouts = new WeakMap<CollectionLeaf, LeafLayout>();
+const layoutCache = new WeakMap<CollectionLeaf, LeafLayout>();
 
 /** Yields the spans of a database's collections. The store must belong to a snapshot. */
 export function* collectionSpans(
@@ -34,10 +34,10 @@ export function* collectionSpans(
   collections: CollectionStore,
 ): Generator<SnapshotSpan, void> {
   for (const leaf of collections.leaves()) {
-    let layout = layouts.get(leaf);
+    let layout = layoutCache.get(leaf);
     if (layout?.section !== section) {
       layout = computeLayout(section, leaf);
-      layouts.set(leaf, layout);
+      layoutCache.set(leaf, layout);
     }
     for (const piece of layout.pieces) {
       if ('tree' in piece) yield* piece.tree.spans(piece.scope);
@@ -47,8 +47,8 @@ export function* collectionSpans(
 }
 
 /** Returns the number of snapshot items of the collections in a leaf. */
-export function itemsInLeaf(leaf: CollectionLeaf): number {
-  return (layouts.get(leaf) ?? computeLayout(0, leaf)).length;
+export function countItemsInLeaf(leaf: CollectionLeaf): number {
+  return (layoutCache.get(leaf) ?? computeLayout(0, leaf)).length;
 }
 
 function computeLayout(section: number, { size, keys, items }: CollectionLeaf): LeafLayout {

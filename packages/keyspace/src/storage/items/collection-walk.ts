@@ -6,7 +6,7 @@ import { entriesOf } from '../entries/open-collection.ts';
 import type { Entry } from '../entries/types.ts';
 import { Latin1Writer } from '../values/latin1-bytes.ts';
 import { entryPrefix, headKey } from './collection-key.ts';
-import { itemsInLeaf } from './collection-spans.ts';
+import { countItemsInLeaf } from './collection-spans.ts';
 import { concatLatin1 } from './value.ts';
 
 /** The walk's position within the current collection. */
@@ -27,7 +27,7 @@ export class CollectionWalk {
   /** The position of the next collection within the current leaf. */
   #nextInLeaf = 0;
   #place: WalkPosition | null;
-  #at = 0;
+  #itemIndex = 0;
 
   /** @param section is the first byte of the items' keys. */
   constructor(section: string, collections: CollectionStore) {
@@ -39,12 +39,12 @@ export class CollectionWalk {
 
   /** The number of items already consumed. */
   get at(): number {
-    return this.#at;
+    return this.#itemIndex;
   }
 
   /** Skips `count` items. */
   skip(count: number): void {
-    this.#at += count;
+    this.#itemIndex += count;
     for (let left = count; this.#place !== null; ) {
       const ahead = 1 + this.#place.collection.size - this.#place.done;
       if (left < ahead) {
@@ -61,7 +61,7 @@ export class CollectionWalk {
   next(): SnapshotItem | null {
     const place = this.#place;
     if (place === null) return null;
-    this.#at++;
+    this.#itemIndex++;
     const item = place.done === 0 ? headItem(place) : this.#entryItem(place);
     place.done++;
     if (place.done > place.collection.size) this.#place = this.#nextCollection();
@@ -83,7 +83,7 @@ export class CollectionWalk {
     this.#nextInLeaf = 0;
     for (let left = count; ; ) {
       this.#leaf = this.#leaves.next().value;
-      const items = this.#leaf === undefined ? Number.POSITIVE_INFINITY : itemsInLeaf(this.#leaf);
+      const items = this.#leaf === undefined ? Number.POSITIVE_INFINITY : countItemsInLeaf(this.#leaf);
       if (left < items) return left;
       left -= items;
     }

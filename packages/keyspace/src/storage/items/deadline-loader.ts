@@ -2,7 +2,7 @@ import type { DeadlineSet } from '../ordered-map.ts';
 import type { KvInteger } from '../values/integer.ts';
 
 /** One step of the work handles a page of this many deadlines, which takes about a millisecond. */
-const PAGE_DEADLINES = 4096;
+const DEADLINES_PER_PAGE = 4096;
 /** Each pass of the radix sort orders the times by one digit of this base. */
 const RADIX = 2048;
 
@@ -25,7 +25,7 @@ interface SortEntries {
 export class DeadlineLoader {
   readonly #deadlines: DeadlineSet;
   #pages: Page[] = [];
-  #work: Iterator<void> | null = null;
+  #fillSteps: Iterator<void> | null = null;
 
   constructor(deadlines: DeadlineSet) {
     this.#deadlines = deadlines;
@@ -33,7 +33,7 @@ export class DeadlineLoader {
 
   add(key: string, at: KvInteger): void {
     let page = this.#pages.at(-1);
-    if (page === undefined || page.keys.length === PAGE_DEADLINES) {
+    if (page === undefined || page.keys.length === DEADLINES_PER_PAGE) {
       page = { keys: [], times: [] };
       this.#pages.push(page);
     }
@@ -43,23 +43,23 @@ export class DeadlineLoader {
 
   /** Does one step of the work. Returns true, and does nothing, if the set has all deadlines that were added. */
   finish(): boolean {
-    if (this.#work === null) {
+    if (this.#fillSteps === null) {
       if (this.#pages.length === 0) return true;
-      this.#work = fill(this.#deadlines, this.#pages);
+      this.#fillSteps = fillDeadlines(this.#deadlines, this.#pages);
       this.#pages = [];
     }
-    if (this.#work.next().done === true) this.#work = null;
+    if (this.#fillSteps.next().done === true) this.#fillSteps = null;
     return false;
   }
 }
 
 /** The sort only saves time: a deadline that it has misplaced, such as one beyond the safe integers, is inserted with a search. */
-function* fill(deadlines: DeadlineSet, pages: readonly Page[]): Generator<void, void> {
+function* fillDeadlines(deadlines: DeadlineSet, pages: readonly Page[]): Generator<void, void> {
   const { times, positions } = yield* sortByTime(pages);
-  const pageOf = (i: number) => pages[Math.floor((positions[i] as number) / PAGE_DEADLINES)] as Page;
-  const slotOf = (i: number) => (positions[i] as number) % PAGE_DEADLINES;
-  const keys = new Array<string>(Math.min(times.length, PAGE_DEADLINES));
-  yield* inSteps(times.length, (from, to) => {
+  const pageOf = (i: number) => pages[Math.floor((positions[i] as number) / DEADLINES_PER_PAGE)] as Page;
+  const slotOf = (i: number) => (positions[i] as number) % DEADLINES_PER_PAGE;
+  const keys = new Array<string>(Math.min(times.length, DEADLINES_PER_PAGE));
+  yield* forEachPage(times.length, (from, to) => {
     // In a loop of its own, the cache misses of these reads overlap.
     for (let i = from; i < to; i++) keys[i - from] = pageOf(i).keys[slotOf(i)] as string;
     for (let i = from; i < to; i++) {
@@ -75,10 +75,10 @@ function* fill(deadlines: DeadlineSet, pages: readonly Page[]): Generator<void, 
 /** Sorts the deadlines, earliest first. The radix sort is stable, so equal times keep the order of their keys. */
 function* sortByTime(pages: readonly Page[]): Generator<void, SortEntries> {
   const count = pages.reduce((sum, { keys }) => sum + keys.length, 0);
-  let [entries, spare] = [sortEntries(count), sortEntries(count)];
+  let [entries, spare] = [allocateSortEntries(count), allocateSortEntries(count)];
   let [earliest, latest] = [Number.MAX_SAFE_INTEGER, 0];
-  yield* inSteps(count, (from, to) => {
-    const { times } = pages[from / PAGE_DEADLINES] as Page;
+  yield* forEachPage(count, (from, to) => {
+    const { times } = pages[from / DEADLINES_PER_PAGE] as Page;
     let [min, max] = [earliest, latest];
     for (let i = from; i < to; i++) {
       const time = Math.min(Math.max(Number(times[i - from]), 0), Number.MAX_SAFE_INTEGER);
@@ -105,7 +105,7 @@ function* sortByDigit(
 ): Generator<void, void> {
   // These are first the number of entries with each digit, and then the next free slot for that digit.
   const slots = new Uint32Array(RADIX);
-  yield* inSteps(times.length, (from, to) => {
+  yield* forEachPage(times.length, (from, to) => {
     for (let i = from; i < to; i++) (slots[digitOf(times[i] as number, earliest, unit)] as number)++;
   });
   for (let digit = 0, slot = 0; digit < RADIX; digit++) {
@@ -113,7 +113,7 @@ function* sortByDigit(
     slots[digit] = slot;
     slot += count;
   }
-  yield* inSteps(times.length, (from, to) => {
+  yield* forEachPage(times.length, (from, to) => {
     for (let i = from; i < to; i++) {
       const slot = (slots[digitOf(times[i] as number, earliest, unit)] as number)++;
       target.times[slot] = times[i] as number;
@@ -126,14 +126,14 @@ function digitOf(time: number, earliest: number, unit: number): number {
   return ((time - earliest) / unit) & (RADIX - 1);
 }
 
-function sortEntries(count: number): SortEntries {
+function allocateSortEntries(count: number): SortEntries {
   return { times: new Float64Array(count), positions: new Uint32Array(count) };
 }
 
 /** Calls `work` for the range of each page, and yields after each call. */
-function* inSteps(count: number, work: (from: number, to: number) => void): Generator<void, void> {
-  for (let from = 0; from < count; from += PAGE_DEADLINES) {
-    work(from, Math.min(count, from + PAGE_DEADLINES));
+function* forEachPage(count: number, work: (from: number, to: number) => void): Generator<void, void> {
+  for (let from = 0; from < count; from += DEADLINES_PER_PAGE) {
+    work(from, Math.min(count, from + DEADLINES_PER_PAGE));
     yield;
   }
 }

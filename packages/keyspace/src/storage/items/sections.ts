@@ -9,10 +9,10 @@ import { CollectionWalk } from './collection-walk.ts';
  * The first byte of an item's key names its section: 0 is group time, 1 and 2 are the strings and the collections of database 0, and 3
  * is the system database. From state machine version 4 on, 2n + 2 and 2n + 3 are the strings and the collections of database n.
  */
-export const TIME = 0;
+export const TIME_SECTION = 0;
 export const MAIN_STRINGS = 1;
-export const MAIN = 2;
-export const SYSTEM = 3;
+export const MAIN_COLLECTIONS = 2;
+export const SYSTEM_SECTION = 3;
 
 /**
  * Consecutive snapshot items with the same first byte. Reading is fastest if each range starts at or after the end of the previously
@@ -25,14 +25,14 @@ export interface Section {
   spans(): Iterable<SnapshotSpan>;
 }
 
-/** Returns the database that a section above {@link SYSTEM} belongs to. */
+/** Returns the database that a section above {@link SYSTEM_SECTION} belongs to. */
 export function databaseOf(section: number): number {
   return (section >> 1) - 1;
 }
 
 /** Returns true if the section holds strings. */
 export function holdsStrings(section: number): boolean {
-  return section === MAIN_STRINGS || (section > SYSTEM && section % 2 === 0);
+  return section === MAIN_STRINGS || (section > SYSTEM_SECTION && section % 2 === 0);
 }
 
 export function stringSection(section: number, strings: PackedMap): Section {
@@ -75,7 +75,7 @@ export function laterSections(
   system: CollectionStore,
   others: ReadonlyMap<number, StateContent>,
 ): Section[] {
-  const sections = [collectionSection(MAIN, main), collectionSection(SYSTEM, system)];
+  const sections = [collectionSection(MAIN_COLLECTIONS, main), collectionSection(SYSTEM_SECTION, system)];
   for (const [db, { items, collections }] of others)
     sections.push(stringSection(2 * db + 2, items), collectionSection(2 * db + 3, collections));
   return sections;

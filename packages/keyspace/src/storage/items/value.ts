@@ -1,5 +1,5 @@
 import { DecodeError, type ItemCursor, type SnapshotItem } from '@smalti/core';
-import { compact, type KvInteger } from '../values/integer.ts';
+import { type KvInteger, narrowInteger } from '../values/integer.ts';
 import { expiryOf, type KvItem, textOf } from '../values/item.ts';
 import { Latin1Reader, Latin1Writer, latin1Of } from '../values/latin1-bytes.ts';
 
@@ -7,8 +7,8 @@ import { Latin1Reader, Latin1Writer, latin1Of } from '../values/latin1-bytes.ts'
 export const NO_EXPIRY = 0;
 export const EXPIRES = 1;
 /** The size of a value's header, without and with an expiry. */
-export const NO_EXPIRY_HEAD = 1;
-export const EXPIRES_HEAD = 9;
+export const PLAIN_HEAD_BYTES = 1;
+export const EXPIRY_HEAD_BYTES = 9;
 
 /** Builds a snapshot item for a string with an optional expiry. */
 export function textItem(prefix: string, key: string, item: KvItem): SnapshotItem {
@@ -47,9 +47,9 @@ export function currentValue({ valueBytes, valueFrom, valueTo }: ItemCursor): Ui
 export function currentExpiry(item: ItemCursor): KvInteger | null {
   const { valueBytes: bytes, valueFrom: from } = item;
   const length = item.valueTo - from;
-  if (length >= NO_EXPIRY_HEAD && bytes[from] === NO_EXPIRY) return null;
+  if (length >= PLAIN_HEAD_BYTES && bytes[from] === NO_EXPIRY) return null;
   // A time below 2^48 is exact as a number, and needs no reader.
-  if (length < EXPIRES_HEAD || bytes[from] !== EXPIRES || bytes[from + 7] !== 0 || bytes[from + 8] !== 0)
+  if (length < EXPIRY_HEAD_BYTES || bytes[from] !== EXPIRES || bytes[from + 7] !== 0 || bytes[from + 8] !== 0)
     return readExpiry(new Latin1Reader(currentValue(item)));
   let at = 0;
   for (let i = 6; i > 0; i--) at = at * 0x100 + (bytes[from + i] as number);
@@ -61,7 +61,7 @@ export function readExpiry(reader: Latin1Reader): KvInteger | null {
   const form = reader.u8();
   if (form > EXPIRES) throw new DecodeError('invalid value', 0);
   // Use the state machine's canonical form for integers: a `number` if the value fits exactly, and otherwise a `bigint`.
-  return form === NO_EXPIRY ? null : compact(reader.i64());
+  return form === NO_EXPIRY ? null : narrowInteger(reader.i64());
 }
 
 /** Concatenates two latin1 strings into bytes. */

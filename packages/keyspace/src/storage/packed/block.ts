@@ -1,8 +1,8 @@
 import type { ItemCursor, SnapshotItem, SnapshotSpan } from '@smalti/core';
-import { EXPIRES, EXPIRES_HEAD, NO_EXPIRY, NO_EXPIRY_HEAD, textItem } from '../items/value.ts';
+import { EXPIRES, EXPIRY_HEAD_BYTES, NO_EXPIRY, PLAIN_HEAD_BYTES, textItem } from '../items/value.ts';
 import type { Generation } from '../tree/index.ts';
-import { compact, type KvInteger } from '../values/integer.ts';
-import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../values/item.ts';
+import { type KvInteger, narrowInteger } from '../values/integer.ts';
+import { expiryOf, type KvItem, LONG_TEXT_BYTES, textOf } from '../values/item.ts';
 import {
   allocatePooled,
   allocateUnpooled,
@@ -21,7 +21,7 @@ const MAX_MERGED_ENTRIES = (MAX_BLOCK_ENTRIES * 3) / 4;
 /** A block's capacity may be at most twice its used bytes plus this amount. */
 const SPARE_BYTES = 512;
 const KEY_HEADS_START = 2 * MAX_BLOCK_ENTRIES + 1;
-const HEAD_BYTES = 4;
+const KEY_HEAD_BYTES = 4;
 /** The first byte of an item's key. */
 const SECTION_BYTE = 1;
 const SECTION_TEXT = String.fromCharCode(SECTION_BYTE);
@@ -69,11 +69,11 @@ export class Block {
   /** True while another block shares the buffer and the offsets, which are then read-only. */
   #isShared = false;
   /** The writes that are pending because the buffer is shared. */
-  #pending: PendingWrite | null = null;
+  #pendingWrites: PendingWrite | null = null;
   /** The block copies its buffer once the pending writes reach this many bytes. */
   #copyAfterBytes = 0;
   /** The cached snapshot span. Null if the block was written since `span` was last called. */
-  #span: (SnapshotSpan & { readonly section: number }) | null = null;
+  #cachedSpan: (SnapshotSpan & { readonly section: number }) | null = null;
 
   /**
    * @param capacity the expected size in bytes.
@@ -98,9 +98,9 @@ export class Block {
     copy.#prefixLength = this.#prefixLength;
     copy.#longValues = this.#longValues;
     copy.#isShared = true;
-    copy.#pending = this.#pending;
+    copy.#pendingWrites = this.#pendingWrites;
     copy.#copyAfterBytes =
-      this.#pending === null
+      this.#pendingWrites === null
         ? Math.min(allowance, this.#entryStart(this.#size), FULL_BYTES) +
           (1 + (turn % STAGGER_STEPS)) * STAGGER_BYTES
         : this.#copyAfterBytes;
@@ -109,9 +109,9 @@ export class Block {
 
   /** Takes ownership of the buffer, which no other block may read any more. From now on the buffer is written in place. */
   own(): void {
-    const newer = this.#pending;
+    const newer = this.#pendingWrites;
     this.#isShared = false;
-    this.#pending = null;
+    this.#pendingWrites = null;
     if (newer !== null) this.#applyPending(newer);
   }
 
@@ -138,8 +138,8 @@ export class Block {
    * once no snapshot shares it.
    */
   span(section: number): SnapshotSpan {
-    if (this.#span?.section !== section) this.#span = { length: this.#size, section };
-    return this.#span;
+    if (this.#cachedSpan?.section !== section) this.#cachedSpan = { length: this.#size, section };
+    return this.#cachedSpan;
   }
 
   /** Returns the index of the key or, if it is absent, -1 minus its insertion index. */
@@ -162,7 +162,7 @@ export class Block {
       const middle = (low + high) >> 1;
       const order =
         head - (places[KEY_HEADS_START + middle] as number) ||
-        this.#compare(key, middle, shared + HEAD_BYTES);
+        this.#compare(key, middle, shared + KEY_HEAD_BYTES);
       if (order === 0) return middle;
       if (order < 0) high = middle;
       else low = middle + 1;
@@ -188,7 +188,7 @@ export class Block {
     const newer = this.#pendingAt(i);
     if (newer !== undefined) return expiryOf(newer);
     const from = this.#valueStart(i);
-    return this.#bytes[from] === NO_EXPIRY ? null : compact(this.#bytes.readBigInt64LE(from + 1));
+    return this.#bytes[from] === NO_EXPIRY ? null : narrowInteger(this.#bytes.readBigInt64LE(from + 1));
   }
 
   /** Returns the length of the entry's value. */
@@ -215,20 +215,20 @@ export class Block {
       const key = new Uint8Array(buffer, shift + from, valueFrom - from);
       const value = new Uint8Array(buffer, shift + valueFrom, end - valueFrom);
       const long = this.#longValues?.[i];
-      found.push({ key, value: long === undefined ? value : followedBy(value, long) });
+      found.push({ key, value: long === undefined ? value : concatText(value, long) });
     }
   }
 
   /** Inserts a key before the entry at index `i`. */
   insert(i: number, key: string, item: KvItem): void {
-    this.#span = null;
+    this.#cachedSpan = null;
     this.#unshare();
     const from = this.#openGap(i, 1 + key.length, valueBytes(item));
     this.#bytes[from] = SECTION_BYTE;
     writeText(this.#bytes, key, from + 1);
     this.#updatePrefix(i);
     this.#longValues?.splice(i, 0, undefined);
-    this.#write(i, item);
+    this.#writeValue(i, item);
   }
 
   /** Returns true if all keys in the block sort before the cursor's current key. The keys' section bytes are ignored. */
@@ -251,10 +251,10 @@ export class Block {
    * @param textFrom the offset of the item's text, which follows the value's header.
    */
   appendCurrent(item: ItemCursor, textFrom: number): void {
-    this.#span = null;
+    this.#cachedSpan = null;
     this.#unshare();
     const size = this.#size;
-    const isLong = item.valueTo - textFrom >= LONG_TEXT;
+    const isLong = item.valueTo - textFrom >= LONG_TEXT_BYTES;
     const packedTo = isLong ? textFrom : item.valueTo;
     const from = this.#entryStart(size);
     const valueFrom = from + item.keyTo - item.keyFrom;
@@ -275,17 +275,17 @@ export class Block {
   /** Computes the common prefix of the keys, and their heads. */
   indexKeys(): void {
     this.#unshare();
-    this.#setPrefixLength(this.#commonPrefix(0, this.#size - 1));
+    this.#setPrefixLength(this.#commonPrefixLength(0, this.#size - 1));
   }
 
   /** Replaces the value of the entry at index `i`. */
   replace(i: number, item: KvItem): void {
-    this.#span = null;
+    this.#cachedSpan = null;
     if (this.#isShared) {
       if (this.#canDeferWrite(item)) {
-        const before = this.#pending;
+        const before = this.#pendingWrites;
         const bytes = (before?.bytes ?? 0) + PENDING_WRITE_BYTES + textOf(item).length;
-        this.#pending = { at: i, item, before, bytes, places: (before?.places ?? 0) | (1 << i) };
+        this.#pendingWrites = { at: i, item, before, bytes, places: (before?.places ?? 0) | (1 << i) };
         return;
       }
       this.#unshare();
@@ -297,11 +297,11 @@ export class Block {
       for (let j = 2 * i + 2; j <= 2 * this.#size; j++)
         this.#offsets[j] = (this.#offsets[j] as number) + more;
     }
-    this.#write(i, item);
+    this.#writeValue(i, item);
   }
 
   remove(i: number): void {
-    this.#span = null;
+    this.#cachedSpan = null;
     this.#unshare();
     const places = this.#offsets;
     const less = this.#entryStart(i + 1) - this.#entryStart(i);
@@ -353,7 +353,11 @@ export class Block {
   }
 
   #pendingAt(i: number): KvItem | undefined {
-    for (let newer = this.#pending; newer !== null && (newer.places & (1 << i)) !== 0; newer = newer.before) {
+    for (
+      let newer = this.#pendingWrites;
+      newer !== null && (newer.places & (1 << i)) !== 0;
+      newer = newer.before
+    ) {
       if (newer.at === i) return newer.item;
     }
     return undefined;
@@ -365,16 +369,16 @@ export class Block {
    */
   #canDeferWrite(item: KvItem): boolean {
     return (
-      (this.#pending?.bytes ?? 0) < this.#copyAfterBytes &&
+      (this.#pendingWrites?.bytes ?? 0) < this.#copyAfterBytes &&
       this.#longValues === null &&
-      textOf(item).length < LONG_TEXT
+      textOf(item).length < LONG_TEXT_BYTES
     );
   }
 
   /** Gives a shared block its own buffer, and applies the pending writes. */
   #unshare(): void {
     if (!this.#isShared) return;
-    const newer = this.#pending;
+    const newer = this.#pendingWrites;
     const used = this.#entryStart(this.#size);
     let need = used;
     for (let each = newer; each !== null; each = each.before) {
@@ -405,7 +409,7 @@ export class Block {
 
   #textStart(i: number): number {
     const from = this.#valueStart(i);
-    return from + (this.#bytes[from] === NO_EXPIRY ? NO_EXPIRY_HEAD : EXPIRES_HEAD);
+    return from + (this.#bytes[from] === NO_EXPIRY ? PLAIN_HEAD_BYTES : EXPIRY_HEAD_BYTES);
   }
 
   /** Returns how many characters of the common prefix the key matches. */
@@ -431,7 +435,7 @@ export class Block {
   }
 
   /** Returns the length of the common prefix of two entries' keys; 0 if the block is empty. */
-  #commonPrefix(i: number, j: number): number {
+  #commonPrefixLength(i: number, j: number): number {
     if (j < 0) return 0;
     const bytes = this.#bytes;
     const [one, other] = [this.#entryStart(i) + 1, this.#entryStart(j) + 1];
@@ -442,7 +446,7 @@ export class Block {
 
   /** Updates the common prefix after a key was inserted at `i`. The prefix may have become shorter. */
   #updatePrefix(i: number): void {
-    const alike = this.#commonPrefix(i, i === 0 ? this.#size - 1 : 0);
+    const alike = this.#commonPrefixLength(i, i === 0 ? this.#size - 1 : 0);
     if (alike < this.#prefixLength || this.#size === 1) this.#setPrefixLength(alike);
     else this.#storeKeyHead(i);
   }
@@ -458,7 +462,8 @@ export class Block {
     const [bytes, end] = [this.#bytes, this.#valueStart(i)];
     let head = 0;
     let at = this.#entryStart(i) + 1 + this.#prefixLength;
-    for (let j = 0; j < HEAD_BYTES; j++, at++) head = (head << 8) | (at < end ? (bytes[at] as number) : 0);
+    for (let j = 0; j < KEY_HEAD_BYTES; j++, at++)
+      head = (head << 8) | (at < end ? (bytes[at] as number) : 0);
     this.#offsets[KEY_HEADS_START + i] = head;
   }
 
@@ -493,14 +498,14 @@ export class Block {
   }
 
   /** Writes the value of entry `i`, for which space must have been made. */
-  #write(i: number, item: KvItem): void {
+  #writeValue(i: number, item: KvItem): void {
     const [text, at] = [textOf(item), expiryOf(item)];
     const from = this.#valueStart(i);
     const bytes = this.#bytes;
     bytes[from] = at === null ? NO_EXPIRY : EXPIRES;
     if (at !== null) bytes.writeBigInt64LE(BigInt(at), from + 1);
-    if (text.length < LONG_TEXT) {
-      writeText(bytes, text, from + (at === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD));
+    if (text.length < LONG_TEXT_BYTES) {
+      writeText(bytes, text, from + (at === null ? PLAIN_HEAD_BYTES : EXPIRY_HEAD_BYTES));
       if (this.#longValues !== null) this.#longValues[i] = undefined;
     } else {
       this.#longValues ??= new Array<string | undefined>(this.#size).fill(undefined);
@@ -512,7 +517,7 @@ export class Block {
 /** Packs four characters of the key into a number, padding with zeros. Returns -1 if one of them is not latin1. */
 function packKeyHead(key: string, from: number): number {
   let head = 0;
-  for (let i = from; i < from + HEAD_BYTES; i++) {
+  for (let i = from; i < from + KEY_HEAD_BYTES; i++) {
     const byte = i < key.length ? key.charCodeAt(i) : 0;
     if (byte > 0xff) return -1;
     head = (head << 8) | byte;
@@ -523,10 +528,12 @@ function packKeyHead(key: string, from: number): number {
 /** Returns the bytes that a value takes in the block's buffer. */
 function valueBytes(item: KvItem): number {
   const { length } = textOf(item);
-  return (expiryOf(item) === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD) + (length < LONG_TEXT ? length : 0);
+  return (
+    (expiryOf(item) === null ? PLAIN_HEAD_BYTES : EXPIRY_HEAD_BYTES) + (length < LONG_TEXT_BYTES ? length : 0)
+  );
 }
 
-function followedBy(head: Uint8Array, text: string): Uint8Array {
+function concatText(head: Uint8Array, text: string): Uint8Array {
   const bytes = allocateUnpooled(head.length + text.length);
   copyShort(head, 0, head.length, bytes, 0);
   writeText(bytes, text, head.length);

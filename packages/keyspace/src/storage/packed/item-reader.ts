@@ -7,7 +7,7 @@ export class ItemReader {
   #block: Block | undefined;
   /** The number of items already read from the current block. */
   #readInBlock = 0;
-  #at = 0;
+  #itemIndex = 0;
 
   constructor(blocks: Iterator<Block, undefined>, skipped: number) {
     this.#blocks = blocks;
@@ -17,12 +17,12 @@ export class ItemReader {
 
   /** The number of items already read or skipped. */
   get at(): number {
-    return this.#at;
+    return this.#itemIndex;
   }
 
   /** Skips `count` items. */
   skip(count: number): void {
-    this.#at += count;
+    this.#itemIndex += count;
     this.#readInBlock += count;
     while (this.#block !== undefined && this.#readInBlock >= this.#block.size) {
       this.#readInBlock -= this.#block.size;
@@ -37,7 +37,7 @@ export class ItemReader {
       const end = Math.min(this.#block.size, this.#readInBlock + left);
       this.#block.addItems(this.#readInBlock, end, found);
       left -= end - this.#readInBlock;
-      this.#at += end - this.#readInBlock;
+      this.#itemIndex += end - this.#readInBlock;
       this.#readInBlock = end;
       if (end < this.#block.size) return;
       this.#block = this.#blocks.next().value;

@@ -1,6 +1,12 @@
 import { type ItemCursor, invariant, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
 import { itemCursor } from '@smalti/core/internal';
-import { currentExpiry, currentKey, currentSection, EXPIRES_HEAD, NO_EXPIRY_HEAD } from '../items/value.ts';
+import {
+  currentExpiry,
+  currentKey,
+  currentSection,
+  EXPIRY_HEAD_BYTES,
+  PLAIN_HEAD_BYTES,
+} from '../items/value.ts';
 import { Generation, leavesOf, OrderedTree, textOrder } from '../tree/index.ts';
 import type { KvInteger } from '../values/integer.ts';
 import { expiryOf, type KvItem, memoryOf, textOf } from '../values/item.ts';
@@ -28,11 +34,11 @@ export class PackedMap {
   #sharers = { count: 1 };
   #generation = new Generation();
   #size = 0;
-  #memory = 0;
+  #memoryBytes = 0;
   /** The block of the last lookup, which often holds the next key too. */
   #cachedRange: BlockRange | null = null;
   /** Incremented whenever a key is added or removed, or a block is copied. */
-  #changes = 0;
+  #changeCount = 0;
 
   constructor(blocks?: OrderedTree<string, Block>) {
     this.#tree = blocks ?? new OrderedTree<string, Block>(textOrder);
@@ -45,7 +51,7 @@ export class PackedMap {
 
   /** The estimated memory of the map, in bytes. */
   get memory(): number {
-    return this.#memory;
+    return this.#memoryBytes;
   }
 
   /** Returns a copy-on-write clone. Writes to either map do not affect the other. */
@@ -56,7 +62,7 @@ export class PackedMap {
     copy.#sharers = this.#sharers;
     this.#sharers.count++;
     copy.#size = this.#size;
-    copy.#memory = this.#memory;
+    copy.#memoryBytes = this.#memoryBytes;
     return copy;
   }
 
@@ -65,7 +71,7 @@ export class PackedMap {
     if (this.#tree === null) return;
     this.#tree = null;
     this.#cachedRange = null;
-    this.#changes++;
+    this.#changeCount++;
     this.#sharers.count--;
   }
 
@@ -90,13 +96,13 @@ export class PackedMap {
     const range = this.#writableBlock(this.#findRange(key), spareHeap);
     const { block } = range;
     const at = block.find(key);
-    this.#memory += memoryOf(key.length, textOf(item).length, expiryOf(item) !== null);
+    this.#memoryBytes += memoryOf(key.length, textOf(item).length, expiryOf(item) !== null);
     if (at < 0) {
       this.#insert(range, -1 - at, key, item);
       return undefined;
     }
     const before = block.expiryAt(at);
-    this.#memory -= memoryOf(key.length, block.lengthAt(at), before !== null);
+    this.#memoryBytes -= memoryOf(key.length, block.lengthAt(at), before !== null);
     block.replace(at, item);
     return before;
   }
@@ -109,10 +115,10 @@ export class PackedMap {
     const range = this.#writableBlock(found);
     const { block } = range;
     const before = block.expiryAt(at);
-    this.#memory -= memoryOf(key.length, block.lengthAt(at), before !== null);
+    this.#memoryBytes -= memoryOf(key.length, block.lengthAt(at), before !== null);
     block.remove(at);
     this.#size--;
-    this.#changes++;
+    this.#changeCount++;
     this.#dropOrMerge(range);
     return before;
   }
@@ -150,15 +156,15 @@ export class PackedMap {
         block.indexKeys();
         block = this.#addBlockAfter(this.#lastRange(), currentKey(item));
       }
-      const textFrom = item.valueFrom + (at === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD);
+      const textFrom = item.valueFrom + (at === null ? PLAIN_HEAD_BYTES : EXPIRY_HEAD_BYTES);
       block.appendCurrent(item, textFrom);
       memory += memoryOf(item.keyTo - item.keyFrom - 1, item.valueTo - textFrom, at !== null);
       count++;
     }
     block.indexKeys();
     this.#size += count;
-    this.#memory += memory;
-    this.#changes++;
+    this.#memoryBytes += memory;
+    this.#changeCount++;
     return hasMore;
   }
 
@@ -210,11 +216,11 @@ export class PackedMap {
         ({ block, to } = this.#findRange(next));
         at = lowerBound(block, next);
       }
-      const changes = this.#changes;
+      const changes = this.#changeCount;
       const key = block.keyAt(at);
       yield give(key, block, at);
       at++;
-      if (changes === this.#changes) continue;
+      if (changes === this.#changeCount) continue;
       ({ block, to } = this.#findRange(key));
       at = lowerBound(block, key) + (block.find(key) < 0 ? 0 : 1);
     }
@@ -247,28 +253,28 @@ export class PackedMap {
     if (this.#sharers.count === 1) block.own();
     else if (block.era !== this.#generation) {
       const allowance = Math.floor(spareHeap / this.#blocks.size);
-      return this.#put(range, block.copy(this.#generation, this.#changes, allowance));
+      return this.#setBlock(range, block.copy(this.#generation, this.#changeCount, allowance));
     }
     return range;
   }
 
   /** Sets the block for a key range. */
-  #put({ from, to }: BlockRange, block: Block): BlockRange {
+  #setBlock({ from, to }: BlockRange, block: Block): BlockRange {
     this.#blocks.set(from, block);
-    this.#changes++;
+    this.#changeCount++;
     this.#cachedRange = { block, from, to };
     return this.#cachedRange;
   }
 
   /** Adds a block after the given one, for the keys starting at `from`. */
   #addBlockAfter({ block, to }: BlockRange, from: string): Block {
-    return this.#put({ block, from, to }, new Block(this.#generation, block.bytes)).block;
+    return this.#setBlock({ block, from, to }, new Block(this.#generation, block.bytes)).block;
   }
 
   #insert(range: BlockRange, at: number, key: string, item: KvItem): void {
     const { block } = range;
     this.#size++;
-    this.#changes++;
+    this.#changeCount++;
     if (!block.isFull) {
       block.insert(at, key, item);
     } else if (at === block.size) {
@@ -281,7 +287,7 @@ export class PackedMap {
         block.part(middle, block.size, this.#generation),
       ];
       this.#blocks.set(high.keyAt(0), high);
-      this.#put({ ...range, to: high.keyAt(0) }, low);
+      this.#setBlock({ ...range, to: high.keyAt(0) }, low);
       if (at <= middle) low.insert(at, key, item);
       else high.insert(at - middle, key, item);
     }
@@ -299,7 +305,7 @@ export class PackedMap {
     const next = to === undefined ? undefined : this.#blocks.get(to);
     if (to === undefined || next === undefined || !block.takes(next)) return;
     this.#blocks.delete(to);
-    this.#put(range, block.joined(next, this.#generation));
+    this.#setBlock(range, block.joined(next, this.#generation));
     // The cached key range is stale, because the block's range has grown.
     this.#cachedRange = null;
   }

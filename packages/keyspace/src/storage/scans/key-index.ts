@@ -1,5 +1,5 @@
 import { KEY_BYTES_PER_STEP } from '../tree/index.ts';
-import { compareHashed, type Hashed, ScanOrder } from './scan-order.ts';
+import { compareHashed, type HashedKey, ScanOrder } from './scan-order.ts';
 
 /** How long the index is kept after the last scan, in milliseconds of group time. */
 const IDLE_TTL_MS = 600_000;
@@ -12,7 +12,7 @@ export interface StoredKeys {
 }
 
 /** The index of the database from which a fork was made. */
-interface Origin {
+interface ForkOrigin {
   readonly index: KeyIndex;
   /** The origin's count of changes when the fork was made. */
   readonly changes: number;
@@ -25,61 +25,61 @@ interface Origin {
  * keys. It is built incrementally, in key order. A fork indexes only the keys that it adds, and uses the origin's index for the others.
  */
 export class KeyIndex {
-  readonly #stored: StoredKeys;
+  readonly #storedKeys: StoredKeys;
   #order: ScanOrder | null = null;
   /** The last key that {@link prepare} has indexed. Writes maintain the index only up to this key. */
   #indexedUpTo: string | null = null;
   #isComplete = false;
   #usedAt = 0;
-  #changes = 0;
-  #origin: Origin | null = null;
+  #changeCount = 0;
+  #origin: ForkOrigin | null = null;
   /** The keys that the current transaction has added or removed; null if a rollback must drop the index. */
-  #undo: string[] | null = null;
+  #keysToUndo: string[] | null = null;
 
   constructor(stored: StoredKeys) {
-    this.#stored = stored;
+    this.#storedKeys = stored;
   }
 
   /** Makes this the index of a new fork of the database that `index` belongs to. */
   forkFrom(index: KeyIndex): void {
-    this.#origin = { index, changes: index.#changes, added: new Set() };
+    this.#origin = { index, changes: index.#changeCount, added: new Set() };
   }
 
   /** Records that a key was added. */
   add(key: string): void {
-    this.#changes++;
+    this.#changeCount++;
     if (this.#origin !== null) this.#origin.added.add(key);
     else if (this.#covers(key)) this.#order?.add(key);
-    this.#undo?.push(key);
+    this.#keysToUndo?.push(key);
   }
 
   /** Records that a key was removed. */
   remove(key: string): void {
-    this.#changes++;
+    this.#changeCount++;
     if (this.#covers(key)) this.#order?.remove(key);
-    this.#undo?.push(key);
+    this.#keysToUndo?.push(key);
   }
 
   /** Records that all keys were replaced. */
   reset(): void {
-    this.#changes++;
+    this.#changeCount++;
     this.#drop();
   }
 
   /** Records the start of a transaction. */
   begin(): void {
-    this.#undo = this.#order !== null && this.#origin === null ? [] : null;
+    this.#keysToUndo = this.#order !== null && this.#origin === null ? [] : null;
   }
 
   /** Records the end of a transaction. After a rollback, the keys must have been restored already. */
   end(isCommitted: boolean): void {
-    const undo = this.#undo;
-    this.#undo = null;
+    const undo = this.#keysToUndo;
+    this.#keysToUndo = null;
     if (isCommitted) return;
     if (undo === null) this.reset();
     for (const key of undo ?? []) {
       this.remove(key);
-      if (this.#stored.has(key)) this.add(key);
+      if (this.#storedKeys.has(key)) this.add(key);
     }
   }
 
@@ -96,7 +96,7 @@ export class KeyIndex {
     if (this.#isComplete) return true;
     this.#order ??= new ScanOrder();
     let left = max;
-    for (const key of this.#stored.from(this.#indexedUpTo)) {
+    for (const key of this.#storedKeys.from(this.#indexedUpTo)) {
       if (key === this.#indexedUpTo) continue;
       if (left <= 0) return false;
       left -= 1 + Math.floor(key.length / KEY_BYTES_PER_STEP);
@@ -108,7 +108,7 @@ export class KeyIndex {
   }
 
   /** Iterates from the hash `from`, or returns null if the index is not complete. A fork also yields keys that it has removed. */
-  entries(from: number): IterableIterator<Hashed> | null {
+  entries(from: number): IterableIterator<HashedKey> | null {
     const origin = this.#validOrigin();
     if (origin === null) return this.#isComplete ? (this.#order?.entries(from) ?? null) : null;
     const inherited = origin.index.entries(from);
@@ -123,8 +123,8 @@ export class KeyIndex {
   }
 
   /** Once the origin has changed, its index may lack keys of the fork, which then needs an index of its own. */
-  #validOrigin(): Origin | null {
-    if (this.#origin !== null && this.#origin.changes !== this.#origin.index.#changes) this.#drop();
+  #validOrigin(): ForkOrigin | null {
+    if (this.#origin !== null && this.#origin.changes !== this.#origin.index.#changeCount) this.#drop();
     return this.#origin;
   }
 
@@ -137,12 +137,12 @@ export class KeyIndex {
     this.#indexedUpTo = null;
     this.#isComplete = false;
     this.#origin = null;
-    this.#undo = null;
+    this.#keysToUndo = null;
   }
 }
 
 /** Merges two sorted iterators, and yields an entry that is in both only once. */
-function* union(a: Iterator<Hashed>, b: Iterator<Hashed>): IterableIterator<Hashed> {
+function* union(a: Iterator<HashedKey>, b: Iterator<HashedKey>): IterableIterator<HashedKey> {
   let [first, second] = [a.next(), b.next()];
   while (first.done !== true || second.done !== true) {
     const order = first.done ? 1 : second.done ? -1 : compareHashed(first.value, second.value);

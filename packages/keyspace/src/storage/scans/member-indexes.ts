@@ -35,21 +35,21 @@ class MemberIndex {
 
   /** Moves the index towards this version by up to `max` members. Returns true once the index has exactly its members. */
   advanceTo(collection: Collection, state: ScannedCollections, max: number): boolean {
-    if (!this.#advance(max)) return false;
+    if (!this.#applyDiff(max)) return false;
     if (collection.entries === this.#entries) return true;
     state.freezeOpenCollections();
     const entries = entriesOf(collection);
     const tree = entries instanceof Tree ? entries : Tree.from(entries.walk(), {});
     this.#diff = tree.diffFrom(this.#tree);
     [this.#entries, this.#tree, this.bytes] = [collection.entries, tree, collection.bytes];
-    return this.#advance(max);
+    return this.#applyDiff(max);
   }
 
   page(from: number, count: number, maxBytes: number): ScanPage {
     return scanPage(this.#order.entries(from), count, maxBytes);
   }
 
-  #advance(max: number): boolean {
+  #applyDiff(max: number): boolean {
     if (this.#diff?.advance(max, this.#order)) this.#diff = null;
     return this.#diff === null;
   }
@@ -63,7 +63,7 @@ export class MemberIndexes {
   /** The indexes by key, least recently used first. */
   readonly #indexes = new Map<string, MemberIndex>();
   /** The key whose scan ended last. */
-  #finished: string | null = null;
+  #lastFinishedKey: string | null = null;
 
   /** Indexes up to `max` more members of the collection that `state` has at the key. Returns true once the index is up to date. */
   prepare(state: ScannedCollections, key: string, max: number): boolean {
@@ -71,7 +71,7 @@ export class MemberIndexes {
     const index = this.#indexes.get(key) ?? new MemberIndex();
     this.#indexes.delete(key);
     if (collection === undefined) return true;
-    if (key === this.#finished) this.#finished = null;
+    if (key === this.#lastFinishedKey) this.#lastFinishedKey = null;
     if (this.#indexes.size >= MAX_INDEXES) this.#evictIfFull();
     this.#indexes.set(key, index);
     index.usedAt = state.time;
@@ -87,8 +87,9 @@ export class MemberIndexes {
 
   /** Records the end of a scan. Other clients may be scanning the key too, so its index stays until the scan of another key ends. */
   finish(key: string): void {
-    if (this.#finished !== null && this.#finished !== key) this.#indexes.delete(this.#finished);
-    this.#finished = key;
+    if (this.#lastFinishedKey !== null && this.#lastFinishedKey !== key)
+      this.#indexes.delete(this.#lastFinishedKey);
+    this.#lastFinishedKey = key;
   }
 
   /** Drops the key's index if the collection has shrunk to `bytes`, less than half, so that deleting data frees its memory. */

@@ -7,7 +7,7 @@ export interface ScanPage {
 }
 
 /** A key with its hash. */
-export type Hashed = readonly [hash: number, key: string];
+export type HashedKey = readonly [hash: number, key: string];
 
 /** The largest hash; the smallest is 0. */
 export const MAX_HASH = 2 ** 32 - 1;
@@ -34,7 +34,7 @@ export class ScanOrder {
   /** The first slot of each bucket. */
   #bucketHeads = new Int32Array(0);
   /** Shifting a hash right by this many bits gives its bucket. */
-  #shift = 0;
+  #bucketShift = 0;
 
   /** Adds a key that is not in the index. */
   add(key: string): void {
@@ -48,7 +48,7 @@ export class ScanOrder {
   /** Removes the key if it is in the index. */
   remove(key: string): void {
     const [keys, hashes, hash] = [this.#keys, this.#hashes, hashOf(key)];
-    let slot = this.#bucketHeads[hash >>> this.#shift] ?? NO_SLOT;
+    let slot = this.#bucketHeads[hash >>> this.#bucketShift] ?? NO_SLOT;
     while (slot !== NO_SLOT && (hashes[slot] !== hash || keys[slot] !== key))
       slot = this.#nextSlots[slot] as number;
     if (slot === NO_SLOT) return;
@@ -65,9 +65,9 @@ export class ScanOrder {
   }
 
   /** Iterates in the order of {@link compareHashed}, starting at the hash `from`. The index must not be modified meanwhile. */
-  *entries(from: number): IterableIterator<Hashed> {
-    for (let bucket = from >>> this.#shift; bucket < this.#bucketHeads.length; bucket++) {
-      const found: Hashed[] = [];
+  *entries(from: number): IterableIterator<HashedKey> {
+    for (let bucket = from >>> this.#bucketShift; bucket < this.#bucketHeads.length; bucket++) {
+      const found: HashedKey[] = [];
       for (
         let slot = this.#bucketHeads[bucket] as number;
         slot !== NO_SLOT;
@@ -81,13 +81,13 @@ export class ScanOrder {
   }
 
   #link(slot: number): void {
-    const bucket = (this.#hashes[slot] as number) >>> this.#shift;
+    const bucket = (this.#hashes[slot] as number) >>> this.#bucketShift;
     this.#nextSlots[slot] = this.#bucketHeads[bucket] as number;
     this.#bucketHeads[bucket] = slot;
   }
 
   #unlink(slot: number): void {
-    let [links, at] = [this.#bucketHeads, (this.#hashes[slot] as number) >>> this.#shift];
+    let [links, at] = [this.#bucketHeads, (this.#hashes[slot] as number) >>> this.#bucketShift];
     while (links[at] !== slot) [links, at] = [this.#nextSlots, links[at] as number];
     links[at] = this.#nextSlots[slot] as number;
   }
@@ -99,19 +99,19 @@ export class ScanOrder {
     this.#hashes.set(used);
     this.#nextSlots = new Int32Array(slots);
     this.#bucketHeads = new Int32Array(slots / SLOTS_PER_BUCKET).fill(NO_SLOT);
-    this.#shift = Math.clz32(this.#bucketHeads.length) + 1;
+    this.#bucketShift = Math.clz32(this.#bucketHeads.length) + 1;
     for (let slot = 0; slot < used.length; slot++) this.#link(slot);
   }
 }
 
 /** Orders by hash, and then by key. */
-export function compareHashed([hash, key]: Hashed, [otherHash, otherKey]: Hashed): number {
+export function compareHashed([hash, key]: HashedKey, [otherHash, otherKey]: HashedKey): number {
   return hash - otherHash || (key < otherKey ? -1 : Number(key > otherKey));
 }
 
 /** Returns the first `count` keys that exist, or fewer if they are long. Keys with the same hash are never split across pages. */
 export function scanPage(
-  entries: Iterable<Hashed>,
+  entries: Iterable<HashedKey>,
   count: number,
   maxBytes: number,
   exists: (key: string) => boolean = () => true,

@@ -5,7 +5,7 @@ interface LeafSpan extends SnapshotSpan {
   readonly scope: string;
 }
 
-const spans = new WeakMap<object, LeafSpan>();
+const spanCache = new WeakMap<object, LeafSpan>();
 
 /** Iterates over a tree's leaves that hold keys, in order. The tree must not be written meanwhile, and callers must not modify a leaf. */
 export function* leavesOf<K, V>(tree: OrderedTree<K, V>): Generator<Place<K, V>['leaf'], undefined> {
@@ -25,10 +25,10 @@ export function* leavesOf<K, V>(tree: OrderedTree<K, V>): Generator<Place<K, V>[
  */
 export function* leafSpans<K, V>(tree: OrderedTree<K, V>, scope = ''): Generator<SnapshotSpan, void> {
   for (const leaf of leavesOf(tree)) {
-    let span = spans.get(leaf);
+    let span = spanCache.get(leaf);
     if (span?.scope !== scope) {
       span = { length: leaf.size, scope };
-      spans.set(leaf, span);
+      spanCache.set(leaf, span);
     }
     yield span;
   }

@@ -24,7 +24,7 @@ export class OrderedTree<K, V> {
   #root: Node<K, V>;
   /** The number of levels above the leaves. */
   #height = 0;
-  #changes = 0;
+  #changeCount = 0;
   /**
    * The leaf and the slot of the key that was last found or replaced. A write usually follows a read of the same key, and then needs no
    * search. The slot is checked before it is used. The leaf is reset whenever a node may have left the tree.
@@ -54,7 +54,7 @@ export class OrderedTree<K, V> {
 
   /** Incremented whenever a key is added or removed, or a node is copied. A change invalidates cached positions. */
   get changes(): number {
-    return this.#changes;
+    return this.#changeCount;
   }
 
   /**
@@ -81,7 +81,7 @@ export class OrderedTree<K, V> {
     if (last !== null && last.keys[this.#lastSlot] === key) return last.items[this.#lastSlot];
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
-      node = (node as Inner<K, V>).items[this.#childAt(node, key)] as Node<K, V>;
+      node = (node as Inner<K, V>).items[this.#childIndexFor(node, key)] as Node<K, V>;
     }
     const at = this.#order.upTo(node.keys, node.size, key) - 1;
     if (at < 0 || !this.#order.same(node.keys[at] as K, key)) return undefined;
@@ -175,7 +175,7 @@ export class OrderedTree<K, V> {
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
       const { items } = node as Inner<K, V>;
-      const place = this.#childAt(node, key);
+      const place = this.#childIndexFor(node, key);
       for (let i = 0; i < place; i++) rank += items[i]?.count ?? 0;
       node = items[place] as Node<K, V>;
     }
@@ -212,7 +212,7 @@ export class OrderedTree<K, V> {
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
       let place = back ? node.size - 1 : 0;
-      if (key !== undefined) place = this.#childAt(node, key);
+      if (key !== undefined) place = this.#childIndexFor(node, key);
       // The keys that sort before a node's first key are in the previous node.
       if (back && past && place > 0 && this.#order.same(node.keys[place] as K, key as K)) place--;
       const next = back ? place : place + 1;
@@ -227,7 +227,7 @@ export class OrderedTree<K, V> {
   }
 
   /** Returns the index of the child whose range contains the key. */
-  #childAt({ keys, size }: Node<K, V>, key: K): number {
+  #childIndexFor({ keys, size }: Node<K, V>, key: K): number {
     return Math.max(0, this.#order.upTo(keys, size, key) - 1);
   }
 
@@ -236,7 +236,7 @@ export class OrderedTree<K, V> {
     if (this.#root.era !== this.#generation) this.#root = this.#copyNode(this.#root);
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
-      const place = key === undefined ? node.size - 1 : this.#childAt(node, key);
+      const place = key === undefined ? node.size - 1 : this.#childIndexFor(node, key);
       writePath[level] = place;
       node = this.#childToWrite(node as Inner<K, V>, place);
     }
@@ -252,14 +252,14 @@ export class OrderedTree<K, V> {
   }
 
   #copyNode(node: Node<K, V>): Node<K, V> {
-    this.#changes++;
+    this.#changeCount++;
     this.#lastLeaf = null;
     return (node as Leaf<K, V>).copy(this.#generation);
   }
 
   /** Adds `more`, which may be negative, to the counts on the path to the last written leaf. */
   #adjustCounts(more: number): void {
-    this.#changes++;
+    this.#changeCount++;
     let node = this.#root;
     node.count += more;
     for (let level = this.#height; level > 0; level--) {
@@ -279,7 +279,7 @@ export class OrderedTree<K, V> {
     let node = this.#root as Inner<K, V>;
     let isLast = true;
     for (let level = this.#height; level > 0; level--) {
-      let place = this.#childAt(node, key);
+      let place = this.#childIndexFor(node, key);
       const child = node.items[place] as Node<K, V>;
       isLast &&= place === node.size - 1;
       if (child.size === MAX_NODE_ITEMS) {
@@ -291,7 +291,7 @@ export class OrderedTree<K, V> {
           isNewest ? MAX_NODE_ITEMS - (level === 1 ? 1 : MIN_CHILDREN) : MAX_NODE_ITEMS / 2,
           level === 1,
         );
-        place = this.#childAt(node, key);
+        place = this.#childIndexFor(node, key);
       }
       node = node.items[place] as Inner<K, V>;
     }
@@ -300,7 +300,7 @@ export class OrderedTree<K, V> {
   #splitChild(parent: Inner<K, V>, place: number, from: number, isLeaf: boolean): void {
     const child = parent.items[place] as Node<K, V>;
     const rest = (child as Inner<K, V>).cut(from);
-    rest.count = isLeaf ? rest.size : countOf(rest);
+    rest.count = isLeaf ? rest.size : sumChildCounts(rest);
     child.count -= rest.count;
     parent.insert(place + 1, rest.keys[0] as K, rest);
   }
@@ -330,7 +330,7 @@ export interface Place<K, V> {
   readonly edge: K | undefined;
 }
 
-function countOf<K, V>({ items, size }: Inner<K, V>): number {
+function sumChildCounts<K, V>({ items, size }: Inner<K, V>): number {
   let count = 0;
   for (let i = 0; i < size; i++) count += items[i]?.count ?? 0;
   return count;

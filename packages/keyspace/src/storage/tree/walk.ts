@@ -8,8 +8,8 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
   #key: K | undefined;
   #hasReturnedKey = false;
   #place: Place<K, V> | null = null;
-  #at = 0;
-  #changes = 0;
+  #slot = 0;
+  #seenChangeCount = 0;
   #isDone = false;
 
   constructor(tree: OrderedTree<K, V>, from: K | undefined, back: boolean) {
@@ -25,7 +25,7 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
       return { done: true, value: undefined };
     }
     const { keys, items } = place.leaf;
-    const at = this.#isReverse ? --this.#at : this.#at++;
+    const at = this.#isReverse ? --this.#slot : this.#slot++;
     const key = keys[at] as K;
     this.#key = key;
     this.#hasReturnedKey = true;
@@ -39,9 +39,9 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
   /** Returns the position of the next key, or null at the end. */
   #nextPlace(): Place<K, V> | null {
     let place = this.#place;
-    if (place === null || this.#changes !== this.#tree.changes)
+    if (place === null || this.#seenChangeCount !== this.#tree.changes)
       place = this.#seek(this.#key, this.#hasReturnedKey);
-    while (this.#at === (this.#isReverse ? 0 : place.leaf.size)) {
+    while (this.#slot === (this.#isReverse ? 0 : place.leaf.size)) {
       if (place.edge === undefined) return null;
       // `edge` is a leaf's lower bound, so that leaf holds no earlier keys. A backward walk must therefore seek past `edge`.
       place = this.#seek(place.edge, this.#isReverse);
@@ -52,8 +52,8 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
   #seek(key: K | undefined, past: boolean): Place<K, V> {
     const place = this.#tree.seek(key, this.#isReverse, past);
     this.#place = place;
-    this.#at = place.at;
-    this.#changes = this.#tree.changes;
+    this.#slot = place.at;
+    this.#seenChangeCount = this.#tree.changes;
     return place;
   }
 }

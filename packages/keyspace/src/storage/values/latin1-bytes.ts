@@ -1,5 +1,5 @@
 import { DecodeError } from '@smalti/core';
-import { compact, type KvInteger } from './integer.ts';
+import { type KvInteger, narrowInteger } from './integer.ts';
 import { PortableBuffer } from './portable-buffer.ts';
 
 /** The part of `Buffer` that this package needs from Node.js or a compatible host. No other API is as fast with latin1. */
@@ -21,17 +21,17 @@ interface HostBufferClass {
   from(memory: ArrayBufferLike, from: number, length: number): HostBuffer;
 }
 
-const native = (globalThis as { readonly Buffer?: unknown }).Buffer as HostBufferClass | undefined;
+const nativeBuffer = (globalThis as { readonly Buffer?: unknown }).Buffer as HostBufferClass | undefined;
 /** The `Buffer` polyfill that bundlers add for browsers has no `latin1Slice`. */
 const Buffer: HostBufferClass =
-  native?.prototype.latin1Slice === undefined
+  nativeBuffer?.prototype.latin1Slice === undefined
     ? {
         prototype: PortableBuffer.prototype,
         allocUnsafe: (length) => new PortableBuffer(new ArrayBuffer(length)),
         allocUnsafeSlow: (length) => new PortableBuffer(new ArrayBuffer(length)),
         from: (memory, from, length) => new PortableBuffer(memory as ArrayBuffer, from, length),
       }
-    : native;
+    : nativeBuffer;
 
 /** Allocates uninitialized, unpooled memory for long-lived data. */
 export function allocateUnpooled(length: number): HostBuffer {
@@ -44,12 +44,12 @@ export function allocatePooled(length: number): HostBuffer {
 }
 
 /** Strings up to this length are copied in a loop, which is faster than calling native code. */
-const SHORT_TEXT = 20;
+const SHORT_TEXT_BYTES = 20;
 
 /** Writes a latin1 string at offset `at`. */
 export function writeText(bytes: HostBuffer, text: string, at: number): void {
   const { length } = text;
-  if (length > SHORT_TEXT) bytes.write(text, at, 'latin1');
+  if (length > SHORT_TEXT_BYTES) bytes.write(text, at, 'latin1');
   else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
 }
 
@@ -69,7 +69,7 @@ export function fieldBytes(text: string): number {
 }
 
 /** Converts 64-bit integers, which the methods of `Buffer` do with slow BigInt arithmetic. */
-const int64 = new DataView(new ArrayBuffer(8));
+const int64Scratch = new DataView(new ArrayBuffer(8));
 
 /** Writes numbers and latin1 strings into a buffer whose size is known in advance. */
 export class Latin1Writer {
@@ -97,8 +97,8 @@ export class Latin1Writer {
 
   i64(value: bigint): this {
     if (BigInt.asIntN(64, value) !== value) throw new RangeError(`${value} does not fit in 64 bits`);
-    int64.setBigInt64(0, value, true);
-    for (let i = 0; i < 8; i++) this.#bytes[this.#at++] = int64.getUint8(i);
+    int64Scratch.setBigInt64(0, value, true);
+    for (let i = 0; i < 8; i++) this.#bytes[this.#at++] = int64Scratch.getUint8(i);
     return this;
   }
 
@@ -196,7 +196,7 @@ export class Latin1Reader {
   }
 
   u8(): number {
-    this.#need(1);
+    this.#requireBytes(1);
     return this.#bytes[this.#at++] ?? 0;
   }
 
@@ -221,17 +221,17 @@ export class Latin1Reader {
   }
 
   i64(): bigint {
-    this.#need(8);
-    for (let i = 0; i < 8; i++) int64.setUint8(i, this.#bytes[this.#at++] ?? 0);
-    return int64.getBigInt64(0, true);
+    this.#requireBytes(8);
+    for (let i = 0; i < 8; i++) int64Scratch.setUint8(i, this.#bytes[this.#at++] ?? 0);
+    return int64Scratch.getBigInt64(0, true);
   }
 
   /** Like {@link i64}, but returns a number if that is exact, and then avoids the cost of a bigint. */
   integer(): KvInteger {
-    this.#need(8);
+    this.#requireBytes(8);
     const low = this.#i32At(this.#at);
     const high = this.#i32At(this.#at + 4);
-    if (Math.abs(high) >= 2 ** 20) return compact(this.i64());
+    if (Math.abs(high) >= 2 ** 20) return narrowInteger(this.i64());
     this.#at += 8;
     // V8 keeps a result of floating-point arithmetic on the heap, even if it is a small integer.
     return high === low >> 31 ? low : high * 2 ** 32 + (low >>> 0);
@@ -244,14 +244,14 @@ export class Latin1Reader {
   }
 
   f64(): number {
-    this.#need(8);
+    this.#requireBytes(8);
     const value = this.#bytes.readDoubleLE(this.#at);
     this.#at += 8;
     return value;
   }
 
   raw(length: number): string {
-    this.#need(length);
+    this.#requireBytes(length);
     const at = this.#at;
     this.#at += length;
     if (length > MAX_WORD_LENGTH) return this.#bytes.latin1Slice(at, this.#at);
@@ -270,7 +270,7 @@ export class Latin1Reader {
   word(): string {
     const length = this.varint();
     if (length === 0 || length > MAX_WORD_LENGTH) return this.raw(length);
-    this.#need(length);
+    this.#requireBytes(length);
     const [bytes, at] = [this.#bytes, this.#at];
     const slot = ((bytes[at] as number) * 31 + (bytes[at + length - 1] as number) * 7 + length) & 255;
     const known = wordCache[slot] as string;
@@ -283,14 +283,14 @@ export class Latin1Reader {
 
   /** Reads `length` bytes, or length-prefixed bytes if no length is given. The bytes are not copied. */
   part(length = this.varint()): Uint8Array {
-    this.#need(length);
+    this.#requireBytes(length);
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
 
   /** Calls `read` with the input limited to the next `length` bytes, all of which it must consume. */
   within<T>(length: number, read: (reader: this) => T): T {
-    this.#need(length);
+    this.#requireBytes(length);
     const end = this.#end;
     this.#end = this.#at + length;
     const value = read(this);
@@ -308,7 +308,7 @@ export class Latin1Reader {
     if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`, this.#at);
   }
 
-  #need(length: number): void {
+  #requireBytes(length: number): void {
     if (length > this.#end - this.#at) {
       throw new DecodeError(`${length} bytes expected, ${this.remaining} are left`, this.#at);
     }

@@ -80,18 +80,18 @@ export class BatchRun {
   /** The result of each `completed` member, unless it was dropped. */
   readonly results: StoredPart;
   readonly #system: Database;
-  readonly #field: string;
+  readonly #runField: string;
   readonly #runs: StoredPart;
-  readonly #held: StoredPart;
+  readonly #heldJobs: StoredPart;
 
   constructor(system: Database, id: number) {
     this.id = id;
     this.#system = system;
-    this.#field = encodeExpiry(id);
+    this.#runField = encodeExpiry(id);
     this.#runs = new StoredPart(system, RUNS_KEY, 'hash');
-    this.members = new StoredPart(system, MEMBERS_PREFIX + this.#field, 'hash');
-    this.results = new StoredPart(system, RESULTS_PREFIX + this.#field, 'hash');
-    this.#held = new StoredPart(system, HELD_PREFIX + this.#field, 'hash');
+    this.members = new StoredPart(system, MEMBERS_PREFIX + this.#runField, 'hash');
+    this.results = new StoredPart(system, RESULTS_PREFIX + this.#runField, 'hash');
+    this.#heldJobs = new StoredPart(system, HELD_PREFIX + this.#runField, 'hash');
   }
 
   /** @param field names the run in {@link RUNS_KEY}, and in its alarm. */
@@ -116,7 +116,7 @@ export class BatchRun {
   }
 
   get record(): RunRecord {
-    return decodeRun(this.#runs.text(this.#field) ?? '');
+    return decodeRun(this.#runs.text(this.#runField) ?? '');
   }
 
   /** True if the next member that is put by name starts a new run. */
@@ -131,20 +131,20 @@ export class BatchRun {
 
   /** The group time of the last change, rounded up to a second. Only a run without references has one. */
   get idleSince(): number {
-    return alarmOf(this.#system, this.#field, 'batch') - retentionOf(this.record);
+    return alarmOf(this.#system, this.#runField, 'batch') - retentionOf(this.record);
   }
 
   get view(): BatchView {
     const { name, unfinished, completed, failed } = this.record;
-    const bytesOf = (prefix: string): number => this.#system.memoryOf(prefix + this.#field) ?? 0;
+    const bytesOf = (prefix: string): number => this.#system.memoryOf(prefix + this.#runField) ?? 0;
     return {
       name,
       run: this.id,
-      createdAt: createdAt(this.#field),
+      createdAt: createdAt(this.#runField),
       unfinished,
       completed,
       failed,
-      held: this.#held.size,
+      held: this.#heldJobs.size,
       hasEnded: this.hasEnded,
       isCancelled: this.isCancelled,
       bytes: bytesOf(MEMBERS_PREFIX) + bytesOf(RESULTS_PREFIX) + bytesOf(HELD_PREFIX),
@@ -153,9 +153,9 @@ export class BatchRun {
 
   /** The held job that was put first. */
   get firstHold(): HeldJobEntry | null {
-    const id = this.#held.content?.at(0)?.[0];
+    const id = this.#heldJobs.content?.at(0)?.[0];
     if (id === undefined) return null;
-    const reader = new PackedReader(this.#held.text(id) ?? '');
+    const reader = new PackedReader(this.#heldJobs.text(id) ?? '');
     return { id, queue: reader.text(), due: reader.number(), date: reader.number() };
   }
 
@@ -194,17 +194,17 @@ export class BatchRun {
   }
 
   hold({ id, queue, due, date }: HeldJobEntry): void {
-    this.#held.set(id, packedText(queue, due, date));
-    if (this.#held.size === 1) /* mark: hold-sets-alarm */ this.renewAlarm();
+    this.#heldJobs.set(id, packedText(queue, due, date));
+    if (this.#heldJobs.size === 1) /* mark: hold-sets-alarm */ this.renewAlarm();
   }
 
   /** Does nothing if the job is not held. */
   endHold(id: string): void {
-    if (this.#held.text(id) === undefined) return;
-    this.#held.delete(id);
+    if (this.#heldJobs.text(id) === undefined) return;
+    this.#heldJobs.delete(id);
     this.#update((record) => {
       if (record.phase === OPEN) record.phase = DECIDED;
-      if (this.#held.size === 0) record.isCancelling = 0;
+      if (this.#heldJobs.size === 0) record.isCancelling = 0;
     });
   }
 
@@ -220,7 +220,7 @@ export class BatchRun {
     this.#update((record) => {
       if (record.references === 0) this.results.clear();
       record.phase = CANCELLED;
-      record.isCancelling = Number(this.#held.size > 0);
+      record.isCancelling = Number(this.#heldJobs.size > 0);
     });
   }
 
@@ -229,8 +229,8 @@ export class BatchRun {
     if (names.text(name) === String(this.id)) names.delete(name);
     /* mark: removes-members */ this.members.clear();
     this.results.clear();
-    this.#runs.delete(this.#field);
-    setAlarm(this.#system, this.#field, Number.POSITIVE_INFINITY, 'batch');
+    this.#runs.delete(this.#runField);
+    setAlarm(this.#system, this.#runField, Number.POSITIVE_INFINITY, 'batch');
   }
 
   /** The alarm is due at once if held jobs can be decided. A run without references has an alarm for its removal. Other runs have none. */
@@ -238,12 +238,12 @@ export class BatchRun {
     const { unfinished, isCancelling, references } = record;
     const { time } = this.#system;
     const canDecide =
-      /* mark: awaited-members */ (unfinished === 0 || isCancelling === 1) && this.#held.size > 0;
+      /* mark: awaited-members */ (unfinished === 0 || isCancelling === 1) && this.#heldJobs.size > 0;
     const removal =
       /* mark: run-references */ references === 0
         ? coarseExpiry(time + retentionOf(record))
         : Number.POSITIVE_INFINITY;
-    setAlarm(this.#system, this.#field, canDecide ? time : removal, 'batch');
+    setAlarm(this.#system, this.#runField, canDecide ? time : removal, 'batch');
   }
 
   #update(change: (record: RunRecord) => void): void {
@@ -251,7 +251,7 @@ export class BatchRun {
     change(record);
     const parts = Object.values(record);
     if (record.keepMs === 0) parts.pop();
-    this.#runs.set(this.#field, packedText(...parts));
+    this.#runs.set(this.#runField, packedText(...parts));
     this.renewAlarm(record);
   }
 }

@@ -21,12 +21,12 @@ const TOO_MANY_JOBS = error(
 const WAITS_FOR_OWN_BATCH = error('ERR a job cannot wait for its own batch: batch and after must differ');
 const DEBOUNCE_CONFLICT = error('ERR debounceMs cannot be combined with batch or after');
 
-export const runReference = record({ name: text, run: position });
+export const runReferenceField = record({ name: text, run: position });
 
 const fields = {
   ...enqueueFields,
-  batch: optional(runReference),
-  after: optional(runReference),
+  batch: optional(runReferenceField),
+  after: optional(runReferenceField),
   runsAnyway: boolean,
   startWithin: optional(milliseconds),
   startBy: optional(milliseconds),
@@ -35,7 +35,7 @@ const fields = {
 type LinkedPut = { readonly [Name in keyof typeof fields]: ValueOf<(typeof fields)[Name]> };
 
 /** The two puts differ only in their result for a cancelled run. */
-const LINKED_PUT = {
+const SHARED_PUT_DEFINITION = {
   touches: ({ name, batch, after }: LinkedPut): Touches => [
     ['put', name],
     ...withRight('batch', namesOf(batch, after)),
@@ -61,7 +61,7 @@ const LINKED_PUT = {
  * - A job dies unless it is taken within `startWithin` milliseconds, and before the calendar time `startBy`.
  */
 export const putlinked = defineCommand({
-  ...LINKED_PUT,
+  ...SHARED_PUT_DEFINITION,
   op: 'putlinked',
   number: 249,
   since: 6,
@@ -70,7 +70,7 @@ export const putlinked = defineCommand({
 
 /** Like `putlinked`, but returns an error if `batch` has the number of a cancelled run, so that a transaction is rolled back. */
 export const putstrict = defineCommand({
-  ...LINKED_PUT,
+  ...SHARED_PUT_DEFINITION,
   op: 'putstrict',
   number: 207,
   since: 7,
@@ -113,8 +113,8 @@ function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCance
     system.version >= /* mark: final-cancel-since */ 7
   )
     return ifCancelled(batch);
-  if (after !== null && awaited === null) return notFound(system, after);
-  if (batch !== null && batch.run !== 0 && found === null) return notFound(system, batch);
+  if (after !== null && awaited === null) return notFoundError(system, after);
+  if (batch !== null && batch.run !== 0 && found === null) return notFoundError(system, batch);
   if (awaited?.isCancelled && /* mark: refuses-after */ awaited.record.keepMs > 0)
     return cancelledError(awaited.view);
 
@@ -154,7 +154,7 @@ function cancelledError({ name, run }: RunReference): KvError {
   );
 }
 
-function notFound({ version }: Database, { name, run }: RunReference): KvError {
+function notFoundError({ version }: Database, { name, run }: RunReference): KvError {
   const text = `ERR ${run === 0 ? '' : `run ${run} of `}batch ${name} was not found`;
   if (version < 7)
     return error(

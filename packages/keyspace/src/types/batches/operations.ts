@@ -7,18 +7,18 @@ import { encodeExpiry } from '../../storage/entries/number-text.ts';
 import { cancelJob, lastIds } from '../jobs/control.ts';
 import { milliseconds } from '../jobs/fields.ts';
 import { MAX_JOBS_PER_ENTRY, MoveBudget } from '../jobs/job-options.ts';
-import { findJob, json, MAX_PAGE_BYTES } from '../jobs/queries.ts';
+import { findJob, jsonResult, MAX_PAGE_BYTES } from '../jobs/queries.ts';
 import { StoredPart } from '../jobs/stored-part.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
 import { BatchRun, RUNS_KEY } from './batch-run.ts';
 import { decideHeldJobs } from './batch-ticks.ts';
-import { BAD_NAME, isBadName, putlinked, putstrict, runReference } from './linked-put.ts';
+import { BAD_NAME, isBadName, putlinked, putstrict, runReferenceField } from './linked-put.ts';
 import { dropresults } from './unneeded-results.ts';
 import type { BatchPage, CancelledPage, MemberView, RunReference } from './views.ts';
 
 const ABOVE_ALL_IDS = '\xff';
 /** The memory of a run's record, name and alarm, apart from their texts. */
-const RUN_BYTES = 256;
+const RUN_OVERHEAD_BYTES = 256;
 
 const BAD_RETENTION = error('ERR keepMs of a batch must be at least 1');
 
@@ -34,7 +34,7 @@ const openbatch = defineCommand({
   since: 7,
   touches: needsRight('batch'),
   grows: true,
-  copiedBytes: () => RUN_BYTES,
+  copiedBytes: () => RUN_OVERHEAD_BYTES,
   step: false,
   batches: false,
   fields: { name: text, keepMs: milliseconds },
@@ -58,11 +58,11 @@ const cancelbatch = defineCommand({
   touches: touchesBatch,
   step: false,
   batches: false,
-  fields: { batch: runReference, before: optional(text), running: boolean },
+  fields: { batch: runReferenceField, before: optional(text), running: boolean },
   events: null,
   run({ system }, { batch, before, running }) {
     const run = BatchRun.find(system, batch);
-    if (run === null) return json({ cancelled: 0, next: null } satisfies CancelledPage);
+    if (run === null) return jsonResult({ cancelled: 0, next: null } satisfies CancelledPage);
     const budget = new MoveBudget();
     // Ticks cancel held jobs too, so the first command counts them all.
     let [cancelled, cursor] = before === null ? [run.view.held, ABOVE_ALL_IDS] : [0, before];
@@ -76,7 +76,7 @@ const cancelbatch = defineCommand({
       if (cancelJob(queue, id, running)) cancelled++;
     }
     const next = budget.isSpent ? { run: run.id, before: cursor } : null;
-    return json({ cancelled, next } satisfies CancelledPage);
+    return jsonResult({ cancelled, next } satisfies CancelledPage);
   },
 });
 
@@ -87,13 +87,13 @@ const getbatch = defineQuery({
   since: 6,
   touches: touchesBatch,
   step: false,
-  fields: { batch: runReference, after: text, count: natural },
+  fields: { batch: runReferenceField, after: text, count: natural },
   run({ system }, { batch, after, count }) {
     const run = BatchRun.find(system, batch);
-    if (run === null) return json(null);
+    if (run === null) return jsonResult(null);
     const { content } = run.members;
     const members: MemberView[] = [];
-    const page = (next: string | null) => json({ batch: run.view, members, next } satisfies BatchPage);
+    const page = (next: string | null) => jsonResult({ batch: run.view, members, next } satisfies BatchPage);
     let bytes = 0;
     for (const [id] of content?.walk(content.rank(`${after}\0`)) ?? []) {
       if (members.length >= Math.min(count, MAX_JOBS_PER_ENTRY) || bytes >= MAX_PAGE_BYTES)
@@ -126,7 +126,7 @@ const listbatches = defineQuery({
   run({ system }, { before, count }) {
     const { content } = new StoredPart(system, RUNS_KEY, 'hash');
     const fields = lastIds(content, before === null ? null : encodeExpiry(before)).slice(0, count);
-    return json(fields.map((field) => BatchRun.at(system, field).view));
+    return jsonResult(fields.map((field) => BatchRun.at(system, field).view));
   },
 });
 

@@ -8,9 +8,9 @@ import { touchesAll } from '../../operation/touches.ts';
 import { BatchRun, RESULTS_PREFIX } from './batch-run.ts';
 
 /** One page examines at most this many runs, and one command names at most as many. */
-const MAX_RUNS = 1_000;
+const MAX_RUNS_PER_CALL = 1_000;
 
-const TOO_MANY_RUNS = error(`ERR a request can name at most ${MAX_RUNS} runs`);
+const TOO_MANY_RUNS = error(`ERR a request can name at most ${MAX_RUNS_PER_CALL} runs`);
 
 /** A page of the runs that have results, and to which no live or dead job refers, oldest first. */
 export interface UnneededResults {
@@ -38,7 +38,7 @@ export function unneededResults(system: Database, after: string | null): Unneede
         hasEnded: run.hasEnded,
         idleSince: run.idleSince,
       });
-    if (++examined === MAX_RUNS) return { runs, next: key };
+    if (++examined === MAX_RUNS_PER_CALL) return { runs, next: key };
   }
   return { runs, next: null };
 }
@@ -57,7 +57,7 @@ export const dropresults = defineCommand({
   fields: { runs: list(position) },
   events: null,
   run({ system }, { runs }) {
-    if (runs.length > MAX_RUNS) return TOO_MANY_RUNS;
+    if (runs.length > MAX_RUNS_PER_CALL) return TOO_MANY_RUNS;
     let dropped = 0;
     for (const id of runs) {
       const { record, results } = new BatchRun(system, id);

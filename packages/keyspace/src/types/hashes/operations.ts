@@ -32,7 +32,7 @@ import { expiryOf, isLive, type KvItem, textOf } from '../../storage/values/item
 import { addDecimals, parseDecimal } from '../strings/decimal.ts';
 
 const HOLDS_NO_INTEGER = error('ERR hash value is not an integer');
-const INFINITE = error('ERR value is NaN or Infinity');
+const NOT_FINITE_ERROR = error('ERR value is NaN or Infinity');
 const HOLDS_NO_FLOAT = error('ERR hash value is not a float');
 
 /**
@@ -163,7 +163,7 @@ const hincrbyfloat = defineCommand({
   run(database, { key, field, delta }) {
     const more = parseDecimal(delta);
     if (more === null) return NOT_A_FLOAT;
-    if (more === 'infinite') return INFINITE;
+    if (more === 'infinite') return NOT_FINITE_ERROR;
     return database.change(key, 'hash', (hash) => {
       const item = hash.get(field);
       const before = parseDecimal(valueIn(item) ?? '0');

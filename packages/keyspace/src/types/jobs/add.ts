@@ -25,10 +25,10 @@ const TOO_FEW_RANDOM_BYTES = error(`ERR each job needs ${RANDOM_ID_BYTES} random
 const TRACE_TOO_LONG = error(`ERR the trace context of a job has at most ${MAX_TRACE_BYTES} bytes`);
 
 /** The memory of a job's notes, apart from their texts. */
-const NOTES_BYTES = 64;
+const NOTES_OVERHEAD_BYTES = 64;
 
 /** Returns true if the queue's jobs must get the key of its declared schedule, so that a job which is put by hand overlaps no run. */
-function isScheduled(system: Database, queue: StoredQueue): boolean {
+function needsScheduleKey(system: Database, queue: StoredQueue): boolean {
   const mayBe = system.version >= 5 && queue.name.startsWith(SCHEDULE_QUEUE_PREFIX);
   return mayBe && queue.part('schedule').text(DECLARED_ID) !== undefined;
 }
@@ -44,7 +44,7 @@ function putPlain(
   const token = newToken(system);
   const header = { ...NO_HEADER, terms };
   const queue = new StoredQueue(system, name);
-  if (isScheduled(system, queue)) {
+  if (needsScheduleKey(system, queue)) {
     const job = { token: 0, attempt: 0, header: { ...header, isTracked: true, key: DECLARED_KEY } };
     for (const [place, payload] of payloads.entries())
       queue.enqueue({ ...job, id: jobId(token, place), payload }, system.time + delay);
@@ -121,7 +121,7 @@ export const enqueueFields = {
   random: text,
 };
 
-export type Addition = {
+export type EnqueueFields = {
   readonly [Name in keyof typeof enqueueFields]: ValueOf<(typeof enqueueFields)[Name]>;
 };
 
@@ -134,7 +134,7 @@ export function additionError({
   trace,
   random,
   payloads,
-}: Addition): KvError | null {
+}: EnqueueFields): KvError | null {
   if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
   if (extras.priority > MAX_PRIORITY) return PRIORITY_TOO_HIGH;
   if ([keys, dedupKeys].some((all) => all.some((each) => each.length > MAX_JOB_KEY_BYTES)))
@@ -147,7 +147,7 @@ export function additionError({
 /** Adds jobs as `enqueue` and `putlinked` describe. @param run see `JobNotes`. */
 export function addJobs(
   system: Database,
-  command: Addition,
+  command: EnqueueFields,
   run = '',
   links: Links | null = null,
   deadline: Deadline | null = null,
@@ -163,7 +163,7 @@ export function addJobs(
     at === null ? 0 : Number(/* mark: job-date */ groupTimeOf(system, at)),
   );
   const shared = { ...NO_HEADER, isTracked: true, dedupEndsAtStart: dedupUntil === 'started', terms, extras };
-  const sharedKey = isScheduled(system, queue) ? DECLARED_KEY : undefined;
+  const sharedKey = needsScheduleKey(system, queue) ? DECLARED_KEY : undefined;
   const date = at !== null && delay === 0 ? at : 0;
   const members = payloads.map((payload, place): KvScored => {
     const newId = random === '' ? jobId(token, place) : randomJobId(token + place, random, place);
@@ -238,7 +238,8 @@ const enqueue = defineCommand({
   since: 5,
   touches: needsRight('put'),
   grows: true,
-  copiedBytes: ({ trace, payloads }) => (trace === '' ? 0 : (trace.length + NOTES_BYTES) * payloads.length),
+  copiedBytes: ({ trace, payloads }) =>
+    trace === '' ? 0 : (trace.length + NOTES_OVERHEAD_BYTES) * payloads.length,
   batches: false,
   fields: enqueueFields,
   events: null,

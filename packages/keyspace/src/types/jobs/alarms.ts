@@ -1,6 +1,6 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { OK } from '../../operation/result.ts';
-import { decodeScore, memberAt } from '../../storage/entries/number-text.ts';
+import { decodeScore, memberOfOrderKey } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 
@@ -39,5 +39,7 @@ export function firstAlarm(
   kind: AlarmKind = 'group',
 ): { readonly name: string; readonly at: number } | null {
   const place = contentAt(system, ALARM_KEYS[kind], 'zset')?.order.at(0)?.[0];
-  return place === undefined ? null : { name: memberAt(place), at: alarmOf(system, memberAt(place), kind) };
+  return place === undefined
+    ? null
+    : { name: memberOfOrderKey(place), at: alarmOf(system, memberOfOrderKey(place), kind) };
 }

@@ -10,7 +10,7 @@ import { removeFromIndex } from '../schedules/due-index.ts';
 import { setAlarm } from './alarms.ts';
 import { milliseconds, NAME_TOO_LONG } from './fields.ts';
 import { LINKED_JOB_WORK, MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
-import { liveJob } from './queries.ts';
+import { findLiveJob } from './queries.ts';
 import { MAX_QUEUE_NAME_BYTES, QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 import { StoredQueue } from './stored-queue.ts';
 
@@ -56,7 +56,7 @@ const changejob = defineCommand({
   events: null,
   run({ system }, { name, id, how }) {
     const queue = new StoredQueue(system, name);
-    const found = liveJob(queue, id);
+    const found = findLiveJob(queue, id);
     if (found === null) return how === 'retry' && queue.deadLetters.revive(id) ? YES : NO;
     // Until version 5, a job whose lease had expired counted as running.
     const isRunning = system.version < 5 ? found.job.token !== 0 : found.state === 'running';
@@ -95,7 +95,7 @@ const canceljob = defineCommand({
 
 /** Returns false if the job is not live, is already cancelled, or is running while `running` is not set. */
 export function cancelJob(queue: StoredQueue, id: string, running: boolean): boolean {
-  const found = liveJob(queue, id);
+  const found = findLiveJob(queue, id);
   if (found?.state === 'running') return running && queue.cancelRunning(found.job);
   if (found !== null) queue.cancel(found.job);
   return found !== null;
@@ -122,7 +122,7 @@ const drainjobs = defineCommand({
       for (const id of ids.sort().reverse().slice(0, MAX_JOBS_PER_ENTRY)) {
         if (bytes >= MAX_MOVED_BYTES) break;
         cursor = id;
-        const found = liveJob(queue, id);
+        const found = findLiveJob(queue, id);
         if (found === null || /* mark: drain-spares */ found.state === 'running') continue;
         /* mark: drained-job */ queue.cancel(found.job);
         cancelled++;

@@ -11,11 +11,11 @@ import type { StoredPart } from './stored-part.ts';
 export class DedupKeys {
   readonly #holders: StoredPart;
   /** For each key, the id of the started job, and the id of the next holder if that job is due. */
-  readonly #started: StoredPart;
+  readonly #startedJobs: StoredPart;
 
   constructor(holders: StoredPart, started: StoredPart) {
     this.#holders = holders;
-    this.#started = started;
+    this.#startedJobs = started;
   }
 
   holderOf(dedupKey: string): string | undefined {
@@ -37,7 +37,8 @@ export class DedupKeys {
 
   /** Releases the key of a job that starts, or that is cancelled while it runs. */
   start(job: JobRecord, version: number): void {
-    if (this.#release(job) && version >= 5) this.#started.set(job.header.dedupKey, packedText(job.id, ''));
+    if (this.#release(job) && version >= 5)
+      this.#startedJobs.set(job.header.dedupKey, packedText(job.id, ''));
   }
 
   /** Returns true if the job must wait for a started job. */
@@ -47,7 +48,7 @@ export class DedupKeys {
 
   /** Records whether a job that is behind a started job is due. */
   setDue({ id, header: { dedupKey } }: JobRecord, isDue: boolean): void {
-    this.#started.set(dedupKey, packedText(this.startedWith(dedupKey) ?? '', isDue ? id : ''));
+    this.#startedJobs.set(dedupKey, packedText(this.startedWith(dedupKey) ?? '', isDue ? id : ''));
   }
 
   /** Releases the key of a job that ends. Returns the id of a due job that has waited for it, or null. */
@@ -57,7 +58,7 @@ export class DedupKeys {
     this.#release(job);
     const pair = this.#readStarted(dedupKey);
     if (pair?.startedId !== job.id) return null;
-    this.#started.delete(dedupKey);
+    this.#startedJobs.delete(dedupKey);
     return pair.dueId || null;
   }
 
@@ -69,7 +70,7 @@ export class DedupKeys {
   }
 
   #readStarted(dedupKey: string): { readonly startedId: string; readonly dueId: string } | null {
-    const text = this.#started.text(dedupKey);
+    const text = this.#startedJobs.text(dedupKey);
     if (text === undefined) return null;
     const reader = new PackedReader(text);
     return { startedId: reader.text(), dueId: reader.text() };

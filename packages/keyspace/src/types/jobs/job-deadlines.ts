@@ -8,7 +8,7 @@ import type { StoredQueue } from './stored-queue.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** The reason is part of the replicated state, so its wording must never change. */
-const REASON = 'the job did not start before its deadline';
+const MISSED_DEADLINE_REASON = 'the job did not start before its deadline';
 
 /** A duration from the put, and a calendar time. The earlier one applies. */
 export interface Deadline {
@@ -59,7 +59,7 @@ export class JobDeadlines {
   buryIfLate(job: JobRecord, budget: MoveBudget): boolean {
     if (this.of(job.id) > this.#system.time) return false;
     budget.charge(job.payload.length);
-    this.#queue.buryUnstarted(/* mark: late-job */ job, REASON);
+    this.#queue.buryUnstarted(/* mark: late-job */ job, MISSED_DEADLINE_REASON);
     return true;
   }
 

@@ -63,11 +63,11 @@ export function decodeSteps({ steps = '' }: JobNotes): Map<string, string> {
 }
 
 export function withError(notes: JobNotes, { attempt, time, reason }: FailedAttemptView): JobNotes {
-  const error = { attempt, time, reason: shortReason(reason, MAX_ERROR_BYTES) };
+  const error = { attempt, time, reason: truncateReason(reason, MAX_ERROR_BYTES) };
   return { ...notes, errors: [...notes.errors, error].slice(-MAX_ERRORS) };
 }
 
-export function shortReason(reason: string, maxBytes: number): string {
+export function truncateReason(reason: string, maxBytes: number): string {
   let end = Math.min(reason.length, maxBytes);
   // The reason is UTF-8, and must not end within a character.
   while (end > 0 && (reason.charCodeAt(end) & 0xc0) === 0x80) end--;

@@ -74,18 +74,18 @@ export const LINKED_JOB_WORK = 24;
 
 /** Limits the jobs, and the bytes of their records, that one entry moves. */
 export class MoveBudget {
-  #jobs = MAX_JOBS_PER_ENTRY;
-  #bytes = MAX_MOVED_BYTES;
+  #jobsLeft = MAX_JOBS_PER_ENTRY;
+  #bytesLeft = MAX_MOVED_BYTES;
 
   get isSpent(): boolean {
-    return this.#jobs <= 0 || this.#bytes <= 0;
+    return this.#jobsLeft <= 0 || this.#bytesLeft <= 0;
   }
 
   /** Counts one move. Returns false if the budget was already spent. */
   charge(bytes = 0): boolean {
     const { isSpent } = this;
-    this.#jobs--;
-    this.#bytes -= bytes;
+    this.#jobsLeft--;
+    this.#bytesLeft -= bytes;
     return !isSpent;
   }
 }

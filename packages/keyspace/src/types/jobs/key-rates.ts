@@ -12,13 +12,13 @@ import type { StoredPart } from './stored-part.ts';
  * of this *front* job. The key's other jobs stay in its wait queue, so a throttled key is never scanned.
  */
 export class KeyRates {
-  readonly #part: StoredPart;
+  readonly #starts: StoredPart;
   readonly #time: number;
   readonly #limit: number;
   readonly #windowMs: number;
 
   constructor(part: StoredPart, time: number, { keyRateLimit, keyRateWindowMs }: Settings) {
-    this.#part = part;
+    this.#starts = part;
     this.#time = time;
     this.#limit = keyRateLimit;
     this.#windowMs = keyRateWindowMs;
@@ -29,7 +29,7 @@ export class KeyRates {
     const end = this.#startsBefore(key, this.#time + 1);
     const starts = end - this.#startsBefore(key, Math.max(0, this.#time - this.#windowMs + 1));
     if (starts < this.#limit) return null;
-    const reader = new PackedReader(this.#part.content?.stored.at(end - this.#limit)?.[0] ?? '');
+    const reader = new PackedReader(this.#starts.content?.stored.at(end - this.#limit)?.[0] ?? '');
     reader.text();
     return Math.min(Number(decodeExpiry(reader.rest(), 0)) + this.#windowMs, Number.MAX_SAFE_INTEGER);
   }
@@ -37,24 +37,24 @@ export class KeyRates {
   charge(key: string): void {
     const sameTime = this.#startsBefore(key, this.#time + 1) - this.#startsBefore(key, this.#time);
     const field = packedText(key) + encodeExpiry(this.#time) + packedText(sameTime);
-    this.#part.set(field, { value: '', at: coarseExpiry(this.#time + this.#windowMs) });
+    this.#starts.set(field, { value: '', at: coarseExpiry(this.#time + this.#windowMs) });
   }
 
   frontOf(key: string): string | undefined {
-    return this.#part.text(packedText(key));
+    return this.#starts.text(packedText(key));
   }
 
   setFront(key: string, id: string): void {
-    this.#part.set(packedText(key), id);
+    this.#starts.set(packedText(key), id);
   }
 
   /** Has no effect unless the job is the key's front. */
   leaveFront(key: string, id: string): void {
-    if (this.frontOf(key) === id) this.#part.delete(packedText(key));
+    if (this.frontOf(key) === id) this.#starts.delete(packedText(key));
   }
 
   /** Returns a rank among all stored fields. Skipping the expired ones would take a scan, and they lie outside the window anyway. */
   #startsBefore(key: string, time: number): number {
-    return this.#part.content?.stored.rank(packedText(key) + encodeExpiry(time)) ?? 0;
+    return this.#starts.content?.stored.rank(packedText(key) + encodeExpiry(time)) ?? 0;
   }
 }

@@ -7,10 +7,10 @@ import type { StoredPart } from './stored-part.ts';
  * always has a slot in use.
  */
 export class KeySlots {
-  readonly #part: StoredPart;
+  readonly #stored: StoredPart;
 
   constructor(part: StoredPart) {
-    this.#part = part;
+    this.#stored = part;
   }
 
   /** Gives the job a slot and returns true, or else adds the job to its key's wait queue. */
@@ -18,7 +18,7 @@ export class KeySlots {
     const used = this.used(key);
     const isFree = used < maxSlots && this.#firstWaiting(key) === null;
     if (isFree) this.#setUsed(key, used + 1);
-    else this.#part.set(packedText(key) + id, '');
+    else this.#stored.set(packedText(key) + id, '');
     return isFree;
   }
 
@@ -33,21 +33,21 @@ export class KeySlots {
   }
 
   leaveWaitQueue(key: string, id: string): void {
-    this.#part.delete(packedText(key) + id);
+    this.#stored.delete(packedText(key) + id);
   }
 
   #firstWaiting(key: string): string | null {
-    const [prefix, { content }] = [packedText(key), this.#part];
+    const [prefix, { content }] = [packedText(key), this.#stored];
     const field = content?.at(content.rank(`${prefix}\0`))?.[0];
     return field?.startsWith(prefix) ? field.slice(prefix.length) : null;
   }
 
   used(key: string): number {
-    return new PackedReader(this.#part.text(packedText(key)) ?? '').number();
+    return new PackedReader(this.#stored.text(packedText(key)) ?? '').number();
   }
 
   #setUsed(key: string, used: number): void {
-    if (used === 0) this.#part.delete(packedText(key));
-    else this.#part.set(packedText(key), packedText(used));
+    if (used === 0) this.#stored.delete(packedText(key));
+    else this.#stored.set(packedText(key), packedText(used));
   }
 }

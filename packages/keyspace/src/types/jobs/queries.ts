@@ -4,7 +4,7 @@ import { defineQuery } from '../../operation/operation.ts';
 import type { KvResult, KvScored } from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { needsRight, type OwnNames, touchesAll } from '../../operation/touches.ts';
-import { memberAt, sortableScore } from '../../storage/entries/number-text.ts';
+import { memberOfOrderKey, sortableScore } from '../../storage/entries/number-text.ts';
 import { scheduleWithRuns } from '../schedules/declared.ts';
 import { decodeScored } from '../sorted-sets/member.ts';
 import { TOO_MANY_IDS } from './fields.ts';
@@ -27,7 +27,7 @@ const MAX_QUEUES_PER_PAGE = 100;
 /** The maximum number of delayed jobs to skip while searching for the oldest job that waits for a concurrency slot. */
 const MAX_PARKED_EXAMINED = 16;
 
-export function json(value: unknown): KvResult {
+export function jsonResult(value: unknown): KvResult {
   return { kind: 'value', value: JSON.stringify(value) };
 }
 
@@ -38,7 +38,7 @@ interface LiveJob {
 }
 
 /** Finds a job that has not ended. A job whose lease has expired counts as waiting, although it has its token until a take operation ends the lease. */
-export function liveJob(queue: StoredQueue, id: string): LiveJob | null {
+export function findLiveJob(queue: StoredQueue, id: string): LiveJob | null {
   const found = queue.jobs.scored(id) ?? queue.part('suspects').scored(id);
   if (found === undefined) return null;
   const job = decodeRecord(found) as JobRecord;
@@ -69,7 +69,7 @@ export function findJob(queue: StoredQueue, id: string): FoundJob | null {
     }
     return { view: errors.length === 0 ? view : { ...view, errors }, payload };
   };
-  const live = liveJob(queue, id);
+  const live = findLiveJob(queue, id);
   if (live !== null) {
     const { job, state, due } = live;
     return found(job, {
@@ -112,7 +112,7 @@ class PageBuilder {
 
   answer(next: string | null): KvResult {
     const page: JobPage = { jobs: this.#views, next };
-    return { kind: 'results', results: [json(page), { kind: 'values', values: this.#payloads }] };
+    return { kind: 'results', results: [jsonResult(page), { kind: 'values', values: this.#payloads }] };
   }
 }
 
@@ -199,7 +199,7 @@ function* idsIn(
     const resumed = after.startsWith(prefix) ? (entries?.rank(`${after.slice(1)}\0`) ?? 0) : 0;
     for (const [place] of entries?.walk(Math.max(first, resumed)) ?? []) {
       if (end !== null && place >= end) break;
-      yield [min === undefined ? place : memberAt(place), prefix + place];
+      yield [min === undefined ? place : memberOfOrderKey(place), prefix + place];
     }
   }
 }
@@ -235,7 +235,11 @@ const jobevents = defineQuery({
   run({ system }, { name, after, count }) {
     const { history } = new StoredQueue(system, name);
     const events = history.eventsAfter(after, Math.min(count, MAX_JOBS_PER_ENTRY));
-    return json({ last: history.lastSequence, since: history.eventsSince, events } satisfies JobEventPage);
+    return jsonResult({
+      last: history.lastSequence,
+      since: history.eventsSince,
+      events,
+    } satisfies JobEventPage);
   },
 });
 
@@ -297,7 +301,7 @@ const queuestats = defineQuery({
   touches: needsRight('inspect'),
   step: false,
   fields: { name: text },
-  run: ({ system }, { name }) => json(viewOfQueue(system, name)),
+  run: ({ system }, { name }) => jsonResult(viewOfQueue(system, name)),
 });
 
 /** A queue is listed while one of these collections exists. */
@@ -335,7 +339,7 @@ const queues = defineQuery({
         if (--left === 0) break;
       }
     }
-    return json(
+    return jsonResult(
       [...names]
         .sort()
         .slice(0, MAX_QUEUES_PER_PAGE)

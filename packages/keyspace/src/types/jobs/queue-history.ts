@@ -1,6 +1,6 @@
 import type { Database } from '../../operation/database.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import { decodeExpiry, encodeExpiry, memberAt } from '../../storage/entries/number-text.ts';
+import { decodeExpiry, encodeExpiry, memberOfOrderKey } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
 import type { JobRecord } from './job-record.ts';
 import { PackedReader, packedText } from './packed-text.ts';
@@ -17,7 +17,7 @@ const MAX_EVICTED_BY_OUTCOME = 1_000;
 const MAX_EVENTS = 10_000;
 const MAX_EVENT_REASON_BYTES = 200;
 /** Sequence numbers start at 1. The field of number 0 holds {@link QueueHistory.eventsSince}. */
-const SINCE_FIELD = encodeExpiry(0);
+const EVENTS_SINCE_FIELD = encodeExpiry(0);
 
 /** The counters of a queue expire one to two days after its last job, so that a queue which is no longer used takes no memory. */
 const DAY_MS = 86_400_000;
@@ -75,13 +75,13 @@ export class QueueHistory {
 
   /** Identifies this series of sequence numbers, so that a reader notices a deletion of the queue even before its first event. */
   get eventsSince(): number | undefined {
-    const text = this.#events.text(SINCE_FIELD);
+    const text = this.#events.text(EVENTS_SINCE_FIELD);
     return text === undefined ? undefined : Number(text);
   }
 
   /** Sets {@link eventsSince}, unless it is set. */
   beginEvents(): void {
-    if (this.eventsSince === undefined) this.#events.set(SINCE_FIELD, String(this.#time));
+    if (this.eventsSince === undefined) this.#events.set(EVENTS_SINCE_FIELD, String(this.#time));
   }
 
   addEvent(type: JobEventView['type'], { id, attempt }: JobRecord, reason: string): void {
@@ -99,7 +99,7 @@ export class QueueHistory {
 
   /** Removes all events but the last, from which the sequence numbers continue. */
   trimEvents(): void {
-    const retained = [SINCE_FIELD, encodeExpiry(this.lastSequence)].map(
+    const retained = [EVENTS_SINCE_FIELD, encodeExpiry(this.lastSequence)].map(
       (field) => [field, this.#events.text(field)] as const,
     );
     this.#events.clear();
@@ -146,7 +146,7 @@ export class QueueHistory {
       for (let left = MAX_EVICTED_BY_OUTCOME; left > 0 && outcomes.size > 0; left--) {
         if (outcomes.size < MAX_OUTCOMES && outcomes.bytes + value.length <= MAX_OUTCOME_BYTES) break;
         // Skip the expired fields that are not removed yet. They come first in the expiry order.
-        outcomes.delete(memberAt(outcomes.order.at(outcomes.stored.size - outcomes.size)?.[0] ?? ''));
+        outcomes.delete(memberOfOrderKey(outcomes.order.at(outcomes.stored.size - outcomes.size)?.[0] ?? ''));
       }
       outcomes.set(id, { value, at: coarseExpiry(this.#time + keepResultMs) });
     });

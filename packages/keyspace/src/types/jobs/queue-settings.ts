@@ -42,7 +42,7 @@ const DEFAULTS: Omit<Settings, 'pausedUntil'> = {
 };
 
 /** Defaults at the end are not stored, except that the five settings of version 4, and the five of version 5, are each stored together. */
-const GROUP_ENDS = [0, 5, 10];
+const VERSION_BOUNDARIES = [0, 5, 10];
 /** The settings are packed into this field, which is absent while they all have their defaults. */
 const SETTINGS_FIELD = '';
 /** This field holds the end of a timed pause, and expires then. */
@@ -67,7 +67,7 @@ export function writeSettings(part: StoredPart, before: Settings, settings: Sett
     ([name, initial]) => Number(settings[name as keyof Settings]) - Number(initial),
   );
   const needed = numbers.findLastIndex((each) => each > 0) + 1;
-  const length = GROUP_ENDS.find((end) => end >= needed) ?? needed;
+  const length = VERSION_BOUNDARIES.find((end) => end >= needed) ?? needed;
   const text = length === 0 ? undefined : packedText(...numbers.slice(0, length));
   if (text === part.text(SETTINGS_FIELD) && pausedUntil === before.pausedUntil) return false;
   if (text === undefined) part.delete(SETTINGS_FIELD);

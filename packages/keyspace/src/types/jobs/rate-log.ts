@@ -15,13 +15,13 @@ const MAX_REMOVED_BY_CHARGE = 16;
  * member's score is the running total of jobs after that millisecond, and its value is the total before that millisecond.
  */
 export class RateLog {
-  readonly #part: StoredPart;
+  readonly #log: StoredPart;
   readonly #time: number;
   readonly #limit: number;
   readonly #windowMs: number;
 
   constructor(part: StoredPart, time: number, { rateLimit, rateWindowMs }: QueueSettings) {
-    this.#part = part;
+    this.#log = part;
     this.#time = time;
     this.#limit = rateLimit;
     this.#windowMs = rateWindowMs;
@@ -30,40 +30,40 @@ export class RateLog {
   /** The number of jobs that may start now. */
   get allowance(): number {
     if (this.#limit === 0) return Number.POSITIVE_INFINITY;
-    const first = this.#item(this.#outdatedCount);
-    return Math.max(0, this.#limit - (first === null ? 0 : this.#total - first.before));
+    const first = this.#itemAt(this.#outdatedCount);
+    return Math.max(0, this.#limit - (first === null ? 0 : this.#totalCharged - first.before));
   }
 
   /** The time at which the next job may start; null if one may start now. */
   get blockedUntil(): number | null {
     if (this.allowance > 0) return null;
-    const item = this.#item(this.#part.countBelow(this.#total - this.#limit + 1));
+    const item = this.#itemAt(this.#log.countBelow(this.#totalCharged - this.#limit + 1));
     return item === null ? null : item.time + this.#windowMs;
   }
 
   charge(jobs: number): void {
     if (this.#limit === 0 || jobs === 0) return;
-    const last = this.#item(this.#part.size - 1);
+    const last = this.#itemAt(this.#log.size - 1);
     const total = last?.after ?? 0;
     const outdated = Math.min(this.#outdatedCount, MAX_REMOVED_BY_CHARGE);
-    this.#part.change((log) => {
+    this.#log.change((log) => {
       for (let left = outdated; left > 0; left--) log.delete(log.at(0)?.[0] ?? '');
       const before = last?.time === this.#time ? last.before : total;
       log.set(encodeExpiry(this.#time), encodeScored(total + jobs, packedText(before)));
     });
   }
 
-  get #total(): number {
-    return this.#item(this.#part.size - 1)?.after ?? 0;
+  get #totalCharged(): number {
+    return this.#itemAt(this.#log.size - 1)?.after ?? 0;
   }
 
   /** The number of rate log items that are older than the sliding window. */
   get #outdatedCount(): number {
-    return this.#part.content?.rank(encodeExpiry(Math.max(0, this.#time - this.#windowMs + 1))) ?? 0;
+    return this.#log.content?.rank(encodeExpiry(Math.max(0, this.#time - this.#windowMs + 1))) ?? 0;
   }
 
-  #item(rank: number): { readonly time: number; readonly before: number; readonly after: number } | null {
-    const found = this.#part.scoredAt(rank);
+  #itemAt(rank: number): { readonly time: number; readonly before: number; readonly after: number } | null {
+    const found = this.#log.scoredAt(rank);
     if (found === undefined) return null;
     const before = new PackedReader(found.value ?? '').number();
     return { time: Number(decodeExpiry(found.member, 0)), before, after: found.score };

@@ -1,6 +1,6 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { type KvScored, OK } from '../../operation/result.ts';
-import { decodeScore, memberAt, sortableScore } from '../../storage/entries/number-text.ts';
+import { decodeScore, memberOfOrderKey, sortableScore } from '../../storage/entries/number-text.ts';
 import type { Content, Draft, Type } from '../../storage/entries/types.ts';
 import { type KvItem, textOf } from '../../storage/values/item.ts';
 import { decodeScored } from '../sorted-sets/member.ts';
@@ -53,7 +53,7 @@ export class StoredPart {
     const place = content?.order.at(rank)?.[0];
     return place === undefined
       ? undefined
-      : decodeScored(memberAt(place), content?.get(memberAt(place)) ?? '');
+      : decodeScored(memberOfOrderKey(place), content?.get(memberOfOrderKey(place)) ?? '');
   }
 
   /** Returns the number of members of a sorted set whose score is less than `score`. */

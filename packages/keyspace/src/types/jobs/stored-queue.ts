@@ -54,12 +54,12 @@ export class StoredQueue {
   #history: QueueHistory | undefined;
   #dates: JobDates | undefined;
   #settings: Settings | undefined;
-  #alarm: number | undefined;
-  #admissions: MoveBudget | undefined;
+  #alarmAt: number | undefined;
+  #admissionBudget: MoveBudget | undefined;
 
   /** @param budget is given by an operation on many queues, so that one limit covers the jobs that get a slot in any of them. */
   constructor(system: Database, name: string, budget?: MoveBudget) {
-    this.#admissions = budget;
+    this.#admissionBudget = budget;
     this.time = system.time;
     this.#system = system;
     this.name = name;
@@ -182,9 +182,9 @@ export class StoredQueue {
   wakeAt(at: number): void {
     if (/* mark: sets-no-alarm */ this.#system.version < 5 || at === PARKED_SCORE) return;
     const alarm = at > this.time ? coarseExpiry(at, ALARM_STEP_MS) : this.time;
-    this.#alarm ??= alarmOf(this.#system, this.name);
-    if (alarm >= this.#alarm) return;
-    this.#alarm = alarm;
+    this.#alarmAt ??= alarmOf(this.#system, this.name);
+    if (alarm >= this.#alarmAt) return;
+    this.#alarmAt = alarm;
     setAlarm(this.#system, this.name, alarm);
   }
 
@@ -253,7 +253,7 @@ export class StoredQueue {
       this.dedup.setDue(job, true);
     } else if (!needsSlot) {
       this.#store(job, due - /* mark: job-priority */ extras.priority * PRIORITY_STEP);
-    } else if (this.#slots.acquireOrWait(key, job.id, this.#maxSlots(key))) {
+    } else if (this.#keySlots.acquireOrWait(key, job.id, this.#maxSlots(key))) {
       this.enqueue(withHeader(job, { hasSlot: true }), due);
     } else {
       this.#park(job, due);
@@ -324,7 +324,7 @@ export class StoredQueue {
    */
   revokeExcessSlot(job: JobRecord): boolean {
     if (job.token !== 0 || !job.header.hasSlot) return false;
-    const isExcess = this.#slots.used(job.header.key) > this.settings.keyConcurrency;
+    const isExcess = this.#keySlots.used(job.header.key) > this.settings.keyConcurrency;
     if (isExcess) this.#returnToWaitQueue(job);
     return isExcess;
   }
@@ -466,11 +466,11 @@ export class StoredQueue {
   #leaveWaitQueues(job: JobRecord): void {
     this.part('suspects').delete(job.id);
     this.part('delayed').delete(job.id);
-    this.#slots.leaveWaitQueue(job.header.key, job.id);
+    this.#keySlots.leaveWaitQueue(job.header.key, job.id);
     if (this.dedup.isBehind(job)) this.dedup.setDue(job, false);
   }
 
-  get #slots(): KeySlots {
+  get #keySlots(): KeySlots {
     return new KeySlots(this.part('slots'));
   }
 
@@ -537,14 +537,14 @@ export class StoredQueue {
    * next. Otherwise every window would move the key's whole backlog out of the wait queue and back.
    */
   #admitWaiting(key: string, freed: 0 | 1): void {
-    this.#admissions ??= new MoveBudget();
+    this.#admissionBudget ??= new MoveBudget();
     let toFree = freed;
     do {
-      const id = this.#slots.admitNext(key, this.#maxSlots(key), toFree);
+      const id = this.#keySlots.admitNext(key, this.#maxSlots(key), toFree);
       toFree = 0;
       if (id === null) return;
       this.enqueue(withHeader(this.find(id) as JobRecord, { hasSlot: true }), this.time);
-    } while (this.settings.keyRateLimit === 0 && this.#admissions.charge());
+    } while (this.settings.keyRateLimit === 0 && this.#admissionBudget.charge());
   }
 
   #recordEvent(type: 'completed' | 'failed' | 'dead' | 'cancelled', job: JobRecord, reason: string): void {

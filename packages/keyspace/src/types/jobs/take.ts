@@ -132,7 +132,7 @@ const take = defineCommand({
       prepare: (job) => (queue.settings.queueConcurrency > 0 ? withHeader(job, { isTracked: true }) : job),
     });
     if (leased.length === 0) return { kind: 'expiry', at: queue.nextDue, time };
-    return { kind: 'jobs', jobs: leased.map((job) => takenJob(job, '')) };
+    return { kind: 'jobs', jobs: leased.map((job) => toTakenJob(job, '')) };
   },
 });
 
@@ -243,7 +243,7 @@ function takeJobs(
     {
       kind: 'jobs',
       jobs: leased.map((job) =>
-        takenJob(job, encodeJobHeader(job.header.isMember ? askingForResult(job.header) : job.header)),
+        toTakenJob(job, encodeJobHeader(job.header.isMember ? withResultRequested(job.header) : job.header)),
       ),
     },
     { kind: 'scored', key: null, members: expired },
@@ -258,11 +258,11 @@ function readJobTexts(jobs: readonly JobRecord[], part: StoredPart): KvResult {
 }
 
 /** A batch keeps the results of its members, but workers of every release send a result only for a job with `keepResultMs`. */
-function askingForResult(header: JobHeader): JobHeader {
+function withResultRequested(header: JobHeader): JobHeader {
   return { ...header, extras: { ...header.extras, keepResultMs: header.extras.keepResultMs || 1 } };
 }
 
-function takenJob({ id, token, attempt, payload }: JobRecord, header: string): KvJob {
+function toTakenJob({ id, token, attempt, payload }: JobRecord, header: string): KvJob {
   return { id, token, attempt, value: header + payload };
 }
 

@@ -14,7 +14,7 @@ import { addIntegers, type KvInteger } from '../../storage/values/integer.ts';
  */
 export type KvExpireIf = 'always' | 'nx' | 'xx' | 'gt' | 'lt' | 'xx-gt' | 'xx-lt';
 
-const expireIf = oneOf<KvExpireIf>(['always', 'nx', 'xx', 'gt', 'lt', 'xx-gt', 'xx-lt']);
+const expireIfField = oneOf<KvExpireIf>(['always', 'nx', 'xx', 'gt', 'lt', 'xx-gt', 'xx-lt']);
 
 /** Removes keys. The result counts those that existed. */
 const del = defineCommand({
@@ -27,7 +27,7 @@ const del = defineCommand({
   events({ keys }, at) {
     for (const key of new Set(keys)) emitExpiry(at(key));
   },
-  run: (database, { keys }) => count(keys, (key) => database.remove(key)),
+  run: (database, { keys }) => countKeys(keys, (key) => database.remove(key)),
 });
 
 /** Makes the key expire in `in` milliseconds; 0 or less removes the key now. The result is 1, or 0 if nothing changed. */
@@ -38,7 +38,7 @@ const expire = defineCommand({
   touches: writesKey,
   reserve: ({ in: ms }) => (ms > 0 ? 'limited' : null),
   batches: true,
-  fields: { when: expireIf, in: integer, key: rest },
+  fields: { when: expireIfField, in: integer, key: rest },
   events: emitsExpiry,
   run: (database, { when, in: ms, key }) => expireAt(database, key, addIntegers(database.time, ms), when),
 });
@@ -82,7 +82,7 @@ const expireat = defineCommand({
   touches: writesKey,
   reserve: () => 'limited',
   batches: true,
-  fields: { when: expireIf, at: integer, key: rest },
+  fields: { when: expireIfField, at: integer, key: rest },
   events: emitsExpiry,
   run: (database, { when, at, key }) => expireAt(database, key, groupTimeOf(database, at), when),
 });
@@ -113,7 +113,7 @@ const exists = defineQuery({
   since: 1,
   touches: readsKeys,
   fields: { keys: list(text) },
-  run: (database, { keys }) => count(keys, (key) => database.typeOf(key) !== null),
+  run: (database, { keys }) => countKeys(keys, (key) => database.typeOf(key) !== null),
 });
 
 const dbsize = defineQuery({
@@ -207,7 +207,7 @@ export function mayExpire(when: KvExpireIf, before: KvInteger | null, at: KvInte
   }
 }
 
-function count(keys: readonly string[], holds: (key: string) => boolean): KvResult {
+function countKeys(keys: readonly string[], holds: (key: string) => boolean): KvResult {
   let found = 0;
   for (const key of keys) if (holds(key)) found++;
   return { kind: 'integer', value: found };

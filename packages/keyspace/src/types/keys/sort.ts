@@ -28,8 +28,8 @@ const ELEMENT_BYTES = 128;
 /** Comparing this many bytes counts as one more step. */
 const BYTES_PER_STEP = 4_096;
 
-const DECIMAL = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
-const INFINITY = /^\s*([+-]?)inf(?:inity)?$/i;
+const DECIMAL_PATTERN = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const INFINITY_PATTERN = /^\s*([+-]?)inf(?:inity)?$/i;
 
 /** In a pattern, the first `*` stands for the element, and a later `->` precedes the field of a hash. */
 const sortFields = {
@@ -44,7 +44,7 @@ const sortFields = {
   /** Compares bytes instead of numbers. */
   alpha: boolean,
 };
-type Sort = { readonly [Name in keyof typeof sortFields]: ValueOf<(typeof sortFields)[Name]> };
+type SortFields = { readonly [Name in keyof typeof sortFields]: ValueOf<(typeof sortFields)[Name]> };
 
 /** Returns the string at a key, or a field of the hash there. */
 type Lookup = (key: string, field: string | null) => KvItem | undefined;
@@ -120,7 +120,7 @@ const sortstore = defineCommand({
   },
 });
 
-function readsOtherKeys({ by, get }: Sort): boolean {
+function readsOtherKeys({ by, get }: SortFields): boolean {
   return [by ?? '', ...get].some((pattern) => pattern.includes('*'));
 }
 
@@ -162,26 +162,26 @@ function resolvePattern(pattern: string, element: string, lookup: Lookup): strin
   return item === undefined ? null : textOf(item);
 }
 
-function resultCount({ size }: Source, { offset, count }: Sort): number {
+function resultCount({ size }: Source, { offset, count }: SortFields): number {
   return Math.max(0, Math.min(size - offset, count ?? size));
 }
 
-function isSorted({ by }: Sort): boolean {
+function needsSorting({ by }: SortFields): boolean {
   return by === null || by.includes('*');
 }
 
-function listSorted(database: Database, query: Sort, lookup: Lookup): Listing | KvError {
+function listSorted(database: Database, query: SortFields, lookup: Lookup): Listing | KvError {
   const source = sourceAt(database, query.key);
   if (source === null) return nestedListing(() => [arrayToken(0)]);
   if ('kind' in source) return source;
-  const memory = isSorted(query) ? source.size * ELEMENT_BYTES : 0;
+  const memory = needsSorting(query) ? source.size * ELEMENT_BYTES : 0;
   return { ...nestedListing(() => sortedTokens(source, query, lookup)), memory };
 }
 
-function* sortedTokens(source: Source, query: Sort, lookup: Lookup): Steps<ReplyToken> {
+function* sortedTokens(source: Source, query: SortFields, lookup: Lookup): Steps<ReplyToken> {
   const { offset, descending } = query;
   const start = descending ? source.size - 1 - offset : offset;
-  const elements = isSorted(query)
+  const elements = needsSorting(query)
     ? yield* sortElements(source, query, lookup)
     : source.elements(start, descending);
   if (elements === null) return yield Tag.error + NOT_A_NUMBER.message;
@@ -197,7 +197,7 @@ function* sortedTokens(source: Source, query: Sort, lookup: Lookup): Steps<Reply
 /** Sorts in steps, and returns the elements from the offset on; null if a weight is not a number. Equal weights are ordered by their elements. */
 function* sortElements(
   source: Source,
-  query: Sort,
+  query: SortFields,
   lookup: Lookup,
 ): Generator<undefined, Iterable<string> | null> {
   const { by, alpha, descending, offset } = query;
@@ -226,13 +226,13 @@ function* sortElements(
 
 function parseWeight(value: string): number | null {
   if (value === '') return 0;
-  if (DECIMAL.test(value)) return Number.isFinite(Number(value)) ? Number(value) : null;
-  const sign = INFINITY.exec(value)?.[1];
+  if (DECIMAL_PATTERN.test(value)) return Number.isFinite(Number(value)) ? Number(value) : null;
+  const sign = INFINITY_PATTERN.exec(value)?.[1];
   return sign === undefined ? null : Number(`${sign}Infinity`);
 }
 
 /** `bytes` bounds the values of the result. Which elements are chosen is unknown before sorting, so the bound assumes the longest values. */
-function sortCost(database: Database, query: Sort, maxWork: number): Cost & { readonly bytes: number } {
+function sortCost(database: Database, query: SortFields, maxWork: number): Cost & { readonly bytes: number } {
   const source = sourceAt(database, query.key);
   if (source === null || 'kind' in source) return { ...FREE, bytes: 0 };
   const patterns = query.get.length === 0 ? ['#'] : query.get;

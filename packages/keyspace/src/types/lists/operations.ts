@@ -63,14 +63,14 @@ const pop = defineCommand({
   },
   cost: (database, { keys, side, count }, maxWork) =>
     costAtFirst(database, keys, 'list', (found) =>
-      answerCost(walk(found, ranksAtEnd(found, side, count ?? 1), false), maxWork, WRITE_WORK.list),
+      answerCost(walkElements(found, ranksAtEnd(found, side, count ?? 1), false), maxWork, WRITE_WORK.list),
     ),
   run(database, { keys, side, count }) {
     for (const key of keys) {
       const result = database.change(key, 'list', (found) => {
         if (found.size === 0) return NONE;
         const taken = ranksAtEnd(found, side, count ?? 1);
-        const values = elements(found, taken, side === 'right');
+        const values = readElements(found, taken, side === 'right');
         const answer = answerWith(database, [key, ...values]);
         if (answer.kind !== 'error') removeRanks(found, taken);
         return answer;
@@ -178,7 +178,7 @@ const ltrim = defineCommand({
       const kept = resolveSpan(from, to, found.size);
       const { size } = found;
       if (shouldRebuild(found, size - (kept.end - kept.from))) {
-        found.refill(entries(found, kept));
+        found.refill(walkEntries(found, kept));
         return OK;
       }
       removeRanks(found, { from: kept.end, end: size });
@@ -248,7 +248,7 @@ const splice = defineCommand({
       // An insertion in the middle of the list may reposition neighbouring elements to make room.
       const moved = from > 0 && end < found.size ? Math.min(found.size, values.length * MOVES_PER_INSERT) : 0;
       const moving = rebuildCost('list', moved);
-      const removing = answerCost(walk(found, { from, end }, false), maxWork, WRITE_WORK.list);
+      const removing = answerCost(walkElements(found, { from, end }, false), maxWork, WRITE_WORK.list);
       return { ...moving, ...plusWork(removing, moving.work) };
     }),
   run(database, { key, index, remove, values }) {
@@ -256,7 +256,7 @@ const splice = defineCommand({
       const from = resolveRank(index, found.size);
       if (from < 0 || from > found.size) return NO_INDEX;
       const removed = { from, end: Math.min(found.size, from + remove) };
-      const answer = answerWith(database, elements(found, removed, false));
+      const answer = answerWith(database, readElements(found, removed, false));
       if (answer.kind === 'error') return answer;
       removeRanks(found, removed);
       insertAt(found, from, values);
@@ -297,7 +297,9 @@ const lrange = defineListQuery({
   list(database, { key, from, to }) {
     return database.read(key, 'list', (found) => {
       const span = resolveSpan(from, to, found?.size ?? 0);
-      return valueListing(span.end - span.from, () => (found === null ? [] : walk(found, span, false)));
+      return valueListing(span.end - span.from, () =>
+        found === null ? [] : walkElements(found, span, false),
+      );
     });
   },
 });
@@ -336,13 +338,13 @@ function ranksAtEnd({ size }: Content, side: Side, count: number): Span {
     : { from: Math.max(0, size - count), end: size };
 }
 
-function elements(found: Content, ranks: Span, backwards: boolean): readonly string[] {
+function readElements(found: Content, ranks: Span, backwards: boolean): readonly string[] {
   // A single element is the usual case, and is found much faster without iterators.
   if (ranks.end - ranks.from === 1) return [textOf((found.at(ranks.from) as Entry)[1])];
-  return [...walk(found, ranks, backwards)];
+  return [...walkElements(found, ranks, backwards)];
 }
 
-function* walk(found: Content, { from, end }: Span, backwards: boolean): Iterable<string> {
+function* walkElements(found: Content, { from, end }: Span, backwards: boolean): Iterable<string> {
   let left = end - from;
   if (left <= 0) return;
   for (const [, item] of found.walk(backwards ? end - 1 : from, backwards)) {
@@ -351,7 +353,7 @@ function* walk(found: Content, { from, end }: Span, backwards: boolean): Iterabl
   }
 }
 
-function* entries(found: Content, { from, end }: Span): Iterable<Entry> {
+function* walkEntries(found: Content, { from, end }: Span): Iterable<Entry> {
   let left = end - from;
   if (left <= 0) return;
   for (const entry of found.walk(from)) {
@@ -363,7 +365,7 @@ function* entries(found: Content, { from, end }: Span): Iterable<Entry> {
 function removeRanks(found: Draft, ranks: Span): void {
   const members: string[] = [];
   if (ranks.end - ranks.from === 1) members.push((found.at(ranks.from) as Entry)[0]);
-  else for (const [member] of entries(found, ranks)) members.push(member);
+  else for (const [member] of walkEntries(found, ranks)) members.push(member);
   removeMembers(found, members);
 }
 

@@ -5,8 +5,8 @@ import type { Draft, Entry } from '../../storage/entries/types.ts';
  * position. Positions leave gaps for insertions. When a gap is used up, the surrounding elements are spread out.
  */
 
-const MIDDLE = 2 ** 52;
-const MAX = 2 ** 53 - 1;
+const MIDDLE_PLACE = 2 ** 52;
+const MAX_PLACE = 2 ** 53 - 1;
 /** The gap between elements that are pushed onto an end. */
 const PUSH_GAP = 1024;
 /** The approximate number of elements that move for each insertion in the middle of a list. */
@@ -17,9 +17,9 @@ export const MOVES_PER_INSERT = 20;
  * so a block whose elements were spread out takes many insertions to fill again. An insertion therefore moves O(log n) elements,
  * amortized.
  */
-const MAX_COUNTS: number[] = [1];
+const MAX_COUNT_BY_LEVEL: number[] = [1];
 // Repeated multiplication gives the same values on every host.
-while (MAX_COUNTS.length <= 53) MAX_COUNTS.push((MAX_COUNTS.at(-1) ?? 1) * 1.6);
+while (MAX_COUNT_BY_LEVEL.length <= 53) MAX_COUNT_BY_LEVEL.push((MAX_COUNT_BY_LEVEL.at(-1) ?? 1) * 1.6);
 
 /** Inserts elements before the one at `rank`, or at the end. */
 export function insertAt(list: Draft, rank: number, values: readonly string[]): void {
@@ -32,11 +32,11 @@ export function insertAt(list: Draft, rank: number, values: readonly string[]): 
 /** Pushes elements onto one end, in order: the tail if `side` is 1, and the head if it is -1. */
 export function push(list: Draft, values: readonly string[], side: 1 | -1): void {
   const end = list.at(side === 1 ? list.size - 1 : 0);
-  let place = end === undefined ? MIDDLE - side * PUSH_GAP : decodePlace(end[0]);
+  let place = end === undefined ? MIDDLE_PLACE - side * PUSH_GAP : decodePlace(end[0]);
   const last = place + side * PUSH_GAP * values.length;
-  if (last < 0 || last > MAX) {
+  if (last < 0 || last > MAX_PLACE) {
     const all = [...list.walk()].map(([, value]) => value);
-    spread(list, side === 1 ? [...all, ...values] : [...[...values].reverse(), ...all]);
+    refillEvenly(list, side === 1 ? [...all, ...values] : [...[...values].reverse(), ...all]);
     return;
   }
   for (const value of values) {
@@ -54,7 +54,7 @@ function insertBetween(list: Draft, rank: number, values: readonly string[]): vo
     });
   } else if (values.length * MOVES_PER_INSERT > list.size) {
     const all = [...list.walk()].map(([, value]) => value);
-    spread(list, [...all.slice(0, rank), ...values, ...all.slice(rank)]);
+    refillEvenly(list, [...all.slice(0, rank), ...values, ...all.slice(rank)]);
   } else {
     values.forEach((value, at) => {
       insertOne(list, rank + at, value);
@@ -75,9 +75,9 @@ function respaceAround(list: Draft, around: number): void {
     const start = around - (around % size);
     const first = list.rank(encodePlace(start));
     const count = list.rank(encodePlace(start + size)) - first;
-    if (count + 1 > Math.floor(MAX_COUNTS[power] ?? 0)) continue;
+    if (count + 1 > Math.floor(MAX_COUNT_BY_LEVEL[power] ?? 0)) continue;
     const step = Math.floor(size / (count + 1));
-    const moved = takeEntries(list, first, count);
+    const moved = readEntries(list, first, count);
     for (const [member] of moved) list.delete(member);
     moved.forEach(([, value], at) => {
       list.set(encodePlace(start + (at + 1) * step), value);
@@ -86,7 +86,7 @@ function respaceAround(list: Draft, around: number): void {
   }
 }
 
-function takeEntries(list: Draft, from: number, count: number): readonly Entry[] {
+function readEntries(list: Draft, from: number, count: number): readonly Entry[] {
   const found: Entry[] = [];
   for (const entry of list.walk(from)) {
     if (found.length === count) break;
@@ -96,8 +96,8 @@ function takeEntries(list: Draft, from: number, count: number): readonly Entry[]
 }
 
 /** Replaces the list's elements, spacing them evenly around the middle position. */
-function spread(list: Draft, values: readonly Entry[1][]): void {
-  const first = MIDDLE - Math.floor(values.length / 2) * PUSH_GAP;
+function refillEvenly(list: Draft, values: readonly Entry[1][]): void {
+  const first = MIDDLE_PLACE - Math.floor(values.length / 2) * PUSH_GAP;
   list.refill(values.map((value, at) => [encodePlace(first + at * PUSH_GAP), value] as const));
 }
 

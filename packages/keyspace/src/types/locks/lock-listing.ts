@@ -25,7 +25,7 @@ export interface LockView {
   readonly waitingSince: number | null;
 }
 
-function first<T>(items: Iterable<T> | undefined, count: number): T[] {
+function takeFirst<T>(items: Iterable<T> | undefined, count: number): T[] {
   const found: T[] = [];
   for (const item of items ?? []) if (found.push(item) === count) break;
   return found;
@@ -34,13 +34,13 @@ function first<T>(items: Iterable<T> | undefined, count: number): T[] {
 function viewOfLock(system: Database, name: string): LockView {
   const holders = contentAt(system, leaseKey(name), 'hash');
   const waiters = contentAt(system, waitersKey(name), 'hash');
-  const arrivals = first(waiters?.walk(), MAX_WAITERS_EXAMINED).map(([, item]) =>
+  const arrivals = takeFirst(waiters?.walk(), MAX_WAITERS_EXAMINED).map(([, item]) =>
     Number(decodeExpiry(textOf(item), 0)),
   );
   return {
     name,
     holderCount: holders?.size ?? 0,
-    holders: first(holders?.walk(), MAX_HOLDERS_SHOWN)
+    holders: takeFirst(holders?.walk(), MAX_HOLDERS_SHOWN)
       .map(([, item]) => ({
         token: decodeToken(textOf(item)),
         note: textOf(item).slice(TOKEN_BYTES, TOKEN_BYTES + MAX_NOTE_BYTES),
@@ -63,9 +63,9 @@ const locks = defineQuery({
   run({ system }, { after }) {
     const names = [leaseKey, waitersKey].flatMap((keyOf) => {
       const keys = keysWithPrefix(system, keyOf(''), after === null ? null : keyOf(after));
-      return first(keys, MAX_LOCKS_PER_PAGE).map((key) => key.slice(1));
+      return takeFirst(keys, MAX_LOCKS_PER_PAGE).map((key) => key.slice(1));
     });
-    const page = first([...new Set(names)].sort(), MAX_LOCKS_PER_PAGE);
+    const page = takeFirst([...new Set(names)].sort(), MAX_LOCKS_PER_PAGE);
     return { kind: 'value', value: JSON.stringify(page.map((name) => viewOfLock(system, name))) };
   },
 });

@@ -60,7 +60,7 @@ const lock = defineCommand({
     const at = holders?.nextExpiry ?? null;
     register(system, name, process, since ?? time, ttl);
     if (/* mark: waiter-has-turn */ isFree && ahead !== null)
-      expireBy(system, name, ahead, time + Math.min(ttl, MAX_CLAIM_MS));
+      capWaiterExpiry(system, name, ahead, time + Math.min(ttl, MAX_CLAIM_MS));
     return { kind: 'expiry', at, time };
   },
 });
@@ -146,7 +146,7 @@ function register(
   });
 }
 
-function expireBy(system: Database, name: string, process: string, at: number): void {
+function capWaiterExpiry(system: Database, name: string, process: string, at: number): void {
   system.change(waitersKey(name), 'hash', (waiters) => {
     const item = waiters.get(process);
     if (item !== undefined && at < (expiryOf(item) ?? 0)) waiters.set(process, { value: textOf(item), at });

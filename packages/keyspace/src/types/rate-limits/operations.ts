@@ -34,7 +34,7 @@ function readWindow(windows: Content | null, key: string, time: number): Window 
   return { end, used: Number(decodeExpiry(textOf(item), 8)) };
 }
 
-function answer(isApplied: boolean, { end, used }: Window, time: number): KvResult {
+function windowResult(isApplied: boolean, { end, used }: Window, time: number): KvResult {
   const results = [Number(isApplied), used, end - time, end].map(
     (value) => ({ kind: 'integer', value }) as const,
   );
@@ -72,15 +72,15 @@ const limit = defineCommand({
       const before = readWindow(windows, key, time);
       const isRefundable = before.used > 0 && (window === null || window === before.end);
       if (how === 'consume' ? before.used + /* mark: cost-of-request */ cost > limit : !isRefundable)
-        return answer(false, before, time);
+        return windowResult(false, before, time);
       const used = before.used + (how === 'consume' ? cost : -cost);
       if (used <= 0) {
         windows.delete(key);
-        return answer(true, { end: time, used: 0 }, time);
+        return windowResult(true, { end: time, used: 0 }, time);
       }
       const end = before.used === 0 ? Math.min(time + windowMs, Number.MAX_SAFE_INTEGER) : before.end;
       windows.set(key, { value: encodeExpiry(end) + encodeExpiry(used), at: coarseExpiry(end) });
-      return answer(true, { end, used }, time);
+      return windowResult(true, { end, used }, time);
     });
   },
 });
@@ -95,7 +95,7 @@ const limitstate = defineQuery({
   client: { hashFields: 'key' },
   fields: { name: text, key: text },
   run: ({ system, time }, { name, key }) =>
-    answer(false, readWindow(contentAt(system, limiterKey(name), 'hash'), key, time), time),
+    windowResult(false, readWindow(contentAt(system, limiterKey(name), 'hash'), key, time), time),
 });
 
 export const rateLimitCommands = [limit] as const;

@@ -11,7 +11,7 @@ import { milliseconds, NAME_TOO_LONG } from '../jobs/fields.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
 import { INVALID_SPEC, isValidSpec, occurrence, occurrenceRange, scheduleTouches } from './fields.ts';
-import { type Firing, isOutdated, runOccurrence } from './firing.ts';
+import { type Firing, isLeadOutdated, runOccurrence } from './firing.ts';
 import { DECLARED_ID } from './run-note.ts';
 import {
   corrected,
@@ -51,7 +51,7 @@ export function scheduleWithRuns(queue: StoredQueue): ScheduleRecord | null {
 }
 
 /** Fields that are undefined are left out, so a record of machine version 4 has only the first five. */
-function store(queue: StoredQueue, record: ScheduleRecord): void {
+function storeRecord(queue: StoredQueue, record: ScheduleRecord): void {
   const { revision, spec, skipAfterMs, next, last, lastRun, leadMs, sharedAt, ranUntil } = record;
   const json = JSON.stringify({
     revision,
@@ -95,7 +95,7 @@ function timeBasis(
   return { leadMs, sharedAt: isShared ? time : undefined };
 }
 
-function keepDeclared(queue: StoredQueue, spec: string, since: number): void {
+function storeDeclaration(queue: StoredQueue, spec: string, since: number): void {
   queue
     .part('schedule')
     .set(spec, { value: encodeToken(since), at: coarseExpiry(queue.time + DECLARATION_MS) });
@@ -114,13 +114,13 @@ interface Declaration {
 }
 
 /** Refreshes a declaration, and returns its token. */
-function refresh(system: Database, queue: StoredQueue, { spec, since }: Declaration): number {
+function refreshDeclaration(system: Database, queue: StoredQueue, { spec, since }: Declaration): number {
   const fields = queue.part('schedule');
   const stored = fields.text(spec);
   const known = Math.max(since ?? 0, stored === undefined ? 0 : decodeToken(stored));
   const fresh = newToken(system);
   const token = known === 0 ? fresh : Math.min(known, fresh);
-  keepDeclared(queue, spec, token);
+  storeDeclaration(queue, spec, token);
   const record = readScheduleRecord(queue);
   // A newer declaration may have lapsed in the same outage as this one, so its processes get time to return too.
   if (
@@ -129,12 +129,12 @@ function refresh(system: Database, queue: StoredQueue, { spec, since }: Declarat
     record.revision > token &&
     fields.text(record.spec) === undefined
   )
-    keepDeclared(queue, record.spec, record.revision);
+    storeDeclaration(queue, record.spec, record.revision);
   return token;
 }
 
 /** Starts the newest declaration at `next`, if the record has another declaration or the calendar was corrected. */
-function start(system: Database, queue: StoredQueue, token: number, declaration: Declaration): void {
+function activate(system: Database, queue: StoredQueue, token: number, declaration: Declaration): void {
   const { spec, skipAfterMs, next, leadMs, replaces } = declaration;
   const now = queue.time - (leadMs ?? 0);
   let record = readScheduleRecord(queue);
@@ -142,7 +142,7 @@ function start(system: Database, queue: StoredQueue, token: number, declaration:
   const isChange = record?.spec !== spec;
   if (!isChange && !correction?.isDue) return;
   const isReplacement = record !== null && isChange && replaces !== undefined;
-  if (isReplacement && /* mark: replaces-other-record */ !isAsSeen(record, replaces)) return;
+  if (isReplacement && /* mark: replaces-other-record */ !isRecordUnchanged(record, replaces)) return;
   // Only a command that names the record which it replaces can start in the past. Any other may be a late duplicate.
   const earliest = Math.max(isReplacement ? 0 : now, correction?.after ?? 0);
   if (next !== null && /* mark: starts-too-early */ next[0] <= earliest) return;
@@ -150,15 +150,15 @@ function start(system: Database, queue: StoredQueue, token: number, declaration:
   const basis = timeBasis(record, leadMs, queue.time);
   if (record !== null && !isChange) {
     const isEarlier = next !== null && (record.next === null || next[0] < record.next[0]);
-    store(queue, { ...record, next: isEarlier ? next : record.next, ...basis });
+    storeRecord(queue, { ...record, next: isEarlier ? next : record.next, ...basis });
     return;
   }
   if (!isReplacement && record?.next != null && record.next[0] <= now)
     ({ record } = runOccurrence(system, queue, DECLARED_ID, record, { at: record.next[0] }, now));
-  store(queue, { last: null, ...record, revision: token, spec, skipAfterMs, next, ...basis });
+  storeRecord(queue, { last: null, ...record, revision: token, spec, skipAfterMs, next, ...basis });
 }
 
-function isAsSeen(record: ScheduleRecord | null, seen: Declaration['replaces']): boolean {
+function isRecordUnchanged(record: ScheduleRecord | null, seen: Declaration['replaces']): boolean {
   return seen != null && record?.revision === seen[0] && (record.next?.[0] ?? null) === seen[1];
 }
 
@@ -169,9 +169,9 @@ function runDeclare({ system }: Database, declaration: Declaration): KvResult {
   const queue = new StoredQueue(system, name);
   const fields = queue.part('schedule');
   if (fields.text(spec) === undefined && fields.size > MAX_DECLARATIONS) return TOO_MANY_DECLARATIONS;
-  const token = refresh(system, queue, declaration);
-  if (readDeclarations(queue)[0]?.spec === spec && !isOutdated(system, leadMs))
-    start(system, queue, token, declaration);
+  const token = refreshDeclaration(system, queue, declaration);
+  if (readDeclarations(queue)[0]?.spec === spec && !isLeadOutdated(system, leadMs))
+    activate(system, queue, token, declaration);
   return viewResult(system, queue);
 }
 
@@ -192,10 +192,10 @@ function runFire({ system, time }: Database, firing: DeclaredFiring): KvResult {
     found !== null &&
     /* mark: fires-same-revision */ found.revision === revision &&
     /* mark: fires-pending-occurrence */ found.next?.[0] === at &&
-    !isOutdated(system, leadMs);
+    !isLeadOutdated(system, leadMs);
   if (!isCurrent || at > now || (next !== null && next[0] <= at)) return viewResult(system, queue);
   const { record, fired } = runOccurrence(system, queue, DECLARED_ID, found, firing, now);
-  store(queue, { ...record, next, ...timeBasis(found, leadMs, time) });
+  storeRecord(queue, { ...record, next, ...timeBasis(found, leadMs, time) });
   return viewResult(system, queue, leadMs === undefined ? undefined : fired);
 }
 

@@ -1,7 +1,7 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { OK } from '../../operation/result.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
-import { decodeScore, memberAt } from '../../storage/entries/number-text.ts';
+import { decodeScore, memberOfOrderKey } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import { queuePart } from '../jobs/stored-part.ts';
@@ -52,9 +52,9 @@ export function dueSchedules(system: Database, now: number, max: number): DueSch
   const isSweeping = index !== null && sweepCursor(system) !== null;
   const due: DueSchedule[] = [];
   for (const [place] of index?.order.walk() ?? []) {
-    const at = decodeScore(textOf(index?.get(memberAt(place)) ?? ''));
+    const at = decodeScore(textOf(index?.get(memberOfOrderKey(place)) ?? ''));
     if (at > now || due.length === max) return { due, nextAt: at, isSweeping };
-    const [name, id] = parseMember(memberAt(place));
+    const [name, id] = parseMember(memberOfOrderKey(place));
     const bytes = queuePart(system, 'templates', name).text(id)?.length ?? 0;
     due.push({ name, id, record: readStoredRecord(system, name, id), bytes });
   }

@@ -28,7 +28,7 @@ export interface Firing {
 }
 
 /** Returns true if the process computed its occurrences by a lead that no longer applies. Its command then changes no record. */
-export function isOutdated(system: Database, leadMs: number | undefined): boolean {
+export function isLeadOutdated(system: Database, leadMs: number | undefined): boolean {
   return leadMs !== undefined && leadMs !== (loggedLead(system) ?? 0);
 }
 

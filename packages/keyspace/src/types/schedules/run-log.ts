@@ -1,5 +1,5 @@
 import { textOf } from '../../storage/values/item.ts';
-import { shortReason } from '../jobs/job-notes.ts';
+import { truncateReason } from '../jobs/job-notes.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import type { QueuePart } from '../jobs/queue-keys.ts';
 import type { StoredPart } from '../jobs/stored-part.ts';
@@ -12,24 +12,24 @@ const MAX_REASON_BYTES = 100;
 /** The job of an occurrence, a job that was requested by hand, and the job of an occurrence that is being replaced by a later one. */
 const [OCCURRENCE, MANUAL, REPLACED] = ['', 'm', 'r'];
 /** Sorts after every job id. */
-const AFTER_IDS = '\xff';
+const ABOVE_ALL_IDS = '\xff';
 
 /**
  * The runs of a queue's schedules, from machine version 5. `runs` holds the recent outcomes of each schedule. `unfinished` has a field for
  * each job that a schedule has added and that has not ended; the field is the schedule's id followed by the job's id.
  */
 export class RunLog {
-  readonly #part: (part: QueuePart) => StoredPart;
+  readonly #getPart: (part: QueuePart) => StoredPart;
   readonly #time: number;
 
   constructor(part: (part: QueuePart) => StoredPart, time: number) {
-    this.#part = part;
+    this.#getPart = part;
     this.#time = time;
   }
 
   /** Returns the schedule's recent runs, newest first. */
   recent(id: string): RunView[] {
-    const reader = new PackedReader(this.#part('runs').text(id) ?? '');
+    const reader = new PackedReader(this.#getPart('runs').text(id) ?? '');
     return Array.from({ length: reader.number() }, () => {
       const outcome = RUN_OUTCOMES[reader.number()] as RunView['outcome'];
       const first = reader.number();
@@ -47,17 +47,17 @@ export class RunLog {
   }
 
   forget(id: string): void {
-    this.#part('runs').delete(id);
+    this.#getPart('runs').delete(id);
   }
 
   countUnfinished(id: string): number {
-    const { content } = this.#part('unfinished');
-    return content === null ? 0 : content.rank(packedText(id) + AFTER_IDS) - content.rank(packedText(id));
+    const { content } = this.#getPart('unfinished');
+    return content === null ? 0 : content.rank(packedText(id) + ABOVE_ALL_IDS) - content.rank(packedText(id));
   }
 
   /** Returns the jobs of occurrences among the schedule's first `max` unfinished runs, oldest first. */
   unfinishedOccurrences(id: string, max: number): string[] {
-    const [prefix, { content }] = [packedText(id), this.#part('unfinished')];
+    const [prefix, { content }] = [packedText(id), this.#getPart('unfinished')];
     const jobIds: string[] = [];
     let left = max;
     for (const [field, kind] of content?.walk(content.rank(prefix)) ?? []) {
@@ -68,21 +68,21 @@ export class RunLog {
   }
 
   added(id: string, jobId: string, isManual: boolean): void {
-    this.#part('unfinished').set(packedText(id) + jobId, isManual ? MANUAL : OCCURRENCE);
+    this.#getPart('unfinished').set(packedText(id) + jobId, isManual ? MANUAL : OCCURRENCE);
   }
 
   /** Makes the cancellation of the job count as a skipped occurrence. */
   markReplaced(id: string, jobId: string): void {
-    this.#part('unfinished').set(packedText(id) + jobId, REPLACED);
+    this.#getPart('unfinished').set(packedText(id) + jobId, REPLACED);
   }
 
   /** Records the end of a job. @param run `run` of the job's notes. */
   ended(run: string, jobId: string, outcome: 'completed' | 'dead' | 'cancelled', reason: string): void {
     const { id, at } = decodeRunNote(run);
-    const [unfinished, field] = [this.#part('unfinished'), packedText(id) + jobId];
+    const [unfinished, field] = [this.#getPart('unfinished'), packedText(id) + jobId];
     const isReplaced = unfinished.text(field) === REPLACED;
     /* mark: run-is-finished */ unfinished.delete(field);
-    if (this.#part(id === DECLARED_ID ? 'schedule' : 'timetable').text(id) === undefined) return;
+    if (this.#getPart(id === DECLARED_ID ? 'schedule' : 'timetable').text(id) === undefined) return;
     if (isReplaced) {
       this.skipped(id, [at, at, 1], 'overlap');
       return;
@@ -90,7 +90,10 @@ export class RunLog {
     const times = { first: at, last: at, count: 1, isCapped: false, time: this.#time };
     // A dead job that was requeued ends a second time.
     const others = this.recent(id).filter((each) => each.jobId !== jobId);
-    this.#store(id, [{ outcome, ...times, jobId, reason: shortReason(reason, MAX_REASON_BYTES) }, ...others]);
+    this.#store(id, [
+      { outcome, ...times, jobId, reason: truncateReason(reason, MAX_REASON_BYTES) },
+      ...others,
+    ]);
   }
 
   skipped(id: string, [first, last, count]: OccurrenceRange, reason: 'missed' | 'overlap'): void {
@@ -123,6 +126,6 @@ export class RunLog {
       jobId,
       reason,
     ]);
-    this.#part('runs').set(id, packedText(kept.length, ...parts));
+    this.#getPart('runs').set(id, packedText(kept.length, ...parts));
   }
 }

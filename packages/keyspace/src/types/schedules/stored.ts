@@ -23,7 +23,7 @@ import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
 import { readStoredRecord, setDue, sweep } from './due-index.ts';
 import { INVALID_SPEC, isValidSpec, occurrence, occurrenceRange, scheduleTouches } from './fields.ts';
-import { addRun, isOutdated, runOccurrence } from './firing.ts';
+import { addRun, isLeadOutdated, runOccurrence } from './firing.ts';
 import { DECLARED_ID } from './run-note.ts';
 import {
   corrected,
@@ -57,7 +57,7 @@ const MAX_PAGE_BYTES = 1024 * 1024;
 const INTERVAL_WITHOUT_START = /"expression":"@every \d+[a-z]+"/;
 
 /** Stores a record, and makes it due at its next occurrence, or now if that has yet to be computed. */
-function store(system: Database, queue: StoredQueue, id: string, stored: StoredScheduleRecord): void {
+function storeRecord(system: Database, queue: StoredQueue, id: string, stored: StoredScheduleRecord): void {
   // The order of the fields is fixed, so that equal records are equal bytes.
   const { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt } = stored;
   const fields = { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt };
@@ -71,7 +71,7 @@ function firingTimeOf({ next, isPaused }: StoredScheduleRecord): number | null {
   return /* mark: schedule-is-paused */ isPaused ? null : (next?.[0] ?? null);
 }
 
-const settingField = record({
+const scheduleField = record({
   id: text,
   spec: text,
   skipAfterMs: optional(milliseconds),
@@ -80,7 +80,7 @@ const settingField = record({
   payload: text,
 });
 
-function validateSetting({ id, spec, extras, payload }: ValueOf<typeof settingField>): KvError | null {
+function validateSchedule({ id, spec, extras, payload }: ValueOf<typeof scheduleField>): KvError | null {
   if (id === DECLARED_ID || id.length > MAX_JOB_KEY_BYTES) return INVALID_ID;
   if (!isValidSpec(spec)) return INVALID_SPEC;
   if (extras.priority > MAX_PRIORITY) return PRIORITY_TOO_HIGH;
@@ -94,7 +94,7 @@ function startSpecAfter(before: StoredScheduleRecord | null, spec: string): stri
 }
 
 /** Returns false if the schedule is already stored like this. */
-function set(system: Database, queue: StoredQueue, given: ValueOf<typeof settingField>): boolean {
+function setSchedule(system: Database, queue: StoredQueue, given: ValueOf<typeof scheduleField>): boolean {
   const { id, spec, skipAfterMs, terms, extras, payload } = given;
   const template = encodeJob({
     id: '',
@@ -110,7 +110,7 @@ function set(system: Database, queue: StoredQueue, given: ValueOf<typeof setting
     return isNewTemplate;
   const { time } = system;
   const first = { next: null, last: null, leadMs: loggedLead(system) ?? 0, createdAt: time };
-  store(system, queue, id, {
+  storeRecord(system, queue, id, {
     ...(before ?? first),
     revision: newToken(system),
     spec,
@@ -135,15 +135,15 @@ const setschedules = defineCommand({
     ),
   step: false,
   batches: false,
-  fields: { name: text, schedules: list(settingField) },
+  fields: { name: text, schedules: list(scheduleField) },
   events: null,
   run({ system }, { name, schedules }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (schedules.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
-    const fault = schedules.map(validateSetting).find((each) => each !== null);
+    const fault = schedules.map(validateSchedule).find((each) => each !== null);
     if (fault !== undefined) return fault;
     const queue = new StoredQueue(system, name);
-    return { kind: 'integer', value: schedules.filter((each) => set(system, queue, each)).length };
+    return { kind: 'integer', value: schedules.filter((each) => setSchedule(system, queue, each)).length };
   },
 });
 
@@ -188,7 +188,11 @@ const pauseschedule = defineCommand({
     if (found === null) return NONE;
     if (paused === (found.isPaused ?? false)) return NO;
     const change = paused ? { isPaused: paused } : { isPaused: undefined, resumedAt: time, changedAt: time };
-    store(system, new StoredQueue(system, name), id, { ...found, ...change, revision: newToken(system) });
+    storeRecord(system, new StoredQueue(system, name), id, {
+      ...found,
+      ...change,
+      revision: newToken(system),
+    });
     return YES;
   },
 });
@@ -221,7 +225,7 @@ function setNextOccurrence(
   } else if (next === null || next[0] > correction.after) {
     const isTaken = isChange || (next !== null && (found.next === null || next[0] < found.next[0]));
     const moved = { ...corrected(found, correction), next: isTaken ? next : found.next };
-    store(system, new StoredQueue(system, name), id, {
+    storeRecord(system, new StoredQueue(system, name), id, {
       ...moved,
       leadMs,
       changedAt: undefined,
@@ -260,7 +264,7 @@ const fireschedules = defineCommand({
   run({ system, time }, { leadMs, moves, firings, delays, bytes }) {
     if (moves.length + firings.length + delays.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
     if (firings.some(({ random }) => random.length !== RANDOM_ID_BYTES)) return INVALID_RANDOM;
-    if (isOutdated(system, leadMs)) return { kind: 'value', value: '[]' };
+    if (isLeadOutdated(system, leadMs)) return { kind: 'value', value: '[]' };
     const now = time - leadMs;
     sweep(system);
     for (const each of moves) setNextOccurrence(system, leadMs, each);
@@ -287,7 +291,7 @@ const fireschedules = defineCommand({
       if (/* mark: copies-too-much */ bytesLeft < 0) return null;
       const run = runOccurrence(system, queue, id, found, each, now, Math.max(1, replacementsLeft));
       replacementsLeft -= run.fired.overlapped;
-      store(system, queue, id, { ...run.record, next, leadMs });
+      storeRecord(system, queue, id, { ...run.record, next, leadMs });
       return run.fired;
     });
     return { kind: 'value', value: JSON.stringify(results) };

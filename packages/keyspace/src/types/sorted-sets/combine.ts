@@ -2,7 +2,7 @@ import type { Database } from '../../operation/database.ts';
 import { Heap } from '../../operation/reads/heap.ts';
 import { type Listing, limitSteps, mapSteps, type Steps } from '../../operation/reads/listing.ts';
 import { ANSWER_TOO_LARGE, type KvError, type KvScored, OK } from '../../operation/result.ts';
-import { memberAt } from '../../storage/entries/number-text.ts';
+import { memberOfOrderKey } from '../../storage/entries/number-text.ts';
 import type { Content, Entry } from '../../storage/entries/types.ts';
 import {
   type Combination,
@@ -27,7 +27,7 @@ const BATCH_MEMBER_BYTES = 80;
 export type Aggregate = 'sum' | 'min' | 'max';
 
 /** A union, intersection or difference of sorted sets and sets. The members of a set have the score 1. */
-export interface Combined {
+export interface CombinationSpec {
   readonly how: Combination;
   readonly keys: readonly string[];
   /** The multiplier for each key's scores. A missing weight counts as 1. */
@@ -36,7 +36,7 @@ export interface Combined {
 }
 
 /** A combination whose inputs are open. */
-export interface OpenCombination extends Combined {
+export interface OpenCombination extends CombinationSpec {
   readonly kind: 'open';
   readonly inputs: Inputs;
   /** For each input, whether it is a set without scores. */
@@ -44,7 +44,7 @@ export interface OpenCombination extends Combined {
 }
 
 /** Opens the inputs, or returns the error. */
-export function openCombination(database: Database, combined: Combined): OpenCombination | KvError {
+export function openCombination(database: Database, combined: CombinationSpec): OpenCombination | KvError {
   const inputs: (Content | null)[] = [];
   const unscored: boolean[] = [];
   for (const key of combined.keys) {
@@ -128,7 +128,7 @@ function* sortInBatches(open: OpenCombination, batchSize: number): Steps<KvScore
 
 function* inScoreOrder(set: Content): Iterable<Entry> {
   for (const [place] of set.order.walk()) {
-    const member = memberAt(place);
+    const member = memberOfOrderKey(place);
     yield [member, set.get(member) ?? ''];
   }
 }

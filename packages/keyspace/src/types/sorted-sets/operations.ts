@@ -32,7 +32,7 @@ import { chooseRandomMembers, sample } from '../../operation/reads/random-member
 import { ANSWER_TOO_LARGE, error, type KvResult, type KvScored, NONE } from '../../operation/result.ts';
 import { readsKey, readsKeys, storesAt, writesKey, writesKeys } from '../../operation/touches.ts';
 import { DATA_TYPES } from '../../storage/data-types.ts';
-import { memberAt } from '../../storage/entries/number-text.ts';
+import { memberOfOrderKey } from '../../storage/entries/number-text.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { combinationCost } from '../sets/combine.ts';
 import { combineByMember, compareScored, listByScore, openCombination, toEntries } from './combine.ts';
@@ -47,7 +47,7 @@ const direction = oneOf(['up', 'down']);
  * `lt` never block new members.
  */
 const when = flags(['nx', 'xx', 'gt', 'lt']);
-interface When {
+interface ScoreConditions {
   readonly nx: boolean;
   readonly xx: boolean;
   readonly gt: boolean;
@@ -383,20 +383,20 @@ function lookUp(set: Content, member: string): KvScored | null {
   return item === undefined ? null : decodeScored(member, item);
 }
 
-function maySetScore(when: When, before: KvScored | null, score: number): boolean {
+function maySetScore(when: ScoreConditions, before: KvScored | null, score: number): boolean {
   if (before === null) return !when.xx;
   return !when.nx && !(when.gt && score <= before.score) && !(when.lt && score >= before.score);
 }
 
 /** A part of a range, as `zrange` asks for it. */
-interface Page {
+interface PageRequest {
   readonly range: Range;
   readonly direction: 'up' | 'down';
   readonly offset: number;
   readonly count: number | null;
 }
 
-function resolvePage(set: Content, { range, direction, offset, count }: Page): ResolvedRange {
+function resolvePage(set: Content, { range, direction, offset, count }: PageRequest): ResolvedRange {
   const down = direction === 'down';
   const { order, from, end } = findRange(set, range, down);
   const max = Math.min(count ?? end - from, Math.max(0, end - from - offset));
@@ -413,7 +413,7 @@ function* walkMembers(set: Content, { order, from, end }: ResolvedRange, down: b
   let left = end - from;
   if (left <= 0) return;
   for (const [place] of order.walk(down ? end - 1 : from, down)) {
-    yield order === set ? place : memberAt(place);
+    yield order === set ? place : memberOfOrderKey(place);
     if (--left === 0) return;
   }
 }

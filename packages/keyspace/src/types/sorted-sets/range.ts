@@ -23,35 +23,35 @@ export type Range =
       readonly open: ExclusiveBounds;
     };
 
-const by = oneOf(['rank', 'score', 'lex']);
-const open = flags(['min', 'max']);
-const ranks = tuple(integer, integer);
-const scores = tuple(float, float, open);
-const members = tuple(optional(text), optional(text), open);
+const rangeKind = oneOf(['rank', 'score', 'lex']);
+const exclusiveFlags = flags(['min', 'max']);
+const rankBounds = tuple(integer, integer);
+const scoreBounds = tuple(float, float, exclusiveFlags);
+const lexBounds = tuple(optional(text), optional(text), exclusiveFlags);
 
 export const range: Field<Range> = {
   bytes(value) {
-    if (value.by === 'rank') return 1 + ranks.bytes([value.from, value.to]);
-    if (value.by === 'score') return 1 + scores.bytes([value.min, value.max, value.open]);
-    return 1 + members.bytes([value.min, value.max, value.open]);
+    if (value.by === 'rank') return 1 + rankBounds.bytes([value.from, value.to]);
+    if (value.by === 'score') return 1 + scoreBounds.bytes([value.min, value.max, value.open]);
+    return 1 + lexBounds.bytes([value.min, value.max, value.open]);
   },
   write(writer, value) {
-    by.write(writer, value.by);
-    if (value.by === 'rank') ranks.write(writer, [value.from, value.to]);
-    else if (value.by === 'score') scores.write(writer, [value.min, value.max, value.open]);
-    else members.write(writer, [value.min, value.max, value.open]);
+    rangeKind.write(writer, value.by);
+    if (value.by === 'rank') rankBounds.write(writer, [value.from, value.to]);
+    else if (value.by === 'score') scoreBounds.write(writer, [value.min, value.max, value.open]);
+    else lexBounds.write(writer, [value.min, value.max, value.open]);
   },
   read(reader) {
-    const kind = by.read(reader);
+    const kind = rangeKind.read(reader);
     if (kind === 'rank') {
-      const [from, to] = ranks.read(reader);
+      const [from, to] = rankBounds.read(reader);
       return { by: kind, from, to };
     }
     if (kind === 'score') {
-      const [min, max, open] = scores.read(reader);
+      const [min, max, open] = scoreBounds.read(reader);
       return { by: kind, min, max, open };
     }
-    const [min, max, open] = members.read(reader);
+    const [min, max, open] = lexBounds.read(reader);
     return { by: kind, min, max, open };
   },
 };

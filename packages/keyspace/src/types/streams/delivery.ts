@@ -20,7 +20,7 @@ import { entryReply } from './entry.ts';
 import { MAX_NAME_BYTES, NAME_TOO_LONG, noKeyOrGroup } from './groups.ts';
 import { formatId, idField, type StreamId } from './id.ts';
 import { limitRanks } from './operations.ts';
-import { Progress } from './progress.ts';
+import { GroupProgress } from './progress.ts';
 import {
   changeStream,
   type Group,
@@ -43,7 +43,7 @@ export const MAX_DELIVERED = 20_000;
 const DELIVERY_WORK = 12;
 const EXAMINE_WORK = 2;
 /** The memory of a pending entry besides the names of its group and consumer. */
-const PENDING_BYTES = 256;
+const PENDING_ENTRY_BYTES = 256;
 /** `xautoclaim` examines this many pending entries for each one that it may claim, as Redis does. */
 const EXAMINED_PER_CLAIM = 10;
 const MAX_AUTOCLAIMED = 10_000;
@@ -295,7 +295,7 @@ function deliverNew(
   }
   const cursor = stream.group(group);
   if (cursor === null || entries.length === 0) return [];
-  const progress = new Progress(stream);
+  const progress = new GroupProgress(stream);
   stream.setGroup(
     group,
     entries.reduce((before, [id]) => progress.afterDelivery(before, id), cursor),
@@ -346,7 +346,7 @@ function claimedBytes(
 }
 
 function pendingBytes(command: Consumer): number {
-  return PENDING_BYTES + nameBytes(command);
+  return PENDING_ENTRY_BYTES + nameBytes(command);
 }
 
 /** A pending entry stores the names of its group and its consumer twice. */

@@ -6,7 +6,7 @@ import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvError, type KvResult, NO, OK, YES } from '../../operation/result.ts';
 import { writesKey } from '../../operation/touches.ts';
 import { idField } from './id.ts';
-import { changeStream, lengthOf, NEW_STREAM, type StreamDraft, streamCost } from './stream.ts';
+import { changeStream, EMPTY_META, lengthOf, type StreamDraft, streamCost } from './stream.ts';
 
 /** The maximum length of a group name or consumer name. It is limited because every pending entry repeats both names. */
 export const MAX_NAME_BYTES = 1024;
@@ -36,7 +36,7 @@ const xgroupadd = defineCommand({
       if (!stream.exists && !create) return NEEDS_KEY;
       if (group.length > MAX_NAME_BYTES) return NAME_TOO_LONG;
       if (stream.group(group) !== null) return error('BUSYGROUP Consumer Group name already exists');
-      if (!stream.exists) stream.setMeta(NEW_STREAM);
+      if (!stream.exists) stream.setMeta(EMPTY_META);
       stream.setGroup(group, { lastId: id ?? stream.meta.lastId, read: read === null ? null : BigInt(read) });
       return OK;
     }),

@@ -18,8 +18,8 @@ import { entryReply } from './entry.ts';
 import { noKeyOrGroup, noSuchGroup } from './groups.ts';
 import { idField } from './id.ts';
 import { entriesReply, limitRanks } from './operations.ts';
-import { Progress } from './progress.ts';
-import { lengthOf, type Pending, readStream, type Stream, streamCost } from './stream.ts';
+import { GroupProgress } from './progress.ts';
+import { lengthOf, type PendingEntry, readStream, type Stream, streamCost } from './stream.ts';
 
 /*
  * These queries return nested results. The state's time is that of the last log entry, which is stale in an idle Raft group. So the
@@ -88,7 +88,7 @@ const xpendingrange = defineListQuery({
     return readStream(database, key, (stream) => {
       if (stream?.group(group) == null) return noKeyOrGroup(key, group);
       const ranks = stream.pendingRanks(group, consumer, from, to);
-      const describe = (each: Pending): ReplyToken[] | null =>
+      const describe = (each: PendingEntry): ReplyToken[] | null =>
         time - each.time < minIdleMs ? null : pendingReply({ ...each, time: time - each.time }, true);
       return nestedListing(() =>
         count === 0 ? [arrayToken(0)] : filteredReply(() => stream.pendingAt(group, ranks), count, describe),
@@ -123,7 +123,7 @@ const xgroups = defineListQuery({
     readStream(database, key, (stream) => {
       if (stream === null) return NO_KEY;
       return nestedListing(function* () {
-        const progress = new Progress(stream);
+        const progress = new GroupProgress(stream);
         yield arrayToken(lengthOf(stream.groupRanks));
         for (const [name, group] of stream.groups()) {
           yield* mapTokens({
@@ -181,7 +181,7 @@ function* filteredReply<Item>(
   }
 }
 
-function pendingReply({ id, consumer, time, deliveries }: Pending, withConsumer: boolean): ReplyToken[] {
+function pendingReply({ id, consumer, time, deliveries }: PendingEntry, withConsumer: boolean): ReplyToken[] {
   const tokens = [
     idToken(id),
     ...(withConsumer ? [textToken(consumer)] : []),
@@ -237,7 +237,7 @@ function* fullGroupReply(stream: Stream, count: number, leadMs: number): Steps<R
         ...pendingOf(group, name),
       });
   }
-  const progress = new Progress(stream);
+  const progress = new GroupProgress(stream);
   yield arrayToken(lengthOf(stream.groupRanks));
   for (const [name, group] of stream.groups()) {
     yield* mapTokens({

@@ -81,7 +81,7 @@ const xadd = defineCommand({
   fields: addFields,
   events: emitsEntry,
   run: (database, command) =>
-    add(database, command, (ranks) => {
+    addAndTrim(database, command, (ranks) => {
       const count = Math.min(lengthOf(ranks), MAX_TRIMMED_BY_ADD);
       return count > 0 && database.mayLook(count * EXAMINE_COST_PER_REMOVAL) ? count : 0;
     }),
@@ -98,7 +98,7 @@ const xaddtrim = defineCommand({
   fields: addFields,
   events: emitsEntry,
   cost: (database, { key, trim }) => (trim === null ? FREE : trimCost(database, key, trim)),
-  run: (database, command) => add(database, command, lengthOf),
+  run: (database, command) => addAndTrim(database, command, lengthOf),
 });
 
 /** Removes the oldest entries. The result is the number removed. */
@@ -256,10 +256,10 @@ const xcursor = defineQuery({
     }),
 });
 
-type Add = { readonly [Name in keyof typeof addFields]: ValueOf<(typeof addFields)[Name]> };
+type AddFields = { readonly [Name in keyof typeof addFields]: ValueOf<(typeof addFields)[Name]> };
 
 /** @param allowed receives the entries that `trim` selects, and returns how many of them to remove. */
-function add(database: Database, command: Add, allowed: (ranks: RankRange) => number): KvResult {
+function addAndTrim(database: Database, command: AddFields, allowed: (ranks: RankRange) => number): KvResult {
   return changeStream(database, command.key, (stream) => {
     if (!stream.exists && !command.create) return NONE;
     const id = addEntry(stream, command, calendarTime(database));
@@ -273,7 +273,7 @@ function add(database: Database, command: Add, allowed: (ranks: RankRange) => nu
 }
 
 /** Returns the ID of the new entry, as clients write it. */
-function addEntry(stream: StreamDraft, command: Add, time: number): string | KvError {
+function addEntry(stream: StreamDraft, command: AddFields, time: number): string | KvError {
   const fields = packFields(command.fields);
   const next = command.generate === 'auto' ? stream.addNext(time, fields) : null;
   if (next !== null) return next;
@@ -286,7 +286,7 @@ function addEntry(stream: StreamDraft, command: Add, time: number): string | KvE
 }
 
 /** `last` comes from the meta data and not from the newest entry, so the ID of a deleted entry is never used again. */
-function nextId({ generate, id }: Add, last: StreamId, time: number): StreamId | KvError {
+function nextId({ generate, id }: AddFields, last: StreamId, time: number): StreamId | KvError {
   if (last === MAX_STREAM_ID) return IDS_EXHAUSTED;
   if (generate === 'no') return id > last ? id : ID_TOO_SMALL;
   const milliseconds = generate === 'auto' ? BigInt(Math.floor(time)) : id >> 64n;

@@ -5,7 +5,7 @@ import type { Group, Meta, Stream } from './stream.ts';
  * Computes how far consumer groups have read, as Redis 7.0 reports it. Deleting an entry from the middle of a stream makes the number of entries
  * before an ID unknown.
  */
-export class Progress {
+export class GroupProgress {
   readonly #meta: Meta;
   readonly #length: bigint;
   readonly #firstId: StreamId;

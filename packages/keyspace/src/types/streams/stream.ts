@@ -3,7 +3,7 @@ import { type Cost, costAt } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
 import type { KvError, KvResult } from '../../operation/result.ts';
 import { decodeUint64, encodeUint64 } from '../../storage/entries/number-text.ts';
-import { END, ID_BYTES, META } from '../../storage/entries/stream-format.ts';
+import { ID_BYTES, META_MEMBER, NAME_END } from '../../storage/entries/stream-format.ts';
 import type { Content, Draft, Entry } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
 import {
@@ -28,7 +28,7 @@ export interface Group {
 }
 
 /** An entry that was delivered to a consumer and is not acknowledged yet. */
-export interface Pending {
+export interface PendingEntry {
   readonly id: StreamId;
   readonly consumer: string;
   /** The group time of the last delivery. */
@@ -42,7 +42,7 @@ export interface RankRange {
   readonly end: number;
 }
 
-export const NEW_STREAM: Meta = Object.freeze({ lastId: 0n, maxDeletedId: 0n, added: 0n });
+export const EMPTY_META: Meta = Object.freeze({ lastId: 0n, maxDeletedId: 0n, added: 0n });
 
 export function lengthOf({ start, end }: RankRange): number {
   return end - start;
@@ -67,8 +67,8 @@ export class Stream {
   }
 
   get meta(): Meta {
-    const text = this.#text(META);
-    if (text === null) return NEW_STREAM;
+    const text = this.#readText(META_MEMBER);
+    if (text === null) return EMPTY_META;
     return {
       lastId: decodeStreamId(text, 0),
       maxDeletedId: decodeStreamId(text, ID_BYTES),
@@ -89,7 +89,7 @@ export class Stream {
 
   /** Returns the packed fields of an entry, or null. */
   fieldsOf(id: StreamId): string | null {
-    return this.#text(`e${encodeStreamId(id)}`);
+    return this.#readText(`e${encodeStreamId(id)}`);
   }
 
   /** Locates the entries of an inclusive range of IDs. */
@@ -102,7 +102,7 @@ export class Stream {
   }
 
   group(name: string): Group | null {
-    const text = this.#text(`g${escaped(name)}`);
+    const text = this.#readText(`g${encodeName(name)}`);
     return text === null ? null : decodeGroup(text);
   }
 
@@ -116,21 +116,21 @@ export class Stream {
   }
 
   hasConsumer(group: string, consumer: string): boolean {
-    return this.#text(consumerMember(group, consumer)) !== null;
+    return this.#readText(consumerMember(group, consumer)) !== null;
   }
 
   consumerRanks(group: string): RankRange {
-    return this.#prefixRanks(`c${escaped(group)}`);
+    return this.#prefixRanks(`c${encodeName(group)}`);
   }
 
   *consumers(group: string): Generator<readonly [name: string, seenAt: number]> {
-    const from = 1 + escaped(group).length;
+    const from = 1 + encodeName(group).length;
     for (const [member, item] of this.walk(this.consumerRanks(group)))
       yield [decodeName(member, from), Number(decodeBigUint64(textOf(item), 0))];
   }
 
-  pending(group: string, id: StreamId): Pending | null {
-    const text = this.#text(pendingPrefix(group, null) + encodeStreamId(id));
+  pending(group: string, id: StreamId): PendingEntry | null {
+    const text = this.#readText(pendingPrefix(group, null) + encodeStreamId(id));
     return text === null ? null : decodePending(id, text);
   }
 
@@ -140,7 +140,7 @@ export class Stream {
   }
 
   /** @param ranks come from {@link pendingRanks} for that group. */
-  *pendingAt(group: string, ranks: RankRange): Generator<Pending> {
+  *pendingAt(group: string, ranks: RankRange): Generator<PendingEntry> {
     for (const [member, item] of this.walk(ranks)) {
       const id = decodeStreamId(member);
       const found = member.startsWith('p') ? decodePending(id, textOf(item)) : this.pending(group, id);
@@ -150,7 +150,7 @@ export class Stream {
 
   /** Locates all members that belong to a group, in order. */
   ranksOfGroup(group: string): readonly RankRange[] {
-    return ['c', 'g', 'p', 'q'].map((kind) => this.#prefixRanks(kind + escaped(group)));
+    return ['c', 'g', 'p', 'q'].map((kind) => this.#prefixRanks(kind + encodeName(group)));
   }
 
   protected *walk({ start, end }: RankRange, backwards = false): Generator<Entry> {
@@ -162,7 +162,7 @@ export class Stream {
     }
   }
 
-  #text(member: string): string | null {
+  #readText(member: string): string | null {
     const item = this.#content.get(member);
     return item === undefined ? null : textOf(item);
   }
@@ -199,7 +199,7 @@ export class StreamDraft extends Stream {
   }
 
   setMeta({ lastId, maxDeletedId, added }: Meta): void {
-    this.#set([META], [encodeStreamId(lastId), encodeStreamId(maxDeletedId), encodeBigUint64(added)]);
+    this.#set([META_MEMBER], [encodeStreamId(lastId), encodeStreamId(maxDeletedId), encodeBigUint64(added)]);
   }
 
   /**
@@ -207,7 +207,7 @@ export class StreamDraft extends Stream {
    * bigints. It returns null, and changes nothing, if the stream is new or if one of its numbers is not a safe integer.
    */
   addNext(time: number, fields: string): string | null {
-    const meta = this.#draft.get(META);
+    const meta = this.#draft.get(META_MEMBER);
     if (typeof meta !== 'string') return null;
     const last = decodeUint64(meta, 0);
     const milliseconds = Math.max(Math.floor(time), last);
@@ -216,7 +216,10 @@ export class StreamDraft extends Stream {
     if (Math.max(milliseconds, sequence, added) > Number.MAX_SAFE_INTEGER) return null;
     const high = encodeUint64(milliseconds);
     const low = encodeUint64(sequence);
-    this.#draft.set(META, [high, low, meta.slice(ID_BYTES, 2 * ID_BYTES), encodeUint64(added)].join(''));
+    this.#draft.set(
+      META_MEMBER,
+      [high, low, meta.slice(ID_BYTES, 2 * ID_BYTES), encodeUint64(added)].join(''),
+    );
     this.#draft.set(['e', high, low].join(''), fields);
     return `${milliseconds}-${sequence}`;
   }
@@ -230,7 +233,7 @@ export class StreamDraft extends Stream {
   }
 
   setGroup(name: string, { lastId, read }: Group): void {
-    this.#set(['g', escaped(name)], [encodeStreamId(lastId), encodeBigUint64((read ?? -1n) + 1n)]);
+    this.#set(['g', encodeName(name)], [encodeStreamId(lastId), encodeBigUint64((read ?? -1n) + 1n)]);
   }
 
   /** Creates the consumer if necessary, and records when it was seen. */
@@ -243,7 +246,7 @@ export class StreamDraft extends Stream {
   }
 
   /** Makes an entry pending, and removes it from its previous consumer, if any. */
-  setPending(group: string, { id, consumer, time, deliveries }: Pending): void {
+  setPending(group: string, { id, consumer, time, deliveries }: PendingEntry): void {
     const before = this.pending(group, id)?.consumer;
     const text = encodeStreamId(id);
     if (before !== consumer) {
@@ -308,21 +311,21 @@ export function streamCost(database: Database, key: string, cost: (stream: Strea
   return costAt(database, key, 'stream', (found) => cost(new Stream(found)));
 }
 
-function escaped(name: string): string {
-  return name.replaceAll('\0', '\0\xff') + END;
+function encodeName(name: string): string {
+  return name.replaceAll('\0', '\0\xff') + NAME_END;
 }
 
 /** Returns the name that starts at `from` and fills the rest of the member. */
 function decodeName(member: string, from: number): string {
-  return member.slice(from, -END.length).replaceAll('\0\xff', '\0');
+  return member.slice(from, -NAME_END.length).replaceAll('\0\xff', '\0');
 }
 
 function consumerMember(group: string, consumer: string): string {
-  return `c${escaped(group)}${escaped(consumer)}`;
+  return `c${encodeName(group)}${encodeName(consumer)}`;
 }
 
 function pendingPrefix(group: string, consumer: string | null): string {
-  return consumer === null ? `p${escaped(group)}` : `q${escaped(group)}${escaped(consumer)}`;
+  return consumer === null ? `p${encodeName(group)}` : `q${encodeName(group)}${encodeName(consumer)}`;
 }
 
 function decodeGroup(text: string): Group {
@@ -330,7 +333,7 @@ function decodeGroup(text: string): Group {
   return { lastId: decodeStreamId(text, 0), read: read === 0n ? null : read - 1n };
 }
 
-function decodePending(id: StreamId, text: string): Pending {
+function decodePending(id: StreamId, text: string): PendingEntry {
   return {
     id,
     time: Number(decodeBigUint64(text, 0)),

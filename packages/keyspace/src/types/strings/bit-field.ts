@@ -4,16 +4,16 @@ import { boolean, type Field, natural, tuple } from '../../operation/fields.ts';
 /** An integer within a string: its width is from 1 to 64 bits, and its offset counts bits. */
 export type BitField = readonly [signed: boolean, width: number, offset: number];
 
-const parts = tuple(boolean, natural, natural);
+const bitFieldTuple = tuple(boolean, natural, natural);
 
 export const bitField: Field<BitField> = {
   bytes(field) {
     if (!hasValidWidth(field)) throw new RangeError(`a bit field has 1 to 64 bits, not ${field[1]}`);
-    return parts.bytes(field);
+    return bitFieldTuple.bytes(field);
   },
-  write: parts.write,
+  write: bitFieldTuple.write,
   read(reader) {
-    const field = parts.read(reader);
+    const field = bitFieldTuple.read(reader);
     if (!hasValidWidth(field)) throw new DecodeError(`a bit field has 1 to 64 bits, not ${field[1]}`, 0);
     return field;
   },
@@ -27,7 +27,7 @@ export function readField(byteAt: (at: number) => number, [signed, width, offset
   const end = Math.ceil((offset + width) / 8);
   let bits = 0n;
   for (let at = Math.floor(offset / 8); at < end; at++) bits = (bits << 8n) | BigInt(byteAt(at));
-  return wrapped(bits >> BigInt(8 * end - offset - width), signed, width);
+  return wrapToWidth(bits >> BigInt(8 * end - offset - width), signed, width);
 }
 
 /** The field must be within the bytes. */
@@ -45,7 +45,7 @@ export function fitToField(
   [signed, width]: BitField,
   overflow: 'wrap' | 'sat' | 'fail',
 ): bigint | null {
-  const stored = wrapped(value, signed, width);
+  const stored = wrapToWidth(value, signed, width);
   if (stored === value || overflow === 'wrap') return stored;
   if (overflow === 'fail') return null;
   const max = (1n << BigInt(signed ? width - 1 : width)) - 1n;
@@ -53,6 +53,6 @@ export function fitToField(
   return signed ? -max - 1n : 0n;
 }
 
-function wrapped(value: bigint, signed: boolean, width: number): bigint {
+function wrapToWidth(value: bigint, signed: boolean, width: number): bigint {
   return signed ? BigInt.asIntN(width, value) : BigInt.asUintN(width, value);
 }

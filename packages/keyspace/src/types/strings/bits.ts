@@ -40,8 +40,8 @@ const ONES_IN_BYTE = Uint8Array.from(
 );
 
 /** One operation on a bit field, with its value or increment and its overflow mode. */
-const action = tuple(oneOf(['get', 'set', 'incrby']), bitField, integer, oneOf(['wrap', 'sat', 'fail']));
-export type BitAction = ValueOf<typeof action>;
+const actionField = tuple(oneOf(['get', 'set', 'incrby']), bitField, integer, oneOf(['wrap', 'sat', 'fail']));
+export type BitAction = ValueOf<typeof actionField>;
 
 /**
  * Reads and writes integers within a string, which is padded with zero bytes as needed and keeps its expiry. The result is a nested array: the old
@@ -54,7 +54,7 @@ const bitfield = defineCommand({
   touches: writesKey,
   grows: true,
   batches: false,
-  fields: { key: text, actions: list(action) },
+  fields: { key: text, actions: list(actionField) },
   events: emitsOnKey('$', 'setbit'),
   cost(database, { key, actions }) {
     const before = lengthAt(database, key);

@@ -3,10 +3,10 @@ const PLACES = 17;
 const MAX_LENGTH = 400;
 const MAX_EXPONENT = 308;
 /** A sum of at least this many units of the last decimal place counts as infinite. */
-const INFINITE = 10n ** BigInt(MAX_EXPONENT + 1 + PLACES);
+const OVERFLOW_UNITS = 10n ** BigInt(MAX_EXPONENT + 1 + PLACES);
 
-const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
-const INFINITY = /^[+-]?inf(?:inity)?$/i;
+const DECIMAL_PATTERN = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
+const INFINITY_PATTERN = /^[+-]?inf(?:inity)?$/i;
 
 /** A decimal number: `digits` times ten to the power of `exponent`. */
 interface Decimal {
@@ -16,8 +16,8 @@ interface Decimal {
 
 /** Parses a decimal number. Returns null if the text is not one. */
 export function parseDecimal(text: string): Decimal | 'infinite' | null {
-  if (INFINITY.test(text)) return 'infinite';
-  const found = text.length > MAX_LENGTH ? null : DECIMAL.exec(text);
+  if (INFINITY_PATTERN.test(text)) return 'infinite';
+  const found = text.length > MAX_LENGTH ? null : DECIMAL_PATTERN.exec(text);
   if (found === null) return null;
   const [, sign, whole = '', part = '', power = '0'] = found;
   if (whole === '' && part === '') return null;
@@ -35,11 +35,11 @@ export function addDecimals(a: Decimal | 'infinite', b: Decimal | 'infinite'): s
   if (a === 'infinite' || b === 'infinite') return null;
   const exponent = Math.min(a.exponent, b.exponent, -PLACES);
   const sum = a.digits * tenTo(a.exponent - exponent) + b.digits * tenTo(b.exponent - exponent);
-  const units = rounded(sum, tenTo(-PLACES - exponent));
-  return units >= INFINITE || units <= -INFINITE ? null : formatDecimal(units);
+  const units = divideHalfToEven(sum, tenTo(-PLACES - exponent));
+  return units >= OVERFLOW_UNITS || units <= -OVERFLOW_UNITS ? null : formatDecimal(units);
 }
 
-function rounded(value: bigint, unit: bigint): bigint {
+function divideHalfToEven(value: bigint, unit: bigint): bigint {
   const size = value < 0n ? -value : value;
   const [whole, twice] = [size / unit, (size % unit) * 2n];
   const up = twice > unit || (twice === unit && whole % 2n === 1n);

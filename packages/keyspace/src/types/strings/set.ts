@@ -20,9 +20,9 @@ type SetFields = Readonly<{
   value: string;
 }>;
 
-const SET_IF: readonly KvSetIf[] = ['always', 'nx', 'xx'];
+const SET_CONDITIONS: readonly KvSetIf[] = ['always', 'nx', 'xx'];
 /** The kinds of expiry. Only `in` is followed by 8 more bytes. */
-const Expiry = Object.freeze({ never: 0, keep: 1, in: 2 });
+const ExpiryKind = Object.freeze({ never: 0, keep: 1, in: 2 });
 const GET_BIT = 0x80;
 
 /**
@@ -37,7 +37,7 @@ export const set = defineCommand({
   touches: writesKey,
   grows: true,
   batches: ({ get }) => !get,
-  fields: { when: oneOf(SET_IF), expiry, get: boolean, key: text, value: rest },
+  fields: { when: oneOf(SET_CONDITIONS), expiry, get: boolean, key: text, value: rest },
   events: ({ key, expiry }, at) => emitSet(at(key), typeof expiry === 'number' || typeof expiry === 'bigint'),
   codec: packedCodec<SetFields, 'set'>({
     bytes: ({ key, value, expiry }) =>
@@ -47,14 +47,14 @@ export const set = defineCommand({
       value.length,
     write(writer, { key, value, when, expiry, get }) {
       const timed = expiry !== 'keep' && expiry !== 'never';
-      const kind = timed ? Expiry.in : Expiry[expiry];
-      writer.u8(SET_IF.indexOf(when) | (kind << 2) | (get ? GET_BIT : 0));
+      const kind = timed ? ExpiryKind.in : ExpiryKind[expiry];
+      writer.u8(SET_CONDITIONS.indexOf(when) | (kind << 2) | (get ? GET_BIT : 0));
       if (timed) writer.integer(expiry);
       writer.field(key).raw(value);
     },
     decode(reader) {
       const options = reader.u8();
-      const when = SET_IF[options & 3];
+      const when = SET_CONDITIONS[options & 3];
       if (when === undefined) throw new DecodeError(`unknown condition ${options & 3}`, 1);
       const expiry = decodeExpiry(reader, (options & ~GET_BIT) >> 2);
       return { op: 'set', when, expiry, get: options >= GET_BIT, key: reader.field(), value: reader.rest() };
@@ -90,9 +90,9 @@ export function stringAt(database: Database, key: string): KvResult {
 }
 
 function decodeExpiry(reader: Latin1Reader, kind: number): KvInteger | 'keep' | 'never' {
-  if (kind === Expiry.never) return 'never';
-  if (kind === Expiry.keep) return 'keep';
-  if (kind !== Expiry.in) throw new DecodeError(`unknown expiry kind ${kind}`, 1);
+  if (kind === ExpiryKind.never) return 'never';
+  if (kind === ExpiryKind.keep) return 'keep';
+  if (kind !== ExpiryKind.in) throw new DecodeError(`unknown expiry kind ${kind}`, 1);
   const time = reader.integer();
   if (time <= 0) throw new DecodeError('a TTL must be at least one millisecond', 2);
   return time;

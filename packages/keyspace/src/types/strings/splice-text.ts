@@ -6,7 +6,7 @@ import { allocatePooled, latin1Of, writeText } from '../../storage/values/latin1
  */
 
 /** When Node.js decodes a string of at least this length from bytes, it stores the string outside the heap. */
-const EXTERNAL_BYTES = 1_000_000;
+const MIN_OFF_HEAP_BYTES = 1_000_000;
 const MAX_REMEMBERED_LENGTHS = 256;
 
 /**
@@ -27,9 +27,9 @@ export function overwriteText(before: string, offset: number, value: string): st
 /** Returns `before + value`. Repeated short appends take O(1) each. */
 export function appendText(before: string, value: string): string {
   const text = before + value;
-  if (text.length < EXTERNAL_BYTES) return text;
+  if (text.length < MIN_OFF_HEAP_BYTES) return text;
   // Converting a string to a number makes V8 flatten it.
-  if (!appendedLengths.delete(before.length) || value.length >= EXTERNAL_BYTES) Number(text);
+  if (!appendedLengths.delete(before.length) || value.length >= MIN_OFF_HEAP_BYTES) Number(text);
   if (appendedLengths.size >= MAX_REMEMBERED_LENGTHS) appendedLengths.clear();
   appendedLengths.add(text.length);
   return text;

@@ -3,7 +3,7 @@ import { SimRandom } from '@smalti/simulator';
 import { expect, it, vi } from 'vitest';
 import { Block } from '../../../src/storage/packed/block.ts';
 import { PackedMap } from '../../../src/storage/packed/index.ts';
-import { expiryOf, type KvItem, LONG_TEXT } from '../../../src/storage/values/item.ts';
+import { expiryOf, type KvItem, LONG_TEXT_BYTES } from '../../../src/storage/values/item.ts';
 
 /** A packed map paired with a naive reference model. */
 class MapWithModel {
@@ -84,7 +84,7 @@ function randomKey(random: SimRandom, max: number): string {
 }
 
 function randomItem(random: SimRandom): KvItem {
-  const length = random.below(20) === 0 ? LONG_TEXT - 1 + random.below(3) : random.below(40);
+  const length = random.below(20) === 0 ? LONG_TEXT_BYTES - 1 + random.below(3) : random.below(40);
   const value = String.fromCharCode(random.below(256)).repeat(length);
   if (random.below(4) > 0) return value;
   return { value, at: random.below(2) === 0 ? random.below(1_000) : 2n ** 62n };

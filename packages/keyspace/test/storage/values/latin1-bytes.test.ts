@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { compact } from '../../../src/storage/values/integer.ts';
+import { narrowInteger } from '../../../src/storage/values/integer.ts';
 import { fieldBytes, Latin1Reader, Latin1Writer } from '../../../src/storage/values/latin1-bytes.ts';
 import { idField } from '../../../src/types/streams/id.ts';
 
@@ -21,9 +21,9 @@ it('an integer has the bytes of a bigint, and is read as a number if that is exa
     .map((each) => BigInt.asIntN(64, each));
   fc.assert(
     fc.property(value, (each) => {
-      const bytes = new Latin1Writer(8).integer(compact(each)).finish();
+      const bytes = new Latin1Writer(8).integer(narrowInteger(each)).finish();
       expect(Buffer.from(bytes).readBigInt64LE()).toBe(each);
-      expect(new Latin1Reader(bytes).integer()).toBe(compact(each));
+      expect(new Latin1Reader(bytes).integer()).toBe(narrowInteger(each));
     }),
     { numRuns: 2_000 },
   );

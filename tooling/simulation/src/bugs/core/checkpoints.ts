@@ -118,7 +118,7 @@ export const CHECKPOINTS: readonly Bug[] = [
     'span-outlives-a-write': {
       what: 'A block keeps its span when a value is replaced in place',
       file: 'packages/keyspace/src/storage/packed/block.ts',
-      find: '  replace(i: number, item: KvItem): void {\n    this.#span = null;',
+      find: '  replace(i: number, item: KvItem): void {\n    this.#cachedSpan = null;',
       replace: '  replace(i: number, item: KvItem): void {',
     },
     'span-of-another-key': {

@@ -17,14 +17,14 @@ export const CLIENT_BUGS: readonly Bug[] = [
       'resent-in-a-new-session': {
         what: 'The writes of an evicted session are sent again in a new one',
         file: CALLS,
-        find: "      this.#failByNode(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
+        find: "      this.#failWithNodeError(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
         replace: '      call.lane.waiting.add(call);\n',
       },
       'new-number-on-resend': {
         what: 'A write that is resent is followed by a copy with a new number',
         file: CALLS,
-        find: 'for (const call of this.#sent.values()) if (call.lane !== this.#renewals) this.#transmit(call, false);',
-        replace: `for (const call of this.#sent.values()) if (call.lane !== this.#renewals) this.#transmit(call, false);
+        find: 'for (const call of this.#sent.values()) if (call.lane !== this.#renewalLane) this.#transmit(call, false);',
+        replace: `for (const call of this.#sent.values()) if (call.lane !== this.#renewalLane) this.#transmit(call, false);
     for (const { spec, sequence } of [...this.#sent.values()]) if (sequence > 0) this.call(spec).catch(() => {});`,
       },
       'timeout-means-not-applied': {

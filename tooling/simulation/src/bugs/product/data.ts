@@ -28,7 +28,7 @@ export const DATA_BUGS: readonly Bug[] = [
     'ordinals-restart': {
       what: 'All changes of one write have the same position',
       file: CHANGES,
-      find: 'index === this.#last.index ? this.#last.ordinal + 1 : 0',
+      find: 'index === this.#lastPosition.index ? this.#lastPosition.ordinal + 1 : 0',
       replace: '0',
     },
     'snapshot-goes-unnoticed': {
