@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { damaged, type HarnessProvider, makeLog, TIMING } from '@smalti/sync-harness';
+import { damageFrames, type HarnessProvider, makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { LogReplayMessage } from '../src/messages.ts';
 import { Harness } from './harness.ts';
@@ -21,7 +21,7 @@ const FAULTS: Readonly<Record<string, (provider: HarnessProvider<LogReplayMessag
   wiped: (provider) => provider.wipe(),
   pruned: (provider) => provider.prune(9_900),
   lying: (provider) => {
-    provider.lie = (m) => (m.type === 'run' ? { ...m, frames: damaged(m.frames) } : m);
+    provider.lie = (m) => (m.type === 'run' ? { ...m, frames: damageFrames(m.frames) } : m);
   },
   garbling: (provider) => {
     provider.garbled = true;

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { damaged, framer, makeLog, sealed } from '@smalti/sync-harness';
+import { damageFrames, framer, makeLog, sealEntries } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { Harness } from './harness.ts';
 
@@ -190,7 +190,7 @@ describe('responses', () => {
     harness.joiner.start();
     let stale = 0;
     a.lie = (m) =>
-      m.type === 'run' && stale++ < 2 ? { ...m, nonce: m.nonce + 1, frames: damaged(m.frames) } : m;
+      m.type === 'run' && stale++ < 2 ? { ...m, nonce: m.nonce + 1, frames: damageFrames(m.frames) } : m;
     harness.run(10_000);
     expect(harness.joiner.end).toMatchObject({ done: { index: 300 } });
     expect(harness.joiner.refusals).toEqual([]);
@@ -305,7 +305,7 @@ describe('leaders', () => {
   it('H44: genuine entries of a deposed leader are rejected, and their sender is not asked again', () => {
     const source = makeLog(1_000, { 1: 1, 501: 3 });
     const harness = new Harness({ source, options: { batchEntries: 50 } });
-    harness.add('stale', { entries: [...source.slice(0, 500), ...sealed(501, 1_000, 2)] });
+    harness.add('stale', { entries: [...source.slice(0, 500), ...sealEntries(501, 1_000, 2)] });
     harness.add('b');
     harness.joiner.start();
     harness.run(10_000);
@@ -327,7 +327,7 @@ describe('leaders', () => {
 
   it('replaces the stale entries of a deposed leader on the first append', () => {
     const source = makeLog(20, { 1: 1, 11: 2 });
-    const harness = new Harness({ source, held: source.slice(0, 10), phantoms: sealed(11, 15, 1) });
+    const harness = new Harness({ source, held: source.slice(0, 10), phantoms: sealEntries(11, 15, 1) });
     harness.add('a');
     harness.joiner.start();
     harness.run(1_000);
@@ -337,14 +337,14 @@ describe('leaders', () => {
 
   it('rejects corrupt frames from any peer', () => {
     const harness = new Harness({ source: makeLog(1_000), options: { batchEntries: 100 } });
-    harness.add('a').lie = (m) => (m.type === 'run' ? { ...m, frames: damaged(m.frames) } : m);
+    harness.add('a').lie = (m) => (m.type === 'run' ? { ...m, frames: damageFrames(m.frames) } : m);
     harness.add('b').garbled = true;
     harness.add('leader');
     harness.joiner.start();
     harness.run(10_000);
     expect(harness.joiner.end).toMatchObject({ done: { index: 1_000 } });
     expect(harness.joiner.sources()).toEqual({ leader: 1_000 });
-    expect(() => framer.open(damaged(harness.source[0]?.frame ?? new Uint8Array(0)))).toThrow();
+    expect(() => framer.open(damageFrames(harness.source[0]?.frame ?? new Uint8Array(0)))).toThrow();
   });
 
   it('fails with the range of each peer if all have compacted the entries', () => {

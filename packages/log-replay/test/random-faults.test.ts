@@ -1,5 +1,5 @@
 import { often } from '@smalti/config/thorough';
-import { damaged, makeLog, sealed } from '@smalti/sync-harness';
+import { damageFrames, makeLog, sealEntries } from '@smalti/sync-harness';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Harness } from './harness.ts';
@@ -55,11 +55,11 @@ it('appends only the entries of the source under random faults, and all of them 
           if (what === 'prune' && who > 0) provider.prune(Math.ceil(length / 2));
           if (what === 'wipe' && who > 0) provider.wipe();
           if (what === 'damage') {
-            provider.lie = (m) => (m.type === 'run' ? { ...m, frames: damaged(m.frames) } : m);
+            provider.lie = (m) => (m.type === 'run' ? { ...m, frames: damageFrames(m.frames) } : m);
           }
           if (what === 'swap') {
             const joined = (first: number, last: number) =>
-              Buffer.concat(sealed(first, Math.min(last, length), 2).map(({ frame }) => frame));
+              Buffer.concat(sealEntries(first, Math.min(last, length), 2).map(({ frame }) => frame));
             provider.lie = (m) => (m.type === 'run' ? { ...m, frames: joined(m.first, m.first + 9) } : m);
           }
           if (what === 'garble') provider.garbled = true;

@@ -1,23 +1,23 @@
 /** The `pnpm bench` command: see docs/reference/benchmarks.md. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { costTable, meterCosts } from './costs/meter.ts';
+import { formatCostTable, meterCosts } from './costs/meter.ts';
 import { type BenchOptions, readOptions, UsageExit } from './options.ts';
 import { chart } from './report/chart.ts';
 import { describeMachine, hasNoDisk } from './report/machine.ts';
 import { PUBLISHED_ROWS, type Run, withFigures } from './report/page.ts';
 import { listCaveats, type Result } from './report/result.ts';
-import { textTable } from './report/table.ts';
+import { formatTextTable } from './report/table.ts';
 import { allRows } from './rows/index.ts';
 import { type Build, FULL, type Row, TINY } from './rows/row.ts';
 import { missingPrerequisites, runRow } from './run-row.ts';
-import { SCRATCH } from './scratch.ts';
+import { SCRATCH_ROOT } from './scratch.ts';
 import { ROOT } from './systems/smalti.ts';
 
 const THIS_BUILD: Build = { name: 'smalti', about: '', root: ROOT };
 const ROW_NAMES = allRows([THIS_BUILD]).map(({ name }) => name);
-const PAGE = join(ROOT, 'docs/reference/benchmarks.md');
-const CHART = join(ROOT, 'docs/reference/benchmarks.svg');
+const PAGE_PATH = join(ROOT, 'docs/reference/benchmarks.md');
+const CHART_PATH = join(ROOT, 'docs/reference/benchmarks.svg');
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
@@ -52,7 +52,7 @@ function printRows(rows: readonly Row[]): void {
 }
 
 /** Returns a line for each system that cannot be measured, because a program is not installed. */
-function describeMissing(rows: readonly Row[]): string[] {
+function describeMissingPrograms(rows: readonly Row[]): string[] {
   const lacking = rows.flatMap(({ contenders }) =>
     contenders.flatMap((each) =>
       missingPrerequisites(each).map(
@@ -64,7 +64,7 @@ function describeMissing(rows: readonly Row[]): string[] {
 }
 
 /** Replaces the page's figures, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
-function publish(rows: readonly Row[], run: Run): void {
+function writeFiguresToPage(rows: readonly Row[], run: Run): void {
   const incomplete = rows.filter(({ contenders }, i) =>
     run.results[i]?.lines.some(({ systems }) => systems[0]?.name !== contenders[0]?.name),
   );
@@ -72,9 +72,9 @@ function publish(rows: readonly Row[], run: Run): void {
     print(`\nnot written, because Smalti has no result in ${incomplete.map(({ name }) => name).join(', ')}`);
     return;
   }
-  writeFileSync(PAGE, withFigures(readFileSync(PAGE, 'utf8'), run));
-  writeFileSync(CHART, chart(run.results));
-  print(`\nwritten: ${PAGE} and ${CHART}`);
+  writeFileSync(PAGE_PATH, withFigures(readFileSync(PAGE_PATH, 'utf8'), run));
+  writeFileSync(CHART_PATH, chart(run.results));
+  print(`\nwritten: ${PAGE_PATH} and ${CHART_PATH}`);
 }
 
 async function run(options: BenchOptions): Promise<void> {
@@ -83,10 +83,10 @@ async function run(options: BenchOptions): Promise<void> {
   print(machine);
   if (hasNoDisk())
     print(
-      `warning: ${SCRATCH} is in memory, so nothing waits for a disk; set SMALTI_BENCH_DIR to another directory`,
+      `warning: ${SCRATCH_ROOT} is in memory, so nothing waits for a disk; set SMALTI_BENCH_DIR to another directory`,
     );
   if (options.tiny) print('tiny: a hundredth of the stated keys and entries, and very short runs');
-  const skipped = describeMissing(rows);
+  const skipped = describeMissingPrograms(rows);
   for (const line of skipped) print(line);
   if (options.write && skipped.length > 0)
     throw new UsageExit(2, 'bench: --write needs every system, because it replaces all figures\n');
@@ -95,14 +95,14 @@ async function run(options: BenchOptions): Promise<void> {
     const began = performance.now();
     const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
     progress('');
-    print(`\n${row.name}: ${row.title}\n${textTable(result)}`);
+    print(`\n${row.name}: ${row.title}\n${formatTextTable(result)}`);
     print(`  took ${Math.round((performance.now() - began) / 1_000)} s`);
     for (const doubt of listCaveats(result)) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
     results.push(result);
   }
-  if (options.write) publish(rows, { machine, rounds: options.rounds, results });
+  if (options.write) writeFiguresToPage(rows, { machine, rounds: options.rounds, results });
 }
 
 async function printCosts(options: BenchOptions): Promise<void> {
@@ -111,7 +111,7 @@ async function printCosts(options: BenchOptions): Promise<void> {
   const readings = await meterCosts(listBuilds(options), rounds, (tiny ? TINY : FULL).share, progress);
   progress('');
   print(`\ncosts of one operation${compare === null ? '' : `; the other build is in ${compare}`}`);
-  print(costTable(readings));
+  print(formatCostTable(readings));
 }
 
 // A closed pipe ends the run quietly, because a reader such as `head` closes the pipe when it has read enough.

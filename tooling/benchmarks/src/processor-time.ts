@@ -52,7 +52,7 @@ export function machineTicks(
 }
 
 /** Returns the fraction of all cores used by processes that this one did not start. */
-export function othersShare(before: MachineTicks, after: MachineTicks): number {
+export function foreignCpuShare(before: MachineTicks, after: MachineTicks): number {
   const others = after.busy - before.busy - (after.own - before.own);
   return Math.max(0, others / Math.max(1, after.all - before.all));
 }

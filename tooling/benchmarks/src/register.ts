@@ -1,7 +1,7 @@
 import { bytesCodec, type StateMachine } from '@smalti/core';
 
 /** A minimal state machine that keeps the last value. */
-export function registerMachine(): StateMachine<Uint8Array, void, number> {
+export function lastValueMachine(): StateMachine<Uint8Array, void, number> {
   let count = 0;
   return {
     descriptor: { name: 'register', version: '1.0.0', contract: 'state-machine', contractVersion: 1 },

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
-import { machineTicks, othersShare } from './processor-time.ts';
+import { foreignCpuShare, machineTicks } from './processor-time.ts';
 import { type Result, summarizeRounds } from './report/result.ts';
-import type { Contender, Measured, Prerequisite, Row, Size } from './rows/row.ts';
+import type { Contender, Measured, Prerequisite, Row, RunSize } from './rows/row.ts';
 import { killAll } from './systems/child.ts';
 
 /** Returns the system's prerequisites that are not installed on this machine. */
@@ -29,7 +29,7 @@ const SLOW_TURN_TIMEOUT_MS = 1_800_000;
 /** Measures one system once. @throws Error if the measurement fails or times out. */
 async function measureOnce(
   { measure }: Contender,
-  size: Size,
+  size: RunSize,
   timeoutMs: number,
 ): Promise<ReadonlyMap<string, Measured>> {
   let late = false;
@@ -50,7 +50,7 @@ async function measureOnce(
 export async function runRow(
   row: Row,
   rounds: number,
-  size: Size,
+  size: RunSize,
   report: (progress: string) => void,
   timeoutMs = row.slow ? SLOW_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
 ): Promise<RowRun> {
@@ -72,5 +72,5 @@ export async function runRow(
     }
   }
   for (const contender of contenders) await contender.close?.();
-  return { result: summarizeRounds(row, given, othersShare(before, machineTicks()), failed), failures };
+  return { result: summarizeRounds(row, given, foreignCpuShare(before, machineTicks()), failed), failures };
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** The directory for benchmark data. */
-export const SCRATCH = process.env.SMALTI_BENCH_DIR ?? tmpdir();
+export const SCRATCH_ROOT = process.env.SMALTI_BENCH_DIR ?? tmpdir();
 
 const createdDirectories = new Set<string>();
 process.once('exit', () => {
@@ -14,7 +14,7 @@ process.once('exit', () => {
 
 /** Creates a directory that is removed when the process exits, at the latest. */
 export function makeScratch(): string {
-  const directory = mkdtempSync(join(SCRATCH, 'smalti-bench-'));
+  const directory = mkdtempSync(join(SCRATCH_ROOT, 'smalti-bench-'));
   createdDirectories.add(directory);
   return directory;
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { machineTicks, othersShare } from '../src/processor-time.ts';
+import { foreignCpuShare, machineTicks } from '../src/processor-time.ts';
 import { chart } from '../src/report/chart.ts';
 import { fileSystemOf } from '../src/report/machine.ts';
 import { PUBLISHED_ROWS, withFigures } from '../src/report/page.ts';
 import { listCaveats, type Result, summarizeRounds } from '../src/report/result.ts';
-import { markdownTable, textTable } from '../src/report/table.ts';
+import { formatTextTable, markdownTable } from '../src/report/table.ts';
 import { allRows } from '../src/rows/index.ts';
 import { contender, measured, row } from './results.ts';
 
@@ -30,7 +30,7 @@ test('a Markdown table shows the details of a system beside its ratio', () => {
 });
 
 test('a terminal table aligns its figures, and omits empty columns', () => {
-  expect(textTable({ ...result('ms', 2_000, 500) })).toMatchInlineSnapshot(`
+  expect(formatTextTable({ ...result('ms', 2_000, 500) })).toMatchInlineSnapshot(`
     "        system     time          min to max  p50 ms  p99 ms  CPU µs / key  of the load        smalti is  note
       line  smalti   2.00 s    2.00 s to 2.00 s   0.500    12.3          51.2         4.00                   about smalti
             etcd    0.500 s  0.500 s to 0.500 s   0.500    12.3           151         5.00  0.250 × as fast  about etcd"
@@ -142,6 +142,6 @@ test('background load is the total CPU time less that of this process and its ch
   // for its children.
   const before = at('100 100 100 1000 0 0 0 0 0 0', `${head}10 10 10 10 0`);
   const after = at('150 110 120 1100 10 0 0 10 0 0', `${head}20 20 30 10 0`);
-  expect(othersShare(before, after)).toBeCloseTo((90 - 40) / 200);
-  expect(othersShare(before, before)).toBe(0);
+  expect(foreignCpuShare(before, after)).toBeCloseTo((90 - 40) / 200);
+  expect(foreignCpuShare(before, before)).toBe(0);
 });

@@ -3,10 +3,10 @@ import { NEMESES, type NemesisName } from '../src/plan/nemesis-name.ts';
 import {
   BRIEF_PACE,
   canCombine,
+  generateRounds,
   type Pace,
   type Round,
   STEADY_PACE,
-  schedule,
   VARIANTS,
 } from '../src/plan/schedule.ts';
 import { plannedRounds } from '../src/run/run-rounds.ts';
@@ -17,7 +17,7 @@ function rounds(
   enabled: readonly NemesisName[] = NEMESES,
   pace: Pace = STEADY_PACE,
 ): Round[] {
-  const endless = schedule(seed, enabled, pace);
+  const endless = generateRounds(seed, enabled, pace);
   return Array.from({ length: count }, () => endless.next().value);
 }
 

@@ -2,14 +2,14 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import type { GeneratedCode } from './generate.ts';
 
-const directoryOf = (packageDirectory: string) => join(packageDirectory, 'src', 'generated');
+const generatedDirectoryOf = (packageDirectory: string) => join(packageDirectory, 'src', 'generated');
 const codeFile = 'messages.js';
 const declarationsFile = 'messages.d.ts';
 const typesFile = 'typed-messages.ts';
 
 /** Reads a package's existing generated code. Returns undefined if there is none. */
 export function readGenerated(packageDirectory: string): GeneratedCode | undefined {
-  const directory = directoryOf(packageDirectory);
+  const directory = generatedDirectoryOf(packageDirectory);
   if (!existsSync(join(directory, codeFile)) || !existsSync(join(directory, declarationsFile)))
     return undefined;
   return {
@@ -25,7 +25,7 @@ function writeIfChanged(path: string, text: string): void {
 }
 
 export function writeGenerated(packageDirectory: string, generated: GeneratedCode): void {
-  const directory = directoryOf(packageDirectory);
+  const directory = generatedDirectoryOf(packageDirectory);
   mkdirSync(directory, { recursive: true });
   writeIfChanged(join(directory, codeFile), generated.code);
   writeIfChanged(join(directory, declarationsFile), generated.declarations);
@@ -34,7 +34,7 @@ export function writeGenerated(packageDirectory: string, generated: GeneratedCod
 
 /** Copies the generated code beside the compiled code, because the compiler does not copy `.js` and `.d.ts` sources to its output. */
 export function copyGenerated(packageDirectory: string): void {
-  const source = directoryOf(packageDirectory);
+  const source = generatedDirectoryOf(packageDirectory);
   if (!existsSync(source)) return;
   const target = join(packageDirectory, 'dist', 'generated');
   mkdirSync(target, { recursive: true });

@@ -21,7 +21,7 @@ export interface GeneratedCode {
 
 const header = `// Generated from ../../proto by 'pnpm generate'. Do not edit.\n`;
 
-const options = [
+const pbjsOptions = [
   ['--target', 'static-module'],
   ['--wrap', 'esm'],
   ['--dependency', 'protobufjs/minimal.js'],
@@ -46,8 +46,8 @@ export async function generate(packageDirectory: string): Promise<GeneratedCode>
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-codegen-'));
   try {
     // Declarations are derived from the comments in the code, but the code ships without comments.
-    await runPbjs([...options, '--dts', '--out', join(scratch, 'commented.js'), ...files]);
-    await runPbjs([...options, '--no-comments', '--out', join(scratch, 'bare.js'), ...files]);
+    await runPbjs([...pbjsOptions, '--dts', '--out', join(scratch, 'commented.js'), ...files]);
+    await runPbjs([...pbjsOptions, '--no-comments', '--out', join(scratch, 'bare.js'), ...files]);
     const code = readFileSync(join(scratch, 'bare.js'), 'utf8').replace(/^\/\*eslint-disable.*\*\/\n/, '');
     const declarations = readFileSync(join(scratch, 'commented.d.ts'), 'utf8');
     const types = generateTypedMessages(files);

@@ -10,18 +10,18 @@ import { createHash } from 'node:crypto';
 import { type Patch, patchWasm, type Replacement } from './patch-wasm.ts';
 
 /** The SHA-256 of the build that the patch fits. */
-const PATCHED_BUILD = 'c95b450f963b03479fe34da98bfecff67f277708dff89893ce2e40f898a0b42a';
+const EXPECTED_BUILD_SHA256 = 'c95b450f963b03479fe34da98bfecff67f277708dff89893ce2e40f898a0b42a';
 
 const [INT32_END, INT64_END, UINT64_END] = [2 ** 31, 2 ** 63, 2 ** 64];
 /** The address of the 64-bit state of `rand`. */
-const RANDOM_STATE = 28672;
+const RAND_STATE_ADDRESS = 28672;
 /** The address at which `strtoul` leaves all 64 bits of its result. Emscripten does not use the first KiB of memory. */
-const WIDE_RESULT = 768;
+const WIDE_RESULT_ADDRESS = 768;
 /** The digits of a command's integer argument end at this address. They take up to 17 bytes. */
 const DIGITS_END = 800;
 const [LUA_TNUMBER, LUA_TSTRING] = [3, 4];
 
-const names = {
+const functionIndexes = {
   protect_globals_index: 27,
   redis_call_common: 51,
   lua_type: 62,
@@ -58,7 +58,7 @@ const names = {
 const FIT_INT32 = `f64.const ${INT32_END} call $fit`;
 const FIT_INT64 = `f64.const ${INT64_END} call $fit`;
 
-const functions: Patch['functions'] = {
+const addedFunctions: Patch['functions'] = {
   // (value, end): returns the value if its magnitude is below `end`, and otherwise `-end`.
   fit: {
     params: ['f64', 'f64'],
@@ -160,12 +160,12 @@ const functions: Patch['functions'] = {
   },
 };
 
-const texts = {
+const addedTexts = {
   missingGlobal: { address: 800, text: "Script attempted to access nonexistent global variable '%s'" },
   nullPointer: { address: 900, text: '%s: (nil)' },
 };
 
-const integerArguments: Replacement[] = [
+const integerArgumentPatches: Replacement[] = [
   // Most callers cast the 64-bit result to int.
   { in: ['lua_tointeger'], from: 'i32.trunc_sat_f64_s', to: `${FIT_INT64} i64.trunc_sat_f64_s i32.wrap_i64` },
   // These callers use all 64 bits.
@@ -177,18 +177,18 @@ const integerArguments: Replacement[] = [
   },
 ];
 
-const baseLibrary: Replacement[] = [
+const baseLibraryPatches: Replacement[] = [
   // tonumber with a base reads 64 bits.
   { in: ['strtoul'], from: 'i64.const 4294967295', to: 'i64.const -1' },
   {
     in: ['strtoul'],
     from: 'local.get 12 i32.wrap_i64',
-    to: `i32.const ${WIDE_RESULT} local.get 12 i64.store 0  local.get 12 i32.wrap_i64`,
+    to: `i32.const ${WIDE_RESULT_ADDRESS} local.get 12 i64.store 0  local.get 12 i32.wrap_i64`,
   },
   {
     in: ['luaB_tonumber'],
     from: 'local.get 4 f64.convert_i32_u',
-    to: `i32.const ${WIDE_RESULT} i64.load 0 f64.convert_i64_u`,
+    to: `i32.const ${WIDE_RESULT_ADDRESS} i64.load 0 f64.convert_i64_u`,
   },
   // The prefix 0x does not count as a digit, so it is no number by itself.
   {
@@ -205,7 +205,7 @@ const baseLibrary: Replacement[] = [
   { in: ['protect_globals_index'], from: 'i32.const 2467', to: 'i32.const $missingGlobal' },
 ];
 
-const stringFormat: Replacement[] = [
+const stringFormatPatches: Replacement[] = [
   // The length modifier of integers becomes j in place of l.
   { in: ['str_format'], from: 'local.get 3 i32.const 108', to: 'local.get 3 i32.const 106' },
   // %d and %i
@@ -224,7 +224,7 @@ const stringFormat: Replacement[] = [
   },
 ];
 
-const math: Replacement[] = [
+const mathPatches: Replacement[] = [
   // The exponent of infinity and of NaN is 0, where musl leaves it unset.
   {
     in: ['math_frexp'],
@@ -242,13 +242,13 @@ const math: Replacement[] = [
     in: ['math_randomseed'],
     from: 'local.get 0 i32.const 1 call $luaL_checkinteger call $srand',
     to: `
-      i32.const ${RANDOM_STATE}
+      i32.const ${RAND_STATE_ADDRESS}
       local.get 0 i32.const 1 call $luaL_checkinteger i64.extend_i32_u i64.const 16 i64.shl i64.const 0x330e i64.or
       i64.store 0`,
   },
 ];
 
-const struct: Replacement[] = [
+const structPatches: Replacement[] = [
   // The options l, L and T have 8 bytes. They share their branch with f, whose code is 102.
   {
     in: ['optsize'],
@@ -281,7 +281,7 @@ const struct: Replacement[] = [
   },
 ];
 
-const serializers: Replacement[] = [
+const serializerPatches: Replacement[] = [
   // cjson encodes a table with a key from 2^31 as an object.
   { in: ['json_append_data'], from: 'i32.trunc_sat_f64_s', to: `${FIT_INT32} i32.trunc_sat_f64_s` },
   // cmsgpack packs a whole number beyond 64 bits as a float, and unpacks a uint64 as signed.
@@ -294,7 +294,7 @@ const serializers: Replacement[] = [
 ];
 
 /** The module's `redis.pcall` returns nothing, and runs no command, unless all arguments are plain. The prelude then converts them. */
-const commandArguments: Replacement[] = [
+const commandArgumentPatches: Replacement[] = [
   {
     in: ['redis_call_common'],
     from: `call $lua_type i32.const ${LUA_TNUMBER} i32.sub i32.const 1 i32.gt_u`,
@@ -311,16 +311,21 @@ const commandArguments: Replacement[] = [
 /** Returns the patched module of lua-redis-wasm. */
 export function patchLua(binary: Uint8Array): Uint8Array {
   const build = createHash('sha256').update(binary).digest('hex');
-  if (build !== PATCHED_BUILD)
+  if (build !== EXPECTED_BUILD_SHA256)
     throw new Error(`lua-redis-wasm has changed to the build ${build}: adapt lua-patch.ts to it`);
   const replacements = [
-    integerArguments,
-    baseLibrary,
-    stringFormat,
-    math,
-    struct,
-    serializers,
-    commandArguments,
+    integerArgumentPatches,
+    baseLibraryPatches,
+    stringFormatPatches,
+    mathPatches,
+    structPatches,
+    serializerPatches,
+    commandArgumentPatches,
   ].flat();
-  return patchWasm(binary, { names, functions, texts, replacements });
+  return patchWasm(binary, {
+    names: functionIndexes,
+    functions: addedFunctions,
+    texts: addedTexts,
+    replacements,
+  });
 }

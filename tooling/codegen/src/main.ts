@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { copyGenerated, writeGenerated } from './files.ts';
 import { generate, protoFiles } from './generate.ts';
-import { isLuaModuleCurrent, LUA_MODULE_PATH, luaModule } from './lua-binary.ts';
+import { generateLuaModule, isLuaModuleCurrent, LUA_MODULE_PATH } from './lua-binary.ts';
 
 const usage = `usage, in the directory of a package: smalti-codegen <command>
 
@@ -11,14 +11,15 @@ const usage = `usage, in the directory of a package: smalti-codegen <command>
   lua        the Lua interpreter of lua-redis-wasm -> a module of @smalti/server
 `;
 
-const here = process.cwd();
+const packageDirectory = process.cwd();
 const command = process.argv[2];
 if (command === 'generate') {
-  if (protoFiles(here).length > 0) writeGenerated(here, await generate(here));
+  if (protoFiles(packageDirectory).length > 0)
+    writeGenerated(packageDirectory, await generate(packageDirectory));
 } else if (command === 'copy') {
-  copyGenerated(here);
+  copyGenerated(packageDirectory);
 } else if (command === 'lua') {
-  if (!isLuaModuleCurrent()) writeFileSync(LUA_MODULE_PATH, luaModule());
+  if (!isLuaModuleCurrent()) writeFileSync(LUA_MODULE_PATH, generateLuaModule());
 } else {
   process.stderr.write(usage);
   process.exitCode = 2;

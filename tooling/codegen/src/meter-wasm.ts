@@ -6,7 +6,7 @@
  * See https://webassembly.github.io/spec/core/binary/ for the format. An unknown instruction is an error.
  */
 
-const Section = { imports: 2, memories: 5, globals: 6, exports: 7, code: 10 } as const;
+const SectionId = { imports: 2, memories: 5, globals: 6, exports: 7, code: 10 } as const;
 const [LOOP, IF, END, CALL, GLOBAL_GET, GLOBAL_SET, I32_CONST] = [0x03, 0x04, 0x0b, 0x10, 0x23, 0x24, 0x41];
 const [I32_LT_S, I32_SUB, I32_SHR_U, PREFIX, MEMORY_COPY, MEMORY_FILL] = [0x48, 0x6b, 0x76, 0xfc, 10, 11];
 const [I32, NO_RESULT, MUTABLE, GLOBAL_KIND, MINUS_ONE] = [0x7f, 0x40, 1, 3, 0x7f];
@@ -73,16 +73,16 @@ export function meterWasm(binary: Uint8Array, pages?: number): Uint8Array {
     const id = reader.byte();
     const section = reader.readSized();
     let content: Iterable<number> = section;
-    if (id === Section.imports) exit = importedNames(section).indexOf('exit');
-    else if (id === Section.memories && pages !== undefined)
+    if (id === SectionId.imports) exit = importedNames(section).indexOf('exit');
+    else if (id === SectionId.memories && pages !== undefined)
       content = [1, HAS_MAXIMUM, ...leb(pages), ...leb(pages)];
-    else if (id === Section.globals) {
+    else if (id === SectionId.globals) {
       fuel = new Reader(section).number();
       const variable = [I32, MUTABLE, I32_CONST, 0, END];
       content = appendToSection(section, [variable, variable]);
-    } else if (id === Section.exports) {
+    } else if (id === SectionId.exports) {
       content = appendToSection(section, [[...withLength(Buffer.from('fuel')), GLOBAL_KIND, ...leb(fuel)]]);
-    } else if (id === Section.code) {
+    } else if (id === SectionId.code) {
       if (exit < 0 || fuel < 0) throw new Error('the module must import exit and have a global');
       content = meterCode(section, buildCharges(exit, fuel));
     }
@@ -102,14 +102,14 @@ export function importedNames(section: Uint8Array): string[] {
   });
 }
 
-interface Charges {
+interface FuelChargeCode {
   /** Charges one unit. */
   readonly step: readonly number[];
   /** Charges for the length on top of the stack, and leaves it there. */
   readonly bulk: readonly number[];
 }
 
-function buildCharges(exit: number, fuel: number): Charges {
+function buildCharges(exit: number, fuel: number): FuelChargeCode {
   const [getFuel, setFuel] = [GLOBAL_GET, GLOBAL_SET].map((op) => [op, ...leb(fuel)]) as [number[], number[]];
   const [getLength, setLength] = [GLOBAL_GET, GLOBAL_SET].map((op) => [op, ...leb(fuel + 1)]) as [
     number[],
@@ -135,7 +135,7 @@ function buildCharges(exit: number, fuel: number): Charges {
   };
 }
 
-function meterCode(section: Uint8Array, charges: Charges): number[] {
+function meterCode(section: Uint8Array, charges: FuelChargeCode): number[] {
   const reader = new Reader(section);
   const count = reader.number();
   return leb(count).concat(
@@ -143,7 +143,7 @@ function meterCode(section: Uint8Array, charges: Charges): number[] {
   );
 }
 
-function meterFunction(body: Uint8Array, { step, bulk }: Charges): number[] {
+function meterFunction(body: Uint8Array, { step, bulk }: FuelChargeCode): number[] {
   const reader = new Reader(body);
   for (let locals = reader.number(); locals > 0; locals--) skipNumbers(reader, 2);
   const metered = [...body.subarray(0, reader.at), ...step];

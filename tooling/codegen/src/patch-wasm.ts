@@ -4,7 +4,7 @@
  */
 import { appendToSection, importedNames, leb, Reader, withLength } from './meter-wasm.ts';
 
-const Section = { types: 1, imports: 2, functions: 3, code: 10, data: 11, dataCount: 12 } as const;
+const SectionId = { types: 1, imports: 2, functions: 3, code: 10, data: 11, dataCount: 12 } as const;
 const VALUE_TYPES = { i32: 0x7f, i64: 0x7e, f64: 0x7c } as const;
 const FUNCTION_TYPE = 0x60;
 
@@ -58,8 +58,8 @@ export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
   const append = (id: number, items: number[][]): unknown =>
     sections.set(id, appendToSection(section(id), items));
 
-  const imported = importedNames(section(Section.imports)).length;
-  const [firstType, firstAdded] = [count(Section.types), imported + count(Section.functions)];
+  const imported = importedNames(section(SectionId.imports)).length;
+  const [firstType, firstAdded] = [count(SectionId.types), imported + count(SectionId.functions)];
   const [added, texts] = [Object.values(patch.functions), Object.values(patch.texts)];
   const symbols = new Map([
     ...Object.entries(patch.names),
@@ -67,14 +67,14 @@ export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
     ...Object.entries(patch.texts).map(([name, { address }]) => [name, address] as const),
   ]);
 
-  const code = new Reader(section(Section.code));
+  const code = new Reader(section(SectionId.code));
   const bodies = Array.from({ length: code.number() }, () =>
     Buffer.from(code.readSized()).toString('latin1'),
   );
   for (const replacement of patch.replacements) {
     const [from, to] = [assemble(replacement.from, symbols), assemble(replacement.to, symbols)];
     for (const name of replacement.in) {
-      const at = resolve(name, symbols) - imported;
+      const at = resolveSymbol(name, symbols) - imported;
       const pieces = bodies[at]?.split(from.toString('latin1')) ?? [];
       if (pieces.length < 2) throw new Error(`the function ${name} does not contain: ${replacement.from}`);
       bodies[at] = pieces.join(to.toString('latin1'));
@@ -84,21 +84,21 @@ export function patchWasm(binary: Uint8Array, patch: Patch): Uint8Array {
     ...bodies.map((body) => withLength(Buffer.from(body, 'latin1'))),
     ...added.map((one) => withLength(encodeBody(one, symbols))),
   ];
-  sections.set(Section.code, leb(allBodies.length).concat(...allBodies));
-  append(Section.types, added.map(encodeType));
+  sections.set(SectionId.code, leb(allBodies.length).concat(...allBodies));
+  append(SectionId.types, added.map(encodeType));
   append(
-    Section.functions,
+    SectionId.functions,
     added.map((_, at) => leb(firstType + at)),
   );
   append(
-    Section.data,
+    SectionId.data,
     texts.map(({ address, text }) => [
       0,
       ...assemble(`i32.const ${address} end`, symbols),
       ...withLength(Buffer.from(`${text}\0`)),
     ]),
   );
-  if (sections.has(Section.dataCount)) sections.set(Section.dataCount, leb(count(Section.data)));
+  if (sections.has(SectionId.dataCount)) sections.set(SectionId.dataCount, leb(count(SectionId.data)));
   const encoded = [...sections].map(([id, content]) => [id].concat(withLength(content)));
   return Uint8Array.from([...binary.subarray(0, 8)].concat(...encoded));
 }
@@ -113,7 +113,7 @@ function encodeBody({ locals = [], code }: AddedFunction, symbols: ReadonlyMap<s
   return [...leb(locals.length), ...declared, ...assemble(`${code} end`, symbols)];
 }
 
-function resolve(name: string, symbols: ReadonlyMap<string, number>): number {
+function resolveSymbol(name: string, symbols: ReadonlyMap<string, number>): number {
   const value = symbols.get(name);
   if (value === undefined) throw new Error(`unknown name ${name}`);
   return value;
@@ -125,15 +125,15 @@ function assemble(code: string, symbols: ReadonlyMap<string, number>): Buffer {
     const instruction = INSTRUCTIONS.get(word);
     if (instruction !== undefined) return [...Buffer.from(instruction, 'hex')];
     if (!/^[-$\d]/.test(word)) throw new Error(`unknown instruction ${word}`);
-    const operand = word.startsWith('$') ? resolve(word.slice(1), symbols) : word;
+    const operand = word.startsWith('$') ? resolveSymbol(word.slice(1), symbols) : word;
     const owner = words[at - 1] ?? '';
-    if (owner === 'f64.const') return doubleBytes(Number(operand));
+    if (owner === 'f64.const') return encodeFloat64(Number(operand));
     return owner.endsWith('.const') ? signedLeb(BigInt(operand)) : leb(Number(operand));
   });
   return Buffer.from(bytes);
 }
 
-function doubleBytes(value: number): number[] {
+function encodeFloat64(value: number): number[] {
   const bytes = Buffer.alloc(8);
   bytes.writeDoubleLE(value);
   return [...bytes];

@@ -4,12 +4,12 @@
  */
 import { readFileSync } from 'node:fs';
 
-const readers = readFileSync(new URL('../templates/safe-uint64.js', import.meta.url), 'utf8');
+const safeReadersSource = readFileSync(new URL('../templates/safe-uint64.js', import.meta.url), 'utf8');
 
 const refusedTypes = /\breader\.(int64|sint64|fixed64|sfixed64)s?\(/;
-const sharedRoot = /^const \$root = .*;$/m;
-const longDefault = /\$util\.Long \? \$util\.Long\.fromBits\(0,0,true\) : 0;/g;
-const leftOver = /\$util\.Long|\breader\.uint64|\$protobuf\.roots/;
+const sharedRootPattern = /^const \$root = .*;$/m;
+const longDefaultPattern = /\$util\.Long \? \$util\.Long\.fromBits\(0,0,true\) : 0;/g;
+const unreplacedPattern = /\$util\.Long|\breader\.uint64|\$protobuf\.roots/;
 
 export function withSafeIntegers(code: string): string {
   const refused = refusedTypes.exec(code);
@@ -19,13 +19,13 @@ export function withSafeIntegers(code: string): string {
         'use uint64 for numbers below 2^53 and bytes for what needs all 64 bits',
     );
   }
-  if (!sharedRoot.test(code)) throw new Error('pbjs has changed its output: no declaration of $root');
+  if (!sharedRootPattern.test(code)) throw new Error('pbjs has changed its output: no declaration of $root');
   const safe = code
-    .replace(sharedRoot, () => `const $root = {};\n\n${readers.trimEnd()}`)
-    .replace(longDefault, '0;')
+    .replace(sharedRootPattern, () => `const $root = {};\n\n${safeReadersSource.trimEnd()}`)
+    .replace(longDefaultPattern, '0;')
     .replace(/\breader\.uint64\(\)/g, '$uint64(reader)')
     .replace(/\breader\.uint64s\(/g, '$uint64s(reader, ');
-  const left = leftOver.exec(safe);
+  const left = unreplacedPattern.exec(safe);
   if (left !== null) throw new Error(`pbjs has changed its output: '${left[0]}' is left in it`);
   return safe;
 }

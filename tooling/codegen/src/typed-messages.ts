@@ -15,7 +15,7 @@
 import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs';
 
-interface Value {
+interface FieldProperty {
   readonly name: string;
   readonly docs: readonly string[];
   readonly field: protobuf.Field;
@@ -34,9 +34,9 @@ interface Composite {
   needs: protobuf.Field | null;
 }
 
-type Property = Value | Composite;
+type Property = FieldProperty | Composite;
 
-const TYPES = new Map([
+const SCALAR_TYPES = new Map([
   ['bool', 'boolean'],
   ['string', 'string'],
   ['bytes', 'Uint8Array'],
@@ -45,9 +45,9 @@ const TYPES = new Map([
   ['fixed32', 'number'],
 ]);
 
-const DECLARATION = /^(?:(?<path>[a-z][\w.?[\]]*)(?:: |$))?(?<type>\w+)?(?<orNull> \| null)?$/;
+const ANNOTATION_PATTERN = /^(?:(?<path>[a-z][\w.?[\]]*)(?:: |$))?(?<type>\w+)?(?<orNull> \| null)?$/;
 
-const BYTES_OF = `function bytesOf(hex: string | undefined): Uint8Array | undefined {
+const BYTES_OF_SOURCE = `function bytesOf(hex: string | undefined): Uint8Array | undefined {
   return hex === undefined ? undefined : fromHex(hex);
 }
 `;
@@ -71,7 +71,7 @@ export function generateTypedMessages(files: readonly string[]): string | null {
       ? emitInterface(message)
       : `${emitInterface(message)}\n${emitConverters(message)}`;
   });
-  const text = code.join('\n').includes('bytesOf(') ? [BYTES_OF, ...code].join('\n') : code.join('\n');
+  const text = code.join('\n').includes('bytesOf(') ? [BYTES_OF_SOURCE, ...code].join('\n') : code.join('\n');
   const types = new Set(messages.flatMap(parseProperties).flatMap(typesIn).sort());
   const functions = ['fromHex', 'toHex'].filter((name) => text.includes(`${name}(`));
   const imports = [...functions, ...[...types].map((type) => `type ${type}`)].join(', ');
@@ -102,8 +102,8 @@ function parseProperties(message: protobuf.Type): Property[] {
   const properties: Property[] = [];
   for (const field of message.fieldsArray) {
     const comment = trailingComment(field);
-    const declared = DECLARATION.exec(comment)?.groups;
-    const type = declared?.type ?? TYPES.get(field.type) ?? field.resolvedType?.name;
+    const declared = ANNOTATION_PATTERN.exec(comment)?.groups;
+    const type = declared?.type ?? SCALAR_TYPES.get(field.type) ?? field.resolvedType?.name;
     if (declared === undefined || type === undefined) {
       throw new Error(`${field.fullName}: no TypeScript type for ${field.type} with '${comment}'`);
     }
@@ -142,7 +142,8 @@ function ensureComposite(among: Property[], step: string): Composite {
 
 function typesIn(property: Property): string[] {
   if ('parts' in property) return property.parts.flatMap(typesIn);
-  const isOwn = property.field.resolvedType !== null || property.type === TYPES.get(property.field.type);
+  const isOwn =
+    property.field.resolvedType !== null || property.type === SCALAR_TYPES.get(property.field.type);
   return isOwn || property.type === 'string' ? [] : [property.type];
 }
 
@@ -180,19 +181,20 @@ function emitRead(property: Property, at = ''): string {
     const { parts, isList, needs } = property;
     const whole = `{ ${parts.map((part) => `${part.name}: ${emitRead(part, isList ? '[i]' : at)}`).join(', ')} }`;
     if (isList) return `raw.${fieldsIn(property)[0]?.name}.map((_, i) => (${whole}))`;
-    return needs === null ? whole : `${isSet(needs)} ? ${whole} : null`;
+    return needs === null ? whole : `${emitIsSet(needs)} ? ${whole} : null`;
   }
   const { field, type, zero } = property;
   const value = `raw.${field.name}${at}`;
   if (field.resolvedType !== null)
     return `${value}.map((each) => read${type}(each as ${className(field.resolvedType)}))`;
-  if (type === TYPES.get(field.type) && at === '') return zero === null ? value : `${value} || ${zero}`;
+  if (type === SCALAR_TYPES.get(field.type) && at === '')
+    return zero === null ? value : `${value} || ${zero}`;
   if (field.type === 'bytes') return `toHex(${value}) as ${type}`;
   const cast = field.repeated && at === '' ? `unknown as readonly ${type}[]` : type;
   return zero === null ? `${value} as ${cast}` : `(${value} || ${zero}) as ${cast} | ${zero}`;
 }
 
-function isSet(field: protobuf.Field): string {
+function emitIsSet(field: protobuf.Field): string {
   if (field.type === 'bool') return `raw.${field.name}`;
   return `raw.${field.name}${field.type === 'bytes' || field.type === 'string' ? '.length' : ''} > 0`;
 }
@@ -274,7 +276,7 @@ ${properties.join('')}      };
     const fork = `writer.uint32(${tagOf(field, LENGTH_DELIMITED)}).fork()`;
     return `    case '${type}':\n      return ${className(body)}.encode(${emitEncodable(body)} as object, ${fork}).ldelim();\n`;
   });
-  const parameters = others.map((other) => `${other.name}: ${TYPES.get(other.type)}`);
+  const parameters = others.map((other) => `${other.name}: ${SCALAR_TYPES.get(other.type)}`);
   const before = others.map((other) => {
     const tag = tagOf(other, protobuf.types.basic[other.type as keyof typeof protobuf.types.basic]);
     return `  if (${other.name} !== 0) writer.uint32(${tag}).${other.type}(${other.name});\n`;

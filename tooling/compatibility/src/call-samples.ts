@@ -1,8 +1,8 @@
 /** The samples of the client protocol that cannot be generated from the operation table. */
 
 const hex = (text: string): { readonly hex: string } => ({ hex: text });
-const TERMS = { attempts: 0, leaseMs: 60_000, maxLostLeases: 0 };
-const EXTRAS = { priority: 1, keepResultMs: 60_000, timeLimitMs: 0, backoff: null };
+const JOB_TERMS = { attempts: 0, leaseMs: 60_000, maxLostLeases: 0 };
+const JOB_EXTRAS = { priority: 1, keepResultMs: 60_000, timeLimitMs: 0, backoff: null };
 
 /** Generated calls use these names for every text. {@link SETUP} gives each of them a value of its type, and `a` is a member of each. */
 export const NAMES = ['string', 'hash', 'list', 'set', 'zset', 'stream', 'a', 'absent'];
@@ -29,18 +29,20 @@ export const SETUP: readonly object[] = [
       op: 'addjobs',
       name: 'a',
       delay,
-      terms: TERMS,
-      extras: EXTRAS,
+      terms: JOB_TERMS,
+      extras: JOB_EXTRAS,
       dedupUntil: 'finished',
       dedupMs: null,
       ...jobs,
     };
   }),
-  { op: 'takejobs', name: 'a', terms: TERMS, count: 3, suspect: false },
+  { op: 'takejobs', name: 'a', terms: JOB_TERMS, count: 3, suspect: false },
 ];
 
 /** Returns the commands that complete {@link SETUP}, so that the queue has a job in every state. @param jobs the taken jobs. */
-export function endJobs(jobs: readonly { readonly id: string; readonly token: number }[]): object[] {
+export function jobEndingCommands(
+  jobs: readonly { readonly id: string; readonly token: number }[],
+): object[] {
   const [first, second, third] = jobs.map(({ id, token }) => ({ name: 'a', id, token }));
   return [
     { op: 'finish', ...first, result: '"result"' },
@@ -62,15 +64,17 @@ export const VERSION_5_SETUP: readonly object[] = [
   {
     op: 'setschedules',
     name: 'a',
-    schedules: [{ id: 'a', spec: 'spec', skipAfterMs: 1, terms: TERMS, extras: EXTRAS, payload: '5' }],
+    schedules: [
+      { id: 'a', spec: 'spec', skipAfterMs: 1, terms: JOB_TERMS, extras: JOB_EXTRAS, payload: '5' },
+    ],
   },
   {
     ...{
       op: 'enqueue',
       name: 'a',
       delay: 0,
-      terms: TERMS,
-      extras: EXTRAS,
+      terms: JOB_TERMS,
+      extras: JOB_EXTRAS,
       dedupUntil: 'started',
       dedupMs: null,
     },
@@ -216,8 +220,8 @@ const LINKED_PUT = {
     op: 'putlinked',
     name: 'a',
     delay: 0,
-    terms: TERMS,
-    extras: EXTRAS,
+    terms: JOB_TERMS,
+    extras: JOB_EXTRAS,
     dedupUntil: 'finished',
     dedupMs: null,
   },

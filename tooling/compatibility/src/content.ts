@@ -96,7 +96,7 @@ async function readDatabase(client: RespClient, prefix: string): Promise<[string
 }
 
 /** The command that reads a whole collection, with the arguments after the key. */
-const READ_COLLECTION: Readonly<Record<string, readonly string[]>> = {
+const READ_COMMAND_BY_TYPE: Readonly<Record<string, readonly string[]>> = {
   hash: ['HGETALL'],
   list: ['LRANGE', '0', '-1'],
   set: ['SMEMBERS'],
@@ -110,13 +110,17 @@ async function readValue(client: RespClient, key: string): Promise<string> {
   if (!(value instanceof ErrorReply)) return String(value);
   if (value.code !== 'WRONGTYPE') throw value;
   const type = String(await call(client, 'TYPE', key));
-  const [command = '', ...args] = READ_COLLECTION[type] ?? [];
+  const [command = '', ...args] = READ_COMMAND_BY_TYPE[type] ?? [];
   const elements = await call(client, command, key, ...args);
-  return JSON.stringify([type, elements, ...(type === 'stream' ? await readGroups(client, key) : [])]);
+  return JSON.stringify([
+    type,
+    elements,
+    ...(type === 'stream' ? await readConsumerGroups(client, key) : []),
+  ]);
 }
 
 /** Returns a stream's consumer groups, each with its pending entries. Idle times are left out. */
-async function readGroups(client: RespClient, key: string): Promise<Reply[]> {
+async function readConsumerGroups(client: RespClient, key: string): Promise<Reply[]> {
   const groups = (await call(client, 'XINFO', 'GROUPS', key)) as readonly (readonly Reply[])[];
   return await Promise.all(
     groups.map(async (group) => {

@@ -47,8 +47,8 @@ interface Reply {
 /** A child process that runs a library program. */
 export class LibraryProcess<Api extends Functions = Api2> implements AsyncDisposable {
   readonly #child: ChildProcess;
-  readonly #exited: Promise<void>;
-  readonly #pending = new Map<number, (reply: Omit<Reply, 'id'>) => void>();
+  readonly #whenExited: Promise<void>;
+  readonly #pendingCalls = new Map<number, (reply: Omit<Reply, 'id'>) => void>();
   #nextId = 0;
   #stderr = '';
 
@@ -57,10 +57,10 @@ export class LibraryProcess<Api extends Functions = Api2> implements AsyncDispos
     this.#child.stderr?.on('data', (data) => {
       this.#stderr += data;
     });
-    this.#child.on('message', (reply: Reply) => this.#pending.get(reply.id)?.(reply));
-    this.#exited = new Promise((resolve) => {
+    this.#child.on('message', (reply: Reply) => this.#pendingCalls.get(reply.id)?.(reply));
+    this.#whenExited = new Promise((resolve) => {
       this.#child.once('close', (code, signal) => {
-        for (const settle of this.#pending.values())
+        for (const settle of this.#pendingCalls.values())
           settle({ error: `the process exited with ${code ?? signal}` });
         resolve();
       });
@@ -110,18 +110,18 @@ export class LibraryProcess<Api extends Functions = Api2> implements AsyncDispos
     const id = this.#nextId++;
     return new Promise((resolve, reject) => {
       const settle = ({ result, error }: Omit<Reply, 'id'>): void => {
-        this.#pending.delete(id);
+        this.#pendingCalls.delete(id);
         if (error === undefined) resolve(result as Awaited<ReturnType<Api[Name]>>);
         else reject(new Error(`${String(name)} failed: ${error}\nstderr:\n${this.#stderr}`));
       };
-      this.#pending.set(id, settle);
+      this.#pendingCalls.set(id, settle);
       this.#child.send({ id, name, args }, (error) => error !== null && settle({ error: error.message }));
     });
   }
 
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
-    await this.#exited;
+    await this.#whenExited;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -44,10 +44,10 @@ const { values, positionals } = parseArgs({
 });
 const [version = '(none given)', ...given] = positionals;
 const release = findRelease(version);
-const known = [...Object.keys(BUILD_STEPS), ...Object.keys(PROGRAM_STEPS)];
-const unknown = given.find((name) => !known.includes(name));
-if (unknown !== undefined) {
-  console.error(`unknown step ${unknown}: use ${known.join(', ')}`);
+const knownSteps = [...Object.keys(BUILD_STEPS), ...Object.keys(PROGRAM_STEPS)];
+const unknownStep = given.find((name) => !knownSteps.includes(name));
+if (unknownStep !== undefined) {
+  console.error(`unknown step ${unknownStep}: use ${knownSteps.join(', ')}`);
   process.exit(2);
 }
 const selectSteps = (all: Readonly<Record<string, unknown>>): string[] =>

@@ -18,16 +18,16 @@ export class MixedGroup implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly #release: Release;
   readonly #operator: Operator;
-  readonly #token: readonly string[];
-  readonly #clients: number;
+  readonly #tokenFlags: readonly string[];
+  readonly #clientCount: number;
   #load: SteadyWrites | null = null;
 
   private constructor(cluster: Cluster, release: Release, released: string, clients: number) {
     this.cluster = cluster;
     this.#release = release;
     this.#operator = new Operator(cluster, released);
-    this.#token = tokenFlags(cluster.directory);
-    this.#clients = clients;
+    this.#tokenFlags = tokenFlags(cluster.directory);
+    this.#clientCount = clients;
   }
 
   /** @param released the release's program, which is used as the admin CLI. */
@@ -51,7 +51,7 @@ export class MixedGroup implements AsyncDisposable {
   async start(node: ClusterNode, program: string, ...more: readonly string[]): Promise<void> {
     if (node.alive) assert.deepEqual(await node.stop(), { code: 0, signal: null });
     node.program = program;
-    node.launch([...this.#token, ...more]);
+    node.launch([...this.#tokenFlags, ...more]);
     await node.ready(WAIT_TIMEOUT_MS);
   }
 
@@ -82,7 +82,7 @@ export class MixedGroup implements AsyncDisposable {
    * for one write since the previous call, in milliseconds.
    */
   async write(): Promise<number> {
-    this.#load ??= new SteadyWrites(this.cluster, this.#clients);
+    this.#load ??= new SteadyWrites(this.cluster, this.#clientCount);
     await this.#load.untilMore(20);
     return this.#load.takeLongestDelays().waitMs;
   }

@@ -43,10 +43,10 @@ const DELIBERATE_CHANGES = join(import.meta.dirname, '..', 'deliberate-changes.j
  * The cases to run from the release's own suites. Most state sync cases are left out: they are the slowest, and nearly the same as
  * today's.
  */
-const OWN_CASES = ['log-store/*', 'snapshot-store/*', 'state-sync/gap', 'transport/*'];
+const RELEASE_SUITE_CASES = ['log-store/*', 'snapshot-store/*', 'state-sync/gap', 'transport/*'];
 
 /** The new plugins are generated with today's version of this package. */
-const CREATE_PLUGIN = 'create-smalti-plugin';
+const GENERATOR_PACKAGE = 'create-smalti-plugin';
 
 const { values } = parseArgs({
   options: {
@@ -76,9 +76,9 @@ async function tryRelease(release: Release): Promise<void> {
     const packages = join(machine.directory, 'packages');
     const old = unpackPackages(release, packages);
     const staged = stagePackages(repositoryRoot, readRepository(), join(machine.directory, 'today'));
-    for (const folder of staged.filter((each) => readPackageName(each) === CREATE_PLUGIN))
-      cpSync(folder, join(packages, CREATE_PLUGIN), { recursive: true });
-    const names = new Set([CREATE_PLUGIN, ...old.map(readPackageName)]);
+    for (const folder of staged.filter((each) => readPackageName(each) === GENERATOR_PACKAGE))
+      cpSync(folder, join(packages, GENERATOR_PACKAGE), { recursive: true });
+    const names = new Set([GENERATOR_PACKAGE, ...old.map(readPackageName)]);
     const elsewhere = machine.env.npm_config_registry ?? '';
     await using registry = await LocalRegistry.start(elsewhere, (name) => names.has(name));
     const env = await publishTo(
@@ -93,7 +93,7 @@ async function tryRelease(release: Release): Promise<void> {
     const earlier = { version: release.version, versionOf };
     await Promise.all([
       tryOldPlugins(release, machine, 'new'),
-      tryOldPlugins(release, machine, 'old', '--deliberate', DELIBERATE_CHANGES, ...OWN_CASES),
+      tryOldPlugins(release, machine, 'old', '--deliberate', DELIBERATE_CHANGES, ...RELEASE_SUITE_CASES),
       tryPlugins(machine, env, earlier),
     ]);
   } catch (error) {

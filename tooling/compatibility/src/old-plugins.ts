@@ -37,7 +37,7 @@ const OWNER = {
   group: toGroupId('a1'.repeat(32)),
 };
 
-const overWebSockets: TransportFactory = {
+const wsTransportFactory: TransportFactory = {
   abilities: [],
   async create() {
     const transports: Transport[] = [];
@@ -68,30 +68,30 @@ const { values, positionals: patterns } = parseArgs({
 });
 const isWanted = (id: string): boolean =>
   patterns.length === 0 || patterns.some((pattern) => matchesGlob(id, pattern));
-const deliberate: Readonly<Record<string, string>> =
+const deliberateChanges: Readonly<Record<string, string>> =
   values.deliberate === undefined ? {} : JSON.parse(readFileSync(values.deliberate, 'utf8')).suites;
-const seeds = patterns.length === 0 ? {} : { seeds: 1 };
+const seedOptions = patterns.length === 0 ? {} : { seeds: 1 };
 const abilities = ['tolerant', 'asks-again', 'several', 'spares-leader', 'reports'] as const;
 const heldBytes = 256 * 1024;
-const small = { windowBytes: 64 * 1024, servedBytes: 64 * 1024 };
+const smallSyncLimits = { windowBytes: 64 * 1024, servedBytes: 64 * 1024 };
 const suites: Readonly<Record<string, readonly SuiteCase[]>> = {
   'storage-wal': logStoreSuite(
     simulatedLogStore({
       open: (ports, node) => openWal({ ...ports, node, options: { segmentBytes: 8192 } }),
     }),
-    seeds,
+    seedOptions,
   ),
   'storage-chunks': snapshotStoreSuite(
     simulatedSnapshotStore({ open: (ports) => openChunks({ ...ports, owner: OWNER }) }),
-    seeds,
+    seedOptions,
   ),
-  'log-replay': stateSyncSuite({ abilities, heldBytes, create: () => logReplay(small) }),
+  'log-replay': stateSyncSuite({ abilities, heldBytes, create: () => logReplay(smallSyncLimits) }),
   'snapshot-sync': stateSyncSuite({
     abilities: [...abilities, 'checkpoints'],
     heldBytes,
-    create: () => snapshotSync(small),
+    create: () => snapshotSync(smallSyncLimits),
   }),
-  'transport-ws': transportSuite(overWebSockets),
+  'transport-ws': transportSuite(wsTransportFactory),
 };
 
 for (const [name, cases] of Object.entries(suites)) {
@@ -99,7 +99,7 @@ for (const [name, cases] of Object.entries(suites)) {
   const failures = await failuresOf(chosen);
   console.log(`${name}: ${chosen.length - failures.length} cases hold`);
   for (const { id, error } of failures) {
-    const reason = deliberate[id];
+    const reason = deliberateChanges[id];
     if (reason === undefined) process.exitCode = 1;
     const judged = reason === undefined ? 'FAILED' : `does not hold, on purpose (${reason})`;
     console.log(`${name}: ${id} ${judged}: ${error}`);

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import type * as Keyspace from '@smalti/keyspace';
 import {
   CALLS,
-  endJobs,
+  jobEndingCommands,
   NAMES,
   NODE_FRAMES,
   REQUESTS,
@@ -43,18 +43,18 @@ export interface RecordedCalls {
 }
 
 /** The part of a release's keyspace, or of today's, that runs a call. */
-type Machines = Pick<typeof Keyspace, 'KvMachine' | 'kvCommands' | 'kvQueries'>;
-type Row = (typeof Keyspace.operations)[number];
+type KeyspaceModule = Pick<typeof Keyspace, 'KvMachine' | 'kvCommands' | 'kvQueries'>;
+type OperationRow = (typeof Keyspace.operations)[number];
 
 const TIME = 1_700_000_000_000;
 /** The number of random calls of each operation, from which the recorded ones are chosen. */
-const SAMPLES = 500;
+const SAMPLES_PER_OPERATION = 500;
 /** This many of them are also run to find every kind of result. */
 const EXECUTED_SAMPLES = 50;
 
 /** Returns the result of a call on a new machine, after the commands of `setup`. */
 export function runCall(
-  { KvMachine, kvCommands, kvQueries }: Machines,
+  { KvMachine, kvCommands, kvQueries }: KeyspaceModule,
   setup: readonly string[],
   { isQuery, logged }: Pick<RecordedCall, 'isQuery' | 'logged'>,
   version: number,
@@ -93,7 +93,7 @@ export async function recordCalls(release: Release, source: string): Promise<voi
   };
   const setup = SETUP.map((command) => encode(command).logged);
   const taken = runCall(keyspace, setup.slice(0, -1), encode(SETUP.at(-1) ?? {}), version);
-  setup.push(...endJobs(keyspace.takenIn(taken).jobs).map((command) => encode(command).logged));
+  setup.push(...jobEndingCommands(keyspace.takenIn(taken).jobs).map((command) => encode(command).logged));
   const laterSetup = addedUpTo(release, { '0.4.0': VERSION_5_SETUP, '0.5.0': VERSION_6_SETUP }).flat();
   setup.push(...laterSetup.map((command) => encode(command).logged));
   const keep = (given: object): RecordedCall => {
@@ -147,7 +147,7 @@ export async function recordCalls(release: Release, source: string): Promise<voi
 }
 
 /** Returns seeded calls of an operation. Its own field decoders build them from a reader that returns random values. */
-function sampleCalls(row: Row): object[] {
+function sampleCalls(row: OperationRow): object[] {
   let state = row.number + 1;
   const below = (limit: number): number => {
     state = (state * 48_271) % 0x7fff_ffff;
@@ -163,9 +163,9 @@ function sampleCalls(row: Row): object[] {
     raw: (length: number) => String.fromCharCode(below(4)).padStart(length, '\0'),
     field: name,
     rest: name,
-  } as unknown as Parameters<Row['fields'][string]['read']>[0];
-  const drawField = (field: Row['fields'][string]): unknown => {
-    for (let attempt = 0; attempt < SAMPLES; attempt++) {
+  } as unknown as Parameters<OperationRow['fields'][string]['read']>[0];
+  const drawField = (field: OperationRow['fields'][string]): unknown => {
+    for (let attempt = 0; attempt < SAMPLES_PER_OPERATION; attempt++) {
       try {
         return field.read(reader);
       } catch {
@@ -174,7 +174,7 @@ function sampleCalls(row: Row): object[] {
     }
     throw new Error(`no valid field of ${row.op} was drawn`);
   };
-  return Array.from({ length: SAMPLES }, () => ({
+  return Array.from({ length: SAMPLES_PER_OPERATION }, () => ({
     op: row.op,
     ...Object.fromEntries(Object.entries(row.fields).map(([key, field]) => [key, drawField(field)])),
   }));

@@ -37,7 +37,7 @@ const GUARD_TTL_MS = 10_000;
 /** Long timeouts prevent an election on a busy machine, after which the first node could lead again and take a checkpoint. */
 const TIMING = { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 4_000, diskStallMs: 10_000 };
 /** A checkpoint every few hundred commands, with maximal log compaction. */
-const CHECKPOINTS = { everyBytes: 16_384, keepBytes: 0 };
+const CHECKPOINT_OPTIONS = { everyBytes: 16_384, keepBytes: 0 };
 /**
  * From 0.4.0 on, the nodes' clocks are this far ahead at first, then half as far behind, and after the checkpoint right. So the checkpoint
  * and the log each have a lead of group time over calendar time.
@@ -62,7 +62,7 @@ export async function recordData(release: Release): Promise<void> {
   const cluster = await Cluster.plan({
     env: () => clock.env,
     joining: true,
-    checkpoints: CHECKPOINTS,
+    checkpoints: CHECKPOINT_OPTIONS,
     timing: TIMING,
     flags: ['--policy', 'none'],
   });
@@ -214,7 +214,7 @@ async function makeData(
   const log = await storeThroughLibrary('log');
   const clientLog = await storeThroughClient('log');
   assert.equal(
-    await newestCheckpoint(release, operator, second, scratch),
+    await newestCheckpointIndex(release, operator, second, scratch),
     JSON.parse(summary).index,
     'a later checkpoint covers the entries that are to be replayed',
   );
@@ -265,7 +265,7 @@ function createRestorePoint(node: ClusterNode): Promise<StoredFacts['point']> {
 }
 
 /** Returns the index of the newest checkpoint. From 0.3.0 on, a backup would take a new one. */
-async function newestCheckpoint(
+async function newestCheckpointIndex(
   release: Release,
   operator: Operator,
   node: ClusterNode,

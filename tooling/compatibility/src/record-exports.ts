@@ -1,12 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { exportedBy, fileOf, readRecorded } from './exports/packages.ts';
+import { fileOf, readBuiltDeclarations, readRecorded } from './exports/packages.ts';
 import { type Release, recordedFile, recordFolder, scratchFolder, unpack } from './released.ts';
 
 /** Records the exports of each of the release's packages in a separate file. */
 export async function recordExports(release: Release, source: string): Promise<void> {
   recordFolder(release, 'exports', (folder) => {
-    for (const [module, text] of exportedBy(source)) writeFileSync(join(folder, fileOf(module)), text);
+    for (const [module, text] of readBuiltDeclarations(source))
+      writeFileSync(join(folder, fileOf(module)), text);
   });
 }
 

@@ -38,7 +38,7 @@ export interface StoreKind {
 const node = toPeerId('n1');
 
 /** The kinds of log stores, by the release that added each. */
-export const STORES: Readonly<Record<string, StoreKind>> = {
+export const STORE_KINDS: Readonly<Record<string, StoreKind>> = {
   '0.1.0': {
     archive: 'log.tar.gz',
     async open(packages, folder) {
@@ -67,7 +67,7 @@ export const STORES: Readonly<Record<string, StoreKind>> = {
  * has several segments and groups, and its entries have gone through truncation, compaction and copying to a new segment.
  */
 export async function recordLog(release: Release, source: string): Promise<void> {
-  for (const kind of addedUpTo(release, STORES)) await recordStore(release, source, kind);
+  for (const kind of addedUpTo(release, STORE_KINDS)) await recordStore(release, source, kind);
 }
 
 async function recordStore(release: Release, source: string, kind: StoreKind): Promise<void> {
@@ -85,7 +85,7 @@ async function recordStore(release: Release, source: string, kind: StoreKind): P
   const framer = new core.Framer(core.toClusterId('c1'.repeat(16)), nodeHasher);
 
   let store = await open();
-  await fill(
+  await writeSampleLogs(
     store,
     ['a1', 'b2'].map((id) => core.toGroupId(id.repeat(32))),
     framer,
@@ -111,7 +111,7 @@ interface Framer {
   ): Entry[];
 }
 
-async function fill(
+async function writeSampleLogs(
   store: LogStore,
   groups: readonly LogStore['groups'][number][],
   framer: Framer,

@@ -67,7 +67,7 @@ export async function recordMessages(release: Release, source: string): Promise<
       compression: keep(
         [
           ...COMPRESSION_MESSAGES,
-          ...(await compressedBy((await load('platform-node')).nodePlatform().compressor)),
+          ...(await compressedSamples((await load('platform-node')).nodePlatform().compressor)),
         ],
         (message) => encodeMessage(CLUSTER_CRC, message),
       ),
@@ -78,7 +78,7 @@ export async function recordMessages(release: Release, source: string): Promise<
 }
 
 /** Returns a sync message for each codec of the release's compressor. */
-function compressedBy(compressor: Compressor): Promise<object[]> {
+function compressedSamples(compressor: Compressor): Promise<object[]> {
   const plain = Buffer.from(PLAIN_SYNC_TEXT);
   const compress = promisify(compressor.compress.bind(compressor));
   return Promise.all(

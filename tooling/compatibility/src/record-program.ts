@@ -8,7 +8,7 @@ import { addedUpTo, hasClient, hasLibrary, pack, type Release, recordedFile } fr
 const UNBUNDLED_LIBRARY = 'sorted-btree';
 
 /** From 0.4.0 on, an S3 archive with an IAM role loads this optional peer dependency. No test needs it. */
-const OPTIONAL_PEER = ['@aws-sdk/credential-provider-node'];
+const OPTIONAL_PEER_DEPENDENCY = ['@aws-sdk/credential-provider-node'];
 
 /** The entry points of the `smalti` package, by the release that added them. */
 const ENTRY_POINTS = { '0.1.0': ['main'], '0.2.0': ['index'], '0.3.0': ['client', 'testing'] };
@@ -29,7 +29,7 @@ export async function recordProgram(release: Release, source: string): Promise<v
     input['sqlite-thread'] = join(sqlite, 'sqlite-thread.js');
     installAlias(program, '@smalti/storage-sqlite', 'sqlite');
   }
-  const made = await rolldown({ input, platform: 'node', external: OPTIONAL_PEER });
+  const made = await rolldown({ input, platform: 'node', external: OPTIONAL_PEER_DEPENDENCY });
   const { output } = await made.write({ dir: join(program, 'dist'), format: 'esm', minify: true });
   // The program reads its version from the manifest, and the manifest's `exports` let a file in this folder import `smalti`.
   cpSync(join(app, 'package.json'), join(program, 'package.json'));
@@ -43,7 +43,8 @@ export async function recordProgram(release: Release, source: string): Promise<v
     });
   }
   const modules = output.flatMap((each) => (each.type === 'chunk' ? each.moduleIds : []));
-  for (const folder of new Set(modules.flatMap(libraryOf))) copyLicense(folder, join(program, 'licenses'));
+  for (const folder of new Set(modules.flatMap(libraryFolderOf)))
+    copyLicense(folder, join(program, 'licenses'));
   pack(program, recordedFile(release, 'program.tar.gz'));
   rmSync(program, { recursive: true });
 }
@@ -60,7 +61,7 @@ function installAlias(program: string, name: string, entry: string): void {
 }
 
 /** Returns the folder of the library that a module belongs to. */
-function libraryOf(module: string): string[] {
+function libraryFolderOf(module: string): string[] {
   const [, folder] = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(module) ?? [];
   return folder === undefined ? [] : [folder];
 }

@@ -5,7 +5,7 @@ import { type Release, recordedFile, unpack } from './released.ts';
 const root = join(import.meta.dirname, '..', '..', '..');
 
 /** The packages that host plugins. Today's versions of these are used to test the release's plugins. */
-const HOSTS = ['core', 'platform-node', 'raft', 'simulator', 'wire'];
+const PLUGIN_HOST_PACKAGES = ['core', 'platform-node', 'raft', 'simulator', 'wire'];
 const LIBRARIES = ['protobufjs', 'ws'];
 
 /** Unpacks the release's packages into a new folder, and returns their folders. */
@@ -31,7 +31,7 @@ export function installOldPlugins(release: Release, folder: string, suites: 'old
     mkdirSync(dirname(to), { recursive: true });
     symlinkSync(from, to, 'junction');
   };
-  const todays = suites === 'old' ? HOSTS : [...HOSTS, 'compliance'];
+  const todays = suites === 'old' ? PLUGIN_HOST_PACKAGES : [...PLUGIN_HOST_PACKAGES, 'compliance'];
   for (const name of todays) link(join(root, 'packages', name), `@smalti/${name}`);
   for (const name of LIBRARIES) link(join(root, 'node_modules', name), name);
 }

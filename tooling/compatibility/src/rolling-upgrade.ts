@@ -89,19 +89,19 @@ export async function upgradeUnderLoad(
 class LoadedGroup implements AsyncDisposable {
   readonly #programs;
   readonly #scratch: string;
-  readonly #places: readonly MemberAddresses[];
+  readonly #memberAddresses: readonly MemberAddresses[];
   readonly #journal: Journal;
   readonly #scripts: ScriptLoad;
   readonly #members = new Map<MemberAddresses, Process>();
   /** The running processes, with their names in the journal. */
-  readonly #names = new Map<Process, string>();
-  #started = 0;
+  readonly #processNames = new Map<Process, string>();
+  #startedCount = 0;
   #startedAt = 0;
 
   constructor(release: Release, scratch: string, places: readonly MemberAddresses[]) {
     this.#programs = { released: LIBRARY_0_3.on(release, scratch), today: LIBRARY_0_3.today };
     this.#scratch = scratch;
-    this.#places = places;
+    this.#memberAddresses = places;
     this.#journal = new Journal(join(scratch, 'upgrade-journal'));
     this.#scripts = new ScriptLoad(places.map(({ redis }) => redis));
   }
@@ -111,15 +111,18 @@ class LoadedGroup implements AsyncDisposable {
   }
 
   async start(place: MemberAddresses, code: 'released' | 'today'): Promise<void> {
-    const data = join(this.#scratch, `member-${this.#places.indexOf(place)}`);
-    const peers = this.#places.map(({ listen }) => listen);
+    const data = join(this.#scratch, `member-${this.#memberAddresses.indexOf(place)}`);
+    const peers = this.#memberAddresses.map(({ listen }) => listen);
     const options = { ...place, data, peers, key: 'the key of the upgraded group' };
-    this.#members.set(place, await this.#run(code, 'member', (member) => member.call('open', options)));
+    this.#members.set(
+      place,
+      await this.#startProcess(code, 'member', (member) => member.call('open', options)),
+    );
   }
 
   connect(code: 'released' | 'today'): Promise<Process> {
-    const addresses = this.#places.map(({ http }) => http);
-    return this.#run(code, 'client', (client) => client.call('connect', addresses));
+    const addresses = this.#memberAddresses.map(({ http }) => http);
+    return this.#startProcess(code, 'client', (client) => client.call('connect', addresses));
   }
 
   startScripts(): Promise<void> {
@@ -141,8 +144,8 @@ class LoadedGroup implements AsyncDisposable {
     });
     if (how === 'close') await member.call('close');
     await member.kill();
-    this.#journal.append({ type: 'killed', process: this.#names.get(member) ?? '' });
-    this.#names.delete(member);
+    this.#journal.append({ type: 'killed', process: this.#processNames.get(member) ?? '' });
+    this.#processNames.delete(member);
     // While release 0.3.0 replays its log, it refuses scripts with `ERR`, as if the group had an older machine version.
     if (code === 'released') this.#scripts.avoided.add(place.redis);
     await this.start(place, code);
@@ -168,7 +171,7 @@ class LoadedGroup implements AsyncDisposable {
     await until('every process makes progress', () => {
       const lines = this.#journal.read();
       const seen = new Set(lines.slice(from).map(({ process, type }) => `${process}: ${type}`));
-      const expected = [...this.#names.values()].flatMap((name) =>
+      const expected = [...this.#processNames.values()].flatMap((name) =>
         ['written', 'put', 'done', 'releasing'].map((type) => `${name}: ${type}`),
       );
       const failures = lines.filter(({ type }) => type === 'failed');
@@ -192,7 +195,7 @@ class LoadedGroup implements AsyncDisposable {
     );
     await Promise.all([
       this.#scripts.stop(),
-      ...[...this.#names.keys()].map((each) => each.call('stopProducing')),
+      ...[...this.#processNames.keys()].map((each) => each.call('stopProducing')),
     ]);
     await until('all jobs are done', async () => (await first.call('stats', 'jobs')).jobs === 0);
     for (const queue of ['jobs', 'schedule:tick']) assert.equal((await first.call('stats', queue)).dead, 0);
@@ -223,17 +226,17 @@ class LoadedGroup implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.#scripts.stop(), ...[...this.#names.keys()].map((each) => each.kill())]);
+    await Promise.all([this.#scripts.stop(), ...[...this.#processNames.keys()].map((each) => each.kill())]);
   }
 
-  async #run(
+  async #startProcess(
     code: 'released' | 'today',
     role: string,
     open: (started: Process) => Promise<void>,
   ): Promise<Process> {
     const started = new LibraryProcess(this.#programs[code]);
-    const name = `${role} ${++this.#started} (${code})`;
-    this.#names.set(started, name);
+    const name = `${role} ${++this.#startedCount} (${code})`;
+    this.#processNames.set(started, name);
     await open(started);
     await started.call('startLoad', name, this.#journal.file);
     return started;
@@ -245,7 +248,7 @@ const SCRIPT = `
 local previous = redis.call('LINDEX', KEYS[1], -1)
 redis.call('RPUSH', KEYS[1], ARGV[1])
 return {redis.call('INCR', KEYS[2]), previous}`;
-const SHA = createHash('sha1').update(SCRIPT).digest('hex');
+const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
 const SCRIPT_PAUSE_MS = 20;
 /** These errors promise that the script has not run. After `UNKNOWN` it may have. */
 const NOT_APPLIED = ['LOADING', 'TRYAGAIN'];
@@ -257,7 +260,7 @@ class ScriptLoad {
   readonly #addresses: readonly string[];
   readonly #replies = new Map<string, unknown>();
   readonly #errors = new Map<string, ErrorReply>();
-  #running: Promise<unknown> = Promise.resolve();
+  #loopsDone: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
   constructor(addresses: readonly string[]) {
@@ -266,7 +269,7 @@ class ScriptLoad {
 
   async start(): Promise<void> {
     await withClient({ resp: this.#addresses[0] ?? '' }, (client) => call(client, 'SCRIPT', 'LOAD', SCRIPT));
-    this.#running = Promise.all(this.#addresses.map((address) => this.#repeat(address)));
+    this.#loopsDone = Promise.all(this.#addresses.map((address) => this.#runScriptLoop(address)));
   }
 
   async untilProgress(): Promise<void> {
@@ -279,7 +282,7 @@ class ScriptLoad {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#running;
+    await this.#loopsDone;
   }
 
   /** Checks every reply against the list on every member, and returns the number of replies. */
@@ -305,14 +308,14 @@ class ScriptLoad {
     return this.#replies.size;
   }
 
-  async #repeat(address: string): Promise<void> {
+  async #runScriptLoop(address: string): Promise<void> {
     let client: RespClient | undefined;
     for (let n = 0; !this.#isStopped; n++) {
       const id = `${address} ${n}`;
       try {
         if (client?.open !== true)
           client = this.avoided.has(address) ? undefined : await RespClient.connect(address);
-        const reply = await client?.call('EVALSHA', SHA, '2', 'scripted', 'script count', id);
+        const reply = await client?.call('EVALSHA', SCRIPT_SHA, '2', 'scripted', 'script count', id);
         if (reply instanceof ErrorReply) this.#errors.set(id, reply);
         else if (reply !== undefined) this.#replies.set(id, reply);
       } catch {

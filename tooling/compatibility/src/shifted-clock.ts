@@ -2,7 +2,7 @@
 import { renameSync, writeFileSync } from 'node:fs';
 
 /** Returns the option of Node.js that adds the expression `offsetMs` to the clock. */
-export function shiftedBy(offsetMs: string): string {
+export function clockShiftOption(offsetMs: string): string {
   const code = `const { now } = Date; Date.now = () => now() + ${offsetMs};`;
   return `--import=data:text/javascript,${encodeURIComponent(code)}`;
 }
@@ -10,17 +10,17 @@ export function shiftedBy(offsetMs: string): string {
 /** A wall clock that can be set while its processes run. They read its offset from a file. */
 export class SettableClock {
   readonly env: Readonly<Record<string, string>>;
-  readonly #file: string;
+  readonly #offsetFile: string;
 
   constructor(file: string) {
-    this.#file = file;
+    this.#offsetFile = file;
     const offsetMs = `Number(process.getBuiltinModule('node:fs').readFileSync(${JSON.stringify(file)}))`;
-    this.env = { NODE_OPTIONS: shiftedBy(offsetMs) };
+    this.env = { NODE_OPTIONS: clockShiftOption(offsetMs) };
     this.setOffset(0);
   }
 
   setOffset(ms: number): void {
-    writeFileSync(`${this.#file}.new`, String(ms));
-    renameSync(`${this.#file}.new`, this.#file);
+    writeFileSync(`${this.#offsetFile}.new`, String(ms));
+    renameSync(`${this.#offsetFile}.new`, this.#offsetFile);
   }
 }

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { breaksBetween } from '../src/exports/compare.ts';
-import { exportedBy } from '../src/exports/packages.ts';
+import { readBuiltDeclarations } from '../src/exports/packages.ts';
 import { Surface } from '../src/exports/surface.ts';
 import { recordedExports } from '../src/record-exports.ts';
 import { findRelease, RELEASES } from '../src/released.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
-const today = Surface.of(exportedBy(join(import.meta.dirname, '..', '..', '..')));
+const today = Surface.of(readBuiltDeclarations(join(import.meta.dirname, '..', '..', '..')));
 const breaks = RELEASES.map((release) => ({
   version: release.version,
   found: breaksBetween(Surface.of(recordedExports(release)), today),

@@ -6,7 +6,7 @@ import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { awaitCallback, type LogContent, readLogs } from '../src/log-content.ts';
-import { NODE_RECORD, SEGMENT_BYTES, STORES, type StoragePackages } from '../src/record-log.ts';
+import { NODE_RECORD, SEGMENT_BYTES, STORE_KINDS, type StoragePackages } from '../src/record-log.ts';
 import { addedUpTo, isAtLeast, RELEASES, recordedFile, unpack } from '../src/released.ts';
 
 const today: StoragePackages = {
@@ -14,7 +14,9 @@ const today: StoragePackages = {
   'storage-wal': () => import('@smalti/storage-wal'),
   'storage-sqlite': () => import('@smalti/storage-sqlite'),
 };
-const samples = RELEASES.flatMap((release) => addedUpTo(release, STORES).map((kind) => ({ release, kind })));
+const samples = RELEASES.flatMap((release) =>
+  addedUpTo(release, STORE_KINDS).map((kind) => ({ release, kind })),
+);
 
 let folder: string;
 

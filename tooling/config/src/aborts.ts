@@ -38,7 +38,7 @@ export const LOCAL_NEIGHBOURS = Object.entries(NEIGHBOURS).filter(
 );
 
 /** The part of a `Simulation` that a trial observes. */
-export interface Stepped {
+export interface SteppedSimulation {
   readonly now: number;
   step(): boolean;
 }
@@ -63,7 +63,7 @@ export interface Abortable {
  * The point at which a trial ends the victim's call. Without `turns`, the abort is an event of its own, which precedes the step. Step -1
  * precedes the call.
  */
-type Ending = { readonly step: number; readonly turns?: number } | { readonly timeoutMs: number };
+type AbortPoint = { readonly step: number; readonly turns?: number } | { readonly timeoutMs: number };
 
 /** One run of a scenario, in which one call is the victim. */
 export class Trial {
@@ -71,23 +71,24 @@ export class Trial {
   readonly stepTimes: number[] = [];
   /** How long after its abort or timeout the victim's call has settled. */
   lateMs = 0;
-  readonly #ending: Ending | null;
-  readonly #victim = new AbortController();
-  readonly #neighbours = new AbortController();
+  readonly #abortPoint: AbortPoint | null;
+  readonly #victimController = new AbortController();
+  readonly #neighbourController = new AbortController();
 
-  constructor(ending: Ending | null) {
-    this.#ending = ending;
+  constructor(ending: AbortPoint | null) {
+    this.#abortPoint = ending;
   }
 
   /** The options for the calls beside the victim. Their signal never aborts. */
   get neighbour(): Limits {
-    return { signal: this.#neighbours.signal };
+    return { signal: this.#neighbourController.signal };
   }
 
   /** The number of listeners on the signals of this trial. */
   get listeners(): number {
-    return [this.#victim, this.#neighbours].flatMap(({ signal }) => getEventListeners(signal, 'abort'))
-      .length;
+    return [this.#victimController, this.#neighbourController].flatMap(({ signal }) =>
+      getEventListeners(signal, 'abort'),
+    ).length;
   }
 
   /**
@@ -95,10 +96,10 @@ export class Trial {
    * with the `outcome` of the error that the trial has caused. Any other error is passed on.
    */
   async victim<T>(
-    simulation: Stepped,
+    simulation: SteppedSimulation,
     call: (limits: Limits) => Promise<T>,
   ): Promise<{ readonly value: T } | { readonly outcome: string }> {
-    const [ending, { signal }, startedAt] = [this.#ending ?? {}, this.#victim, simulation.now];
+    const [ending, { signal }, startedAt] = [this.#abortPoint ?? {}, this.#victimController, simulation.now];
     const {
       step: abortStep,
       turns,
@@ -108,7 +109,7 @@ export class Trial {
     const abort = async (): Promise<void> => {
       endedAt = simulation.now;
       for (let turn = 0; turn < (turns ?? 0); turn++) await undefined;
-      this.#victim.abort();
+      this.#victimController.abort();
     };
     const { step } = simulation;
     simulation.step = () => {
@@ -143,7 +144,7 @@ export async function abortAtEachStep(
   { hasTimeout = true, graceMs = 0, timeoutGraceMs = graceMs }: Abortable,
   scenario: (trial: Trial) => Promise<void>,
 ): Promise<void> {
-  const run = async (ending: Ending | null, maxLateMs = graceMs): Promise<Trial> => {
+  const run = async (ending: AbortPoint | null, maxLateMs = graceMs): Promise<Trial> => {
     const trial = new Trial(ending);
     try {
       await scenario(trial);

@@ -18,7 +18,7 @@ const PORT_STRIDE = 1_000;
  * block.
  */
 const ROWS_PER_BLOCK = 50;
-const BLOCKS = 60;
+const BLOCK_COUNT = 60;
 const BLOCKS_PER_STRIDE = PORT_STRIDE / ROWS_PER_BLOCK;
 /** A process that has used up this many blocks, as a long benchmark does, reuses its oldest block. */
 const MAX_BLOCKS_PER_PROCESS = 20;
@@ -29,18 +29,18 @@ interface Block {
   given: number;
 }
 
-let block: Block | null = null;
+let currentBlock: Block | null = null;
 /** The first ports of this process's blocks, oldest first. */
 const ownedBlocks: number[] = [];
 
 /** Returns a port that is free, and that no other test process is given. */
 export async function freePort(): Promise<number> {
-  return await nextRows(1);
+  return await allocatePortRows(1);
 }
 
 export async function freePorts(count: number): Promise<number[]> {
   const rows = Math.ceil(count / PORTS_PER_ROW);
-  return portsOf(await nextRows(rows), rows).slice(0, count);
+  return portsOf(await allocatePortRows(rows), rows).slice(0, count);
 }
 
 /** Like {@link freePort}, as `127.0.0.1:PORT`. */
@@ -54,28 +54,28 @@ export async function freeAddresses(count: number): Promise<string[]> {
 
 /** Returns a base port B such that B+i, B+1000+i and B+2000+i are free for every i from 1 to `nodes`. */
 export async function freeBase(nodes: number): Promise<number> {
-  return (await nextRows(nodes)) - 1;
+  return (await allocatePortRows(nodes)) - 1;
 }
 
 /** True if the port is free at this moment. */
 export async function isFree(port: number): Promise<boolean> {
   const server = createServer();
-  if (!(await listensAt(server, port))) return false;
+  if (!(await tryListen(server, port))) return false;
   await new Promise((resolve) => server.close(resolve));
   return true;
 }
 
 /** Allocates `count` consecutive rows of ports, one for each node, and returns the first port. */
-async function nextRows(count: number): Promise<number> {
+async function allocatePortRows(count: number): Promise<number> {
   for (;;) {
-    if (block === null || block.given + count > ROWS_PER_BLOCK) {
+    if (currentBlock === null || currentBlock.given + count > ROWS_PER_BLOCK) {
       const oldest = ownedBlocks.length < MAX_BLOCKS_PER_PROCESS ? undefined : ownedBlocks.shift();
-      block = { first: oldest ?? (await takeBlock()), given: 1 };
-      ownedBlocks.push(block.first);
+      currentBlock = { first: oldest ?? (await takeBlock()), given: 1 };
+      ownedBlocks.push(currentBlock.first);
       continue;
     }
-    const first = block.first + block.given;
-    block.given += count;
+    const first = currentBlock.first + currentBlock.given;
+    currentBlock.given += count;
     // Check that the ports are free, because other programs ignore the block reservations.
     const free = await Promise.all(portsOf(first, count).map(isFree));
     if (free.every((each) => each)) return first;
@@ -91,20 +91,20 @@ function portsOf(first: number, rows: number): number[] {
 
 /** Reserves a block of ports until this process exits, and returns its first port. */
 async function takeBlock(): Promise<number> {
-  for (let at = 0; at < BLOCKS; at++) {
+  for (let at = 0; at < BLOCK_COUNT; at++) {
     const first =
       MIN_PORT +
       PORT_STRIDE * PORTS_PER_ROW * Math.floor(at / BLOCKS_PER_STRIDE) +
       ROWS_PER_BLOCK * (at % BLOCKS_PER_STRIDE);
     const guard = createServer().unref();
-    if (await listensAt(guard, first)) return first;
+    if (await tryListen(guard, first)) return first;
   }
   throw new Error(
     `all ports for tests are taken, from ${MIN_PORT} on: end the processes that other tests have left`,
   );
 }
 
-function listensAt(server: Server, port: number): Promise<boolean> {
+function tryListen(server: Server, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     server.once('error', () => resolve(false));
     server.listen(port, '127.0.0.1', () => resolve(true));

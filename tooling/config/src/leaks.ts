@@ -15,18 +15,18 @@ interface Reservations {
 
 /** Counts the resources that are in use. */
 export class Leaks {
-  readonly #open = new Set<{ readonly name: string }>();
+  readonly #openResources = new Set<{ readonly name: string }>();
 
   /** The names of the resources that are in use. */
   get remaining(): string[] {
-    return Array.from(this.#open, ({ name }) => name);
+    return Array.from(this.#openResources, ({ name }) => name);
   }
 
   /** Records that a resource is in use, until the returned function is called. */
   open(name: string): () => void {
     const resource = { name };
-    this.#open.add(resource);
-    return () => void this.#open.delete(resource);
+    this.#openResources.add(resource);
+    return () => void this.#openResources.delete(resource);
   }
 
   /** Records that `resource` is in use, until its method `end` is called. Returns the resource. */

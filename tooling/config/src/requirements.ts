@@ -20,9 +20,9 @@ export interface Requirement {
   isMet(): boolean;
 }
 
-const DEFAULT_RUN = {
+const DEFAULT_REQUIREMENTS = {
   linux: { what: 'Linux', isMet: () => process.platform === 'linux' },
-  redisServer: program('redis-server', 'redis-server'),
+  redisServer: programRequirement('redis-server', 'redis-server'),
   redisTools: {
     what: 'redis-cli and redis-benchmark',
     debian: 'redis-tools',
@@ -38,12 +38,12 @@ const DEFAULT_RUN = {
   seaweedfs: { what: 'SeaweedFS', conda: 'seaweedfs=4.09', isMet: () => weedPath() !== undefined },
 } satisfies Record<string, Requirement>;
 
-const THOROUGH_RUN = {
+const THOROUGH_REQUIREMENTS = {
   dnsmasq: { what: 'dnsmasq', debian: 'dnsmasq-base', isMet: () => dnsmasqPath() !== undefined },
   nginx: { what: 'nginx', debian: 'nginx', isMet: () => nginxPath() !== undefined },
   faketime: { what: 'libfaketime', debian: 'libfaketime', isMet: () => faketimePath() !== undefined },
   // The package of conda-forge lacks promtool.
-  promtool: program('promtool', 'prometheus'),
+  promtool: programRequirement('promtool', 'prometheus'),
   // The PATH of an ordinary user lacks /usr/sbin.
   iproute2: {
     what: 'iproute2',
@@ -54,28 +54,28 @@ const THOROUGH_RUN = {
   mounts: { what: 'permission to mount a tmpfs (Linux and root)', isMet: canMount },
   // The docker-compose of Debian 12 is too old for the test's `!override`.
   compose: { what: 'docker-compose', conda: 'docker-compose', isMet: () => composePath() !== undefined },
-  podman: program('podman', 'podman'),
-  runc: program('runc', 'runc'),
+  podman: programRequirement('podman', 'podman'),
+  runc: programRequirement('runc', 'runc'),
   containerDns: {
     what: "podman's DNS for containers",
     debian: 'golang-github-containernetworking-plugin-dnsname',
     isMet: () => ['/usr/lib/cni/dnsname', '/usr/lib/podman/netavark'].some((path) => existsSync(path)),
   },
-  mmdebstrap: program('mmdebstrap', 'mmdebstrap'),
-  spin: program('spin', 'spin'),
-  compiler: program('gcc', 'build-essential'),
+  mmdebstrap: programRequirement('mmdebstrap', 'mmdebstrap'),
+  spin: programRequirement('spin', 'spin'),
+  compiler: programRequirement('gcc', 'build-essential'),
   actionlint: { what: 'actionlint', conda: 'actionlint=1.7.12', isMet: () => actionlintPath() !== undefined },
 } satisfies Record<string, Requirement>;
 
-export type RequirementName = keyof typeof DEFAULT_RUN | keyof typeof THOROUGH_RUN;
+export type RequirementName = keyof typeof DEFAULT_REQUIREMENTS | keyof typeof THOROUGH_REQUIREMENTS;
 export const REQUIREMENTS: Readonly<Record<RequirementName, Requirement>> = {
-  ...DEFAULT_RUN,
-  ...THOROUGH_RUN,
+  ...DEFAULT_REQUIREMENTS,
+  ...THOROUGH_REQUIREMENTS,
 };
 
 /** Returns the requirements that a run installs. Its tests have no others. */
 export function requirementsOfRun(thorough: boolean): Partial<Record<RequirementName, Requirement>> {
-  return thorough ? REQUIREMENTS : DEFAULT_RUN;
+  return thorough ? REQUIREMENTS : DEFAULT_REQUIREMENTS;
 }
 
 declare module 'vitest' {
@@ -85,12 +85,12 @@ declare module 'vitest' {
   }
 }
 
-const probed = new Map<RequirementName, boolean>();
+const probeResults = new Map<RequirementName, boolean>();
 
 /** Returns those of the requirements that this machine does not meet. Each is probed once per process. */
 export function unmet(...names: readonly RequirementName[]): RequirementName[] {
-  for (const name of names) if (!probed.has(name)) probed.set(name, REQUIREMENTS[name].isMet());
-  return names.filter((name) => !probed.get(name));
+  for (const name of names) if (!probeResults.has(name)) probeResults.set(name, REQUIREMENTS[name].isMet());
+  return names.filter((name) => !probeResults.get(name));
 }
 
 /**
@@ -147,7 +147,7 @@ function findProgram(name: string, firstFolders: readonly string[] = []): string
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
 }
 
-function program(name: string, debian: string): Requirement {
+function programRequirement(name: string, debian: string): Requirement {
   return { what: name, debian, isMet: () => isOnPath(name) };
 }
 

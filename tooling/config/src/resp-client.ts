@@ -28,16 +28,16 @@ export class RespClient {
   /** The replies that arrived while no call was waiting, such as the messages of a subscription. */
   readonly messages: Reply[] = [];
   readonly #socket: Socket;
-  readonly #waiting: PendingCall[] = [];
-  #input: Buffer = Buffer.alloc(0);
+  readonly #pendingCalls: PendingCall[] = [];
+  #unparsed: Buffer = Buffer.alloc(0);
   #closeError: Error | null = null;
 
   private constructor(socket: Socket) {
     this.#socket = socket;
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
-    socket.on('error', (error) => this.#end(error));
-    socket.on('close', () => this.#end(new Error('the connection was closed')));
+    socket.on('error', (error) => this.#failPendingCalls(error));
+    socket.on('close', () => this.#failPendingCalls(new Error('the connection was closed')));
   }
 
   static connect(address: string, timeoutMs = 1_000): Promise<RespClient> {
@@ -63,7 +63,7 @@ export class RespClient {
   call(...words: readonly string[]): Promise<Reply> {
     if (this.#closeError !== null) return Promise.reject(this.#closeError);
     this.#socket.write(encodeCommand(...words), 'latin1');
-    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
+    return new Promise((resolve, reject) => this.#pendingCalls.push({ resolve, reject }));
   }
 
   /** Sends the commands in one write, and returns their replies. */
@@ -76,26 +76,26 @@ export class RespClient {
 
   close(): void {
     this.#socket.destroy();
-    this.#end(new Error('closed here'));
+    this.#failPendingCalls(new Error('closed here'));
   }
 
-  #end(error: Error): void {
+  #failPendingCalls(error: Error): void {
     this.#closeError ??= error;
-    for (const { reject } of this.#waiting.splice(0)) reject(this.#closeError);
+    for (const { reject } of this.#pendingCalls.splice(0)) reject(this.#closeError);
   }
 
   #onData(chunk: Buffer): void {
-    this.#input = this.#input.length === 0 ? chunk : Buffer.concat([this.#input, chunk]);
+    this.#unparsed = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
     let at = 0;
     for (;;) {
-      const read = readReply(this.#input, at);
+      const read = readReply(this.#unparsed, at);
       if (read === null) break;
       at = read.end;
-      const waiting = this.#waiting.shift();
+      const waiting = this.#pendingCalls.shift();
       if (waiting === undefined) this.messages.push(read.reply);
       else waiting.resolve(read.reply);
     }
-    this.#input = this.#input.subarray(at);
+    this.#unparsed = this.#unparsed.subarray(at);
   }
 }
 

@@ -8,7 +8,7 @@ import { THOROUGH } from './thorough.ts';
 type Settings = NonNullable<ViteUserConfig['test']>;
 
 /** Where the root test command collects the JSON reports of this run; unset when one package is tested alone. */
-const reports = process.env.SMALTI_TEST_REPORTS;
+const reportsFolder = process.env.SMALTI_TEST_REPORTS;
 const root = join(import.meta.dirname, '..', '..', '..');
 
 const include = ['test/**/*.test.ts'];
@@ -35,7 +35,7 @@ const nativeLoading: Settings = {
 };
 
 /** Writes the errors outside any test beside the JSON report, which omits them although they fail the run. */
-function unhandledErrorsInto(folder: string): Reporter {
+function unhandledErrorReporter(folder: string): Reporter {
   return {
     onTestRunEnd(_, errors) {
       const found = errors.map(({ stack, message, VITEST_TEST_PATH: file }) => ({
@@ -48,12 +48,16 @@ function unhandledErrorsInto(folder: string): Reporter {
   };
 }
 
-const reporters: NonNullable<Settings['reporters']> = reports
-  ? ['default', ['json', { outputFile: join(reports, 'tests.json') }], unhandledErrorsInto(reports)]
+const reporters: NonNullable<Settings['reporters']> = reportsFolder
+  ? [
+      'default',
+      ['json', { outputFile: join(reportsFolder, 'tests.json') }],
+      unhandledErrorReporter(reportsFolder),
+    ]
   : ['default'];
 
 /** Mutation testing replaces sources, which requires Vite to load all of them. */
-const isReplaced = process.env.SMALTI_REPLACED !== undefined;
+const hasReplacedSources = process.env.SMALTI_REPLACED !== undefined;
 
 /** The export condition that resolves the packages of this repository to their sources. */
 const SOURCE_CONDITION = '@smalti/source';
@@ -65,7 +69,7 @@ const SOURCE_CONDITION = '@smalti/source';
 const isBuilt = (process.env.TURBO_HASH ?? process.env.SMALTI_BUILT) !== undefined;
 
 /** Vitest passes these conditions to Vite and to its workers. */
-const resolution: ViteUserConfig = isBuilt
+const resolveConfig: ViteUserConfig = isBuilt
   ? {}
   : { ssr: { resolve: { conditions: [SOURCE_CONDITION, 'node'] } } };
 
@@ -102,7 +106,7 @@ export function testsWith({
 }: TestNeeds): ViteUserConfig {
   const setupFiles = [ownFile('strict-patterns.ts'), ...seedingFiles('.'), ...setup];
   const byVite = { ...defaultSettings, env, setupFiles, include, exclude };
-  if (isReplaced) return { ...resolution, test: { ...byVite, reporters } };
+  if (hasReplacedSources) return { ...resolveConfig, test: { ...byVite, reporters } };
   const native = { ...byVite, ...nativeLoading };
   const apart = [
     { ...byVite, name: 'mocking', include: mocking },
@@ -110,9 +114,9 @@ export function testsWith({
     { ...native, name: 'built', include: isBuilt ? [] : built, env: {}, globalSetup: ownFile('build.ts') },
   ].filter((project) => project.include.length > 0);
   const others = { ...native, exclude: [...exclude, ...apart.flatMap((project) => project.include)] };
-  if (apart.length === 0) return { ...resolution, test: { ...others, reporters } };
+  if (apart.length === 0) return { ...resolveConfig, test: { ...others, reporters } };
   const projects = [{ ...others, name: 'others' }, ...apart].map((test) => ({ test }));
-  return { ...resolution, test: { reporters, projects } };
+  return { ...resolveConfig, test: { reporters, projects } };
 }
 
 /**
@@ -123,7 +127,7 @@ export async function allTests(): Promise<ViteUserConfig> {
   const files = globSync('{packages,apps,tooling}/*/vitest.config.ts', { cwd: root });
   const projects = (await Promise.all(files.map((file) => loadProjects(join(root, file))))).flat();
   const coverage = { exclude: ['tooling/**', '**/{test,dist,generated}/**'] };
-  return { ...resolution, test: { reporters, coverage, projects } };
+  return { ...resolveConfig, test: { reporters, coverage, projects } };
 }
 
 /** Loads a package's projects, and gives them the working directory and the `PATH` that the package's scripts have. */

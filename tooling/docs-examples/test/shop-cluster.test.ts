@@ -5,15 +5,15 @@ import { testCluster } from 'smalti/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { PagedTable } from '../src/sqlite/paged-table.ts';
 import { shop } from '../src/sqlite/shop.ts';
-import { countRows, TOTALS, temporary } from './shop.ts';
+import { countWrittenRows, createTempDir, TOTALS } from './shop.ts';
 
 it('writes only the rows that differ in a restart and in a catch-up, and all if its file is lost', async () => {
-  const home = temporary();
+  const home = createTempDir();
   const open = ({ id }: MachineContext) => {
     mkdirSync(join(home, id), { recursive: true });
     return shop.open({ id, directory: join(home, id) });
   };
-  const written = countRows(join(home, 'n3'));
+  const written = countWrittenRows(join(home, 'n3'));
   const cluster = await testCluster({
     machine: { ...shop, open },
     paging: true,
@@ -56,7 +56,7 @@ it('writes only the rows that differ in a restart and in a catch-up, and all if 
 });
 
 it('keeps its table in a restart after a burst of writes, which only private checkpoints hold', async () => {
-  const directory = temporary();
+  const directory = createTempDir();
   const cluster = await testCluster({
     nodes: 1,
     machine: { ...shop, open: ({ id }: MachineContext) => shop.open({ id, directory }) },

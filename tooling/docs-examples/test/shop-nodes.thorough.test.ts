@@ -8,16 +8,25 @@ import { promisify } from 'node:util';
 import { freeAddresses } from '@smalti/config/free-port';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { PagedTable } from '../src/sqlite/paged-table.ts';
-import { countRows, fill, type Member, onCommit, openShop, productsOf, TOTALS, temporary } from './shop.ts';
+import {
+  countWrittenRows,
+  createTempDir,
+  type Member,
+  onCommit,
+  openShop,
+  productsOf,
+  putProducts,
+  TOTALS,
+} from './shop.ts';
 
 const STATE = 'machine-state';
 
 const [PRODUCTS, NAME_BYTES, CHANGES] = [100_000, 2_000, 1_000];
 
 it('with 200 MB, writes fewer than 5,000 rows in a restart and in a catch-up on 1,000 changes, and rebuilds in slices', async () => {
-  const home = temporary();
+  const home = createTempDir();
   const peers = await freeAddresses(3);
-  const written = countRows(join(home, 'n2'));
+  const written = countWrittenRows(join(home, 'n2'));
   const open = (at: number) =>
     openShop(join(home, `n${at}`), {
       key: 'the key of the shop in this test',
@@ -38,7 +47,7 @@ it('with 200 MB, writes fewer than 5,000 rows in a restart and in a catch-up on 
     expect(await members[2]?.query(TOTALS, { timeoutMs: 120_000 })).toEqual([{ products: PRODUCTS, stock }]);
   /** Returns the root of the third node's newest checkpoint. */
   const checkpoint = async () => (await members[2]?.group.checkpoints.take())?.root;
-  await fill(first, 0, PRODUCTS, 'x'.repeat(NAME_BYTES));
+  await putProducts(first, 0, PRODUCTS, 'x'.repeat(NAME_BYTES));
   await expectCurrent();
   await checkpoint();
 
@@ -82,7 +91,7 @@ it('with 200 MB, writes fewer than 5,000 rows in a restart and in a catch-up on 
 
 describe('a node has the state of its log', () => {
   it('with its database from after any transaction, earlier or later, and with a torn last one', async () => {
-    const home = temporary();
+    const home = createTempDir();
     const data = join(home, 'original');
     const databases: string[] = [];
     const nodes: { readonly data: string; readonly products: unknown }[] = [];
@@ -93,7 +102,7 @@ describe('a node has the state of its log', () => {
       databases.push(copy);
     });
     const phases: ((member: Member) => Promise<unknown>)[] = [
-      (member) => fill(member, 0, 40, 'x'.repeat(100)),
+      (member) => putProducts(member, 0, 40, 'x'.repeat(100)),
       (member) => member.group.checkpoints.take(),
       (member) => member.execute({ type: 'sell', id: 1, count: 1 }),
       // The second sale is applied while the checkpoint is being written.
@@ -104,7 +113,7 @@ describe('a node has the state of its log', () => {
           member.execute({ type: 'sell', id: 3, count: 1 }),
         ]);
       },
-      (member) => fill(member, 39, 42),
+      (member) => putProducts(member, 39, 42),
     ];
     for (const [i, phase] of phases.entries()) {
       if (i === 3) rmSync(join(data, STATE), { recursive: true });
@@ -142,18 +151,18 @@ describe('a node has the state of its log', () => {
       db.close();
     },
     async 'belongs to another cluster'(file) {
-      const other = temporary();
+      const other = createTempDir();
       const member = await openShop(other);
-      await fill(member, 2, 9, 'coffee');
+      await putProducts(member, 2, 9, 'coffee');
       await member.group.checkpoints.take();
       await member.close();
       cpSync(join(other, STATE, 'shop.db'), file);
     },
   };
   it.each(Object.keys(replacements))('if its file %s', async (name) => {
-    const data = temporary();
+    const data = createTempDir();
     const member = await openShop(data);
-    await fill(member, 0, 5);
+    await putProducts(member, 0, 5);
     await member.group.checkpoints.take();
     await member.execute({ type: 'sell', id: 1, count: 1 });
     const products = await productsOf(member);
@@ -164,14 +173,14 @@ describe('a node has the state of its log', () => {
   });
 
   it('if more rows differ than one install may write', async () => {
-    const data = temporary();
+    const data = createTempDir();
     const emptySnapshot = vi.spyOn(PagedTable.prototype, 'emptySnapshot');
     onTestFinished(() => emptySnapshot.mockRestore());
     const member = await openShop(data);
     await member.group.checkpoints.take();
-    const early = temporary();
+    const early = createTempDir();
     cpSync(join(data, STATE), early, { recursive: true });
-    await fill(member, 0, 5_001);
+    await putProducts(member, 0, 5_001);
     await member.close();
     // First the keys in `written` are too many, and then the changes between two checkpoints.
     for (let round = 0; round < 2; round++) {
@@ -185,17 +194,17 @@ describe('a node has the state of its log', () => {
   });
 
   it('after a restore into a new cluster, beside the database of the old one', async () => {
-    const home = temporary();
+    const home = createTempDir();
     const [old, restored, backup] = [join(home, 'old'), join(home, 'restored'), join(home, 'backup')];
     const adminToken = 'the-admin-token-of-this-test';
     const member = await openShop(old, { http: '127.0.0.1:0', adminToken });
-    await fill(member, 0, 5);
+    await putProducts(member, 0, 5);
     const products = await productsOf(member);
     const response = await fetch(`http://${member.servers.http}/admin/backup`, {
       headers: { authorization: `Bearer ${adminToken}` },
     });
     writeFileSync(backup, Buffer.from(await response.arrayBuffer()));
-    await fill(member, 4, 7, 'coffee');
+    await putProducts(member, 4, 7, 'coffee');
     await member.close();
     const command = join(import.meta.dirname, '../../../packages/smalti/bin/smalti.js');
     const config = join(import.meta.dirname, 'shop.config.ts');
@@ -214,9 +223,9 @@ describe('a node has the state of its log', () => {
   });
 
   it('after each kill -9 during sales and checkpoints', async () => {
-    const data = temporary();
+    const data = createTempDir();
     const filled = await openShop(data);
-    await fill(filled, 0, 500);
+    await putProducts(filled, 0, 500);
     await filled.close();
     for (let round = 1; round <= 12; round++) {
       const child = spawn(process.execPath, [join(import.meta.dirname, 'shop-process.ts'), data], {
@@ -232,7 +241,7 @@ describe('a node has the state of its log', () => {
       }
       expect(await exit).toEqual([null, 'SIGKILL']);
       // Check a copy, so that the next process starts from what the kill has left.
-      const copy = temporary();
+      const copy = createTempDir();
       cpSync(data, copy, { recursive: true });
       await using member = await openShop(copy);
       const stocks = (await productsOf(member)).map(({ stock }) => Number(stock));

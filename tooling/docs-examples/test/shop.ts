@@ -12,7 +12,7 @@ export type Member = Awaited<ReturnType<typeof openShop>>;
 export const TOTALS = { sql: 'SELECT count(*) AS products, sum(stock) AS stock FROM products' };
 
 /** Returns a directory that is removed after the test. */
-export function temporary(): string {
+export function createTempDir(): string {
   const directory = mkdtempSync(join(tmpdir(), 'smalti-shop-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
@@ -23,7 +23,7 @@ export function openShop(data: string, options: Partial<Omit<SmaltiOptions, 'mac
 }
 
 /** Puts the products `from`, inclusive, to `to`, exclusive. */
-export async function fill(member: Member, from: number, to: number, name = 'tea'): Promise<void> {
+export async function putProducts(member: Member, from: number, to: number, name = 'tea'): Promise<void> {
   for (let first = from; first < to; first += 500) {
     const ids = Array.from({ length: Math.min(500, to - first) }, (_, i) => first + i);
     await Promise.all(
@@ -50,7 +50,7 @@ export function onCommit(listener: (db: DatabaseSync, file: string) => void): vo
  * Returns SQLite's own counts of the rows written to all tables, in total and in the largest transaction. They start anew whenever the
  * database in `directory` is opened.
  */
-export function countRows(directory: string): { total: number; most: number } {
+export function countWrittenRows(directory: string): { total: number; most: number } {
   const rows = { total: 0, most: 0 };
   let connection: DatabaseSync | undefined;
   onCommit((db, file) => {

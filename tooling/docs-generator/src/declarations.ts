@@ -20,7 +20,7 @@ export class Declarations {
   readonly #path: string;
   readonly #source: string;
   readonly #comments: readonly Comment[];
-  readonly #body: ReturnType<typeof parseSync>['program']['body'];
+  readonly #statements: ReturnType<typeof parseSync>['program']['body'];
 
   constructor(path: string, source: string) {
     const { program, comments, errors } = parseSync(path, source);
@@ -28,12 +28,12 @@ export class Declarations {
     this.#path = path;
     this.#source = source;
     this.#comments = comments.filter(({ type, value }) => type === 'Block' && value.startsWith('*'));
-    this.#body = program.body;
+    this.#statements = program.body;
   }
 
   /** @throws Error if there is no such interface, or one of its members has no comment. */
   properties(name: string): readonly Property[] {
-    const found = this.#declared().find(
+    const found = this.#listDeclarations().find(
       (each) => each.type === 'TSInterfaceDeclaration' && each.id.name === name,
     );
     if (found?.type !== 'TSInterfaceDeclaration') throw new Error(`${this.#path} has no interface ${name}`);
@@ -43,7 +43,7 @@ export class Declarations {
       return [
         {
           name: member.key.name,
-          type: type === undefined ? 'unknown' : this.#text(type),
+          type: type === undefined ? 'unknown' : this.#sourceTextOf(type),
           text: this.#commentBefore(member.start, `${name}.${member.key.name}`),
         },
       ];
@@ -52,25 +52,25 @@ export class Declarations {
 
   /** @throws Error if there is no such union, or one of its members has no comment. */
   variants(name: string): readonly Variant[] {
-    const found = this.#declared().find(
+    const found = this.#listDeclarations().find(
       (each) => each.type === 'TSTypeAliasDeclaration' && each.id.name === name,
     );
     if (found?.type !== 'TSTypeAliasDeclaration' || found.typeAnnotation.type !== 'TSUnionType')
       throw new Error(`${this.#path} has no union ${name}`);
     return found.typeAnnotation.types.map((member) => {
-      const type = this.#text(member);
+      const type = this.#sourceTextOf(member);
       return { type, text: this.#commentBefore(member.start, `${name}: ${type}`) };
     });
   }
 
-  #declared() {
-    return this.#body.flatMap((each) => {
+  #listDeclarations() {
+    return this.#statements.flatMap((each) => {
       if (each.type === 'ExportNamedDeclaration') return each.declaration === null ? [] : [each.declaration];
       return [each];
     });
   }
 
-  #text({ start, end }: TSType): string {
+  #sourceTextOf({ start, end }: TSType): string {
     return this.#source.slice(start, end).replaceAll(/\s+/g, ' ');
   }
 

@@ -1,54 +1,54 @@
-import { commandLine, redisCommands } from './tables/commands.ts';
-import { errorCodes, httpErrorCodes } from './tables/errors.ts';
+import { formatCliCommands, formatRedisCommands } from './tables/commands.ts';
+import { errorCodeTables, httpErrorTable } from './tables/errors.ts';
 import { eventsTable } from './tables/events.ts';
-import { httpRoutes } from './tables/http.ts';
-import { alerts, metrics } from './tables/metrics.ts';
+import { httpRoutesTable } from './tables/http.ts';
+import { formatAlerts, formatMetrics } from './tables/metrics.ts';
 import { fieldsTable, literalsTable, optionsTable, settingNamesTable } from './tables/options.ts';
-import { promises } from './tables/promises.ts';
+import { formatPromises } from './tables/promises.ts';
 
-const RAFT = 'packages/raft/src';
-const NODE = 'packages/node/src';
-const SERVER = 'packages/server/src';
-const LIMIT = ['limit', 'what it bounds, and what happens there'] as const;
-const FIELD = ['field', 'what it says'] as const;
-const REASON = ['reason', 'what it means, and what to do'] as const;
+const RAFT_SRC = 'packages/raft/src';
+const NODE_SRC = 'packages/node/src';
+const SERVER_SRC = 'packages/server/src';
+const LIMIT_HEADER = ['limit', 'what it bounds, and what happens there'] as const;
+const FIELD_HEADER = ['field', 'what it says'] as const;
+const REASON_HEADER = ['reason', 'what it means, and what to do'] as const;
 
 /**
  * The generators of the generated sections in the pages under docs, by name. A page marks such a section with `<!-- generated: NAME
  * -->`.
  */
-export const GENERATED: Readonly<Record<string, () => string>> = {
-  'command-line': commandLine,
-  'member-options': () => optionsTable(`${NODE}/embedded/generated/options.ts`, 'MemberOptions'),
-  'server-options': () => optionsTable(`${NODE}/embedded/generated/options.ts`, 'ServerOptions'),
-  'tls-options': () => optionsTable(`${NODE}/embedded/generated/options.ts`, 'TlsOptions'),
+export const SECTION_GENERATORS: Readonly<Record<string, () => string>> = {
+  'command-line': formatCliCommands,
+  'member-options': () => optionsTable(`${NODE_SRC}/embedded/generated/options.ts`, 'MemberOptions'),
+  'server-options': () => optionsTable(`${NODE_SRC}/embedded/generated/options.ts`, 'ServerOptions'),
+  'tls-options': () => optionsTable(`${NODE_SRC}/embedded/generated/options.ts`, 'TlsOptions'),
   'setting-names': settingNamesTable,
-  timing: () => fieldsTable(`${RAFT}/api/options.ts`, 'Timing', ['name', 'what it is, in milliseconds']),
-  'group-limits': () => fieldsTable(`${RAFT}/api/options.ts`, 'Limits', LIMIT),
-  'server-limits': () => fieldsTable(`${NODE}/settings/schema.ts`, 'ServerLimits', LIMIT),
+  timing: () => fieldsTable(`${RAFT_SRC}/api/options.ts`, 'Timing', ['name', 'what it is, in milliseconds']),
+  'group-limits': () => fieldsTable(`${RAFT_SRC}/api/options.ts`, 'Limits', LIMIT_HEADER),
+  'server-limits': () => fieldsTable(`${NODE_SRC}/settings/schema.ts`, 'ServerLimits', LIMIT_HEADER),
   checkpoints: () =>
-    optionsTable(`${RAFT}/api/checkpoint-options.ts`, 'CheckpointOptions', [
+    optionsTable(`${RAFT_SRC}/api/checkpoint-options.ts`, 'CheckpointOptions', [
       'store',
       'format',
       'saver',
       'paging',
     ]),
-  paging: () => optionsTable(`${RAFT}/api/checkpoint-options.ts`, 'PagingOptions'),
-  'paging-fields': () => fieldsTable(`${RAFT}/api/checkpoints.ts`, 'PagingStatus', FIELD),
-  'error-codes': errorCodes,
-  'http-error-codes': httpErrorCodes,
+  paging: () => optionsTable(`${RAFT_SRC}/api/checkpoint-options.ts`, 'PagingOptions'),
+  'paging-fields': () => fieldsTable(`${RAFT_SRC}/api/checkpoints.ts`, 'PagingStatus', FIELD_HEADER),
+  'error-codes': errorCodeTables,
+  'http-error-codes': httpErrorTable,
   'member-refusals': () =>
-    literalsTable(`${RAFT}/engine/membership/membership.ts`, 'ChangeRefusalReason', REASON),
-  'skip-refusals': () => literalsTable(`${RAFT}/api/errors.ts`, 'SkipRefusal', REASON),
-  'status-fields': () => fieldsTable(`${RAFT}/api/status.ts`, 'GroupStatus', FIELD),
-  'node-facts': () => fieldsTable(`${SERVER}/http-routes/status-routes.ts`, 'NodeFacts', FIELD),
-  'member-fields': () => fieldsTable(`${RAFT}/api/status.ts`, 'MemberStatus', FIELD),
-  events: () => eventsTable(`${RAFT}/api/events.ts`, 'GroupEventBody', 'type'),
-  'catch-up-events': () => eventsTable(`${RAFT}/api/events.ts`, 'CatchUpEvent', 'stage'),
-  'checkpoint-events': () => eventsTable(`${RAFT}/api/checkpoints.ts`, 'CheckpointEvent', 'stage'),
-  'http-routes': httpRoutes,
-  alerts,
-  metrics,
-  promises,
-  'redis-commands': redisCommands,
+    literalsTable(`${RAFT_SRC}/engine/membership/membership.ts`, 'ChangeRefusalReason', REASON_HEADER),
+  'skip-refusals': () => literalsTable(`${RAFT_SRC}/api/errors.ts`, 'SkipRefusal', REASON_HEADER),
+  'status-fields': () => fieldsTable(`${RAFT_SRC}/api/status.ts`, 'GroupStatus', FIELD_HEADER),
+  'node-facts': () => fieldsTable(`${SERVER_SRC}/http-routes/status-routes.ts`, 'NodeFacts', FIELD_HEADER),
+  'member-fields': () => fieldsTable(`${RAFT_SRC}/api/status.ts`, 'MemberStatus', FIELD_HEADER),
+  events: () => eventsTable(`${RAFT_SRC}/api/events.ts`, 'GroupEventBody', 'type'),
+  'catch-up-events': () => eventsTable(`${RAFT_SRC}/api/events.ts`, 'CatchUpEvent', 'stage'),
+  'checkpoint-events': () => eventsTable(`${RAFT_SRC}/api/checkpoints.ts`, 'CheckpointEvent', 'stage'),
+  'http-routes': httpRoutesTable,
+  alerts: formatAlerts,
+  metrics: formatMetrics,
+  promises: formatPromises,
+  'redis-commands': formatRedisCommands,
 };

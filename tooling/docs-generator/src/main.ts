@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryRoot } from '@smalti/repo-checks';
-import { pages } from './pages.ts';
+import { regeneratePages } from './pages.ts';
 
-for (const { path, text, filled } of pages()) {
+for (const { path, text, filled } of regeneratePages()) {
   if (text !== filled) writeFileSync(join(repositoryRoot, path), filled);
 }

@@ -1,7 +1,7 @@
 import { globSync } from 'node:fs';
 import { repositoryRoot } from '@smalti/repo-checks';
 import { fillPage } from './fill-page.ts';
-import { GENERATED } from './generated.ts';
+import { SECTION_GENERATORS } from './generated.ts';
 import { readSource } from './read-source.ts';
 
 /** A page under docs, with its current text and its regenerated text. */
@@ -11,11 +11,11 @@ export interface Page {
   readonly filled: string;
 }
 
-export function pages(): readonly Page[] {
+export function regeneratePages(): readonly Page[] {
   return globSync('docs/**/*.md', { cwd: repositoryRoot })
     .sort()
     .map((path) => {
       const text = readSource(path);
-      return { path, text, filled: fillPage(text, GENERATED) };
+      return { path, text, filled: fillPage(text, SECTION_GENERATORS) };
     });
 }

@@ -1,12 +1,12 @@
 /** Checks the `smalti` commands that documents show in code blocks. */
 import type { CommandDescription } from '@smalti/server/reference';
 
-const BLOCK = /^( *)```sh\n([\s\S]*?)^\1```/gm;
-const COMMAND = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+(?:-[a-z]+)*)\b(.*)$/;
+const SHELL_BLOCK_PATTERN = /^( *)```sh\n([\s\S]*?)^\1```/gm;
+const COMMAND_PATTERN = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+(?:-[a-z]+)*)\b(.*)$/;
 
 /** Lists the commands and flags in a text that do not exist. */
 export function wrongCommands(text: string, known: readonly CommandDescription[]): readonly string[] {
-  return [...text.matchAll(BLOCK)].flatMap(([, , block = '']) =>
+  return [...text.matchAll(SHELL_BLOCK_PATTERN)].flatMap(([, , block = '']) =>
     block
       .replaceAll(/ *\\\n */g, ' ')
       .split('\n')
@@ -15,7 +15,7 @@ export function wrongCommands(text: string, known: readonly CommandDescription[]
 }
 
 function checkCommand(line: string, known: readonly CommandDescription[]): readonly string[] {
-  const [, name, rest = ''] = COMMAND.exec(line) ?? [];
+  const [, name, rest = ''] = COMMAND_PATTERN.exec(line) ?? [];
   if (name === undefined) return [];
   const command = known.find((each) => each.name === name);
   if (command === undefined) return [`${line}: command ${name} not found`];

@@ -4,15 +4,15 @@ import { dirname, join } from 'node:path';
 import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
 import { Application } from 'typedoc';
 import { brokenLinks } from './broken-links.ts';
-import { INDEX, parseSections } from './sections.ts';
-import { type LinkTargets, sitePage } from './site-page.ts';
+import { INDEX_PAGE, parseSections } from './sections.ts';
+import { type LinkTargets, toSitePage } from './site-page.ts';
 
-const site = join(repositoryRoot, '.site');
+const siteDir = join(repositoryRoot, '.site');
 /** The pages as rewritten for the site. */
-const pages = join(site, 'pages');
-const out = join(site, 'html');
+const pagesDir = join(siteDir, 'pages');
+const htmlDir = join(siteDir, 'html');
 /** The root of `core` without its deprecated names, which TypeDoc would show as current ones. */
-const coreRoot = join(site, 'core.d.ts');
+const coreTypesPath = join(siteDir, 'core.d.ts');
 
 const packages = publishedPackages(readRepository()).filter(({ folder }) => folder.startsWith('packages/'));
 /** The declaration file and the import specifier of each entry point. */
@@ -22,15 +22,15 @@ const entries = new Map(
       const { types } = target as { types?: string };
       if (types === undefined) return [];
       const name = manifest.name + entry.slice(1);
-      return [[name === '@smalti/core' ? coreRoot : join(repositoryRoot, folder, types), name]];
+      return [[name === '@smalti/core' ? coreTypesPath : join(repositoryRoot, folder, types), name]];
     }),
   ),
 );
 
-const sections = parseSections(readFileSync(join(repositoryRoot, INDEX), 'utf8'));
-const documents = ['README.md', INDEX, ...sections.flatMap(({ children }) => children)];
+const sections = parseSections(readFileSync(join(repositoryRoot, INDEX_PAGE), 'utf8'));
+const documents = ['README.md', INDEX_PAGE, ...sections.flatMap(({ children }) => children)];
 const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });
-const places: LinkTargets = {
+const linkTargets: LinkTargets = {
   packageIn(folder) {
     const name = packages.find((each) => each.folder === folder)?.manifest.name;
     return [...entries.values()].find((entry) => `${entry}/`.startsWith(`${name}/`)) ?? null;
@@ -38,32 +38,35 @@ const places: LinkTargets = {
   exists: (path) => documents.includes(path) || pictures.includes(path),
 };
 
-rmSync(site, { recursive: true, force: true });
+rmSync(siteDir, { recursive: true, force: true });
 for (const path of documents) {
-  mkdirSync(dirname(join(pages, path)), { recursive: true });
-  writeFileSync(join(pages, path), sitePage(path, readFileSync(join(repositoryRoot, path), 'utf8'), places));
+  mkdirSync(dirname(join(pagesDir, path)), { recursive: true });
+  writeFileSync(
+    join(pagesDir, path),
+    toSitePage(path, readFileSync(join(repositoryRoot, path), 'utf8'), linkTargets),
+  );
 }
 for (const { path, text, children } of sections)
-  writeFileSync(join(pages, path), sitePage(path, text, places, children));
-for (const path of pictures) cpSync(join(repositoryRoot, path), join(pages, path));
+  writeFileSync(join(pagesDir, path), toSitePage(path, text, linkTargets, children));
+for (const path of pictures) cpSync(join(repositoryRoot, path), join(pagesDir, path));
 const coreExports = readFileSync(join(repositoryRoot, 'packages/core/dist/index.d.ts'), 'utf8');
 writeFileSync(
-  coreRoot,
+  coreTypesPath,
   coreExports.replace(/^export \*.*/m, '').replaceAll("'./", "'../packages/core/dist/"),
 );
 // Use separate compiler settings. With the packages' own settings, the reference generator would look for source files.
-const settings = {
+const tsconfig = {
   compilerOptions: { module: 'nodenext', skipLibCheck: true, types: [] },
   files: [...entries.keys()],
 };
-writeFileSync(join(site, 'tsconfig.json'), JSON.stringify(settings));
+writeFileSync(join(siteDir, 'tsconfig.json'), JSON.stringify(tsconfig));
 
-const app = await Application.bootstrap({
+const typedoc = await Application.bootstrap({
   name: 'Smalti',
-  readme: join(pages, 'README.md'),
-  projectDocuments: [INDEX, ...sections.map(({ path }) => path)].map((path) => join(pages, path)),
+  readme: join(pagesDir, 'README.md'),
+  projectDocuments: [INDEX_PAGE, ...sections.map(({ path }) => path)].map((path) => join(pagesDir, path)),
   entryPoints: [...entries.keys()],
-  tsconfig: join(site, 'tsconfig.json'),
+  tsconfig: join(siteDir, 'tsconfig.json'),
   skipErrorChecking: true,
   disableSources: true,
   disableGit: true,
@@ -75,13 +78,16 @@ const app = await Application.bootstrap({
   suppressCommentWarningsInDeclarationFiles: true,
   validation: { invalidLink: false, invalidPath: true, notExported: false },
 });
-const found = app.getEntryPoints() ?? [];
-const project = app.converter.convert(
-  found.map((each) => ({ ...each, displayName: entries.get(each.sourceFile.fileName) ?? each.displayName })),
+const typedocEntryPoints = typedoc.getEntryPoints() ?? [];
+const project = typedoc.converter.convert(
+  typedocEntryPoints.map((each) => ({
+    ...each,
+    displayName: entries.get(each.sourceFile.fileName) ?? each.displayName,
+  })),
 );
-await app.generateDocs(project, out);
+await typedoc.generateDocs(project, htmlDir);
 
-const broken = brokenLinks(out);
+const broken = brokenLinks(htmlDir);
 for (const each of broken) console.error(each);
-if (app.logger.hasErrors() || broken.length > 0) process.exitCode = 1;
-else console.log(`the site is in ${join(out, 'index.html')}`);
+if (typedoc.logger.hasErrors() || broken.length > 0) process.exitCode = 1;
+else console.log(`the site is in ${join(htmlDir, 'index.html')}`);

@@ -1,4 +1,4 @@
-export const INDEX = 'docs/README.md';
+export const INDEX_PAGE = 'docs/README.md';
 
 /** A heading of the index, as a page of the site's navigation. All paths are relative to the repository root. */
 export interface Section {

@@ -16,7 +16,7 @@ const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
  *
  * @param children the pages that the navigation shows below this one.
  */
-export function sitePage(
+export function toSitePage(
   path: string,
   text: string,
   places: LinkTargets,

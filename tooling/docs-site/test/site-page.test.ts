@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type LinkTargets, sitePage } from '../src/site-page.ts';
+import { type LinkTargets, toSitePage } from '../src/site-page.ts';
 
 const places: LinkTargets = {
   packageIn: (folder) => (folder === 'packages/core' ? '@smalti/core' : null),
@@ -16,7 +16,7 @@ it('a document becomes a page whose links lead to other pages and to the referen
 [code](../x)
 \`\`\`
 `;
-  expect(sitePage('docs/manual.md', text, places)).toBe(`---
+  expect(toSitePage('docs/manual.md', text, places)).toBe(`---
 title: "Manual"
 ---
 
@@ -30,7 +30,7 @@ title: "Manual"
 });
 
 it('a section names its pages, and a heading loses its inline code', () => {
-  expect(sitePage('docs/start.md', '# Start\n## On `close`', places, ['docs/start/manual.md'])).toBe(
+  expect(toSitePage('docs/start.md', '# Start\n## On `close`', places, ['docs/start/manual.md'])).toBe(
     '---\ntitle: "Start"\nchildren: ["start/manual.md"]\n---\n\n# Start\n## On close',
   );
 });

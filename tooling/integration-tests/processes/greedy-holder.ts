@@ -8,7 +8,7 @@ import { type SmaltiClient as Client, connectSmalti } from 'smalti/client';
 const [ticket = '', ...addresses] = process.argv.slice(2);
 const CLIENTS_PER_NODE = 4;
 const LARGE_VALUE = 'v'.repeat(2 * 1024 * 1024);
-const MEMBERS = Array.from({ length: 20_000 }, (_, index): [string, number] => [`${index}`, index]);
+const MAP_ENTRIES = Array.from({ length: 20_000 }, (_, index): [string, number] => [`${index}`, index]);
 let counter = 0;
 
 /** Each kind of call, with the number of such calls that a client keeps in flight. */
@@ -21,7 +21,7 @@ const CALLS: Record<
   'small read': [300, (client) => client.map('prices').get('0-1')],
   'small write': [300, (client) => client.cell('own:count').increment()],
   'large write': [2, (client) => client.map('own:files').set(`${counter++}`, LARGE_VALUE)],
-  'wide write': [1, (client) => client.map(`own:wide:${counter++ % 4}`).extend(MEMBERS)],
+  'wide write': [1, (client) => client.map(`own:wide:${counter++ % 4}`).extend(MAP_ENTRIES)],
   transaction: [20, (client) => client.map<number>('shared').update('total', (total = 0) => total + 1)],
   'unread watch': [20, (client) => client.map('prices').watch({ from: 0 })[Symbol.asyncIterator]().next()],
   lock: [20, (client) => client.lock(`own:${counter++}`, { ttlMs: 1_000 }).tryAcquire()],
@@ -45,7 +45,7 @@ function connect(address: string): Promise<Client> {
   return connectSmalti(address, { ticket, logger: { warn() {} } });
 }
 
-const succeeded = new Set<string>();
+const succeededKinds = new Set<string>();
 const opened = addresses.flatMap((address) =>
   Array.from({ length: CLIENTS_PER_NODE }, async () => ({ address, client: await connect(address) })),
 );
@@ -55,8 +55,8 @@ for (const { address, client } of await Promise.all(opened)) {
       for (;;) {
         try {
           await call(client, address);
-          if (!succeeded.has(name)) console.log(name);
-          succeeded.add(name);
+          if (!succeededKinds.has(name)) console.log(name);
+          succeededKinds.add(name);
         } catch {
           // A call that the client itself refuses would otherwise starve this process's sockets.
           await pause(100);

@@ -36,37 +36,37 @@ let instanceCount = 0;
 
 /** The clients' record of their writes. Each instance has its own keys, so that several can share a cluster. */
 export class KnownWrites {
-  readonly #tag = `${process.pid}-${++instanceCount}`;
+  readonly #keyTag = `${process.pid}-${++instanceCount}`;
   /** The counter that all writers increment. */
-  readonly counter = `counter-${this.#tag}`;
+  readonly counter = `counter-${this.#keyTag}`;
   readonly keys: SingleWriterKey[] = [];
   /** Consistency violations observed during the run. */
   readonly faults: string[] = [];
   readonly #increments: Increment[] = [];
   #unknownIncrements = 0;
-  #watches: { readonly began: number; left: number; readonly resolve: (at: number) => void }[] = [];
+  #ackWaiters: { readonly began: number; left: number; readonly resolve: (at: number) => void }[] = [];
   acknowledged = 0;
   refused = 0;
   unknown = 0;
 
   key(name: string): SingleWriterKey {
-    const key = new SingleWriterKey(`${name}-${this.#tag}`);
+    const key = new SingleWriterKey(`${name}-${this.#keyTag}`);
     this.keys.push(key);
     return key;
   }
 
   /** Waits until `count` writes that started after `began` are acknowledged. Resolves with the time of the last acknowledgement. */
   acknowledgedSince(began: number, count = 1): Promise<number> {
-    return new Promise((resolve) => this.#watches.push({ began, left: count, resolve }));
+    return new Promise((resolve) => this.#ackWaiters.push({ began, left: count, resolve }));
   }
 
   recordAck(began: number): void {
     this.acknowledged++;
     const now = performance.now();
-    for (const watch of this.#watches) {
+    for (const watch of this.#ackWaiters) {
       if (began >= watch.began && --watch.left === 0) watch.resolve(now);
     }
-    this.#watches = this.#watches.filter(({ left }) => left > 0);
+    this.#ackWaiters = this.#ackWaiters.filter(({ left }) => left > 0);
   }
 
   recordIncrement(began: number, reply: number): void {

@@ -28,11 +28,11 @@ export class LocalCluster implements AsyncDisposable {
   readonly nodes = new Map<string, LocalNode>();
   readonly #directory = mkdtempSync(join(tmpdir(), 'smalti-local-'));
   readonly #ports: readonly number[];
-  readonly #sync: LogReplayOptions;
+  readonly #replayOptions: LogReplayOptions;
 
   private constructor(ports: readonly number[], sync: LogReplayOptions) {
     this.#ports = ports;
-    this.#sync = sync;
+    this.#replayOptions = sync;
   }
 
   /** Starts all three nodes, and waits until each is online. */
@@ -55,7 +55,7 @@ export class LocalCluster implements AsyncDisposable {
     const peers = Object.fromEntries(IDS.map((peer) => [peer, this.#address(peer)]));
     const keys = [new TextEncoder().encode('a group key of the tests')];
     const more = { timing: TIMING, limits: LIMITS, bootstrap: id === 'n1' };
-    const group = await node.join({ keys, machine, sync: [logReplay(this.#sync)], peers, ...more });
+    const group = await node.join({ keys, machine, sync: [logReplay(this.#replayOptions)], peers, ...more });
     const member = { id, node, group, machine };
     this.nodes.set(id, member);
     return member;

@@ -24,7 +24,7 @@ export class Namespaces implements Disposable {
     this.#tag = `${process.pid}-${this.#subnet.split('.')[2]}`;
     undisposed.add(this);
     try {
-      this.#make();
+      this.#createNetwork();
     } catch (error) {
       this[Symbol.dispose]();
       throw error;
@@ -52,12 +52,12 @@ export class Namespaces implements Disposable {
 
   /** Limits the bandwidth to a node. Null removes the limit. */
   throttle(to: number, bytesPerSecond: number | null): void {
-    const device = this.#veth(to);
-    if (bytesPerSecond === null) run('tc', 'qdisc', 'del', 'dev', device, 'root');
+    const device = this.#vethName(to);
+    if (bytesPerSecond === null) runCommand('tc', 'qdisc', 'del', 'dev', device, 'root');
     else {
       const rate = `${8 * bytesPerSecond}bit`;
       const limits = ['rate', rate, 'burst', String(BURST_BYTES), 'latency', '2s'];
-      run('tc', 'qdisc', 'replace', 'dev', device, 'root', 'tbf', ...limits);
+      runCommand('tc', 'qdisc', 'replace', 'dev', device, 'root', 'tbf', ...limits);
     }
   }
 
@@ -68,14 +68,14 @@ export class Namespaces implements Disposable {
     }
   }
 
-  #make(): void {
-    const bridge = this.#bridge;
+  #createNetwork(): void {
+    const bridge = this.#bridgeName;
     ip('link', 'add', bridge, 'type', 'bridge');
     ip('addr', 'add', `${this.#subnet}.254/24`, 'dev', bridge);
     ip('link', 'set', bridge, 'up');
     for (let i = 0; i < this.#count; i++) {
       const name = this.name(i);
-      const veth = this.#veth(i);
+      const veth = this.#vethName(i);
       ip('netns', 'add', name);
       ip('link', 'add', veth, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', name);
       ip('link', 'set', veth, 'master', bridge, 'up');
@@ -86,19 +86,19 @@ export class Namespaces implements Disposable {
   }
 
   /** Returns the end of the veth pair that is outside the namespace. */
-  #veth(i: number): string {
+  #vethName(i: number): string {
     return `sv${this.#tag}.${i}`;
   }
 
   /** The name of the bridge. A network interface name has at most fifteen characters. */
-  get #bridge(): string {
+  get #bridgeName(): string {
     return `sb${this.#tag}`;
   }
 
   [Symbol.dispose](): void {
     undisposed.delete(this);
     for (let i = 0; i < this.#count; i++) tryIp('netns', 'del', this.name(i));
-    tryIp('link', 'del', this.#bridge);
+    tryIp('link', 'del', this.#bridgeName);
   }
 }
 
@@ -139,10 +139,10 @@ function tryIp(...args: string[]): void {
 }
 
 function ip(...args: string[]): void {
-  run('ip', ...args);
+  runCommand('ip', ...args);
 }
 
-function run(command: string, ...args: string[]): void {
+function runCommand(command: string, ...args: string[]): void {
   const { status, stderr } = spawnSync(command, args, { encoding: 'utf8' });
   if (status !== 0) throw new Error(`${command} ${args.join(' ')}: ${stderr.trim()}`);
 }

@@ -7,18 +7,18 @@ export class PacedWrites {
   readonly acknowledged: string[] = [];
   readonly faults: string[] = [];
   #stopped = false;
-  readonly #run: Promise<void>;
+  readonly #writeLoop: Promise<void>;
 
   constructor(node: ClusterNode, perSecond: number, everyMs = 10) {
-    this.#run = this.#write(node, Math.round((perSecond * everyMs) / 1000), everyMs);
+    this.#writeLoop = this.#writeUntilStopped(node, Math.round((perSecond * everyMs) / 1000), everyMs);
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    await this.#run;
+    await this.#writeLoop;
   }
 
-  async #write(node: ClusterNode, atOnce: number, everyMs: number): Promise<void> {
+  async #writeUntilStopped(node: ClusterNode, atOnce: number, everyMs: number): Promise<void> {
     const client = await RespClient.connect(node.resp);
     const open: Promise<void>[] = [];
     for (let number = 0; !this.#stopped; ) {

@@ -9,23 +9,23 @@ const PAUSE_MS = 10;
 export class Prober implements AsyncDisposable {
   readonly writes: Answer[] = [];
   readonly reads: Answer[] = [];
-  readonly #runs: Promise<void>[];
+  readonly #probeLoops: Promise<void>[];
   #stopped = false;
 
   constructor(node: ClusterNode, key: string, value: string, clients = 3) {
-    this.#runs = Array.from({ length: clients }, () => this.#run(node, key, value));
+    this.#probeLoops = Array.from({ length: clients }, () => this.#probeUntilStopped(node, key, value));
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    await Promise.all(this.#runs);
+    await Promise.all(this.#probeLoops);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
   }
 
-  async #run(node: ClusterNode, key: string, value: string): Promise<void> {
+  async #probeUntilStopped(node: ClusterNode, key: string, value: string): Promise<void> {
     let connection: Connection | null = null;
     while (!this.#stopped) {
       connection ??= await rawConnection(node.resp).catch(() => null);

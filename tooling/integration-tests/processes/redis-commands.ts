@@ -15,7 +15,7 @@ const integer = fc.oneof(
   fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map(String),
   fc.constantFrom('0', '-1', '9223372036854775807', '-9223372036854775808', '9007199254740993'),
 );
-const noInteger = fc.constantFrom(
+const invalidInteger = fc.constantFrom(
   '',
   'x',
   '1.5',
@@ -27,8 +27,8 @@ const noInteger = fc.constantFrom(
   '1e3',
   '\xff',
 );
-const value = fc.oneof(bytes, integer, noInteger);
-const number = fc.oneof({ weight: 4, arbitrary: integer }, { weight: 1, arbitrary: noInteger });
+const value = fc.oneof(bytes, integer, invalidInteger);
+const number = fc.oneof({ weight: 4, arbitrary: integer }, { weight: 1, arbitrary: invalidInteger });
 
 /*
  * Expiry times are far in the future or in the past, so nothing expires during a comparison. Nearly all differ by more than a test's
@@ -46,18 +46,18 @@ const milliseconds = fc.oneof(
   { weight: 1, arbitrary: boundaryInteger() },
 );
 
-const secondsAt = fc.oneof(
+const unixSeconds = fc.oneof(
   { weight: 3, arbitrary: farFuture.map((each) => String(FUTURE_S + each)) },
   { weight: 1, arbitrary: boundaryInteger() },
 );
-const millisecondsAt = fc.oneof(
+const unixMilliseconds = fc.oneof(
   { weight: 3, arbitrary: farFuture.map((each) => String((FUTURE_S + each) * 1_000)) },
   { weight: 1, arbitrary: boundaryInteger() },
 );
 
 function boundaryInteger(): fc.Arbitrary<string> {
   const limits = ['9223372036854775807', '-9223372036854775808', '9223372036854775', '9223372036854776'];
-  return fc.oneof(fc.constantFrom('0', '-1', '-100000', ...limits), noInteger);
+  return fc.oneof(fc.constantFrom('0', '-1', '-100000', ...limits), invalidInteger);
 }
 
 function shuffledCase(word: string): fc.Arbitrary<string> {
@@ -70,7 +70,7 @@ const setOption = fc.oneof(
   fc.tuple(shuffledCase('px'), milliseconds),
   fc.constantFrom(['ex'], ['px'], ['foo']),
 );
-const someOptions = fc.oneof(
+const setOptions = fc.oneof(
   { weight: 2, arbitrary: fc.constant([]) },
   { weight: 3, arbitrary: fc.array(setOption, { minLength: 1, maxLength: 3 }).map((each) => each.flat()) },
 );
@@ -99,8 +99,8 @@ function call(name: string, ...words: readonly fc.Arbitrary<string | Words>[]): 
 /** Commands whose reply is deterministic and does not depend on the time. */
 const timeIndependent = fc.oneof(
   call('get', key),
-  call('set', key, value, someOptions),
-  call('set', key, value, someOptions),
+  call('set', key, value, setOptions),
+  call('set', key, value, setOptions),
   call('setnx', key, value),
   call('mget', keys),
   call(
@@ -117,8 +117,8 @@ const timeIndependent = fc.oneof(
   call('strlen', key),
   call('expire', key, seconds, fc.array(expireOption, { maxLength: 2 })),
   call('pexpire', key, milliseconds, fc.array(expireOption, { maxLength: 2 })),
-  call('expireat', key, secondsAt, fc.array(expireOption, { maxLength: 2 })),
-  call('pexpireat', key, millisecondsAt, fc.array(expireOption, { maxLength: 2 })),
+  call('expireat', key, unixSeconds, fc.array(expireOption, { maxLength: 2 })),
+  call('pexpireat', key, unixMilliseconds, fc.array(expireOption, { maxLength: 2 })),
   call('persist', key),
   call('exists', keys),
   call('del', keys),
@@ -127,7 +127,7 @@ const timeIndependent = fc.oneof(
   call('getdel', key),
   call('dbsize'),
 );
-const ordinary = fc.oneof(
+const ordinaryCommand = fc.oneof(
   { weight: 20, arbitrary: timeIndependent },
   { weight: 1, arbitrary: call('ttl', key) },
   { weight: 1, arbitrary: call('pttl', key) },
@@ -155,14 +155,14 @@ const anyArityCommand = fc.tuple(
   fc.array(fc.constantFrom('x', 'a', '-5', 'nx', 'count', 'no-evict', 'getname'), { maxLength: 5 }),
 );
 
-const flush = fc
+const flushCommand = fc
   .constantFrom('flushall', 'flushdb')
   .chain((name) => call(name, fc.constantFrom<Words[]>([], ['async'], ['SYNC'], ['x'])));
 
 const command: fc.Arbitrary<Words> = fc.oneof(
-  { weight: 60, arbitrary: ordinary },
+  { weight: 60, arbitrary: ordinaryCommand },
   { weight: 6, arbitrary: anyArityCommand.map((each) => each.flat()).filter(isComparable) },
-  { weight: 1, arbitrary: flush },
+  { weight: 1, arbitrary: flushCommand },
   { weight: 1, arbitrary: call('client', fc.constantFrom(['no-evict', 'On'], ['no-evict', 'x'], ['foo'])) },
 );
 
@@ -206,13 +206,13 @@ const scanOption = fc.oneof(
   fc.constantFrom(['match'], ['foo', 'x']),
 );
 
-const node = fc.nat({ max: 1 });
+const nodeIndex = fc.nat({ max: 1 });
 const step: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 8,
     arbitrary: fc.record({
       type: fc.constant('pipeline' as const),
-      node,
+      node: nodeIndex,
       commands: fc.array(command, { minLength: 1, maxLength: 20 }),
     }),
   },
@@ -220,7 +220,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     weight: 4,
     arbitrary: fc.record({
       type: fc.constant('pipeline' as const),
-      node,
+      node: nodeIndex,
       commands: fc.array(transaction, { minLength: 1, maxLength: 3 }).map((each) => each.flat()),
     }),
   },
@@ -228,7 +228,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     weight: 1,
     arbitrary: fc.record({
       type: fc.constant('scan' as const),
-      node,
+      node: nodeIndex,
       options: fc.array(scanOption, { maxLength: 2 }).map((each) => each.flat()),
     }),
   },

@@ -10,11 +10,11 @@ import { until } from '@smalti/config/until';
 /** A real Redis without persistence, from Debian's `redis-server` package. Disposing of it leaves nothing behind. */
 export class RedisServer implements AsyncDisposable {
   readonly address: string;
-  readonly #end: () => Promise<void>;
+  readonly #stopServer: () => Promise<void>;
 
   private constructor(address: string, end: () => Promise<void>) {
     this.address = address;
-    this.#end = end;
+    this.#stopServer = end;
   }
 
   /** Rejects if the program is missing or does not start serving. */
@@ -53,6 +53,6 @@ export class RedisServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#end();
+    await this.#stopServer();
   }
 }

@@ -27,7 +27,7 @@ export class SteadyWrites implements AsyncDisposable {
   /** The errors that clients received for failed writes and for writes with an unknown outcome. */
   readonly clientErrors: string[] = [];
   readonly #cluster: WriteTargets;
-  readonly #runs: Promise<void>[];
+  readonly #clientLoops: Promise<void>[];
   #stopped = false;
   #lastAckAt = performance.now();
   #longestGapMs = 0;
@@ -35,7 +35,7 @@ export class SteadyWrites implements AsyncDisposable {
 
   constructor(cluster: WriteTargets, clients = 4) {
     this.#cluster = cluster;
-    this.#runs = Array.from({ length: clients }, (_, i) => this.#run(i));
+    this.#clientLoops = Array.from({ length: clients }, (_, i) => this.#runClient(i));
   }
 
   /**
@@ -56,7 +56,7 @@ export class SteadyWrites implements AsyncDisposable {
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    await Promise.all(this.#runs);
+    await Promise.all(this.#clientLoops);
   }
 
   /** Checks the node's current data, and returns the violations. */
@@ -68,7 +68,7 @@ export class SteadyWrites implements AsyncDisposable {
     await this.stop();
   }
 
-  async #run(client: number): Promise<void> {
+  async #runClient(client: number): Promise<void> {
     let generation = 0;
     let round = client;
     let connection: Connection | null = null;

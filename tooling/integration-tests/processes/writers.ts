@@ -19,11 +19,11 @@ class Writer {
   readonly #name: string;
   readonly #nodes: readonly ClusterNode[];
   readonly #connect: Connect;
-  readonly #depth: number;
-  readonly #writes: KnownWrites;
+  readonly #pipelineDepth: number;
+  readonly #knownWrites: KnownWrites;
   readonly #keys: SingleWriterKey[];
-  #generation = 0;
-  #round: number;
+  #keyGeneration = 0;
+  #nextNodeIndex: number;
   #stopped = false;
 
   constructor(
@@ -34,11 +34,11 @@ class Writer {
     writes: KnownWrites,
   ) {
     this.#name = `w${number}`;
-    this.#round = number;
+    this.#nextNodeIndex = number;
     this.#nodes = nodes;
     this.#connect = connect;
-    this.#depth = depth;
-    this.#writes = writes;
+    this.#pipelineDepth = depth;
+    this.#knownWrites = writes;
     this.#keys = Array.from({ length: KEYS_PER_WRITER }, () => this.#newKey());
   }
 
@@ -51,10 +51,10 @@ class Writer {
     while (!this.#stopped) {
       if (connection === null || !connection.open) connection = await this.#reconnect();
       if (connection === null) continue;
-      const key = this.#keys[this.#round++ % KEYS_PER_WRITER];
+      const key = this.#keys[this.#nextNodeIndex++ % KEYS_PER_WRITER];
       if (key === undefined) throw new Error('there are keys');
       const known = await this.#write(connection, key).catch((error: unknown) => {
-        this.#writes.faults.push(`${this.#name}: ${String(error)}`);
+        this.#knownWrites.faults.push(`${this.#name}: ${String(error)}`);
         return false;
       });
       if (known) continue;
@@ -67,7 +67,7 @@ class Writer {
   }
 
   async #reconnect(): Promise<Connection | null> {
-    const node = this.#nodes[this.#round++ % this.#nodes.length];
+    const node = this.#nodes[this.#nextNodeIndex++ % this.#nodes.length];
     try {
       return await this.#connect(node?.resp ?? '');
     } catch {
@@ -77,17 +77,17 @@ class Writer {
   }
 
   #newKey(): SingleWriterKey {
-    return this.#writes.key(`${this.#name}-${this.#generation++}`);
+    return this.#knownWrites.key(`${this.#name}-${this.#keyGeneration++}`);
   }
 
   /** Sends one pipeline. Returns false if the outcome of any command is unknown. */
   async #write(connection: Connection, key: SingleWriterKey): Promise<boolean> {
-    const sets = Array.from({ length: this.#depth }, () => ++key.sent);
+    const sets = Array.from({ length: this.#pipelineDepth }, () => ++key.sent);
     const acked = key.acked;
     const began = performance.now();
     const commands = [
       ...sets.map((number) => ['SET', key.name, valueFor(number)]),
-      ['INCR', this.#writes.counter],
+      ['INCR', this.#knownWrites.counter],
       ['GET', key.name],
     ];
     const answers = await connection.run(commands, DEADLINE_MS);
@@ -102,22 +102,23 @@ class Writer {
 
   #recordSet(key: SingleWriterKey, number: number, answer: Answer | undefined, began: number): void {
     if (answer?.outcome === 'done') {
-      if (answer.reply !== 'OK') this.#writes.faults.push(`SET was answered with ${String(answer.reply)}`);
+      if (answer.reply !== 'OK')
+        this.#knownWrites.faults.push(`SET was answered with ${String(answer.reply)}`);
       key.acked = number;
-      this.#writes.recordAck(began);
+      this.#knownWrites.recordAck(began);
     } else if (answer?.outcome === 'refused') {
       key.refused.add(number);
-      this.#writes.refused++;
+      this.#knownWrites.refused++;
     } else {
       key.unknown.add(number);
-      this.#writes.unknown++;
+      this.#knownWrites.unknown++;
     }
   }
 
   #recordIncrement(answer: Answer | undefined, began: number): void {
-    if (answer?.outcome === 'done') this.#writes.recordIncrement(began, Number(answer.reply));
-    else if (answer?.outcome === 'unknown') this.#writes.unknownIncrement();
-    else this.#writes.refused++;
+    if (answer?.outcome === 'done') this.#knownWrites.recordIncrement(began, Number(answer.reply));
+    else if (answer?.outcome === 'unknown') this.#knownWrites.unknownIncrement();
+    else this.#knownWrites.refused++;
   }
 
   /** A linearizable read must see every write that was acknowledged to the same client before it. */
@@ -125,7 +126,7 @@ class Writer {
     if (answer?.outcome !== 'done') return;
     const seen = typeof answer.reply === 'string' ? parseNumber(answer.reply) : null;
     const fault = key.checkRead(seen, atLeast);
-    if (fault !== null) this.#writes.faults.push(`a strong read: ${fault}`);
+    if (fault !== null) this.#knownWrites.faults.push(`a strong read: ${fault}`);
   }
 }
 
@@ -133,20 +134,20 @@ class Writer {
 export class Load implements AsyncDisposable {
   readonly writes = new KnownWrites();
   readonly #writers: readonly Writer[];
-  readonly #runs: Promise<void>[];
+  readonly #writerLoops: Promise<void>[];
 
   constructor(nodes: readonly ClusterNode[], clients = 8) {
     this.#writers = Array.from({ length: clients }, (_, i) => {
       const connect = i % 2 === 0 ? rawConnection : ioredisConnection;
       return new Writer(i, nodes, connect, i % 4 < 2 ? 1 : 8, this.writes);
     });
-    this.#runs = this.#writers.map((writer) => writer.run());
+    this.#writerLoops = this.#writers.map((writer) => writer.run());
   }
 
   /** Resolves when no client has a request in flight. */
   async stop(): Promise<KnownWrites> {
     for (const writer of this.#writers) writer.stop();
-    await Promise.all(this.#runs);
+    await Promise.all(this.#writerLoops);
     return this.writes;
   }
 

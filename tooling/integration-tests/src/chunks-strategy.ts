@@ -33,7 +33,7 @@ export function copyChunksFrom(other: () => MemorySnapshotStore): StateSync<AnyS
 
 class ChunksSession implements SyncSession<AnyStateMachine, Uint8Array> {
   readonly #sourceStore: () => MemorySnapshotStore;
-  #busy = false;
+  #isInstalling = false;
   #error: SmaltiError | null = null;
 
   constructor(other: () => MemorySnapshotStore) {
@@ -42,7 +42,7 @@ class ChunksSession implements SyncSession<AnyStateMachine, Uint8Array> {
 
   poll(cx: Context): SessionPoll {
     if (this.#error !== null) return { failed: this.#error };
-    if (this.#busy) return 'pending';
+    if (this.#isInstalling) return 'pending';
     if (cx.mustInstall) {
       this.#install(cx);
       return 'pending';
@@ -56,9 +56,9 @@ class ChunksSession implements SyncSession<AnyStateMachine, Uint8Array> {
   #install(cx: Context): void {
     const { anchor, snapshots } = cx;
     if (anchor === null || snapshots === null) return;
-    this.#busy = true;
+    this.#isInstalling = true;
     const ended = (error: SmaltiError | null): void => {
-      this.#busy = false;
+      this.#isInstalling = false;
       this.#error = error === null ? null : new SmaltiError('CANNOT_SYNC', error.message, { cause: error });
     };
     const lease = snapshots.lease(null, Number.POSITIVE_INFINITY);

@@ -2,7 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import type { LedgerMachine } from './number-machines.ts';
 import type { Replica, ScriptedCluster } from './scripted-cluster.ts';
 
-type Ledger = Pick<ScriptedCluster<Replica<number, void, number, LedgerMachine>>, 'sim' | 'running'>;
+type LedgerCluster = Pick<ScriptedCluster<Replica<number, void, number, LedgerMachine>>, 'sim' | 'running'>;
 
 /** How clients behave. */
 export interface ClientOptions {
@@ -25,13 +25,13 @@ export class Clients {
   reads = 0;
   /** When the last write was acknowledged, in virtual milliseconds. */
   lastAckAt = 0;
-  readonly #cluster: Ledger;
+  readonly #cluster: LedgerCluster;
   readonly #options: ClientOptions;
-  #next = 0;
+  #lastNumber = 0;
   #maxSeenLength = 0;
-  #running = true;
+  #isRunning = true;
 
-  constructor(cluster: Ledger, options: ClientOptions) {
+  constructor(cluster: LedgerCluster, options: ClientOptions) {
     this.#cluster = cluster;
     this.#options = options;
   }
@@ -42,7 +42,7 @@ export class Clients {
   }
 
   stop(): void {
-    this.#running = false;
+    this.#isRunning = false;
   }
 
   /** Compares the acknowledged writes, or the given subset, with every node's final state. */
@@ -64,7 +64,7 @@ export class Clients {
 
   async #runClient(): Promise<void> {
     const { sim } = this.#cluster;
-    while (this.#running) {
+    while (this.#isRunning) {
       await new Promise<void>((resolve) => {
         sim.schedule(sim.random.between(0, this.#options.pauseMs), 'client', resolve);
       });
@@ -81,7 +81,7 @@ export class Clients {
     }
   }
 
-  async #read(node: Ledger['running'][number]): Promise<void> {
+  async #read(node: LedgerCluster['running'][number]): Promise<void> {
     const floor = this.#maxSeenLength;
     const { timeoutMs = 3000 } = this.#options;
     try {
@@ -95,9 +95,9 @@ export class Clients {
     }
   }
 
-  async #write(node: Ledger['running'][number]): Promise<void> {
-    this.#next += 1;
-    const number = this.#next;
+  async #write(node: LedgerCluster['running'][number]): Promise<void> {
+    this.#lastNumber += 1;
+    const number = this.#lastNumber;
     const floor = this.#maxSeenLength;
     const { timeoutMs = 3000 } = this.#options;
     try {

@@ -53,11 +53,11 @@ export class CallLog {
   prunable: (context: CopyProviderContext) => Index | null = () => null;
   /** If true, sync sessions copy all committed entries but do not report completion. */
   holdsCompletion = false;
-  #owners = 0;
+  #ownerCount = 0;
 
   /** Returns the function with which a new sync provider or sync session records the calls that it receives. */
   recorder(node: string, clock: { now(): number }): Recorder {
-    const owner = ++this.#owners;
+    const owner = ++this.#ownerCount;
     return (what, details) => void this.calls.push({ node, at: clock.now(), owner, what, details });
   }
 
@@ -105,18 +105,18 @@ const codec: Codec<CopyMessage> = {
 
 class CopyProvider implements SyncProvider<AnyStateMachine, CopyMessage> {
   readonly #callLog: CallLog;
-  readonly #record: Recorder;
+  readonly #recordCall: Recorder;
   #repeatPolls: number;
 
   constructor(callLog: CallLog, node: string, context: SyncContext<AnyStateMachine, CopyMessage>) {
     this.#callLog = callLog;
-    this.#record = callLog.recorder(node, context.clock);
+    this.#recordCall = callLog.recorder(node, context.clock);
     this.#repeatPolls = callLog.repeatPolls;
-    this.#record('createProvider', { leader: context.leader() });
+    this.#recordCall('createProvider', { leader: context.leader() });
   }
 
   poll(): ProviderPoll {
-    this.#record('provider.poll');
+    this.#recordCall('provider.poll');
     if (this.#repeatPolls === 0) return 'pending';
     this.#repeatPolls -= 1;
     return 'again';
@@ -124,7 +124,7 @@ class CopyProvider implements SyncProvider<AnyStateMachine, CopyMessage> {
 
   receive(message: CopyMessage, sender: PeerId, context: CopyProviderContext): boolean {
     const taken = message.type !== 'give';
-    this.#record('provider.receive', { message, sender, taken });
+    this.#recordCall('provider.receive', { message, sender, taken });
     if (message.type !== 'get') return taken;
     const last = Math.min(message.last, context.committed.index) as Index;
     if (last < message.first) return true;
@@ -140,11 +140,11 @@ class CopyProvider implements SyncProvider<AnyStateMachine, CopyMessage> {
   }
 
   committed(at: Cursor): void {
-    this.#record('provider.committed', at);
+    this.#recordCall('provider.committed', at);
   }
 
   close(): void {
-    this.#record('provider.close');
+    this.#recordCall('provider.close');
   }
 }
 
@@ -157,32 +157,32 @@ interface SessionStart {
 /** A sync session that copies a few entries at a time, from each peer in turn. */
 class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
   readonly #callLog: CallLog;
-  readonly #record: Recorder;
-  #turn = 0;
+  readonly #recordCall: Recorder;
+  #peerTurn = 0;
   #askedAt = Number.NEGATIVE_INFINITY;
   #appendsInFlight = 0;
 
   constructor(callLog: CallLog, node: string, context: CopySessionContext, beginning: SessionStart) {
     this.#callLog = callLog;
-    this.#record = callLog.recorder(node, context.clock);
-    this.#record('createSession', beginning);
+    this.#recordCall = callLog.recorder(node, context.clock);
+    this.#recordCall('createSession', beginning);
   }
 
   poll(context: CopySessionContext): SessionPoll {
-    this.#record('session.poll');
+    this.#recordCall('session.poll');
     const { verified, position, ceiling, log } = context;
     if (this.#appendsInFlight > 0) return 'pending';
     const { holdsCompletion } = this.#callLog;
     if (holdsCompletion && verified.index >= ceiling) return 'pending';
     if (!holdsCompletion && verified.index >= position.index) {
-      this.#record('session.done', log.last);
+      this.#recordCall('session.done', log.last);
       return { done: log.last };
     }
     const now = context.clock.now();
     const peers = context.bonds;
-    const peer = peers[this.#turn % Math.max(1, peers.length)];
+    const peer = peers[this.#peerTurn % Math.max(1, peers.length)];
     if (peer !== undefined && now - this.#askedAt >= context.timing.heartbeatMs) {
-      this.#turn += 1;
+      this.#peerTurn += 1;
       const first = verified.index + 1;
       const sent = context.sendTo(peer.id, {
         type: 'get',
@@ -196,7 +196,7 @@ class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
   }
 
   receive(message: CopyMessage, sender: PeerId, context: CopySessionContext): void {
-    this.#record('session.receive', { message, sender });
+    this.#recordCall('session.receive', { message, sender });
     if (message.type !== 'give') return;
     this.#askedAt = Number.NEGATIVE_INFINITY;
     const entries = context.verify(message.frames);
@@ -206,15 +206,15 @@ class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
     context.append(entries, (error) => {
       this.#appendsInFlight -= 1;
       if (error === null) context.setCommitted({ index: last.index, term: last.term });
-      this.#record('session.durable', { index: last.index, error });
+      this.#recordCall('session.durable', { index: last.index, error });
     });
   }
 
   buffer(position: Cursor, count: number, bytes: number): void {
-    this.#record('session.buffer', { position, count, bytes });
+    this.#recordCall('session.buffer', { position, count, bytes });
   }
 
   close(): void {
-    this.#record('session.close');
+    this.#recordCall('session.close');
   }
 }

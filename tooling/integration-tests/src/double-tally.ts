@@ -7,19 +7,19 @@ export type Results = Map<number, string>;
 
 /** The old code: a tally that records its result for each entry in the `Results` that all replicas share. */
 export class OldTally extends TallyMachine {
-  readonly #account: Results;
+  readonly #sharedResults: Results;
 
   constructor(account: Results) {
     super();
-    this.#account = account;
+    this.#sharedResults = account;
   }
 
   override apply(word: string, context: ApplyContext): number {
     const result = this.applied(word, context);
     const made = `${context.version}: ${word} ${result}`;
-    const elsewhere = this.#account.get(context.at.index);
+    const elsewhere = this.#sharedResults.get(context.at.index);
     invariant(elsewhere === undefined || elsewhere === made, `entry ${context.at.index} is applied alike`);
-    this.#account.set(context.at.index, made);
+    this.#sharedResults.set(context.at.index, made);
     return result;
   }
 
@@ -66,7 +66,7 @@ function rewriteSnapshot(from: Snapshot, machine: TallyMachine, before: number, 
 }
 
 /** Returns a cluster that starts with old code, and whose nodes can be upgraded. */
-export function upgradeCluster(): TallyCluster {
+export function upgradableCluster(): TallyCluster {
   const account: Results = new Map();
   const machine = (isUpgraded: boolean) => (isUpgraded ? new NewTally(account) : new OldTally(account));
   return tallyCluster({ machine });

@@ -23,7 +23,7 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
   /** The number of entries sent to each node in response to its sync requests. */
   readonly served = new Map<string, number>();
   /** A counter for the cluster's own writes. It counts down, so it never collides with the numbers that clients write. */
-  #next = -1;
+  #nextOwnValue = -1;
 
   constructor(options: Options) {
     const { replay = { batchEntries: 10, requestsPerPeer: 1 }, ...rest } = options;
@@ -67,8 +67,8 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
     const leader = await this.untilLeader();
     for (let done = 0; done < count; done += 50) {
       const calls = Array.from({ length: Math.min(50, count - done) }, () => {
-        this.#next -= 1;
-        return leader.group.execute(this.#next, { timeoutMs: 60_000 });
+        this.#nextOwnValue -= 1;
+        return leader.group.execute(this.#nextOwnValue, { timeoutMs: 60_000 });
       });
       await this.sim.complete(Promise.all(calls));
     }

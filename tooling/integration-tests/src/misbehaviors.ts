@@ -56,7 +56,7 @@ export class BadStrategy {
       createProvider: () => ({ receive: () => false }),
       createSession: (context) => {
         this.contexts.push(context);
-        return this.#session();
+        return this.#createSession();
       },
     };
   }
@@ -71,7 +71,7 @@ export class BadStrategy {
     }
   }
 
-  #session(): SyncSession<AnyStateMachine, Uint8Array> {
+  #createSession(): SyncSession<AnyStateMachine, Uint8Array> {
     let begun = false;
     return {
       poll: (context) => {
@@ -79,7 +79,7 @@ export class BadStrategy {
         begun = true;
         let answer: SessionPoll | undefined;
         try {
-          answer = this.#misbehavior(context, this.#tools());
+          answer = this.#misbehavior(context, this.#createTools());
         } catch (error) {
           this.errors.push(error as SmaltiError);
           return 'again';
@@ -93,7 +93,7 @@ export class BadStrategy {
     };
   }
 
-  #tools(): Tools {
+  #createTools(): Tools {
     const framer = new Framer(toClusterId(this.cluster), simHasher);
     return {
       entry: (index, term) => {

@@ -27,14 +27,14 @@ export function poisonCluster(options: TallyOptions = {}): TallyCluster {
 }
 
 /** Returns the index at which the node's state machine failed, or 0. */
-export function failedAt(cluster: TallyCluster, id: string): number {
+export function failedIndexOf(cluster: TallyCluster, id: string): number {
   return cluster.member(id).group.status().machineFailure?.at.index ?? 0;
 }
 
 /** Waits until all these nodes have failed at the same entry. @returns the index of that entry. */
 export async function untilFailed(cluster: TallyCluster, ids = cluster.ids): Promise<number> {
-  const at = () => failedAt(cluster, ids[0] ?? '');
-  const haveFailed = () => at() > 0 && ids.every((id) => failedAt(cluster, id) === at());
+  const at = () => failedIndexOf(cluster, ids[0] ?? '');
+  const haveFailed = () => at() > 0 && ids.every((id) => failedIndexOf(cluster, id) === at());
   await cluster.until('all machines have failed', haveFailed, 60_000);
   await cluster.untilLeader();
   // Wait for the nodes' failure reports, which are still in flight.

@@ -4,13 +4,13 @@ import { Clients } from './clients.ts';
 import { LedgerMachine } from './number-machines.ts';
 import { SimCluster } from './sim-cluster.ts';
 
-type Ledger = SimCluster<number, void, number, LedgerMachine>;
+type LedgerCluster = SimCluster<number, void, number, LedgerMachine>;
 
 /** How long a leader may take to read uncommitted entries from disk. The entries may become committed meanwhile. */
-const READ_MS = 50;
+const MAX_DISK_READ_MS = 50;
 
 /** Injects a fault. A minority or a majority may be down, and acknowledged writes must survive in both cases. */
-async function injectFault(cluster: Ledger, durable: boolean): Promise<string> {
+async function injectFault(cluster: LedgerCluster, durable: boolean): Promise<string> {
   const { sim } = cluster;
   const { random, network } = sim;
   const ids = cluster.ids;
@@ -82,11 +82,11 @@ export async function randomRun(
   storage: 'memory' | 'wal',
   { windowBytes = seed % 2 === 0 ? 2000 : 1_000_000 } = {},
 ): Promise<Run> {
-  const cluster: Ledger = new SimCluster({
+  const cluster: LedgerCluster = new SimCluster({
     size,
     storage,
     machine: () => new LedgerMachine(),
-    tap: { windowBytes, readMs: READ_MS },
+    tap: { windowBytes, readMs: MAX_DISK_READ_MS },
     simulation: {
       seed,
       network: { delay: [0.2, seed % 3 === 0 ? 40 : 3], loss: seed % 4 === 0 ? 0.001 : 0 },

@@ -25,7 +25,7 @@ import { type Hub, memoryHub } from '@smalti/transport-memory';
 import { type Replica, ScriptedCluster } from './scripted-cluster.ts';
 import { WireTap, type WireTapOptions } from './wire-tap.ts';
 
-export const KEY = new TextEncoder().encode('a group key of the tests');
+export const GROUP_KEY = new TextEncoder().encode('a group key of the tests');
 
 const NO_SYNC_YET: SyncStatus = {
   session: null,
@@ -123,7 +123,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     const machine = this.members.get(id)?.machine ?? this.#options.machine(this.upgraded.has(id));
     const peers = Object.fromEntries(this.ids.map((peer) => [peer, peer]));
     const sync = this.#options.sync?.(id) ?? [logReplay()];
-    const options = { keys: [KEY], machine, sync, peers, ...join };
+    const options = { keys: [GROUP_KEY], machine, sync, peers, ...join };
     if (given === undefined) return options;
     const checkpoints = typeof given === 'function' ? given(id) : given;
     return { ...options, checkpoints: { ...checkpoints, store: this.#openCheckpoints(id) } };
@@ -160,14 +160,14 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
 
   /** Simulates a power loss, in which unsynced data may be lost. */
   crash(id: string): void {
-    this.#end(id, 'crash');
+    this.#crashOrKill(id, 'crash');
   }
 
   kill(id: string): void {
-    this.#end(id, 'kill');
+    this.#crashOrKill(id, 'kill');
   }
 
-  #end(id: string, how: 'crash' | 'kill'): void {
+  #crashOrKill(id: string, how: 'crash' | 'kill'): void {
     const { sim, store, address } = this.member(id);
     sim[how]();
     this.hub.kill(address);

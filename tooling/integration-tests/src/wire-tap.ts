@@ -55,12 +55,12 @@ export class WireTap {
   readonly #options: Required<WireTapOptions>;
   readonly #listeners: ((sent: SentMessage) => void)[] = [];
   /** For each log index, the size of the smallest encoded entry seen at that index. */
-  readonly #sizes = new Map<number, number>();
+  readonly #entryBytesByIndex = new Map<number, number>();
   /**
    * When each term's leader first announced each commit index, in ascending order. The record is kept per leader because a new leader
    * does not yet know what earlier ones committed.
    */
-  readonly #commits = new Map<string, { readonly index: number; readonly at: number }[]>();
+  readonly #commitsByLeader = new Map<string, { readonly index: number; readonly at: number }[]>();
 
   constructor(clock: { readonly now: number }, options: WireTapOptions = {}) {
     this.#clock = clock;
@@ -121,8 +121,8 @@ export class WireTap {
     this.#recordCommit(leader, commit);
     const entries = readFrames(body.entries);
     for (const { index, frame } of entries) {
-      const known = this.#sizes.get(index) ?? Number.POSITIVE_INFINITY;
-      this.#sizes.set(index, Math.min(known, frame.length));
+      const known = this.#entryBytesByIndex.get(index) ?? Number.POSITIVE_INFINITY;
+      this.#entryBytesByIndex.set(index, Math.min(known, frame.length));
     }
     for (const { index } of entries) {
       if (index > commit) continue;
@@ -144,20 +144,20 @@ export class WireTap {
   #isOutsideWindow(index: number, logEnd: number): boolean {
     let bytes = 0;
     for (let i = index; i <= logEnd; i++) {
-      bytes += (this.#sizes.get(i) ?? FRAME_HEADER_BYTES) + ENTRY_OVERHEAD_BYTES;
+      bytes += (this.#entryBytesByIndex.get(i) ?? FRAME_HEADER_BYTES) + ENTRY_OVERHEAD_BYTES;
       if (bytes > this.#options.windowBytes && logEnd > index) return true;
     }
     return false;
   }
 
   #recordCommit(leader: string, index: number): void {
-    const commits = this.#commits.get(leader) ?? [];
-    this.#commits.set(leader, commits);
+    const commits = this.#commitsByLeader.get(leader) ?? [];
+    this.#commitsByLeader.set(leader, commits);
     if (index > (commits.at(-1)?.index ?? 0)) commits.push({ index, at: this.#clock.now });
   }
 
   #committedSince(leader: string, index: number): number {
-    const commits = this.#commits.get(leader) ?? [];
+    const commits = this.#commitsByLeader.get(leader) ?? [];
     return commits.find((commit) => commit.index >= index)?.at ?? Number.POSITIVE_INFINITY;
   }
 }

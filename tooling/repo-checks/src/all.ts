@@ -3,7 +3,7 @@
 import { checkCoreImports, checkCoreRoot } from './core-exports.ts';
 import {
   checkCycles,
-  checkDeclared,
+  checkDependenciesDeclared,
   checkEntryPoints,
   checkEveryPackageHasZone,
   checkFileCycles,
@@ -11,10 +11,10 @@ import {
 } from './imports.ts';
 import { checkFolderCycles, checkFolderSizes, checkLayers } from './layout.ts';
 import { checkManifests } from './manifests.ts';
-import { checkPorts } from './ports.ts';
+import { checkPortBypasses } from './ports.ts';
 import type { Repository, Violation } from './repository.ts';
 import { checkRootManifest } from './root-manifest.ts';
-import { checkIndexes, checkNames } from './style.ts';
+import { checkFileNames, checkIndexFiles } from './style.ts';
 import { checkVersions } from './versions.ts';
 
 export type Check = (repository: Repository) => Violation[];
@@ -25,16 +25,16 @@ export const checks: Readonly<Record<string, Check>> = {
   'packages are imported by their entry points': checkEntryPoints,
   'the root of core exports only its public names': checkCoreRoot,
   'deprecated names of core are not imported': checkCoreImports,
-  'libraries that are imported are declared': checkDeclared,
+  'libraries that are imported are declared': checkDependenciesDeclared,
   'dependencies form no cycle': checkCycles,
   'files import each other without cycles': (repository) => checkFileCycles(repository),
   'folders import only the layers below them': checkLayers,
   'folders import each other without cycles': checkFolderCycles,
   'folders are small enough to survey': checkFolderSizes,
-  'time, randomness and timers come through ports': (repository) => checkPorts(repository),
+  'time, randomness and timers come through ports': (repository) => checkPortBypasses(repository),
   'manifests are alike': checkManifests,
   'sources state the version of their package': checkVersions,
   'the root can be installed from git': checkRootManifest,
-  'files are named in kebab-case': checkNames,
-  'an index.ts only re-exports, by name': checkIndexes,
+  'files are named in kebab-case': checkFileNames,
+  'an index.ts only re-exports, by name': checkIndexFiles,
 };

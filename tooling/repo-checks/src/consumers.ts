@@ -18,17 +18,17 @@ import { dirname, join } from 'node:path';
 import { type Package, TSC, type Violation } from './repository.ts';
 
 /** The source of a consumer's host types: the `dom` library or `@types/node`. */
-export type Host = 'DOM' | 'Node.js';
+export type HostTypes = 'DOM' | 'Node.js';
 
 /** Both hosts declare `AbortSignal` and similar types. Packages must not need types that only one of them declares. */
-const OPTIONS: Readonly<Record<Host, object>> = {
+const COMPILER_OPTIONS: Readonly<Record<HostTypes, object>> = {
   DOM: { lib: ['es2023', 'dom'], types: [] },
   'Node.js': { lib: ['es2023'], types: ['node'] },
 };
 
 const packageFolder = join(import.meta.dirname, '..');
 
-export function checkConsumer(root: string, published: readonly Package[], host: Host): Violation[] {
+export function checkConsumer(root: string, published: readonly Package[], host: HostTypes): Violation[] {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-consumer-'));
   try {
     const modules = join(scratch, 'node_modules');
@@ -50,7 +50,7 @@ export function checkConsumer(root: string, published: readonly Package[], host:
       noUncheckedSideEffectImports: true,
       noEmit: true,
       skipLibCheck: false,
-      ...OPTIONS[host],
+      ...COMPILER_OPTIONS[host],
     };
     writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['main.ts'] }));
     return compile(scratch, published);

@@ -2,8 +2,8 @@
 import { parseSync } from 'oxc-parser';
 import type { Repository, SourceFile, Violation } from './repository.ts';
 
-const ROOT = 'packages/core/src/index.ts';
-const DEPRECATED = 'packages/core/src/deprecated.ts';
+const CORE_INDEX_FILE = 'packages/core/src/index.ts';
+const DEPRECATED_FILE = 'packages/core/src/deprecated.ts';
 
 /**
  * The root exports the contracts, the helpers that plugins and guides use, and the types that public signatures refer to. A name in this
@@ -34,8 +34,8 @@ const PUBLIC_NAMES = new Set(
 
 /** Checks that each name at the root is either in the list, or deprecated. */
 export function checkCoreRoot(repository: Repository): Violation[] {
-  const unlisted = readExports(repository, ROOT).filter(({ name }) => !PUBLIC_NAMES.has(name));
-  const untagged = readExports(repository, DEPRECATED).filter(({ advice }) => advice === undefined);
+  const unlisted = readExports(repository, CORE_INDEX_FILE).filter(({ name }) => !PUBLIC_NAMES.has(name));
+  const untagged = readExports(repository, DEPRECATED_FILE).filter(({ advice }) => advice === undefined);
   return [...unlisted, ...untagged].map(({ path, name }) => ({
     path,
     message: `${name} is not a public name: export it from internal.ts, or add it to PUBLIC_NAMES in tooling/repo-checks`,
@@ -47,7 +47,9 @@ export function checkCoreImports(
   repository: Repository,
   files: readonly SourceFile[] = repository.files,
 ): Violation[] {
-  const deprecated = new Map(readExports(repository, DEPRECATED).map(({ name, advice }) => [name, advice]));
+  const deprecated = new Map(
+    readExports(repository, DEPRECATED_FILE).map(({ name, advice }) => [name, advice]),
+  );
   const imports = /\{([^{}]*)\} from '@smalti\/core'|import\('@smalti\/core'\)\.(\w+)/g;
   return files.flatMap(({ path, text }) =>
     [...text.matchAll(imports)]

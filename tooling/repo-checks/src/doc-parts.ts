@@ -17,7 +17,7 @@ export function checkExcerpts(document: SourceFile, read: (path: string) => stri
     if (lines.length > 0) lines.push({ text: '', at: line - 1 });
     for (const [i, text] of splitLines(code).entries()) lines.push({ text, at: line + i });
   }
-  return [...shown].flatMap(([path, lines]) => difference(document.path, path, lines, read(path)));
+  return [...shown].flatMap(([path, lines]) => compareExcerpt(document.path, path, lines, read(path)));
 }
 
 interface Line {
@@ -26,7 +26,7 @@ interface Line {
   readonly at: number;
 }
 
-function difference(
+function compareExcerpt(
   document: string,
   path: string,
   shown: readonly Line[],

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type SourceFile, TSC, type Violation } from './repository.ts';
 
-export interface Block {
+export interface CodeBlock {
   /** The info string after the opening fence. */
   readonly info: string;
   /** The line of the first line of code, from 1. */
@@ -46,18 +46,18 @@ export function readComments(root: string): SourceFile[] {
   return globSync('packages/*/src/**/*.ts', { cwd: root })
     .sort()
     .map((path) => ({ path: path.replaceAll('\\', '/'), text: readFileSync(join(root, path), 'utf8') }))
-    .filter(({ text }) => text.includes(EXAMPLE))
+    .filter(({ text }) => text.includes(EXAMPLE_TAG))
     .map(({ path, text }) => ({ path, text: extractComments(text) }));
 }
 
-const EXAMPLE = ' * @example';
+const EXAMPLE_TAG = ' * @example';
 
 /** Examples must be fenced as code, or they would not be checked. */
 export function extractComments(source: string): string {
   return source
     .split('\n')
     .map((line, i, lines) => {
-      if (line.endsWith(EXAMPLE) && !/^ *\* ```ts/.test(lines[i + 1] ?? '')) {
+      if (line.endsWith(EXAMPLE_TAG) && !/^ *\* ```ts/.test(lines[i + 1] ?? '')) {
         throw new Error(`line ${i + 1}: the example is not a block marked ts`);
       }
       return /^ *\* ?(?!\/)(.*)$/.exec(line)?.[1] ?? '';
@@ -66,8 +66,8 @@ export function extractComments(source: string): string {
 }
 
 /** The code blocks of a document, in their order. */
-export function parseCodeBlocks(document: SourceFile): Block[] {
-  const blocks: Block[] = [];
+export function parseCodeBlocks(document: SourceFile): CodeBlock[] {
+  const blocks: CodeBlock[] = [];
   let fence: { info: string; ticks: string; indent: number; line: number; code: string[] } | undefined;
   for (const [index, text] of document.text.split(/\r?\n/).entries()) {
     const [, indent = '', ticks, info = ''] = /^(\s*)(`{3,}|~{3,})\s*(.*?)\s*$/.exec(text) ?? [];

@@ -3,11 +3,11 @@ import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { type Import, parse } from './parse.ts';
 import { type Package, packageOf, type Repository, type SourceFile, type Violation } from './repository.ts';
-import { anyLibrary, node, withoutCycles, type Zone, zones } from './rules.ts';
+import { acyclicFolders, anyLibrary, node, type Zone, zones } from './rules.ts';
 
 /** Checks that packages import each other by published entry point, never by path. */
 export function checkEntryPoints(repository: Repository): Violation[] {
-  return eachImport(repository, (file, owner, imported) => {
+  return checkEachImport(repository, (file, owner, imported) => {
     if (imported.name.startsWith('/') || imported.name.startsWith('file:')) return 'imports an absolute path';
     if (isRelative(imported.name)) {
       const target = resolve(file, imported.name);
@@ -29,9 +29,9 @@ export function checkEntryPoints(repository: Repository): Violation[] {
 const CONFIG_LOADER = 'packages/cli/src/settings/config-module.ts';
 
 /** Checks that every library imported by published sources is a declared dependency. */
-export function checkDeclared(repository: Repository): Violation[] {
-  return eachImport(repository, (file, owner, imported) => {
-    if (!isSource(file.path) || isRelative(imported.name) || isNode(imported.name)) return undefined;
+export function checkDependenciesDeclared(repository: Repository): Violation[] {
+  return checkEachImport(repository, (file, owner, imported) => {
+    if (!isSource(file.path) || isRelative(imported.name) || isNodeBuiltin(imported.name)) return undefined;
     // A name that starts with # refers to a file of the same package, mapped by the `imports` field of the manifest.
     if (imported.name.startsWith('#')) return undefined;
     if (imported.name === '(computed)' && file.path === CONFIG_LOADER) return undefined;
@@ -44,13 +44,13 @@ export function checkDeclared(repository: Repository): Violation[] {
 
 /** Checks imports against the table of zones (folders and what they may import). */
 export function checkZones(repository: Repository, table: readonly Zone[] = zones): Violation[] {
-  return eachImport(repository, (file, owner, imported) => {
+  return checkEachImport(repository, (file, owner, imported) => {
     const zone = zoneOf(table, file.path);
     if (zone === undefined) return undefined;
     const target = classifyImport(repository, file, owner, imported);
     if (target === undefined || zoneOf(table, `${target}/`) === zone) return undefined;
     const allowed = [...zone.mayImport, ...(imported.isOfTypes ? (zone.mayImportTypesOf ?? []) : [])];
-    if (allowed.some((one) => matches(one, target))) return undefined;
+    if (allowed.some((one) => matchesAllowed(one, target))) return undefined;
     return `${zone.folder} may not import '${imported.name}'`;
   });
 }
@@ -88,14 +88,14 @@ export function checkCycles({ packages }: Repository): Violation[] {
 /** Checks that the files of each package have no import cycles. In the given folders, type-only imports count too. */
 export function checkFileCycles(
   { files }: Repository,
-  folders: readonly string[] = withoutCycles,
+  folders: readonly string[] = acyclicFolders,
 ): Violation[] {
   const graph = new Map(
     files
       .filter(({ path }) => /^[^/]+\/[^/]+\/src\//.test(path))
       .map((file) => {
         const countsTypes = folders.some((folder) => file.path.startsWith(`${folder}/`));
-        const own = ownImportsOf(file).filter(({ isOfTypes }) => countsTypes || !isOfTypes);
+        const own = relativeImportsOf(file).filter(({ isOfTypes }) => countsTypes || !isOfTypes);
         return [file.path, own.flatMap(({ target }) => [target, ...sourceOfCompiled(target)])];
       }),
   );
@@ -106,7 +106,7 @@ export function checkFileCycles(
 }
 
 /** Returns the relative imports of a file, each with the path that it leads to. */
-export function ownImportsOf(file: SourceFile): (Import & { readonly target: string })[] {
+export function relativeImportsOf(file: SourceFile): (Import & { readonly target: string })[] {
   return parse(file)
     .imports.filter(({ name }) => isRelative(name))
     .map((imported) => ({ ...imported, target: resolve(file, imported.name) }));
@@ -131,7 +131,7 @@ export function findCycles(graph: ReadonlyMap<string, readonly string[]>): (read
 
 type Rule = (file: SourceFile, owner: Package, imported: Import) => string | undefined;
 
-function eachImport(repository: Repository, rule: Rule): Violation[] {
+function checkEachImport(repository: Repository, rule: Rule): Violation[] {
   const violations: Violation[] = [];
   for (const file of repository.files) {
     const owner = packageOf(repository, file.path);
@@ -147,7 +147,7 @@ function eachImport(repository: Repository, rule: Rule): Violation[] {
 /** Classifies an import for the table of allowed imports: a folder of the same package, a package, `node` or a library. */
 function classifyImport(repository: Repository, file: SourceFile, owner: Package, imported: Import) {
   if (isRelative(imported.name)) return resolve(file, imported.name);
-  if (isNode(imported.name)) return node;
+  if (isNodeBuiltin(imported.name)) return node;
   const name = packageName(imported.name);
   if (name === owner.manifest.name) return undefined;
   return repository.packages.some(({ manifest }) => manifest.name === name) || name.startsWith('@smalti/')
@@ -155,7 +155,7 @@ function classifyImport(repository: Repository, file: SourceFile, owner: Package
     : `${anyLibrary}:${name}`;
 }
 
-function matches(allowed: string, target: string): boolean {
+function matchesAllowed(allowed: string, target: string): boolean {
   if (allowed.endsWith('/*')) return target.startsWith(allowed.slice(0, -1));
   if (target.startsWith(`${anyLibrary}:`)) {
     return allowed === anyLibrary || target === `${anyLibrary}:${allowed}`;
@@ -174,7 +174,7 @@ function isRelative(specifier: string): boolean {
   return specifier.startsWith('./') || specifier.startsWith('../') || specifier === '.' || specifier === '..';
 }
 
-function isNode(specifier: string): boolean {
+function isNodeBuiltin(specifier: string): boolean {
   return specifier.startsWith('node:') || isBuiltin(specifier);
 }
 

@@ -1,6 +1,6 @@
 /** Checks the folders of the large packages: their layers, their cycles and their sizes. */
 import { posix } from 'node:path';
-import { findCycles, ownImportsOf } from './imports.ts';
+import { findCycles, relativeImportsOf } from './imports.ts';
 import { isGenerated, type Package, type Repository, type SourceFile, type Violation } from './repository.ts';
 import { layout } from './rules.ts';
 
@@ -26,7 +26,7 @@ export function checkLayers(repository: Repository): Violation[] {
       const rowOf = (name: string) => rows.get(name) ?? -1;
       return files.flatMap((file) => {
         const from = topOf(file.path);
-        return ownImportsOf(file)
+        return relativeImportsOf(file)
           .filter(({ target }) => topOf(target) !== from && rowOf(topOf(target)) <= rowOf(from))
           .map(({ name, line }) => ({
             path: file.path,
@@ -42,7 +42,7 @@ export function checkFolderCycles(repository: Repository): Violation[] {
   const graph = new Map<string, string[]>();
   for (const file of layout.withoutFolderCycles.flatMap((folder) => sourcesOf(repository, folder))) {
     const folder = posix.dirname(file.path);
-    const targets = ownImportsOf(file).map(({ target }) => posix.dirname(target));
+    const targets = relativeImportsOf(file).map(({ target }) => posix.dirname(target));
     graph.set(
       folder,
       [...new Set([...(graph.get(folder) ?? []), ...targets])].filter((each) => each !== folder),

@@ -7,13 +7,13 @@ const LINK = /\[(?:[^[\]]|\[[^\]]*\])*\]\(([^()\s]+)\)/g;
 const HEADING = /^#{1,6} +(.+?)\s*$/gm;
 
 /** The possible targets of links. */
-export interface Target {
+export interface LinkTargets {
   /** Returns the text of the file, or of the folder's README, at this path. Returns null if the path does not exist. */
   textAt(path: string): string | null;
 }
 
 /** The files of a repository, with their folders. */
-export function targetsIn(root: string): Target {
+export function targetsIn(root: string): LinkTargets {
   return {
     textAt(path) {
       const place = join(root, path);
@@ -24,7 +24,7 @@ export function targetsIn(root: string): Target {
   };
 }
 
-export function checkLinks({ path, text }: SourceFile, target: Target): Violation[] {
+export function checkLinks({ path, text }: SourceFile, target: LinkTargets): Violation[] {
   const prose = withoutCode(text);
   return [...prose.matchAll(LINK)].flatMap(({ 1: link = '', index }) => {
     if (/^[a-z][a-z+.-]*:/i.test(link)) return [];

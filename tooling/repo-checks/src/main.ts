@@ -6,11 +6,11 @@ import { checkManualSize } from './manual-size.ts';
 import { format, readRepository, repositoryRoot } from './repository.ts';
 
 const repository = readRepository();
-const target = targetsIn(repositoryRoot);
+const linkTargets = targetsIn(repositoryRoot);
 const documents = readDocuments(repositoryRoot);
 const violations = [
   ...Object.values(checks).flatMap((check) => check(repository)),
-  ...documents.flatMap((document) => checkLinks(document, target)),
+  ...documents.flatMap((document) => checkLinks(document, linkTargets)),
   ...checkManualSize(documents),
 ];
 for (const violation of violations) console.error(format(violation));

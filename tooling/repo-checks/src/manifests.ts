@@ -27,9 +27,9 @@ export function checkManifests(repository: Repository): Violation[] {
 }
 
 /** Runs publint on the files that would be published. Needs a build. */
-export async function checkPublished(root: string, { folder, manifest }: Package): Promise<Violation[]> {
+export async function runPublint(root: string, { folder, manifest }: Package): Promise<Violation[]> {
   const files = publishedFiles(join(root, folder), manifest);
-  const { messages } = await publint({ pkgDir: TARBALL, strict: true, pack: { files } });
+  const { messages } = await publint({ pkgDir: TARBALL_FOLDER, strict: true, pack: { files } });
   return messages.map((message) => ({
     path: `${folder}/package.json`,
     message: formatMessage(message, manifest, { color: false }) ?? message.code,
@@ -37,7 +37,7 @@ export async function checkPublished(root: string, { folder, manifest }: Package
 }
 
 /** The top-level folder of an npm tarball. */
-const TARBALL = 'package';
+const TARBALL_FOLDER = 'package';
 
 /** Selects the files to publish from the manifest's `files` field, as npm does. Asking npm would take a second per package. */
 function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
@@ -49,7 +49,7 @@ function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))
     .map((path) => ({
-      name: `${TARBALL}${path.slice(folder.length).replaceAll('\\', '/')}`,
+      name: `${TARBALL_FOLDER}${path.slice(folder.length).replaceAll('\\', '/')}`,
       data: readFileSync(path),
     }));
 }
@@ -78,7 +78,7 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
   expect(manifest.license === 'MIT', 'license is not MIT');
   expect(manifest.type === 'module', 'type is not module');
   expect(manifest.sideEffects === false, 'sideEffects is not false');
-  expect(hasNode(manifest.engines), 'engines.node is missing');
+  expect(hasNodeEngine(manifest.engines), 'engines.node is missing');
   const isTemplate = manifest.name.startsWith('create-');
   const files = [
     'bin' in manifest ? 'bin' : '',
@@ -95,7 +95,7 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
   );
   const { keywords = [] } = manifest as { keywords?: readonly string[] };
   expect(keywords.includes('smalti'), 'keywords is not a list with smalti');
-  for (const entry of badEntries(manifest.exports))
+  for (const entry of invalidEntryPoints(manifest.exports))
     problems.push(`exports '${entry}' is not ${SOURCE_CONDITION}, types, default, all for one module`);
 
   const internalsUser = repository.files.find(
@@ -132,7 +132,7 @@ function checkManifest(repository: Repository, folder: string, manifest: Manifes
   return problems;
 }
 
-function badEntries(exports: Manifest['exports']): string[] {
+function invalidEntryPoints(exports: Manifest['exports']): string[] {
   if (typeof exports !== 'object') return ['.'];
   return Object.entries(exports)
     .filter(([entry, value]) =>
@@ -148,7 +148,7 @@ function hasConditions(target: { readonly [SOURCE_CONDITION]?: string; readonly 
   return isSameJson(Object.keys(target), order) && target[SOURCE_CONDITION] === source;
 }
 
-function hasNode(engines: unknown): boolean {
+function hasNodeEngine(engines: unknown): boolean {
   return typeof engines === 'object' && engines !== null && 'node' in engines;
 }
 

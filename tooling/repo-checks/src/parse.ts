@@ -23,7 +23,7 @@ export interface Syntax {
   readonly notReExports: readonly number[];
 }
 
-const hosts = new Set(['globalThis', 'window', 'self', 'global']);
+const globalObjectNames = new Set(['globalThis', 'window', 'self', 'global']);
 
 const syntaxCache = new WeakMap<SourceFile, Syntax>();
 
@@ -119,7 +119,7 @@ function parseUncached(file: SourceFile): Syntax {
 }
 
 type Expression = { readonly type: string };
-interface Member extends Expression {
+interface MemberExpression extends Expression {
   readonly object: Expression;
   readonly property: Expression & { readonly name?: string; readonly value?: unknown };
   readonly computed: boolean;
@@ -132,11 +132,11 @@ interface Member extends Expression {
 function memberPath(node: Expression): string | undefined {
   if (node.type === 'Identifier') return (node as Expression & { name: string }).name;
   if (node.type !== 'MemberExpression') return undefined;
-  const { object, property, computed } = node as Member;
+  const { object, property, computed } = node as MemberExpression;
   const name = computed ? property.value : property.name;
   const owner = memberPath(object);
   if (owner === undefined || typeof name !== 'string') return undefined;
-  return hosts.has(owner) ? name : `${owner}.${name}`;
+  return globalObjectNames.has(owner) ? name : `${owner}.${name}`;
 }
 
 function lineFinder(text: string): (offset: number) => number {

@@ -4,7 +4,7 @@ import { parse } from './parse.ts';
 import { isGenerated, type Repository, type Violation } from './repository.ts';
 import { portBypassingGlobals, type Zone, zones } from './rules.ts';
 
-export function checkPorts(repository: Repository, table: readonly Zone[] = zones): Violation[] {
+export function checkPortBypasses(repository: Repository, table: readonly Zone[] = zones): Violation[] {
   const violations: Violation[] = [];
   for (const file of repository.files) {
     if (isGenerated(file.path) || zoneOf(table, file.path)?.portsOnly !== true) continue;

@@ -146,7 +146,7 @@ export const layout = {
 };
 
 /** Folders in which even type-only imports must not form a cycle. Cycles of run-time imports are forbidden everywhere. */
-export const withoutCycles: readonly string[] = [
+export const acyclicFolders: readonly string[] = [
   'packages/raft/src',
   ...layeredAtEveryDepth.map((folder) => `${folder}/src`),
   'packages/smalti/src',

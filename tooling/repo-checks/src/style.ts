@@ -6,7 +6,7 @@ import { style } from './rules.ts';
 const sources = (repository: Repository) =>
   repository.files.filter(({ path }) => path.includes('/src/') && !isGenerated(path));
 
-export function checkNames(repository: Repository): Violation[] {
+export function checkFileNames(repository: Repository): Violation[] {
   return sources(repository)
     .filter(({ path }) => {
       const inSource = path.slice(path.indexOf('/src/') + '/src/'.length);
@@ -15,7 +15,7 @@ export function checkNames(repository: Repository): Violation[] {
     .map(({ path }) => ({ path, message: 'is not named in kebab-case' }));
 }
 
-export function checkIndexes(repository: Repository): Violation[] {
+export function checkIndexFiles(repository: Repository): Violation[] {
   return sources(repository)
     .filter(({ path }) => path.endsWith('/index.ts') && !path.startsWith('tooling/'))
     .flatMap((file) =>

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { checkConsumer, type Host } from '../src/consumers.ts';
+import { checkConsumer, type HostTypes } from '../src/consumers.ts';
 import { format, type Package } from '../src/repository.ts';
 
 let root: string;
@@ -14,7 +14,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 /** Returns the findings for a package with these declarations, checked against the host's types. */
-function findViolations(host: Host, declarations: string): string[] {
+function findViolations(host: HostTypes, declarations: string): string[] {
   const folder = 'packages/one';
   const types = { types: './dist/index.d.ts', default: './dist/index.js' };
   const manifest: Package['manifest'] = { name: '@smalti/one', type: 'module', exports: { '.': types } };

@@ -2,7 +2,7 @@ import type { Manifest, Package, Repository } from '../src/repository.ts';
 
 const core = { '@smalti/core': 'workspace:^' };
 
-function published(folder: string, fields: Partial<Manifest> = {}): Package {
+function publishedPackage(folder: string, fields: Partial<Manifest> = {}): Package {
   const name = `@smalti/${folder.split('/')[1]}`;
   const manifest = {
     name,
@@ -25,33 +25,33 @@ function published(folder: string, fields: Partial<Manifest> = {}): Package {
 }
 
 const packages: readonly Package[] = [
-  published('packages/core'),
-  published('packages/wire', {
+  publishedPackage('packages/core'),
+  publishedPackage('packages/wire', {
     dependencies: { protobufjs: 'catalog:' },
     peerDependencies: core,
     devDependencies: core,
   }),
   {
     readme: '## Source layout\n\n| `group/` |\n| `catch-up/` |\n| `engine/` |\n',
-    ...published('packages/raft', {
+    ...publishedPackage('packages/raft', {
       dependencies: { '@smalti/wire': 'workspace:*' },
       peerDependencies: core,
       devDependencies: core,
     }),
   },
-  published('packages/simulator', { peerDependencies: core, devDependencies: core }),
-  published('packages/platform-node', { peerDependencies: core, devDependencies: core }),
-  published('packages/storage-memory', { peerDependencies: core, devDependencies: core }),
-  published('packages/storage-wal', {
+  publishedPackage('packages/simulator', { peerDependencies: core, devDependencies: core }),
+  publishedPackage('packages/platform-node', { peerDependencies: core, devDependencies: core }),
+  publishedPackage('packages/storage-memory', { peerDependencies: core, devDependencies: core }),
+  publishedPackage('packages/storage-wal', {
     peerDependencies: core,
     devDependencies: { ...core, '@smalti/simulator': 'workspace:^' },
   }),
-  published('packages/transport-ws', {
+  publishedPackage('packages/transport-ws', {
     dependencies: { ws: 'catalog:' },
     peerDependencies: core,
     devDependencies: core,
   }),
-  published('apps/node-cluster', {
+  publishedPackage('apps/node-cluster', {
     dependencies: { '@smalti/core': 'workspace:*', '@smalti/raft': 'workspace:*', pino: 'catalog:' },
   }),
   { folder: 'tooling/config', manifest: { name: '@smalti/config', private: true } },
@@ -94,12 +94,12 @@ const files: Readonly<Record<string, string>> = {
 };
 
 /** The remaining fields of the sample repository. Its root package.json is not set up for installing from git. */
-const rest = { root: { name: 'house' }, catalogs: new Map() };
+const otherRepoFields = { root: { name: 'house' }, catalogs: new Map() };
 
 /** Returns the valid repository with some files added or replaced. */
 export function sampleRepo(changed: Readonly<Record<string, string>> = {}): Repository {
   const all = Object.entries({ ...files, ...changed });
-  return { ...rest, packages, files: all.map(([path, text]) => ({ path, text })) };
+  return { ...otherRepoFields, packages, files: all.map(([path, text]) => ({ path, text })) };
 }
 
 /** Returns the valid repository with some fields of a package's manifest changed. */
@@ -107,14 +107,14 @@ export function sampleRepoWithManifest(folder: string, fields: Partial<Manifest>
   const changed = packages.map((each) =>
     each.folder === folder ? { ...each, manifest: { ...each.manifest, ...fields } } : each,
   );
-  return { ...rest, packages: changed, files: sampleRepo().files };
+  return { ...otherRepoFields, packages: changed, files: sampleRepo().files };
 }
 
 /** Returns the valid repository with one more package. */
 export function sampleRepoWithPackage(folder: string): Repository {
   return {
-    ...rest,
-    packages: [...packages, published(folder, { peerDependencies: core, devDependencies: core })],
+    ...otherRepoFields,
+    packages: [...packages, publishedPackage(folder, { peerDependencies: core, devDependencies: core })],
     files: sampleRepo().files,
   };
 }

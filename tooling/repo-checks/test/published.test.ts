@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { checkPublished } from '../src/manifests.ts';
+import { runPublint } from '../src/manifests.ts';
 import { format } from '../src/repository.ts';
 import { sampleRepoWithPackage } from './fixture.ts';
 
@@ -19,7 +19,7 @@ async function findViolations(...paths: readonly string[]): Promise<readonly str
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, path === 'package.json' ? JSON.stringify(one.manifest) : 'export {};');
     }
-    return (await checkPublished(root, one)).map(format);
+    return (await runPublint(root, one)).map(format);
   } finally {
     rmSync(root, { recursive: true, force: true });
   }

@@ -9,7 +9,7 @@ import { checkConsumer } from '../src/consumers.ts';
 import { checkCoreImports } from '../src/core-exports.ts';
 import { checkExcerpts } from '../src/doc-parts.ts';
 import { checkExamples, extractExamples, readComments, readDocuments } from '../src/docs.ts';
-import { ADAPTERS, checkPublished, publishedPackages } from '../src/manifests.ts';
+import { ADAPTERS, publishedPackages, runPublint } from '../src/manifests.ts';
 import { format, readRepository, repositoryRoot } from '../src/repository.ts';
 
 const repository = readRepository();
@@ -69,7 +69,7 @@ describe('this repository', () => {
     { timeout: 60_000 },
     async (folder) => {
       const published = publishedPackages(repository).filter((each) => each.folder === folder);
-      const violations = await Promise.all(published.map((each) => checkPublished(repositoryRoot, each)));
+      const violations = await Promise.all(published.map((each) => runPublint(repositoryRoot, each)));
       expect(violations.flat().map(format)).toEqual([]);
     },
   );

@@ -8,7 +8,7 @@ import { startTurbo, turbo } from './turbo.ts';
  */
 export async function buildQuietly(targets: readonly string[]): Promise<boolean> {
   const build = ['run', 'build', ...targets.map((target) => `--filter=${target}`)];
-  if (await succeeds(build)) return true;
+  if (await tryBuild(build)) return true;
   // The successful builds are cached, so this second run prints the errors and nothing else.
   const again = turbo([...build, '--output-logs=errors-only'], { output: 'pipe' });
   if (again.error !== undefined) console.error(`cannot run turbo: ${again.error.message}`);
@@ -17,7 +17,7 @@ export async function buildQuietly(targets: readonly string[]): Promise<boolean>
   return again.status === 0;
 }
 
-async function succeeds(build: readonly string[]): Promise<boolean> {
+async function tryBuild(build: readonly string[]): Promise<boolean> {
   const status = new StatusLine();
   const child = startTurbo([...build, '--output-logs=hash-only']);
   const ended = new Promise<boolean>((resolve) => {

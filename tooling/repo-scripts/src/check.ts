@@ -21,9 +21,9 @@ const results = {
     env: { SMALTI_TESTS: 'others' },
   }),
 };
-const failed = Object.entries(results).flatMap(([name, { status }]) => (status === 0 ? [] : [name]));
-console.log(failed.length === 0 ? '\ncheck passed' : `\ncheck failed (${failed.join(', ')})`);
-process.exitCode = failed.length === 0 ? 0 : 1;
+const failedChecks = Object.entries(results).flatMap(([name, { status }]) => (status === 0 ? [] : [name]));
+console.log(failedChecks.length === 0 ? '\ncheck passed' : `\ncheck failed (${failedChecks.join(', ')})`);
+process.exitCode = failedChecks.length === 0 ? 0 : 1;
 
 /** Returns the merge base with `main`. On `main` itself, returns the last pushed commit. */
 function mergeBaseWithMain(): string {

@@ -39,7 +39,7 @@ interface Combination {
   readonly env: NodeJS.ProcessEnv;
 }
 
-function start({ pnpm, home, clone, env }: Combination): Promise<string> {
+function tryStartCommand({ pnpm, home, clone, env }: Combination): Promise<string> {
   const base = values['base-port'];
   const flags = base === undefined ? [] : ['--base-port', base];
   const args = ['-y', `pnpm@${pnpm}`, 'start', ...flags];
@@ -47,7 +47,7 @@ function start({ pnpm, home, clone, env }: Combination): Promise<string> {
   return tryStart({ command: 'npx', args, cwd: clone, env, basePort: Number(base ?? 7000), log });
 }
 
-function test({ pnpm, home, clone, env }: Combination): string {
+function tryTestCommand({ pnpm, home, clone, env }: Combination): string {
   const log = join(home, 'test.log');
   const file = openSync(log, 'w');
   const { status } = spawnSync('npx', ['-y', `pnpm@${pnpm}`, 'test'], {
@@ -72,7 +72,10 @@ for (const node of values.node.split(',')) {
     machine.runSync('git', ['clone', '--quiet', root, clone]);
     const combination = { pnpm, home, clone, env };
     try {
-      const results = [await start(combination), ...(values.test ? [test(combination)] : [])];
+      const results = [
+        await tryStartCommand(combination),
+        ...(values.test ? [tryTestCommand(combination)] : []),
+      ];
       console.log(`${name}: ${results.join('; ')}`);
       rmSync(home, { recursive: true });
     } catch (error) {

@@ -19,49 +19,49 @@ interface Command {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-const CLUSTER = '@smalti/node-cluster';
-const SIMULATION = '@smalti/simulation...';
+const CLUSTER_PACKAGE = '@smalti/node-cluster';
+const SIMULATION_FILTER = '@smalti/simulation...';
 
 /** Makes Vitest import the build instead of the sources. */
-const USE_BUILD = { SMALTI_BUILT: '1' };
+const USE_BUILD_ENV = { SMALTI_BUILT: '1' };
 
 function thoroughTests(...args: readonly string[]): Command {
   return {
-    build: [CLUSTER, '@smalti/integration-tests...'],
+    build: [CLUSTER_PACKAGE, '@smalti/integration-tests...'],
     args: ['node_modules/vitest/vitest.mjs', 'run', ...args],
     cwd: 'tooling/integration-tests',
-    env: { ...USE_BUILD, SMALTI_THOROUGH: '1' },
+    env: { ...USE_BUILD_ENV, SMALTI_THOROUGH: '1' },
   };
 }
 
 const COMMANDS: Readonly<Record<string, Command>> = {
-  start: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js', 'start'] },
-  smalti: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js'] },
+  start: { build: [CLUSTER_PACKAGE], args: ['apps/node-cluster/dist/main.js', 'start'] },
+  smalti: { build: [CLUSTER_PACKAGE], args: ['apps/node-cluster/dist/main.js'] },
   example: { build: ['@smalti/web-service...'], args: ['apps/web-service/src/start.ts'] },
   sim: {
-    build: [SIMULATION],
+    build: [SIMULATION_FILTER],
     args: ['--min-semi-space-size=64', '--max-semi-space-size=64', 'tooling/simulation/src/main.ts'],
   },
   'sim:bugs': {
     build: ['@smalti/integration-tests...'],
     args: ['--no-warnings', 'tooling/simulation/src/bugs-main.ts'],
-    env: USE_BUILD,
+    env: USE_BUILD_ENV,
   },
   'sim:drawn': {
-    build: [SIMULATION],
+    build: [SIMULATION_FILTER],
     args: ['--no-warnings', 'tooling/simulation/src/mutation-main.ts'],
-    env: USE_BUILD,
+    env: USE_BUILD_ENV,
   },
   'sim:model': { build: ['@smalti/voting-model'], args: ['tooling/voting-model/src/main.ts'] },
-  'test:chaos': { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/main.ts'] },
-  'test:soak': { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/soak/main.ts'] },
+  'test:chaos': { build: [CLUSTER_PACKAGE, '@smalti/simulator'], args: ['tooling/chaos/src/main.ts'] },
+  'test:soak': { build: [CLUSTER_PACKAGE, '@smalti/simulator'], args: ['tooling/chaos/src/soak/main.ts'] },
   'test:dashboard': thoroughTests('test/processes/page'),
   'test:deploy': thoroughTests('test/deploy', '--no-file-parallelism'),
   'test:replacement': thoroughTests('test/processes/replacement'),
   site: { build: ['./packages/*'], args: ['tooling/docs-site/src/main.ts'] },
-  bench: { build: [CLUSTER, '@smalti/benchmarks...'], args: ['tooling/benchmarks/src/main.ts'] },
+  bench: { build: [CLUSTER_PACKAGE, '@smalti/benchmarks...'], args: ['tooling/benchmarks/src/main.ts'] },
   'test:upgrade': {
-    build: [CLUSTER, '@smalti/compatibility...', 'create-smalti-plugin'],
+    build: [CLUSTER_PACKAGE, '@smalti/compatibility...', 'create-smalti-plugin'],
     args: ['tooling/compatibility/src/old-beside-new.ts'],
   },
 };

@@ -12,15 +12,15 @@ const USAGE = `usage: pnpm plugin-kit FOLDER [--KIND] [PACKAGE...]
   PACKAGE   a package to install besides smalti, such as @smalti/storage-sqlite`;
 
 /** The folder in the project that holds the tarballs. The project's package.json refers to them. */
-const TARBALLS = 'smalti-packs';
+const TARBALL_FOLDER = 'smalti-packs';
 
-type Ranges = Readonly<Record<string, string>>;
+type VersionRanges = Readonly<Record<string, string>>;
 interface Manifest {
   readonly name: string;
   readonly version: string;
-  readonly dependencies?: Ranges;
-  readonly devDependencies?: Ranges;
-  readonly peerDependencies?: Ranges;
+  readonly dependencies?: VersionRanges;
+  readonly devDependencies?: VersionRanges;
+  readonly peerDependencies?: VersionRanges;
 }
 
 const readManifest = (file: string): Manifest => JSON.parse(readFileSync(file, 'utf8'));
@@ -63,10 +63,12 @@ function install(folder: string, names: readonly string[]): readonly Manifest[] 
     ...names,
     ...Object.keys({ ...before.dependencies, ...before.devDependencies }),
   ]);
-  rmSync(join(folder, TARBALLS), { recursive: true, force: true });
+  rmSync(join(folder, TARBALL_FOLDER), { recursive: true, force: true });
   const filters = packages.map(({ name }) => `--filter=./packages/${name.replace('@smalti/', '')}`);
-  run('pnpm', ['-r', ...filters, 'pack', '--pack-destination', join(folder, TARBALLS)], root);
-  const tarballs = globSync('*.tgz', { cwd: join(folder, TARBALLS) }).map((name) => `./${TARBALLS}/${name}`);
+  run('pnpm', ['-r', ...filters, 'pack', '--pack-destination', join(folder, TARBALL_FOLDER)], root);
+  const tarballs = globSync('*.tgz', { cwd: join(folder, TARBALL_FOLDER) }).map(
+    (name) => `./${TARBALL_FOLDER}/${name}`,
+  );
   const isPlugin = before.peerDependencies?.['@smalti/core'] !== undefined;
   run('npm', ['install', isPlugin ? '--save-dev' : '--save-prod', ...tarballs], folder);
   // npm has just replaced the version ranges with tarball paths. Restore the ranges, because a plugin is published with them.

@@ -36,7 +36,7 @@ interface FileReport {
 }
 
 /** The number of lines of each failure that the final summary repeats: the error, the expectation and the location. */
-const REPEATED_LINES = 24;
+const MAX_FAILURE_LINES = 24;
 
 /**
  * Counts one report. A file that could not be loaded counts as one failed test. So does each error outside any test, and a run that
@@ -65,11 +65,11 @@ export function listFailures({ testResults, unhandled = [] }: VitestReport): str
 }
 
 function formatFailure(file: string, test: string, message: string): string {
-  const lines = stripVTControlCharacters(message).split('\n').slice(0, REPEATED_LINES);
+  const lines = stripVTControlCharacters(message).split('\n').slice(0, MAX_FAILURE_LINES);
   return [`${basename(file)}: ${test}`, ...lines.map((line) => `  ${line}`)].join('\n');
 }
 
-export function add(a: Counts, b: Counts): Counts {
+export function addCounts(a: Counts, b: Counts): Counts {
   return { passed: a.passed + b.passed, failed: a.failed + b.failed };
 }
 
@@ -92,7 +92,7 @@ export function listSkips({ testResults }: VitestReport): Skip[] {
  *
  * @param reasons why the set-up could not install a requirement.
  */
-export function conclusion(
+export function concludeRun(
   counts: Counts,
   skips: readonly Skip[],
   reasons: ReadonlyMap<RequirementName, string>,
@@ -107,7 +107,7 @@ export function conclusion(
     ];
   });
   if (isCi && skips.length > 0) lines.push('CI is set, so the skipped tests count as failed');
-  const all = add(counts, { passed: 0, failed: isCi ? skips.length : 0 });
+  const all = addCounts(counts, { passed: 0, failed: isCi ? skips.length : 0 });
   const skipped = isCi || skips.length === 0 ? '' : `, ${skips.length} skipped`;
   return { lines: [...lines, `${summaryLine(all)}${skipped}`], isPassed: all.failed === 0 };
 }
@@ -122,7 +122,7 @@ export interface Timing {
   readonly ms: number;
 }
 
-const SLOWEST_FILES = 15;
+const SLOWEST_FILE_COUNT = 15;
 
 /** Returns the time of each test file, named by its path from `root`. */
 export function fileTimesOf({ testResults }: VitestReport, root: string): Timing[] {
@@ -136,6 +136,6 @@ export function fileTimesOf({ testResults }: VitestReport, root: string): Timing
 export function formatTimings(phases: readonly Timing[], files: readonly Timing[]): string[] {
   const line = ({ name, ms }: Timing) => `${(ms / 1_000).toFixed(1).padStart(8)} s  ${name}`;
   const total = { name: 'in all', ms: phases.reduce((sum, { ms }) => sum + ms, 0) };
-  const slowest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES);
+  const slowest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILE_COUNT);
   return [...[...phases, total].map(line), 'the slowest test files:', ...slowest.map(line)];
 }

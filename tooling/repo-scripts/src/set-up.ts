@@ -17,7 +17,7 @@ export interface Host {
   log(line: string): void;
 }
 
-type Row = readonly [RequirementName, Requirement];
+type NamedRequirement = readonly [RequirementName, Requirement];
 
 const thisHost: Host = {
   isRoot: process.getuid?.() === 0,
@@ -32,11 +32,11 @@ const thisHost: Host = {
  *
  * @returns for each package that is still missing, the reason and the remedy.
  */
-export function setUp(
+export function installRequirements(
   requirements: Partial<Record<RequirementName, Requirement>>,
   { mayInstall, host = thisHost }: { readonly mayInstall: boolean; readonly host?: Host },
 ): ReadonlyMap<RequirementName, string> {
-  const missing = (Object.entries(requirements) as Row[]).filter(
+  const missing = (Object.entries(requirements) as NamedRequirement[]).filter(
     ([, row]) => (row.debian ?? row.conda) !== undefined && !row.isMet(),
   );
   if (missing.length === 0) host.log('all programs that the tests need are installed');

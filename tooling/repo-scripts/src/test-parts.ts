@@ -73,12 +73,12 @@ const CPU_SATURATING_TESTS = /\/test\/processes\/(greedy-ticket|large-batches)\.
 const mustRunAlone = (path: string) =>
   /\/test\/deploy\/|^tooling\/chaos\/test\/processes\//.test(path) || CPU_SATURATING_TESTS.test(path);
 const needsRealTime = (path: string) => mustRunAlone(path) || path.includes('/test/processes/');
-const folderOf = (path: string) => path.split('/', 2).join('/');
+const packageFolderOf = (path: string) => path.split('/', 2).join('/');
 
 /** Schedules test files. Tests with real processes depend on real time, so they run last, where other tests cannot starve them. */
 export function planStages(files: readonly string[], cores: number): Stage[] {
   const batchEach = (paths: readonly string[]) =>
-    paths.map((path) => ({ folder: folderOf(path), files: [path] }));
+    paths.map((path) => ({ folder: packageFolderOf(path), files: [path] }));
   const timed = files.filter(needsRealTime);
   return [
     {
@@ -105,8 +105,8 @@ export function planStages(files: readonly string[], cores: number): Stage[] {
 }
 
 function batchByPackage(files: readonly string[], cores: number): Batch[] {
-  const packages = [...new Set(files.map(folderOf))]
-    .map((folder) => ({ folder, files: files.filter((path) => folderOf(path) === folder) }))
+  const packages = [...new Set(files.map(packageFolderOf))]
+    .map((folder) => ({ folder, files: files.filter((path) => packageFolderOf(path) === folder) }))
     .sort((a, b) => b.files.length - a.files.length);
   const split = ({ folder, files }: Batch) =>
     Array.from({ length: Math.min(cores, files.length) }, (_, core) => ({

@@ -12,9 +12,9 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { requirementsOfRun } from '@smalti/config/requirements';
 import {
-  add,
+  addCounts,
   type Counts,
-  conclusion,
+  concludeRun,
   countReport,
   fileTimesOf,
   formatTimings,
@@ -24,7 +24,7 @@ import {
   summaryLine,
   type Timing,
 } from './report.ts';
-import { setUp } from './set-up.ts';
+import { installRequirements } from './set-up.ts';
 import { type Batch, findTestFiles, PARTS, partOf, planStages, type Stage } from './test-parts.ts';
 import { lint, root, runNode, turbo, typecheck, vitestCommand } from './turbo.ts';
 
@@ -35,7 +35,7 @@ const MAX_FIRST_SEED = 900_000_000;
 const MAX_BATCH_MS = 15 * 60_000;
 
 const { isThorough, mayInstall, names, parts, files } = parseArguments(process.argv.slice(2));
-const isByName = names.length > 0;
+const hasNameFilter = names.length > 0;
 const seed = process.env.SMALTI_SEED || String(randomInt(1_000, MAX_FIRST_SEED));
 const seedLines = isThorough ? [`fresh seeds start at ${seed}; SMALTI_SEED=${seed} repeats them`] : [];
 for (const line of seedLines) console.log(line);
@@ -43,7 +43,7 @@ for (const line of seedLines) console.log(line);
 const scratch = mkdtempSync(join(tmpdir(), 'smalti-test-reports-'));
 const env = {
   ...(isThorough ? { SMALTI_THOROUGH: '1', SMALTI_SEED: seed } : {}),
-  ...(isByName ? {} : { SMALTI_BUILT: '1' }),
+  ...(hasNameFilter ? {} : { SMALTI_BUILT: '1' }),
   // Share a compile cache, because tests start hundreds of processes, mostly of the same programs.
   NODE_COMPILE_CACHE: join(scratch, 'compiled'),
 };
@@ -54,8 +54,10 @@ const skips: Skip[] = [];
 const phases: Timing[] = [];
 const fileTimes: Timing[] = [];
 
-const notInstalled = await runPhase('set-up', () => setUp(requirementsOfRun(isThorough), { mayInstall }));
-if (isByName) await runPhase('tests', () => runBatch({ folder: '.', files }));
+const notInstalled = await runPhase('set-up', () =>
+  installRequirements(requirementsOfRun(isThorough), { mayInstall }),
+);
+if (hasNameFilter) await runPhase('tests', () => runBatch({ folder: '.', files }));
 else await runParts();
 rmSync(scratch, { recursive: true });
 
@@ -63,7 +65,7 @@ console.log(`\n=== times\n${formatTimings(phases, fileTimes).join('\n')}`);
 
 console.log(`\n=== summary`);
 const isCi = !['', 'false', '0'].includes(process.env.CI ?? '');
-const { lines, isPassed } = conclusion(counts, skips, notInstalled, isCi);
+const { lines, isPassed } = concludeRun(counts, skips, notInstalled, isCi);
 for (const line of [...failures, ...seedLines, ...lines]) console.log(line);
 process.exitCode = isPassed ? 0 : 1;
 
@@ -107,16 +109,16 @@ function exitWithUsageError(message: string): never {
 }
 
 async function runParts(): Promise<void> {
-  await check('build', build);
+  await runCheckedPhase('build', build);
   if (parts.includes('packages')) {
-    await check('typecheck', typecheck);
-    await check('lint', lint);
+    await runCheckedPhase('typecheck', typecheck);
+    await runCheckedPhase('lint', lint);
   }
   for (const stage of planStages(files, availableParallelism()))
     await runPhase(stage.name, () => runStage(stage));
   for (const name of isThorough ? parts : []) {
     const { bugs } = PARTS[name] ?? {};
-    if (bugs !== undefined) await runPhase(name, () => findBugs(name, bugs));
+    if (bugs !== undefined) await runPhase(name, () => testPlantedBugs(name, bugs));
   }
 }
 
@@ -128,13 +130,13 @@ async function runPhase<Result>(name: string, run: () => Result | Promise<Result
   return result;
 }
 
-async function check(name: string, run: () => { readonly status: number | null }): Promise<void> {
-  if ((await runPhase(name, run)).status !== 0) fail(`${name} failed`);
+async function runCheckedPhase(name: string, run: () => { readonly status: number | null }): Promise<void> {
+  if ((await runPhase(name, run)).status !== 0) recordFailure(`${name} failed`);
 }
 
-function fail(what: string): void {
+function recordFailure(what: string): void {
   failures.push(what);
-  counts = add(counts, { passed: 0, failed: 1 });
+  counts = addCounts(counts, { passed: 0, failed: 1 });
 }
 
 function build() {
@@ -153,35 +155,35 @@ async function runStage({ batches, concurrency }: Stage): Promise<void> {
 /** Runs a batch, and prints one line. Vitest's output is printed only if the batch failed or was selected by name. */
 async function runBatch({ folder, files }: Batch): Promise<void> {
   const name =
-    files.length === 1 ? files.join() : `${isByName ? names.join(' ') : folder}, ${files.length} files`;
+    files.length === 1 ? files.join() : `${hasNameFilter ? names.join(' ') : folder}, ${files.length} files`;
   const reports = mkdtempSync(join(scratch, 'batch-'));
   const vitest = vitestCommand(folder, files);
   const started = performance.now();
   const { status, output } = await runNode([...vitest.args, '--maxWorkers=1'], {
     cwd: vitest.cwd,
     env: { ...env, ...vitest.env, SMALTI_TEST_REPORTS: reports },
-    output: isByName ? 'inherit' : 'pipe',
-    ...(isThorough || isByName ? {} : { timeoutMs: MAX_BATCH_MS }),
+    output: hasNameFilter ? 'inherit' : 'pipe',
+    ...(isThorough || hasNameFilter ? {} : { timeoutMs: MAX_BATCH_MS }),
   });
-  if (status !== 0 && !isByName) console.log(output);
+  if (status !== 0 && !hasNameFilter) console.log(output);
   const report = readJson(join(reports, 'tests.json'));
   const seconds = ((performance.now() - started) / 1_000).toFixed(1);
-  if (report === undefined) return fail(`${name}: Vitest ended after ${seconds} s without a report`);
+  if (report === undefined) return recordFailure(`${name}: Vitest ended after ${seconds} s without a report`);
   report.unhandled = readJson(join(reports, 'unhandled.json'));
   const result = countReport(report);
   console.log(`${seconds.padStart(8)} s  ${name}: ${summaryLine(result)}`);
-  counts = add(counts, result);
+  counts = addCounts(counts, result);
   skips.push(...listSkips(report));
   fileTimes.push(...fileTimesOf(report, root));
   const reported = new Set(fileTimesOf(report, root).map((file) => file.name));
   const missing = files.filter((path) => !reported.has(path));
   if (result.failed > 0) failures.push(`${name}: ${summaryLine(result)}`, ...listFailures(report));
-  else if (status !== 0) fail(`${name}: Vitest failed without a failed test`);
-  else if (missing.length > 0) fail(`Vitest did not run ${missing.join(', ')}`);
+  else if (status !== 0) recordFailure(`${name}: Vitest failed without a failed test`);
+  else if (missing.length > 0) recordFailure(`Vitest did not run ${missing.join(', ')}`);
 }
 
 /** Counts each planted bug as a test, which passes if the bug is found. */
-async function findBugs(name: string, args: readonly string[]): Promise<void> {
+async function testPlantedBugs(name: string, args: readonly string[]): Promise<void> {
   const command = ['tooling/repo-scripts/src/launch.ts', 'sim:bugs', ...args];
   const { status, output } = await runNode(command, {
     env: { NODE_COMPILE_CACHE: env.NODE_COMPILE_CACHE },
@@ -189,9 +191,9 @@ async function findBugs(name: string, args: readonly string[]): Promise<void> {
   });
   const [line, found = 0, all = 0] = /^(\d+) of (\d+) planted bugs were found$/m.exec(output) ?? [];
   const result = { passed: Number(found), failed: Number(all) - Number(found) };
-  counts = add(counts, result);
+  counts = addCounts(counts, result);
   if (result.failed > 0) failures.push(`${name}: ${line}`);
-  else if (status !== 0 || result.passed === 0) fail(`${name}: sim:bugs failed without a result`);
+  else if (status !== 0 || result.passed === 0) recordFailure(`${name}: sim:bugs failed without a result`);
 }
 
 function readJson(file: string) {

@@ -18,7 +18,7 @@ import { root } from './turbo.ts';
 const KEY = '0123456789abcdef'.repeat(4);
 const TOKEN = 'the-token-of-the-operator';
 const WAIT_MS = 120_000;
-const WRITES = 100;
+const WRITE_COUNT = 100;
 
 /** Returns the source of a config module. Its small in-memory log window makes a restarted node catch up through a sync strategy. */
 const configModule = (machine: string): string => `
@@ -69,13 +69,13 @@ const addressOf = (offset: number): string => `127.0.0.1:${Number(values['base-p
 
 using machine = new FreshMachine('try-plugin-kit');
 const [plugin, app] = [join(machine.directory, 'my-sync'), join(machine.directory, 'app')];
-const running = new Set<ChildProcess>();
+const runningChildren = new Set<ChildProcess>();
 
 /** One node's process. */
 class NodeProcess {
   readonly http: string;
   readonly #scenario: Scenario;
-  readonly #log: string;
+  readonly #logPath: string;
   readonly #child: ChildProcess;
 
   /** @param isRestored starts the only node of a restored cluster. */
@@ -98,21 +98,24 @@ class NodeProcess {
     const args = isLibrary
       ? ['member.mjs', JSON.stringify({ config, data, listen, http, key: KEY, adminToken: TOKEN, ...peers })]
       : ['cluster.ts', 'node', ...toFlags(flags)];
-    [this.http, this.#scenario, this.#log] = [http, scenario, join(app, `${data}.log`)];
-    const output = openSync(this.#log, 'w');
+    [this.http, this.#scenario, this.#logPath] = [http, scenario, join(app, `${data}.log`)];
+    const output = openSync(this.#logPath, 'w');
     const env = { ...machine.env, SMALTI_TOKEN: TOKEN };
     this.#child = spawn(process.execPath, args, { cwd: app, env, stdio: ['ignore', output, output, 'ipc'] });
     closeSync(output);
-    running.add(this.#child);
+    runningChildren.add(this.#child);
   }
 
   async untilLogged(text: string): Promise<void> {
     for (
       const end = Date.now() + WAIT_MS;
-      !readFileSync(this.#log, 'utf8').includes(text);
+      !readFileSync(this.#logPath, 'utf8').includes(text);
       await sleep(100)
     ) {
-      assert.ok(this.#child.exitCode === null && Date.now() < end, `${this.#log} does not contain ${text}`);
+      assert.ok(
+        this.#child.exitCode === null && Date.now() < end,
+        `${this.#logPath} does not contain ${text}`,
+      );
     }
   }
 
@@ -165,7 +168,7 @@ async function tryScenario(scenario: Scenario): Promise<void> {
     machine.run(process.execPath, [join(app, 'node_modules', '.bin', 'smalti'), ...args], machine.env, app);
   const noteOf = (i: number): string => `${i}`.padEnd(200, '.');
   const expectAll = async (node: NodeProcess): Promise<void> => {
-    for (let i = 0; i < WRITES; i++) assert.equal(await node.call(`key-${i}`), noteOf(i));
+    for (let i = 0; i < WRITE_COUNT; i++) assert.equal(await node.call(`key-${i}`), noteOf(i));
   };
   const [first, second, third] = [
     new NodeProcess(scenario, 1),
@@ -174,7 +177,7 @@ async function tryScenario(scenario: Scenario): Promise<void> {
   ];
   await Promise.all([first.ready(), second.ready(), third.ready()]);
   await third.stop();
-  for (let i = 0; i < WRITES; i++) await first.call(`key-${i}`, noteOf(i));
+  for (let i = 0; i < WRITE_COUNT; i++) await first.call(`key-${i}`, noteOf(i));
 
   const lagging = new NodeProcess(scenario, 3);
   await lagging.untilLogged('my-sync sync session finished');
@@ -217,5 +220,5 @@ try {
   console.error(`FAILED: ${(error as Error).message}\nthe files are in ${machine.directory}`);
   process.exitCode = 1;
 } finally {
-  for (const child of running) child.kill('SIGKILL');
+  for (const child of runningChildren) child.kill('SIGKILL');
 }

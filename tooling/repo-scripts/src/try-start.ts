@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const READY_MS = 600_000;
-const STOPPED_MS = 30_000;
+const READY_TIMEOUT_MS = 600_000;
+const STOP_TIMEOUT_MS = 30_000;
 
 /** A command that starts three nodes. */
 export interface StartCommand {
@@ -29,7 +29,8 @@ export async function tryStart({ command, args, cwd, env, basePort, log }: Start
     while (!/^ready /m.test(readFileSync(log, 'utf8'))) {
       if (child.exitCode !== null)
         throw new Error(`it ended with ${child.exitCode}: ${readFileSync(log, 'utf8')}`);
-      if (performance.now() - began > READY_MS) throw new Error(`no node was ready in ${READY_MS} ms`);
+      if (performance.now() - began > READY_TIMEOUT_MS)
+        throw new Error(`no node was ready in ${READY_TIMEOUT_MS} ms`);
       await sleep(200);
     }
     const seconds = Math.round((performance.now() - began) / 1_000);
@@ -44,7 +45,10 @@ export async function tryStart({ command, args, cwd, env, basePort, log }: Start
     return `started in ${seconds} s`;
   } finally {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGINT');
-    const stopped = await Promise.race([exited.then(() => true), sleep(STOPPED_MS, false, { ref: false })]);
+    const stopped = await Promise.race([
+      exited.then(() => true),
+      sleep(STOP_TIMEOUT_MS, false, { ref: false }),
+    ]);
     if (!stopped && child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
   }
 }

@@ -19,7 +19,7 @@ import { root } from './turbo.ts';
 const STEP_TIMEOUT_MS = 180_000;
 /** A node that does not answer within this time counts as unresponsive. */
 const REQUEST_TIMEOUT_MS = 5_000;
-const NODES = [1, 2, 3];
+const NODE_NUMBERS = [1, 2, 3];
 
 const { values } = parseArgs({
   options: {
@@ -41,12 +41,12 @@ const wineEnv = {
 
 /** A run of node.exe. Its output goes to a file, because Node.js cannot write to a Unix pipe under Wine. */
 class WindowsProcess {
-  static #count = 0;
-  readonly #log = join(machine.directory, `output-${++WindowsProcess.#count}.log`);
+  static #instanceCount = 0;
+  readonly #logPath = join(machine.directory, `output-${++WindowsProcess.#instanceCount}.log`);
   readonly #child: ChildProcess;
 
   constructor(...args: readonly string[]) {
-    const file = openSync(this.#log, 'a');
+    const file = openSync(this.#logPath, 'a');
     const node = join(machine.directory, 'package', 'bin', 'node.exe');
     this.#child = spawn('wine', [node, ...args], {
       cwd: project,
@@ -57,7 +57,7 @@ class WindowsProcess {
   }
 
   get output(): string {
-    return readFileSync(this.#log, 'utf8');
+    return readFileSync(this.#logPath, 'utf8');
   }
 
   get hasExited(): boolean {
@@ -65,7 +65,7 @@ class WindowsProcess {
   }
 
   async waitForOutput(pattern: RegExp): Promise<void> {
-    await untilStep(`${pattern} in ${this.#log}`, () => this.hasExited || pattern.test(this.output));
+    await untilStep(`${pattern} in ${this.#logPath}`, () => this.hasExited || pattern.test(this.output));
     assert.match(this.output, pattern);
   }
 
@@ -143,13 +143,13 @@ async function request(node: number, method: string, path: string, body: string 
   }
 }
 
-const write = (node: number, value: string) =>
+const untilWritten = (node: number, value: string) =>
   untilStep(`a write on n${node}`, async () => (await request(node, 'PUT', '/kv/a', value)).ok);
-const read = (node: number, value: string) =>
+const untilRead = (node: number, value: string) =>
   untilStep(`"${value}" on n${node}`, async () => (await request(node, 'GET', '/kv/a')).text === value);
 
 /** Injects a fault as the dashboard of n1 does. */
-async function inject(node: number, fault: string): Promise<void> {
+async function injectFault(node: number, fault: string): Promise<void> {
   const { ok, status, text } = await request(1, 'POST', `/page/nodes/n${node}/${fault}`);
   assert.ok(ok, `${fault} of n${node}: ${status} ${text}`);
   if (fault === 'heal') return;
@@ -163,29 +163,29 @@ const logOf = (node: number) => readFileSync(join(data, `n${node}.log`), 'utf8')
 
 async function tryDemo(): Promise<void> {
   const demo = await startDemo();
-  await write(1, 'started');
-  await read(2, 'started');
-  for (const node of NODES) assert.doesNotMatch(logOf(node), /can read|SmaltiWarning/);
+  await untilWritten(1, 'started');
+  await untilRead(2, 'started');
+  for (const node of NODE_NUMBERS) assert.doesNotMatch(logOf(node), /can read|SmaltiWarning/);
   console.log('smalti start runs three nodes, without a warning about permissions or locks');
 
   for (const [node, fault] of [
     [2, 'kill'],
     [3, 'pause'],
   ] as const) {
-    await inject(node, fault);
-    await write(1, fault);
-    await inject(node, 'heal');
-    await read(node, fault);
+    await injectFault(node, fault);
+    await untilWritten(1, fault);
+    await injectFault(node, 'heal');
+    await untilRead(node, fault);
     console.log(`the cluster survives a ${fault} of n${node}, which catches up afterwards`);
   }
 
-  await inject(3, 'pause');
+  await injectFault(3, 'pause');
   await demo.interrupt();
-  for (const node of NODES) assert.match(logOf(node), /"msg":"stopped"\}\s*$/);
+  for (const node of NODE_NUMBERS) assert.match(logOf(node), /"msg":"stopped"\}\s*$/);
   console.log('Ctrl-C stops all nodes cleanly, including a paused one');
 
   const restarted = await startDemo();
-  await read(3, 'pause');
+  await untilRead(3, 'pause');
   await restarted.interrupt();
   console.log('a restart keeps the data');
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
-  add,
-  conclusion,
+  addCounts,
+  concludeRun,
   countReport,
   fileTimesOf,
   formatTimings,
@@ -90,7 +90,9 @@ describe('listFailures', () => {
 
 describe('the summary', () => {
   it('is the sum, in one line', () => {
-    expect(summaryLine(add({ passed: 1, failed: 2 }, { passed: 3, failed: 4 }))).toBe('4 passed, 6 failed');
+    expect(summaryLine(addCounts({ passed: 1, failed: 2 }, { passed: 3, failed: 4 }))).toBe(
+      '4 passed, 6 failed',
+    );
   });
 });
 
@@ -106,7 +108,7 @@ describe('tests that lack a requirement', () => {
     testResults: [{ name: '/a/dns.test.ts', status: 'passed', message: '', assertionResults }],
   });
   const conclude = (isCi: boolean) =>
-    conclusion({ passed: 3, failed: 0 }, skips, new Map([['dnsmasq', 'no root']]), isCi);
+    concludeRun({ passed: 3, failed: 0 }, skips, new Map([['dnsmasq', 'no root']]), isCi);
 
   it('are named with the reason, and counted once', () => {
     expect(conclude(false)).toEqual({
@@ -126,7 +128,7 @@ describe('tests that lack a requirement', () => {
   it('fail a run in CI', () => {
     const { lines, isPassed } = conclude(true);
     expect([isPassed, lines.at(-1)]).toEqual([false, '3 passed, 1 failed']);
-    expect(conclusion({ passed: 3, failed: 0 }, [], new Map(), true)).toEqual({
+    expect(concludeRun({ passed: 3, failed: 0 }, [], new Map(), true)).toEqual({
       isPassed: true,
       lines: ['3 passed, 0 failed'],
     });

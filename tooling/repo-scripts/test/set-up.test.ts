@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Host, setUp } from '../src/set-up.ts';
+import { type Host, installRequirements } from '../src/set-up.ts';
 
 interface Machine {
   readonly isRoot?: boolean;
@@ -38,7 +38,7 @@ function setUpOn(
       return true;
     },
   };
-  const reasons = setUp(table, { mayInstall, host });
+  const reasons = installRequirements(table, { mayInstall, host });
   return { reasons: Object.fromEntries(reasons), commands, log };
 }
 

@@ -26,7 +26,7 @@ import { storageIsDurable } from '../src/invariants/storage-is-durable.ts';
 import { timeJumpsNeedQuorum } from '../src/invariants/time-jumps-need-quorum.ts';
 import type { CheckerFactory } from '../src/observe/checker.ts';
 import { EMPTY_HISTORY, extendHistory } from '../src/world/kv-snapshot.ts';
-import { MEMBERS, rootOf, Scenario } from './scenario.ts';
+import { fakeRoot, MEMBERS, Scenario } from './scenario.ts';
 
 const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 
@@ -80,7 +80,7 @@ it('an entry is superseded only if it contradicts the committed log', () => {
 describe('checkpoints at one index are equal', () => {
   it('rejects a different root', () => {
     expect(
-      violationAfter(rootsAreEqual, (scenario, at) => scenario.storeCheckpoint('n2', at, rootOf(2))),
+      violationAfter(rootsAreEqual, (scenario, at) => scenario.storeCheckpoint('n2', at, fakeRoot(2))),
     ).toContain('n2 has 2222');
   });
 
@@ -88,9 +88,9 @@ describe('checkpoints at one index are equal', () => {
     const changed = (scenario: Scenario, agreed: boolean): void => {
       scenario.oracle.checkpoints.recordFlip('n2', 1);
       const at = scenario.appendMarker();
-      scenario.storeCheckpoint('n1', at, rootOf(3));
-      scenario.storeCheckpoint('n2', at, rootOf(2));
-      if (agreed) scenario.storeCheckpoint('n2', at, rootOf(2), true);
+      scenario.storeCheckpoint('n1', at, fakeRoot(3));
+      scenario.storeCheckpoint('n2', at, fakeRoot(2));
+      if (agreed) scenario.storeCheckpoint('n2', at, fakeRoot(2), true);
     };
     expect(violationAfter(rootsAreEqual, (scenario) => changed(scenario, false))).toBeNull();
     expect(violationAfter(rootsAreEqual, (scenario) => changed(scenario, true))).toContain('changed state');
@@ -101,8 +101,8 @@ describe('checkpoints at one index are equal', () => {
       scenario.oracle.checkpoints.recordFlip('n2', 1);
       scenario.oracle.processEnded('n2');
       const at = scenario.appendMarker();
-      scenario.storeCheckpoint('n1', at, rootOf(3));
-      scenario.storeCheckpoint('n2', at, rootOf(2));
+      scenario.storeCheckpoint('n1', at, fakeRoot(3));
+      scenario.storeCheckpoint('n2', at, fakeRoot(2));
     };
     expect(violationAfter(rootsAreEqual, happens)).toContain('n2 has 2222');
   });
@@ -146,8 +146,8 @@ describe('a majority has reported each agreed root', () => {
   it('rejects an outcome whose root only a minority has', () => {
     const happens = (scenario: Scenario): void => {
       const marker = scenario.appendMarker() as Index;
-      scenario.storeCheckpoint('n1', marker, rootOf(2));
-      scenario.appendOutcome({ verdict: 'agreed', marker, root: rootOf(2) });
+      scenario.storeCheckpoint('n1', marker, fakeRoot(2));
+      scenario.appendOutcome({ verdict: 'agreed', marker, root: fakeRoot(2) });
     };
     expect(violationAfter(checkpointQuorum, happens)).toContain('no majority has it');
   });
@@ -155,17 +155,17 @@ describe('a majority has reported each agreed root', () => {
   it('counts a node that keeps its root with a lease, beside another root of an earlier process', () => {
     const happens = (scenario: Scenario): void => {
       const marker = scenario.appendMarker() as Index;
-      scenario.storeCheckpoint('n1', marker, rootOf(2));
-      scenario.storeCheckpoint('n2', marker, rootOf(3));
-      scenario.oracle.pinned('n2', rootOf(2));
-      scenario.appendOutcome({ verdict: 'agreed', marker, root: rootOf(2) });
+      scenario.storeCheckpoint('n1', marker, fakeRoot(2));
+      scenario.storeCheckpoint('n2', marker, fakeRoot(3));
+      scenario.oracle.pinned('n2', fakeRoot(2));
+      scenario.appendOutcome({ verdict: 'agreed', marker, root: fakeRoot(2) });
     };
     expect(violationAfter(checkpointQuorum, happens)).toBeNull();
   });
 
   it('rejects a checkpoint that a node treats as agreed on its own', () => {
     const happens = (scenario: Scenario): void =>
-      scenario.storeCheckpoint('n2', scenario.appendMarker(), rootOf(2), true);
+      scenario.storeCheckpoint('n2', scenario.appendMarker(), fakeRoot(2), true);
     expect(violationAfter(checkpointQuorum, happens)).toContain('but the log does not');
   });
 });
@@ -180,7 +180,7 @@ describe('only entries that a checkpoint covers are pruned', () => {
     ).toContain('prunes up to');
     const younger = (scenario: Scenario): void => {
       const at = scenario.appendMarker();
-      scenario.storeCheckpoint('n1', at, rootOf(2));
+      scenario.storeCheckpoint('n1', at, fakeRoot(2));
       scenario.oracle.pruning('n1', at);
     };
     expect(violationAfter(prunedBehindCheckpoints, younger)).toContain('prunes up to');
@@ -211,7 +211,7 @@ describe('leases hold', () => {
     peer: 'n2',
     nonce: 7,
     at: scenario.at(at),
-    root: rootOf(1),
+    root: fakeRoot(1),
   });
   const leases = (scenario: Scenario, at: number): void =>
     scenario.oracle.leased('n1', lease(scenario, at), false);
@@ -242,7 +242,7 @@ describe('leases hold', () => {
 
   it('expects nothing of a node that lacked the requested data, or has stopped since', () => {
     const unknown = (scenario: Scenario, at: number): void => {
-      scenario.oracle.leased('n1', { ...lease(scenario, at), root: rootOf(2) }, false);
+      scenario.oracle.leased('n1', { ...lease(scenario, at), root: fakeRoot(2) }, false);
       scenario.oracle.pruning('n1', at + 1);
     };
     expect(violationAfter(checkpointLeasesHold, unknown)).toBeNull();
@@ -283,11 +283,11 @@ describe('checkpoints match the log', () => {
     const happens = (scenario: Scenario): void => {
       scenario.append(brings(3), scenario.oracle.nodes, 5);
       const at = scenario.append(empty, scenario.oracle.nodes, 5);
-      scenario.oracle.checkpoints.headers.set(rootOf(3), {
+      scenario.oracle.checkpoints.headers.set(fakeRoot(3), {
         time,
         machine: { signature: '', version },
       } as never);
-      scenario.storeCheckpoint('n2', at, rootOf(3));
+      scenario.storeCheckpoint('n2', at, fakeRoot(3));
     };
     if (output === null) expect(violationAfter(checkpointsMatchTheLog, happens)).toBeNull();
     else expect(violationAfter(checkpointsMatchTheLog, happens)).toContain(output);
@@ -460,7 +460,7 @@ describe('a state equals the result of replay', () => {
   it('rejects a state that was not agreed', () => {
     const happens = (scenario: Scenario): void => {
       apply(scenario, 'n1', 1, 2, 5);
-      scenario.storeCheckpoint('n2', scenario.appendMarker(), rootOf(2));
+      scenario.storeCheckpoint('n2', scenario.appendMarker(), fakeRoot(2));
       scenario.oracle.restored('n2', [['k', '5.']], trail(1, 2, 5));
     };
     expect(violationAfter(stateMatchesReplay, happens)).toContain('no agreed checkpoint there');
@@ -546,9 +546,9 @@ describe('no node has applied a skipped command', () => {
       scenario.oracle.applied('n3', place(1), poison(1), result);
       if (skipped) skip(scenario, ['n1', 'n2']);
       const marker = scenario.appendMarker();
-      scenario.storeCheckpoint('n1', marker, rootOf(3));
-      scenario.storeCheckpoint('n3', marker, rootOf(4));
-      if (agreed) scenario.storeCheckpoint('n3', marker, rootOf(4), true);
+      scenario.storeCheckpoint('n1', marker, fakeRoot(3));
+      scenario.storeCheckpoint('n3', marker, fakeRoot(4));
+      if (agreed) scenario.storeCheckpoint('n3', marker, fakeRoot(4), true);
     };
     expect(violationAfter(rootsAreEqual, happens(true, false))).toBeNull();
     expect(violationAfter(rootsAreEqual, happens(true, true))).toContain('which is skipped');

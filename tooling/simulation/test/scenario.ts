@@ -36,7 +36,7 @@ export const MEMBERS: readonly Member[] = ['n1', 'n2', 'n3'].map((id, i) => ({
 }));
 
 const TERM = 2 as Term;
-const HARD: HardState = { ...NO_HARD_STATE, term: TERM };
+const HARD_STATE: HardState = { ...NO_HARD_STATE, term: TERM };
 
 /** A three-node group for testing one invariant. n1 leads term 2, and no node lags. */
 export class Scenario {
@@ -71,7 +71,7 @@ export class Scenario {
   get storedLog(): StoredLog {
     const terms = [{ first: 1 as Index, term: TERM }];
     const configurations = this.#entries.slice(0, 1);
-    return { base: ORIGIN, last: this.#entries.length, terms, hard: HARD, configurations };
+    return { base: ORIGIN, last: this.#entries.length, terms, hard: HARD_STATE, configurations };
   }
 
   at(index: number): Cursor {
@@ -84,7 +84,7 @@ export class Scenario {
     const entries = this.#framer.seal([draft], index, TERM, stamp);
     this.#entries.push(...entries);
     for (const node of nodes) {
-      const write: LogWrite = { entries, hardState: HARD };
+      const write: LogWrite = { entries, hardState: HARD_STATE };
       this.oracle.wrote(node, write);
       this.oracle.persisted(node, write);
     }
@@ -109,7 +109,7 @@ export class Scenario {
   }
 
   /** Gives all nodes an agreed checkpoint at a new checkpoint marker entry. @returns the index of that entry. */
-  checkpoint(root = rootOf(1)): number {
+  checkpoint(root = fakeRoot(1)): number {
     const marker = this.appendMarker();
     for (const node of this.oracle.nodes) this.storeCheckpoint(node, marker, root);
     this.appendOutcome({ verdict: 'agreed', marker: marker as Index, root });
@@ -117,7 +117,7 @@ export class Scenario {
     return marker;
   }
 
-  storeCheckpoint(node: string, index: number, root = rootOf(1), agreed = false): void {
+  storeCheckpoint(node: string, index: number, root = fakeRoot(1), agreed = false): void {
     const manifest: Manifest = { anchor: this.at(index), root, format: 1, bytes: 1, agreed };
     this.oracle.checkpoints.beforeCommit(node, manifest);
     this.oracle.checkpointStored(node, manifest);
@@ -131,6 +131,6 @@ export class Scenario {
   }
 }
 
-export function rootOf(number: number) {
+export function fakeRoot(number: number) {
   return toChunkName(String(number).repeat(64));
 }

@@ -9,7 +9,7 @@ import { readinessIsAccurate } from '../src/invariants/readiness-is-accurate.ts'
 import { statusIsAccurate } from '../src/invariants/status-is-accurate.ts';
 import type { CheckerFactory, HealthySince } from '../src/observe/checker.ts';
 import { FaultBudget } from '../src/world/fault-budget.ts';
-import { MEMBERS, rootOf, Scenario } from './scenario.ts';
+import { fakeRoot, MEMBERS, Scenario } from './scenario.ts';
 
 /** Returns an invariant's verdict on events that follow a healthy history. */
 function violationAfter(
@@ -91,7 +91,7 @@ describe('agreed checkpoints are complete', () => {
   const looks =
     (has: boolean, rotten = false) =>
     (scenario: Scenario) => {
-      const marker = scenario.checkpoint(rootOf(2));
+      const marker = scenario.checkpoint(fakeRoot(2));
       scenario.time += 5_000;
       if (rotten) scenario.oracle.checkpoints.corruptNodes.add('n1');
       scenario.oracle.chunksPolled('n1', () => has);
@@ -107,10 +107,10 @@ describe('agreed checkpoints are complete', () => {
   it('excuses only the corrupted chunks after damage on all nodes', () => {
     const rots = (chunk: number) => (scenario: Scenario) => {
       expect(new FaultBudget(scenario.oracle, false).tryCorruptAll(['n1'])).toBe(true);
-      scenario.oracle.checkpoints.recordCorruption('n1', rootOf(chunk));
-      scenario.checkpoint(rootOf(2));
+      scenario.oracle.checkpoints.recordCorruption('n1', fakeRoot(chunk));
+      scenario.checkpoint(fakeRoot(2));
       scenario.time += 5_000;
-      scenario.oracle.chunksPolled('n1', (name) => name !== rootOf(2));
+      scenario.oracle.chunksPolled('n1', (name) => name !== fakeRoot(2));
     };
     expect(violationAfter(checkpointsAreComplete, rots(2))).toBeNull();
     expect(violationAfter(checkpointsAreComplete, rots(3))).toContain('lacks its chunk');

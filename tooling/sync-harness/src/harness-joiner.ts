@@ -71,8 +71,8 @@ export class HarnessJoiner<M extends TypedMessage> {
   #session: SyncSession<AnyStateMachine, M> | null = null;
   #heldCompletions: (() => void)[] = [];
   #appendsInFlight = 0;
-  #writingBytes = 0;
-  #wake: Scheduled | null = null;
+  #bytesInFlight = 0;
+  #wakeTimer: Scheduled | null = null;
   #wakeAt = Number.POSITIVE_INFINITY;
   readonly #harness: SyncHarness<M>;
   protected readonly node: SimNode;
@@ -124,7 +124,7 @@ export class HarnessJoiner<M extends TypedMessage> {
     this.#close(() => false);
     this.#heldCompletions = [];
     this.#appendsInFlight = 0;
-    this.#writingBytes = 0;
+    this.#bytesInFlight = 0;
   }
 
   take(message: M, from: PeerId): void {
@@ -157,7 +157,7 @@ export class HarnessJoiner<M extends TypedMessage> {
     return Object.fromEntries(this.reports.at(-1)?.sources ?? []);
   }
 
-  readonly cx: SyncSessionContext<AnyStateMachine, M> = this.#context();
+  readonly cx: SyncSessionContext<AnyStateMachine, M> = this.#createContext();
 
   /** The joiner's checkpoint store, as the session sees it. */
   protected snapshots(): SnapshotWriter | null {
@@ -187,7 +187,7 @@ export class HarnessJoiner<M extends TypedMessage> {
     this.#session = null;
   }
 
-  #context(): SyncSessionContext<AnyStateMachine, M> {
+  #createContext(): SyncSessionContext<AnyStateMachine, M> {
     const termOf = (index: number) => (this.#harness.source[index - 1]?.term ?? 0) as Term;
     const lazy = (): SyncSessionContext<AnyStateMachine, M> => ({
       ...this.#harness.common(this.id, this.node),
@@ -213,7 +213,7 @@ export class HarnessJoiner<M extends TypedMessage> {
         void work(new AbortController().signal).then(wake, wake);
       },
       wakeAfter: (ms) => this.#wakeAfter(ms),
-      verify: (frames) => this.#verify(frames),
+      verify: (frames) => this.#verifyFrames(frames),
       append: (entries, done) => this.#append(entries, this.answer(done)),
       install: (anchor, done) => this.install(anchor, this.answer(done)),
       setCommitted: (at) => this.#setCommitted(at),
@@ -227,9 +227,9 @@ export class HarnessJoiner<M extends TypedMessage> {
   #wakeAfter(ms: number): void {
     const at = this.#harness.sim.now + ms;
     if (at >= this.#wakeAt) return;
-    this.#wake?.cancel();
+    this.#wakeTimer?.cancel();
     this.#wakeAt = at;
-    this.#wake = this.#harness.sim.schedule(ms, 'poll', () => {
+    this.#wakeTimer = this.#harness.sim.schedule(ms, 'poll', () => {
       this.#wakeAt = Number.POSITIVE_INFINITY;
       this.#poll();
     });
@@ -250,7 +250,7 @@ export class HarnessJoiner<M extends TypedMessage> {
     }
   }
 
-  #verify(frames: Uint8Array): readonly Entry[] {
+  #verifyFrames(frames: Uint8Array): readonly Entry[] {
     let entries: Entry[];
     try {
       entries = framer.open(frames);
@@ -280,13 +280,13 @@ export class HarnessJoiner<M extends TypedMessage> {
     const bytes = entries.reduce((sum, { frame }) => sum + frame.length, 0);
     if (this.#appendsInFlight >= MAX_APPENDS)
       this.#refuse(`${this.#appendsInFlight} appends are already pending`);
-    const most = this.#appendsInFlight === 0 || this.#writingBytes + bytes <= MAX_APPEND_BYTES;
+    const most = this.#appendsInFlight === 0 || this.#bytesInFlight + bytes <= MAX_APPEND_BYTES;
     invariant(most, 'a session stays within its limit of pending appends');
     this.#appendsInFlight += 1;
-    this.#writingBytes += bytes;
+    this.#bytesInFlight += bytes;
     const done: StoreCallback = (error) => {
       this.#appendsInFlight -= 1;
-      this.#writingBytes -= bytes;
+      this.#bytesInFlight -= bytes;
       answer(error);
     };
     const reported = (error: SmaltiError | null): void => {

@@ -57,7 +57,7 @@ export class HarnessProvider<M extends TypedMessage> {
   /** The number of chunks that the provider has requested from its store. */
   chunksRead = 0;
   provider: SyncProvider<AnyStateMachine, M>;
-  #waiting: (() => void)[] = [];
+  #deferredWork: (() => void)[] = [];
   readonly #harness: SyncHarness<M>;
   readonly #node: SimNode;
   readonly #snapshots: SnapshotView | null;
@@ -140,7 +140,7 @@ export class HarnessProvider<M extends TypedMessage> {
     this.#unbond();
     this.bonded = true;
     this.paused = false;
-    this.#waiting = [];
+    this.#deferredWork = [];
     this.provider = this.#createProvider();
     this.#harness.joiner.wake();
   }
@@ -151,7 +151,7 @@ export class HarnessProvider<M extends TypedMessage> {
 
   resume(): void {
     this.paused = false;
-    for (const work of this.#waiting.splice(0)) work();
+    for (const work of this.#deferredWork.splice(0)) work();
   }
 
   /** Deletes the provider's log. */
@@ -189,7 +189,7 @@ export class HarnessProvider<M extends TypedMessage> {
 
   /** Schedules work, or defers it while the process is paused. */
   #schedule(work: () => void): void {
-    if (this.paused) this.#waiting.push(work);
+    if (this.paused) this.#deferredWork.push(work);
     else work();
   }
 }

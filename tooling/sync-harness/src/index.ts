@@ -1,9 +1,9 @@
 export { HarnessJoiner, type JoinerOptions } from './harness-joiner.ts';
 export { HarnessProvider, type ProviderOptions } from './harness-provider.ts';
-export { cluster, damaged, framer, group, identityOf, makeLog, network, sealed } from './source.ts';
+export { cluster, damageFrames, framer, group, identityOf, makeLog, network, sealEntries } from './source.ts';
 export {
-  type Conditions,
-  type Delivered,
+  type DeliveredMessage,
+  type NetworkConditions,
   SyncHarness,
   type SyncHarnessOptions,
   TIMING,

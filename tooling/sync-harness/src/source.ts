@@ -28,12 +28,12 @@ export function makeLog(
   const starts = Object.entries(terms).map(([first, term]) => ({ first: Number(first), term }));
   return starts.flatMap(({ first, term }, i) => {
     const last = Math.min(length, (starts[i + 1]?.first ?? length + 1) - 1);
-    return sealed(first, last, term, bytes);
+    return sealEntries(first, last, term, bytes);
   });
 }
 
 /** Builds entries of one term. Their payloads differ only in the index and term that they contain. */
-export function sealed(first: number, last: number, term: number, bytes = 8): Entry[] {
+export function sealEntries(first: number, last: number, term: number, bytes = 8): Entry[] {
   const drafts = Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => {
     const payload = new Uint8Array(bytes).fill(first + i);
     payload[0] = term;
@@ -43,7 +43,7 @@ export function sealed(first: number, last: number, term: number, bytes = 8): En
 }
 
 /** Returns a copy of the frames with the last byte changed. */
-export function damaged(frames: Uint8Array): Uint8Array {
+export function damageFrames(frames: Uint8Array): Uint8Array {
   const copy = Uint8Array.from(frames);
   copy[copy.length - 1] = (copy.at(-1) ?? 0) ^ 1;
   return copy;

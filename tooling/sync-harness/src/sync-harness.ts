@@ -25,7 +25,7 @@ export interface TypedMessage {
 }
 
 /** The network conditions. Times are in virtual milliseconds. */
-export interface Conditions {
+export interface NetworkConditions {
   /** The one-way latency. Default: 5. */
   latencyMs?: number;
   /** The maximum random extra delay, which reorders messages. Default: 0. */
@@ -38,13 +38,13 @@ export interface Conditions {
 export interface SyncHarnessOptions {
   readonly source: readonly Entry[];
   readonly seed?: number;
-  readonly conditions?: Conditions;
+  readonly conditions?: NetworkConditions;
   readonly leader?: string;
   readonly maxMessageBytes?: number;
 }
 
 /** One message that was delivered. */
-export interface Delivered<M> {
+export interface DeliveredMessage<M> {
   readonly at: number;
   readonly from: PeerId;
   readonly to: PeerId;
@@ -59,12 +59,12 @@ export abstract class SyncHarness<
 > {
   readonly sim: Simulation;
   readonly source: readonly Entry[];
-  readonly conditions: Conditions;
+  readonly conditions: NetworkConditions;
   readonly maxMessageBytes: number;
   readonly providers = new Map<PeerId, P>();
   abstract readonly joiner: HarnessJoiner<M>;
   /** All delivered messages, in order. */
-  readonly delivered: Delivered<M>[] = [];
+  readonly delivered: DeliveredMessage<M>[] = [];
   /** The logged warnings. */
   readonly warnings: { readonly text: string; readonly peer: unknown }[] = [];
   leader: PeerId;
@@ -112,16 +112,16 @@ export abstract class SyncHarness<
       clock: node.ports.clock,
       random: node.ports.random,
       hasher: simHasher,
-      logger: this.#logger(),
+      logger: this.#createLogger(),
       timing: TIMING,
       maxMessageBytes: this.maxMessageBytes,
     };
   }
 
-  #logger(): Logger {
+  #createLogger(): Logger {
     const nothing = () => {};
     const warn: Logger['warn'] = (text, fields) => this.warnings.push({ text, peer: fields?.peer });
-    return { debug: nothing, info: nothing, warn, error: nothing, with: () => this.#logger() };
+    return { debug: nothing, info: nothing, warn, error: nothing, with: () => this.#createLogger() };
   }
 
   /** Encodes and delivers a message, subject to the network conditions. */

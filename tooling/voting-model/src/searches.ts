@@ -25,7 +25,7 @@ export interface Bounds {
 const THREE_VOTERS = { NODES: 3, FIRST_VOTERS: 0b111, FIRST_LEARNERS: 0 };
 const TWO_VOTERS = { NODES: 3, FIRST_VOTERS: 0b011, FIRST_LEARNERS: 0b100 };
 const SOLE_VOTER = { NODES: 3, FIRST_VOTERS: 0b001, FIRST_LEARNERS: 0b010 };
-const PAIR = { NODES: 2, FIRST_VOTERS: 0b01, FIRST_LEARNERS: 0 };
+const TWO_NODES = { NODES: 2, FIRST_VOTERS: 0b01, FIRST_LEARNERS: 0 };
 const WITH_SUCCESSOR = { NODES: 4, FIRST_VOTERS: 0b0111, FIRST_LEARNERS: 0b1000 };
 
 /** The searches of the complete model. */
@@ -37,19 +37,19 @@ export const SEARCHES = {
   restore: { ...THREE_VOTERS, TERMS: 3, ENTRIES: 2, COMMANDS: 1, RESTORES: 1 },
   'restore-change': { ...THREE_VOTERS, TERMS: 2, ENTRIES: 3, CHANGES: 1, RESTORES: 1 },
   'restore-two': { ...TWO_VOTERS, TERMS: 2, ENTRIES: 2, CHANGES: 1, RESTORES: 1 },
-  'restore-sole': { ...PAIR, TERMS: 3, ENTRIES: 4, CHANGES: 2, RESTORES: 1 },
+  'restore-sole': { ...TWO_NODES, TERMS: 3, ENTRIES: 4, CHANGES: 2, RESTORES: 1 },
   wipe: { ...WITH_SUCCESSOR, TERMS: 2, ENTRIES: 3, CHANGES: 1, DAMAGES: 1, WIPES: 1 },
 } as const satisfies Record<string, Bounds>;
 
 /** The removal of a rule or an assumption from the model. */
-export interface Removal {
+export interface RuleRemoval {
   readonly search: keyof typeof SEARCHES;
   /** True if that search finds no counterexample without the rule. */
   readonly staysSafe?: true;
 }
 
 /** Each key is a macro of `voting.pml`, and has a row in docs/internals/voting-model.md. */
-export const REMOVALS: Readonly<Record<string, Removal>> = {
+export const RULE_REMOVALS: Readonly<Record<string, RuleRemoval>> = {
   // Rules
   NO_DOUBTFUL_VOTE: { search: 'damage' },
   NO_OWN_DOUBT: { search: 'damage' },
@@ -78,7 +78,7 @@ export const REMOVALS: Readonly<Record<string, Removal>> = {
 
 /** Returns all macros of the model, for a search with the removal `removed`, or with none. */
 export function buildMacros(bounds: Bounds, removed: string | null): Record<string, number> {
-  const removals = Object.keys(REMOVALS).map((name) => [name, name === removed ? 1 : 0]);
+  const removals = Object.keys(RULE_REMOVALS).map((name) => [name, name === removed ? 1 : 0]);
   const defaults = { COMMANDS: 0, CHANGES: 0, DAMAGES: 0, RESTORES: 0, WIPES: 0 };
   return { ...defaults, ...bounds, ...Object.fromEntries(removals) };
 }
@@ -94,7 +94,7 @@ export const CHECKS: readonly Check[] = [
   ...Object.entries(SEARCHES).map(
     ([name, bounds]): Check => ({ name, macros: buildMacros(bounds, null), expected: 'safe' }),
   ),
-  ...Object.entries(REMOVALS).map(
+  ...Object.entries(RULE_REMOVALS).map(
     ([name, removal]): Check => ({
       name,
       macros: buildMacros(SEARCHES[removal.search], name),

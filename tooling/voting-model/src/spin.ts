@@ -3,7 +3,7 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const MODEL = 'voting.pml';
+const MODEL_FILE = 'voting.pml';
 const MAX_MEMORY_MIB = 4096;
 
 /** The result of one search. A counterexample lists its steps, and ends with the violated property. */
@@ -26,13 +26,13 @@ export function search(macros: Readonly<Record<string, number>>): Outcome {
   const run = (program: string, ...args: string[]) => execFileSync(program, args, { cwd, encoding: 'utf8' });
   const defines = Object.entries(macros).map(([name, value]) => `-D${name}=${value}`);
   try {
-    copyFileSync(join(import.meta.dirname, '..', MODEL), join(cwd, MODEL));
-    run('spin', ...defines, '-a', MODEL);
+    copyFileSync(join(import.meta.dirname, '..', MODEL_FILE), join(cwd, MODEL_FILE));
+    run('spin', ...defines, '-a', MODEL_FILE);
     // Every step uses global variables, so partial order reduction would gain nothing.
     run('gcc', '-w', '-O2', '-DSAFETY', '-DNOREDUCE', `-DMEMLIM=${MAX_MEMORY_MIB}`, '-o', 'pan', 'pan.c');
     // With -E, a run may end when it reaches the bounds.
     const { stdout, stderr } = spawnSync(join(cwd, 'pan'), ['-E', '-n', '-w24'], { cwd, encoding: 'utf8' });
-    return parseOutcome(`${stdout}${stderr}`, () => run('spin', ...defines, '-T', '-B', '-t', MODEL));
+    return parseOutcome(`${stdout}${stderr}`, () => run('spin', ...defines, '-T', '-B', '-t', MODEL_FILE));
   } finally {
     rmSync(cwd, { recursive: true });
   }

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArchiveClient, ArchiveUploader, chunkSourceOf } from '@smalti/backup';
-import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { filledMachine, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { directoryArchive, nodePlatform } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runVerify } from '../../src/backup/run-backup.ts';
@@ -21,7 +21,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 async function upload(index: number, keys = index) {
   const checkpoints = new TestCheckpoints();
-  const manifest = await checkpoints.keep(machineOf(keys), index);
+  const manifest = await checkpoints.keep(filledMachine(keys), index);
   return await new ArchiveUploader(client).upload({
     manifest,
     parts: chunkSourceOf(checkpoints.store),

@@ -26,7 +26,7 @@ import {
 import { verifyCheckpoint, type Walk, walkTree } from '@smalti/core/checkpoint';
 import { SessionTableReader } from '@smalti/core/client-session';
 import { decodeGenesis } from '@smalti/core/internal';
-import { machineOf, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { filledMachine, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { KvMachine } from '@smalti/keyspace';
 import { beginRestore, deriveGroupIds, KvNode, NODE_FOLDERS, type NodeSettings } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
@@ -55,7 +55,7 @@ beforeEach(async () => {
     json: true,
   };
   const old = new TestCheckpoints();
-  const manifest = await old.keep(machineOf(400), 42);
+  const manifest = await old.keep(filledMachine(400), 42);
   const pieces: Uint8Array[] = [];
   for await (const piece of writeBackup({ manifest, parts: chunkSourceOf(old.store), hasher: old.hasher }))
     pieces.push(piece);

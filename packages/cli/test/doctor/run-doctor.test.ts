@@ -30,7 +30,7 @@ import {
 } from '@smalti/core';
 import { nameOfChunk } from '@smalti/core/checkpoint';
 import { encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
-import { machineOf, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { filledMachine, OLD_CLUSTER, promisify, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   DirectoryStores,
   lockDirectory,
@@ -95,7 +95,7 @@ beforeAll(async () => {
     ...wal.identity,
     group: GROUP,
   });
-  await new TestCheckpoints().keep(machineOf(300), 12, true, checkpoints);
+  await new TestCheckpoints().keep(filledMachine(300), 12, true, checkpoints);
   await promisify((done) => checkpoints.close(done));
   await promisify((done) => log.close(done));
   await promisify((done) => wal.close(done));
@@ -285,7 +285,7 @@ describe('smalti doctor', () => {
     rmSync(data, { recursive: true });
     rmSync(join(dir, 'n10'), { recursive: true });
     const checkpoints = new TestCheckpoints();
-    const manifest = await checkpoints.keep(machineOf(30), 42);
+    const manifest = await checkpoints.keep(filledMachine(30), 42);
     const { hasher } = platform;
     const pieces: Uint8Array[] = [];
     for await (const piece of writeBackup({ manifest, parts: chunkSourceOf(checkpoints.inner), hasher }))

@@ -17,7 +17,7 @@ import { Readable, Writable } from 'node:stream';
 import { type BackupSettings, runBackup, runVerify } from '@smalti/cli/internal';
 import { freePort } from '@smalti/config/free-port';
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { filledMachine, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
@@ -87,7 +87,7 @@ async function startBrokenServer(): Promise<string> {
 
 describe('smalti backup', () => {
   it('writes a verified file that only its owner can access', async () => {
-    await checkpoints.keep(machineOf(300), 42);
+    await checkpoints.keep(filledMachine(300), 42);
     const { code, out, error } = await run();
     expect({ code, error }).toEqual({ code: 0, error: '' });
     expect(out).toContain(`${file}: backed up and verified\n  cluster ${OLD_CLUSTER}\n`);
@@ -98,7 +98,7 @@ describe('smalti backup', () => {
   });
 
   it('prints the same as JSON', async () => {
-    await checkpoints.keep(machineOf(300), 42);
+    await checkpoints.keep(filledMachine(300), 42);
     const { code, out } = await run({ json: true });
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
@@ -114,7 +114,7 @@ describe('smalti backup', () => {
   });
 
   it('never replaces a file unless forced', async () => {
-    await checkpoints.keep(machineOf(3), 42);
+    await checkpoints.keep(filledMachine(3), 42);
     writeFileSync(file, 'mine');
     await expect(run()).rejects.toMatchObject({
       code: 'BAD_OPTION',
@@ -126,7 +126,7 @@ describe('smalti backup', () => {
   });
 
   it('asks the next node if one is unreachable, disconnects or has no checkpoint', async () => {
-    await checkpoints.keep(machineOf(3), 42);
+    await checkpoints.keep(filledMachine(3), 42);
     const none = new HttpServer(fakeService(new FakeGroup()), silentLogger, { adminToken: token });
     const http = [
       `127.0.0.1:${await freePort()}`,
@@ -142,7 +142,7 @@ describe('smalti backup', () => {
 
   it('takes a checkpoint for every backup', async () => {
     let index = 6;
-    checkpoints.taking = async () => void (await checkpoints.keep(machineOf(3), ++index));
+    checkpoints.taking = async () => void (await checkpoints.keep(filledMachine(3), ++index));
     expect((await run()).out).toContain('  index   7, term 3\n');
     expect((await run({ force: true })).out).toContain('  index   8, term 3\n');
   });
@@ -150,13 +150,13 @@ describe('smalti backup', () => {
   it('prefers a node with a majority, and otherwise takes the newest checkpoint and states its age', async () => {
     const noMajority = (): Promise<void> => Promise.reject(new SmaltiError('TIMEOUT', 'no majority'));
     const [behind, group] = [new TestCheckpoints(), new FakeGroup()];
-    await behind.keep(machineOf(3), 5);
+    await behind.keep(filledMachine(3), 5);
     behind.taking = noMajority;
     const cutOff = new HttpServer({ ...fakeService(new FakeGroup()), checkpoints: behind }, silentLogger, {
       adminToken: token,
     });
     const http = [`127.0.0.1:${await cutOff.listen('127.0.0.1:0')}`, nodeAddress];
-    const kept = [await checkpoints.keep(machineOf(3), 42)];
+    const kept = [await checkpoints.keep(filledMachine(3), 42)];
     group.kept = { kept, open: null, cutting: null, waiting: null } as never;
     service.group = group;
     const current = JSON.parse((await run({ http, json: true })).out);
@@ -171,7 +171,7 @@ describe('smalti backup', () => {
   });
 
   it('waits beyond its timeout for a node that is still writing the checkpoint, and shows its progress', async () => {
-    const [group, kept] = [new FakeGroup(), [await checkpoints.keep(machineOf(3), 42)]];
+    const [group, kept] = [new FakeGroup(), [await checkpoints.keep(filledMachine(3), 42)]];
     const cutting = { marker: { index: 50 }, bytes: Math.ceil((kept[0]?.bytes ?? 0) / 2) };
     group.kept = { kept, open: null, cutting, waiting: null } as never;
     service.group = group;
@@ -195,7 +195,7 @@ describe('smalti backup', () => {
   });
 
   it('writes only the backup to standard output, which verify reads from standard input', async () => {
-    await checkpoints.keep(machineOf(300), 42);
+    await checkpoints.keep(filledMachine(300), 42);
     const pieces: Buffer[] = [];
     const stdout = new Writable({ write: (piece, _, done) => done(void pieces.push(piece)) });
     const { code, out, error } = await run({ file: '-', json: true }, stdout);
@@ -209,7 +209,7 @@ describe('smalti backup', () => {
   });
 
   it('fails if standard output is a terminal, or closes early', async () => {
-    await checkpoints.keep(machineOf(3), 42);
+    await checkpoints.keep(filledMachine(3), 42);
     await expect(run({ file: '-' }, Object.assign(new Writable(), { isTTY: true }))).rejects.toThrow(
       /terminal/,
     );
@@ -227,7 +227,7 @@ describe('smalti backup', () => {
   it.skipIf(process.platform === 'win32')(
     'writes through links and pipes, and replaces neither',
     async () => {
-      await checkpoints.keep(machineOf(300), 42);
+      await checkpoints.keep(filledMachine(300), 42);
       const [link, pipe] = [join(dir, 'link'), join(dir, 'pipe')];
       symlinkSync('a.backup', link);
       expect((await run({ file: link })).code).toBe(0);
@@ -273,7 +273,7 @@ describe('smalti backup', () => {
   });
 
   it('points to the log of a node that has interrupted the download', async () => {
-    await checkpoints.keep(machineOf(5_000), 10);
+    await checkpoints.keep(filledMachine(5_000), 10);
     const { parts } = checkpoints.inner.data;
     const lost = [...parts.keys()].at(-100);
     parts.delete(lost as never);
@@ -292,7 +292,7 @@ describe('smalti backup', () => {
 
 describe('smalti verify', () => {
   it('detects damage, and files that are not backups', async () => {
-    await checkpoints.keep(machineOf(300), 42);
+    await checkpoints.keep(filledMachine(300), 42);
     await run();
     const bytes = readFileSync(file);
     const at = Math.floor(bytes.length / 2);

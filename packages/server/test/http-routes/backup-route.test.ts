@@ -3,7 +3,7 @@ import { verifyBackup } from '@smalti/backup';
 import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { filledMachine, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
@@ -53,9 +53,9 @@ function openWithoutReading(): Promise<IncomingMessage> {
 
 describe('GET /admin/backup', () => {
   it('returns the newest agreed checkpoint', async () => {
-    await checkpoints.keep(machineOf(3), 10);
-    await checkpoints.keep(machineOf(500), 20);
-    await checkpoints.keep(machineOf(600), 30, false);
+    await checkpoints.keep(filledMachine(3), 10);
+    await checkpoints.keep(filledMachine(500), 20);
+    await checkpoints.keep(filledMachine(600), 30, false);
     const response = await ask();
     expect(response.status).toBe(200);
     expect(response.headers.get('content-type')).toBe('application/vnd.smalti.backup');
@@ -68,9 +68,9 @@ describe('GET /admin/backup', () => {
   });
 
   it('takes a checkpoint first, unless fresh is false', async () => {
-    await checkpoints.keep(machineOf(3), 10);
+    await checkpoints.keep(filledMachine(3), 10);
     let index = 10;
-    checkpoints.taking = async () => void (await checkpoints.keep(machineOf(4), ++index));
+    checkpoints.taking = async () => void (await checkpoints.keep(filledMachine(4), ++index));
     for (const [query, taken, stale] of [
       ['?fresh=false', 10, 'true'],
       ['', 11, null],
@@ -85,7 +85,7 @@ describe('GET /admin/backup', () => {
   it('sends an older checkpoint with its age if none can be taken, unless fresh is true', async () => {
     checkpoints.taking = () => Promise.reject(new SmaltiError('TIMEOUT', 'no majority'));
     expect((await ask()).status).toBe(504);
-    await checkpoints.keep(machineOf(3), 10);
+    await checkpoints.keep(filledMachine(3), 10);
     const earliest = Date.now();
     const response = await ask();
     const { root } = await verified(response);
@@ -97,7 +97,7 @@ describe('GET /admin/backup', () => {
   });
 
   it('explains what to do if there is no checkpoint', async () => {
-    await checkpoints.keep(machineOf(3), 10, false);
+    await checkpoints.keep(filledMachine(3), 10, false);
     for (const kept of [checkpoints, null]) {
       service.checkpoints = kept;
       const response = await ask();
@@ -112,13 +112,13 @@ describe('GET /admin/backup', () => {
   });
 
   it('requires the token', async () => {
-    await checkpoints.keep(machineOf(3), 10);
+    await checkpoints.keep(filledMachine(3), 10);
     for (const wrong of [null, `${token}x`]) expect((await ask('', wrong)).status).toBe(401);
     expect((await ask('?fresh=maybe')).status).toBe(400);
   });
 
   it('does not start a backup for HEAD', async () => {
-    await checkpoints.keep(machineOf(3), 10);
+    await checkpoints.keep(filledMachine(3), 10);
     let taken = 0;
     checkpoints.taking = async () => void taken++;
     const headers = { authorization: `Bearer ${token}` };
@@ -132,7 +132,7 @@ describe('GET /admin/backup', () => {
 
   it('reads no faster than its client, and releases the chunks when the client disconnects', async () => {
     // The backup is larger than the socket buffers.
-    const { bytes } = await checkpoints.keep(machineOf(150_000), 10);
+    const { bytes } = await checkpoints.keep(filledMachine(150_000), 10);
     expect(bytes).toBeGreaterThan(12 * 1024 * 1024);
     const all = checkpoints.inner.data.parts.size;
     const idle = await openWithoutReading();
@@ -151,7 +151,7 @@ describe('GET /admin/backup', () => {
   });
 
   it('aborts the response if a chunk is lost, so that it is not mistaken for a complete backup', async () => {
-    await checkpoints.keep(machineOf(5_000), 10);
+    await checkpoints.keep(filledMachine(5_000), 10);
     const { parts } = checkpoints.inner.data;
     parts.delete([...parts.keys()].at(-100) as never);
     const response = await ask();
@@ -161,7 +161,7 @@ describe('GET /admin/backup', () => {
   });
 
   it.runIf(THOROUGH)('serves two readers at a time', async () => {
-    await checkpoints.keep(machineOf(150_000), 10);
+    await checkpoints.keep(filledMachine(150_000), 10);
     const idle = [await openWithoutReading(), await openWithoutReading()];
     const third = await ask();
     expect([third.status, await third.json()]).toMatchObject([

@@ -11,7 +11,7 @@ const TIMED_MS = 600;
 const MIN_TIMED_PASSES = 8;
 
 /** Runs `work`, and returns what it cost. */
-type Gauge = (work: () => void) => Promise<Reading>;
+type CostGauge = (work: () => void) => Promise<Reading>;
 
 type Fuel = { value: number };
 declare const WebAssembly: {
@@ -19,7 +19,7 @@ declare const WebAssembly: {
 };
 
 /** Intercepts the refills of every Lua interpreter that starts from now on. Returns a function that returns all fuel used so far. */
-function countFuel(): () => number {
+function startFuelCounter(): () => number {
   const { Instance } = WebAssembly;
   const tanks: Fuel[] = [];
   let refilled = 0;
@@ -46,12 +46,12 @@ function countFuel(): () => number {
   return () => tanks.reduce((used, { value }) => used - value, refilled);
 }
 
-async function countingGauge(): Promise<Gauge> {
+async function countingGauge(): Promise<CostGauge> {
   const session = new Session();
   session.connect();
   await session.post('Profiler.enable');
   await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false });
-  const usedFuel = countFuel();
+  const usedFuel = startFuelCounter();
   return async (work) => {
     await session.post('Profiler.takePreciseCoverage');
     // The young generation is so large that no collection follows this one during the work.
@@ -68,7 +68,7 @@ async function countingGauge(): Promise<Gauge> {
   };
 }
 
-const timingGauge: Gauge = async (work) => {
+const timingGauge: CostGauge = async (work) => {
   const before = process.threadCpuUsage();
   work();
   const { user, system } = process.threadCpuUsage(before);
@@ -92,7 +92,7 @@ async function runPass(build: LoadedBuild, { setup, requests, version }: Pass): 
   };
 }
 
-function meanOf(passes: readonly Reading[], operations: number): Reading {
+function meanReading(passes: readonly Reading[], operations: number): Reading {
   const mean: Reading = {};
   for (const pass of passes)
     for (const [name, value] of Object.entries(pass) as [keyof Reading, number][])
@@ -114,11 +114,11 @@ async function measure(workload: Workload | TypedWorkload): Promise<Costs[]> {
     turns.reverse();
   }
   return passes.map((all) => ({
-    leader: meanOf(
+    leader: meanReading(
       all.map(({ leader }) => leader),
       count,
     ),
-    follower: meanOf(
+    follower: meanReading(
       all.map(({ follower }) => follower),
       count,
     ),

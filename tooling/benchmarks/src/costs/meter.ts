@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { NODE_OPTIONS } from '../node-options.ts';
-import { alignedText, formatNumber } from '../report/table.ts';
+import { alignColumns, formatNumber } from '../report/table.ts';
 import type { Build } from '../rows/row.ts';
 
 const COLUMNS = { calls: 'calls', bytes: 'bytes', fuel: 'Lua fuel', cpuUs: 'CPU µs' } as const;
@@ -38,7 +38,7 @@ export async function meterCosts(
 }
 
 /** Formats the medians of the first build's readings. If there is a second build, each figure is followed by that build's, and the change. */
-export function costTable([own = [], other]: readonly (readonly Readings[])[]): string {
+export function formatCostTable([own = [], other]: readonly (readonly Readings[])[]): string {
   const names = Object.keys(COLUMNS) as (keyof Reading)[];
   const head = names.flatMap((name) =>
     other === undefined ? [COLUMNS[name]] : [COLUMNS[name], 'other', ''],
@@ -63,5 +63,5 @@ export function costTable([own = [], other]: readonly (readonly Readings[])[]): 
       return [role === ROLES[0] ? workload : '', role, ...cells];
     }),
   );
-  return alignedText([['', '', ...head], ...rows], (column) => column >= 2);
+  return alignColumns([['', '', ...head], ...rows], (column) => column >= 2);
 }

@@ -13,7 +13,7 @@ import {
 const PIPELINE_REQUESTS = 16;
 /** The server puts a pipeline of these operations into one log entry. */
 const BATCHED_OPS = new Set(['set', 'hset', 'hincrby', 'zadd', 'xadd']);
-const LIMITS = { work: 400_000, allowance: 2 ** 32, spent: 0, spare: 2 ** 28 };
+const COMMAND_LIMITS = { work: 400_000, allowance: 2 ** 32, spent: 0, spare: 2 ** 28 };
 const FORK_LIMITS = { maxCommandBytes: 1024 * 1024, maxMs: 60_000 };
 /** The machine version of release 0.3.0, which every build to compare can apply. */
 const MACHINE_VERSION = 4;
@@ -79,11 +79,11 @@ function recordPass(build: LoadedBuild, workload: TypedWorkload, count: number):
 /** A state machine that decodes and applies log entries. */
 export class Follower {
   readonly machine: Machine;
-  readonly #version: number;
+  readonly #machineVersion: number;
   #index = 0;
 
   constructor(build: LoadedBuild, version = MACHINE_VERSION) {
-    this.#version = version;
+    this.#machineVersion = version;
     this.machine = new build.KvMachine();
     this.machine.keepRecentChanges();
   }
@@ -91,7 +91,7 @@ export class Follower {
   /** Returns the context of the entry that is `ahead` entries after the last applied one. */
   contextOf(ahead: number): Context {
     const index = this.#index + ahead;
-    return { time: START_TIME + (index >> 4), at: { index }, version: this.#version };
+    return { time: START_TIME + (index >> 4), at: { index }, version: this.#machineVersion };
   }
 
   /** @throws Error if a command fails, because its cost would then mean nothing. */
@@ -156,7 +156,7 @@ export class Leader {
 
   #withLimits(command: Command): Command {
     return this.#build.demandsOf(command).dependsOnState
-      ? ({ ...command, limits: LIMITS } as Command)
+      ? ({ ...command, limits: COMMAND_LIMITS } as Command)
       : command;
   }
 

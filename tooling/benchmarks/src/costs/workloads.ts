@@ -30,13 +30,13 @@ export interface Workload {
 
 /** The group time of the first log entry. Times are fixed, so that the counts repeat. */
 export const START_TIME = 1_800_000_000_000;
-const COMMANDS = 4_096;
-const JOBS = 256;
+const COMMANDS_PER_PASS = 4_096;
+const JOBS_PER_PASS = 256;
 /** The number of keys, members or jobs that exist before a pass. */
 const EXISTING_ITEMS = 1_000;
 const ACTIVE_JOBS = 100;
 
-function times<T>(count: number, item: (number: number) => T): T[] {
+function generateList<T>(count: number, item: (number: number) => T): T[] {
   return Array.from({ length: count }, (_, number) => item(number));
 }
 
@@ -56,16 +56,16 @@ function zadd(number: number): Words {
   return ['ZADD', 'scores', `${(number * 7_919) % 100_003}`, `player:${number}`];
 }
 
-function command(
+function commandWorkload(
   name: string,
   request: (number: number) => Words,
   setup: Workload['setup'] = () => [],
 ): Workload {
-  return { name, operations: COMMANDS, setup, requests: (number) => [request(number)] };
+  return { name, operations: COMMANDS_PER_PASS, setup, requests: (number) => [request(number)] };
 }
 
 /** Returns the scripts that BullMQ 6 runs to add a job, and to complete one job and take the next. */
-function bullmqJob(): Workload {
+function bullmqWorkload(): Workload {
   const loadForBullmq = createRequire(import.meta.resolve('bullmq'));
   const { pack } = loadForBullmq('msgpackr') as { pack(value: unknown): Buffer };
   const scripts = loadForBullmq('../cjs/scripts') as Record<string, { content: string }>;
@@ -102,18 +102,18 @@ function bullmqJob(): Workload {
     );
   return {
     name: 'BullMQ job',
-    operations: JOBS,
+    operations: JOBS_PER_PASS,
     setup: () => [
       ...[...shas.keys()].map((script) => ['SCRIPT', 'LOAD', sourceOf(script)]),
-      ...times(2 * ACTIVE_JOBS, () => add),
-      ...times(ACTIVE_JOBS, () => take),
+      ...generateList(2 * ACTIVE_JOBS, () => add),
+      ...generateList(ACTIVE_JOBS, () => take),
     ],
     requests: (number) => [add, complete(number + 1)],
   };
 }
 
 /** Puts, takes and completes plain jobs of Smalti's own queue, `atOnce` in each command. */
-function smaltiJobs(atOnce: number): TypedWorkload {
+function queueWorkload(atOnce: number): TypedWorkload {
   const [name, terms] = ['mails', { attempts: 0, leaseMs: 0, maxLostLeases: 0 }];
   const extras = { priority: 0, keepResultMs: 0, timeLimitMs: 0, backoff: null };
   const unkeyed = { dedupUntil: 'finished', dedupMs: null, keys: [], dedupKeys: [] };
@@ -124,7 +124,7 @@ function smaltiJobs(atOnce: number): TypedWorkload {
     terms,
     extras,
     ...unkeyed,
-    payloads: times(atOnce, () => '{"to":"ada"}'),
+    payloads: generateList(atOnce, () => '{"to":"ada"}'),
   };
   return {
     name: `Smalti job, ${atOnce} at once`,
@@ -144,27 +144,27 @@ function smaltiJobs(atOnce: number): TypedWorkload {
 /** Returns all workloads, in the order of the report. */
 export function allWorkloads(): (Workload | TypedWorkload)[] {
   return [
-    command('SET', (number) => ['SET', `key:${number}`, `${number}`.padEnd(112, '.')]),
-    command('HSET, 6 fields', (number) => hset(`job:${number}`)),
-    command(
+    commandWorkload('SET', (number) => ['SET', `key:${number}`, `${number}`.padEnd(112, '.')]),
+    commandWorkload('HSET, 6 fields', (number) => hset(`job:${number}`)),
+    commandWorkload(
       'HINCRBY',
       (number) => ['HINCRBY', `job:${number % EXISTING_ITEMS}`, 'runs', '1'],
-      () => times(EXISTING_ITEMS, (number) => hset(`job:${number}`)),
+      () => generateList(EXISTING_ITEMS, (number) => hset(`job:${number}`)),
     ),
-    command(
+    commandWorkload(
       'RPOPLPUSH',
       () => ['RPOPLPUSH', 'waiting', 'active'],
-      (count) => [['LPUSH', 'waiting', ...times(count + EXISTING_ITEMS, String)]],
+      (count) => [['LPUSH', 'waiting', ...generateList(count + EXISTING_ITEMS, String)]],
     ),
-    command(
+    commandWorkload(
       'ZADD',
       (number) => zadd(EXISTING_ITEMS + number),
-      () => times(EXISTING_ITEMS, zadd),
+      () => generateList(EXISTING_ITEMS, zadd),
     ),
-    command('XADD', (number) => ['XADD', 'events', '*', 'event', 'completed', 'jobId', `${number}`]),
-    command("EVAL 'return 1'", () => ['EVAL', 'return 1', '0']),
-    bullmqJob(),
-    smaltiJobs(1),
-    smaltiJobs(100),
+    commandWorkload('XADD', (number) => ['XADD', 'events', '*', 'event', 'completed', 'jobId', `${number}`]),
+    commandWorkload("EVAL 'return 1'", () => ['EVAL', 'return 1', '0']),
+    bullmqWorkload(),
+    queueWorkload(1),
+    queueWorkload(100),
   ];
 }

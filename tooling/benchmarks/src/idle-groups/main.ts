@@ -43,7 +43,7 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-const percent = (part: number, whole: number): string => `${((100 * part) / whole).toFixed(1)} %`;
+const formatPercent = (part: number, whole: number): string => `${((100 * part) / whole).toFixed(1)} %`;
 
 await receiveFromAll('up');
 const [joined, led] = [receiveFromAll('joined'), receiveFromAll('led')];
@@ -51,9 +51,9 @@ for (const child of children) child.send({ type: 'begin' });
 print(`${groups} groups on three nodes, each a process; WAL, WebSockets over loopback, default times`);
 for (const [i, { ms }] of (await joined).entries())
   print(`  ${ids[i]}: joined all within ${ms.toFixed(0)} ms`);
-const before = (await joined).map(({ rssBefore }) => rssBefore);
+const rssBeforeJoin = (await joined).map(({ rssBefore }) => rssBefore);
 for (const [i, { ms, leads, rss }] of (await led).entries()) {
-  const each = (rss - (before[i] ?? 0)) / Number(groups) / 1_024;
+  const each = (rss - (rssBeforeJoin[i] ?? 0)) / Number(groups) / 1_024;
   print(
     `  ${ids[i]}: all led after ${ms.toFixed(0)} ms, ${leads} here; ${each.toFixed(1)} KiB of memory a group`,
   );
@@ -61,14 +61,14 @@ for (const [i, { ms, leads, rss }] of (await led).entries()) {
 await sleep(SETTLE_MS);
 const [used, elections] = [receiveFromAll('used'), receiveFromAll('elections')];
 for (const child of children) child.send({ type: 'measure', ms: Number(seconds) * 1_000 });
-let sum = 0;
+let totalCoreShare = 0;
 for (const [i, { userMs, systemMs, wallMs }] of (await used).entries()) {
   const total = userMs + systemMs;
-  sum += total / wallMs;
-  const parts = `${percent(userMs, wallMs)} user, ${percent(systemMs, wallMs)} system`;
-  print(`  ${ids[i]}: idle, ${percent(total, wallMs)} of a core (${parts})`);
+  totalCoreShare += total / wallMs;
+  const parts = `${formatPercent(userMs, wallMs)} user, ${formatPercent(systemMs, wallMs)} system`;
+  print(`  ${ids[i]}: idle, ${formatPercent(total, wallMs)} of a core (${parts})`);
 }
-print(`  all three: ${percent(sum, 1)} of a core`);
+print(`  all three: ${formatPercent(totalCoreShare, 1)} of a core`);
 print(`  elections meanwhile: ${Math.max(...(await elections).map(({ count }) => count))}`);
 for (const child of children) child.send({ type: 'end' });
 await Promise.all(children.map((child) => new Promise((resolve) => child.once('exit', resolve))));

@@ -6,7 +6,7 @@ import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { createNode, type Group } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
-import { registerMachine } from '../register.ts';
+import { lastValueMachine } from '../register.ts';
 
 /** A message from a node to its parent. */
 export type NodeMessage =
@@ -30,12 +30,12 @@ function send(output: NodeMessage): void {
   process.send?.(output);
 }
 
-async function begin(): Promise<void> {
+async function joinGroups(): Promise<void> {
   const began = performance.now();
   const rssBefore = process.memoryUsage.rss();
   for (let i = 0; i < Number(count); i++) {
     const key = new TextEncoder().encode(`the key of group ${i}`.padEnd(32, '.'));
-    const machine = registerMachine();
+    const machine = lastValueMachine();
     // The nodes take turns bootstrapping the groups.
     const bootstrap = id === `n${(i % 3) + 1}`;
     groups.push(await node.join({ keys: [key], machine, sync: [logReplay()], peers, bootstrap }));
@@ -65,7 +65,7 @@ function sumOfTerms(): number {
 }
 
 process.on('message', (order: { readonly type: string; readonly ms?: number }) => {
-  if (order.type === 'begin') void begin();
+  if (order.type === 'begin') void joinGroups();
   if (order.type === 'measure') void measure(order.ms ?? 0);
   if (order.type === 'end') process.exit(0);
 });

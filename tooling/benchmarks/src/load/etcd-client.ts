@@ -37,22 +37,22 @@ function encodeRequests({
 export class EtcdClient implements Client {
   readonly prepared: PreparedRequest;
   readonly #socket: Socket;
-  readonly #failed: OnFailure;
+  readonly #onFailure: OnFailure;
   /** For each HTTP/2 stream, the two offsets in the prepared request at which its stream id is written. */
   readonly #streamIdOffsets: (readonly [number, number])[] = [];
   /** The minimum size of a successful response: the size of the requested value for a `get`, and otherwise 1. */
   readonly #minResponseBytes: number;
-  #nextStream = 1;
+  #nextStreamId = 1;
   #unparsed: Buffer = EMPTY_BUFFER;
-  #contents = 0;
-  #endedStreams = 0;
+  #successCount = 0;
+  #endedStreamCount = 0;
   #onAnswered: () => void = () => {};
 
   private constructor(socket: Socket, task: ClientTask, failed: OnFailure) {
     const frames: Buffer[] = [];
     let at = 0;
     for (const [path, message] of encodeRequests(task)) {
-      const { headers, data } = http2.grpcRequest(path, message);
+      const { headers, data } = http2.encodeGrpcRequest(path, message);
       this.#streamIdOffsets.push([at + http2.STREAM_ID_OFFSET, at + headers.length + http2.STREAM_ID_OFFSET]);
       frames.push(headers, data);
       at += headers.length + data.length;
@@ -60,7 +60,7 @@ export class EtcdClient implements Client {
     this.prepared = new PreparedRequest(Buffer.concat(frames), task.depth);
     this.#minResponseBytes = task.operation === 'get' ? task.bytes : 1;
     this.#socket = socket;
-    this.#failed = failed;
+    this.#onFailure = failed;
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('close', () => failed(new Error('etcd has closed the connection')));
@@ -77,13 +77,13 @@ export class EtcdClient implements Client {
   }
 
   send(answered: () => void): void {
-    this.#contents = 0;
-    this.#endedStreams = 0;
+    this.#successCount = 0;
+    this.#endedStreamCount = 0;
     this.#onAnswered = answered;
     for (const [headers, data] of this.#streamIdOffsets) {
-      this.prepared.bytes.writeUInt32BE(this.#nextStream, headers);
-      this.prepared.bytes.writeUInt32BE(this.#nextStream, data);
-      this.#nextStream += 2;
+      this.prepared.bytes.writeUInt32BE(this.#nextStreamId, headers);
+      this.prepared.bytes.writeUInt32BE(this.#nextStreamId, data);
+      this.#nextStreamId += 2;
     }
     this.#socket.write(this.prepared.bytes);
   }
@@ -108,29 +108,30 @@ export class EtcdClient implements Client {
   #onFrame(type: number, flags: number, payload: Buffer): void {
     switch (type) {
       case http2.DATA:
-        if (payload.length > this.#minResponseBytes) this.#contents += 1;
+        if (payload.length > this.#minResponseBytes) this.#successCount += 1;
         break;
       case http2.HEADERS:
         if ((flags & http2.END_STREAM) !== 0) this.#checkResponse();
         break;
       case http2.SETTINGS:
-        if ((flags & http2.ACK) === 0) this.#socket.write(http2.frame(type, http2.ACK, 0, EMPTY_BUFFER));
+        if ((flags & http2.ACK) === 0)
+          this.#socket.write(http2.encodeFrame(type, http2.ACK, 0, EMPTY_BUFFER));
         break;
       case http2.PING:
-        if ((flags & http2.ACK) === 0) this.#socket.write(http2.frame(type, http2.ACK, 0, payload));
+        if ((flags & http2.ACK) === 0) this.#socket.write(http2.encodeFrame(type, http2.ACK, 0, payload));
         break;
       case http2.RESET:
       case http2.GOAWAY:
-        this.#failed(new Error(`etcd refuses: ${payload.toString('latin1')}`));
+        this.#onFailure(new Error(`etcd refuses: ${payload.toString('latin1')}`));
         break;
     }
   }
 
   /** Checks a complete response. A response that reports an error or a missing key is recognised by its lack of the requested content. */
   #checkResponse(): void {
-    this.#endedStreams += 1;
-    if (this.#contents < this.#endedStreams)
-      this.#failed(new Error('etcd has refused a request, or has no such key'));
-    else if (this.#endedStreams === this.#streamIdOffsets.length) this.#onAnswered();
+    this.#endedStreamCount += 1;
+    if (this.#successCount < this.#endedStreamCount)
+      this.#onFailure(new Error('etcd has refused a request, or has no such key'));
+    else if (this.#endedStreamCount === this.#streamIdOffsets.length) this.#onAnswered();
   }
 }

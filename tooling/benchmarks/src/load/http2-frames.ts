@@ -22,7 +22,7 @@ export const STREAM_ID_OFFSET = 5;
 const MAX_WINDOW = 2 ** 31 - 1;
 const INITIAL_WINDOW = 65_535;
 
-export function frame(type: number, flags: number, stream: number, payload: Buffer): Buffer {
+export function encodeFrame(type: number, flags: number, stream: number, payload: Buffer): Buffer {
   const head = Buffer.alloc(HEADER_BYTES);
   head.writeUIntBE(payload.length, 0, 3);
   head[3] = type;
@@ -44,13 +44,13 @@ export function clientPreface(): Buffer {
   window.writeUInt32BE(MAX_WINDOW - INITIAL_WINDOW);
   return Buffer.concat([
     Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
-    frame(SETTINGS, 0, 0, settings),
-    frame(WINDOW_UPDATE, 0, 0, window),
+    encodeFrame(SETTINGS, 0, 0, settings),
+    encodeFrame(WINDOW_UPDATE, 0, 0, window),
   ]);
 }
 
 /** Builds the header and data frames of a unary gRPC request. Stream ids are filled in later. */
-export function grpcRequest(path: string, message: Uint8Array): { headers: Buffer; data: Buffer } {
+export function encodeGrpcRequest(path: string, message: Uint8Array): { headers: Buffer; data: Buffer } {
   const text = (value: string): Buffer => Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
   // RFC 7541: static table entries are sent by index, and everything else as literals.
   const headers = Buffer.concat([
@@ -66,7 +66,7 @@ export function grpcRequest(path: string, message: Uint8Array): { headers: Buffe
   if (data.length > MAX_FRAME_BYTES)
     throw new Error(`a message of ${message.length} bytes does not fit into one frame`);
   return {
-    headers: frame(HEADERS, END_HEADERS, 0, headers),
-    data: frame(DATA, END_STREAM, 0, data),
+    headers: encodeFrame(HEADERS, END_HEADERS, 0, headers),
+    data: encodeFrame(DATA, END_STREAM, 0, data),
   };
 }

@@ -2,13 +2,13 @@
 import type { Client, OnFailure } from './client.ts';
 import type { LoadFigures, LoadTask } from './load-task.ts';
 import { openClient } from './open-client.ts';
-import { STRIDE } from './prepared.ts';
+import { KEY_STRIDE } from './prepared.ts';
 import { MeasurementWindow } from './window.ts';
 
 const task = JSON.parse(process.argv[2] ?? '{}') as LoadTask;
 
 /** Each connection runs independently until there is nothing left to send. */
-function run(
+function runConnections(
   clients: readonly Client[],
   window: MeasurementWindow,
   nextKeys: () => ((i: number) => number) | null,
@@ -39,7 +39,7 @@ async function measure(clients: readonly Client[]): Promise<LoadFigures> {
   let sent = 0;
   if (time === null) {
     window.begin();
-    await run(clients, window, () => {
+    await runConnections(clients, window, () => {
       if (sent >= keys) return null;
       const first = sent;
       sent += depth;
@@ -52,11 +52,11 @@ async function measure(clients: readonly Client[]): Promise<LoadFigures> {
   setTimeout(() => {
     figures = window.end();
   }, time.warmMs + time.ms);
-  await run(clients, window, () => {
+  await runConnections(clients, window, () => {
     if (figures !== null) return null;
     const first = sent;
     sent += depth;
-    return (i) => ((first + i) * STRIDE) % keys;
+    return (i) => ((first + i) * KEY_STRIDE) % keys;
   });
   return figures as unknown as LoadFigures;
 }

@@ -2,14 +2,14 @@ import { Histogram, quantile } from '../distribution.ts';
 import type { Client } from './client.ts';
 import type { Endpoint } from './load-task.ts';
 import { openClient } from './open-client.ts';
-import { STRIDE } from './prepared.ts';
+import { KEY_STRIDE } from './prepared.ts';
 
 const SECOND_MS = 1_000;
 
 /** The latencies of a load over a period, in milliseconds. The samples are never sorted, because sorting would delay the load generator. */
 export class LatencyStats {
-  readonly #all = new Histogram();
-  readonly #seconds: number[] = [];
+  readonly #totalHistogram = new Histogram();
+  readonly #p99PerSecond: number[] = [];
   #count = 0;
 
   get count(): number {
@@ -17,30 +17,30 @@ export class LatencyStats {
   }
 
   get p50(): number {
-    return this.#all.quantile(0.5);
+    return this.#totalHistogram.quantile(0.5);
   }
 
   get p99(): number {
-    return this.#all.quantile(0.99);
+    return this.#totalHistogram.quantile(0.99);
   }
 
   /** The median of the per-second p99 values, so that a stall of the machine affects only one or two samples. */
   get typicalP99(): number {
-    return quantile(this.#seconds, 0.5);
+    return quantile(this.#p99PerSecond, 0.5);
   }
 
   /** @param steps the latency histogram of one second. A partial second contributes no p99. */
   addSecond(steps: Histogram, isWhole: boolean): void {
     const count = steps.counts.reduce((sum, each) => sum + (each ?? 0), 0);
-    this.#all.add(steps.counts, 0);
+    this.#totalHistogram.add(steps.counts, 0);
     this.#count += count;
-    if (isWhole && count > 0) this.#seconds.push(steps.quantile(0.99));
+    if (isWhole && count > 0) this.#p99PerSecond.push(steps.quantile(0.99));
   }
 
   add(other: LatencyStats): void {
-    this.#all.add(other.#all.counts, 0);
+    this.#totalHistogram.add(other.#totalHistogram.counts, 0);
     this.#count += other.#count;
-    this.#seconds.push(...other.#seconds);
+    this.#p99PerSecond.push(...other.#p99PerSecond);
   }
 }
 
@@ -63,10 +63,10 @@ export class PacedLoad {
   readonly #pace: Pace;
   readonly #timer: NodeJS.Timeout;
   readonly #startedAt = performance.now();
-  #sent = 0;
+  #sentCount = 0;
   #failure: Error | null = null;
-  #seen = new LatencyStats();
-  #second = new Histogram();
+  #latencyStats = new LatencyStats();
+  #secondHistogram = new Histogram();
   #secondEndsAt = this.#startedAt + SECOND_MS;
 
   /** @param clients idle connections, which are closed when the load stops. */
@@ -95,8 +95,8 @@ export class PacedLoad {
   takeLatencies(): LatencyStats {
     if (this.#failure !== null) throw this.#failure;
     this.#endSecond(performance.now(), false);
-    const seen = this.#seen;
-    this.#seen = new LatencyStats();
+    const seen = this.#latencyStats;
+    this.#latencyStats = new LatencyStats();
     return seen;
   }
 
@@ -116,11 +116,11 @@ export class PacedLoad {
   #sendDueWrites(): void {
     const { perSecond, keys } = this.#pace;
     while (this.#idleClients.length > 0) {
-      const due = this.#startedAt + (this.#sent * SECOND_MS) / perSecond;
+      const due = this.#startedAt + (this.#sentCount * SECOND_MS) / perSecond;
       if (due > performance.now()) return;
       const client = this.#idleClients.pop() as Client;
-      client.prepared.setKeyNumber(0, (this.#sent * STRIDE) % keys);
-      this.#sent += 1;
+      client.prepared.setKeyNumber(0, (this.#sentCount * KEY_STRIDE) % keys);
+      this.#sentCount += 1;
       client.send(() => {
         this.#recordLatency(due);
         this.#idleClients.push(client);
@@ -132,12 +132,12 @@ export class PacedLoad {
   #recordLatency(due: number): void {
     const now = performance.now();
     if (now >= this.#secondEndsAt) this.#endSecond(now, true);
-    this.#second.record(now - due);
+    this.#secondHistogram.record(now - due);
   }
 
   #endSecond(now: number, isWhole: boolean): void {
-    this.#seen.addSecond(this.#second, isWhole);
-    this.#second = new Histogram();
+    this.#latencyStats.addSecond(this.#secondHistogram, isWhole);
+    this.#secondHistogram = new Histogram();
     this.#secondEndsAt = now + SECOND_MS;
   }
 }

@@ -1,10 +1,10 @@
 /** The placeholder for a key's eight-digit number in a pre-encoded request. It occurs nowhere else in the request. */
-const PLACEHOLDER = '########';
+const NUMBER_PLACEHOLDER = '########';
 /** The size of each key in bytes. Keys sort by number. */
 export const KEY_BYTES = 16;
-export const KEY = Buffer.from(`key-0000${PLACEHOLDER}`);
+export const KEY = Buffer.from(`key-0000${NUMBER_PLACEHOLDER}`);
 /** The distance between consecutively written keys. It is not a multiple of any key count in use. */
-export const STRIDE = 7_919;
+export const KEY_STRIDE = 7_919;
 
 /** Creates a value that starts with its key's number, so that no store can deduplicate values. */
 export function makeValue(bytes: number): Buffer {
@@ -17,7 +17,7 @@ export function makeValue(bytes: number): Buffer {
     // Digits, letters and the characters between them.
     value[i] = 48 + ((state >>> 8) % 75);
   }
-  if (bytes >= PLACEHOLDER.length) value.write(PLACEHOLDER, 'latin1');
+  if (bytes >= NUMBER_PLACEHOLDER.length) value.write(NUMBER_PLACEHOLDER, 'latin1');
   return value;
 }
 
@@ -26,28 +26,28 @@ export class PreparedRequest {
   readonly bytes: Buffer;
   /** The offsets of the key numbers, grouped by command. */
   readonly #numberOffsets: readonly number[];
-  readonly #perCommand: number;
+  readonly #offsetsPerCommand: number;
 
   constructor(bytes: Buffer, commands: number) {
     this.bytes = bytes;
     const places: number[] = [];
     for (
-      let at = bytes.indexOf(PLACEHOLDER);
+      let at = bytes.indexOf(NUMBER_PLACEHOLDER);
       at >= 0;
-      at = bytes.indexOf(PLACEHOLDER, at + PLACEHOLDER.length)
+      at = bytes.indexOf(NUMBER_PLACEHOLDER, at + NUMBER_PLACEHOLDER.length)
     )
       places.push(at);
     this.#numberOffsets = places;
-    this.#perCommand = places.length / commands;
+    this.#offsetsPerCommand = places.length / commands;
   }
 
   /** Sets the key number of one command. */
   setKeyNumber(command: number, key: number): void {
-    const first = command * this.#perCommand;
-    for (let i = first; i < first + this.#perCommand; i++) {
+    const first = command * this.#offsetsPerCommand;
+    for (let i = first; i < first + this.#offsetsPerCommand; i++) {
       let left = key;
       const place = this.#numberOffsets[i] ?? 0;
-      for (let digit = PLACEHOLDER.length - 1; digit >= 0; digit--) {
+      for (let digit = NUMBER_PLACEHOLDER.length - 1; digit >= 0; digit--) {
         this.bytes[place + digit] = 48 + (left % 10);
         left = Math.floor(left / 10);
       }

@@ -7,7 +7,7 @@ import type { LoadTask } from './load-task.ts';
 import { KEY, KEY_BYTES, makeValue, PreparedRequest } from './prepared.ts';
 
 /** Encodes a command in the Redis protocol. */
-function command(...words: readonly (string | Buffer)[]): Buffer {
+function commandBytes(...words: readonly (string | Buffer)[]): Buffer {
   const texts = words.map((word) => Buffer.from(word).toString('latin1'));
   return Buffer.from(encodeCommand(...texts), 'latin1');
 }
@@ -27,12 +27,12 @@ export function requestAndReply({ operation, bytes }: Pick<LoadTask, 'operation'
   const value = makeValue(bytes - KEY_BYTES);
   if (operation === 'script') {
     const sha = createHash('sha1').update(SCRIPT).digest('hex');
-    return { request: command('EVALSHA', sha, '1', KEY, value), reply: Buffer.from('+OK\r\n') };
+    return { request: commandBytes('EVALSHA', sha, '1', KEY, value), reply: Buffer.from('+OK\r\n') };
   }
   return operation === 'set'
-    ? { request: command('SET', KEY, value), reply: Buffer.from('+OK\r\n') }
+    ? { request: commandBytes('SET', KEY, value), reply: Buffer.from('+OK\r\n') }
     : {
-        request: command('GET', KEY),
+        request: commandBytes('GET', KEY),
         reply: Buffer.concat([Buffer.from(`$${value.length}\r\n`), value, Buffer.from('\r\n')]),
       };
 }
@@ -41,9 +41,9 @@ export function requestAndReply({ operation, bytes }: Pick<LoadTask, 'operation'
 export class RespLoadClient implements Client {
   readonly prepared: PreparedRequest;
   readonly #socket: Socket;
-  readonly #reply: Buffer;
+  readonly #expectedReply: Buffer;
   readonly #expectedBytes: number;
-  readonly #failed: OnFailure;
+  readonly #onFailure: OnFailure;
   #receivedBytes = 0;
   #onAnswered: () => void = () => {};
 
@@ -51,9 +51,9 @@ export class RespLoadClient implements Client {
     const { request, reply } = requestAndReply(task);
     this.prepared = new PreparedRequest(Buffer.concat(Array(task.depth).fill(request)), task.depth);
     this.#socket = socket;
-    this.#reply = reply;
+    this.#expectedReply = reply;
     this.#expectedBytes = reply.length * task.depth;
-    this.#failed = failed;
+    this.#onFailure = failed;
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('close', () => failed(new Error('the server has closed the connection')));
@@ -81,12 +81,12 @@ export class RespLoadClient implements Client {
 
   #onData(chunk: Buffer): void {
     // Check only the first two bytes of each reply. They are enough to tell an error or a missing key from the expected reply.
-    const size = this.#reply.length;
+    const size = this.#expectedReply.length;
     for (const offset of [0, 1]) {
       const first = (offset + size - (this.#receivedBytes % size)) % size;
       for (let at = first; at < chunk.length; at += size) {
-        if (chunk[at] === this.#reply[offset]) continue;
-        this.#failed(new Error(`it was answered ${JSON.stringify(chunk.toString('latin1', 0, 200))}`));
+        if (chunk[at] === this.#expectedReply[offset]) continue;
+        this.#onFailure(new Error(`it was answered ${JSON.stringify(chunk.toString('latin1', 0, 200))}`));
         return;
       }
     }
@@ -98,7 +98,7 @@ export class RespLoadClient implements Client {
 /** Adds {@link SCRIPT} to a server's cache. @throws Error if the server refuses it. */
 export async function loadScript({ port }: LoadTask['endpoint']): Promise<void> {
   const socket = connect({ host: '127.0.0.1', port });
-  socket.write(command('SCRIPT', 'LOAD', SCRIPT));
+  socket.write(commandBytes('SCRIPT', 'LOAD', SCRIPT));
   const [reply] = await once(socket, 'data');
   socket.destroy();
   if (!String(reply).startsWith('$40')) throw new Error(`SCRIPT LOAD failed: ${reply}`);

@@ -21,7 +21,7 @@ export async function runLoad(task: LoadTask): Promise<LoadFigures> {
 }
 
 /** Writes each key once, as fast as possible, to prepare a later measurement. */
-export async function fill(
+export async function fillKeys(
   endpoint: LoadTask['endpoint'],
   keys: number,
   bytes: number,

@@ -2,22 +2,26 @@
 import { createHash } from 'node:crypto';
 
 /** With these numbers, keys and values have 90 MB. */
-const ORDERS = 120_000;
-const JOBS = 100_000;
+const ORDER_COUNT = 120_000;
+const JOB_COUNT = 100_000;
 const BATCH_ITEMS = 125;
 
-const words = (text: string): readonly string[] => text.split(' ');
-const FIRST_NAMES = words(
+const splitWords = (text: string): readonly string[] => text.split(' ');
+const FIRST_NAMES = splitWords(
   'Ada Ben Chloe David Elif Farid Greta Hiro Ines Jonas Kofi Lena Mateo Nora Omar Priya',
 );
-const LAST_NAMES = words(
+const LAST_NAMES = splitWords(
   'Adams Berg Costa Diaz Evans Fischer Garcia Haddad Ito Jensen Kim Lopez Meyer Novak Okafor Patel',
 );
-const CITIES = words('Amsterdam Berlin Chicago Dublin Lagos Lisbon Madrid Mumbai Osaka Paris Toronto Warsaw');
-const STREETS = words('Church High Lake Market Mill Park River Station');
-const PRODUCTS = words('backpack bottle cable charger headphones jacket keyboard lamp notebook umbrella');
-const STATES = words('pending paid packed shipped delivered returned');
-const TEMPLATES = words('order-confirmation shipping-notice payment-reminder review-request');
+const CITIES = splitWords(
+  'Amsterdam Berlin Chicago Dublin Lagos Lisbon Madrid Mumbai Osaka Paris Toronto Warsaw',
+);
+const STREETS = splitWords('Church High Lake Market Mill Park River Station');
+const PRODUCTS = splitWords(
+  'backpack bottle cable charger headphones jacket keyboard lamp notebook umbrella',
+);
+const ORDER_STATES = splitWords('pending paid packed shipped delivered returned');
+const MAIL_TEMPLATES = splitWords('order-confirmation shipping-notice payment-reminder review-request');
 const FIRST_TIME_MS = Date.UTC(2026, 0, 1);
 
 /** Returns the random choices for one item: a UUID, a token, a person, a time, and a function that draws further numbers. */
@@ -55,7 +59,7 @@ function generateOrder(number: number): object {
   };
   return {
     id,
-    status: pick(STATES),
+    status: pick(ORDER_STATES),
     createdAt: time,
     customer: person,
     shippingAddress: address,
@@ -75,7 +79,7 @@ function generateJob(number: number): object {
   };
   return {
     type: 'send-email',
-    template: pick(TEMPLATES),
+    template: pick(MAIL_TEMPLATES),
     to: person,
     variables,
     requestId: id,
@@ -91,8 +95,8 @@ export interface ShopBatch {
 /** Yields the fraction `share` of the data, in batches that fit into one transaction of etcd. */
 export function* shopBatches(share: number): Generator<ShopBatch> {
   for (const [kind, count, itemOf] of [
-    ['order', ORDERS * share, generateOrder],
-    ['job', JOBS * share, generateJob],
+    ['order', ORDER_COUNT * share, generateOrder],
+    ['job', JOB_COUNT * share, generateJob],
   ] as const) {
     for (let from = 0; from < count; from += BATCH_ITEMS) {
       const numbers = Array.from({ length: Math.min(BATCH_ITEMS, count - from) }, (_, i) => from + i);

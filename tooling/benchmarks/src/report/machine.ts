@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
-import { SCRATCH } from '../scratch.ts';
+import { SCRATCH_ROOT } from '../scratch.ts';
 import { ROOT } from '../systems/smalti.ts';
 
 function runForOutput(command: string, ...args: readonly string[]): string {
@@ -24,12 +24,12 @@ export function fileSystemOf(directory: string, mounts: string): string {
 
 /** Returns true if the data directory is in memory, so that nothing waits for a disk. */
 export function hasNoDisk(): boolean {
-  return fileSystemOf(SCRATCH, readFileSync('/proc/mounts', 'utf8')) === 'tmpfs';
+  return fileSystemOf(SCRATCH_ROOT, readFileSync('/proc/mounts', 'utf8')) === 'tmpfs';
 }
 
 /** Describes the date, machine and software of a run. */
 export function describeMachine(now: Date): string {
-  const fileSystem = fileSystemOf(SCRATCH, readFileSync('/proc/mounts', 'utf8'));
+  const fileSystem = fileSystemOf(SCRATCH_ROOT, readFileSync('/proc/mounts', 'utf8'));
   const etcd = /Version: (\S+)/.exec(runForOutput('etcd', '--version'))?.[1];
   const redis = /v=(\S+)/.exec(runForOutput('redis-server', '--version'))?.[1];
   const raft = /^Version: ([\d.]+)/m.exec(

@@ -15,7 +15,7 @@ interface Comparison {
 }
 
 /** The benchmarks that the page shows. Those with null have no ratio that a user would choose by. */
-const PUBLISHED: Readonly<Record<string, Comparison | null>> = {
+const PUBLISHED_COMPARISONS: Readonly<Record<string, Comparison | null>> = {
   set: { workload: 'writes', peer: 'etcd' },
   pipeline: { workload: 'pipelined writes', peer: 'redis' },
   bullmq: { workload: 'BullMQ', peer: 'redis' },
@@ -31,11 +31,11 @@ const PUBLISHED: Readonly<Record<string, Comparison | null>> = {
 };
 
 /** The names of the benchmarks that the page shows. They also run by default. */
-export const PUBLISHED_ROWS: readonly string[] = Object.keys(PUBLISHED);
+export const PUBLISHED_ROWS: readonly string[] = Object.keys(PUBLISHED_COMPARISONS);
 
 /** A ratio has two digits here, because runs differ by about a tenth. */
 function ratioRows({ name, lines }: Result): string[] {
-  const comparison = PUBLISHED[name];
+  const comparison = PUBLISHED_COMPARISONS[name];
   if (comparison == null) return [];
   const { workload, peer, variant } = comparison;
   const ratios = lines.flatMap(({ line, systems }) => {

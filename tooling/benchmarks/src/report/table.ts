@@ -88,13 +88,13 @@ function buildCells(result: Result): Cells {
 }
 
 /** Formats a result for a terminal. */
-export function textTable(result: Result): string {
+export function formatTextTable(result: Result): string {
   const { columns, head, rows } = buildCells(result);
-  return alignedText([head, ...rows], (i) => columns[i]?.figures ?? false);
+  return alignColumns([head, ...rows], (i) => columns[i]?.figures ?? false);
 }
 
 /** Aligns rows of cells in columns. Columns of figures are right-aligned. */
-export function alignedText(
+export function alignColumns(
   all: readonly (readonly string[])[],
   isFigures: (column: number) => boolean,
 ): string {

@@ -5,7 +5,7 @@ import { REDIS } from './peers.ts';
 import type { Build, Contender, Measured, Row } from './row.ts';
 
 const CONCURRENCY = 100;
-const JOBS = 20_000;
+const JOB_COUNT = 20_000;
 const [ADDING, PROCESSING] = [`add, ${CONCURRENCY} at once`, `process, concurrency ${CONCURRENCY}`];
 
 export function bullmqRow(builds: readonly Build[]): Row {
@@ -31,7 +31,7 @@ function measureOn(start: () => Promise<Server>): Contender['measure'] {
   return async ({ share }) => {
     const server = await start();
     try {
-      const jobs = Math.ceil(JOBS * share);
+      const jobs = Math.ceil(JOB_COUNT * share);
       await addAndProcess(server, 'warm-up', Math.ceil(jobs / 2));
       return await addAndProcess(server, 'measured', jobs);
     } finally {
@@ -51,8 +51,10 @@ async function addAndProcess(server: Server, name: string, jobs: number): Promis
     const produce = async (): Promise<void> => {
       while (added++ < jobs) await queue.add('job', { to: 'ada' });
     };
-    const adding = await timed(server, jobs, () => Promise.all(Array.from({ length: CONCURRENCY }, produce)));
-    const processing = await timed(
+    const adding = await measureWork(server, jobs, () =>
+      Promise.all(Array.from({ length: CONCURRENCY }, produce)),
+    );
+    const processing = await measureWork(
       server,
       jobs,
       () =>
@@ -72,7 +74,7 @@ async function addAndProcess(server: Server, name: string, jobs: number): Promis
   }
 }
 
-async function timed({ pids }: Server, jobs: number, work: () => Promise<unknown>): Promise<Measured> {
+async function measureWork({ pids }: Server, jobs: number, work: () => Promise<unknown>): Promise<Measured> {
   const [start, serverMs, ownMs] = [performance.now(), processorTime(pids), processorTime([process.pid])];
   await work();
   return {

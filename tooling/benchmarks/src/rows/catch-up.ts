@@ -1,18 +1,18 @@
 import { PacedWorker } from '../load/paced-worker.ts';
-import { fill } from '../load/run-load.ts';
+import { fillKeys } from '../load/run-load.ts';
 import { processorTime } from '../processor-time.ts';
 import { bareTransfer } from '../systems/bare-transfer.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
-import { caughtUp, type Members } from '../systems/members.ts';
+import { type Members, untilCaughtUp } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { BARE_TRANSFER, ETCD } from './peers.ts';
-import type { Build, Contender, Measured, Row, Size } from './row.ts';
+import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
 /** Checkpoints are taken only on request. */
 export const MANUAL_CHECKPOINTS = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
 /** Lifts the checkpoint rate limit that older builds have by default, because checkpoint creation is not what is measured. */
 const UNTHROTTLED = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
-export const FOR_CATCHING_UP = { ...MANUAL_CHECKPOINTS, ...UNTHROTTLED, keepBytes: 0 };
+export const FULL_COMPACTION = { ...MANUAL_CHECKPOINTS, ...UNTHROTTLED, keepBytes: 0 };
 /**
  * Snapshot intervals for etcd: one so long that no member ever needs a snapshot, and one so short that a new member
  * always does.
@@ -28,13 +28,13 @@ export async function timeCatchUp(members: Members, what: () => void, operations
   const before = processorTime(members.pids);
   const began = performance.now();
   what();
-  await caughtUp(members, target);
+  await untilCaughtUp(members, target);
   const value = performance.now() - began;
   const cpuUs = ((processorTime(members.pids) - before) * 1_000) / operations;
   return { value, latency: null, cpuUs, loadUs: null };
 }
 
-type Scenario = (members: Members, size: Size) => Promise<Measured>;
+type Scenario = (members: Members, size: RunSize) => Promise<Measured>;
 
 interface Start {
   readonly smalti: object;
@@ -67,10 +67,10 @@ function contenders(builds: readonly Build[], line: string, start: Start, scenar
   ];
 }
 
-export function logRow(builds: readonly Build[]): Row {
+export function logCatchUpRow(builds: readonly Build[]): Row {
   const [entries, bytes] = [300_000, 128];
   const line = '300,000 entries';
-  const start: Start = { smalti: { sync: 'replay', checkpoints: FOR_CATCHING_UP }, etcd: SNAPSHOT_NEVER };
+  const start: Start = { smalti: { sync: 'replay', checkpoints: FULL_COMPACTION }, etcd: SNAPSHOT_NEVER };
   return {
     name: 'log',
     title: `Catch-up by log replay, entries of ${bytes} B`,
@@ -78,15 +78,15 @@ export function logRow(builds: readonly Build[]): Row {
     each: 'entry',
     lines: [line],
     contenders: contenders(builds, line, start, async (members, { share }) => {
-      await fill(members.endpoint, 1_000, bytes);
+      await fillKeys(members.endpoint, 1_000, bytes);
       members.pause();
-      await fill(members.endpoint, entries * share, bytes);
+      await fillKeys(members.endpoint, entries * share, bytes);
       return timeCatchUp(members, () => members.resume(), entries * share);
     }),
   };
 }
 
-interface State {
+interface JoinDataset {
   readonly name: string;
   readonly values: string;
   readonly line: string;
@@ -96,11 +96,14 @@ interface State {
   readonly perSecond?: number;
 }
 
-function joinRow(builds: readonly Build[], { name, values, line, keys, bytes, perSecond = 0 }: State): Row {
-  const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: SNAPSHOT_OFTEN };
+function joinRow(
+  builds: readonly Build[],
+  { name, values, line, keys, bytes, perSecond = 0 }: JoinDataset,
+): Row {
+  const start: Start = { smalti: { checkpoints: FULL_COMPACTION }, etcd: SNAPSHOT_OFTEN };
   const scenario: Scenario = async (members, { share }) => {
     const { endpoint } = members;
-    await fill(endpoint, keys * share, bytes, { together: true });
+    await fillKeys(endpoint, keys * share, bytes, { together: true });
     await members.compactLogs();
     await members.untilIdle();
     await members.announceJoiner();
@@ -167,7 +170,7 @@ function createRestartRow(builds: readonly Build[], keys: number): Omit<Row, 'na
     each: 'key',
     lines: [line],
     contenders: contenders(builds, line, start, async (members, { share }) => {
-      await fill(members.endpoint, keys * share, bytes, { together: true });
+      await fillKeys(members.endpoint, keys * share, bytes, { together: true });
       await members.untilIdle();
       await members.crash();
       return timeCatchUp(members, () => members.restart(), keys * share);
@@ -183,7 +186,7 @@ export function restartRow(builds: readonly Build[]): Row {
 /** With default settings, the keys of {@link restartRow} do not yet cause a checkpoint, so that row times a replay of the log. */
 export function restartCheckpointRow(builds: readonly Build[]): Row {
   const [keys, bytes, line] = [1_000_000, 100, '1,000,000 keys of 100 B'];
-  const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: SNAPSHOT_OFTEN };
+  const start: Start = { smalti: { checkpoints: FULL_COMPACTION }, etcd: SNAPSHOT_OFTEN };
   return {
     name: 'restart-checkpoint',
     title: 'Restart from a checkpoint after a kill, timed from process start',
@@ -191,7 +194,7 @@ export function restartCheckpointRow(builds: readonly Build[]): Row {
     each: 'key',
     lines: [line],
     contenders: contenders(builds, line, start, async (members, { share }) => {
-      await fill(members.endpoint, keys * share, bytes, { together: true });
+      await fillKeys(members.endpoint, keys * share, bytes, { together: true });
       await members.compactLogs();
       await members.untilIdle();
       await members.crash();

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fill } from '../load/run-load.ts';
+import { fillKeys } from '../load/run-load.ts';
 import { processorTime } from '../processor-time.ts';
 import { bareTransfer } from '../systems/bare-transfer.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
@@ -7,9 +7,9 @@ import { MANUAL_CHECKPOINTS } from './catch-up.ts';
 import { BARE_TRANSFER } from './peers.ts';
 import type { Build, Measured, Row } from './row.ts';
 
-const BYTES = 100;
-const FULL = 'the whole state';
-const INCREMENTAL = 'after one write';
+const ITEM_BYTES = 100;
+const FULL_LABEL = 'the whole state';
+const INCREMENTAL_LABEL = 'after one write';
 /**
  * A leader waits one second between requested checkpoints, and garbage collection starts one second after each checkpoint. This pause
  * keeps both the wait and the garbage collection out of the measurement.
@@ -33,14 +33,14 @@ async function measure(root: string, nodes: number, keys: number): Promise<Map<s
     };
   };
   try {
-    await fill(members.endpoint, keys, BYTES, { together: true });
+    await fillKeys(members.endpoint, keys, ITEM_BYTES, { together: true });
     const full = await timed();
     await members.writeOneKey();
     const incremental = await timed();
     const more = { '% of the whole': (100 * incremental.value) / full.value };
     return new Map([
-      [FULL, full],
-      [INCREMENTAL, { ...incremental, more }],
+      [FULL_LABEL, full],
+      [INCREMENTAL_LABEL, { ...incremental, more }],
     ]);
   } finally {
     await members.close();
@@ -51,10 +51,10 @@ function createRow(builds: readonly Build[], name: string, nodes: number, keys: 
   const where = nodes === 1 ? 'one idle node' : `${nodes} idle nodes`;
   return {
     name,
-    title: `A checkpoint of ${keys.toLocaleString('en-US')} keys of ${BYTES} B on ${where}`,
+    title: `A checkpoint of ${keys.toLocaleString('en-US')} keys of ${ITEM_BYTES} B on ${where}`,
     unit: 'ms',
     each: 'key',
-    lines: [FULL, INCREMENTAL],
+    lines: [FULL_LABEL, INCREMENTAL_LABEL],
     contenders: [
       ...builds.map(({ name, about, root }) => ({
         name,
@@ -65,7 +65,7 @@ function createRow(builds: readonly Build[], name: string, nodes: number, keys: 
       {
         ...BARE_TRANSFER,
         measure: async ({ share }) =>
-          new Map([[FULL, await bareTransfer(keys * share * BYTES, keys * share, nodes)]]),
+          new Map([[FULL_LABEL, await bareTransfer(keys * share * ITEM_BYTES, keys * share, nodes)]]),
       },
     ],
   };

@@ -1,32 +1,32 @@
 import { join } from 'node:path';
 import { EmbeddedCluster, type EmbeddedTask } from '../systems/embedded.ts';
-import { hashicorpRaft } from '../systems/hashicorp-raft.ts';
+import { buildHashicorpRaft } from '../systems/hashicorp-raft.ts';
 import { ROOT } from '../systems/smalti.ts';
 import { BARE_PIPELINE, HASHICORP_RAFT } from './peers.ts';
-import type { Build, Contender, Measured, Row, Size } from './row.ts';
+import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 import { toThroughput } from './throughput.ts';
 
-const BYTES = 128;
+const COMMAND_BYTES = 128;
 const MIB = 1024 * 1024;
 
-type Command = readonly [string, ...string[]];
+type CommandLine = readonly [string, ...string[]];
 type Work = Pick<EmbeddedTask, 'inFlight' | 'bytes'>;
 type WorkByLabel = ReadonlyMap<string, Work>;
 
-function nodeProgram(name: string, ...args: readonly string[]): Command {
+function nodeCommandLine(name: string, ...args: readonly string[]): CommandLine {
   return [process.execPath, join(import.meta.dirname, '../systems', name), ...args];
 }
 
 /** Returns the command for nodes that each run `groups` groups. */
-function smaltiProgram(groups = 1): Command {
-  return nodeProgram('embedded-smalti.ts', String(groups));
+function smaltiCommandLine(groups = 1): CommandLine {
+  return nodeCommandLine('embedded-smalti.ts', String(groups));
 }
 
 async function measure(
-  command: Command,
+  command: CommandLine,
   root: string,
   works: WorkByLabel,
-  { warmMs, settleMs, ms }: Size,
+  { warmMs, settleMs, ms }: RunSize,
 ): Promise<Map<string, Measured>> {
   const embedded = await EmbeddedCluster.start(command, root);
   try {
@@ -42,16 +42,16 @@ async function measure(
   }
 }
 
-function besidePeers(builds: readonly Build[], works: WorkByLabel): Contender[] {
+function listContenders(builds: readonly Build[], works: WorkByLabel): Contender[] {
   return [
     ...builds.map(({ name, about, root }) => ({
       name,
       about,
       needs: [],
-      measure: (size: Size) => measure(smaltiProgram(), root, works, size),
+      measure: (size: RunSize) => measure(smaltiCommandLine(), root, works, size),
     })),
-    { ...HASHICORP_RAFT, measure: async (size) => measure([await hashicorpRaft()], ROOT, works, size) },
-    { ...BARE_PIPELINE, measure: (size) => measure(nodeProgram('bare-pipeline.ts'), ROOT, works, size) },
+    { ...HASHICORP_RAFT, measure: async (size) => measure([await buildHashicorpRaft()], ROOT, works, size) },
+    { ...BARE_PIPELINE, measure: (size) => measure(nodeCommandLine('bare-pipeline.ts'), ROOT, works, size) },
   ];
 }
 
@@ -59,16 +59,16 @@ export function embeddedRow(builds: readonly Build[]): Row {
   const works = new Map(
     [256, 1_024].map((inFlight): [string, Work] => [
       `${inFlight.toLocaleString('en-US')} in flight`,
-      { inFlight, bytes: BYTES },
+      { inFlight, bytes: COMMAND_BYTES },
     ]),
   );
   return {
     name: 'embedded',
-    title: `execute in the leader's own process, ${BYTES} B, three processes`,
+    title: `execute in the leader's own process, ${COMMAND_BYTES} B, three processes`,
     unit: 'a second',
     each: 'command',
     lines: [...works.keys()],
-    contenders: besidePeers(builds, works),
+    contenders: listContenders(builds, works),
   };
 }
 
@@ -94,18 +94,18 @@ export function sizesRow(builds: readonly Build[]): Row {
     unit: 'a second',
     each: 'command',
     lines: [...works.keys()],
-    contenders: besidePeers(builds, works).map(withBytes),
+    contenders: listContenders(builds, works).map(withBytes),
   };
 }
 
 export function groupsRow(builds: readonly Build[]): Row {
-  const work: Work = { inFlight: 1_000, bytes: BYTES };
+  const work: Work = { inFlight: 1_000, bytes: COMMAND_BYTES };
   const lines = new Map(
     [1, 10, 100].map((groups) => [groups === 1 ? '1 group' : `${groups} groups`, groups]),
   );
   return {
     name: 'groups',
-    title: `More groups in three processes, ${BYTES} B, 1,000 in flight in all groups together`,
+    title: `More groups in three processes, ${COMMAND_BYTES} B, 1,000 in flight in all groups together`,
     unit: 'a second',
     each: 'command',
     lines: [...lines.keys()],
@@ -117,7 +117,7 @@ export function groupsRow(builds: readonly Build[]): Row {
         const all = new Map<string, Measured>();
         for (const [line, groups] of lines) {
           for (const [, measured] of await measure(
-            smaltiProgram(groups),
+            smaltiCommandLine(groups),
             root,
             new Map([[line, work]]),
             size,

@@ -3,7 +3,7 @@ import {
   joinBusyRow,
   joinLargeRow,
   joinSmallRow,
-  logRow,
+  logCatchUpRow,
   restartCheckpointRow,
   restartManyRow,
   restartRow,
@@ -13,22 +13,22 @@ import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
 import { jobBacklogRow, jobsRow } from './jobs.ts';
 import { joinLinkRow } from './join-link.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
-import { loadManyRow, loadRow } from './load.ts';
+import { bulkLoadRow, largeBulkLoadRow } from './load.ts';
 import { locksRow } from './locks.ts';
 import { nodesRow } from './nodes.ts';
 import { pagingRow } from './paging.ts';
 import type { Build, Row } from './row.ts';
 import { steadyRow } from './steady.ts';
-import { getRow, pipelineRow, scriptRow, setRow } from './throughput.ts';
+import { getCommandRow, pipelineRow, scriptRow, setCommandRow } from './throughput.ts';
 
 /** Returns all benchmarks in order. The first build is the baseline for the others. */
 export function allRows(builds: readonly Build[]): Row[] {
   return [
-    setRow,
+    setCommandRow,
     pipelineRow,
     scriptRow,
     bullmqRow,
-    getRow,
+    getCommandRow,
     steadyRow,
     embeddedRow,
     jobsRow,
@@ -39,7 +39,7 @@ export function allRows(builds: readonly Build[]): Row[] {
     sizesRow,
     keysRow,
     manyKeysRow,
-    logRow,
+    logCatchUpRow,
     joinLargeRow,
     joinSmallRow,
     joinBusyRow,
@@ -50,7 +50,7 @@ export function allRows(builds: readonly Build[]): Row[] {
     restartCheckpointRow,
     restartManyRow,
     pagingRow,
-    loadRow,
-    loadManyRow,
+    bulkLoadRow,
+    largeBulkLoadRow,
   ].map((row) => row(builds));
 }

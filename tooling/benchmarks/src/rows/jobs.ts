@@ -1,39 +1,39 @@
 import { join, relative } from 'node:path';
 import type { LoadFigures } from '../load/load-task.ts';
-import { EmbeddedCluster, loadThrough } from '../systems/embedded.ts';
+import { EmbeddedCluster, runLoadInWorker } from '../systems/embedded.ts';
 import type { JobTask } from '../systems/job-load.ts';
 import { programPath, withProgram } from '../systems/program.ts';
 import { type Server, startRedis } from '../systems/server.ts';
 import { ROOT, SmaltiMembers } from '../systems/smalti.ts';
 import { REDIS } from './peers.ts';
-import type { Build, Contender, Measured, Row, Size } from './row.ts';
+import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 import { toThroughput } from './throughput.ts';
 
 type Tasks = Readonly<Record<string, JobTask>>;
 
 const PROGRAM = 'job-load.ts';
-const BUSY: JobTask = { concurrency: 100, jobs: 60_000, backlog: 0, keys: 0 };
-const CONCURRENCIES: Tasks = {
-  'concurrency 1': { ...BUSY, concurrency: 1, jobs: 3_000 },
-  'concurrency 10': { ...BUSY, concurrency: 10, jobs: 15_000 },
-  'concurrency 100': BUSY,
+const BUSY_TASK: JobTask = { concurrency: 100, jobs: 60_000, backlog: 0, keys: 0 };
+const CONCURRENCY_TASKS: Tasks = {
+  'concurrency 1': { ...BUSY_TASK, concurrency: 1, jobs: 3_000 },
+  'concurrency 10': { ...BUSY_TASK, concurrency: 10, jobs: 15_000 },
+  'concurrency 100': BUSY_TASK,
 };
 /** The load program of another checkout may not know families, so only this checkout and BullMQ run them. */
-const WITH_FAMILIES: Tasks = {
-  ...CONCURRENCIES,
-  'a parent with 1,000 children': { ...BUSY, jobs: 20_000, children: 1_000 },
+const TASKS_WITH_FAMILIES: Tasks = {
+  ...CONCURRENCY_TASKS,
+  'a parent with 1,000 children': { ...BUSY_TASK, jobs: 20_000, children: 1_000 },
 };
 /** Queues from earlier measurements stay in memory, so the small sizes are measured first. */
-const SIZES: Tasks = {
-  'no backlog': BUSY,
-  '10,000 keys': { ...BUSY, keys: 10_000 },
-  '1,000,000 waiting': { ...BUSY, backlog: 1_000_000 },
-  '1,000,000 waiting, 10,000 keys': { ...BUSY, backlog: 1_000_000, keys: 10_000 },
+const BACKLOG_TASKS: Tasks = {
+  'no backlog': BUSY_TASK,
+  '10,000 keys': { ...BUSY_TASK, keys: 10_000 },
+  '1,000,000 waiting': { ...BUSY_TASK, backlog: 1_000_000 },
+  '1,000,000 waiting, 10,000 keys': { ...BUSY_TASK, backlog: 1_000_000, keys: 10_000 },
 };
 
 async function measureAll(
   tasks: Tasks,
-  { share }: Size,
+  { share }: RunSize,
   loadIsApart: boolean,
   load: (task: JobTask) => Promise<LoadFigures>,
 ): Promise<Map<string, Measured>> {
@@ -44,7 +44,7 @@ async function measureAll(
     keys: Math.ceil(task.keys * share),
   });
   // The first run lets V8 compile the hot code.
-  await load(scaled({ ...BUSY, concurrency: 10, jobs: 20_000 }));
+  await load(scaled({ ...BUSY_TASK, concurrency: 10, jobs: 20_000 }));
   const measured = new Map<string, Measured>();
   for (const [line, task] of Object.entries(tasks))
     measured.set(line, { ...toThroughput(await load(scaled(task)), loadIsApart), latency: null });
@@ -52,7 +52,7 @@ async function measureAll(
 }
 
 /** @param other another checkout, whose own load program is then run. */
-function embeddedWorker(tasks: Tasks, other?: Build): Contender {
+function embeddedContender(tasks: Tasks, other?: Build): Contender {
   const root = other?.root ?? ROOT;
   const program = join(root, relative(ROOT, programPath(PROGRAM)));
   const measure: Contender['measure'] = async (size) => {
@@ -68,32 +68,32 @@ function embeddedWorker(tasks: Tasks, other?: Build): Contender {
 }
 
 /** Measures a worker in a process of its own. */
-function separateWorker<S extends Server>(
+function measureWorkerProcess<S extends Server>(
   start: () => Promise<S>,
   argsOf: (server: S) => readonly unknown[],
 ): Contender['measure'] {
   return (size) =>
     withProgram(start(), PROGRAM, argsOf, async (worker, { pids }) => {
       await worker.next();
-      return measureAll(WITH_FAMILIES, size, true, (task) => loadThrough(worker, pids, task));
+      return measureAll(TASKS_WITH_FAMILIES, size, true, (task) => runLoadInWorker(worker, pids, task));
     });
 }
 
 export function jobsRow([, ...others]: readonly Build[]): Row {
-  const client = separateWorker(
+  const client = measureWorkerProcess(
     () => SmaltiMembers.start(),
     ({ httpPort }) => ['client', httpPort],
   );
-  const bullmq = separateWorker(startRedis, ({ endpoint }) => ['bullmq', endpoint.port]);
+  const bullmq = measureWorkerProcess(startRedis, ({ endpoint }) => ['bullmq', endpoint.port]);
   return {
     name: 'jobs',
     title: 'Jobs that do nothing, one worker, three processes',
     unit: 'a second',
     each: 'job',
-    lines: Object.keys(WITH_FAMILIES),
+    lines: Object.keys(TASKS_WITH_FAMILIES),
     contenders: [
-      embeddedWorker(WITH_FAMILIES),
-      ...others.map((build) => embeddedWorker(CONCURRENCIES, build)),
+      embeddedContender(TASKS_WITH_FAMILIES),
+      ...others.map((build) => embeddedContender(CONCURRENCY_TASKS, build)),
       { name: 'connectSmalti', about: 'the worker is a client of the leader', needs: [], measure: client },
       { ...REDIS, name: 'BullMQ on redis', measure: bullmq },
     ],
@@ -106,8 +106,8 @@ export function jobBacklogRow(): Row {
     title: 'Jobs that do nothing, with a backlog and with keys, concurrency 100, three processes',
     unit: 'a second',
     each: 'job',
-    lines: Object.keys(SIZES),
-    contenders: [embeddedWorker(SIZES)],
+    lines: Object.keys(BACKLOG_TASKS),
+    contenders: [embeddedContender(BACKLOG_TASKS)],
     slow: true,
   };
 }

@@ -11,13 +11,13 @@ const LINKS: ReadonlyMap<string, JoinTask> = new Map([
   ['loopback', { mbitPerSecond: null }],
 ]);
 
-const NEEDS: readonly Prerequisite[] = [
+const PREREQUISITES: readonly Prerequisite[] = [
   { what: 'unshare', install: 'apt-get install util-linux' },
   { what: 'tc', install: 'apt-get install iproute2, and add /usr/sbin to PATH' },
 ];
 
 /** The user namespace allows `tc` without root. The process namespace ends all members if the program is killed. */
-const UNSHARE = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child'];
+const UNSHARE_FLAGS = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child'];
 
 /** Builds a system that is filled in its first round and then keeps running, idle while the others are measured. */
 function contender(peer: Pick<Contender, 'name' | 'about' | 'needs'>, system: string, root = ''): Contender {
@@ -27,7 +27,7 @@ function contender(peer: Pick<Contender, 'name' | 'about' | 'needs'>, system: st
     const program = [process.execPath, programPath('link-join.ts'), system, String(share), root];
     return {
       directory,
-      worker: new Worker('unshare', [...UNSHARE, ...program], { SMALTI_BENCH_DIR: directory }),
+      worker: new Worker('unshare', [...UNSHARE_FLAGS, ...program], { SMALTI_BENCH_DIR: directory }),
     };
   };
   const close = async (): Promise<void> => {
@@ -39,7 +39,7 @@ function contender(peer: Pick<Contender, 'name' | 'about' | 'needs'>, system: st
   };
   return {
     ...peer,
-    needs: [...peer.needs, ...NEEDS],
+    needs: [...peer.needs, ...PREREQUISITES],
     close,
     async measure({ share }) {
       running ??= start(share);

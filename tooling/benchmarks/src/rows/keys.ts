@@ -1,14 +1,14 @@
-import { fill, runLoad } from '../load/run-load.ts';
+import { fillKeys, runLoad } from '../load/run-load.ts';
 import { residentMemory } from '../resident-memory.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
-import { caughtUp, type Members } from '../systems/members.ts';
+import { type Members, untilCaughtUp } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { MANUAL_CHECKPOINTS } from './catch-up.ts';
 import { ETCD } from './peers.ts';
-import type { Build, Contender, Measured, Row, Size } from './row.ts';
+import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 import { toThroughput } from './throughput.ts';
 
-const BYTES = 48;
+const ITEM_BYTES = 48;
 const MIB = 1024 * 1024;
 /** With fewer keys, the program itself accounts for most of the memory. */
 const KEY_COUNT = 1_000_000;
@@ -24,16 +24,16 @@ async function timeSeconds(what: () => Promise<unknown>): Promise<number> {
 async function measureAtSize(
   members: Members,
   named: number,
-  { share, warmMs, ms }: Size,
+  { share, warmMs, ms }: RunSize,
 ): Promise<Measured> {
   const keys = named * share;
   const memory = (): number[] =>
     [members.leading, members.watched].map(({ pid }) => residentMemory(pid) / MIB);
   const [empty = 0] = memory();
-  await fill(members.endpoint, keys, BYTES, { together: true });
+  await fillKeys(members.endpoint, keys, ITEM_BYTES, { together: true });
   const figures = await runLoad({
     ...{ endpoint: members.endpoint, operation: 'set', connections: 64, depth: 1, together: false },
-    ...{ bytes: BYTES, keys, time: { warmMs, ms }, pids: members.pids },
+    ...{ bytes: ITEM_BYTES, keys, time: { warmMs, ms }, pids: members.pids },
   });
   const [leader = 0, follower = 0] = memory();
   const checkpoint = members.checkpoint && (await timeSeconds(() => members.checkpoint?.() as Promise<void>));
@@ -42,7 +42,7 @@ async function measureAtSize(
   const target = await members.leaderApplied();
   const start = await timeSeconds(async () => {
     members.restart();
-    await caughtUp(members, target);
+    await untilCaughtUp(members, target);
   });
   const more = {
     'leader MiB': leader,
@@ -96,11 +96,15 @@ function createRow(
 export function keysRow(builds: readonly Build[]): Row {
   const sizes = [10_000, KEY_COUNT];
   const etcd = { ...ETCD, measure: measure(() => EtcdMembers.start(), sizes) };
-  return { name: 'keys', title: `SET with more keys of ${BYTES} B`, ...createRow(builds, sizes, [etcd]) };
+  return {
+    name: 'keys',
+    title: `SET with more keys of ${ITEM_BYTES} B`,
+    ...createRow(builds, sizes, [etcd]),
+  };
 }
 
 /** This benchmark omits etcd, because three etcd members would need more than 20 GiB. */
 export function manyKeysRow(builds: readonly Build[]): Row {
-  const title = `SET with ten million keys of ${BYTES} B`;
+  const title = `SET with ten million keys of ${ITEM_BYTES} B`;
   return { name: 'keys-10m', title, slow: true, ...createRow(builds, [10 * KEY_COUNT], []) };
 }

@@ -1,4 +1,4 @@
-import { loadThrough } from '../systems/embedded.ts';
+import { runLoadInWorker } from '../systems/embedded.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { withProgram } from '../systems/program.ts';
 import type { Server } from '../systems/server.ts';
@@ -7,7 +7,7 @@ import { ETCD } from './peers.ts';
 import type { Contender, Measured, Row } from './row.ts';
 import { toThroughput } from './throughput.ts';
 
-const LINES = { '1 lock': 1, '64 locks at once': 64 };
+const LOCK_COUNT_BY_LABEL = { '1 lock': 1, '64 locks at once': 64 };
 
 function measureOn<S extends Server>(
   library: string,
@@ -21,10 +21,10 @@ function measureOn<S extends Server>(
       (server) => [library, portOf(server)],
       async (worker, { pids }) => {
         await worker.next();
-        await loadThrough(worker, pids, { inFlight: 64, bytes: 0, warmMs: 0, ms: warmMs });
+        await runLoadInWorker(worker, pids, { inFlight: 64, bytes: 0, warmMs: 0, ms: warmMs });
         const measured = new Map<string, Measured>();
-        for (const [line, inFlight] of Object.entries(LINES)) {
-          const figures = await loadThrough(worker, pids, { inFlight, bytes: 0, warmMs: settleMs, ms });
+        for (const [line, inFlight] of Object.entries(LOCK_COUNT_BY_LABEL)) {
+          const figures = await runLoadInWorker(worker, pids, { inFlight, bytes: 0, warmMs: settleMs, ms });
           measured.set(line, toThroughput(figures, true));
         }
         return measured;
@@ -48,7 +48,7 @@ export function locksRow(): Row {
     title: 'Locks that a client acquires and releases without contention, three processes',
     unit: 'a second',
     each: 'acquisition',
-    lines: Object.keys(LINES),
+    lines: Object.keys(LOCK_COUNT_BY_LABEL),
     contenders: [
       { name: 'smalti', about: '', needs: [], measure: smalti },
       {

@@ -3,19 +3,19 @@ import type { Server } from '../systems/server.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row } from './row.ts';
-import { BYTES, type LoadShape, type Loads, measureLoads } from './throughput.ts';
+import { ITEM_BYTES, type LoadShape, type Loads, measureLoads } from './throughput.ts';
 
 /** A cluster of three nodes is already measured by the `set` benchmark. */
-const NODES = [5, 7];
-const CONNECTIONS = [64, 256];
+const CLUSTER_SIZES = [5, 7];
+const CONNECTION_COUNTS = [64, 256];
 const caseLabel = (nodes: number, connections: number): string =>
   `${nodes} nodes, ${connections} connections`;
 
 function measure(start: (nodes: number) => Promise<Server>): Contender['measure'] {
   return async (size) => {
     const all = new Map<string, Measured>();
-    for (const nodes of NODES) {
-      const shapes = CONNECTIONS.map((connections): [string, LoadShape] => [
+    for (const nodes of CLUSTER_SIZES) {
+      const shapes = CONNECTION_COUNTS.map((connections): [string, LoadShape] => [
         caseLabel(nodes, connections),
         { connections, depth: 1 },
       ]);
@@ -34,10 +34,12 @@ function measure(start: (nodes: number) => Promise<Server>): Contender['measure'
 export function nodesRow(builds: readonly Build[]): Row {
   return {
     name: 'nodes',
-    title: `SET, ${BYTES} B, with more nodes, each a process`,
+    title: `SET, ${ITEM_BYTES} B, with more nodes, each a process`,
     unit: 'a second',
     each: 'SET',
-    lines: NODES.flatMap((nodes) => CONNECTIONS.map((connections) => caseLabel(nodes, connections))),
+    lines: CLUSTER_SIZES.flatMap((nodes) =>
+      CONNECTION_COUNTS.map((connections) => caseLabel(nodes, connections)),
+    ),
     contenders: [
       ...builds.map(({ name, about, root }) => ({
         name,

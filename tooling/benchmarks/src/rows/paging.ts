@@ -6,13 +6,13 @@ import { residentMemory } from '../resident-memory.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { until, Worker } from '../systems/child.ts';
 import type { MachineOptions, MachineReport, MachineTask } from '../systems/machine-member.ts';
-import { FOR_CATCHING_UP } from './catch-up.ts';
+import { FULL_COMPACTION } from './catch-up.ts';
 import type { Build, Contender, Measured, Row } from './row.ts';
 
-const ITEMS = 1_000_000;
+const ITEM_COUNT = 1_000_000;
 const MIB = 1024 * 1024;
 const PROGRAM = join(import.meta.dirname, '../systems/machine-member.ts');
-const LINES = {
+const CASE_LABELS = {
   restart: 'restart until the first read',
   coldReads: 'then 10,000 scattered reads',
   warmReads: '1,000 reads of cached items',
@@ -31,7 +31,7 @@ function untilReported(worker: Worker, what: string, holds: (report: MachineRepo
 
 /** Runs the cases on a follower, and the writes on the leader. CPU time and memory are those of that one process. */
 async function runCases(start: (index: number) => Worker, share: number): Promise<Map<string, Measured>> {
-  const items = ITEMS * share;
+  const items = ITEM_COUNT * share;
   const workers = [0, 1, 2].map(start);
   const reports = await Promise.all(workers.map((worker) => worker.next<MachineReport>()));
   const leader = workers[reports.findIndex(({ leads }) => leads)];
@@ -78,14 +78,14 @@ async function runCases(start: (index: number) => Worker, share: number): Promis
   await workers[index]?.kill();
   const follower = start(index);
   workers[index] = follower;
-  await measure(LINES.restart, follower, items, async () => (await follower.next<MachineReport>()).ms);
+  await measure(CASE_LABELS.restart, follower, items, async () => (await follower.next<MachineReport>()).ms);
   const scattered = { items, count: 10_000, round: 1 };
   const read = async (count: number) => (await runTask(follower, { type: 'read', ...scattered, count })).ms;
-  await measure(LINES.coldReads, follower, scattered.count, () => read(scattered.count));
+  await measure(CASE_LABELS.coldReads, follower, scattered.count, () => read(scattered.count));
   // The chunks of 10,000 scattered items do not fit into the cache, but those of 1,000 do.
   await read(1_000);
-  await measure(LINES.warmReads, follower, 1_000, () => read(1_000));
-  await measure(LINES.writes, leader, scattered.count, async () => {
+  await measure(CASE_LABELS.warmReads, follower, 1_000, () => read(1_000));
+  await measure(CASE_LABELS.writes, leader, scattered.count, async () => {
     const { ms } = await runTask(leader, { type: 'write', ...scattered, round: 2 });
     return ms + (await runTask(leader, { type: 'checkpoint' })).ms;
   });
@@ -96,7 +96,7 @@ async function runCases(start: (index: number) => Worker, share: number): Promis
   const count = 1_000;
   await runTask(leader, { type: 'write', items, count, round: 3 });
   const target = await compact(workers.filter((worker) => worker !== follower));
-  await measure(LINES.catchUp, follower, count, async () => {
+  await measure(CASE_LABELS.catchUp, follower, count, async () => {
     follower.signal('SIGCONT');
     await untilReported(follower, 'the follower has caught up', ({ applied }) => applied >= target);
     return null;
@@ -111,7 +111,7 @@ function contender({ name, about, root }: Build, paging: boolean): Contender {
     const started: Worker[] = [];
     const start = (index: number): Worker => {
       const directory = join(scratch, String(index));
-      const place: MachineOptions = { index, ports, directory, root, paging, checkpoints: FOR_CATCHING_UP };
+      const place: MachineOptions = { index, ports, directory, root, paging, checkpoints: FULL_COMPACTION };
       const worker = new Worker(process.execPath, [PROGRAM, JSON.stringify(place)], { NODE_OPTIONS });
       started.push(worker);
       return worker;
@@ -132,7 +132,7 @@ export function pagingRow(builds: readonly Build[]): Row {
     title: 'A custom state machine with a million items of 120 B, with and without paging',
     unit: 'ms',
     each: 'item',
-    lines: Object.values(LINES),
+    lines: Object.values(CASE_LABELS),
     contenders: [
       contender({ ...(builds[0] as Build), name: 'smalti with paging' }, true),
       ...builds.map((build) => contender(build, false)),

@@ -1,5 +1,5 @@
 /** The scale of a run: full size, or just enough to show that it works. */
-export interface Size {
+export interface RunSize {
   /** The warm-up time. A fresh server is slow until V8 has compiled its hot code. Clients of a long-running server never see that phase. */
   readonly warmMs: number;
   /** The pause between loads on a warm system. */
@@ -9,8 +9,8 @@ export interface Size {
   readonly share: number;
 }
 
-export const FULL: Size = { warmMs: 8_000, settleMs: 500, ms: 3_000, share: 1 };
-export const TINY: Size = { warmMs: 100, settleMs: 50, ms: 200, share: 0.01 };
+export const FULL: RunSize = { warmMs: 8_000, settleMs: 500, ms: 3_000, share: 1 };
+export const TINY: RunSize = { warmMs: 100, settleMs: 50, ms: 200, share: 0.01 };
 
 /** The result of one system in one round. */
 export interface Measured {
@@ -40,7 +40,7 @@ export interface Contender {
   readonly about: string;
   readonly needs: readonly Prerequisite[];
   /** Starts the system, measures all test cases (lines) of the benchmark, and stops it. */
-  measure(size: Size): Promise<ReadonlyMap<string, Measured>>;
+  measure(size: RunSize): Promise<ReadonlyMap<string, Measured>>;
   /** Stops a system that keeps running between rounds. Called after the last round. */
   close?(): Promise<void>;
 }

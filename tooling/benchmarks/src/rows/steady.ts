@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PacedWorker } from '../load/paced-worker.ts';
-import { fill, runLoad } from '../load/run-load.ts';
+import { fillKeys, runLoad } from '../load/run-load.ts';
 import { processorTime } from '../processor-time.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
-import { caughtUp, type Members } from '../systems/members.ts';
+import { type Members, untilCaughtUp } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { MANUAL_CHECKPOINTS } from './catch-up.ts';
 import { ETCD } from './peers.ts';
-import type { Build, Contender, Measured, Row, Size } from './row.ts';
+import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
-const BYTES = 128;
-const KEYS = 300_000;
+const ITEM_BYTES = 128;
+const KEY_COUNT = 300_000;
 const CONNECTIONS = 256;
 /** The load as a fraction of peak throughput. */
 const LOAD_SHARE = 0.5;
@@ -25,19 +25,19 @@ const JOIN_LABEL = 'while a member joins';
 
 async function measure(
   members: Members,
-  { share, warmMs, settleMs, ms }: Size,
+  { share, warmMs, settleMs, ms }: RunSize,
 ): Promise<Map<string, Measured>> {
   const { endpoint } = members;
-  const keys = KEYS * share;
-  await fill(endpoint, keys, BYTES, { together: true });
+  const keys = KEY_COUNT * share;
+  await fillKeys(endpoint, keys, ITEM_BYTES, { together: true });
   const top = await runLoad({
     ...{ endpoint, operation: 'set', connections: CONNECTIONS, depth: 1, together: false },
-    ...{ bytes: BYTES, keys, time: { warmMs, ms }, pids: [] },
+    ...{ bytes: ITEM_BYTES, keys, time: { warmMs, ms }, pids: [] },
   });
   const perSecond = (LOAD_SHARE * top.operations * 1_000) / top.ms;
   const load = new PacedWorker({
     endpoint,
-    pace: { perSecond, bytes: BYTES, keys },
+    pace: { perSecond, bytes: ITEM_BYTES, keys },
     connections: CONNECTIONS,
   });
   const measured = new Map<string, Measured>();
@@ -78,7 +78,7 @@ async function measure(
     await during(JOIN_LABEL, async () => {
       const target = await members.leaderApplied();
       members.join();
-      await caughtUp(members, target, POLL_INTERVAL_MS);
+      await untilCaughtUp(members, target, POLL_INTERVAL_MS);
     });
     return measured;
   } finally {
@@ -101,7 +101,7 @@ export function steadyRow(builds: readonly Build[]): Row {
   const config = { checkpoints: MANUAL_CHECKPOINTS };
   return {
     name: 'steady',
-    title: `SET, ${BYTES} B, at half of the top rate, ${KEYS.toLocaleString('en-US')} keys`,
+    title: `SET, ${ITEM_BYTES} B, at half of the top rate, ${KEY_COUNT.toLocaleString('en-US')} keys`,
     unit: 'a second',
     each: 'SET',
     lines: [QUIET_LABEL, CHECKPOINT_LABEL, JOIN_LABEL],

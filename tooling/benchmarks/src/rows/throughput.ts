@@ -1,16 +1,16 @@
 import { histogramFromCounts } from '../distribution.ts';
 import type { LoadFigures, LoadTask } from '../load/load-task.ts';
 import { loadScript, requestAndReply } from '../load/resp-load-client.ts';
-import { fill, runLoad } from '../load/run-load.ts';
+import { fillKeys, runLoad } from '../load/run-load.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { type Server, startBareServer, startRedis } from '../systems/server.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
 import { BARE_SERVER, ETCD, REDIS } from './peers.ts';
-import type { Build, Contender, Measured, Row, Size } from './row.ts';
+import type { Build, Contender, Measured, Row, RunSize } from './row.ts';
 
 /** The combined size of key and value, in bytes. */
-export const BYTES = 128;
-const KEYS = 10_000;
+export const ITEM_BYTES = 128;
+const KEY_COUNT = 10_000;
 
 export type LoadShape = Pick<LoadTask, 'connections' | 'depth'>;
 
@@ -31,27 +31,27 @@ export interface Loads {
   readonly lines: ReadonlyMap<string, LoadShape>;
 }
 
-const WARM_UP: LoadShape = { connections: 64, depth: 1 };
+const WARM_UP_SHAPE: LoadShape = { connections: 64, depth: 1 };
 
 /** Warms the server up, then runs the load for each line of the result table. */
 export async function measureLoads(
   server: Server,
   { operation, lines }: Loads,
-  { warmMs, settleMs, ms }: Size,
+  { warmMs, settleMs, ms }: RunSize,
 ): Promise<Map<string, Measured>> {
   const load = (shape: LoadShape, time: LoadTask['time']): Promise<LoadFigures> =>
     runLoad({
       ...{
         endpoint: server.endpoint,
         operation,
-        bytes: BYTES,
-        keys: KEYS,
+        bytes: ITEM_BYTES,
+        keys: KEY_COUNT,
         pids: server.pids,
         together: false,
       },
       ...{ ...shape, time },
     });
-  await load(WARM_UP, { warmMs: 0, ms: warmMs });
+  await load(WARM_UP_SHAPE, { warmMs: 0, ms: warmMs });
   const measured = new Map<string, Measured>();
   for (const [line, shape] of lines) {
     // Many connections share few log entries, so the first warm-up leaves the code that runs once per entry uncompiled.
@@ -66,7 +66,7 @@ function measureOn(loads: Loads, start: () => Promise<Server>): Contender['measu
   return async (size) => {
     const server = await start();
     try {
-      if (loads.operation === 'get') await fill(server.endpoint, KEYS, BYTES);
+      if (loads.operation === 'get') await fillKeys(server.endpoint, KEY_COUNT, ITEM_BYTES);
       if (loads.operation === 'script') await loadScript(server.endpoint);
       return await measureLoads(server, loads, size);
     } finally {
@@ -75,11 +75,11 @@ function measureOn(loads: Loads, start: () => Promise<Server>): Contender['measu
   };
 }
 
-function bareServer({ operation, lines }: Loads): Contender {
+function bareServerContender({ operation, lines }: Loads): Contender {
   return {
     ...BARE_SERVER,
     async measure(size) {
-      const { request, reply } = requestAndReply({ operation, bytes: BYTES });
+      const { request, reply } = requestAndReply({ operation, bytes: ITEM_BYTES });
       const server = await startBareServer(request.length, reply);
       try {
         return await measureLoads(server, { operation, lines }, size);
@@ -98,7 +98,7 @@ const smaltiContenders = (builds: readonly Build[], loads: Loads): Contender[] =
     measure: measureOn(loads, () => SmaltiMembers.start({ root })),
   }));
 
-export function setRow(builds: readonly Build[]): Row {
+export function setCommandRow(builds: readonly Build[]): Row {
   const shapes = [1, 64, 256].map((connections): [string, LoadShape] => [
     connections === 1 ? '1 connection' : `${connections} connections`,
     { connections, depth: 1 },
@@ -106,14 +106,14 @@ export function setRow(builds: readonly Build[]): Row {
   const loads: Loads = { operation: 'set', lines: new Map(shapes) };
   return {
     name: 'set',
-    title: `SET, ${BYTES} B, three processes, every write on the disks of a majority`,
+    title: `SET, ${ITEM_BYTES} B, three processes, every write on the disks of a majority`,
     unit: 'a second',
     each: 'SET',
     lines: [...loads.lines.keys()],
     contenders: [
       ...smaltiContenders(builds, loads),
       { ...ETCD, measure: measureOn(loads, () => EtcdMembers.start()) },
-      bareServer(loads),
+      bareServerContender(loads),
     ],
   };
 }
@@ -123,7 +123,7 @@ export function scriptRow(builds: readonly Build[]): Row {
   const sets = smaltiContenders(builds, { operation: 'set', lines });
   return {
     name: 'script',
-    title: `A Lua script of five lines that reads and writes ${BYTES} B, three processes`,
+    title: `A Lua script of five lines that reads and writes ${ITEM_BYTES} B, three processes`,
     unit: 'a second',
     each: 'call',
     lines: [...lines.keys()],
@@ -140,33 +140,33 @@ export function pipelineRow(builds: readonly Build[]): Row {
   const without: Loads = { operation: 'set', lines: new Map([[line, { connections: 64, depth: 1 }]]) };
   return {
     name: 'pipeline',
-    title: `SET, ${BYTES} B, 16 in a pipeline`,
+    title: `SET, ${ITEM_BYTES} B, 16 in a pipeline`,
     unit: 'a second',
     each: 'SET',
     lines: [line],
     contenders: [
       ...smaltiContenders(builds, loads),
       { ...REDIS, measure: measureOn(loads, startRedis) },
-      { ...bareServer(without), name: 'bare server without a pipeline' },
+      { ...bareServerContender(without), name: 'bare server without a pipeline' },
     ],
   };
 }
 
-export function getRow(builds: readonly Build[]): Row {
+export function getCommandRow(builds: readonly Build[]): Row {
   const loads: Loads = {
     operation: 'get',
     lines: new Map([['64 connections', { connections: 64, depth: 1 }]]),
   };
   return {
     name: 'get',
-    title: `GET, linearizable, ${BYTES} B`,
+    title: `GET, linearizable, ${ITEM_BYTES} B`,
     unit: 'a second',
     each: 'GET',
     lines: [...loads.lines.keys()],
     contenders: [
       ...smaltiContenders(builds, loads),
       { ...ETCD, measure: measureOn(loads, () => EtcdMembers.start()) },
-      bareServer(loads),
+      bareServerContender(loads),
     ],
   };
 }

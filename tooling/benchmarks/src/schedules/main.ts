@@ -8,7 +8,7 @@ import { SmaltiMembers } from '../systems/smalti.ts';
 const [count = 100_000, seconds = 60] = process.argv.slice(2).map(Number);
 const DAY_SECONDS = 86_400;
 const SETTLE_MS = 15_000;
-const ZONES = ['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Tokyo'];
+const TIME_ZONES = ['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Tokyo'];
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -67,15 +67,15 @@ try {
   const term = await termOf();
   await measure('without schedules', seconds / 4);
   const settingMs = await setAll((user) => ({
-    expression: dailyAt(Math.floor((user * DAY_SECONDS) / count)),
-    timeZone: ZONES[user % ZONES.length] as string,
+    expression: dailyCronAt(Math.floor((user * DAY_SECONDS) / count)),
+    timeZone: TIME_ZONES[user % TIME_ZONES.length] as string,
   }));
   await measure('spread over the day', seconds);
 
   // New schedules, because a change would make up for the runs that it moves into the past.
   await queue.schedules.delete(Array.from({ length: count }, (_, user) => `user-${user}`));
   const dueAt = Math.ceil((Date.now() + 1.5 * settingMs) / 1_000 + 5) * 1_000;
-  await setAll(() => ({ expression: dailyAt((dueAt / 1_000) % DAY_SECONDS) }));
+  await setAll(() => ({ expression: dailyCronAt((dueAt / 1_000) % DAY_SECONDS) }));
   await sleep(Math.max(0, dueAt - Date.now()));
   const writesMs: number[] = [];
   for (runs = 0; runs < count && Date.now() < dueAt + 600_000; await sleep(20)) {
@@ -92,6 +92,6 @@ try {
   await members.close();
 }
 
-function dailyAt(second: number): string {
+function dailyCronAt(second: number): string {
   return `${second % 60} ${Math.floor(second / 60) % 60} ${Math.floor(second / 3_600)} * * *`;
 }

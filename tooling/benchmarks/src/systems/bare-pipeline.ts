@@ -18,20 +18,20 @@ const ACK_BYTES = 8;
 
 const { index, ports, directory } = JSON.parse(process.argv[2] ?? '{}') as EmbeddedOptions;
 mkdirSync(directory, { recursive: true });
-const file = join(directory, 'log');
+const logPath = join(directory, 'log');
 // Preallocate the file, so that writes change no metadata.
-const made = openSync(file, 'w');
-writeSync(made, Buffer.alloc(FILE_BYTES));
-closeSync(made);
-const log = openSync(file, constants.O_RDWR | constants.O_DSYNC);
+const createdFd = openSync(logPath, 'w');
+writeSync(createdFd, Buffer.alloc(FILE_BYTES));
+closeSync(createdFd);
+const logFd = openSync(logPath, constants.O_RDWR | constants.O_DSYNC);
 
 /** Persists bytes one write at a time. Data that arrives during a write is batched into the next. */
-class Disk {
+class BatchingWriter {
   readonly #onDurable: (bytes: number) => void;
   #waiting: Buffer[] = [];
-  #busy = false;
+  #isWriting = false;
   #offset = 0;
-  #written = 0;
+  #writtenBytes = 0;
 
   /** @param done receives the total number of bytes persisted so far. */
   constructor(done: (bytes: number) => void) {
@@ -40,21 +40,21 @@ class Disk {
 
   append(bytes: Buffer): void {
     this.#waiting.push(bytes);
-    if (!this.#busy) this.#writeNext();
+    if (!this.#isWriting) this.#writeNext();
   }
 
   #writeNext(): void {
     const bytes = this.#waiting.length === 1 ? (this.#waiting[0] as Buffer) : Buffer.concat(this.#waiting);
     this.#waiting = [];
     if (this.#offset + bytes.length > FILE_BYTES) this.#offset = 0;
-    this.#busy = true;
-    write(log, bytes, 0, bytes.length, this.#offset, (error) => {
+    this.#isWriting = true;
+    write(logFd, bytes, 0, bytes.length, this.#offset, (error) => {
       if (error !== null) throw error;
       this.#offset += bytes.length;
-      this.#written += bytes.length;
-      this.#busy = false;
+      this.#writtenBytes += bytes.length;
+      this.#isWriting = false;
       if (this.#waiting.length > 0) this.#writeNext();
-      this.#onDurable(this.#written);
+      this.#onDurable(this.#writtenBytes);
     });
   }
 }
@@ -63,7 +63,7 @@ class Disk {
 function runFollower(): void {
   createServer((socket) => {
     socket.setNoDelay(true);
-    const disk = new Disk((bytes) => {
+    const disk = new BatchingWriter((bytes) => {
       const word = Buffer.alloc(ACK_BYTES);
       word.writeDoubleLE(bytes);
       socket.write(word);
@@ -102,7 +102,7 @@ async function runLeader(): Promise<void> {
       for (const answer of (batches.shift() as Batch).answers) answer();
     }
   };
-  const disk = new Disk((bytes) => count(0, bytes));
+  const disk = new BatchingWriter((bytes) => count(0, bytes));
   const followers = await Promise.all(ports.slice(1).map(connectWithRetry));
   for (const [i, socket] of followers.entries()) {
     let rest = Buffer.alloc(0);

@@ -23,27 +23,27 @@ export function killAll(): void {
 /** A benchmark's child process. It is killed by its pid and never left running. */
 export class Child {
   readonly #process: ChildProcess;
-  readonly #ended: Promise<void>;
-  #output = '';
+  readonly #whenExited: Promise<void>;
+  #outputTail = '';
 
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
     this.#process = spawn(command, args, { stdio: 'pipe', env: { ...process.env, ...env } });
     runningChildren.add(this);
     const hear = (text: Buffer): void => {
-      this.#output = (this.#output + text.toString()).slice(-OUTPUT_TAIL_LENGTH);
+      this.#outputTail = (this.#outputTail + text.toString()).slice(-OUTPUT_TAIL_LENGTH);
     };
     this.#process.stdout?.on('data', hear);
     this.#process.stderr?.on('data', hear);
     // The child may have exited before a write to its stdin.
     this.#process.stdin?.on('error', () => {});
-    this.#ended = new Promise((resolve) => {
+    this.#whenExited = new Promise((resolve) => {
       this.#process.once('error', (error) => {
-        this.#output += error.message;
+        this.#outputTail += error.message;
         resolve();
       });
       this.#process.once('close', () => resolve());
     });
-    void this.#ended.then(() => runningChildren.delete(this));
+    void this.#whenExited.then(() => runningChildren.delete(this));
   }
 
   get pid(): number {
@@ -52,11 +52,11 @@ export class Child {
 
   /** The end of the process's output, for error messages. */
   get outputTail(): string {
-    return this.#output.trim();
+    return this.#outputTail.trim();
   }
 
   get ended(): Promise<void> {
-    return this.#ended;
+    return this.#whenExited;
   }
 
   get hasEnded(): boolean {
@@ -69,7 +69,7 @@ export class Child {
 
   async kill(): Promise<void> {
     this.signal('SIGKILL');
-    await this.#ended;
+    await this.#whenExited;
   }
 
   protected get streams(): Pick<ChildProcess, 'stdin' | 'stdout'> {

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { LoadFigures } from '../load/load-task.ts';
 import { MeasurementWindow } from '../load/window.ts';
-import type { EmbeddedTask, Ready } from './embedded.ts';
+import type { EmbeddedTask, ReadyMessage } from './embedded.ts';
 
 /** Sends a message to the parent process. */
 export function send(what: object): void {
@@ -14,12 +14,12 @@ type Execute = (command: Uint8Array, lane: number) => Promise<unknown>;
 /** Runs one load per input line, with the requested number of commands in flight. */
 export function serveLoads(leads: boolean, execute: Execute): void {
   createInterface({ input: process.stdin }).on('line', (line) => {
-    void load(JSON.parse(line) as EmbeddedTask, execute);
+    void runLoad(JSON.parse(line) as EmbeddedTask, execute);
   });
-  send({ leads } satisfies Ready);
+  send({ leads } satisfies ReadyMessage);
 }
 
-async function load({ inFlight, bytes, warmMs, ms }: EmbeddedTask, execute: Execute): Promise<void> {
+async function runLoad({ inFlight, bytes, warmMs, ms }: EmbeddedTask, execute: Execute): Promise<void> {
   const command = new Uint8Array(bytes).fill(7);
   const window = new MeasurementWindow([]);
   let figures: LoadFigures | null = null;

@@ -25,7 +25,7 @@ export interface EmbeddedTask {
 }
 
 /** The message that each process sends when it is ready. */
-export interface Ready {
+export interface ReadyMessage {
   readonly leads: boolean;
 }
 
@@ -53,7 +53,7 @@ export class EmbeddedCluster {
     });
     const embedded = new EmbeddedCluster(directory, workers);
     try {
-      const all = await Promise.all(workers.map((worker) => worker.next<Ready>()));
+      const all = await Promise.all(workers.map((worker) => worker.next<ReadyMessage>()));
       embedded.#leader = workers[all.findIndex(({ leads }) => leads)];
       if (embedded.#leader === undefined) throw new Error('nobody leads');
       return embedded;
@@ -65,7 +65,7 @@ export class EmbeddedCluster {
 
   load(task: EmbeddedTask | JobTask): Promise<LoadFigures> {
     const pids = this.#workers.map(({ pid }) => pid);
-    return loadThrough(this.#leader as Worker, pids, task);
+    return runLoadInWorker(this.#leader as Worker, pids, task);
   }
 
   async close(): Promise<void> {
@@ -75,7 +75,7 @@ export class EmbeddedCluster {
 }
 
 /** Runs a task in a process that calls `serveLoads`, and measures the CPU time of `pids`. */
-export async function loadThrough(
+export async function runLoadInWorker(
   worker: Worker,
   pids: readonly number[],
   task: EmbeddedTask | JobTask,

@@ -34,8 +34,8 @@ export class EtcdMembers implements Members {
   /** The entries between snapshots and log compactions; null for etcd's default. */
   readonly #snapshotEvery: number | null;
   readonly #members: Member[] = [];
-  #leader = 0;
-  #watched = 2;
+  #leaderIndex = 0;
+  #watchedIndex = 2;
   #joinerPorts: MemberAddress = { name: '', client: 0, peer: 0 };
 
   private constructor(snapshotEvery: number | null) {
@@ -54,7 +54,7 @@ export class EtcdMembers implements Members {
   }
 
   get endpoint(): Members['endpoint'] {
-    return { protocol: 'etcd', port: this.#members[this.#leader]?.client ?? 0 };
+    return { protocol: 'etcd', port: this.#members[this.#leaderIndex]?.client ?? 0 };
   }
 
   get pids(): number[] {
@@ -62,37 +62,37 @@ export class EtcdMembers implements Members {
   }
 
   leaderApplied(): Promise<number> {
-    return this.#appliedBy(this.#leader);
+    return this.#fetchApplied(this.#leaderIndex);
   }
 
   applied(): Promise<number> {
-    return this.#appliedBy(this.#watched);
+    return this.#fetchApplied(this.#watchedIndex);
   }
 
   get leading(): Child {
-    return (this.#members[this.#leader] as Member).child;
+    return (this.#members[this.#leaderIndex] as Member).child;
   }
 
   get watched(): Child {
-    const member = this.#members[this.#watched];
+    const member = this.#members[this.#watchedIndex];
     if (member === undefined) throw new Error('there is no such member');
     return member.child;
   }
 
   pause(): void {
-    this.#members[this.#watched]?.child.signal('SIGSTOP');
+    this.#members[this.#watchedIndex]?.child.signal('SIGSTOP');
   }
 
   resume(): void {
-    this.#members[this.#watched]?.child.signal('SIGCONT');
+    this.#members[this.#watchedIndex]?.child.signal('SIGCONT');
   }
 
   async crash(): Promise<void> {
-    await this.#members[this.#watched]?.child.kill();
+    await this.#members[this.#watchedIndex]?.child.kill();
   }
 
   restart(): void {
-    const member = this.#members[this.#watched];
+    const member = this.#members[this.#watchedIndex];
     if (member !== undefined) member.child = new Child('etcd', member.args);
   }
 
@@ -116,29 +116,31 @@ export class EtcdMembers implements Members {
     const [client = 0, peer = 0] = await freePorts(2);
     // etcd accepts no new member until all members have been connected for a few seconds.
     await until('etcd adds a member', async () => {
-      await this.#call(this.#leader, '/v3/cluster/member/add', { peerURLs: [`http://127.0.0.1:${peer}`] });
+      await this.#callGateway(this.#leaderIndex, '/v3/cluster/member/add', {
+        peerURLs: [`http://127.0.0.1:${peer}`],
+      });
       return true;
     });
     // A new member asks any existing member for the member list, and exits if it does not find itself there.
     const added = await this.leaderApplied();
     await until('all members of etcd know the new one', async () => {
-      const applied = await Promise.all(this.#members.map((_, i) => this.#appliedBy(i)));
+      const applied = await Promise.all(this.#members.map((_, i) => this.#fetchApplied(i)));
       return applied.every((index) => index >= added);
     });
     this.#joinerPorts = { name: `e${this.#members.length + 1}`, client, peer };
   }
 
   join(): void {
-    this.#watched = this.#members.length;
-    this.#add([...this.#members, this.#joinerPorts], this.#watched, 'existing');
+    this.#watchedIndex = this.#members.length;
+    this.#startMember([...this.#members, this.#joinerPorts], this.#watchedIndex, 'existing');
   }
 
   async removeJoiner(): Promise<void> {
-    const { header } = await this.#status(this.#members.length - 1);
+    const { header } = await this.#fetchStatus(this.#members.length - 1);
     const { name, child } = this.#members.pop() as Member;
     await child.kill();
     await until('etcd removes a member', async () => {
-      await this.#call(this.#leader, '/v3/cluster/member/remove', { ID: header?.member_id });
+      await this.#callGateway(this.#leaderIndex, '/v3/cluster/member/remove', { ID: header?.member_id });
       return true;
     });
     rmSync(join(this.#directory, name), { recursive: true });
@@ -148,7 +150,7 @@ export class EtcdMembers implements Members {
   async putAll(pairs: readonly (readonly [key: string, value: string])[]): Promise<void> {
     const base64 = (text: string): string => Buffer.from(text).toString('base64');
     const success = pairs.map(([key, value]) => ({ requestPut: { key: base64(key), value: base64(value) } }));
-    await this.#call(this.#leader, '/v3/kv/txn', { success });
+    await this.#callGateway(this.#leaderIndex, '/v3/kv/txn', { success });
   }
 
   async close(): Promise<void> {
@@ -163,18 +165,18 @@ export class EtcdMembers implements Members {
       client: ports[2 * i] ?? 0,
       peer: ports[2 * i + 1] ?? 0,
     }));
-    for (const i of places.keys()) this.#add(places, i, 'new');
+    for (const i of places.keys()) this.#startMember(places, i, 'new');
     let all: Status[] = [];
     const children = this.#members.map(({ child }) => child);
     await untilServed('a new etcd', children, async () => {
-      all = await Promise.all(places.map((_, i) => this.#status(i)));
+      all = await Promise.all(places.map((_, i) => this.#fetchStatus(i)));
       return all.every(({ leader }) => leader !== undefined && leader !== '0');
     });
-    this.#leader = all.findIndex(({ leader, header }) => leader === header?.member_id);
-    this.#watched = this.#leader === count - 1 ? count - 2 : count - 1;
+    this.#leaderIndex = all.findIndex(({ leader, header }) => leader === header?.member_id);
+    this.#watchedIndex = this.#leaderIndex === count - 1 ? count - 2 : count - 1;
   }
 
-  #add(places: readonly MemberAddress[], i: number, state: 'new' | 'existing'): void {
+  #startMember(places: readonly MemberAddress[], i: number, state: 'new' | 'existing'): void {
     const { name, client, peer } = places[i] as MemberAddress;
     const url = (port: number): string => `http://127.0.0.1:${port}`;
     const args = [
@@ -189,16 +191,16 @@ export class EtcdMembers implements Members {
     this.#members.push({ name, client, peer, args, child: new Child('etcd', args) });
   }
 
-  async #appliedBy(i: number): Promise<number> {
-    return Number((await this.#status(i)).raftAppliedIndex);
+  async #fetchApplied(i: number): Promise<number> {
+    return Number((await this.#fetchStatus(i)).raftAppliedIndex);
   }
 
-  #status(i: number): Promise<Status> {
-    return this.#call(i, '/v3/maintenance/status', {});
+  #fetchStatus(i: number): Promise<Status> {
+    return this.#callGateway(i, '/v3/maintenance/status', {});
   }
 
   /** Uses etcd's HTTP gateway, since these calls are not measured. */
-  async #call(i: number, path: string, body: object): Promise<Status> {
+  async #callGateway(i: number, path: string, body: object): Promise<Status> {
     const url = `http://127.0.0.1:${this.#members[i]?.client}${path}`;
     const answer = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
     if (!answer.ok) throw new Error(`${answer.status}: ${await answer.text()}`);

@@ -6,12 +6,12 @@ import { Child } from './child.ts';
 const GO_PATH = '/usr/share/gocode';
 export const RAFT_SOURCES = join(GO_PATH, 'src/github.com/hashicorp/raft-boltdb');
 
-let built: Promise<string> | null = null;
+let cachedBuild: Promise<string> | null = null;
 
 /** Builds the program once from installed sources, without downloading anything. Returns its path. */
-export function hashicorpRaft(): Promise<string> {
-  built ??= build();
-  return built;
+export function buildHashicorpRaft(): Promise<string> {
+  cachedBuild ??= build();
+  return cachedBuild;
 }
 
 async function build(): Promise<string> {

@@ -6,7 +6,7 @@ import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { type Collections, connectSmalti, type Smalti } from 'smalti';
 import { MeasurementWindow } from '../load/window.ts';
-import type { Ready } from './embedded.ts';
+import type { ReadyMessage } from './embedded.ts';
 import { send } from './embedded-load.ts';
 import { openMember } from './embedded-member.ts';
 
@@ -24,14 +24,14 @@ export interface JobTask {
 
 interface Queue {
   add(values: readonly number[]): Promise<unknown>;
-  /** Adds the children, and a job with the value {@link PARENT} that waits for them. */
+  /** Adds the children, and a job with the value {@link PARENT_JOB_VALUE} that waits for them. */
   addFamily(children: readonly number[]): Promise<unknown>;
   /** Runs a worker until the signal aborts. */
   work(handler: (value: number) => void, signal: AbortSignal): Promise<void>;
 }
 
 const JOBS_PER_PUT = 1_000;
-const PARENT = -1;
+const PARENT_JOB_VALUE = -1;
 
 function smaltiQueue(smalti: Collections, name: string, { concurrency, keys }: JobTask): Queue {
   const queue = smalti.queue<number>(name);
@@ -40,7 +40,7 @@ function smaltiQueue(smalti: Collections, name: string, { concurrency, keys }: J
     addFamily: (children) =>
       smalti.transaction((tx) => {
         tx.on(queue).putAll(children, { batch: name });
-        tx.on(queue).put(PARENT, { after: name });
+        tx.on(queue).put(PARENT_JOB_VALUE, { after: name });
       }),
     work: (handler, signal) => queue.work((job) => handler(job.value), { concurrency, signal }),
   };
@@ -58,7 +58,7 @@ async function bullmqQueue(port: number, name: string, { concurrency }: JobTask)
     opts: { removeOnComplete: true },
   });
   return {
-    addFamily: (children) => flows.add({ ...flowJob(PARENT), children: children.map(flowJob) }),
+    addFamily: (children) => flows.add({ ...flowJob(PARENT_JOB_VALUE), children: children.map(flowJob) }),
     add: (values) => queue.addBulk(values.map((data) => ({ name: 'job', data }))),
     async work(handler, signal) {
       const worker = new bullmq.Worker(name, async (job) => handler(job.data), { connection, concurrency });
@@ -92,7 +92,7 @@ async function runFamilies(queue: Queue, { jobs, children = 1 }: JobTask): Promi
   const [window, stop, parents] = [new MeasurementWindow([]), new AbortController(), new EventEmitter()];
   const working = queue.work((value) => {
     window.record(0, 1);
-    if (value === PARENT) parents.emit('start');
+    if (value === PARENT_JOB_VALUE) parents.emit('start');
   }, stop.signal);
   const values = Array.from({ length: children }, (_, i) => i);
   const runJobs = async (count: number): Promise<void> => {
@@ -113,10 +113,10 @@ async function runFamilies(queue: Queue, { jobs, children = 1 }: JobTask): Promi
 const [kind, place = ''] = process.argv.slice(2);
 const member: Smalti | null = kind === 'member' ? await openMember(place) : null;
 const smalti = kind === 'client' ? await connectSmalti(`127.0.0.1:${place}`) : member;
-send({ leads: member?.group.status().role === 'leader' } satisfies Ready);
-let queues = 0;
+send({ leads: member?.group.status().role === 'leader' } satisfies ReadyMessage);
+let queueCount = 0;
 for await (const line of createInterface({ input: process.stdin })) {
-  const [task, name] = [JSON.parse(line) as JobTask, `queue-${queues++}`];
+  const [task, name] = [JSON.parse(line) as JobTask, `queue-${queueCount++}`];
   const queue = smalti ? smaltiQueue(smalti, name, task) : await bullmqQueue(Number(place), name, task);
   await (task.children === undefined ? run(queue, task) : runFamilies(queue, task));
 }

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { Redis } from 'ioredis';
 import { connectSmalti } from 'smalti';
 import { type ShopBatch, shopBatches, shopSize } from '../load/shop-data.ts';
-import { FOR_CATCHING_UP, SNAPSHOT_OFTEN, timeCatchUp } from '../rows/catch-up.ts';
+import { FULL_COMPACTION, SNAPSHOT_OFTEN, timeCatchUp } from '../rows/catch-up.ts';
 import type { Measured } from '../rows/row.ts';
 import { bareTransfer } from './bare-transfer.ts';
 import { EtcdMembers } from './etcd.ts';
@@ -22,19 +22,19 @@ export interface JoinTask {
 
 const WRITERS = 8;
 const [system, shareText, root = ''] = process.argv.slice(2);
-const share = Number(shareText);
+const dataShare = Number(shareText);
 
-function run(line: string): string {
+function runCommand(line: string): string {
   const [program = '', ...args] = line.split(' ');
   return execFileSync(program, args, { encoding: 'utf8' });
 }
 
 function sentBytes(): number {
-  return JSON.parse(run('ip -json -statistics link show lo'))[0].stats64.tx.bytes;
+  return JSON.parse(runCommand('ip -json -statistics link show lo'))[0].stats64.tx.bytes;
 }
 
 async function fill(write: (batch: ShopBatch) => Promise<unknown>): Promise<void> {
-  const batches = shopBatches(share);
+  const batches = shopBatches(dataShare);
   const writers = Array.from({ length: WRITERS }, async () => {
     for (const batch of batches) await write(batch);
   });
@@ -43,8 +43,8 @@ async function fill(write: (batch: ShopBatch) => Promise<unknown>): Promise<void
 
 const pairsOf = ({ items }: ShopBatch) => items.map(([key, value]) => [key, JSON.stringify(value)] as const);
 
-async function filledSmalti(): Promise<Members> {
-  const members = await SmaltiMembers.start({ root, config: { checkpoints: FOR_CATCHING_UP } });
+async function startFilledSmalti(): Promise<Members> {
+  const members = await SmaltiMembers.start({ root, config: { checkpoints: FULL_COMPACTION } });
   const redis = new Redis(members.endpoint.port, '127.0.0.1');
   const client = await connectSmalti(`127.0.0.1:${members.httpPort}`);
   const queue = client.queue<object>('mail');
@@ -58,33 +58,37 @@ async function filledSmalti(): Promise<Members> {
   return members;
 }
 
-async function filledEtcd(): Promise<Members> {
+async function startFilledEtcd(): Promise<Members> {
   const members = await EtcdMembers.start(SNAPSHOT_OFTEN);
   await fill((batch) => members.putAll(pairsOf(batch)));
   return members;
 }
 
-async function onLink({ mbitPerSecond }: JoinTask, measure: () => Promise<Measured>): Promise<Measured> {
+async function measureOnLink(
+  { mbitPerSecond }: JoinTask,
+  measure: () => Promise<Measured>,
+): Promise<Measured> {
   // The burst must hold a packet, which has up to 64 KiB on this device.
   if (mbitPerSecond !== null)
-    run(`tc qdisc add dev lo root tbf rate ${mbitPerSecond}mbit burst 128kb latency 50ms`);
+    runCommand(`tc qdisc add dev lo root tbf rate ${mbitPerSecond}mbit burst 128kb latency 50ms`);
   const before = sentBytes();
   const measured = await measure();
   const more = { 'MB sent': (sentBytes() - before) / 1e6 };
-  if (mbitPerSecond !== null) run('tc qdisc del dev lo root');
+  if (mbitPerSecond !== null) runCommand('tc qdisc del dev lo root');
   return { ...measured, more };
 }
 
 // In a new namespace, even the loopback device is down.
 if (Object.keys(networkInterfaces()).length > 0) throw new Error('run this program with unshare --net');
-run('ip link set lo up');
-const { items, bytes } = shopSize(share);
-const members = system === 'bare' ? null : await (system === 'etcd' ? filledEtcd() : filledSmalti());
+runCommand('ip link set lo up');
+const { items, bytes } = shopSize(dataShare);
+const members =
+  system === 'bare' ? null : await (system === 'etcd' ? startFilledEtcd() : startFilledSmalti());
 await members?.compactLogs();
 for await (const line of createInterface({ input: process.stdin })) {
   await members?.untilIdle();
   await members?.announceJoiner();
-  const measured = await onLink(JSON.parse(line) as JoinTask, () =>
+  const measured = await measureOnLink(JSON.parse(line) as JoinTask, () =>
     members === null ? bareTransfer(bytes, items) : timeCatchUp(members, () => members.join(), items),
   );
   await members?.removeJoiner();

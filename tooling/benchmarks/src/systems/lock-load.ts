@@ -12,10 +12,10 @@ const LEASE_ID = 1;
 const LEASE_SECONDS = 3_600;
 const GRPC_HEADER_BYTES = 5;
 
-type Cycle = (name: string) => Promise<unknown>;
+type LockCycle = (name: string) => Promise<unknown>;
 
 /** Uses etcd's lock service, with one lease for all locks. The messages of `rpc.proto` and `v3lock.proto` are encoded by field number. */
-async function etcdCycle(): Promise<Cycle> {
+async function etcdCycle(): Promise<LockCycle> {
   const session = connect(`http://127.0.0.1:${port}`);
   const call = (path: string, message: protobuf.Writer): Promise<Buffer> =>
     new Promise((resolve, reject) => {
@@ -46,10 +46,10 @@ async function etcdCycle(): Promise<Cycle> {
   };
 }
 
-async function smaltiCycle(): Promise<Cycle> {
+async function smaltiCycle(): Promise<LockCycle> {
   const smalti = await connectSmalti(`127.0.0.1:${port}`);
   return async (name) => (await smalti.lock(name).acquire()).release();
 }
 
-const cycle = library === 'etcd' ? await etcdCycle() : await smaltiCycle();
-serveLoads(true, (_, lane) => cycle(`lock-${lane}`));
+const lockAndUnlock = library === 'etcd' ? await etcdCycle() : await smaltiCycle();
+serveLoads(true, (_, lane) => lockAndUnlock(`lock-${lane}`));

@@ -10,7 +10,7 @@ export interface MachineOptions extends EmbeddedOptions {
 }
 
 /** The keys that a task uses: `count` of the first `items`, scattered unless that is all of them. Each `round` has other keys and values. */
-export interface Keys {
+export interface KeySelection {
   readonly items: number;
   readonly count: number;
   readonly round: number;
@@ -18,7 +18,7 @@ export interface Keys {
 
 /** A task for a member, which answers with a {@link MachineReport}. */
 export type MachineTask =
-  | ({ readonly type: 'write' | 'read' } & Keys)
+  | ({ readonly type: 'write' | 'read' } & KeySelection)
   | { readonly type: 'checkpoint' | 'report' };
 
 /** A member's state after its start, or after a task. */
@@ -35,9 +35,9 @@ export interface MachineReport {
 }
 
 /** The items of one command or query. Every count is a multiple of it. */
-const BATCH = 1_000;
+const BATCH_ITEMS = 1_000;
 /** A prime that divides no item count, so that stepping by it visits each key once. */
-const STRIDE = 618_041;
+const KEY_STRIDE = 618_041;
 
 const { index, ports, directory, root, paging, checkpoints } = JSON.parse(
   process.argv[2] ?? '{}',
@@ -46,8 +46,8 @@ const { defineMachine, mapOf, openSmalti } = (await import(
   join(root, 'packages/smalti/dist/index.js')
 )) as typeof import('smalti');
 
-function keyOf({ items, count, round }: Keys, i: number): string {
-  const number = count === items ? i : ((round * count + i) * STRIDE) % items;
+function keyOf({ items, count, round }: KeySelection, i: number): string {
+  const number = count === items ? i : ((round * count + i) * KEY_STRIDE) % items;
   return `user:${String(number).padStart(9, '0')}`;
 }
 
@@ -84,18 +84,18 @@ const member = await openSmalti({
 });
 await member.queries.count(['user:000005000']);
 
-async function runBatch(task: MachineTask & Keys, from: number): Promise<void> {
-  const keys = Array.from({ length: BATCH }, (_, i) => keyOf(task, from + i));
+async function runBatch(task: MachineTask & KeySelection, from: number): Promise<void> {
+  const keys = Array.from({ length: BATCH_ITEMS }, (_, i) => keyOf(task, from + i));
   const options = { timeoutMs: 120_000 };
   if (task.type === 'write')
     await member.commands.write(
       keys.map((key, i) => [key, generateValue(task.round * task.items + from + i)]),
       options,
     );
-  else if ((await member.queries.count(keys, options)) !== BATCH) throw new Error('a key is missing');
+  else if ((await member.queries.count(keys, options)) !== BATCH_ITEMS) throw new Error('a key is missing');
 }
 
-function report(): void {
+function sendReport(): void {
   const { role, bonds, applied, checkpoints: stored } = member.group.status();
   const figures: MachineReport = {
     ms: performance.now() - began,
@@ -108,7 +108,7 @@ function report(): void {
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 }
 
-report();
+sendReport();
 for await (const line of createInterface({ input: process.stdin })) {
   const task = JSON.parse(line) as MachineTask;
   began = performance.now();
@@ -117,7 +117,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     await member.commands.write([]);
     await member.group.checkpoints.take();
   }
-  if ('count' in task) for (let from = 0; from < task.count; from += BATCH) await runBatch(task, from);
-  report();
+  if ('count' in task) for (let from = 0; from < task.count; from += BATCH_ITEMS) await runBatch(task, from);
+  sendReport();
 }
 process.exit();

@@ -42,7 +42,11 @@ const WAIT_TIMEOUT_MS = 600_000;
 const POLL_INTERVAL_MS = 10;
 
 /** Resolves when the watched member has applied `target`, polling every `lookMs`. */
-export async function caughtUp(members: Members, target: number, lookMs = POLL_INTERVAL_MS): Promise<void> {
+export async function untilCaughtUp(
+  members: Members,
+  target: number,
+  lookMs = POLL_INTERVAL_MS,
+): Promise<void> {
   const { watched } = members;
   const there = async (): Promise<boolean> => watched.hasEnded || (await members.applied()) >= target;
   await until('a member catches up', there, lookMs, WAIT_TIMEOUT_MS);

@@ -25,7 +25,7 @@ async function isListening(port: number): Promise<boolean> {
   }
 }
 
-async function serve(port: number, child: Child, directory: string | null): Promise<Server> {
+async function waitForServer(port: number, child: Child, directory: string | null): Promise<Server> {
   const close = async (): Promise<void> => {
     await child.kill();
     if (directory !== null) removeScratch(directory);
@@ -45,7 +45,7 @@ export async function startRedis(): Promise<Server> {
   const directory = makeScratch();
   const place = ['--bind', '127.0.0.1', '--port', String(port), '--dir', directory];
   const durable = ['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''];
-  return serve(port, new Child('redis-server', [...place, ...durable]), directory);
+  return waitForServer(port, new Child('redis-server', [...place, ...durable]), directory);
 }
 
 /** Starts a process that sends a fixed reply to each request of `requestBytes`. */
@@ -53,5 +53,5 @@ export async function startBareServer(requestBytes: number, reply: Buffer): Prom
   const [port = 0] = await freePorts(1);
   const program = join(import.meta.dirname, 'bare-server.ts');
   const args = [program, String(port), String(requestBytes), reply.toString('latin1')];
-  return serve(port, new Child(process.execPath, args), null);
+  return waitForServer(port, new Child(process.execPath, args), null);
 }

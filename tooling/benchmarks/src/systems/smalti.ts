@@ -54,13 +54,13 @@ export class SmaltiMembers implements Members {
   readonly #program: string;
   readonly #flags: readonly string[];
   readonly #nodes: Node[] = [];
-  #leader = 0;
-  #watched = 2;
+  #leaderIndex = 0;
+  #watchedIndex = 2;
   /** The number of nodes that were ever started, so that no id is used twice. */
-  #started = 0;
+  #startedCount = 0;
   #joinerPorts: Ports = { resp: 0, http: 0, listen: 0 };
   /** The time at which a new member's status first showed a sync session. Null before that, and undefined if no member has joined. */
-  #sessionAt: number | null | undefined;
+  #syncSeenAt: number | null | undefined;
   transferMs: number | null = null;
 
   private constructor({ root = ROOT, config = {} }: SmaltiSettings) {
@@ -95,12 +95,12 @@ export class SmaltiMembers implements Members {
   }
 
   get endpoint(): Members['endpoint'] {
-    return { protocol: 'resp', port: this.#nodes[this.#leader]?.resp ?? 0 };
+    return { protocol: 'resp', port: this.#nodes[this.#leaderIndex]?.resp ?? 0 };
   }
 
   /** The leader's HTTP port. */
   get httpPort(): number {
-    return this.#nodes[this.#leader]?.http ?? 0;
+    return this.#nodes[this.#leaderIndex]?.http ?? 0;
   }
 
   get pids(): number[] {
@@ -108,54 +108,54 @@ export class SmaltiMembers implements Members {
   }
 
   async leaderApplied(): Promise<number> {
-    return (await this.#status(this.#leader)).applied;
+    return (await this.#fetchStatus(this.#leaderIndex)).applied;
   }
 
   async applied(): Promise<number> {
-    const { online, applied, sync } = await this.#status(this.#watched);
-    if (this.#sessionAt === null && sync?.session) this.#sessionAt = performance.now();
-    if (typeof this.#sessionAt === 'number') this.transferMs = performance.now() - this.#sessionAt;
+    const { online, applied, sync } = await this.#fetchStatus(this.#watchedIndex);
+    if (this.#syncSeenAt === null && sync?.session) this.#syncSeenAt = performance.now();
+    if (typeof this.#syncSeenAt === 'number') this.transferMs = performance.now() - this.#syncSeenAt;
     if (!online) throw new Error('it is not online');
     return applied;
   }
 
   get leading(): Child {
-    return (this.#nodes[this.#leader] as Node).child;
+    return (this.#nodes[this.#leaderIndex] as Node).child;
   }
 
   get watched(): Child {
-    const member = this.#nodes[this.#watched];
+    const member = this.#nodes[this.#watchedIndex];
     if (member === undefined) throw new Error('there is no such member');
     return member.child;
   }
 
   pause(): void {
-    this.#nodes[this.#watched]?.child.signal('SIGSTOP');
+    this.#nodes[this.#watchedIndex]?.child.signal('SIGSTOP');
   }
 
   resume(): void {
-    this.#nodes[this.#watched]?.child.signal('SIGCONT');
+    this.#nodes[this.#watchedIndex]?.child.signal('SIGCONT');
   }
 
   async crash(): Promise<void> {
-    await this.#nodes[this.#watched]?.child.kill();
+    await this.#nodes[this.#watchedIndex]?.child.kill();
   }
 
   restart(): void {
-    const node = this.#nodes[this.#watched];
+    const node = this.#nodes[this.#watchedIndex];
     if (node !== undefined) node.child = this.#launch(node.args);
   }
 
   /** Writes one key. */
   async writeOneKey(): Promise<void> {
-    const { http } = this.#nodes[this.#leader] as Node;
+    const { http } = this.#nodes[this.#leaderIndex] as Node;
     const touched = await fetch(`http://127.0.0.1:${http}/kv/zz`, { method: 'PUT', body: 'z' });
     if (!touched.ok) throw new Error(`a write is refused: ${await touched.text()}`);
   }
 
   /** Resolves when the leader has an agreed checkpoint of its current state. Without a `query`, the default timeout applies. */
   async requestCheckpoint(query = ''): Promise<void> {
-    const { http } = this.#nodes[this.#leader] as Node;
+    const { http } = this.#nodes[this.#leaderIndex] as Node;
     const taken = await fetch(`http://127.0.0.1:${http}/admin/checkpoint${query}`, {
       method: 'POST',
       headers: { authorization: `Bearer ${TOKEN}` },
@@ -165,7 +165,7 @@ export class SmaltiMembers implements Members {
   }
 
   async checkpoint(): Promise<void> {
-    const { http } = this.#nodes[this.#leader] as Node;
+    const { http } = this.#nodes[this.#leaderIndex] as Node;
     await this.writeOneKey();
     // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once the checkpoint is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
@@ -183,7 +183,7 @@ export class SmaltiMembers implements Members {
     const before = share * (await this.leaderApplied());
     for (let i = 0; i < 2; i++) await this.checkpoint();
     for (const i of this.#nodes.keys()) {
-      const cut = async (): Promise<boolean> => (await this.#status(i)).log.first > before;
+      const cut = async (): Promise<boolean> => (await this.#fetchStatus(i)).log.first > before;
       await until('logs are cut', cut, 50, WAIT_TIMEOUT_MS);
     }
   }
@@ -193,7 +193,7 @@ export class SmaltiMembers implements Members {
     await until(
       'checkpoints are cut',
       async () => {
-        const all = await Promise.all([...this.#nodes.keys()].map((i) => this.#status(i)));
+        const all = await Promise.all([...this.#nodes.keys()].map((i) => this.#fetchStatus(i)));
         return all.every(({ checkpoints }) => checkpoints.cutting === null && checkpoints.waiting === null);
       },
       lookMs,
@@ -208,9 +208,9 @@ export class SmaltiMembers implements Members {
 
   join(): void {
     const others = this.#nodes.map((node) => `127.0.0.1:${node.listen}`).join(',');
-    this.#watched = this.#nodes.length;
-    this.#sessionAt = null;
-    this.#add(`n${++this.#started}`, this.#joinerPorts, ['--join', others]);
+    this.#watchedIndex = this.#nodes.length;
+    this.#syncSeenAt = null;
+    this.#startNode(`n${++this.#startedCount}`, this.#joinerPorts, ['--join', others]);
   }
 
   async removeJoiner(): Promise<void> {
@@ -229,7 +229,7 @@ export class SmaltiMembers implements Members {
 
   /** Describes how the watched member catches up. */
   async describeCatchUp(): Promise<string> {
-    return JSON.stringify((await this.#status(this.#watched)).sync);
+    return JSON.stringify((await this.#fetchStatus(this.#watchedIndex)).sync);
   }
 
   async close(): Promise<void> {
@@ -245,20 +245,24 @@ export class SmaltiMembers implements Members {
     });
     const peers = places.map(({ listen }, i) => `n${i + 1}=127.0.0.1:${listen}`).join(',');
     for (const [i, place] of places.entries()) {
-      this.#add(`n${++this.#started}`, place, ['--peers', peers, ...(i === 0 ? ['--bootstrap'] : [])]);
+      this.#startNode(`n${++this.#startedCount}`, place, [
+        '--peers',
+        peers,
+        ...(i === 0 ? ['--bootstrap'] : []),
+      ]);
     }
     let leader: string | null = null;
     const children = this.#nodes.map(({ child }) => child);
     await untilServed('a new group', children, async () => {
-      const all = await Promise.all(places.map((_, i) => this.#status(i)));
+      const all = await Promise.all(places.map((_, i) => this.#fetchStatus(i)));
       leader = all[0]?.leader ?? null;
       return leader !== null && all.every((each) => each.online && each.leader === leader);
     });
-    this.#leader = this.#nodes.findIndex(({ id }) => id === leader);
-    this.#watched = this.#leader === nodes - 1 ? nodes - 2 : nodes - 1;
+    this.#leaderIndex = this.#nodes.findIndex(({ id }) => id === leader);
+    this.#watchedIndex = this.#leaderIndex === nodes - 1 ? nodes - 2 : nodes - 1;
   }
 
-  #add(id: string, place: Ports, flags: readonly string[]): void {
+  #startNode(id: string, place: Ports, flags: readonly string[]): void {
     const places = (['resp', 'http', 'listen'] as const).flatMap((flag) => [
       `--${flag}`,
       `127.0.0.1:${place[flag]}`,
@@ -271,7 +275,7 @@ export class SmaltiMembers implements Members {
     return new Child(process.execPath, [this.#program, 'node', ...args], { NODE_OPTIONS });
   }
 
-  async #status(i: number): Promise<Status> {
+  async #fetchStatus(i: number): Promise<Status> {
     const ask = (query: string): Promise<Response> =>
       fetch(`http://127.0.0.1:${this.#nodes[i]?.http}/status${query}`);
     // Skip the state digest. Otherwise the measurement would include hashing the whole state. Older builds reject this parameter.

@@ -13,7 +13,7 @@ export interface OutcomeCounts {
 }
 
 /** Records all client operations. */
-export class ClientRecord {
+export class OperationRecorder {
   readonly #recorder = new HistoryRecorder<KvInput, KvOutput>({ now: () => performance.now() });
   readonly #counts = { ok: 0, refused: 0, open: 0, dropped: 0 };
   /** Responses that no server should give. */

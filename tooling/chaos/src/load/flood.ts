@@ -3,7 +3,7 @@ import { ErrorReply, RespClient } from '@smalti/integration-tests/processes';
 import type { ChaosNode } from '../cluster/chaos-node.ts';
 
 const VALUE = 'x'.repeat(32 * 1024);
-const KEYS = 8;
+const KEY_COUNT = 8;
 const BATCH_WRITES = 4;
 const BACK_OFF_MS = 20;
 const DEADLINE_MS = 3_000;
@@ -40,7 +40,7 @@ async function writeBatch({ server }: ChaosNode): Promise<boolean> {
   const timer = setTimeout(() => client.close(), DEADLINE_MS);
   try {
     const sets = Array.from({ length: BATCH_WRITES }, (_, i) =>
-      client.call('SET', `flood-${i % KEYS}`, VALUE),
+      client.call('SET', `flood-${i % KEY_COUNT}`, VALUE),
     );
     const replies = await Promise.all(sets);
     return !replies.some((reply) => reply instanceof ErrorReply);

@@ -1,6 +1,6 @@
 import { SimRandom } from '@smalti/simulator';
 import type { ChaosNode } from '../cluster/chaos-node.ts';
-import { ClientRecord } from './client-record.ts';
+import { OperationRecorder } from './client-record.ts';
 import { runHttpWorker } from './http-worker.ts';
 import { KeyRing } from './key-ring.ts';
 import { runRespWorker } from './resp-worker.ts';
@@ -15,9 +15,9 @@ export interface LoadOptions {
 
 /** Runs four clients per node, including one that pipelines and one that uses HTTP. */
 export class Load {
-  readonly record = new ClientRecord();
+  readonly record = new OperationRecorder();
   readonly keys: KeyRing;
-  readonly #stop = new AbortController();
+  readonly #stopController = new AbortController();
   readonly #workers: readonly Promise<void>[];
 
   constructor(seed: string, nodes: readonly ChaosNode[], options: LoadOptions) {
@@ -37,14 +37,14 @@ export class Load {
           record: this.record,
           random: random.fork(name),
         };
-        return (isHttp ? runHttpWorker : runRespWorker)(worker, this.#stop.signal);
+        return (isHttp ? runHttpWorker : runRespWorker)(worker, this.#stopController.signal);
       }),
     );
   }
 
   /** Stops the clients and resolves when no request is in flight. */
   async stop(): Promise<void> {
-    this.#stop.abort();
+    this.#stopController.abort();
     await Promise.all(this.#workers);
   }
 }

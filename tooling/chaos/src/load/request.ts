@@ -56,18 +56,18 @@ function increment(key: string, by: number): Request {
 }
 
 /** Returns the two Redis keys that make up a key of kind `pair`. */
-export function pairKeys(key: string): [string, string] {
+export function keysOfPair(key: string): [string, string] {
   return [`${key}:a`, `${key}:b`];
 }
 
 function getBoth(key: string): Request {
-  const keys = pairKeys(key);
+  const keys = keysOfPair(key);
   const toOutput = (reply: Reply): KvOutput => (Array.isArray(reply) ? reply.map(replyToText) : null);
   return { input: { op: 'mget', keys }, words: ['MGET', ...keys], toOutput };
 }
 
 function setBoth(key: string, value: string): Request {
-  const [a, b] = pairKeys(key);
+  const [a, b] = keysOfPair(key);
   return {
     input: { op: 'mset', values: { [a]: value, [b]: value } },
     words: ['MSET', a, value, b, value],

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { classifyError, RespClient } from '@smalti/integration-tests/processes';
 import type { SimRandom } from '@smalti/simulator';
-import type { ClientRecord } from './client-record.ts';
+import type { OperationRecorder } from './client-record.ts';
 import type { KeyRing } from './key-ring.ts';
 import { connectionErrorOutcome, replyOutcome } from './outcome.ts';
 import { randomRequest } from './request.ts';
@@ -18,7 +18,7 @@ export interface WorkerOptions {
   /** The range of pauses between two pipelines, in milliseconds. */
   readonly pauseMs: readonly [number, number];
   readonly keys: KeyRing;
-  readonly record: ClientRecord;
+  readonly record: OperationRecorder;
   readonly random: SimRandom;
 }
 

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const mounted = new Set<Tmpfs>();
+const activeMounts = new Set<Tmpfs>();
 process.once('exit', () => {
-  for (const each of mounted) each[Symbol.dispose]();
+  for (const each of activeMounts) each[Symbol.dispose]();
 });
 
 /** The prefix of a mount's source name, which is followed by the pid. */
@@ -15,15 +15,15 @@ const FILLER_CHUNK = Buffer.alloc(1024 * 1024, 0x62);
 /** Mounts a tmpfs on one directory, so that it can be filled. */
 export class Tmpfs implements Disposable {
   readonly path: string;
-  readonly #bytes: number;
+  readonly #sizeBytes: number;
 
   /** @throws Error if this machine cannot mount one. */
   constructor(path: string, bytes: number) {
     this.path = path;
-    this.#bytes = bytes;
+    this.#sizeBytes = bytes;
     removeOrphans();
     mkdirSync(path, { recursive: true, mode: 0o700 });
-    run(
+    runCommand(
       'mount',
       '-t',
       'tmpfs',
@@ -32,7 +32,7 @@ export class Tmpfs implements Disposable {
       `${MOUNT_SOURCE_PREFIX}${process.pid}`,
       path,
     );
-    mounted.add(this);
+    activeMounts.add(this);
   }
 
   /** Uses up all free space. Already allocated space remains writable. */
@@ -55,16 +55,16 @@ export class Tmpfs implements Disposable {
   /** Frees the space again. */
   free(): void {
     rmSync(join(this.path, FILLER_FILE), { force: true });
-    this.#resize(this.#bytes);
+    this.#resize(this.#sizeBytes);
   }
 
   [Symbol.dispose](): void {
-    if (!mounted.delete(this)) return;
+    if (!activeMounts.delete(this)) return;
     spawnSync('umount', ['-l', this.path], { stdio: 'ignore' });
   }
 
   #resize(bytes: number): void {
-    run('mount', '-o', `remount,size=${bytes}`, this.path);
+    runCommand('mount', '-o', `remount,size=${bytes}`, this.path);
   }
 }
 
@@ -77,7 +77,7 @@ function removeOrphans(): void {
   }
 }
 
-function run(command: string, ...args: string[]): void {
+function runCommand(command: string, ...args: string[]): void {
   const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
   if (status !== 0) throw new Error(`${command} ${args.join(' ')}: ${error?.message ?? stderr.trim()}`);
 }

@@ -37,12 +37,12 @@ export const clock: Nemesis = {
       case 'drift':
         setOffset(leader, 2_000);
         description = `the clock of ${leader.id} runs a tenth too fast`;
-        void keepMoving(leader, mover.signal, DRIFT.everyMs, (was) => was + DRIFT.byMs);
+        void keepShiftingClock(leader, mover.signal, DRIFT.everyMs, (was) => was + DRIFT.byMs);
         break;
       default:
         setOffset(leader, offset);
         description = `the clock of ${leader.id} jumps to ${formatOffset(offset)} and back, again and again`;
-        void keepMoving(leader, mover.signal, 1_200, (was) => -was);
+        void keepShiftingClock(leader, mover.signal, 1_200, (was) => -was);
     }
     if (variant !== 'back and forth') await checkClockApplied(cluster, pick(victims, picks[1]));
     return {
@@ -77,7 +77,7 @@ function setOffset({ id, clock: moved }: ChaosNode, offsetMs: number): void {
   moved.set(Math.round(offsetMs));
 }
 
-async function keepMoving(
+async function keepShiftingClock(
   node: ChaosNode,
   signal: AbortSignal,
   everyMs: number,

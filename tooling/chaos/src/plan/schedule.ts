@@ -45,17 +45,18 @@ export const VARIANTS: Readonly<Record<NemesisName, readonly string[]>> = Object
 });
 
 /** A round has at most one fault of each kind. During a disk fault, no other node may be down, because the cluster must stay available. */
-const KINDS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'clock'>> = Object.freeze({
-  kill: 'process',
-  pause: 'process',
-  partition: 'network',
-  ring: 'network',
-  oneway: 'network',
-  'disk-full': 'disk',
-  bitflip: 'disk',
-  'torn-tail': 'disk',
-  clock: 'clock',
-});
+const KIND_BY_NEMESIS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'clock'>> =
+  Object.freeze({
+    kill: 'process',
+    pause: 'process',
+    partition: 'network',
+    ring: 'network',
+    oneway: 'network',
+    'disk-full': 'disk',
+    bitflip: 'disk',
+    'torn-tail': 'disk',
+    clock: 'clock',
+  });
 
 const INJECTION_ORDER = ['clock', 'network', 'disk', 'process'];
 
@@ -66,7 +67,7 @@ const INJECTION_ORDER = ['clock', 'network', 'disk', 'process'];
 const DISK_FULL_AFTER_MS = 60_000;
 
 /** Yields the endless sequence of rounds for a seed. Every nemesis (fault injector) runs once before any runs twice. */
-export function* schedule(seed: string, enabled: readonly NemesisName[], pace: Pace): Generator<Round> {
+export function* generateRounds(seed: string, enabled: readonly NemesisName[], pace: Pace): Generator<Round> {
   const random = new SimRandom(`schedule ${seed}`);
   let deck: NemesisName[] = [];
   let elapsed = 0;
@@ -93,7 +94,9 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
     const calmMs = Math.round(random.between(...pace.calmMs));
     elapsed += holdMs + calmMs;
     // Clock faults come first and process faults last, so that the target nodes still respond when an injection needs to query them.
-    names.sort((a, b) => INJECTION_ORDER.indexOf(KINDS[a]) - INJECTION_ORDER.indexOf(KINDS[b]));
+    names.sort(
+      (a, b) => INJECTION_ORDER.indexOf(KIND_BY_NEMESIS[a]) - INJECTION_ORDER.indexOf(KIND_BY_NEMESIS[b]),
+    );
     const injections = names.map((nemesis) => ({
       nemesis,
       variant: random.pick(VARIANTS[nemesis]),
@@ -104,7 +107,7 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
 }
 
 export function canCombine(a: NemesisName, b: NemesisName): boolean {
-  const [kindA, kindB] = [KINDS[a], KINDS[b]];
+  const [kindA, kindB] = [KIND_BY_NEMESIS[a], KIND_BY_NEMESIS[b]];
   if (kindA === kindB) return false;
   const isDisk = kindA === 'disk' || kindB === 'disk';
   return !isDisk || kindA === 'clock' || kindB === 'clock';

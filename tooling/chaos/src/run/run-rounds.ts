@@ -1,9 +1,9 @@
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
-import type { ClientRecord } from '../load/client-record.ts';
+import type { OperationRecorder } from '../load/client-record.ts';
 import { flood } from '../load/flood.ts';
 import { hasClosedSegment } from '../machine/wal-files.ts';
 import type { NemesisName } from '../plan/nemesis-name.ts';
-import { describeRound, type Pace, type Round, schedule } from '../plan/schedule.ts';
+import { describeRound, generateRounds, type Pace, type Round } from '../plan/schedule.ts';
 import { runRound } from './run-round.ts';
 
 export interface RoundsOptions {
@@ -24,13 +24,13 @@ export interface RoundsReport {
   readonly slowestRecoveryMs: number;
 }
 
-const CLOSED_WITHIN_MS = 60_000;
+const SEGMENT_CLOSE_TIMEOUT_MS = 60_000;
 
 /** Runs rounds until done, or until one finds a problem, so that later rounds do not bury the evidence. */
 export async function runRounds(
   cluster: ChaosCluster,
   options: RoundsOptions,
-  record: ClientRecord,
+  record: OperationRecorder,
 ): Promise<RoundsReport> {
   const { seed, nemeses, pace, print, shouldContinue } = options;
   const counts: Partial<Record<NemesisName, number>> = Object.fromEntries(nemeses.map((name) => [name, 0]));
@@ -40,7 +40,7 @@ export async function runRounds(
   const began = performance.now();
   try {
     if (nemeses.includes('bitflip')) await ensureClosedSegments(cluster);
-    for (const round of schedule(seed, nemeses, pace)) {
+    for (const round of generateRounds(seed, nemeses, pace)) {
       if (!shouldContinue(rounds, performance.now() - began) || cluster.problems.length > 0) break;
       print(`${timeOfDay()} ${describeRound(round)}`);
       const { done, writableMs, recoveredMs } = await runRound(cluster, round);
@@ -63,7 +63,7 @@ export async function runRounds(
 /** Ensures that every log has a closed segment, which the bit flip fault needs. */
 async function ensureClosedSegments(cluster: ChaosCluster): Promise<void> {
   const closed = (): boolean => cluster.nodes.every(({ server }) => hasClosedSegment(server.location.data));
-  await flood('every node closes a segment', cluster.nodes, closed, CLOSED_WITHIN_MS);
+  await flood('every node closes a segment', cluster.nodes, closed, SEGMENT_CLOSE_TIMEOUT_MS);
 }
 
 /** Returns the rounds of a schedule that are expected to fit in the given time. */
@@ -75,7 +75,7 @@ export function plannedRounds(
 ): Round[] {
   const planned: Round[] = [];
   let elapsed = 0;
-  for (const round of schedule(seed, nemeses, pace)) {
+  for (const round of generateRounds(seed, nemeses, pace)) {
     if (elapsed >= ms) break;
     planned.push(round);
     elapsed += round.calmMs + round.holdMs;

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ErrorReply, RespClient } from '@smalti/integration-tests/processes';
 import type { ChaosNode } from '../cluster/chaos-node.ts';
 
-const KEYS = 10_000;
+const KEY_COUNT = 10_000;
 const VALUE_BYTES = 200;
 const BACK_OFF_MS = 100;
 const DEADLINE_MS = 5_000;
@@ -21,21 +21,23 @@ const BUSY_PACE: Pace = { clients: 2, depth: 8, pauseMs: 20 };
 export class BoundedLoad {
   readonly counts = { done: 0, refused: 0, lost: 0 };
   readonly #pace: Pace;
-  readonly #stop = new AbortController();
-  readonly #clients: readonly Promise<void>[];
+  readonly #stopController = new AbortController();
+  readonly #clientLoops: readonly Promise<void>[];
 
   constructor(nodes: readonly ChaosNode[], pace = BUSY_PACE) {
     this.#pace = pace;
-    this.#clients = nodes.flatMap((node) => Array.from({ length: pace.clients }, () => this.#run(node)));
+    this.#clientLoops = nodes.flatMap((node) =>
+      Array.from({ length: pace.clients }, () => this.#runClient(node)),
+    );
   }
 
   async stop(): Promise<void> {
-    this.#stop.abort();
-    await Promise.all(this.#clients);
+    this.#stopController.abort();
+    await Promise.all(this.#clientLoops);
   }
 
-  async #run(node: ChaosNode): Promise<void> {
-    while (!this.#stop.signal.aborted) {
+  async #runClient(node: ChaosNode): Promise<void> {
+    while (!this.#stopController.signal.aborted) {
       try {
         await this.#sendPipelines(await RespClient.connect(node.server.resp));
       } catch {
@@ -48,7 +50,7 @@ export class BoundedLoad {
   async #sendPipelines(client: RespClient): Promise<void> {
     const { depth, pauseMs } = this.#pace;
     try {
-      for (let turn = 0; !this.#stop.signal.aborted; turn++) {
+      for (let turn = 0; !this.#stopController.signal.aborted; turn++) {
         const timer = setTimeout(() => client.close(), DEADLINE_MS);
         const replies = await Promise.all(
           Array.from({ length: depth }, (_, i) => this.#sendCommand(client, turn * depth + i)),
@@ -64,7 +66,7 @@ export class BoundedLoad {
   }
 
   #sendCommand(client: RespClient, number: number): Promise<unknown> {
-    const key = `key:${(number * 7_919) % KEYS}`;
+    const key = `key:${(number * 7_919) % KEY_COUNT}`;
     return number % 4 === 0
       ? client.call('GET', key)
       : client.call('SET', key, String(number).padEnd(VALUE_BYTES, '.'));

@@ -21,17 +21,17 @@ import {
 
 const KILL_INTERVAL_MS = 60_000;
 const DOWN_MS = 10_000;
-const NODES = 3;
+const NODE_COUNT = 3;
 /**
  * This node serves the dashboard and is never killed, so that it lives long enough to reveal leaks. It becomes the leader only as a last
  * resort.
  */
-const DASHBOARD_NODE = NODES - 1;
+const DASHBOARD_NODE = NODE_COUNT - 1;
 /** About a hundred writes a second. */
 const LIGHT_PACE = Object.freeze({ clients: 1, depth: 4, pauseMs: 60 });
 /** Frequent checkpoints, so that logs are compacted even under a light load. */
-const CHECKPOINTS = Object.freeze({ everyBytes: 4 * 1024 * 1024, keepBytes: 1024 * 1024 });
-const HEALTHY_TEXT = `All ${NODES} nodes are healthy`;
+const CHECKPOINT_OPTIONS = Object.freeze({ everyBytes: 4 * 1024 * 1024, keepBytes: 1024 * 1024 });
+const HEALTHY_TEXT = `All ${NODE_COUNT} nodes are healthy`;
 /**
  * The growth of live memory is checked only in runs of at least this many rounds. By half that number, all keys are written and the hot
  * code is compiled.
@@ -59,11 +59,11 @@ interface UsageSample {
 export async function runKills({ lengthMs, snapshots, print }: SoakOptions): Promise<readonly string[]> {
   await using browser = await TestBrowser.open();
   await using cluster = await ChaosCluster.start({
-    nodes: NODES,
+    nodes: NODE_COUNT,
     nemeses: [],
     timing: {},
     diskBytes: 0,
-    checkpoints: CHECKPOINTS,
+    checkpoints: CHECKPOINT_OPTIONS,
     flags: (number) => (number === DASHBOARD_NODE ? ['--preference', 'reluctant'] : []),
     env: (id, directory) => liveMemoryEnv(id, directory, id === `n${DASHBOARD_NODE + 1}` ? snapshots : null),
   });

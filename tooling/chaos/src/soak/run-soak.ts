@@ -32,13 +32,13 @@ const MIN_GROWTH_CHECK_MS = 30 * 60_000;
  * is compiled.
  */
 const MIN_MEMORY_CHECK_MS = 10 * 60_000;
-const NODES = 3;
+const NODE_COUNT = 3;
 const DISK_BYTES = 4 * 1024 ** 3;
 
 /** @returns the problems found, one line each. */
 export async function runSoak({ lengthMs, snapshots, print }: SoakOptions): Promise<readonly string[]> {
   await using cluster = await ChaosCluster.start({
-    nodes: NODES,
+    nodes: NODE_COUNT,
     nemeses: ['disk-full', 'clock'],
     timing: {},
     diskBytes: DISK_BYTES,

@@ -40,7 +40,7 @@ export const SOAK_FAULTS: readonly SoakFault[] = [
     begin: async (cluster) => {
       const sockets = await Promise.all(
         Array.from({ length: IDLE_CLIENTS }, (_, i) =>
-          idleClient(cluster.nodes[i % cluster.nodes.length]?.server.resp ?? ''),
+          openIdleSocket(cluster.nodes[i % cluster.nodes.length]?.server.resp ?? ''),
         ),
       );
       return {
@@ -53,7 +53,7 @@ export const SOAK_FAULTS: readonly SoakFault[] = [
   },
 ];
 
-function idleClient(address: string): Promise<Socket> {
+function openIdleSocket(address: string): Promise<Socket> {
   const [host, port] = address.split(':');
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port: Number(port) }, () => resolve(socket));

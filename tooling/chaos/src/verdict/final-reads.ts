@@ -1,14 +1,17 @@
 import { classifyError, RespClient } from '@smalti/integration-tests/processes';
 import { kvModel } from '@smalti/simulator';
 import type { ChaosNode } from '../cluster/chaos-node.ts';
-import type { ClientRecord } from '../load/client-record.ts';
+import type { OperationRecorder } from '../load/client-record.ts';
 import { connectionErrorOutcome, replyOutcome } from '../load/outcome.ts';
 import { get } from '../load/request.ts';
 
 const READ_BATCH_SIZE = 100;
 
 /** Reads every used key at every node with a linearizable read, and adds those reads to the history. Returns the problems found. */
-export async function readEverything(nodes: readonly ChaosNode[], record: ClientRecord): Promise<string[]> {
+export async function readEverything(
+  nodes: readonly ChaosNode[],
+  record: OperationRecorder,
+): Promise<string[]> {
   const keys = [...new Set(record.history().flatMap(({ input }) => kvModel.keysOf?.(input) ?? []))];
   const faults: string[] = [];
   for (const { id, server } of nodes) {

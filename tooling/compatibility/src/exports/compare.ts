@@ -47,16 +47,16 @@ class Comparison {
   readonly #released: Surface;
   readonly #current: Surface;
   /** The pairs of declarations already compared, by role. */
-  readonly #seen = new Set<string>();
+  readonly #comparedPairs = new Set<string>();
   /** The pairs of differently named types whose comparison is in progress. */
-  readonly #comparing = new Set<string>();
+  readonly #pairsInProgress = new Set<string>();
   /** The released name of each renamed type that is still exported under that name, by the type's new name. */
   readonly #releasedNames = new Map<string, string>();
 
   constructor(then: Surface, now: Surface) {
     this.#released = then;
     this.#current = now;
-    for (const [old, fresh] of then.modules.flatMap((module) => this.#exported(module))) {
+    for (const [old, fresh] of then.modules.flatMap((module) => this.#pairExports(module))) {
       if (nameOf(old) !== nameOf(fresh)) this.#releasedNames.set(nameOf(fresh), nameOf(old));
     }
   }
@@ -64,7 +64,7 @@ class Comparison {
   /** Compares a module's run-time exports. */
   compareValues(module: string): void {
     if (!this.#current.modules.includes(module)) this.#breaks.add(`${module}: is gone`);
-    for (const [then, now] of this.#exported(module)) {
+    for (const [then, now] of this.#pairExports(module)) {
       if (!then.isValue) continue;
       if (now.isValue) this.#compareDeclarations(then, now, CONSUMED_ROLE);
       else this.#breaks.add(`${then.id}: is a type only`);
@@ -72,8 +72,8 @@ class Comparison {
   }
 
   compareTypes(module: string): void {
-    for (const [then, now] of this.#exported(module)) {
-      const isMade = ({ id }: Declaration): boolean => this.#seen.has(keyOf(id, CONSTRUCTED_ROLE));
+    for (const [then, now] of this.#pairExports(module)) {
+      const isMade = ({ id }: Declaration): boolean => this.#comparedPairs.has(keyOf(id, CONSTRUCTED_ROLE));
       // A program that can construct a base type can also construct its subtypes.
       const bases = then.shape.kind === 'object' ? then.shape.bases : [];
       const made = bases.some((base) => {
@@ -89,7 +89,7 @@ class Comparison {
     return [...new Set([...this.#breaks, ...needed])].sort();
   }
 
-  #exported(module: string): [Declaration, Declaration][] {
+  #pairExports(module: string): [Declaration, Declaration][] {
     return this.#released.exportsOf(module).flatMap((name): [Declaration, Declaration][] => {
       const [then, now] = [this.#released.exported(module, name), this.#current.exported(module, name)];
       if (then !== null && now !== null) return [[then, now]];
@@ -99,7 +99,7 @@ class Comparison {
   }
 
   /** Returns today's text of a type with the names that the release used. */
-  #asReleased(text: string): string {
+  #withReleasedNames(text: string): string {
     return text.replace(/(?<!['"])\b\w+/g, (name) => this.#releasedNames.get(name) ?? name);
   }
 
@@ -109,18 +109,18 @@ class Comparison {
     role: Role,
     args: readonly (readonly Shape[])[] = [[], []],
   ): void {
-    if (OPERATIONS.has(nameOf(then))) return;
+    if (OPERATION_TYPE_NAMES.has(nameOf(then))) return;
     const key = keyOf(then.id, role);
     const full = [key, ...args.flat().map(formatShape)].join(' ');
-    if (this.#seen.has(full)) return;
-    this.#seen.add(key).add(full);
+    if (this.#comparedPairs.has(full)) return;
+    this.#comparedPairs.add(key).add(full);
     if (!this.#released.isExported(then)) {
       if (role.taken && !this.#isPlainData(then)) this.handles.add(then.id);
     } else if (now.needed > then.needed || now.parameters < then.parameters) {
       this.#breaks.add(`${then.id}: has other type parameters`);
     }
     // Programs do not construct our classes or plugin contexts, so new members of those break nothing.
-    const inner = now.isClass || CONTEXT.test(then.id) ? { ...role, made: false } : role;
+    const inner = now.isClass || CONTEXT_NAME_PATTERN.test(then.id) ? { ...role, made: false } : role;
     const [old = [], fresh = []] = args;
     this.#compareShapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
   }
@@ -169,10 +169,10 @@ class Comparison {
     if (this.#compareReferences(then, now, role, where)) return;
     // The type was renamed or moved. If it is recursive, its comparison leads back here.
     const pair = keyOf(`${then.module} ${formatShape(then)} ${formatShape(now)}`, role);
-    if (this.#comparing.has(pair)) return;
-    this.#comparing.add(pair);
+    if (this.#pairsInProgress.has(pair)) return;
+    this.#pairsInProgress.add(pair);
     this.#compareStructures(then, now, role, where);
-    this.#comparing.delete(pair);
+    this.#pairsInProgress.delete(pair);
   }
 
   #compareStructures(then: Shape, now: Shape, role: Role, where: string): void {
@@ -201,14 +201,15 @@ class Comparison {
   }
 
   #isSameText(then: Shape, now: Shape): boolean {
-    return [formatShape(now), this.#asReleased(formatShape(now))].includes(formatShape(then));
+    return [formatShape(now), this.#withReleasedNames(formatShape(now))].includes(formatShape(then));
   }
 
   /** Returns true if `then` and `now` refer to the same declaration, or to the same type from an external library. */
   #compareReferences(then: Reference, now: Reference, role: Role, where: string): boolean {
     const [old, fresh] = [this.#released.refersTo(then), this.#current.refersTo(now)];
     if (old !== null && fresh !== null) {
-      if (!isSame(old, fresh) && this.#releasedNames.get(nameOf(fresh)) !== nameOf(old)) return false;
+      if (!isSameDeclaration(old, fresh) && this.#releasedNames.get(nameOf(fresh)) !== nameOf(old))
+        return false;
       this.#compareDeclarations(old, fresh, role, [then.args, now.args]);
       return true;
     }
@@ -224,7 +225,7 @@ class Comparison {
     const old = byDiscriminant(this.#released, then);
     const fresh = new Map(
       [...byDiscriminant(this.#current, now)].map(([key, shape]) => [
-        old.has(key) ? key : this.#asReleased(key),
+        old.has(key) ? key : this.#withReleasedNames(key),
         shape,
       ]),
     );
@@ -239,11 +240,11 @@ class Comparison {
       const other = fresh.get(key);
       if (other !== undefined) this.#compareShapes(shape, other, role, `${where} ${key}`);
       // A result type may stop being nullable: that only makes a program's null check redundant.
-      else if (role.made || !isNothing(key)) this.#breaks.add(`${where}: is ${key} no more`);
+      else if (role.made || !isNullish(key)) this.#breaks.add(`${where}: is ${key} no more`);
     }
     for (const [key, shape] of fresh) {
       // A program that discriminates between the members of a union keeps working when a member is added.
-      if (old.has(key) || !role.taken || (old.size > 1 && isTold(shape, key))) continue;
+      if (old.has(key) || !role.taken || (old.size > 1 && isDiscriminable(shape, key))) continue;
       this.#breaks.add(`${where}: can be ${key} now`);
     }
   }
@@ -306,14 +307,14 @@ class Comparison {
  * These types are derived from the table of operations, which only the compiler can evaluate. `old-programs.test.ts` has the compiler
  * compare them.
  */
-const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);
+const OPERATION_TYPE_NAMES = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);
 
 /** Matches the released names of the contexts that the runtime passes to plugins. Only it constructs them. */
-const CONTEXT = /Context$/;
+const CONTEXT_NAME_PATTERN = /Context$/;
 
 /** An interface or class keeps its identity when it moves to another package. */
-function isSame(then: Declaration, now: Declaration): boolean {
-  const isNominal = then.shape.kind === 'object' || OPERATIONS.has(nameOf(then));
+function isSameDeclaration(then: Declaration, now: Declaration): boolean {
+  const isNominal = then.shape.kind === 'object' || OPERATION_TYPE_NAMES.has(nameOf(then));
   return then.id === now.id || (isNominal && nameOf(then) === nameOf(now));
 }
 
@@ -326,12 +327,12 @@ function byDiscriminant(surface: Surface, shapes: readonly Shape[]): Map<string,
   return new Map(shapes.map((shape) => [discriminantOf(surface, shape), shape]));
 }
 
-function isNothing(text: string): boolean {
+function isNullish(text: string): boolean {
   return text === 'null' || text === 'undefined';
 }
 
 /** Returns true if a program can discriminate this member of a union. */
-function isTold(shape: Shape, key: string): boolean {
+function isDiscriminable(shape: Shape, key: string): boolean {
   return isLiteral(key) || (shape.kind !== 'text' && key.startsWith('{ '));
 }
 

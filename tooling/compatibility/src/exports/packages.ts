@@ -9,7 +9,7 @@ interface Manifest {
 }
 
 /** Returns the declarations of a built checkout's published packages, by import specifier. */
-export function exportedBy(root: string): Map<string, string> {
+export function readBuiltDeclarations(root: string): Map<string, string> {
   const texts = new Map<string, string>();
   for (const path of globSync('{packages,apps}/*/package.json', { cwd: root }).sort()) {
     const manifest = JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest;

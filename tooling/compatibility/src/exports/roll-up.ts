@@ -13,7 +13,7 @@ interface Declared {
 }
 
 /** The origin of a name: a module, by path or package name, and the name that it has there. */
-interface Source {
+interface NameOrigin {
   readonly module: string;
   readonly name: string;
   /** True for `export type`: programs cannot construct a class that is exported this way. */
@@ -22,9 +22,9 @@ interface Source {
 
 interface Module {
   readonly declared: ReadonlyMap<string, Declared>;
-  readonly imported: ReadonlyMap<string, Source>;
+  readonly imported: ReadonlyMap<string, NameOrigin>;
   /** Keyed by exported name. */
-  readonly exported: ReadonlyMap<string, Source>;
+  readonly exported: ReadonlyMap<string, NameOrigin>;
   /** The packages that are re-exported with `export *`. */
   readonly forwarded: readonly string[];
 }
@@ -42,8 +42,8 @@ export function rollUp(entry: string): string {
   const imports = new Map<string, Set<string>>();
 
   /** @param local the name used in the output. */
-  const take = ({ module, name }: Source, local = name): void => {
-    if (!isPath(module)) {
+  const take = ({ module, name }: NameOrigin, local = name): void => {
+    if (!isAbsolutePath(module)) {
       const output = local === name ? name : `${name} as ${local}`;
       imports.set(module, (imports.get(module) ?? new Set()).add(output));
       return;
@@ -85,7 +85,7 @@ function formatNameList(names: readonly string[]): string {
     .join('')}}`;
 }
 
-function isPath(module: string): boolean {
+function isAbsolutePath(module: string): boolean {
   return module.startsWith('/') || /^[A-Z]:/i.test(module);
 }
 
@@ -113,8 +113,8 @@ function readModule(path: string): Module {
   const { program, comments, errors } = parseSync(path, text);
   if (errors[0] !== undefined) throw new Error(`${path}: ${errors[0].message}`);
   const declared = new Map<string, Declared>();
-  const imported = new Map<string, Source>();
-  const exported = new Map<string, Source>();
+  const imported = new Map<string, NameOrigin>();
+  const exported = new Map<string, NameOrigin>();
   const forwarded: string[] = [];
   const from = (source: string): string =>
     source.startsWith('.') ? join(dirname(path), source.replace(/\.[jt]s$/, '.d.ts')) : source;
@@ -131,7 +131,7 @@ function readModule(path: string): Module {
     if (isExported) exported.set(name, { module: path, name });
   };
   const forward = (module: string, isType: boolean): void => {
-    if (!isPath(module)) forwarded.push(module);
+    if (!isAbsolutePath(module)) forwarded.push(module);
     else
       for (const [name, source] of readModule(module).exported) {
         // An export by name hides that of a star, as it does for the compiler.

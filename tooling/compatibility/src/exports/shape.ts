@@ -55,7 +55,7 @@ export interface Parameter {
 }
 
 /** The placeholder for each type parameter, so that their names do not matter. */
-export type Scope = ReadonlyMap<string, string>;
+export type TypeScope = ReadonlyMap<string, string>;
 
 interface Callable {
   readonly typeParameters?: TSTypeParameterDeclaration | null;
@@ -106,12 +106,12 @@ export class ShapeReader {
     this.#text = text;
   }
 
-  scope(parameters: TSTypeParameterDeclaration | null | undefined, outer: Scope = new Map()): Scope {
+  scope(parameters: TSTypeParameterDeclaration | null | undefined, outer: TypeScope = new Map()): TypeScope {
     const own = parameters?.params.map(({ name }, i) => [name.name, `$${outer.size + i}`] as const) ?? [];
     return new Map([...outer, ...own]);
   }
 
-  type(type: TSType, scope: Scope): Shape {
+  type(type: TSType, scope: TypeScope): Shape {
     const all = (types: readonly TSType[]): Shape[] => types.map((each) => this.type(each, scope));
     switch (type.type) {
       case 'TSParenthesizedType':
@@ -143,7 +143,7 @@ export class ShapeReader {
     return { kind: 'text', text: this.#textOf(type) };
   }
 
-  reference(name: string, args: readonly TSType[], scope: Scope): Reference {
+  reference(name: string, args: readonly TSType[], scope: TypeScope): Reference {
     return {
       kind: 'reference',
       module: this.#module,
@@ -152,20 +152,20 @@ export class ShapeReader {
     };
   }
 
-  callable(declared: Callable, outer: Scope): Shape {
+  callable(declared: Callable, outer: TypeScope): Shape {
     const scope = this.scope(declared.typeParameters, outer);
-    const params = declared.params.map((each) => this.#parameter(each, scope));
+    const params = declared.params.map((each) => this.#readParameter(each, scope));
     return {
       kind: 'function',
       signatures: [{ params, returns: this.annotated(declared.returnType, scope) }],
     };
   }
 
-  annotated(annotation: TSTypeAnnotation | null | undefined, scope: Scope): Shape {
+  annotated(annotation: TSTypeAnnotation | null | undefined, scope: TypeScope): Shape {
     return annotation == null ? { kind: 'text', text: 'any' } : this.type(annotation.typeAnnotation, scope);
   }
 
-  members(signatures: readonly TSSignature[], scope: Scope): Map<string, Member> {
+  members(signatures: readonly TSSignature[], scope: TypeScope): Map<string, Member> {
     const members = new Map<string, Member>();
     for (const each of signatures) {
       if (each.type === 'TSIndexSignature') {
@@ -188,9 +188,9 @@ export class ShapeReader {
     return members;
   }
 
-  class(declared: Class, scope: Scope): ObjectShape {
+  class(declared: Class, scope: TypeScope): ObjectShape {
     const members = new Map<string, Member>();
-    for (const each of declared.body.body) this.#addOfClass(members, each, scope);
+    for (const each of declared.body.body) this.#addClassMember(members, each, scope);
     const { superClass, superTypeArguments } = declared;
     const bases =
       superClass === null
@@ -199,7 +199,7 @@ export class ShapeReader {
     return { kind: 'object', members, bases };
   }
 
-  #addOfClass(members: Map<string, Member>, each: ClassElement, scope: Scope): void {
+  #addClassMember(members: Map<string, Member>, each: ClassElement, scope: TypeScope): void {
     if (each.type === 'StaticBlock' || each.type === 'TSIndexSignature') return;
     if (each.key.type === 'PrivateIdentifier' || each.accessibility === 'private') return;
     const name = `${each.static ? 'static ' : ''}${this.#textOf(each.key)}`;
@@ -218,7 +218,7 @@ export class ShapeReader {
     name: string,
     optional: boolean,
     declared: Callable,
-    scope: Scope,
+    scope: TypeScope,
   ): void {
     const earlier = members.get(name);
     if (kind === 'get' || kind === 'set') {
@@ -235,7 +235,7 @@ export class ShapeReader {
     members.set(name, { optional, readonly: true, shape: { kind: 'function', signatures: overloads } });
   }
 
-  #parameter(pattern: ParamPattern, scope: Scope): Parameter {
+  #readParameter(pattern: ParamPattern, scope: TypeScope): Parameter {
     if (pattern.type === 'TSParameterProperty') throw new Error('declarations have no parameter properties');
     const rest = pattern.type === 'RestElement';
     const named = rest ? pattern.argument : pattern;

@@ -23,27 +23,27 @@ for (const command of ['', ...commands]) {
   process.argv = [process.execPath, program, ...(command === '' ? [] : [command]), '--help'];
   await import(url + '?' + command);
 }`;
-const USAGE = 'Usage: smalti ';
+const USAGE_PREFIX = 'Usage: smalti ';
 /** Matches only single-word defaults. A default of several words counts as help text, which may be reworded between releases. */
-const DEFAULT = /\(default: (\S*)\)/;
-const FLAG = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
+const DEFAULT_PATTERN = /\(default: (\S*)\)/;
+const FLAG_PATTERN = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
 
 /** Parses `--help` to collect the commands, their arguments, their flags and the flags' defaults. */
 export async function observeFlags(program: string): Promise<Observation> {
-  const [, all = ''] = await help(program, []);
+  const [, all = ''] = await readHelpTexts(program, []);
   const names = [...all.slice(all.indexOf('Commands:')).matchAll(/^ {2}([a-z-]+) /gm)].map(
     ([, name = '']) => name,
   );
   const commands = names.filter((name) => name !== 'help');
-  const [, , ...texts] = await help(program, commands);
+  const [, , ...texts] = await readHelpTexts(program, commands);
   return Object.fromEntries(texts.map((text, i) => [commands[i], parseFlags(text)]));
 }
 
 /** Returns the text before the first usage line, the program's help, and each command's help. */
-async function help(program: string, commands: readonly string[]): Promise<string[]> {
+async function readHelpTexts(program: string, commands: readonly string[]): Promise<string[]> {
   const args = ['--input-type=module', '-e', SCRIPT, program, pathToFileURL(program).href, ...commands];
   const { stdout } = await promisify(execFile)(process.execPath, args);
-  return stdout.split(USAGE);
+  return stdout.split(USAGE_PREFIX);
 }
 
 function parseFlags(text: string): Observation {
@@ -51,8 +51,8 @@ function parseFlags(text: string): Observation {
   // Rejoin wrapped lines, whose continuations are deeply indented.
   const lines = text.replace(/\n {10,}/g, ' ').split('\n');
   const flags = lines.flatMap((line): [string, Observation][] => {
-    const [, flag, about = ''] = FLAG.exec(line) ?? [];
-    return flag === undefined ? [] : [[flag, DEFAULT.exec(about)?.[1] ?? null]];
+    const [, flag, about = ''] = FLAG_PATTERN.exec(line) ?? [];
+    return flag === undefined ? [] : [[flag, DEFAULT_PATTERN.exec(about)?.[1] ?? null]];
   });
   return { usage, ...Object.fromEntries(flags) };
 }

@@ -84,7 +84,7 @@ POST /admin/stored-schedules/resume?queue=log:invoices&schedule=running
 };
 
 /** The headers that programs rely on. */
-const HEADERS = /^(smalti-.*|content-type|allow|www-authenticate|retry-after)$/;
+const STABLE_HEADER_PATTERN = /^(smalti-.*|content-type|allow|www-authenticate|retry-after)$/;
 
 /** Collects a node's HTTP responses, using the admin token. The node must have the id n1, and must be the leader. */
 export async function observeResponses(
@@ -93,20 +93,20 @@ export async function observeResponses(
   token: string,
 ): Promise<Observation> {
   const seen: [string, Observation][] = [
-    ['POST /admin/transfer without a token', await observe(address, 'POST', '/admin/transfer', '')],
+    ['POST /admin/transfer without a token', await observeResponse(address, 'POST', '/admin/transfer', '')],
   ];
   for (const line of linesUpTo(release, REQUESTS)) {
     const [method = '', path = '', ...body] = line.split(' ');
     const before = seen.filter(([name]) => name.startsWith(line)).length;
     seen.push([
       before === 0 ? line : `${line} again`,
-      await observe(address, method, path, token, body.join(' ')),
+      await observeResponse(address, method, path, token, body.join(' ')),
     ]);
   }
   return Object.fromEntries(seen);
 }
 
-async function observe(
+async function observeResponse(
   address: string,
   method: string,
   path: string,
@@ -122,7 +122,7 @@ async function observe(
   });
   const { status, headers } = response;
   const type = headers.get('content-type') ?? '';
-  const named = [...headers].filter(([name]) => HEADERS.test(name));
+  const named = [...headers].filter(([name]) => STABLE_HEADER_PATTERN.test(name));
   const seen = {
     status,
     headers: Object.fromEntries(

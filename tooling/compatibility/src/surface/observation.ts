@@ -2,7 +2,7 @@
 export type Observation = string | number | null | { readonly [name: string]: Observation };
 
 /** Matches node ids, which vary between responses. */
-const NODE_ID = /^n\d+$/;
+const NODE_ID_PATTERN = /^n\d+$/;
 
 /** Reduces a JSON document to its field names and value types. An error's `code` is kept as a value. */
 export function reduceDocument(value: unknown): Observation {
@@ -19,7 +19,7 @@ function reduceToShape(value: unknown): Observation {
     return forms.length === 0 ? null : { each: forms.reduce(mergeObservations) };
   }
   const fields = Object.entries(value).map(([key, each]): [string, Observation] => [
-    NODE_ID.test(key) ? 'a node' : key,
+    NODE_ID_PATTERN.test(key) ? 'a node' : key,
     reduceToShape(each),
   ]);
   return Object.fromEntries(fields);

@@ -42,7 +42,7 @@ import {
   scratchFolder,
   unpack,
 } from '../../src/released.ts';
-import { shiftedBy } from '../../src/shifted-clock.ts';
+import { clockShiftOption } from '../../src/shifted-clock.ts';
 import { findRemoved } from '../../src/surface/observation.ts';
 import { observeSurface } from '../../src/surface/observe.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
@@ -63,7 +63,7 @@ function travelTo(release: Release): StoredFacts {
   const facts = readFacts(release);
   const offsetMs = facts.at + DATA_AGE_MS - realNow();
   Date.now = () => realNow() + offsetMs;
-  vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${shiftedBy(String(offsetMs))}`);
+  vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${clockShiftOption(String(offsetMs))}`);
   return facts;
 }
 

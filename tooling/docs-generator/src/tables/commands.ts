@@ -11,7 +11,7 @@ type Flag = CommandDescription['flags'][number];
 const SHARED_FLAGS_COMMAND = 'status';
 
 /** Lists each `smalti` command with its flags. The shared flags are listed only once, under {@link SHARED_FLAGS_COMMAND}. */
-export function commandLine(): string {
+export function formatCliCommands(): string {
   const commands = commandDescriptions();
   const common = commands.find(({ name }) => name === SHARED_FLAGS_COMMAND)?.flags ?? [];
   const isCommon = ({ flag, text }: Flag): boolean =>
@@ -34,7 +34,7 @@ export function commandLine(): string {
     .join('\n\n');
 }
 
-const GROUPS: Readonly<Record<string, string>> = {
+const REDIS_GROUP_TITLES: Readonly<Record<string, string>> = {
   string: 'Strings',
   bitmap: 'Bits',
   hash: 'Hashes',
@@ -52,14 +52,14 @@ const GROUPS: Readonly<Record<string, string>> = {
 };
 
 /** Lists the Redis commands by category. */
-export function redisCommands(): string {
+export function formatRedisCommands(): string {
   const commands = redisCommandDescriptions();
-  const unknown = commands.find(({ group }) => GROUPS[group] === undefined);
+  const unknown = commands.find(({ group }) => REDIS_GROUP_TITLES[group] === undefined);
   if (unknown !== undefined)
     throw new Error(
       `${unknown.name} belongs to the group ${unknown.group}, which needs a title in GROUPS of ${import.meta.filename}`,
     );
-  return Object.entries(GROUPS)
+  return Object.entries(REDIS_GROUP_TITLES)
     .map(([group, title]) => {
       const rows = commands
         .filter((each) => each.group === group)

@@ -2,7 +2,7 @@ import { ERROR_CATALOGUE, type ErrorDescription } from '@smalti/core/errors';
 import { HTTP_ERROR_CATALOGUE } from '@smalti/server/reference';
 import { code, table } from '../markdown.ts';
 
-const HEAD = ['code', 'it means', 'do'];
+const TABLE_HEADER = ['code', 'it means', 'do'];
 
 const TITLES: Readonly<Record<ErrorDescription['about'], string>> = {
   calls: 'Commands and reads',
@@ -16,23 +16,23 @@ const TITLES: Readonly<Record<ErrorDescription['about'], string>> = {
 };
 
 /** Lists the codes of `SmaltiError` by category. */
-export function errorCodes(): string {
+export function errorCodeTables(): string {
   return Object.entries(TITLES)
     .map(([about, title]) => {
       const rows = Object.entries(ERROR_CATALOGUE)
         .filter(([, words]) => words.about === about)
         .map(([name, { meaning, advice }]) => [code(name), meaning, advice]);
-      return `### ${title}\n\n${table(HEAD, rows)}`;
+      return `### ${title}\n\n${table(TABLE_HEADER, rows)}`;
     })
     .join('\n\n');
 }
 
 /** Lists the error codes specific to HTTP. */
-export function httpErrorCodes(): string {
+export function httpErrorTable(): string {
   const rows = Object.entries(HTTP_ERROR_CATALOGUE).map(([name, { meaning, advice }]) => [
     code(name),
     meaning,
     advice,
   ]);
-  return table(HEAD, rows);
+  return table(TABLE_HEADER, rows);
 }

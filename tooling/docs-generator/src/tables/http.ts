@@ -1,7 +1,7 @@
 import { HTTP_ROUTES } from '@smalti/server/reference';
 import { code, table } from '../markdown.ts';
 
-export function httpRoutes(): string {
+export function httpRoutesTable(): string {
   const rows = HTTP_ROUTES.map(({ method, path, needs, answer }) => [
     code(`${method} ${path}`),
     needs,

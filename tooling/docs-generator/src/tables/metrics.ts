@@ -11,7 +11,7 @@ interface AlertRule {
 }
 
 /** Lists the alerting rules of the file that users give to Prometheus. */
-export function alerts(): string {
+export function formatAlerts(): string {
   const { groups } = parse(readSource('docs/prometheus-alerts.yml')) as { groups: { rules: AlertRule[] }[] };
   const rows = groups
     .flatMap(({ rules }) => rules)
@@ -19,7 +19,7 @@ export function alerts(): string {
   return table(['expression', 'for', 'what it means'], rows);
 }
 
-export function metrics(): string {
+export function formatMetrics(): string {
   return Object.entries(metricDescriptions())
     .map(([title, words]) => {
       const rows = words.map(({ name, kind, text }) => [code(name), kind, text]);

@@ -9,7 +9,7 @@ import { http } from '../http.ts';
 import { Namespaces } from '../namespaces.ts';
 import type { Container, StatefulSetManifest } from './manifests.ts';
 
-const COMMAND = join(import.meta.dirname, '../../../../packages/smalti/bin/smalti.js');
+const SMALTI_BIN = join(import.meta.dirname, '../../../../packages/smalti/bin/smalti.js');
 const DOMAIN = 'default.svc.cluster.local';
 /** The resolver settings that a kubelet writes into a pod. A real kubelet uses the address of the cluster's DNS server. */
 const RESOLV_CONF = `nameserver 127.0.0.1\nsearch ${DOMAIN} svc.cluster.local cluster.local\noptions ndots:5\n`;
@@ -33,29 +33,29 @@ interface Pod {
 export class LocalPods implements AsyncDisposable {
   /** The addresses that pods get, in the order of their starts. */
   readonly addresses: readonly string[];
-  readonly #set: StatefulSetManifest;
+  readonly #statefulSet: StatefulSetManifest;
   readonly #namespaces: Namespaces;
   readonly #directory = mkdtempSync(join(tmpdir(), 'smalti-pods-'));
   readonly #pods = new Map<string, Pod>();
-  #started = 0;
+  #startedCount = 0;
 
   /** @param starts the total number of pod starts. @param secrets the contents of the secret volume, by file name. */
   constructor(set: StatefulSetManifest, starts: number, secrets: Readonly<Record<string, string>>) {
-    this.#set = set;
+    this.#statefulSet = set;
     this.#namespaces = new Namespaces(starts);
     this.addresses = Array.from({ length: starts }, (_, place) => this.#namespaces.address(place));
     for (const folder of ['key', 'bin']) mkdirSync(this.#path(folder));
     for (const [name, text] of Object.entries(secrets))
       writeFileSync(this.#path(`key/${name}`), text, { mode: 0o400 });
-    writeFileSync(this.#path('bin/smalti'), `#!/bin/sh\nexec node '${COMMAND}' "$@"\n`, { mode: 0o755 });
+    writeFileSync(this.#path('bin/smalti'), `#!/bin/sh\nexec node '${SMALTI_BIN}' "$@"\n`, { mode: 0o755 });
     writeFileSync(this.#path('resolv.conf'), RESOLV_CONF);
   }
 
   /** Starts a pod, and publishes its new address. Any pods started earlier must have passed a probe. */
   start(id: string): void {
-    const place = this.#started++;
+    const place = this.#startedCount++;
     const address = this.#namespaces.address(place);
-    const { serviceName } = this.#set.spec;
+    const { serviceName } = this.#statefulSet.spec;
     const records = [...this.#pods, [id, { address }] as const].map(
       ([name, pod]) => `${pod.address} ${name}.${serviceName}.${DOMAIN}\n`,
     );
@@ -100,7 +100,7 @@ export class LocalPods implements AsyncDisposable {
   /** Runs the `preStop` hook, sends SIGTERM, and returns the exit code. The pod is killed at the end of its grace period. */
   async stop(id: string): Promise<unknown> {
     const { node, dns, exited } = this.#pods.get(id) as Pod;
-    const graceMs = 1_000 * this.#set.spec.template.spec.terminationGracePeriodSeconds;
+    const graceMs = 1_000 * this.#statefulSet.spec.template.spec.terminationGracePeriodSeconds;
     const kill = setTimeout(() => node.kill('SIGKILL'), graceMs);
     const [hook = '', ...args] = this.#container.lifecycle.preStop.exec.command;
     await once(spawn(hook, args), 'exit');
@@ -120,7 +120,7 @@ export class LocalPods implements AsyncDisposable {
   }
 
   get #container(): Container {
-    return this.#set.spec.template.spec.containers[0];
+    return this.#statefulSet.spec.template.spec.containers[0];
   }
 
   #path(name: string): string {

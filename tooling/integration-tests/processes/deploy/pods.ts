@@ -20,16 +20,16 @@ interface Pod {
 
 /** Runs the pods of a StatefulSet as kubelets do: each keeps its name and volume, and gets a new address at every start. */
 export class Pods implements AsyncDisposable {
-  readonly #set: StatefulSetManifest;
+  readonly #statefulSet: StatefulSetManifest;
   readonly #image: string;
   readonly #namespaces = new Namespaces(MAX_PODS);
   readonly #directory = mkdtempSync(join(tmpdir(), 'smalti-pods-'));
   readonly #pods = new Map<string, Pod>();
-  #started = 0;
+  #startedCount = 0;
 
   /** @param secrets the contents of the secret volume, by file name. */
   constructor(set: StatefulSetManifest, image: string, secrets: Readonly<Record<string, string>>) {
-    this.#set = set;
+    this.#statefulSet = set;
     this.#image = image;
     const [volume] = set.spec.template.spec.volumes;
     const key = join(this.#directory, volume?.name ?? '');
@@ -47,14 +47,14 @@ export class Pods implements AsyncDisposable {
   }
 
   /** Returns the first `count` pod names. */
-  ids(count = this.#set.spec.replicas): readonly string[] {
-    return Array.from({ length: count }, (_, i) => `${this.#set.metadata.name}-${i}`);
+  ids(count = this.#statefulSet.spec.replicas): readonly string[] {
+    return Array.from({ length: count }, (_, i) => `${this.#statefulSet.metadata.name}-${i}`);
   }
 
   /** Starts pods, all at once, and resolves when they are ready. */
   async start(ids: readonly string[]): Promise<void> {
     await Promise.all(ids.map((id) => this.#start(id)));
-    await Promise.all(ids.map((id) => this.#ready(id)));
+    await Promise.all(ids.map((id) => this.#untilReady(id)));
   }
 
   /** Stops pods concurrently and returns their exit codes. */
@@ -84,7 +84,7 @@ export class Pods implements AsyncDisposable {
   }
 
   get #container(): Container {
-    return this.#set.spec.template.spec.containers[0];
+    return this.#statefulSet.spec.template.spec.containers[0];
   }
 
   /** The hosts file, which stands in for the cluster's DNS. */
@@ -97,11 +97,11 @@ export class Pods implements AsyncDisposable {
   }
 
   async #start(id: string): Promise<void> {
-    const place = this.#started++;
+    const place = this.#startedCount++;
     const address = this.#namespaces.address(place);
     const ports = this.#container.ports.map(({ containerPort }) => containerPort);
     this.#pods.set(id, { id, address, resp: `${address}:${ports[0]}`, alive: true });
-    const { serviceName } = this.#set.spec;
+    const { serviceName } = this.#statefulSet.spec;
     const lines = this.nodes.map((pod) => `${pod.address} ${pod.id}.${serviceName} ${pod.id}`);
     // Write in place, because the pods have this file mounted.
     writeFileSync(this.#hostsFile, ['127.0.0.1 localhost', ...lines, ''].join('\n'));
@@ -116,9 +116,9 @@ export class Pods implements AsyncDisposable {
   }
 
   #volumeFlags(id: string): string[] {
-    const { fsGroup } = this.#set.spec.template.spec.securityContext;
+    const { fsGroup } = this.#statefulSet.spec.template.spec.securityContext;
     return this.#container.volumeMounts.map(({ name, mountPath, readOnly = false }) => {
-      const isShared = this.#set.spec.template.spec.volumes.some(
+      const isShared = this.#statefulSet.spec.template.spec.volumes.some(
         (volume) => volume.name === name && volume.secret,
       );
       const folder = join(this.#directory, isShared ? name : `${name}-${id}`);
@@ -131,7 +131,7 @@ export class Pods implements AsyncDisposable {
   }
 
   #securityFlags(): string[] {
-    const { runAsUser, runAsGroup } = this.#set.spec.template.spec.securityContext;
+    const { runAsUser, runAsGroup } = this.#statefulSet.spec.template.spec.securityContext;
     const memory = this.#container.resources.limits.memory.replace('Gi', 'g').replace('Mi', 'm');
     return [
       ...[`--user=${runAsUser}:${runAsGroup}`, '--read-only', '--read-only-tmpfs=false'],
@@ -139,7 +139,7 @@ export class Pods implements AsyncDisposable {
     ];
   }
 
-  async #ready(id: string): Promise<void> {
+  async #untilReady(id: string): Promise<void> {
     const { path, port } = this.#container.readinessProbe.httpGet;
     const probe = async (): Promise<boolean> => {
       const { status, body } = await http(`${this.#pods.get(id)?.address}:${port}`, path);
@@ -159,12 +159,16 @@ export class Pods implements AsyncDisposable {
     // Stop routing new clients to the pod.
     if (pod !== undefined) pod.alive = false;
     await podman('exec', name, ...this.#container.lifecycle.preStop.exec.command);
-    await podman('stop', `--time=${this.#set.spec.template.spec.terminationGracePeriodSeconds}`, name);
+    await podman(
+      'stop',
+      `--time=${this.#statefulSet.spec.template.spec.terminationGracePeriodSeconds}`,
+      name,
+    );
     return Number(await podman('inspect', '--format={{.State.ExitCode}}', name));
   }
 
   #chownToGroup(file: string, mode: number): void {
-    chownSync(file, 0, this.#set.spec.template.spec.securityContext.fsGroup);
+    chownSync(file, 0, this.#statefulSet.spec.template.spec.securityContext.fsGroup);
     chmodSync(file, mode);
   }
 }

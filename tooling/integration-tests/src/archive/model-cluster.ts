@@ -27,9 +27,9 @@ import {
   trueTimeOf,
 } from './model-log.ts';
 
-const EVERY_MS = 5_000;
+const ARCHIVE_EVERY_MS = 5_000;
 /** The default retention, with the tolerance for gaps that a node gives it. Small packs make generations short. */
-const OPTIONS = { packBytes: 2_048, maxGapMs: EVERY_MS * CALENDAR_SPEEDUP + 3_600_000 };
+const OPTIONS = { packBytes: 2_048, maxGapMs: ARCHIVE_EVERY_MS * CALENDAR_SPEEDUP + 3_600_000 };
 const POLL_MS = 200;
 const FOREVER_MS = 1e12;
 
@@ -142,14 +142,14 @@ export class ModelNode {
       return checkpoint;
     };
     const archiver = new Archiver({
-      group: this.#group(),
-      checkpoints: this.#checkpoints(),
+      group: this.#createFakeGroup(),
+      checkpoints: this.#createFakeCheckpoints(),
       client,
       uploader,
       logUploader: (source) => new LogUploader(client, source),
       memory: this.memory,
       machine: { calendarLead: () => this.#leadMs },
-      everyMs: EVERY_MS,
+      everyMs: ARCHIVE_EVERY_MS,
       platform,
     });
     this.#process = { archiver, connection };
@@ -179,10 +179,10 @@ export class ModelNode {
 
   /** Makes the node a follower again. If its peers have compacted the entries that it lacks, it installs a checkpoint. */
   rejoin(): void {
-    const commit = this.#commit;
+    const commit = this.#commitIndex;
     this.setLeading(false);
     this.#stateAtIsolation = null;
-    if (commit < this.#base) this.#installedIndex = this.#markers.at(-1)?.entry.index ?? 0;
+    if (commit < this.#logBase) this.#installedIndex = this.#markers.at(-1)?.entry.index ?? 0;
     if (this.#process === null) this.start();
   }
 
@@ -200,7 +200,7 @@ export class ModelNode {
     [this.#process, this.#isLeader] = [null, false];
   }
 
-  get #commit(): number {
+  get #commitIndex(): number {
     return this.#stateAtIsolation?.commit ?? this.#cluster.log.points.length;
   }
 
@@ -209,28 +209,30 @@ export class ModelNode {
   }
 
   get #markers(): readonly LogPoint[] {
-    const agreed = this.#cluster.log.at(this.#commit)?.agreed ?? [];
+    const agreed = this.#cluster.log.at(this.#commitIndex)?.agreed ?? [];
     return agreed.filter(({ entry }) => entry.index >= this.#installedIndex);
   }
 
-  get #base(): number {
+  get #logBase(): number {
     const older = this.#markers.at(-2)?.entry.index ?? 0;
     return Math.max(this.#installedIndex, older - this.#cluster.keptEntries);
   }
 
-  #group(): ArchiverDeps['group'] {
+  #createFakeGroup(): ArchiverDeps['group'] {
     const cluster = this.#cluster;
     const node = this;
     const log: CommittedLog = {
       get base() {
-        return node.#base as never;
+        return node.#logBase as never;
       },
       get commit() {
-        return node.#commit as never;
+        return node.#commitIndex as never;
       },
       read: async (first, maxBytes) => {
-        const last = Math.min(this.#commit, first + Math.floor(maxBytes / 128));
-        return first <= this.#base ? [] : cluster.log.points.slice(first - 1, last).map(({ entry }) => entry);
+        const last = Math.min(this.#commitIndex, first + Math.floor(maxBytes / 128));
+        return first <= this.#logBase
+          ? []
+          : cluster.log.points.slice(first - 1, last).map(({ entry }) => entry);
       },
     };
     const group = {
@@ -242,7 +244,7 @@ export class ModelNode {
         role: this.#isLeader ? 'leader' : 'follower',
         cluster: CLUSTER,
         leader: this.#stateAtIsolation === null ? (cluster.leader?.name ?? null) : null,
-        applied: { index: this.#commit },
+        applied: { index: this.#commitIndex },
         machineVersion: { inForce: 1 },
         // A node knows group time only while it leads or is connected to a leader.
         clock:
@@ -258,7 +260,7 @@ export class ModelNode {
     return group as never;
   }
 
-  #checkpoints(): ArchiverDeps['checkpoints'] {
+  #createFakeCheckpoints(): ArchiverDeps['checkpoints'] {
     const { log } = this.#cluster;
     const leased = new Set<Checkpoint>();
     const store = {

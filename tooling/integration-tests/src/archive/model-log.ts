@@ -22,7 +22,7 @@ export const CLUSTER = toClusterId('c3'.repeat(16));
 export const DAY_MS = 86_400_000;
 /** Dates pass this much faster than timers, so that a week of backups takes few events. */
 export const CALENDAR_SPEEDUP = 1_200;
-const KEYS = 48;
+const KEY_COUNT = 48;
 const VALUE_BYTES = 100;
 const NO_PAYLOAD = new Uint8Array(0);
 
@@ -103,7 +103,7 @@ export class ModelLog {
     this.#sim = sim;
     this.#random = sim.random.fork(`log of ${name}`);
     this.points = [...(original?.points ?? [])];
-    this.#values = this.points.at(-1)?.values ?? Array.from({ length: KEYS }, () => this.#newValue());
+    this.#values = this.points.at(-1)?.values ?? Array.from({ length: KEY_COUNT }, () => this.#newValue());
     if (original === undefined) return;
     this.#term = original.#term;
     ({ aheadMs: this.aheadMs, leadMs: this.leadMs, marker: this.marker, poison: this.poison } = original);
@@ -125,10 +125,10 @@ export class ModelLog {
   /** Commits the entry that is due, or a command. */
   advance(): void {
     const random = this.#random;
-    if (this.clockErrorMs > this.aheadMs) this.#logJump();
-    if (this.leadMs !== this.aheadMs - this.clockErrorMs && random.chance(0.5)) this.#logLead();
+    if (this.clockErrorMs > this.aheadMs) this.#appendTimeJump();
+    if (this.leadMs !== this.aheadMs - this.clockErrorMs && random.chance(0.5)) this.#appendClockLead();
     else if (this.marker !== null && random.chance(0.6)) this.#closeMarker(this.marker);
-    else if (this.poison !== null && random.chance(0.3)) this.#skip(this.poison);
+    else if (this.poison !== null && random.chance(0.3)) this.#skipPoison(this.poison);
     else if (this.poison === null && this.marker === null && random.chance(0.01))
       this.poison = this.#append(EntryKind.command, this.#newValue()).entry;
     else {
@@ -141,7 +141,7 @@ export class ModelLog {
   /** Deletes two thirds of the keys for good, and returns the point before. */
   deleteByMistake(): LogPoint {
     const before = this.points.at(-1) as LogPoint;
-    this.#values = this.#values.slice(0, KEYS / 3);
+    this.#values = this.#values.slice(0, KEY_COUNT / 3);
     this.#append(EntryKind.command, this.#newValue());
     return before;
   }
@@ -165,14 +165,14 @@ export class ModelLog {
     }
   }
 
-  #logJump(): void {
+  #appendTimeJump(): void {
     const payload = new Uint8Array(8);
     writeSafeInteger(new DataView(payload.buffer), 0, this.clockErrorMs - this.aheadMs);
     this.aheadMs = this.clockErrorMs;
     this.#append(EntryKind.tick, payload);
   }
 
-  #logLead(): void {
+  #appendClockLead(): void {
     // The payload of this tick has 8 bytes each for a jump of time, the new lead and the previous lead.
     const payload = new Uint8Array(24);
     writeSafeInteger(new DataView(payload.buffer), 16, this.leadMs);
@@ -181,7 +181,7 @@ export class ModelLog {
     this.#append(EntryKind.tick, payload);
   }
 
-  #skip(poison: Entry): void {
+  #skipPoison(poison: Entry): void {
     this.poison = null;
     const skip = { entry: nameOfEntry(poison), by: toPeerId('n1'), reason: 'it throws' };
     this.#append(EntryKind.skip, encodeSkip(skip));

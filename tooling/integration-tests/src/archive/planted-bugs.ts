@@ -4,13 +4,13 @@ const UPLOADER = 'packages/backup/src/upload/archive-uploader.ts';
 /** An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log confirms them adopts them. */
 const ADOPTS_NEWER_CLAIMS = { 'ahead-claims': '[]' };
 
-const uploads = async (seed: number) => (await (await import('./run.ts')).runArchive(seed)).problems;
-const restores = async (seed: number) =>
+const runUploadSeed = async (seed: number) => (await (await import('./run.ts')).runArchive(seed)).problems;
+const runRestoreSeed = async (seed: number) =>
   (await (await import('./restore-run.ts')).runRestores(seed)).problems;
 
 /** Bugs in uploads, restores and retention that `runArchive` or `runRestores` must find. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(uploads, /a reported backup is lost/, {
+  ...bugsFor(runUploadSeed, /a reported backup is lost/, {
     'no-second-listing': {
       what: 'An upload succeeds although a higher generation was started meanwhile',
       seed: 60,
@@ -97,7 +97,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /did not return the data that was written/,
     },
   }),
-  ...bugsFor(restores, /another history|a history mixes|restores to a state that no cluster had/, {
+  ...bugsFor(runRestoreSeed, /another history|a history mixes|restores to a state that no cluster had/, {
     'times-not-compared': {
       what: 'Two histories count as one although group time falls from one to the other',
       seed: 4,
@@ -161,7 +161,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /whose manifest arrives after the next leader/,
     },
   }),
-  ...bugsFor(restores, /cannot be restored|restores to a state that no cluster had/, {
+  ...bugsFor(runRestoreSeed, /cannot be restored|restores to a state that no cluster had/, {
     'gap-offered': {
       what: 'A range spans a gap in the archived log',
       seed: 10,
@@ -213,21 +213,21 @@ export const BUGS: readonly Bug[] = [
       symptom: /the last committed entry is not archived/,
     },
   }),
-  ...bugsFor(restores, /a history mixes the states of two clusters/, {
+  ...bugsFor(runRestoreSeed, /a history mixes the states of two clusters/, {
     'common-past-proves-lineage': {
       what: 'A record that shares only the common past with two histories joins the wrong one',
       seed: 34245552,
       marks: { 'common-end': '0' },
     },
   }),
-  ...bugsFor(restores, /the last checkpoint of a day is lost/, {
+  ...bugsFor(runRestoreSeed, /the last checkpoint of a day is lost/, {
     'late-manifest-kept': {
       what: 'A manifest without packs is kept as the last checkpoint of its day',
       seed: 34245592,
       marks: { 'has-packs': 'true' },
     },
   }),
-  ...bugsFor(restores, /a point of the last day is lost/, {
+  ...bugsFor(runRestoreSeed, /a point of the last day is lost/, {
     'last-day-not-kept': {
       what: 'Retention deletes generations of the last 24 hours',
       seed: 5,

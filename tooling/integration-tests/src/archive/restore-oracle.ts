@@ -19,7 +19,7 @@ import { CLUSTER, DAY_MS, type LogPoint, type ModelLog, trueTimeOf } from './mod
 const NEW_CLUSTER = toClusterId('d4'.repeat(16));
 const RETENTION_DAYS = 7;
 /** Each audit restores the ends of every range, and this many random indexes and times in it. */
-const SAMPLES = 2;
+const SAMPLES_PER_RANGE = 2;
 const { signal } = new AbortController();
 
 /** One history as `verify --list` shows it. */
@@ -46,19 +46,19 @@ export class RestoreOracle {
   readonly #archive: MemoryArchive;
   readonly #client: ArchiveClient;
   /** The successful uploads, by generation and root. Other manifests may be incomplete, and need not be kept. */
-  readonly #acknowledged = new Map<string, ArchivedCheckpoint>();
+  readonly #ackedUploads = new Map<string, ArchivedCheckpoint>();
   /** The points that must stay on offer, each until a true time. */
   readonly #guaranteedPoints = new Map<LogPoint, { readonly until: number; readonly reason: string }>();
   /** The log that has written each segment and manifest that belongs to no other log. */
-  readonly #owners = new Map<string, ModelLog>();
+  readonly #logByObject = new Map<string, ModelLog>();
   /** The highest index up to which each log has deleted a segment of its own. */
   readonly #sweptTo = new Map<ModelLog, number>();
   /** The logs that have archived a state that no other log has. */
-  readonly #writers = new Set<ModelLog>();
+  readonly #divergedLogs = new Set<ModelLog>();
   /** When each root's manifest was last written. */
-  readonly #storedAt = new Map<string, number>();
+  readonly #manifestWrittenAt = new Map<string, number>();
   /** The checkpoints that were downloaded since the last deletion in their generation. */
-  readonly #verified = new Map<string, CheckpointRoot>();
+  readonly #verifiedRoots = new Map<string, CheckpointRoot>();
 
   constructor(sim: Simulation, archive: MemoryArchive) {
     this.#sim = sim;
@@ -68,26 +68,27 @@ export class RestoreOracle {
   }
 
   acknowledged(checkpoint: ArchivedCheckpoint): void {
-    this.#acknowledged.set(idOf(checkpoint), checkpoint);
+    this.#ackedUploads.set(checkpointId(checkpoint), checkpoint);
   }
 
   changed(writer: ModelLog, key: string): void {
     if (!this.#archive.objects.has(key)) {
       const generation = key.split('/')[2] as string;
-      for (const id of this.#verified.keys()) if (id.startsWith(generation)) this.#verified.delete(id);
+      for (const id of this.#verifiedRoots.keys())
+        if (id.startsWith(generation)) this.#verifiedRoots.delete(id);
     }
     const [, last, index = last, root] = /segments-1\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
     if (index === undefined) return;
     if (this.#archive.objects.has(key)) {
-      this.#owners.set(key, writer);
+      this.#logByObject.set(key, writer);
       const isOwn = (other: ModelLog) =>
         other !== writer && other.at(Number(index)) !== writer.at(Number(index));
-      if (this.logs.some(isOwn)) this.counts.writers = this.#writers.add(writer).size;
-      if (root !== undefined) this.#storedAt.set(root, trueTimeOf(this.#sim));
+      if (this.logs.some(isOwn)) this.counts.writers = this.#divergedLogs.add(writer).size;
+      if (root !== undefined) this.#manifestWrittenAt.set(root, trueTimeOf(this.#sim));
       return;
     }
     this.counts[root === undefined ? 'deletedSegments' : 'deletedManifests'] += 1;
-    const owner = this.#owners.get(key) ?? writer;
+    const owner = this.#logByObject.get(key) ?? writer;
     // A sweep deletes in any order, and what it leaves for a moment belongs to no history any more.
     const sweptTo = this.#sweptTo.get(owner) ?? 0;
     if (root === undefined && owner === writer) this.#sweptTo.set(owner, Math.max(sweptTo, Number(index)));
@@ -121,7 +122,7 @@ export class RestoreOracle {
       const sizes = await history.wholeCheckpoints(signal);
       const whole = history.checkpoints.filter((each) => sizes.has(each));
       const offer: ListedHistory = { history, whole, ranges: history.ranges(whole), logs: this.logs };
-      for (const { to } of offer.ranges) await this.#restore(offer, { index: to.index });
+      for (const { to } of offer.ranges) await this.#restoreAndCheck(offer, { index: to.index });
       for (const range of offer.ranges) await this.#checkRange(offer, range, isComplete);
       await checkGaps(offer);
       for (const point of pointsIn(offer.ranges, offer.logs[0] as ModelLog)) offered.add(point);
@@ -133,7 +134,7 @@ export class RestoreOracle {
       if (until <= trueTimeOf(this.#sim)) this.#guaranteedPoints.delete(point);
       else if (!offered.has(point)) throw new Error(`${reason} is lost: index ${point.entry.index}`);
     }
-    for (const log of this.logs) this.#checkDays(log, kept);
+    for (const log of this.logs) this.#checkDailyRetention(log, kept);
   }
 
   async #checkRange(offer: ListedHistory, range: RestorableRange, isComplete: boolean): Promise<void> {
@@ -144,9 +145,11 @@ export class RestoreOracle {
       const errorMs = time - (log.at(index) as LogPoint).calendarTime;
       if (errorMs !== 0) throw new Error(`a wrong time is offered: index ${index} is off by ${errorMs} ms`);
     }
-    const samples = Array.from({ length: points.length > 1 ? SAMPLES : 0 }, () => this.#random.pick(points));
+    const samples = Array.from({ length: points.length > 1 ? SAMPLES_PER_RANGE : 0 }, () =>
+      this.#random.pick(points),
+    );
     for (const { entry, calendarTime } of isComplete ? points : [points[0] as LogPoint, ...samples]) {
-      await this.#restore(offer, { index: entry.index });
+      await this.#restoreAndCheck(offer, { index: entry.index });
       const time = calendarTime + this.#random.pick([-1, 0, 1_000]);
       if (time >= from.time && time <= to.time) await this.#checkTime(offer, time);
     }
@@ -170,7 +173,7 @@ export class RestoreOracle {
       return null;
     });
     if (point === null && (!isPlain || mayRepeatInGap(offer, this.logs, time))) return;
-    const index = await this.#restore(offer, { time });
+    const index = await this.#restoreAndCheck(offer, { time });
     const found = points[index - 1] as LogPoint;
     // The archive may end before further entries with the same stamp.
     const isEnd = found.calendarTime === time && offer.ranges.some(({ to }) => to.index === index);
@@ -179,7 +182,7 @@ export class RestoreOracle {
     const isRightKnown =
       right !== undefined &&
       (right.entry.index <= end.index || end.time < time) &&
-      !isHidden(offer, right, time);
+      !isHiddenInGap(offer, right, time);
     const expected = !isRightKnown || point?.skipped.length ? passes : [right];
     if (!expected.includes(found) && !isEnd)
       throw new Error(
@@ -188,7 +191,7 @@ export class RestoreOracle {
   }
 
   /** Restores as `smalti restore` does, compares the result with the logs, and returns its index. */
-  async #restore(offer: ListedHistory, target: NonNullable<RestoreTarget>): Promise<number> {
+  async #restoreAndCheck(offer: ListedHistory, target: NonNullable<RestoreTarget>): Promise<number> {
     const what = JSON.stringify(target);
     const point = await offer.history.find(target, signal, offer.whole);
     if (point === null) throw new Error(`an offered point cannot be restored: ${what}`);
@@ -222,11 +225,11 @@ export class RestoreOracle {
   }
 
   async #download(checkpoint: ArchivedCheckpoint): Promise<CheckpointRoot> {
-    const known = this.#verified.get(idOf(checkpoint));
+    const known = this.#verifiedRoots.get(checkpointId(checkpoint));
     if (known !== undefined) return known;
     const download = await CheckpointDownload.open(this.#client, checkpoint, signal);
     await download.verify();
-    this.#verified.set(idOf(checkpoint), download.root);
+    this.#verifiedRoots.set(checkpointId(checkpoint), download.root);
     return download.root;
   }
 
@@ -236,7 +239,7 @@ export class RestoreOracle {
       if (until > (this.#guaranteedPoints.get(point)?.until ?? 0))
         this.#guaranteedPoints.set(point, { until, reason });
     };
-    const ranges = history.ranges(whole.filter((each) => this.#acknowledged.has(idOf(each))));
+    const ranges = history.ranges(whole.filter((each) => this.#ackedUploads.has(checkpointId(each))));
     const roots = new Set(whole.map(({ root }) => root as string));
     for (const point of pointsIn(ranges, log)) {
       promise(point, point.trueTime + DAY_MS, 'a point of the last day');
@@ -250,15 +253,18 @@ export class RestoreOracle {
   }
 
   /** Checks that each recent day has its last checkpoint, by the store's clock, and by group time since its last jump. */
-  #checkDays(log: ModelLog, kept: ReadonlySet<string>): void {
+  #checkDailyRetention(log: ModelLog, kept: ReadonlySet<string>): void {
     const isOwn = ({ index, root }: ArchivedCheckpoint) => log.at(index)?.checkpoint?.manifest.root === root;
-    const uploads = [...this.#acknowledged.values()].filter(isOwn).sort((a, b) => a.index - b.index);
+    const uploads = [...this.#ackedUploads.values()].filter(isOwn).sort((a, b) => a.index - b.index);
     const keptPoints = log.points.filter(({ checkpoint }) => kept.has(checkpoint?.manifest.root ?? ''));
     const sinceJump = uploads.filter(
       ({ index, time }) => time - (log.at(index) as LogPoint).trueTime === log.aheadMs,
     );
     const clocks = [
-      { aheadMs: 0, dated: uploads.map((each) => ({ ...each, time: this.#storedAt.get(each.root) ?? 0 })) },
+      {
+        aheadMs: 0,
+        dated: uploads.map((each) => ({ ...each, time: this.#manifestWrittenAt.get(each.root) ?? 0 })),
+      },
       { aheadMs: log.aheadMs, dated: sinceJump },
     ];
     for (const { aheadMs, dated } of clocks) {
@@ -312,7 +318,7 @@ function mayRepeatInGap(
  * Returns true if the point lies in a gap with a larger lead at both ends, and `time` is later than those ends suggest. Nothing then shows
  * that the clock was right in between.
  */
-function isHidden({ logs, ranges }: ListedHistory, point: LogPoint, time: number): boolean {
+function isHiddenInGap({ logs, ranges }: ListedHistory, point: LogPoint, time: number): boolean {
   const { index } = point.entry;
   const after = ranges.findIndex(({ to }) => to.index >= index);
   const [start, end] = [ranges[after - 1]?.to, ranges[after]?.from].map(
@@ -360,7 +366,7 @@ function pointsIn(ranges: readonly RestorableRange[], { points }: ModelLog): Log
   return ranges.flatMap(({ from, to }) => points.slice(from.index - 1, to.index));
 }
 
-function idOf({ generation, root }: ArchivedCheckpoint): string {
+function checkpointId({ generation, root }: ArchivedCheckpoint): string {
   return `${generation} ${root}`;
 }
 

@@ -10,7 +10,7 @@ import { RestoreOracle } from './restore-oracle.ts';
 
 /** A day, in the time of timers. */
 const TIMER_DAY_MS = DAY_MS / CALENDAR_SPEEDUP;
-const FAULTS_MS = 8.5 * TIMER_DAY_MS;
+const FAULT_PHASE_MS = 8.5 * TIMER_DAY_MS;
 /** A request can take a minute, and so can the wait before a retry. */
 const CALM_MS = 130_000;
 const AUDIT_EVERY_MS = 15_000;
@@ -44,7 +44,7 @@ class ClusterWorkload {
     cluster.elect(random.pick(cluster.nodes));
     const maxPauseMs = random.pick([400, 800, 1_600]);
     void (async () => {
-      for (; !this.isEnded; await this.#sleep(maxPauseMs)) {
+      for (; !this.isEnded; await this.#sleepUpTo(maxPauseMs)) {
         if (cluster.leader === null) continue;
         const { marker } = log;
         log.advance();
@@ -55,12 +55,12 @@ class ClusterWorkload {
     for (const inject of [this.#changeLeader, this.#failStore, this.#setClocks]) {
       const maxCalmMs = random.pick([40_000, 150_000, 150_000, 1e9]);
       void (async () => {
-        for (await this.#sleep(maxCalmMs); this.#hasFaults(); await this.#sleep(maxCalmMs))
+        for (await this.#sleepUpTo(maxCalmMs); this.#isInFaultPhase(); await this.#sleepUpTo(maxCalmMs))
           await inject.call(this);
         if (inject === this.#failStore) cluster.archiveFaults = 0;
       })();
     }
-    this.#sim.schedule(FAULTS_MS - this.#sim.now, 'calm', () => {
+    this.#sim.schedule(FAULT_PHASE_MS - this.#sim.now, 'calm', () => {
       cluster.archiveFaults = 0;
     });
   }
@@ -80,8 +80,8 @@ class ClusterWorkload {
     else leader.setLeading(false);
   }
 
-  #hasFaults(): boolean {
-    return !this.isEnded && this.#sim.now < FAULTS_MS - 30_000;
+  #isInFaultPhase(): boolean {
+    return !this.isEnded && this.#sim.now < FAULT_PHASE_MS - 30_000;
   }
 
   async #changeLeader(): Promise<void> {
@@ -95,10 +95,10 @@ class ClusterWorkload {
     if (fault === 'steps down') old.rejoin();
     if (fault === 'stalls') old.stall(random.between(0, 25_000));
     const stopped = fault === 'stops' ? old.stop() : null;
-    void Promise.all([stopped, this.#sleep(30_000)]).then(() => {
+    void Promise.all([stopped, this.#sleepUpTo(30_000)]).then(() => {
       if (!this.isEnded && fault !== 'steps down') old.rejoin();
     });
-    do await this.#sleep(3_000);
+    do await this.#sleepUpTo(3_000);
     while (!this.isEnded && !cluster.nodes.some(({ isFollower }) => isFollower));
     if (!this.isEnded) cluster.elect(random.pick(cluster.nodes.filter(({ isFollower }) => isFollower)));
   }
@@ -107,7 +107,7 @@ class ClusterWorkload {
     const { cluster } = this;
     cluster.archiveFaults = cluster.random.pick([0.3, 1]);
     this.#note(`loses a share of ${cluster.archiveFaults} of its requests`);
-    await this.#sleep(30_000);
+    await this.#sleepUpTo(30_000);
     this.#note('reaches the archive again');
     cluster.archiveFaults = 0.01;
   }
@@ -117,7 +117,7 @@ class ClusterWorkload {
     const owner = random.chance(0.7) ? log : random.pick(nodes);
     owner.clockErrorMs = random.pick([-1, 1, 1]) * random.pick(CLOCK_ERRORS_MS);
     this.#note(`has the clocks of ${owner.name} off by ${owner.clockErrorMs / 3_600_000} h`);
-    await this.#sleep(20_000);
+    await this.#sleepUpTo(20_000);
     this.#note('has correct clocks');
     owner.clockErrorMs = 0;
   }
@@ -127,7 +127,7 @@ class ClusterWorkload {
     site.note(log.name, `${text} at index ${log.points.length}`);
   }
 
-  #sleep(maxMs: number): Promise<void> {
+  #sleepUpTo(maxMs: number): Promise<void> {
     return new Promise((resolve) =>
       this.#sim.schedule(this.cluster.random.between(0, maxMs), 'sleep', resolve),
     );
@@ -187,7 +187,7 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
   if (seed % 2 === 0) void addSecondWriter();
 
   try {
-    while (sim.now < FAULTS_MS + CALM_MS && oracle.problems.size === 0) {
+    while (sim.now < FAULT_PHASE_MS + CALM_MS && oracle.problems.size === 0) {
       await sim.runFor(random.between(0, 2 * AUDIT_EVERY_MS));
       await oracle.audit(false);
       for (const point of operations.flatMap(({ cluster }) => cluster.leader?.reportedPoint ?? []))

@@ -16,7 +16,7 @@ import { SimRandom, Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { buildCheckpoint } from './model-log.ts';
 
-const NODES = 3;
+const NODE_COUNT = 3;
 const CHECKPOINT_EVERY_MS = 4_000;
 const CHECKPOINTS = Array.from({ length: 40 }, (_, i) => checkpointAt(i + 1));
 const RUN_MS = CHECKPOINTS.length * CHECKPOINT_EVERY_MS;
@@ -50,19 +50,19 @@ class Oracle {
    */
   readonly #seenByAll = new Set<string>();
   /** The highest checkpoint index whose upload was reported as done. */
-  #reported = 0;
+  #lastUploadedIndex = 0;
 
   constructor(objects: ReadonlyMap<string, Uint8Array>) {
     this.#objects = objects;
   }
 
   report(index: number): void {
-    this.#reported = Math.max(this.#reported, index);
+    this.#lastUploadedIndex = Math.max(this.#lastUploadedIndex, index);
     this.#check();
   }
 
   changed(key: string): void {
-    if (!isOfCheckpoint(key)) return;
+    if (!isCheckpointKey(key)) return;
     const generation = generationOf(key);
     const isWritten = this.#objects.has(key);
     const highest = generationsOf(this.#objects).sort().at(-1);
@@ -80,7 +80,8 @@ class Oracle {
     const intact = keys.filter(
       (key) => key.includes('/manifests/') && this.#packsOf(key).every((pack) => this.#objects.has(pack)),
     );
-    if (this.#reported > Math.max(0, ...intact.map(indexOf))) this.problems.add('a reported backup is lost');
+    if (this.#lastUploadedIndex > Math.max(0, ...intact.map(manifestIndex)))
+      this.problems.add('a reported backup is lost');
     const broken = [...this.#seenByAll].some((key) => !intact.includes(key));
     if (broken) this.problems.add('a manifest lacks a pack');
   }
@@ -94,19 +95,19 @@ class Oracle {
   }
 }
 
-function isOfCheckpoint(key: string): boolean {
+function isCheckpointKey(key: string): boolean {
   return key.startsWith('v1/');
 }
 
 function generationsOf(objects: ReadonlyMap<string, Uint8Array>): string[] {
-  return [...new Set([...objects.keys()].filter(isOfCheckpoint).map(generationOf))];
+  return [...new Set([...objects.keys()].filter(isCheckpointKey).map(generationOf))];
 }
 
 function generationOf(key: string): string {
   return key.split('/', 3).join('/');
 }
 
-function indexOf(manifest: string): number {
+function manifestIndex(manifest: string): number {
   return Number.parseInt(manifest.split('/')[4] ?? '', 10);
 }
 
@@ -175,7 +176,7 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
 
   // Virtual time does not advance during the final checks.
   await sim
-    .complete(Promise.all(Array.from({ length: NODES }, runNode)), 10 * 3_600_000)
+    .complete(Promise.all(Array.from({ length: NODE_COUNT }, runNode)), 10 * 3_600_000)
     .then(checkEnd)
     .then(refusePack)
     .catch((error: Error) => oracle.problems.add(error.message));

@@ -21,7 +21,7 @@ export interface Input {
  */
 export const NAMES = ['a', 'b', '\ud83d', '\ud83e', '\uff5e', '😀'];
 
-function add({ accounts }: State, name: string, amount: number, { at }: CommandContext): number {
+function addToBalance({ accounts }: State, name: string, amount: number, { at }: CommandContext): number {
   return accounts.update(name, (account) => ({ balance: (account?.balance ?? 0) + amount, at: at.index }))
     .balance;
 }
@@ -29,14 +29,14 @@ function add({ accounts }: State, name: string, amount: number, { at }: CommandC
 const depositWith =
   (bonus: number) =>
   (state: State, { to, amount }: Input, context: CommandContext) =>
-    add(state, to, amount + bonus, context);
+    addToBalance(state, to, amount + bonus, context);
 
 /** Every handler except `deposit` does something that would make a careless implementation diverge. */
 const commands = {
   /** Writes first, and then rejects. */
   transfer(state: State, { from, to, amount }: Input, context: CommandContext) {
-    add(state, to, amount, context);
-    const left = add(state, from, -amount, context);
+    addToBalance(state, to, amount, context);
+    const left = addToBalance(state, from, -amount, context);
     return left < 0 ? context.reject('OVERDRAWN') : left;
   },
   /** Deletes first, then rejects the command, and catches the error that `reject` throws. */
@@ -85,11 +85,11 @@ export class BankModel {
     const balance = this.#balances.get(from) ?? 0;
     switch (name) {
       case 'deposit':
-        return this.#add(to, amount + version - 1);
+        return this.#addToBalance(to, amount + version - 1);
       case 'transfer':
         if (from !== to && balance < amount) return 'OVERDRAWN';
-        this.#add(to, amount);
-        return this.#add(from, -amount);
+        this.#addToBalance(to, amount);
+        return this.#addToBalance(from, -amount);
       case 'close':
         if (balance > 5) return 'NOT_EMPTY';
         this.#balances.delete(from);
@@ -105,7 +105,7 @@ export class BankModel {
     }
   }
 
-  #add(name: string, amount: number): number {
+  #addToBalance(name: string, amount: number): number {
     const balance = (this.#balances.get(name) ?? 0) + amount;
     this.#balances.set(name, balance);
     return balance;

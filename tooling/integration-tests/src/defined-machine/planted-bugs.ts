@@ -1,10 +1,10 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
-const bank = async (seed: number) => void (await (await import('./run.ts')).runBank(seed));
+const runBankSeed = async (seed: number) => void (await (await import('./run.ts')).runBank(seed));
 
 /** Bugs in `defineMachine` that `runBank` must find. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(bank, /and the model|timed out after/, {
+  ...bugsFor(runBankSeed, /and the model|timed out after/, {
     'cached-values': {
       what: 'Reads share one decoded object, so a handler that changes it changes later reads',
       file: 'packages/machine/src/machine-map.ts',

@@ -11,7 +11,7 @@ const TIMING = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 };
 class ResultChecker {
   readonly seen = new Set<string>();
   readonly #model = new BankModel();
-  readonly #expected = new Map<number, string>();
+  readonly #expectedResults = new Map<number, string>();
   readonly #report: (problem: string) => void;
 
   constructor(report: (problem: string) => void) {
@@ -51,9 +51,9 @@ class ResultChecker {
    */
   #check({ name, input }: MachineCommand, index: number, version: number, result: unknown): void {
     const expected =
-      this.#expected.get(index) ??
+      this.#expectedResults.get(index) ??
       JSON.stringify(this.#model.apply(name, inputCodec.decode(input) as Input, version));
-    this.#expected.set(index, expected);
+    this.#expectedResults.set(index, expected);
     this.seen.add(typeof result === 'string' ? result : `${name} at version ${version}`);
     if (JSON.stringify(result) !== expected)
       this.#report(`entry ${index}: ${name} returned ${JSON.stringify(result)}, and the model ${expected}`);

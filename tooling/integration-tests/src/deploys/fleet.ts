@@ -26,7 +26,7 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
       return [...this.publishedAddresses];
     },
   };
-  #started = 0;
+  #startedCount = 0;
 
   constructor(seed: number) {
     super({ seed, machine: () => new LedgerMachine() });
@@ -35,7 +35,7 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
   /** Starts n1, n2 and n3, which list each other as peers. */
   async withPeers(options: Settings = {}): Promise<this> {
     for (const id of this.ids) await this.boot(id, options);
-    this.#started = this.ids.length;
+    this.#startedCount = this.ids.length;
     await this.untilLeader();
     await this.converge();
     return this;
@@ -43,7 +43,7 @@ export class Fleet extends WholeCluster<number, void, number, LedgerMachine> {
 
   /** Starts a replica with a new id, a new address and an empty disk. */
   async add(options: Settings): Promise<Replica> {
-    const id = `n${++this.#started}`;
+    const id = `n${++this.#startedCount}`;
     this.publishedAddresses.add(id);
     return this.boot(id, { peers: {}, ...options });
   }

@@ -1,7 +1,7 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
-const BOOTSTRAP = 'packages/raft/src/bootstrap/discovery-bootstrap.ts';
+const BOOTSTRAP_FILE = 'packages/raft/src/bootstrap/discovery-bootstrap.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
   (await import('./scenarios.ts')).run(name, seed);
@@ -144,7 +144,7 @@ export const BUGS: readonly Bug[] = [
     {
       'refusal-counts-as-blank': {
         what: 'Nodes bootstrap without an address that refuses them',
-        file: BOOTSTRAP,
+        file: BOOTSTRAP_FILE,
         find: '      const key = this.#deps.nodeAt(address);\n',
         replace:
           '      const key = this.#deps.nodeAt(address);\n      if (key === null && this.#failedAddresses.has(address)) continue;\n',
@@ -154,7 +154,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(scenario('init ends when the discovered nodes change'), /bootstrapped that must not be/, {
     'init-survives-a-change': {
       what: 'A permission moves to other nodes',
-      file: BOOTSTRAP,
+      file: BOOTSTRAP_FILE,
       find: 'if (agree) permission.nodes ??= nodes;',
       replace: 'permission.nodes = agree ? nodes : null;',
     },
@@ -165,7 +165,7 @@ export const BUGS: readonly Bug[] = [
     {
       'every-permitted-node-bootstraps': {
         what: 'Each node that receives init writes a genesis entry',
-        file: BOOTSTRAP,
+        file: BOOTSTRAP_FILE,
         find: 'if (bootstrapper !== self)\n      return',
         replace: 'if (bootstrapper !== self && !voters.includes(self)) return',
       },

@@ -5,7 +5,7 @@ import type { Settings } from '../whole-cluster.ts';
 import { Fleet, followersOf, type Replica, type Scenario } from './fleet.ts';
 import { closeAll, formatIds, VOTE_SCENARIOS } from './vote-scenarios.ts';
 
-const THREE = () => [3, 3] as const;
+const threeVoters = () => [3, 3] as const;
 
 const withDiscovery = (fleet: Fleet, more: Settings = {}): Settings => ({
   plugins: { discovery: fleet.discovery },
@@ -35,7 +35,7 @@ async function checkNoDeadMember(fleet: Fleet): Promise<void> {
   check(isClean, `a dead member is left among ${formatIds(fleet.leaderStatus.members)}`);
 }
 
-const ROLLOUTS = {
+const ROLLOUT_SCENARIOS = {
   'ephemeral replicas are replaced three times over, and scaled from 3 to 5 to 3': async (fleet) => {
     const options = withDiscovery(fleet, { ephemeral: true });
     await initCluster(fleet, options);
@@ -67,7 +67,7 @@ const ROLLOUTS = {
 
   'a rollout that only calls close() hands each vote to the new replica': async (fleet) => {
     await fleet.withPeers();
-    await fleet.underLoad(THREE, async () => {
+    await fleet.underLoad(threeVoters, async () => {
       for (const id of fleet.ids) {
         const next = await fleet.addJoiner();
         await fleet.stop(fleet.member(id), 'close');
@@ -88,7 +88,7 @@ const ROLLOUTS = {
   'of two voters that leave at once with one reserve, one stays and says why': async (fleet) => {
     await fleet.withPeers();
     await fleet.addJoiner();
-    await fleet.underLoad(THREE, async () => {
+    await fleet.underLoad(threeVoters, async () => {
       const two = fleet.sim.random.chance(0.5) ? followersOf(fleet) : [fleet.leader, followersOf(fleet)[0]];
       const calls = (two as Replica[]).map((each) =>
         fleet.stop(each, 'leave').catch((error: SmaltiError) => error),
@@ -172,7 +172,7 @@ const ROLLOUTS = {
     await fleet.withPeers();
     const down = followersOf(fleet)[0] as Replica;
     await fleet.stop(down, 'kill');
-    await fleet.underLoad(THREE, async () => {
+    await fleet.underLoad(threeVoters, async () => {
       await fleet.addJoiner();
       await fleet.addJoiner();
       await fleet.sleep(10_000);
@@ -236,7 +236,7 @@ const ROLLOUTS = {
   },
 } satisfies Record<string, Scenario>;
 
-const UPGRADES = {
+const UPGRADE_SCENARIOS = {
   'voters is stored only when no member is older, and then keeps older nodes out': async (fleet) => {
     fleet.tap.oldProtocolNodes.add('n3');
     for (const id of ['n1', 'n2']) await fleet.boot(id, { voters: 3, bootstrap: id === 'n1' });
@@ -293,7 +293,7 @@ async function checkInitFails(replica: Replica, why: RegExp): Promise<void> {
   check(why.test(error?.message ?? ''), `init ended with ${error}`);
 }
 
-const DISCOVERY = {
+const DISCOVERY_SCENARIOS = {
   'discovered nodes wait for init, and create one cluster if each of them receives it': async (fleet) => {
     await fleet.add(withDiscovery(fleet, { preference: 'observer' }));
     await addThree(fleet, withDiscovery(fleet));
@@ -386,7 +386,7 @@ async function runAlone(fleet: Fleet, ids: readonly string[]): Promise<void> {
 const countLeaders = (fleet: Fleet): number =>
   fleet.running.filter(({ group }) => group.status().role === 'leader').length;
 
-const FOREIGN_CLUSTERS = {
+const FOREIGN_CLUSTER_SCENARIOS = {
   'nodes that each ran alone never lead together once they are given peers': async (fleet) => {
     await runAlone(fleet, fleet.ids);
     for (const id of fleet.ids) {
@@ -429,7 +429,13 @@ const FOREIGN_CLUSTERS = {
   },
 } satisfies Record<string, Scenario>;
 
-export const SCENARIOS = { ...ROLLOUTS, ...VOTE_SCENARIOS, ...UPGRADES, ...DISCOVERY, ...FOREIGN_CLUSTERS };
+export const SCENARIOS = {
+  ...ROLLOUT_SCENARIOS,
+  ...VOTE_SCENARIOS,
+  ...UPGRADE_SCENARIOS,
+  ...DISCOVERY_SCENARIOS,
+  ...FOREIGN_CLUSTER_SCENARIOS,
+};
 export type ScenarioName = keyof typeof SCENARIOS;
 
 export function run(name: ScenarioName, seed: number): Promise<void> {

@@ -58,7 +58,7 @@ function warningsLike(fleet: Fleet, pattern: RegExp): string[] {
   return fleet.warnings.filter((text) => pattern.test(text));
 }
 
-const VOTER_PRIORITY = {
+const PRIORITY_SCENARIOS = {
   'durable voters keep their votes through restarts beside ephemeral learners': async (fleet) => {
     const learners = await startMixedFleet(fleet);
     for (const [id, how] of [
@@ -161,7 +161,7 @@ const VOTER_PRIORITY = {
   },
 } satisfies Record<string, Scenario>;
 
-const DEPARTURES = {
+const DEPARTURE_SCENARIOS = {
   'in a mass scale-down on a slow network, the voters go first and the learners in batches': async (
     fleet,
   ) => {
@@ -438,4 +438,4 @@ const DEPARTURES = {
   },
 } satisfies Record<string, Scenario>;
 
-export const VOTE_SCENARIOS = { ...VOTER_PRIORITY, ...DEPARTURES };
+export const VOTE_SCENARIOS = { ...PRIORITY_SCENARIOS, ...DEPARTURE_SCENARIOS };

@@ -16,24 +16,24 @@ interface Target {
 type Fault = (target: Target) => () => void;
 
 export const FAULTS = {
-  'the log hangs': delay('log', FAULT_MS),
-  'the log is slow': delay('log', 200),
-  'the log is very slow': delay('log', 4_000),
-  'the log is full': fail('log', 'full', ['write', 'allocate']),
-  'the log fails its reads': fail('log', 'io', ['read']),
-  'the checkpoint store hangs': delay('checkpoint store', FAULT_MS),
-  'the checkpoint store is slow': delay('checkpoint store', 200),
-  'the checkpoint store is full': fail('checkpoint store', 'full', ['write', 'allocate']),
-  'the checkpoint store fails its reads': fail('checkpoint store', 'io', ['read']),
-  'the links are cut': cut,
-  'the link to the leader is cut': (target) => cut({ ...target, peers: target.peers.slice(0, 1) }),
-  'the links are slow': throttle,
+  'the log hangs': delayDisk('log', FAULT_MS),
+  'the log is slow': delayDisk('log', 200),
+  'the log is very slow': delayDisk('log', 4_000),
+  'the log is full': failDisk('log', 'full', ['write', 'allocate']),
+  'the log fails its reads': failDisk('log', 'io', ['read']),
+  'the checkpoint store hangs': delayDisk('checkpoint store', FAULT_MS),
+  'the checkpoint store is slow': delayDisk('checkpoint store', 200),
+  'the checkpoint store is full': failDisk('checkpoint store', 'full', ['write', 'allocate']),
+  'the checkpoint store fails its reads': failDisk('checkpoint store', 'io', ['read']),
+  'the links are cut': cutPeerLinks,
+  'the link to the leader is cut': (target) => cutPeerLinks({ ...target, peers: target.peers.slice(0, 1) }),
+  'the links are slow': throttlePeerLinks,
 } satisfies Record<string, Fault>;
 
 export type FaultName = keyof typeof FAULTS;
 
 /** Makes each asynchronous disk operation take `ms`, or until the end of the fault. */
-function delay(store: StoreName, ms: number): Fault {
+function delayDisk(store: StoreName, ms: number): Fault {
   return ({ sim, victim, hit }) => {
     const { disk } = victim.volumes[store];
     const { latency } = disk;
@@ -48,7 +48,7 @@ function delay(store: StoreName, ms: number): Fault {
   };
 }
 
-function fail(store: StoreName, code: 'full' | 'io', kinds: readonly DiskOperationKind[]): Fault {
+function failDisk(store: StoreName, code: 'full' | 'io', kinds: readonly DiskOperationKind[]): Fault {
   return ({ victim, hit }) => {
     const disk: SimDisk = victim.volumes[store].disk;
     for (const kind of kinds) disk.fail({ kind, code, times: Number.POSITIVE_INFINITY });
@@ -63,7 +63,7 @@ function fail(store: StoreName, code: 'full' | 'io', kinds: readonly DiskOperati
 }
 
 /** Cuts the links to the peers. Clients still reach the victim. */
-function cut({ sim: { network }, victim, peers, hit }: Target): () => void {
+function cutPeerLinks({ sim: { network }, victim, peers, hit }: Target): () => void {
   for (const peer of peers) network.cut(victim.id, peer);
   const unsubscribe = network.onCut((...ends) => {
     if (ends.includes(victim.id)) hit();
@@ -75,7 +75,7 @@ function cut({ sim: { network }, victim, peers, hit }: Target): () => void {
 }
 
 /** Gives the links to the peers 64 kbit/s and a round trip of about 300 ms. */
-function throttle({ sim: { network }, victim, peers, hit }: Target): () => void {
+function throttlePeerLinks({ sim: { network }, victim, peers, hit }: Target): () => void {
   const set = (conditions: Parameters<typeof network.setDirection>[2]): void => {
     for (const peer of peers) {
       network.setDirection(victim.id, peer, conditions);

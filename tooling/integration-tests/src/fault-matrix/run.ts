@@ -16,7 +16,7 @@ const SAMPLE_EVERY_MS = 1_700;
 const SMALL_LIMITS = {
   checkpoints: { everyBytes: 16_384, keepBytes: 0 },
 };
-const PAGED = { machine: pagedMachine, paging: { cacheBytes: 4_096, overlayBytes: 8_192 } };
+const PAGED_OPTIONS = { machine: pagedMachine, paging: { cacheBytes: 4_096, overlayBytes: 8_192 } };
 
 export type Victim = 'the leader' | 'a follower' | 'all nodes' | 'a sole voter';
 
@@ -49,9 +49,9 @@ class FaultRun {
   readonly #nodes: DiskNode[];
   #victims: DiskNode[] = [];
   /** The client that starts on a victim. */
-  readonly #client: LoadedClient;
+  readonly #victimClient: LoadedClient;
   /** The client that starts on a healthy node, if there is one. */
-  readonly #bystander: LoadedClient;
+  readonly #healthyClient: LoadedClient;
 
   constructor(hosts: TestHosts, scenario: Scenario) {
     const { victim, isPaged, fault } = scenario;
@@ -59,12 +59,12 @@ class FaultRun {
     this.#sim = hosts.time.simulation;
     this.#sim.network.set({ delay: [0.1, 1] });
     const peers = victim === 'a sole voter' ? ['n1'] : ['n1', 'n2', 'n3'];
-    const options = { ...SMALL_LIMITS, ...(isPaged && PAGED) };
+    const options = { ...SMALL_LIMITS, ...(isPaged && PAGED_OPTIONS) };
     // A node reads its log only for entries that have left the window in memory.
     const limits = { windowBytes: fault === 'the log fails its reads' ? 1 : 32_768 };
     this.#nodes = peers.map((id) => new DiskNode(id, hosts, { peers, options, settings: { limits } }));
-    this.#client = new LoadedClient('client', hosts, isPaged);
-    this.#bystander = new LoadedClient('bystander', hosts, isPaged);
+    this.#victimClient = new LoadedClient('client', hosts, isPaged);
+    this.#healthyClient = new LoadedClient('bystander', hosts, isPaged);
   }
 
   async start(): Promise<void> {
@@ -76,17 +76,17 @@ class FaultRun {
     this.#victims =
       victim === 'all nodes' ? nodes : victim === 'a follower' ? nodes.slice(1, 2) : nodes.slice(0, 1);
     const ids = nodes.map(({ id }) => id);
-    await this.#client.connect(this.#victims[0]?.id as string, ids);
-    await this.#bystander.connect(ids.at(-1) as string, ids);
-    if (!isPaged) await this.#client.lockAndWatch();
-    this.#client.keepWriting();
-    this.#bystander.keepWriting();
+    await this.#victimClient.connect(this.#victims[0]?.id as string, ids);
+    await this.#healthyClient.connect(ids.at(-1) as string, ids);
+    if (!isPaged) await this.#victimClient.lockAndWatch();
+    this.#victimClient.keepWriting();
+    this.#healthyClient.keepWriting();
     await this.#sleep(WARM_UP_MS + this.#sim.random.between(0, 10_000));
   }
 
   async runUnderFault() {
-    const [sim, victims, client] = [this.#sim, this.#victims, this.#client];
-    const [startAt, endAt, firstTerm] = [sim.now, sim.now + FAULT_MS, this.#term];
+    const [sim, victims, client] = [this.#sim, this.#victims, this.#victimClient];
+    const [startAt, endAt, firstTerm] = [sim.now, sim.now + FAULT_MS, this.#highestTerm];
     const records = victims.map((victim) => ({
       victim,
       hits: 0,
@@ -116,7 +116,7 @@ class FaultRun {
     }
     for (const end of endings) end();
     const isVictim = (id: string | null): boolean => victims.some((victim) => victim.id === id);
-    const watchDelays = this.#acknowledged.map(
+    const watchDelays = this.#ackedWrites.map(
       ({ key, ackedAt }) => (client.watchedAt.get(key) ?? endAt) - ackedAt,
     );
     return {
@@ -131,16 +131,16 @@ class FaultRun {
       clientNodes: [...clientNodes],
       clientUsedVictim: [...clientNodes].some(isVictim),
       falselyStalled: [...reportedStalled].filter((id) => !isVictim(id)),
-      elections: this.#term - firstTerm,
+      elections: this.#highestTerm - firstTerm,
       clientOutageMs: longestOutageMs(client, endAt),
-      bystanderOutageMs: longestOutageMs(this.#bystander, endAt),
+      bystanderOutageMs: longestOutageMs(this.#healthyClient, endAt),
       longestWatchDelayMs: Math.max(...watchDelays),
       hasLostLock: client.hasLostLock,
     };
   }
 
   async heal() {
-    const [nodes, client] = [this.#nodes, this.#client];
+    const [nodes, client] = [this.#nodes, this.#victimClient];
     const healedAt = this.#sim.now;
     const stopped = nodes.filter(({ failure }) => failure !== null);
     for (const node of stopped) {
@@ -148,9 +148,9 @@ class FaultRun {
       await this.#boot(node);
     }
     await this.#sleep(HEALING_MS);
-    client.isWriting = this.#bystander.isWriting = false;
+    client.isWriting = this.#healthyClient.isWriting = false;
     await this.#sleep(10_000);
-    const keys = this.#acknowledged.map(({ key }) => key);
+    const keys = this.#ackedWrites.map(({ key }) => key);
     const lostWrites: string[] = [];
     for (const { id, process } of nodes) {
       const stored = await readKeys(process?.api, this.#scenario.isPaged).catch((error: Error) => error);
@@ -181,14 +181,14 @@ class FaultRun {
   }
 
   get #writes(): LoadedClient['writes'] {
-    return [...this.#client.writes, ...this.#bystander.writes];
+    return [...this.#victimClient.writes, ...this.#healthyClient.writes];
   }
 
-  get #acknowledged(): LoadedClient['writes'] {
+  get #ackedWrites(): LoadedClient['writes'] {
     return this.#writes.filter(({ ackedAt }) => Number.isFinite(ackedAt));
   }
 
-  get #term(): number {
+  get #highestTerm(): number {
     return Math.max(...this.#nodes.map(({ status }) => status.term));
   }
 

@@ -9,7 +9,7 @@ const TIMING = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 };
 const LIMITS = { maxUncommitted: 4 };
 
 /** Records the numbers that it applies. Its codec rejects those that `isRefused` selects, unless it has accepted them before. */
-class Journal implements StateMachine<number, null, null> {
+class JournalMachine implements StateMachine<number, null, null> {
   readonly descriptor = {
     name: 'journal',
     version: '1.0.0',
@@ -20,12 +20,12 @@ class Journal implements StateMachine<number, null, null> {
   readonly queries = jsonCodec<null>();
   readonly results = jsonCodec<null>();
   readonly applied: number[] = [];
-  readonly #numbers = jsonCodec<number>();
+  readonly #numberCodec = jsonCodec<number>();
   readonly #accepted = new Set<number>();
   readonly commands = {
-    encode: (value: number) => this.#numbers.encode(value),
+    encode: (value: number) => this.#numberCodec.encode(value),
     decode: (bytes: Uint8Array): number => {
-      const value = this.#numbers.decode(bytes);
+      const value = this.#numberCodec.decode(bytes);
       if (!this.#accepted.has(value) && this.isRefused(value)) throw new RangeError(`${value} is unknown`);
       this.#accepted.add(value);
       return value;
@@ -59,7 +59,7 @@ interface Write {
  * and leaders change. Returns the kinds of writers that a leader refused. @throws Error if a write is lost, doubled or out of order.
  */
 export async function runRefusedForwards(seed: number): Promise<ReadonlySet<string>> {
-  const machine = () => new Journal();
+  const machine = () => new JournalMachine();
   const cluster = await testCluster({ seed, now: 0, machine, timing: TIMING });
   try {
     const { time, nodes } = CLUSTER_INTERNALS.get(cluster) as ClusterInternals;
@@ -69,11 +69,11 @@ export async function runRefusedForwards(seed: number): Promise<ReadonlySet<stri
       node.config = { ...node.config, settings: { limits: LIMITS } };
       await cluster.restart(node.id);
     }
-    const journals = nodes.map(({ machine }) => machine.current?.inner as Journal);
+    const journals = nodes.map(({ machine }) => machine.current?.inner as JournalMachine);
     const writers: Writer[] = [];
     for (const [at, { group }] of cluster.nodes.entries()) {
       // A node must decode the entries of other leaders, so it refuses only once it has applied them.
-      (journals[at] as Journal).isRefused = (value) => {
+      (journals[at] as JournalMachine).isRefused = (value) => {
         const { role, term, applied } = group.status();
         return role === 'leader' && applied.term === term && value % 7 === 0 && value % 3 !== at;
       };
@@ -108,7 +108,7 @@ export async function runRefusedForwards(seed: number): Promise<ReadonlySet<stri
     }
     await cluster.run(Promise.all(cluster.nodes.map(({ group }) => group.query(null))));
     const writes = await Promise.all(pending);
-    for (const { applied } of journals) check(writes, applied);
+    for (const { applied } of journals) checkWrites(writes, applied);
     return new Set(
       writes
         .filter(({ error }) => error?.message.includes('the leader refused'))
@@ -126,7 +126,7 @@ function write(writer: Writer, value: number): Promise<Write> {
   );
 }
 
-function check(writes: readonly Write[], applied: readonly number[]): void {
+function checkWrites(writes: readonly Write[], applied: readonly number[]): void {
   const lastPlaces = new Map<Writer, number>();
   for (const [value, { writer, error }] of writes.entries()) {
     const broken = (text: string) => new Error(`write ${value} (${writer.kind}) ${text}`);

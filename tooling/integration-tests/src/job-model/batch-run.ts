@@ -6,8 +6,8 @@ import { SimRandom } from '@smalti/simulator';
 
 const QUEUES = ['p', 'q', 'r'];
 /** A member of a batch never waits for a later one in this list, because a cycle would hold its jobs by design. */
-const BATCHES = ['a', 'b', 'c', 'd'];
-const TERMS = { attempts: 1_000, leaseMs: 600, maxLostLeases: 3 };
+const BATCH_NAMES = ['a', 'b', 'c', 'd'];
+const JOB_TERMS = { attempts: 1_000, leaseMs: 600, maxLostLeases: 3 };
 const STEPS = 900;
 /** The state machine has version 6 before this step. */
 const UPGRADE_STEP = 300;
@@ -39,10 +39,10 @@ export class BatchRun {
   run(): ReadonlySet<string> {
     const random = this.#random;
     const weighted: [number, () => unknown][] = [
-      [3, () => this.#apply(this.#put())],
+      [3, () => this.#apply(this.#randomPut())],
       [1, () => this.#debounce()],
-      [5, () => this.#take(random.pick(QUEUES), random.chance(0.3))],
-      [6, () => this.#settle()],
+      [5, () => this.#takeJobs(random.pick(QUEUES), random.chance(0.3))],
+      [6, () => this.#settleLease()],
       [
         3,
         () =>
@@ -54,7 +54,7 @@ export class BatchRun {
           }),
       ],
       [1, () => this.#transact()],
-      [3, () => this.#change()],
+      [3, () => this.#changeJob()],
       [2, () => this.#disturb()],
       [2, () => this.#manageRuns()],
     ];
@@ -106,16 +106,16 @@ export class BatchRun {
     return { name, run: this.#random.chance(0.25) ? this.#random.pick([1, ...runs]) : 0 };
   }
 
-  #put(): Put {
+  #randomPut(): Put {
     const random = this.#random;
     const payloads = Array.from({ length: random.pick([0, 1, 1, 1, 2, 3]) }, () => this.#randomText());
-    const [lower = '', upper = ''] = [random.pick(BATCHES), random.pick(BATCHES)].sort();
+    const [lower = '', upper = ''] = [random.pick(BATCH_NAMES), random.pick(BATCH_NAMES)].sort();
     const isHeld = random.chance(0.5);
     return {
       op: this.#version >= 7 && random.chance(0.3) ? 'putstrict' : 'putlinked',
       name: random.pick(QUEUES),
       delay: random.pick([0, 0, 0, 300]),
-      terms: TERMS,
+      terms: JOB_TERMS,
       extras: { ...NO_EXTRAS, priority: random.pick([0, 0, 1]) },
       dedupUntil: random.pick(['finished', 'started', 'started']),
       dedupMs: random.chance(0.1) ? 2_000 : null,
@@ -138,18 +138,20 @@ export class BatchRun {
     const holders = this.#oracle.ledger.where(({ dedupKey, state }) => dedupKey !== '' && state !== 'dead');
     const { queue: name, dedupKey } = this.#random.pick([...holders, { queue: 'p', dedupKey: 'x' }]);
     const dedup = { name, dedupUntil: 'started', dedupMs: null, dedupKeys: [dedupKey] } as const;
-    const put = { ...this.#put(), ...dedup, keys: [], payloads: [this.#randomText()], replaces: true };
+    const put = { ...this.#randomPut(), ...dedup, keys: [], payloads: [this.#randomText()], replaces: true };
     this.#apply(this.#random.chance(0.5) ? { ...put, op: 'enqueue' } : { ...put, batch: null, after: null });
   }
 
-  #take(name: string, suspect: boolean) {
-    const { jobs } = decodeTakenJobs(this.#apply({ op: 'takejobs', name, terms: TERMS, count: 2, suspect }));
+  #takeJobs(name: string, suspect: boolean) {
+    const { jobs } = decodeTakenJobs(
+      this.#apply({ op: 'takejobs', name, terms: JOB_TERMS, count: 2, suspect }),
+    );
     const leases = jobs.map(({ id, token }) => ({ name, id, token }));
     this.#leases.push(...leases);
     return leases;
   }
 
-  #settle(): void {
+  #settleLease(): void {
     const [random, lease] = [this.#random, this.#pickLease()];
     const ending = { ...lease, delay: random.pick([0, 100]), reason: 'r' };
     this.#apply(
@@ -166,19 +168,19 @@ export class BatchRun {
   #transact(): void {
     const finish = { op: 'finish', ...this.#pickLease(), result: this.#randomText() } as const;
     const last = this.#random.chance(0.3)
-      ? { ...this.#put(), after: { name: 'unknown', run: 0 } }
-      : this.#put();
+      ? { ...this.#randomPut(), after: { name: 'unknown', run: 0 } }
+      : this.#randomPut();
     const result = this.#apply({
       op: 'transaction',
       whole: true,
       conditions: [],
-      steps: [finish, this.#put(), last],
+      steps: [finish, this.#randomPut(), last],
     });
     const isApplied = result.kind === 'results' && result.results.every(({ kind }) => kind !== 'error');
     this.#coveredCases.add(isApplied ? 'transaction' : 'rollback');
   }
 
-  #change(): void {
+  #changeJob(): void {
     const [random, jobs] = [this.#random, [...this.#oracle.ledger.jobs.values()]];
     if (jobs.length === 0) return;
     const { id, queue: name, state } = random.pick(jobs);
@@ -195,7 +197,7 @@ export class BatchRun {
   /** Cancels or opens a run, or asks to drop the results of all runs, as a leader with an outdated choice could. */
   #manageRuns(): void {
     const random = this.#random;
-    const batch = this.#pickRun(random.pick(BATCHES));
+    const batch = this.#pickRun(random.pick(BATCH_NAMES));
     const command = random.pick<KvCommand>([
       { op: 'cancelbatch', batch, before: null, running: random.chance(0.5) },
       { op: 'openbatch', name: batch.name, keepMs: random.pick([500, 1.5 * KEEP_RUN_MS, 1.5 * KEEP_RUN_MS]) },
@@ -220,7 +222,7 @@ export class BatchRun {
           keyRate: null,
           keepDead,
         }),
-      () => this.#restore(),
+      () => this.#restoreCheckpoint(),
       () => {
         this.#time += random.pick([2_000, KEEP_RUN_MS - 2_000, KEEP_RUN_MS]);
       },
@@ -232,7 +234,7 @@ export class BatchRun {
   }
 
   /** Continues on a new state machine that has installed a checkpoint. */
-  #restore(): void {
+  #restoreCheckpoint(): void {
     const copy = new KvMachine();
     const [snapshot, empty] = [this.#machine.createSnapshot(), copy.emptySnapshot(copy.version)];
     empty.append(snapshot.items(0, snapshot.length));
@@ -246,9 +248,9 @@ export class BatchRun {
       this.#oracle.ledger.where(({ state }) => state === 'held' || state === 'free').length;
     for (let rounds = 3 * liveCount(); liveCount() > 0; rounds--) {
       ok(rounds > 0, `held-jobs-move-on: ${liveCount()} jobs never end`);
-      this.#time += TERMS.leaseMs;
+      this.#time += JOB_TERMS.leaseMs;
       this.#tickIfDue();
-      for (const lease of QUEUES.flatMap((name) => this.#take(name, true)))
+      for (const lease of QUEUES.flatMap((name) => this.#takeJobs(name, true)))
         this.#apply({ op: 'finish', ...lease, result: '' });
     }
   }

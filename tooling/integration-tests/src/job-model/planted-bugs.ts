@@ -1,6 +1,6 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 
-const QUEUE = 'packages/keyspace/src/types/jobs/stored-queue.ts';
+const QUEUE_FILE = 'packages/keyspace/src/types/jobs/stored-queue.ts';
 
 /** The models report a difference with a failed assertion. No other error counts. */
 const ASSERTION_ERROR = /^AssertionError/;
@@ -9,14 +9,14 @@ const collectErrors = (test: Promise<unknown>) =>
     () => [],
     (error: Error) => [String(error)],
   );
-const queue = (seed: number) =>
+const runQueueSeed = (seed: number) =>
   collectErrors(import('./queue-run.ts').then(({ QueueRun }) => new QueueRun(seed).run()));
-const batches = (seed: number) =>
+const runBatchSeed = (seed: number) =>
   collectErrors(import('./batch-run.ts').then(({ BatchRun }) => new BatchRun(seed).run()));
 
 /** Bugs in the state machine of queues, which the model tests must find. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(queue, ASSERTION_ERROR, {
+  ...bugsFor(runQueueSeed, ASSERTION_ERROR, {
     'index-at-version-3': { what: 'Every lease is indexed', marks: { 'indexes-lease': 'true' } },
     'counters-at-version-3': { what: 'Every job is counted', seed: 3, marks: { 'skips-counters': 'false' } },
     'dead-keeps-slot': {
@@ -33,7 +33,7 @@ export const BUGS: readonly Bug[] = [
     'hand-back-frees-slot': {
       what: 'A job that is handed back frees its slot',
       seed: 2,
-      file: QUEUE,
+      file: QUEUE_FILE,
       find: '{ ...this.#endLease(job), attempt',
       replace: '{ ...this.#releaseSlot(this.#endLease(job)), attempt',
     },
@@ -50,19 +50,19 @@ export const BUGS: readonly Bug[] = [
     },
     'due-ignores-rate': {
       what: 'Workers poll while the rate is used up',
-      file: QUEUE,
+      file: QUEUE_FILE,
       find: 'this.rate.blockedUntil ?? 0',
       replace: '0',
     },
     'due-ignores-delayed': {
       what: 'Workers sleep through a delayed job',
-      file: QUEUE,
+      file: QUEUE_FILE,
       find: "firstOf(this.part('delayed')), ",
       replace: '',
     },
     'admitted-job-jumps-the-queue': {
       what: 'A saturated key starves the others',
-      file: QUEUE,
+      file: QUEUE_FILE,
       find: 'as JobRecord, { hasSlot: true }), this.time)',
       replace: 'as JobRecord, { hasSlot: true }), createdAt(id))',
     },
@@ -76,7 +76,7 @@ export const BUGS: readonly Bug[] = [
     },
     'result-without-token': {
       what: 'A worker that has lost its lease stores a result',
-      file: QUEUE,
+      file: QUEUE_FILE,
       find: 'job?.token === token ? job : null',
       replace: 'token && job?.token ? job : null',
     },
@@ -140,7 +140,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'this.#time - (this.#time % this.#windowMs)',
     },
   }),
-  ...bugsFor(batches, /held-jobs-wait:/, {
+  ...bugsFor(runBatchSeed, /held-jobs-wait:/, {
     'release-before-last-member': {
       what: 'A job is released while one member is unfinished',
       marks: { 'awaited-members': '(unfinished <= 1 || isCancelling === 1)' },
@@ -162,7 +162,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'run-references': '0' },
     },
   }),
-  ...bugsFor(batches, /jobs-are-released-once:/, {
+  ...bugsFor(runBatchSeed, /jobs-are-released-once:/, {
     'release-for-each-attempt': {
       what: 'A failed attempt makes a released job wait again',
       seed: 4,
@@ -177,7 +177,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'debounce-keeps-hold': 'true' },
     },
   }),
-  ...bugsFor(batches, /held-jobs-move-on:/, {
+  ...bugsFor(runBatchSeed, /held-jobs-move-on:/, {
     'cancel-strands': {
       what: 'A cancelled member stays unfinished',
       marks: { 'removed-job-links': 'job.header.hasAfter && this.links.removed(job.id)' },
@@ -209,7 +209,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'hold-sets-alarm': 'undefined' },
     },
   }),
-  ...bugsFor(batches, /nothing-is-left:/, {
+  ...bugsFor(runBatchSeed, /nothing-is-left:/, {
     'deleted-job-keeps-run': {
       what: 'A dead job that is deleted keeps its run',
       marks: { 'deleted-job-links': 'undefined' },
@@ -219,7 +219,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'removes-members': 'undefined' },
     },
   }),
-  ...bugsFor(batches, /batches-are-counted:/, {
+  ...bugsFor(runBatchSeed, /batches-are-counted:/, {
     'cancelled-run-goes-on': {
       what: 'A cancelled run takes in the next members of its name',
       marks: { 'cancel-ends-run': '-1' },
@@ -253,7 +253,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'needed-results': '0' },
     },
   }),
-  ...bugsFor(batches, /cancelled-runs-stop:/, {
+  ...bugsFor(runBatchSeed, /cancelled-runs-stop:/, {
     'cancelled-run-grows': { what: 'A cancelled run accepts members', marks: { 'final-cancel-since': '8' } },
     'strict-put-is-silent': {
       what: "A cancelled run drops a producer's jobs without an error",
@@ -267,7 +267,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'drop-order': 'runs.toReversed()' },
     },
   }),
-  ...bugsFor(batches, /deadlines-hold:/, {
+  ...bugsFor(runBatchSeed, /deadlines-hold:/, {
     'late-job-starts': {
       what: 'A take ignores the deadline',
       seed: 2,
@@ -275,7 +275,7 @@ export const BUGS: readonly Bug[] = [
     },
     'late-job-stays': { what: 'A deadline gets no tick', marks: { 'deadline-alarm': 'undefined' } },
   }),
-  ...bugsFor(batches, /steps-are-kept:/, {
+  ...bugsFor(runBatchSeed, /steps-are-kept:/, {
     'requeue-drops-steps': {
       what: 'A requeued job loses its steps',
       seed: 3,

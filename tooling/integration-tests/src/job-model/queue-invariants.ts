@@ -44,7 +44,7 @@ export class QueueInvariants {
   check(machine: KvMachine, command: KvCommand, context: Context, apply: () => KvResult): KvResult {
     const { time, version } = context;
     const wasDue = this.#queryDueTime(machine) <= time;
-    const running = command.op === 'drainjobs' ? this.#idsIn(machine, 'running') : [];
+    const running = command.op === 'drainjobs' ? this.#idsInStates(machine, 'running') : [];
     const result = apply();
     switch (command.op) {
       case 'addjobs':
@@ -64,17 +64,18 @@ export class QueueInvariants {
       case 'settle':
       case 'failjob':
         if (isOne(result) && (command.op === 'failjob' || command.how === 'again' || command.how === 'back'))
-          this.#update(command.id, { notBefore: time + command.delay });
+          this.#updateJob(command.id, { notBefore: time + command.delay });
         break;
       case 'changejob':
         if (isOne(result))
-          this.#update(
+          this.#updateJob(
             command.id,
             command.how === 'cancel' ? { cancelledAtVersion: version } : { notBefore: 0 },
           );
         break;
       case 'canceljob':
-        if (isOne(result) && command.by === 'id') this.#update(command.id, { cancelledAtVersion: version });
+        if (isOne(result) && command.by === 'id')
+          this.#updateJob(command.id, { cancelledAtVersion: version });
         break;
       case 'configure':
         [this.#isPaused, this.#pausedUntil] = [command.paused === true, 0];
@@ -85,17 +86,17 @@ export class QueueInvariants {
         break;
       case 'drainjobs':
         ok(
-          this.#idsIn(machine, 'waiting', 'delayed', 'running').join() === running.join(),
+          this.#idsInStates(machine, 'waiting', 'delayed', 'running').join() === running.join(),
           'promise: a drain must leave exactly the running jobs',
         );
         break;
       case 'deletequeue':
-        ok(this.#views(machine).length === 0, 'promise: a deleted queue has jobs');
+        ok(this.#queryJobs(machine).length === 0, 'promise: a deleted queue has jobs');
         [this.#limits, this.#isPaused, this.#pausedUntil, this.#keyStarts] = [null, false, 0, []];
     }
     // A job that is requeued after its death counts as new.
     if (command.op === 'bury' || (command.op === 'settle' && command.how === 'dead'))
-      if (isOne(result)) this.#update(command.id, { startedAtVersion: undefined });
+      if (isOne(result)) this.#updateJob(command.id, { startedAtVersion: undefined });
     return result;
   }
 
@@ -124,7 +125,7 @@ export class QueueInvariants {
     ok(time >= job.notBefore, 'promise: a job has started early');
     ok(payload === job.payload, 'promise: a job lacks the value of its last put');
     const maxRunning = this.#limits?.queueConcurrency || Number.POSITIVE_INFINITY;
-    ok(this.#idsIn(machine, 'running').length <= maxRunning, 'promise: too many jobs run');
+    ok(this.#idsInStates(machine, 'running').length <= maxRunning, 'promise: too many jobs run');
 
     const [limit = 0, windowMs = 0] = this.#limits?.keyRate ?? [];
     if (limit > 0 && job.key !== '') {
@@ -135,7 +136,7 @@ export class QueueInvariants {
 
     job.startedAtVersion ??= version;
     if (job.dedupKey === '' || job.startedAtVersion < 5) return;
-    for (const liveId of this.#idsIn(machine, 'waiting', 'delayed', 'running')) {
+    for (const liveId of this.#idsInStates(machine, 'waiting', 'delayed', 'running')) {
       const other = this.#jobs.get(liveId);
       const overlaps =
         other !== job && other?.dedupKey === job.dedupKey && (other.startedAtVersion ?? 0) >= 5;
@@ -143,7 +144,7 @@ export class QueueInvariants {
     }
   }
 
-  #update(id: string, changes: Partial<KnownJob>): void {
+  #updateJob(id: string, changes: Partial<KnownJob>): void {
     Object.assign(this.#jobs.get(id) ?? {}, changes);
   }
 
@@ -153,11 +154,11 @@ export class QueueInvariants {
     return next?.kind === 'expiry' && next.at !== null ? Number(next.at) : Number.POSITIVE_INFINITY;
   }
 
-  #idsIn(machine: KvMachine, ...states: readonly JobView['state'][]): string[] {
-    return this.#views(machine).flatMap(({ id, state }) => (states.includes(state) ? id : []));
+  #idsInStates(machine: KvMachine, ...states: readonly JobView['state'][]): string[] {
+    return this.#queryJobs(machine).flatMap(({ id, state }) => (states.includes(state) ? id : []));
   }
 
-  #views(machine: KvMachine): readonly JobView[] {
+  #queryJobs(machine: KvMachine): readonly JobView[] {
     const ids = [...this.#jobs.keys()];
     const found = machine.query({ op: 'getjobs', name: this.#name, ids, values: false });
     const page = found.kind === 'results' ? found.results[0] : undefined;

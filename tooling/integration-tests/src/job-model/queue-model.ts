@@ -134,7 +134,7 @@ export class QueueModel {
   /** Makes a job due at the time `at`. */
   enqueue(job: ModelJob, at: number): void {
     job.dueSince = at;
-    this.#place(job, at);
+    this.#placeJob(job, at);
   }
 
   /** Returns false if the job was already cancelled. */
@@ -145,7 +145,7 @@ export class QueueModel {
     return !isCancelling;
   }
 
-  #place(job: ModelJob, at: number): void {
+  #placeJob(job: ModelJob, at: number): void {
     const needsSlot = job.key !== '' && !job.hasSlot;
     const isBehind = this.started.has(job.dedupKey) && this.dedup.get(job.dedupKey) === job.id;
     job.at = at;
@@ -155,7 +155,7 @@ export class QueueModel {
     job.hasSlot = this.#hasFreeSlot(job.key) && this.#waitingForKey(job.key).length === 0;
     if (job.hasSlot) return;
     job.state = 'line';
-    this.#admit(job.key);
+    this.#admitWaitingJobs(job.key);
   }
 
   /** Gives a job that has not started other options. */
@@ -181,8 +181,8 @@ export class QueueModel {
       this.jobsIn(...states)
         .filter(({ at }) => at <= this.time)
         .sort(byTime);
-    for (const job of due('running')) if (job.isTracked) this.#recover(job, isOld);
-    for (const job of due('parked')) this.#place(job, job.at);
+    for (const job of due('running')) if (job.isTracked) this.#recoverLostJob(job, isOld);
+    for (const job of due('parked')) this.#placeJob(job, job.at);
     const isolated = suspect ? due('suspect')[0] : undefined;
     const taken: ModelJob[] = [];
     const maxJobs = Math.min(isolated === undefined ? count : 1, count, this.allowedStarts, this.freeSlots);
@@ -192,10 +192,10 @@ export class QueueModel {
       if (job === undefined) break;
       if (job !== isolated && job.hasSlot && this.#countSlots(job.key) > this.keyConcurrency)
         this.#returnToLine(job);
-      else if (!isOld && job.state === 'running') this.#recover(job, false);
+      else if (!isOld && job.state === 'running') this.#recoverLostJob(job, false);
       else if (!isOld && job.state === 'ready' && job.lostLeases >= 2)
         Object.assign(job, { state: 'suspect', at: this.time });
-      else if (!this.#throttle(job)) taken.push(this.#start(job, leaseMs, isOld));
+      else if (!this.#throttle(job)) taken.push(this.#startJob(job, leaseMs, isOld));
     }
     return taken;
   }
@@ -220,7 +220,7 @@ export class QueueModel {
     if (this.started.get(job.dedupKey) === job) {
       this.started.delete(job.dedupKey);
       for (const next of this.jobsIn('behind'))
-        if (next.dedupKey === job.dedupKey) this.#place(next, this.time);
+        if (next.dedupKey === job.dedupKey) this.#placeJob(next, this.time);
     }
     this.#releaseSlot(job);
     this.#recordEvent(state, job);
@@ -253,25 +253,25 @@ export class QueueModel {
 
   #returnToLine(job: ModelJob): void {
     this.#releaseSlot(job);
-    this.#place(job, this.time);
+    this.#placeJob(job, this.time);
   }
 
-  #start(job: ModelJob, leaseMs: number, isOld: boolean): ModelJob {
+  #startJob(job: ModelJob, leaseMs: number, isOld: boolean): ModelJob {
     if (job.dedupEndsAtStart && this.#releaseDedupKey(job) && this.version >= 5)
       this.started.set(job.dedupKey, job);
     if (this.keyRateLimit > 0) this.keyStarts.push({ key: job.key, at: this.time });
     if (this.throttledHeads.get(job.key) === job) this.throttledHeads.delete(job.key);
     if (this.rateLimit > 0) this.starts.push(this.time);
     job.isTracked ||= !isOld || this.queueConcurrency > 0;
-    this.#admit(job.key);
+    this.#admitWaitingJobs(job.key);
     return Object.assign(job, { state: 'running', at: this.time + leaseMs, attempt: job.attempt + 1 });
   }
 
-  #recover(job: ModelJob, isOld: boolean): void {
+  #recoverLostJob(job: ModelJob, isOld: boolean): void {
     if (this.#endIfCancelled(job)) return;
     this.#recordEvent('failed', job);
     job.dueSince = job.at;
-    this.#place(job, job.createdAt);
+    this.#placeJob(job, job.createdAt);
     job.isTracked = true;
     if (!isOld && ++job.lostLeases >= 2) Object.assign(job, { state: 'suspect', at: this.time });
   }
@@ -292,7 +292,7 @@ export class QueueModel {
     );
   }
 
-  #admit(key: string): void {
+  #admitWaitingJobs(key: string): void {
     for (const job of this.#waitingForKey(key).slice(0, this.keyRateLimit > 0 ? 1 : undefined))
       if (this.#hasFreeSlot(key)) Object.assign(job, { state: 'ready', at: this.time, hasSlot: true });
   }
@@ -301,7 +301,7 @@ export class QueueModel {
     if (!job.hasSlot) return;
     job.hasSlot = false;
     if (this.throttledHeads.get(job.key) === job) this.throttledHeads.delete(job.key);
-    this.#admit(job.key);
+    this.#admitWaitingJobs(job.key);
   }
 
   #releaseDedupKey({ id, dedupKey }: ModelJob): boolean {

@@ -21,7 +21,7 @@ import { QueueInvariants } from './queue-invariants.ts';
 import { LIVE_STATES, type ModelJob, QueueModel, RATE_WINDOW_MS } from './queue-model.ts';
 
 const name = 'q';
-const NO_TERMS = { attempts: 0, leaseMs: 0, maxLostLeases: 0 };
+const NO_JOB_TERMS = { attempts: 0, leaseMs: 0, maxLostLeases: 0 };
 /** These limits are so high that no job reaches the dead-letter queue because of them. */
 const LIMITS = { attempts: 1_000, leaseMs: 40, maxLostLeases: 1_000 };
 const KEEP_RESULT_MS = 1_000_000;
@@ -62,20 +62,20 @@ export class QueueRun {
     const old = [
       () => this.#put(),
       () => this.#take(true),
-      () => this.#settle(),
-      () => this.#settle(),
-      () => this.#restore(),
+      () => this.#settleLease(),
+      () => this.#settleLease(),
+      () => this.#restoreCheckpoint(),
     ];
     const added = [() => this.#add(), () => this.#take(false)];
     const all = [
       ...old,
       ...added,
       ...added,
-      () => this.#settle(),
+      () => this.#settleLease(),
       () => this.#finishMany(),
-      () => this.#change(),
+      () => this.#changeJob(),
       () => this.#configure(),
-      () => this.#disturb(),
+      () => this.#rollBackOrJumpTime(),
     ];
     const newest = [
       ...all,
@@ -92,10 +92,10 @@ export class QueueRun {
       this.#model.time += 1 + this.#random.below(12);
       this.#tick();
       this.#random.pick([old, all][this.#model.version - 3] ?? newest)();
-      this.#compare();
+      this.#compareWithModel();
       for (const { state } of this.#model.jobs) reached.add(state);
     }
-    this.#drain();
+    this.#finishAllJobs();
     return reached;
   }
 
@@ -177,7 +177,7 @@ export class QueueRun {
       op: 'addjobs',
       name,
       delay: this.#randomDelay(),
-      terms: NO_TERMS,
+      terms: NO_JOB_TERMS,
       extras: {
         ...NO_EXTRAS,
         priority: random.pick([0, 0, 1, 1_023]),
@@ -272,7 +272,7 @@ export class QueueRun {
   }
 
   /** Uses one of the recent leases, which may have ended. */
-  #settle(): void {
+  #settleLease(): void {
     const [random, model] = [this.#random, this.#model];
     if (this.#leases.length === 0) return;
     const { job, token } = random.pick(this.#leases.slice(-6));
@@ -314,7 +314,7 @@ export class QueueRun {
     if (count > 0) this.#compareTaken(result, this.#model.take(count, LIMITS.leaseMs, false, false));
   }
 
-  #change(): void {
+  #changeJob(): void {
     const [random, model] = [this.#random, this.#model];
     const dead = random.chance(0.4) ? model.jobsIn('dead') : [];
     const job = random.pick([...(dead.length > 0 ? dead : model.jobs.slice(-12)), undefined]);
@@ -424,7 +424,7 @@ export class QueueRun {
   }
 
   /** Rolls back a `put`, or lets group time jump, also ahead of the calendar. */
-  #disturb(): void {
+  #rollBackOrJumpTime(): void {
     const model = this.#model;
     if (this.#random.chance(0.6)) {
       const failing = { op: 'put', name: 'n'.repeat(1_024), delay: 0, payloads: [''] } as const;
@@ -442,7 +442,7 @@ export class QueueRun {
   }
 
   /** Continues on a new state machine that has installed a checkpoint. */
-  #restore(): void {
+  #restoreCheckpoint(): void {
     const copy = new KvMachine();
     const [snapshot, empty] = [this.#machine.createSnapshot(), copy.emptySnapshot(this.#model.version)];
     empty.append(snapshot.items(0, snapshot.length));
@@ -450,7 +450,7 @@ export class QueueRun {
     this.#machine = copy;
   }
 
-  #compare(): void {
+  #compareWithModel(): void {
     const model = this.#model;
     const state = this.#machine.query({ op: 'jobs', name, after: null, dead: 0 });
     const [next, , , , suspect] = state.kind === 'results' ? state.results : [];
@@ -502,7 +502,7 @@ export class QueueRun {
   }
 
   /** Completes every job, and checks that no index is left over. */
-  #drain(): void {
+  #finishAllJobs(): void {
     const model = this.#model;
     this.#configure(false, 0);
     for (let left = 4 * model.jobs.length; left > 0 && model.jobsIn(...LIVE_STATES).length > 0; left--) {

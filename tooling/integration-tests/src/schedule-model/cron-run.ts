@@ -37,15 +37,15 @@ const EXPRESSIONS = {
 } as const;
 const GRACE_MS = 30_000;
 /** The schedules by id, with their queues. The one with the empty id is declared. */
-const QUEUES: Readonly<Record<string, string>> = { '': 'schedule:d', a: 'q', b: 'q' };
-const IDS = Object.keys(QUEUES);
+const QUEUE_BY_SCHEDULE: Readonly<Record<string, string>> = { '': 'schedule:d', a: 'q', b: 'q' };
+const SCHEDULE_IDS = Object.keys(QUEUE_BY_SCHEDULE);
 const DISTURBANCES = ['ahead', 'back', 'far back', 'checkpoint'] as const;
 const RANDOM = 'rand';
 
 type AnyRecord = ScheduleRecord & Partial<StoredScheduleRecord>;
 
 /** A job that has not ended. */
-interface Run {
+interface LiveJob {
   readonly schedule: string;
   /** Null for a job that was requested by hand. */
   readonly at: number | null;
@@ -68,14 +68,14 @@ export class CronRun {
   readonly #random: SimRandom;
   #machine = new KvMachine();
   #time = Date.UTC(2027, 0, 11);
-  readonly #sent: KvCommand[] = [];
-  readonly #runs = new Map<string, Run>();
+  readonly #sentCommands: KvCommand[] = [];
+  readonly #liveJobs = new Map<string, LiveJob>();
   /** For each schedule, the last occurrence that got a job. It is forgotten after a large correction. */
-  readonly #lastRuns = new Map<string, number>();
-  readonly #mayRepeat = new Set<string>();
+  readonly #lastOccurrences = new Map<string, number>();
+  readonly #repeatableIds = new Set<string>();
   /** An occurrence of each interval that names no start. */
-  readonly #starts = new Map<string, number>();
-  readonly #paused = new Set<string>();
+  readonly #intervalAnchors = new Map<string, number>();
+  readonly #pausedIds = new Set<string>();
   /** The group time at which each schedule's last pause ended. */
   readonly #resumedAt = new Map<string, number>();
   readonly #coveredCases = new Set<string>();
@@ -89,11 +89,12 @@ export class CronRun {
     const random = this.#random;
     for (let step = 0; step < STEPS; step++) {
       this.#time += random.below(6_000);
-      if (random.chance(0.15)) this.#operate(random.pick(IDS));
+      if (random.chance(0.15)) this.#changeSchedule(random.pick(SCHEDULE_IDS));
       if (random.chance(0.03)) this.#disturb(random.pick(DISTURBANCES));
-      if (random.chance(0.25)) this.#work(random.pick(IDS));
-      this.#sent.push(random.chance(0.5) ? this.#batch() : this.#declaredCommand());
-      if (random.chance(0.8)) this.#apply(random.pick(this.#sent.slice(random.chance(0.7) ? -2 : -30)));
+      if (random.chance(0.25)) this.#endOrTakeJob(random.pick(SCHEDULE_IDS));
+      this.#sentCommands.push(random.chance(0.5) ? this.#buildFiringBatch() : this.#declaredCommand());
+      if (random.chance(0.8))
+        this.#applyAndCheck(random.pick(this.#sentCommands.slice(random.chance(0.7) ? -2 : -30)));
     }
     this.#checkProgress();
     this.#disturb('far back');
@@ -101,7 +102,7 @@ export class CronRun {
     return this.#coveredCases;
   }
 
-  get #now(): number {
+  get #calendarNow(): number {
     return this.#time - this.#machine.leadMs;
   }
 
@@ -117,26 +118,26 @@ export class CronRun {
     return { spec, skipAfterMs: missed === 'skip' ? GRACE_MS : null };
   }
 
-  #operate(id: string): void {
+  #changeSchedule(id: string): void {
     const random = this.#random;
-    const name = QUEUES[id] as string;
+    const name = QUEUE_BY_SCHEDULE[id] as string;
     const before = this.#queryRecord(id);
     if (random.chance(0.2)) {
       const result = this.#execute({ op: 'runschedule', name, id, random: RANDOM });
       const jobId = result.kind === 'value' ? result.value : null;
       equal(jobId === null, before === null, 'a run by hand needs a schedule');
-      if (jobId !== null) this.#runs.set(jobId, { schedule: id, at: null, hasStarted: false, token: 0 });
+      if (jobId !== null) this.#liveJobs.set(jobId, { schedule: id, at: null, hasStarted: false, token: 0 });
     } else if (random.chance(0.1)) {
       this.#execute(id === '' ? { op: 'unschedule', name } : { op: 'deleteschedules', name, ids: [id] });
-      this.#mayRepeat.add(id);
-      this.#paused.delete(id);
+      this.#repeatableIds.add(id);
+      this.#pausedIds.delete(id);
       this.#resumedAt.delete(id);
     } else if (id === '') {
-      this.#sent.push(this.#declaration(this.#randomSpec()));
-    } else if (before !== null && random.chance(this.#paused.has(id) ? 0.7 : 0.25)) {
-      const paused = !this.#paused.delete(id);
+      this.#sentCommands.push(this.#buildDeclaration(this.#randomSpec()));
+    } else if (before !== null && random.chance(this.#pausedIds.has(id) ? 0.7 : 0.25)) {
+      const paused = !this.#pausedIds.delete(id);
       this.#execute({ op: 'pauseschedule', name, id, paused });
-      if (paused) this.#paused.add(id);
+      if (paused) this.#pausedIds.add(id);
       else this.#resumedAt.set(id, this.#time);
     } else {
       const isSame = before !== null && random.chance(0.6);
@@ -158,22 +159,22 @@ export class CronRun {
     else {
       const ms = kind === 'back' ? random.below(2 * MINUTE_MS) : 5 * HOUR_MS;
       this.#machine.setCalendarLead(this.#machine.leadMs + ms, { time: this.#time, version: 5 });
-      if (kind === 'far back') for (const id of IDS) this.#mayRepeat.add(id);
+      if (kind === 'far back') for (const id of SCHEDULE_IDS) this.#repeatableIds.add(id);
     }
   }
 
   /** Ends the schedule's running job, or takes a job. Leases outlast the run. */
-  #work(id: string): void {
-    const name = QUEUES[id] as string;
+  #endOrTakeJob(id: string): void {
+    const name = QUEUE_BY_SCHEDULE[id] as string;
     const runningOf = (schedule: string) =>
-      [...this.#runs].find(([, run]) => run.schedule === schedule && run.token > 0);
+      [...this.#liveJobs].find(([, run]) => run.schedule === schedule && run.token > 0);
     const [jobId, running] = runningOf(id) ?? [];
     if (jobId !== undefined && running !== undefined) {
       const how = this.#random.pick(['done', 'done', 'dead', 'again'] as const);
       this.#execute({ op: 'settle', name, id: jobId, token: running.token, how, delay: 0, reason: 'why' });
       running.token = 0;
       if (how === 'again') return;
-      this.#runs.delete(jobId);
+      this.#liveJobs.delete(jobId);
       const newest = this.#queryRecord(id)?.runs?.[0];
       if (this.#queryRecord(id) !== null)
         deepEqual(
@@ -187,20 +188,23 @@ export class CronRun {
     for (const job of decodeTakenJobs(
       this.#execute({ op: 'takejobs', name, terms, count: 2, suspect: false }),
     ).jobs) {
-      const [run, note] = [this.#runs.get(job.id) as Run, decodeRunNote(decodeJobNotes(job.notes).run)];
+      const [run, note] = [
+        this.#liveJobs.get(job.id) as LiveJob,
+        decodeRunNote(decodeJobNotes(job.notes).run),
+      ];
       deepEqual(note, { id: run.schedule, at: run.at ?? note.at }, 'a job names another occurrence');
       equal(runningOf(run.schedule), undefined, 'two runs overlap');
       Object.assign(run, { hasStarted: true, token: job.token });
     }
   }
 
-  #declaration(timing: { spec: string; skipAfterMs: number | null }): KvCommand {
-    const [record, { leadMs }, now] = [this.#queryRecord(''), this.#machine, this.#now];
+  #buildDeclaration(timing: { spec: string; skipAfterMs: number | null }): KvCommand {
+    const [record, { leadMs }, now] = [this.#queryRecord(''), this.#machine, this.#calendarNow];
     const calendar = parseTiming('', timing.spec).calendar.continuing(record?.next, now);
     const correction = correctionOf(record, leadMs, this.#time);
     const first = {
       op: 'calendardeclare',
-      name: QUEUES[''] as string,
+      name: QUEUE_BY_SCHEDULE[''] as string,
       ...timing,
       since: null,
       leadMs,
@@ -213,12 +217,12 @@ export class CronRun {
 
   #declaredCommand(): KvCommand {
     const [record, { leadMs }] = [this.#queryRecord(''), this.#machine];
-    if (record?.next == null) return this.#declaration(this.#randomSpec());
+    if (record?.next == null) return this.#buildDeclaration(this.#randomSpec());
     if (correctionOf(record, leadMs, this.#time).isDue)
-      return this.#declaration({ spec: record.spec, skipAfterMs: record.skipAfterMs });
+      return this.#buildDeclaration({ spec: record.spec, skipAfterMs: record.skipAfterMs });
     const timing = parseTiming('', record.spec);
-    const plan = planFiring(timing, record, record.next, this.#now);
-    const name = QUEUES[''] as string;
+    const plan = planFiring(timing, record, record.next, this.#calendarNow);
+    const name = QUEUE_BY_SCHEDULE[''] as string;
     return {
       op: 'calendarfire',
       name,
@@ -229,11 +233,11 @@ export class CronRun {
     };
   }
 
-  #batch(): KvCommand {
+  #buildFiringBatch(): KvCommand {
     const { leadMs } = this.#machine;
     const batch = { op: 'fireschedules', leadMs, moves: [], firings: [], delays: [], bytes: 0 } as const;
     let command: Extract<KvCommand, { op: 'fireschedules' }> = batch;
-    for (const { name, id, record, bytes } of this.#machine.dueSchedules(this.#now, 10).due) {
+    for (const { name, id, record, bytes } of this.#machine.dueSchedules(this.#calendarNow, 10).due) {
       const named = { name, id, revision: record?.revision ?? 0 };
       const plan = record && planStored('', record, leadMs, this.#time);
       // While memory is full, the leader puts a firing off.
@@ -256,8 +260,8 @@ export class CronRun {
     return command;
   }
 
-  #apply(command: KvCommand): void {
-    const before = new Map(IDS.map((id) => [id, this.#queryRecord(id)]));
+  #applyAndCheck(command: KvCommand): void {
+    const before = new Map(SCHEDULE_IDS.map((id) => [id, this.#queryRecord(id)]));
     const memory = this.#machine.memory;
     const result = parseJsonResult<ScheduleView | (Fired | null)[]>(this.#execute(command));
     // The estimate of the state's memory jumps when a small collection outgrows its packed form.
@@ -272,7 +276,7 @@ export class CronRun {
     if (command.op === 'fireschedules')
       accepted = command.firings.filter((_, place) => (result as (Fired | null)[])[place]);
     if (command.op === 'calendarfire' && (result as ScheduleView).fired) accepted = [{ id: '', ...command }];
-    for (const id of IDS) {
+    for (const id of SCHEDULE_IDS) {
       const firing = accepted.find((each) => each.id === id);
       const expected = firing === undefined ? null : this.#expectFiring(firing, before.get(id) as AnyRecord);
       this.#checkJobs(id, expected);
@@ -282,18 +286,21 @@ export class CronRun {
 
   /** Applies the rules of the manual to the model. Returns the occurrence if it must have got a job. */
   #expectFiring({ id, at, overlap }: AcceptedFiring, record: AnyRecord): number | null {
-    const now = this.#now;
-    ok(!this.#paused.has(id), 'a paused schedule has fired');
+    const now = this.#calendarNow;
+    ok(!this.#pausedIds.has(id), 'a paused schedule has fired');
     ok(at <= now && at === record.next?.[0], 'an occurrence has fired early, or twice');
     const { expression, overlap: declared } = JSON.parse(record.spec);
     const [period, givenStart] = EXPRESSIONS[expression as keyof typeof EXPRESSIONS];
     const nextAt = this.#queryRecord(id)?.next?.[0] ?? Number.NaN;
-    if (givenStart === null && !this.#starts.has(id)) this.#starts.set(id, nextAt);
+    if (givenStart === null && !this.#intervalAnchors.has(id)) this.#intervalAnchors.set(id, nextAt);
     equal(overlap, declared, 'another declaration has fired');
-    ok((nextAt - Number(givenStart ?? this.#starts.get(id))) % period === 0, 'an occurrence has drifted');
+    ok(
+      (nextAt - Number(givenStart ?? this.#intervalAnchors.get(id))) % period === 0,
+      'an occurrence has drifted',
+    );
     ok(at > (this.#resumedAt.get(id) ?? 0) - this.#machine.leadMs, 'a schedule has caught up after a pause');
     if (this.#resumedAt.has(id)) this.#coveredCases.add('resumed');
-    const own = [...this.#runs].filter(([, run]) => run.schedule === id);
+    const own = [...this.#liveJobs].filter(([, run]) => run.schedule === id);
     const { ranUntil = 0 } = record;
     if (at <= ranUntil && ranUntil <= now && now - at > 10_000) return null;
     const isLate = record.skipAfterMs !== null && now - at > GRACE_MS;
@@ -307,11 +314,12 @@ export class CronRun {
     }
     for (const [jobId, run] of own) {
       if (overlap !== 'latest' || run.hasStarted || run.at === null) continue;
-      this.#runs.delete(jobId);
+      this.#liveJobs.delete(jobId);
       this.#coveredCases.add('replaced');
     }
-    if (at <= (this.#lastRuns.get(id) ?? 0)) ok(this.#mayRepeat.delete(id), 'an occurrence has run twice');
-    this.#lastRuns.set(id, at);
+    if (at <= (this.#lastOccurrences.get(id) ?? 0))
+      ok(this.#repeatableIds.delete(id), 'an occurrence has run twice');
+    this.#lastOccurrences.set(id, at);
     this.#coveredCases.add(id === '' ? 'declared' : 'stored');
     return at;
   }
@@ -320,7 +328,7 @@ export class CronRun {
   #checkJobs(id: string, at: number | null): void {
     const result = this.#machine.query({
       op: 'listjobs',
-      name: QUEUES[id] as string,
+      name: QUEUE_BY_SCHEDULE[id] as string,
       state: 'waiting',
       after: '',
       count: 1_000,
@@ -329,9 +337,9 @@ export class CronRun {
       result.kind === 'results' ? (result.results[0] as KvResult) : result,
     );
     const waiting = jobs.filter(({ key }) => key === (id || 'schedule')).map((job) => job.id);
-    const added = waiting.find((jobId) => !this.#runs.has(jobId));
-    if (at !== null) this.#runs.set(added ?? 'lost', { schedule: id, at, hasStarted: false, token: 0 });
-    const expected = [...this.#runs]
+    const added = waiting.find((jobId) => !this.#liveJobs.has(jobId));
+    if (at !== null) this.#liveJobs.set(added ?? 'lost', { schedule: id, at, hasStarted: false, token: 0 });
+    const expected = [...this.#liveJobs]
       .filter(([, run]) => run.schedule === id && run.token === 0)
       .map(([jobId]) => jobId);
     deepEqual(waiting.sort(), expected.sort(), 'the waiting jobs differ');
@@ -354,28 +362,28 @@ export class CronRun {
   #checkProgress(): void {
     for (let round = 0; round < 30; round++) {
       this.#time += 2_000;
-      this.#apply(this.#batch());
+      this.#applyAndCheck(this.#buildFiringBatch());
     }
-    for (const id of IDS.filter((each) => each !== '')) {
+    for (const id of SCHEDULE_IDS.filter((each) => each !== '')) {
       const record = this.#queryRecord(id);
-      if (record === null || this.#paused.has(id)) continue;
+      if (record === null || this.#pausedIds.has(id)) continue;
       const nextAt = record.next?.[0] ?? 0;
-      ok(nextAt > this.#now - 2 * GRACE_MS, 'a schedule stays overdue');
+      ok(nextAt > this.#calendarNow - 2 * GRACE_MS, 'a schedule stays overdue');
       // Small corrections can add up, and a schedule pauses until the clocks have passed its last run.
-      ok(nextAt < this.#now + HOUR_MS, 'a schedule stalls after a correction');
+      ok(nextAt < this.#calendarNow + HOUR_MS, 'a schedule stalls after a correction');
     }
   }
 
   #execute(command: KvCommand): KvResult {
     const { commands } = this.#machine;
     const result = this.#machine.apply(commands.decode(commands.encode(command)), { time: this.#time });
-    for (const id of this.#starts.keys())
-      if (!this.#queryRecord(id)?.spec.includes('@every 23s')) this.#starts.delete(id);
+    for (const id of this.#intervalAnchors.keys())
+      if (!this.#queryRecord(id)?.spec.includes('@every 23s')) this.#intervalAnchors.delete(id);
     return result;
   }
 
   #queryRecord(id: string): AnyRecord | null {
-    const name = QUEUES[id] as string;
+    const name = QUEUE_BY_SCHEDULE[id] as string;
     if (id === '')
       return parseJsonResult<QueueView>(this.#machine.query({ op: 'queuestats', name })).schedule;
     const result = this.#machine.query({ op: 'storedschedules', name, from: id, count: 1 });

@@ -7,14 +7,14 @@ const collectErrors = (test: Promise<unknown>) =>
     () => [],
     (error: Error) => [String(error)],
   );
-const released = (seed: number) =>
+const runScheduleSeed = (seed: number) =>
   collectErrors(import('./schedule-run.ts').then(({ runSchedules }) => runSchedules(seed)));
-const cron = (seed: number) =>
+const runCronSeed = (seed: number) =>
   collectErrors(import('./cron-run.ts').then(({ CronRun }) => new CronRun(seed).run()));
 
 /** Bugs in schedules, which their models must find. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(released, ASSERTION_ERROR, {
+  ...bugsFor(runScheduleSeed, ASSERTION_ERROR, {
     'fire-without-revision': {
       what: "A late fire installs an old declaration's occurrence",
       marks: { 'fires-same-revision': 'revision' },
@@ -31,7 +31,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'starts-too-early': 'Infinity' },
     },
   }),
-  ...bugsFor(cron, ASSERTION_ERROR, {
+  ...bugsFor(runCronSeed, ASSERTION_ERROR, {
     'change-drops-overdue': {
       what: 'A change forgets an overdue occurrence',
       seed: 4,

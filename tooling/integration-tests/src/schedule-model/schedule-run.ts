@@ -8,7 +8,7 @@ const name = 's';
  * The schedule is declared with either of these periods, so the period identifies the declaration. Some occurrences fall on both
  * periods.
  */
-const PERIODS = [40_000, 60_000];
+const PERIODS_MS = [40_000, 60_000];
 
 function nextOccurrence(period: number, time: number): Occurrence {
   const at = (Math.floor(time / period) + 1) * period;
@@ -30,7 +30,7 @@ export function runSchedules(seed: number): number {
     return (JSON.parse((result.kind === 'value' && result.value) || '') as ScheduleView).record;
   };
   for (let [step, time] = [0, 1_000]; step < 400; step++, time += random.below(12_000)) {
-    const [period, before] = [random.pick(PERIODS), read()];
+    const [period, before] = [random.pick(PERIODS_MS), read()];
     if (random.chance(0.02)) sent.push({ op: 'unschedule', name });
     else if (before?.next == null || random.chance(0.3))
       sent.push({

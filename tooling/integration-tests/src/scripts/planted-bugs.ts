@@ -1,8 +1,8 @@
 import { type Bug, bugsFor } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
-const RUN = 'packages/keyspace/src/machine/scripts/script-run.ts';
-const ROUND = 'packages/raft/src/calls/prepared-round.ts';
+const SCRIPT_RUN_FILE = 'packages/keyspace/src/machine/scripts/script-run.ts';
+const PREPARED_ROUND_FILE = 'packages/raft/src/calls/prepared-round.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
   (await import('./scenarios.ts')).run(name, seed);
@@ -32,14 +32,14 @@ export const BUGS: readonly Bug[] = [
       },
       'plain-commands-skipped': {
         what: 'The fork skips the plain commands of its round',
-        file: ROUND,
+        file: PREPARED_ROUND_FILE,
         find: "envelope.type === 'plain' || sessions.take(envelope, index)",
         replace: "envelope.type !== 'plain' && sessions.take(envelope, index) && false",
       },
       'duplicate-run': {
         what: 'A resent script runs on the fork, although replicas drop it',
         seed: 2,
-        file: ROUND,
+        file: PREPARED_ROUND_FILE,
         find: 'sessions.take(envelope, index) ? this.#prepare',
         replace: 'sessions.take(envelope, index) || true ? this.#prepare',
       },
@@ -56,7 +56,7 @@ export const BUGS: readonly Bug[] = [
       },
       'writes-kept-after-a-limit': {
         what: 'The writes of a script that hit a limit are logged',
-        file: RUN,
+        file: SCRIPT_RUN_FILE,
         find: 'const reply = engine.run(opened.script, this);',
         replace: `let reply;
       try { reply = engine.run(opened.script, this); } catch (error) { if (this.#limits.entryBytes < 0) throw error; reply = '-ERR stopped\\r\\n'; }`,
@@ -87,7 +87,7 @@ export const BUGS: readonly Bug[] = [
       },
       'cache-not-replicated': {
         what: 'A loaded script is not in the log',
-        file: RUN,
+        file: SCRIPT_RUN_FILE,
         find: '      cache,\n',
         replace: '      cache: null,\n',
         symptom: /NOSCRIPT/,
@@ -114,7 +114,7 @@ export const BUGS: readonly Bug[] = [
       },
       'loaded-script-evicted': {
         what: 'A script from SCRIPT LOAD can be evicted',
-        file: RUN,
+        file: SCRIPT_RUN_FILE,
         find: '[sha, source, true]',
         replace: '[sha, source, false]',
         symptom: /was evicted/,

@@ -50,7 +50,7 @@ const LIMITS = { work: 1_000, allowance: 2 ** 40, spent: 0, spare: 0 };
 
 export const script = (id: string, ending: Ending) =>
   ({ op: 'eval', mode: 'write', sha: SHA, source: null, keys: [], args: [id, ending] }) as const;
-const set = (key: string, value: string, expiry: number | 'never' = 'never') =>
+const setCommand = (key: string, value: string, expiry: number | 'never' = 'never') =>
   ({ op: 'set', key, value, expiry, when: 'always', get: false }) as const;
 
 export function textAt(machine: KvMachine, key: string): string {
@@ -107,15 +107,15 @@ export function checkedMachine(forkDigests: Map<string, string>, problems: strin
 }
 
 /** Makes the writes of a script, and returns the new value of the counter. */
-function write(host: ScriptHost, id: string, ending: Ending): number {
+function applyScriptWrites(host: ScriptHost, id: string, ending: Ending): number {
   const count = Number(textAt(host.machine, 'counter')) + 1;
-  host.run(set('counter', String(count)));
+  host.run(setCommand('counter', String(count)));
   host.run({ op: 'incrby', key: id, delta: 1 });
   // Expiring keys make the leader keep writing tick entries.
-  host.run(set(`lease ${id}`, '', LEASE_MS));
-  if (textAt(host.machine, 'lease') === '') host.run(set('lease', id, LEASE_MS));
-  if (ending === 'writes much') host.run(set('large', ''.padEnd(3 * MAX_COMMAND_BYTES, `${count} `)));
-  if (ending === 'writes too much') host.run(set('large', 'x'.repeat(4 * MAX_COMMAND_BYTES)));
+  host.run(setCommand(`lease ${id}`, '', LEASE_MS));
+  if (textAt(host.machine, 'lease') === '') host.run(setCommand('lease', id, LEASE_MS));
+  if (ending === 'writes much') host.run(setCommand('large', ''.padEnd(3 * MAX_COMMAND_BYTES, `${count} `)));
+  if (ending === 'writes too much') host.run(setCommand('large', 'x'.repeat(4 * MAX_COMMAND_BYTES)));
   if (ending === 'works too much') host.run({ op: 'del', keys: Array(LIMITS.work + 100).fill('') });
   return count;
 }
@@ -128,7 +128,7 @@ export function createPausableEngine(cluster: Cluster, leader: string, slowRuns:
       compile: () => null,
       *run({ args: [id = '', ending] }, host) {
         slowRuns.push(id);
-        const count = write(host, id, ending as Ending);
+        const count = applyScriptWrites(host, id, ending as Ending);
         const end =
           cluster.sim.now +
           (ending === 'loops' ? Number.POSITIVE_INFINITY : ending === 'is long' ? LONG_SCRIPT_MS : 0);
@@ -154,7 +154,7 @@ export function createEngine(cluster: Cluster, leader: string): ScriptEngine {
         roundMs = 0;
         release();
       };
-      const count = write(host, id, ending as Ending);
+      const count = applyScriptWrites(host, id, ending as Ending);
       if (ending === 'isolates its leader')
         for (const other of cluster.ids) if (other !== leader) cluster.sim.network.cut(leader, other);
       const before = roundMs;
@@ -182,9 +182,9 @@ interface Sender {
 /** Sends scripts, transactions and plain writes that all increment one counter, and checks the outcome of each. */
 export class Load {
   readonly #cluster: Cluster;
-  readonly #counts = new Set<number>();
+  readonly #returnedCounts = new Set<number>();
   /** For each script with a known outcome, how often it must have been applied. */
-  readonly #expected = new Map<string, 0 | 1>();
+  readonly #expectedRuns = new Map<string, 0 | 1>();
   readonly #ids: string[] = [];
   readonly #endings: readonly Ending[];
   /** Two senders for each process. */
@@ -219,7 +219,7 @@ export class Load {
     const { id: node } = this.#cluster.sim.random.pick(this.#cluster.running);
     const id = `script ${this.#ids.length}`;
     this.#ids.push(id);
-    const padding = set('padding', 'x'.repeat(2 * MAX_COMMAND_BYTES));
+    const padding = setCommand('padding', 'x'.repeat(2 * MAX_COMMAND_BYTES));
     const increment = { op: 'incrby', key: 'counter', delta: 1 } as const;
     this.#send(node, { op: 'transaction', conditions: [], steps: [padding, increment] }, null);
     const steps = [padding, script(id, 'returns')];
@@ -247,7 +247,7 @@ export class Load {
     const cluster = this.#cluster;
     await cluster.sleep(11_000);
     await cluster.converge();
-    check(this.#counts.size > 20, 'hardly any script was acknowledged');
+    check(this.#returnedCounts.size > 20, 'hardly any script was acknowledged');
     for (const { counts } of [...this.#senders.values()].flat()) {
       const known = counts.filter((count) => count !== undefined);
       check(
@@ -258,7 +258,7 @@ export class Load {
     for (const { machine } of cluster.running) {
       for (const id of this.#ids) {
         const applied = Number(textAt(machine, id));
-        const expected = this.#expected.get(id) ?? Math.min(applied, 1);
+        const expected = this.#expectedRuns.get(id) ?? Math.min(applied, 1);
         check(applied === expected, `${id} was applied ${applied} times, and its reply says ${expected}`);
       }
     }
@@ -277,7 +277,7 @@ export class Load {
       const message = result.kind === 'error' ? result.message : '';
       const hasWaited = message.includes('TRYAGAIN');
       if (hasWaited) this.timeouts += 1;
-      if (run !== null) this.#expected.set(run.id, isStopped || hasWaited ? 0 : 1);
+      if (run !== null) this.#expectedRuns.set(run.id, isStopped || hasWaited ? 0 : 1);
       if (hasWaited || (isStopped && message.includes('has no effect'))) return;
       for (const each of result.kind === 'results' ? result.results : [result]) {
         if (each.kind === 'ok') continue;
@@ -285,14 +285,14 @@ export class Load {
           each.kind === 'values' ? each.values[0] : each.kind === 'integer' ? `:${each.value}\r\n` : '';
         const count = Number(/^(?::|-ERR )(\d+)\r\n$/.exec(text ?? '')?.[1]);
         if (Number.isNaN(count)) problems.push(`a script got the reply ${JSON.stringify(each)}`);
-        else if (this.#counts.has(count)) problems.push(`two commands counted ${count}`);
-        this.#counts.add(count);
+        else if (this.#returnedCounts.has(count)) problems.push(`two commands counted ${count}`);
+        this.#returnedCounts.add(count);
         counts[place] = count;
       }
     };
     const failed = ({ outcome }: SmaltiError): void => {
       this.timeouts += 1;
-      if (run !== null && outcome === 'not-applied') this.#expected.set(run.id, 0);
+      if (run !== null && outcome === 'not-applied') this.#expectedRuns.set(run.id, 0);
     };
     const limits = run?.ending === 'works too much' ? { limits: LIMITS } : {};
     handle.execute({ ...command, ...limits }, { large: true }).then(acknowledged, failed);
@@ -314,7 +314,7 @@ export function outcomeOf(call: Promise<unknown>): Promise<string> {
 export async function runBehindTick(cluster: Cluster, ending: Ending): Promise<void> {
   const { group } = await cluster.untilLeader();
   // More keys expire at once than the script's writes remove, so the state depends on whether the tick entry has been applied.
-  const steps = Array.from({ length: 100 }, (_, at) => set(`key ${at}`, '', 500));
+  const steps = Array.from({ length: 100 }, (_, at) => setCommand(`key ${at}`, '', 500));
   const { at } = await group.execute({ op: 'transaction', conditions: [], steps });
   cluster.sim.network.set({ delay: [50, 50] });
   await cluster.until('the tick is in the log', () => group.status().log.last > at.index);

@@ -11,7 +11,7 @@ import type { GroupStatus } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { SimCluster } from '../sim-cluster.ts';
 
-const rows = defineMachine({
+const rowsMachine = defineMachine({
   name: 'example.com/rows',
   state: { rows: mapOf<string>() },
   commands: { put: ({ rows }, key: string) => void rows.set(key, key.padEnd(2_000)) },
@@ -24,14 +24,14 @@ const VERDICT_SECONDS = 16;
 /** Three voters whose overlays are full after a few writes. */
 class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedMachine> {
   readonly warnings: readonly string[];
-  #writes = 0;
+  #writeCount = 0;
 
   constructor(seed: number, isPaged: boolean) {
     const warnings: string[] = [];
     const logger: Logger = { ...silentLogger, warn: (text) => void warnings.push(text), with: () => logger };
     super({
       seed,
-      machine: rows,
+      machine: rowsMachine,
       storage: 'wal',
       checkpoints: { keepBytes: 0, ...(isPaged && { paging: { overlayBytes: 4_096 } }) },
       sync: () => [snapshotSync()],
@@ -50,7 +50,7 @@ class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedM
   }
 
   write(id: string): Promise<unknown> {
-    return this.member(id).group.execute(rows.command('put', `row ${this.#writes++}`));
+    return this.member(id).group.execute(rowsMachine.command('put', `row ${this.#writeCount++}`));
   }
 
   /** Starts a write each second. Returns the number of those that have succeeded by the end. */
@@ -96,7 +96,7 @@ class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedM
   }
 }
 
-async function start(seed: number, isPaged = true) {
+async function startCluster(seed: number, isPaged = true) {
   const cluster = await new Cluster(seed, isPaged).ready();
   const { id: leader } = await cluster.untilLeader();
   const [{ id: follower }, { id: other }] = await cluster.followers();
@@ -106,7 +106,7 @@ async function start(seed: number, isPaged = true) {
 /** Seeded runs in which nodes stay connected, but stop making progress. */
 export const SCENARIOS = {
   async 'a follower whose log hangs is stalled, and warns once'(seed: number) {
-    const { cluster, leader, follower } = await start(seed);
+    const { cluster, leader, follower } = await startCluster(seed);
     const events: string[] = [];
     void (async () => {
       for await (const event of cluster.member(leader).group.events())
@@ -127,7 +127,7 @@ export const SCENARIOS = {
   },
 
   async 'a stalled voter counts as down in membership changes'(seed: number) {
-    const { cluster, leader, follower, other } = await start(seed);
+    const { cluster, leader, follower, other } = await startCluster(seed);
     const { members } = cluster.member(leader).group;
     cluster.breakCheckpoints(follower, 'hung');
     await cluster.writeFor(leader, VERDICT_SECONDS);
@@ -141,7 +141,7 @@ export const SCENARIOS = {
   },
 
   async 'a removal waits for the verdict on a voter whose log has just stopped'(seed: number) {
-    const { cluster, leader, follower, other } = await start(seed);
+    const { cluster, leader, follower, other } = await startCluster(seed);
     cluster.member(follower).sim.disk.hangSyncs();
     await cluster.writeFor(leader, 2);
     const removal = cluster.member(leader).group.members.remove(other);
@@ -150,7 +150,7 @@ export const SCENARIOS = {
   },
 
   async 'a leader that cannot apply hands over'(seed: number) {
-    const { cluster, leader, follower } = await start(seed);
+    const { cluster, leader, follower } = await startCluster(seed);
     const { term } = cluster.status(leader);
     const heal = cluster.breakCheckpoints(leader, 'hung');
     await cluster.writeFor(follower, VERDICT_SECONDS);
@@ -163,7 +163,7 @@ export const SCENARIOS = {
   },
 
   async 'a group that stalls as a whole keeps its leader, and takes no commands'(seed: number) {
-    const { cluster, leader } = await start(seed);
+    const { cluster, leader } = await startCluster(seed);
     const { term } = cluster.status(leader);
     const heals = cluster.ids.map((id) => cluster.breakCheckpoints(id, 'hung'));
     await cluster.writeFor(leader, 2 * VERDICT_SECONDS);
@@ -175,7 +175,7 @@ export const SCENARIOS = {
   },
 
   async 'a paged follower with a full disk is stalled, not full'(seed: number) {
-    const { cluster, leader, follower } = await start(seed);
+    const { cluster, leader, follower } = await startCluster(seed);
     const heal = cluster.breakCheckpoints(follower, 'full');
     assert.equal(
       await cluster.writeFor(leader, 2 * VERDICT_SECONDS),
@@ -189,7 +189,7 @@ export const SCENARIOS = {
   },
 
   async 'a checkpoint that nothing waits for is trouble, but no stall'(seed: number) {
-    const { cluster, leader, follower } = await start(seed, false);
+    const { cluster, leader, follower } = await startCluster(seed, false);
     const heal = cluster.breakCheckpoints(follower, 'hung');
     await cluster.writeFor(leader, 1);
     await cluster.sim.complete(cluster.member(leader).group.checkpoints.take());
@@ -204,7 +204,7 @@ export const SCENARIOS = {
   },
 
   async 'slow checkpoints, a paused process and an idle group raise no alarm'(seed: number) {
-    const { cluster, leader, follower } = await start(seed);
+    const { cluster, leader, follower } = await startCluster(seed);
     const heal = cluster.breakCheckpoints(follower, 'slow');
     await cluster.writeFor(leader, 2 * VERDICT_SECONDS);
     cluster.member(follower).sim.pause();

@@ -71,7 +71,7 @@ function publish(cluster: Cluster, id: string, name: string, value: string): Pro
   return apiOf(cluster, id).topic(name).publish(value);
 }
 
-async function steady(cluster: Cluster): Promise<void> {
+async function checkSteadyDelivery(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const { random } = cluster.sim;
   cluster.sim.network.set({ delay: [1, 20] });
@@ -106,7 +106,7 @@ async function steady(cluster: Cluster): Promise<void> {
   }
 }
 
-async function reconnects(cluster: Cluster): Promise<void> {
+async function checkReconnects(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const received = await listen(cluster, 'n2', 'news');
   const expected: string[] = [];
@@ -143,7 +143,7 @@ async function reconnects(cluster: Cluster): Promise<void> {
   }
 }
 
-async function faults(cluster: Cluster): Promise<void> {
+async function checkUnderFaults(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const { random } = cluster.sim;
   const lists = new Map<string, string[]>();
@@ -173,7 +173,7 @@ async function faults(cluster: Cluster): Promise<void> {
   for (const list of all) checkOrder(list);
 }
 
-async function flood(cluster: Cluster): Promise<void> {
+async function checkFlood(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const { id: leader, group } = await cluster.untilLeader();
   const followers = cluster.ids.filter((id) => id !== leader);
@@ -209,7 +209,7 @@ async function flood(cluster: Cluster): Promise<void> {
   }
 }
 
-async function upgrade(cluster: Cluster): Promise<void> {
+async function checkUpgrade(cluster: Cluster): Promise<void> {
   cluster.upgraded.clear();
   cluster.tap.oldProtocolNodes.add('n3');
   cluster.tap.listen(({ from, to, body }) => {
@@ -234,7 +234,7 @@ async function upgrade(cluster: Cluster): Promise<void> {
   checkEqual(received, ['upgraded'], 'a subscription missed messages');
 }
 
-async function stalledMember(cluster: Cluster): Promise<void> {
+async function checkStalledMember(cluster: Cluster): Promise<void> {
   await cluster.ready();
   cluster.tap.arrive = (deliver, lane) => (lane === 'bulk' ? undefined : deliver());
   const outcome = await listen(cluster, 'n1', 'news').then(
@@ -248,7 +248,7 @@ async function stalledMember(cluster: Cluster): Promise<void> {
   check(brokerOf(cluster.member('n1').node).localNames('channel') === 0, 'a failed subscription was kept');
 }
 
-async function notifications(cluster: Cluster): Promise<void> {
+async function checkNotifications(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const execute = (command: KvCommand) => cluster.member('n1').group.execute(command);
   const follow = async (id: string): Promise<string[]> => {
@@ -293,7 +293,7 @@ async function notifications(cluster: Cluster): Promise<void> {
   checkEqual(steady.slice(old.length), ['new'], 'a repaired node notified of replayed entries');
 }
 
-async function scripts(cluster: Cluster): Promise<void> {
+async function checkScripts(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const { id: leader } = await cluster.untilLeader();
   const [caller = '', subscriber = ''] = cluster.ids.filter((id) => id !== leader);
@@ -319,7 +319,7 @@ async function scripts(cluster: Cluster): Promise<void> {
   checkEqual(received, ids, 'the messages differ from the scripts');
 }
 
-async function logOrder(cluster: Cluster): Promise<void> {
+async function checkLogOrder(cluster: Cluster): Promise<void> {
   await cluster.ready();
   cluster.sim.network.set({ delay: [1, 20] });
   const lists: string[][] = [];
@@ -344,7 +344,7 @@ function delayLanes(cluster: Cluster): { control: number; bulk: number } {
   return delayMs;
 }
 
-async function mixedPaths(cluster: Cluster): Promise<void> {
+async function checkMixedPaths(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const { id: leader } = await cluster.untilLeader();
   const [follower = '', other = ''] = cluster.ids.filter((id) => id !== leader);
@@ -381,7 +381,7 @@ async function mixedPaths(cluster: Cluster): Promise<void> {
   checkEqual(received.slice(expected.length), ['direct'], 'a direct message waited for the log');
 }
 
-async function lateSubscriber(cluster: Cluster): Promise<void> {
+async function checkLateSubscriber(cluster: Cluster): Promise<void> {
   await cluster.ready();
   const { id: leader } = await cluster.untilLeader();
   const [follower = ''] = cluster.ids.filter((id) => id !== leader);
@@ -407,7 +407,7 @@ async function lateSubscriber(cluster: Cluster): Promise<void> {
   checkEqual(received, ['after', LAGGED], 'a skipped message was not reported');
 }
 
-async function switchToLog(cluster: Cluster): Promise<void> {
+async function checkSwitchToLog(cluster: Cluster): Promise<void> {
   cluster.upgraded.delete('n3');
   await cluster.ready();
   const received = await listen(cluster, 'n2', 'scripts');
@@ -432,25 +432,27 @@ async function switchToLog(cluster: Cluster): Promise<void> {
 }
 
 export const SCENARIOS = {
-  'messages reach exactly the nodes with subscribers, in order and after the earlier writes': steady,
-  'a new bond carries messages at once, and an old one carries none': reconnects,
-  'messages arrive at most once and in order while links and nodes fail': faults,
-  'a flood delays no write, and is dropped with a lagged event': flood,
-  'topics are refused during an upgrade, and an older protocol is sent nothing': upgrade,
-  'a subscription that a member does not acknowledge fails': stalledMember,
-  'keyspace notifications are delivered once, and never on replay': notifications,
-  'the messages of scripts are delivered once, after their commit, across a failover and restarts': scripts,
-  'under version 4, the caller of a script delivers its messages once': scripts,
-  'no message of a script is lost or repeated when version 5 becomes active': switchToLog,
-  'the messages of scripts reach every subscriber in log order': logOrder,
-  'direct and logged messages of one sender stay in order': mixedPaths,
-  'a subscription gets no earlier message of a script, and learns of a skipped one': lateSubscriber,
+  'messages reach exactly the nodes with subscribers, in order and after the earlier writes':
+    checkSteadyDelivery,
+  'a new bond carries messages at once, and an old one carries none': checkReconnects,
+  'messages arrive at most once and in order while links and nodes fail': checkUnderFaults,
+  'a flood delays no write, and is dropped with a lagged event': checkFlood,
+  'topics are refused during an upgrade, and an older protocol is sent nothing': checkUpgrade,
+  'a subscription that a member does not acknowledge fails': checkStalledMember,
+  'keyspace notifications are delivered once, and never on replay': checkNotifications,
+  'the messages of scripts are delivered once, after their commit, across a failover and restarts':
+    checkScripts,
+  'under version 4, the caller of a script delivers its messages once': checkScripts,
+  'no message of a script is lost or repeated when version 5 becomes active': checkSwitchToLog,
+  'the messages of scripts reach every subscriber in log order': checkLogOrder,
+  'direct and logged messages of one sender stay in order': checkMixedPaths,
+  'a subscription gets no earlier message of a script, and learns of a skipped one': checkLateSubscriber,
 } as const;
 
 export type ScenarioName = keyof typeof SCENARIOS;
 
 export function run(name: ScenarioName, seed: number): Promise<void> {
-  const old = SCENARIOS[name] === switchToLog ? 4 : 3;
+  const old = SCENARIOS[name] === checkSwitchToLog ? 4 : 3;
   const upgraded = name.startsWith('under version 4') ? { version: 4 } : {};
   const machine = (isUpgraded: boolean) =>
     Object.assign(new KvMachine(), isUpgraded ? upgraded : { version: old });

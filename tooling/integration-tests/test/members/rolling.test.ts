@@ -2,7 +2,7 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { Clients } from '../../src/clients.ts';
 import { LedgerMachine } from '../../src/number-machines.ts';
-import { type JoinExtras, KEY, SimCluster } from '../../src/sim-cluster.ts';
+import { GROUP_KEY, type JoinExtras, SimCluster } from '../../src/sim-cluster.ts';
 
 type Ledger = SimCluster<number, void, number, LedgerMachine>;
 
@@ -74,7 +74,7 @@ describe('a rolling restart', () => {
     const of = await cluster();
     const { group } = of.member('n1').group.status();
     await underLoad(of, async (clients) => {
-      await restartAll(of, clients, { keys: [NEW_KEY, KEY] });
+      await restartAll(of, clients, { keys: [NEW_KEY, GROUP_KEY] });
       await restartAll(of, clients, { keys: [NEW_KEY], group });
     });
   });

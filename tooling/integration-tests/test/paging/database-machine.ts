@@ -53,7 +53,7 @@ export class DatabaseMachine implements SnapshotStateMachine<Addition, null, num
   readonly store = new PagedStore();
   readonly db: Database;
   readonly #bug: Bug | undefined;
-  #serial = 0;
+  #writeSerial = 0;
 
   constructor(db = new Database(), bug?: Bug) {
     this.db = db;
@@ -73,7 +73,7 @@ export class DatabaseMachine implements SnapshotStateMachine<Addition, null, num
       const row = amount === 0 ? undefined : encode(rowOf(Number(this.db.rows.get(key) ?? 0) + amount));
       if (row === undefined) this.store.delete(encode(key));
       else this.store.set(encode(key), row);
-      this.db.written.set(key, ++this.#serial);
+      this.db.written.set(key, ++this.#writeSerial);
       put(this.db.rows, key, row);
     }
     return this.query();
@@ -84,7 +84,7 @@ export class DatabaseMachine implements SnapshotStateMachine<Addition, null, num
   }
 
   createSnapshot(): Snapshot {
-    const [captured, serial] = [this.store.capture(), this.#serial];
+    const [captured, serial] = [this.store.capture(), this.#writeSerial];
     const rows = this.#bug === 'reads live rows' ? this.db.rows : new Map(this.db.rows);
     const keys = [...rows.keys()].sort();
     return {

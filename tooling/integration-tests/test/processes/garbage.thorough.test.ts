@@ -6,7 +6,7 @@ import type { NodeStatus } from '../../processes/cluster-node.ts';
 import {
   COMMON_GARBAGE,
   HTTP_GARBAGE,
-  open,
+  openSocket,
   PEER_GARBAGE,
   RESP_GARBAGE,
   send,
@@ -83,8 +83,8 @@ describe('garbage', () => {
   }, async () => {
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('there are three');
-    for (let i = 0; i < 100; i++) sockets.push(open(node.resp), open(node.http));
-    for (let i = 0; i < 40; i++) sockets.push(open(node.listen));
+    for (let i = 0; i < 100; i++) sockets.push(openSocket(node.resp), openSocket(node.http));
+    for (let i = 0; i < 40; i++) sockets.push(openSocket(node.listen));
     for (const socket of sockets) socket.write('*2\r\n$3\r\nGE');
     const group = [
       sendSlowly(node.listen, 'GET / HTTP/1.1\r\nx-a: b\r\n', 2 * WAIT_TIMEOUT_MS),
@@ -103,7 +103,7 @@ describe('garbage', () => {
     const leader = await cluster.leader();
     const [follower] = cluster.others(leader);
     for (const { listen } of cluster.nodes) {
-      for (let i = 0; i < 60; i++) sockets.push(open(listen));
+      for (let i = 0; i < 60; i++) sockets.push(openSocket(listen));
     }
     await follower?.kill();
     follower?.launch();

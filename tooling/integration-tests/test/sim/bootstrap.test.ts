@@ -1,7 +1,7 @@
 import type { ClusterId } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { type CounterCluster, capture, counterCluster, expectEqual } from '../../src/counter-cluster.ts';
-import { KEY } from '../../src/sim-cluster.ts';
+import { GROUP_KEY } from '../../src/sim-cluster.ts';
 
 const NEW_KEY = new TextEncoder().encode('another key of this group');
 
@@ -288,7 +288,7 @@ describe('the identity of a node', () => {
     // First, make every node accept the new key too.
     for (const id of cluster.ids) {
       cluster.crash(id);
-      await cluster.boot(id, { keys: [NEW_KEY, KEY] });
+      await cluster.boot(id, { keys: [NEW_KEY, GROUP_KEY] });
       await cluster.untilLeader();
     }
     await cluster.converge();

@@ -3,7 +3,7 @@ import type { CommandId } from '@smalti/core/client-session';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
 import { capture } from '../../src/counter-cluster.ts';
-import { failedAt, POISON, poisonCluster, untilFailed } from '../../src/poison-cluster.ts';
+import { failedIndexOf, POISON, poisonCluster, untilFailed } from '../../src/poison-cluster.ts';
 import { statesOf, type TallyCluster, type TallyMember } from '../../src/tally-cluster.ts';
 
 const REASON = 'ticket 17: a word that the machine chokes on';
@@ -189,7 +189,7 @@ describe('a leader that fails while it skips a command', () => {
         await sim.complete(capture((await cluster.untilLeader()).group.skip(at, { reason: REASON })), 30_000);
         await sim.runFor(1_000);
       }
-      for (const id of cluster.ids) if (failedAt(cluster, id) > 0) await cluster.restart(id);
+      for (const id of cluster.ids) if (failedIndexOf(cluster, id) > 0) await cluster.restart(id);
       await cluster.untilLeader();
       await cluster.converge();
       const states = statesOf(cluster);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { NewTally, OldTally, type Results, upgradeCluster, versionsOf } from '../../src/double-tally.ts';
+import { NewTally, OldTally, type Results, upgradableCluster, versionsOf } from '../../src/double-tally.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 import type { TallyCluster } from '../../src/tally-cluster.ts';
 
@@ -14,7 +14,7 @@ async function writeWord(cluster: TallyCluster, word: string, times: number): Pr
 
 describe('a machine that is upgraded in place', () => {
   it('keeps its old behaviour until the last node supports the new version, and then switches everywhere at once', async () => {
-    const cluster = await upgradeCluster().ready();
+    const cluster = await upgradableCluster().ready();
     expect(await writeWord(cluster, 'a', 3)).toEqual([1, 2, 3]);
     await cluster.upgrade('n2');
     await cluster.untilLeader();
@@ -32,7 +32,7 @@ describe('a machine that is upgraded in place', () => {
   });
 
   it('H43: has checkpoints on which old and new nodes agree, and resumes from them', async () => {
-    const cluster = await upgradeCluster().ready();
+    const cluster = await upgradableCluster().ready();
     await writeWord(cluster, 'a', 11);
     const versionOf = async (): Promise<void> => {
       const taken = await cluster.sim.complete(
@@ -77,7 +77,7 @@ describe('a machine that is upgraded in place', () => {
   });
 
   it('waits for a node that is down, and writes no further entries after the switch', async () => {
-    const cluster = await upgradeCluster().ready();
+    const cluster = await upgradableCluster().ready();
     cluster.kill('n3');
     await cluster.upgrade('n1');
     await cluster.untilLeader();
@@ -94,7 +94,7 @@ describe('a machine that is upgraded in place', () => {
   });
 
   it('stops an old node that arrives later, with the reason, and the others continue', async () => {
-    const cluster = await upgradeCluster().ready();
+    const cluster = await upgradableCluster().ready();
     await writeWord(cluster, 'a', 3);
     for (const id of cluster.ids) {
       await cluster.upgrade(id);
@@ -122,7 +122,7 @@ describe('a machine that is upgraded in place', () => {
   });
 
   it('cannot be started by an old node whose checkpoints are newer', async () => {
-    const cluster = await upgradeCluster().ready();
+    const cluster = await upgradableCluster().ready();
     for (const id of cluster.ids) {
       await cluster.upgrade(id);
       await cluster.untilLeader();

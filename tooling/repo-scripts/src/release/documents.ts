@@ -25,9 +25,9 @@ export function collectDocuments(
   const readme = `${folder}/README.md`;
   const linkedFrom = (page: string, pattern: RegExp): string[] =>
     linkTargets(links.read(page) ?? '', posix.dirname(page)).filter((path) => pattern.test(path));
-  const guides = linkedFrom(readme, PAGE).flatMap((guide) => [
+  const guides = linkedFrom(readme, PAGE_PATTERN).flatMap((guide) => [
     guide,
-    ...linkedFrom(guide, guide === 'docs/README.md' ? PAGE : REFERENCE_PAGE),
+    ...linkedFrom(guide, guide === 'docs/README.md' ? PAGE_PATTERN : REFERENCE_PAGE),
   ]);
   const places = new Map([[readme, 'README.md'], ...guides.map((path) => [path, path] as const)]);
 
@@ -52,19 +52,19 @@ export function collectDocuments(
     };
     // Remove the markers that say how an example is tested, and the screenshots, which do not ship.
     const shown = text.replace(/^```ts (run|of \S+)$/gm, '```ts').replace(/^!\[.*\]\(\S+\.png\)\n+/gm, '');
-    return [[place, outsideOfCode(shown, (prose) => prose.replace(LINK, relink))]];
+    return [[place, editOutsideCode(shown, (prose) => prose.replace(LINK, relink))]];
   });
   return new Map([...packed, ...[...attachments].map((path) => [path, links.read(path) ?? ''] as const)]);
 }
 
-const PAGE = /^docs\/.+\.md$/;
+const PAGE_PATTERN = /^docs\/.+\.md$/;
 const REFERENCE_PAGE = /^docs\/reference\/.+\.md$/;
 const LINK = /\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 
 /** Returns the repository paths that a document links to. */
 function linkTargets(text: string, folder: string): string[] {
   const targets: string[] = [];
-  outsideOfCode(text, (prose) => {
+  editOutsideCode(text, (prose) => {
     for (const [, , link = ''] of prose.matchAll(LINK)) {
       if (isRelative(link)) targets.push(splitAnchor(posix.join(folder, link))[0] ?? '');
     }
@@ -89,7 +89,7 @@ function splitAnchor(link: string): readonly string[] {
 }
 
 /** Applies a change to the text outside code fences. */
-function outsideOfCode(text: string, change: (prose: string) => string): string {
+function editOutsideCode(text: string, change: (prose: string) => string): string {
   return text
     .split(/^(```[\s\S]*?^```$)/m)
     .map((part, i) => (i % 2 === 0 ? change(part) : part))

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 
 /** What npm sends when a package is published. */
-interface Published {
+interface PublishRequest {
   readonly name: string;
   readonly 'dist-tags': Readonly<Record<string, string>>;
   readonly versions: Readonly<Record<string, { readonly dist: { readonly tarball: string } }>>;
@@ -16,13 +16,13 @@ interface Published {
 export class LocalRegistry implements AsyncDisposable {
   readonly #server: Server;
   readonly #upstreamUrl: string;
-  readonly #isOwn: (name: string) => boolean;
-  readonly #packages = new Map<string, Pick<Published, 'name' | 'dist-tags' | 'versions'>>();
+  readonly #isOwnPackage: (name: string) => boolean;
+  readonly #packages = new Map<string, Pick<PublishRequest, 'name' | 'dist-tags' | 'versions'>>();
   readonly #tarballs = new Map<string, Buffer>();
 
   private constructor(elsewhere: string, isOwn: (name: string) => boolean) {
     this.#upstreamUrl = elsewhere.replace(/\/$/, '');
-    this.#isOwn = isOwn;
+    this.#isOwnPackage = isOwn;
     this.#server = createServer((request, response) => {
       this.#handleRequest(request, response).catch((error: Error) =>
         sendJson(response, 500, { error: error.message }),
@@ -52,8 +52,8 @@ export class LocalRegistry implements AsyncDisposable {
   async #handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = decodeURIComponent(new URL(request.url ?? '/', this.url).pathname);
     const name = /^\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? '';
-    if (request.method === 'PUT' && this.#isOwn(name)) {
-      this.#publish(JSON.parse(await readBody(request)) as Published);
+    if (request.method === 'PUT' && this.#isOwnPackage(name)) {
+      this.#publish(JSON.parse(await readBody(request)) as PublishRequest);
       sendJson(response, 201, { ok: true });
       return;
     }
@@ -61,12 +61,12 @@ export class LocalRegistry implements AsyncDisposable {
     if (tarball !== undefined)
       response.writeHead(200, { 'content-type': 'application/octet-stream' }).end(tarball);
     else if (this.#packages.has(path.slice(1))) sendJson(response, 200, this.#packages.get(path.slice(1)));
-    else if (request.method !== 'GET' || this.#isOwn(name))
+    else if (request.method !== 'GET' || this.#isOwnPackage(name))
       sendJson(response, 404, { error: `there is no ${path}` });
     else response.writeHead(302, { location: this.#upstreamUrl + request.url }).end();
   }
 
-  #publish({ name, versions, 'dist-tags': tags, _attachments: attachments }: Published): void {
+  #publish({ name, versions, 'dist-tags': tags, _attachments: attachments }: PublishRequest): void {
     const before = this.#packages.get(name);
     this.#packages.set(name, {
       name,

@@ -12,7 +12,7 @@ import { FreshMachine, withPath } from '../machine.ts';
 import { root, run, turbo } from '../turbo.ts';
 import { LocalRegistry } from './local-registry.ts';
 import { packFolders, publishTo, readPackageName } from './pack.ts';
-import { ADD, installIn, installManagers, type PackageManager } from './package-managers.ts';
+import { ADD_COMMANDS, installIn, installManagers, type PackageManager } from './package-managers.ts';
 import { findProvenanceProblem, findUnpublished, publish, withWorkflowUrl } from './publish.ts';
 import { stagePackages } from './stage.ts';
 import { tryPlugins } from './try-plugins.ts';
@@ -30,28 +30,28 @@ if (flags.publish && unpublished.length === 0) {
   console.log('there is nothing to publish: npm has these versions, or they are development versions');
   process.exit(0);
 }
-const problem = flags.publish && hasProvenance ? findProvenanceProblem(process.env) : null;
-if (problem !== null) {
-  console.error(problem);
+const provenanceProblem = flags.publish && hasProvenance ? findProvenanceProblem(process.env) : null;
+if (provenanceProblem !== null) {
+  console.error(provenanceProblem);
   process.exit(1);
 }
 
 if (turbo(['run', 'build', '--output-logs=errors-only'], { output: 'inherit' }).status !== 0) process.exit(1);
 
 using machine = new FreshMachine('release');
-const packages = join(machine.directory, 'packages');
-const folders = stagePackages(root, repository, packages);
+const stagingFolder = join(machine.directory, 'packages');
+const folders = stagePackages(root, repository, stagingFolder);
 const tarballs = await packFolders(machine, folders, join(root, '.release'));
 console.log(`${tarballs.length} packages are in .release`);
 
 const names = new Set(folders.map(readPackageName));
-const managers = withPath(installManagers(machine, ['pnpm@10', 'yarn@1']), dirname(process.execPath));
+const managersEnv = withPath(installManagers(machine, ['pnpm@10', 'yarn@1']), dirname(process.execPath));
 await using registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', (name) =>
   names.has(name),
 );
-const env = await publishTo(registry, machine, packages, managers);
+const env = await publishTo(registry, machine, stagingFolder, managersEnv);
 try {
-  for (const manager of Object.keys(ADD) as PackageManager[]) {
+  for (const manager of Object.keys(ADD_COMMANDS) as PackageManager[]) {
     const project = await installIn(machine, manager, manager, ['smalti'], env);
     await tryProgram(project, env);
     console.log(`${manager} installs smalti, and the program of its README runs`);

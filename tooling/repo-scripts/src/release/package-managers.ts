@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { type FreshMachine, withPath } from '../machine.ts';
 
 /** The command with which each package manager adds packages to an empty folder. */
-export const ADD = {
+export const ADD_COMMANDS = {
   npm: ['npm', 'install'],
   pnpm: ['pnpm', 'add'],
   yarn: ['yarn', 'add', '--silent'],
 } as const;
-export type PackageManager = keyof typeof ADD;
+export type PackageManager = keyof typeof ADD_COMMANDS;
 
 /** Installs package managers, such as `pnpm@10`, and returns an environment that finds them first. */
 export function installManagers(machine: FreshMachine, packages: readonly string[]): NodeJS.ProcessEnv {
@@ -27,7 +27,7 @@ export async function installIn(
 ): Promise<string> {
   const project = join(machine.directory, name);
   mkdirSync(project, { recursive: true });
-  const [command, ...args] = ADD[manager];
+  const [command, ...args] = ADD_COMMANDS[manager];
   await machine.run(command, [...args, ...packages], env, project);
   return project;
 }

@@ -45,9 +45,9 @@ const { values } = parseArgs({
 });
 
 using machine = new FreshMachine('try-install');
-const repository = join(machine.directory, 'smalti.git');
-machine.runSync('git', ['clone', '--quiet', '--bare', root, repository]);
-const gitUrl = `git+${pathToFileURL(repository)}`;
+const gitDirectory = join(machine.directory, 'smalti.git');
+machine.runSync('git', ['clone', '--quiet', '--bare', root, gitDirectory]);
+const gitUrl = `git+${pathToFileURL(gitDirectory)}`;
 let tarball: string | undefined;
 
 /**
@@ -55,7 +55,7 @@ let tarball: string | undefined;
  * repository's.
  */
 function documentedArgs(document: string, verb: string): string[] {
-  const text = machine.runSync('git', ['-C', repository, 'show', `HEAD:${document}`]);
+  const text = machine.runSync('git', ['-C', gitDirectory, 'show', `HEAD:${document}`]);
   const args = new RegExp(`^npm (${verb} .*)git\\+file:\\S+$`, 'm').exec(text)?.[1];
   if (args === undefined) throw new Error(`${document} shows no "npm ${verb}" of a git URL`);
   return [...args.trim().split(' '), gitUrl];
@@ -84,7 +84,7 @@ function installArgs({ manager, from }: Installation): string[] {
   }
   if (manager === 'npm') return documentedArgs('README.md', 'install');
   // pnpm builds a git dependency only if the project explicitly allows the build.
-  const commit = machine.runSync('git', ['-C', repository, 'rev-parse', 'HEAD']);
+  const commit = machine.runSync('git', ['-C', gitDirectory, 'rev-parse', 'HEAD']);
   return ['add', `--allow-build=smalti@${gitUrl}#${commit}`, gitUrl];
 }
 

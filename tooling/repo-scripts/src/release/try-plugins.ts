@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { FreshMachine } from '../machine.ts';
 
 /** The kinds of plugin that releases 0.1.0 and 0.2.0 have a conformance suite for. */
-const FIRST_KINDS = ['storage', 'transport', 'state-sync', 'state-machine'];
-const KINDS = [...FIRST_KINDS, 'discovery', 'ticket-validator', 'archive'];
+const KINDS_SINCE_0_1 = ['storage', 'transport', 'state-sync', 'state-machine'];
+const KINDS = [...KINDS_SINCE_0_1, 'discovery', 'ticket-validator', 'archive'];
 
 /** A release whose packages the registry serves. */
 interface EarlierRelease {
@@ -26,14 +26,14 @@ export async function tryPlugins(
 ): Promise<void> {
   const withWhat = release === undefined ? '' : ` with Smalti ${release.version}`;
   const nameOf = (kind: string): string => `my-${kind}${release === undefined ? '' : `-${release.version}`}`;
-  const kinds = release !== undefined && hasFirstSuites(release) ? FIRST_KINDS : KINDS;
+  const kinds = release !== undefined && hasFirstSuites(release) ? KINDS_SINCE_0_1 : KINDS;
   // npm caches the initializer in one place, so create the plugins sequentially.
   for (const kind of kinds)
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);
   await Promise.all(
     kinds.map(async (kind) => {
       const folder = join(machine.directory, nameOf(kind));
-      if (release !== undefined) targetRelease(release, folder);
+      if (release !== undefined) pinToRelease(release, folder);
       console.log(`a new ${kind} passes ${await tryPlugin(machine, env, folder)} cases${withWhat}`);
     }),
   );
@@ -55,14 +55,14 @@ function hasFirstSuites({ version }: EarlierRelease): boolean {
 }
 
 /** Makes a new plugin depend on an earlier release. The first storage suites do not know the ability `files`. */
-function targetRelease(release: EarlierRelease, folder: string): void {
-  edit(join(folder, 'package.json'), (text) =>
+function pinToRelease(release: EarlierRelease, folder: string): void {
+  editFile(join(folder, 'package.json'), (text) =>
     text.replace(/"(@smalti\/[\w-]+)": "[^"]+"/g, (_, name) => `"${name}": "${release.versionOf(name)}"`),
   );
   if (hasFirstSuites(release))
-    edit(join(folder, 'test', 'compliance.test.ts'), (text) => text.replace(", 'files'", ''));
+    editFile(join(folder, 'test', 'compliance.test.ts'), (text) => text.replace(", 'files'", ''));
 }
 
-function edit(path: string, change: (text: string) => string): void {
+function editFile(path: string, change: (text: string) => string): void {
   writeFileSync(path, change(readFileSync(path, 'utf8')));
 }

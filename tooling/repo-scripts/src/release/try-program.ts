@@ -6,7 +6,7 @@ import { freePorts } from '@smalti/config/free-port';
 
 /** At the lowest priority on a busy machine, three processes take minutes to start. */
 const TIMEOUT_MS = 900_000;
-const CLOSE = 'await smalti.close();';
+const CLOSE_STATEMENT = 'await smalti.close();';
 const ADDRESS = /\d+(?:\.\d+){3}:\d+/g;
 
 /**
@@ -42,20 +42,20 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
 
 /** Changes the program to print its final result and wait for a signal before it closes. */
 function withWaitBeforeClose(program: string): string {
-  const [work = ''] = program.split(CLOSE);
+  const [work = ''] = program.split(CLOSE_STATEMENT);
   const look =
     "console.log('seen', JSON.stringify(await users.get('ada')));\nfor await (const _ of process.stdin);";
-  return `${work}\n${look}\n${CLOSE}\n`;
+  return `${work}\n${look}\n${CLOSE_STATEMENT}\n`;
 }
 
-interface Started {
+interface StartedProgram {
   readonly child: ChildProcess;
   /** The result that the process printed, or its whole output if it exits first. */
   readonly answer: Promise<string>;
   readonly exited: Promise<number | null>;
 }
 
-function start(cwd: string, env: NodeJS.ProcessEnv): Started {
+function start(cwd: string, env: NodeJS.ProcessEnv): StartedProgram {
   const child = spawn('node', ['main.mjs'], { cwd, env, timeout: TIMEOUT_MS });
   const exited = once(child, 'close').then(([code]) => code as number | null);
   let output = '';

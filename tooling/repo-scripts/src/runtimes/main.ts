@@ -26,7 +26,7 @@ const TOOLS = [
   'react-dom@19.3.1',
   'vitest@5.1.1',
 ];
-const NEXT = 'node_modules/next/dist/bin/next';
+const NEXT_JS_BIN = 'node_modules/next/dist/bin/next';
 const TIMEOUT_MS = 600_000;
 
 const { values, positionals } = parseArgs({
@@ -54,7 +54,7 @@ function write(file: string, text: string): string {
 }
 
 /** Returns a test file that runs a failover and a TTL with real and with fake timers. */
-function testFile(header: string, fakeTimers: string): string {
+function testFileSource(header: string, fakeTimers: string): string {
   return `${header}
 for (const fake of [false, true]) test('fake timers: ' + fake, async () => {
   if (fake) ${fakeTimers};
@@ -91,9 +91,9 @@ async function tryNextJs(mode: 'dev' | 'start', ...flags: readonly string[]): Pr
   const [address, listen] = [await freeAddress(), await freeAddress()];
   for (const old of ['data-next', '.next']) rmSync(join(project, old), { recursive: true, force: true });
   writeRoute('first', listen);
-  if (mode === 'start') run(node, NEXT, 'build', ...flags);
+  if (mode === 'start') run(node, NEXT_JS_BIN, 'build', ...flags);
   const args = [
-    NEXT,
+    NEXT_JS_BIN,
     mode,
     '-H',
     '127.0.0.1',
@@ -137,7 +137,7 @@ async function tryNextJs(mode: 'dev' | 'start', ...flags: readonly string[]): Pr
 const assertWorks = (output: string): void => assert.equal(output, 'works\n');
 
 /** Runs a node that restarts once, when a client asks for it. */
-const RESTARTING_NODE = `import { openSmalti } from 'smalti';
+const RESTARTING_NODE_SOURCE = `import { openSmalti } from 'smalti';
 const options = { data: 'data-client', http: process.argv[2], password: 'the pässword of a test of runtimes' };
 const first = await openSmalti(options);
 console.log('ready');
@@ -150,7 +150,7 @@ async function tryClient(program: string, ...args: readonly string[]): Promise<v
   const [address, dead] = [await freeAddress(), await freeAddress()];
   rmSync(join(project, 'data-client'), { recursive: true, force: true });
   cpSync(join(import.meta.dirname, '../../programs/client.js'), join(project, 'client.mjs'));
-  const server = spawn(node, [write('restarting.mjs', RESTARTING_NODE), address], {
+  const server = spawn(node, [write('restarting.mjs', RESTARTING_NODE_SOURCE), address], {
     cwd: project,
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -175,7 +175,7 @@ const CASES: Readonly<Record<string, () => unknown>> = {
       '--test',
       write(
         'node.mjs',
-        testFile(`import { mock, test } from 'node:test'; ${IMPORTS}`, 'mock.timers.enable()'),
+        testFileSource(`import { mock, test } from 'node:test'; ${IMPORTS}`, 'mock.timers.enable()'),
       ),
     ),
   jest() {
@@ -185,11 +185,11 @@ const CASES: Readonly<Record<string, () => unknown>> = {
       node,
       'node_modules/jest/bin/jest.js',
       '--testTimeout=60000',
-      write('jest.test.js', testFile(header, 'jest.useFakeTimers()')),
+      write('jest.test.js', testFileSource(header, 'jest.useFakeTimers()')),
     );
   },
   vitest() {
-    const text = testFile(`import { test, vi } from 'vitest'; ${IMPORTS}`, 'vi.useFakeTimers()');
+    const text = testFileSource(`import { test, vi } from 'vitest'; ${IMPORTS}`, 'vi.useFakeTimers()');
     run(node, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', write('vite.test.mjs', text));
   },
   'next build': () => tryNextJs('start'),

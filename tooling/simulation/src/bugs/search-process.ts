@@ -15,10 +15,10 @@ if (typeof bug?.run !== 'function') throw new Error(`${listFile} has no bug ${id
 process.on('disconnect', () => process.exit(1));
 enableCompileCache();
 if (isPlanted) plant(bug);
-const loaded = new Set<string>();
+const loadedFiles = new Set<string>();
 registerHooks({
   load: (url, context, next) => {
-    if (/^file:.*\.[jt]s$/.test(url) && !url.includes('/node_modules/')) loaded.add(url);
+    if (/^file:.*\.[jt]s$/.test(url) && !url.includes('/node_modules/')) loadedFiles.add(url);
     return next(url, context);
   },
 });
@@ -29,7 +29,7 @@ for (let seed = first; seed < first + count; seed++) {
   const text = matching ?? problems[0];
   if (text === undefined) continue;
   // A module that failed to load throws again here and ends the process, so its error never passes for a symptom.
-  for (const url of loaded) await import(url);
+  for (const url of loadedFiles) await import(url);
   const problem: SeedProblem = { seed, text, isSymptom: matching !== undefined };
   await new Promise((sent) => process.send?.(problem, sent));
   if (problem.isSymptom) break;

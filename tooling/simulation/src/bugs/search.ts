@@ -14,7 +14,7 @@ const SEARCH_TIMEOUT_MS = 3_000_000;
 /** A test may have moved to the thorough run, whose fresh seeds are fixed here. */
 const TEST_ENVIRONMENT = { SMALTI_THOROUGH: '1', SMALTI_SEED: '1' };
 /** A busy machine can cause this failure, so it is no symptom. The product's own timeouts have other messages. */
-const VITEST_TIMEOUT = /(Test|Hook) timed out in \d+ms/;
+const VITEST_TIMEOUT_PATTERN = /(Test|Hook) timed out in \d+ms/;
 
 /** The job of `search-process.ts`. */
 export interface SearchRequest {
@@ -70,7 +70,7 @@ export class BugSearch {
       return notFound(`seeds ${first} to ${first + maxSeeds - 1} do not show ${bug.symptom}`, ...others);
     }
     const { seed } = found;
-    checkNames(found.text);
+    throwOnStaleName(found.text);
     const problem = await this.#runControl(bug, seed, async () => {
       const [unplanted] = await runSeeds({ listFile, id, isPlanted: false, first: seed, count: 1 });
       return unplanted?.text ?? null;
@@ -95,8 +95,8 @@ export class BugSearch {
       const failure = await run(Object.fromEntries(mutateSources(bug)));
       if (failure === null) return notFound(`the tests of ${test} that match ${bug.symptom} pass`);
       if (!failure.isInTest) return notFound(`${test} fails outside its tests: ${failure.how}`);
-      if (VITEST_TIMEOUT.test(failure.how)) return notFound(`${test} only times out: ${failure.how}`);
-      checkNames(failure.how);
+      if (VITEST_TIMEOUT_PATTERN.test(failure.how)) return notFound(`${test} only times out: ${failure.how}`);
+      throwOnStaleName(failure.how);
       const problem = await this.#runControl(bug, names, async () => (await run({}))?.how ?? null);
       if (problem !== null) return notFound(`${test} fails without the bug: ${problem}`);
       return { isFound: true, lines: [`found by ${test}: ${failure.how}`] };
@@ -143,7 +143,7 @@ async function runSeeds(request: SearchRequest): Promise<readonly SeedProblem[]>
 }
 
 /** @throws Error if the problem shows that the change refers to a name that the source no longer has. */
-function checkNames(problem: string): void {
+function throwOnStaleName(problem: string): void {
   const [unknown] = /\S+ is not (defined|a function)/.exec(problem) ?? [];
   if (unknown !== undefined) throw new Error(`the change uses an unknown name: ${unknown}`);
 }

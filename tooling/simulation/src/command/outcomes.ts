@@ -30,27 +30,27 @@ export async function* runPlans(plans: Iterable<Plan>, jobs: number): AsyncGener
 }
 
 class WorkerPool {
-  readonly #all: readonly Worker[];
-  readonly #idle: Worker[];
-  readonly #waiting: ((thread: Worker) => void)[] = [];
+  readonly #workers: readonly Worker[];
+  readonly #idleWorkers: Worker[];
+  readonly #waiters: ((thread: Worker) => void)[] = [];
 
   constructor(count: number) {
     const job = new URL('./plan-worker.ts', import.meta.url);
-    this.#all = Array.from({ length: count }, () => new Worker(job));
-    this.#idle = [...this.#all];
+    this.#workers = Array.from({ length: count }, () => new Worker(job));
+    this.#idleWorkers = [...this.#workers];
   }
 
   async run(plan: Plan): Promise<Outcome> {
-    const thread = this.#idle.pop() ?? (await new Promise<Worker>((free) => this.#waiting.push(free)));
+    const thread = this.#idleWorkers.pop() ?? (await new Promise<Worker>((free) => this.#waiters.push(free)));
     thread.postMessage(plan);
     const [outcome] = await once(thread, 'message');
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#idle.push(thread);
+    const next = this.#waiters.shift();
+    if (next === undefined) this.#idleWorkers.push(thread);
     else next(thread);
     return outcome as Outcome;
   }
 
   async end(): Promise<void> {
-    await Promise.all(this.#all.map((thread) => thread.terminate()));
+    await Promise.all(this.#workers.map((thread) => thread.terminate()));
   }
 }

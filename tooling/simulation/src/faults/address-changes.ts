@@ -1,4 +1,4 @@
-import { type Fault, repeat } from './fault.ts';
+import { type Fault, pollUntil } from './fault.ts';
 
 const POLL_INTERVAL_MS = 100;
 
@@ -13,7 +13,7 @@ export const addressChanges: Fault = {
   inject: (world, { order, pauseMs }) => {
     const waiting = (order as readonly string[]).map((id) => world.member(id));
     let rested = 0;
-    return repeat(world, POLL_INTERVAL_MS, 'look who moves next', () => {
+    return pollUntil(world, POLL_INTERVAL_MS, 'look who moves next', () => {
       const { now } = world.sim;
       const isFound = !world.members.some((member) => world.hasStaleAddress(member));
       const next = isFound && now >= rested ? waiting.findIndex((member) => world.isListed(member)) : -1;

@@ -1,4 +1,4 @@
-import { type Fault, repeat } from './fault.ts';
+import { type Fault, pollUntil } from './fault.ts';
 
 const POLL_INTERVAL_MS = 50;
 /** The probability that a connection is dropped between two checks. */
@@ -35,7 +35,7 @@ export const congestedLinks: Fault = {
       set(id, { bytesPerMs: Number(bytesPerMs) });
     };
     crowd(String(target));
-    const stop = repeat(world, POLL_INTERVAL_MS, 'who catches up', () => {
+    const stop = pollUntil(world, POLL_INTERVAL_MS, 'who catches up', () => {
       for (const { id, live } of world.members) {
         if (!thin.has(id) && live?.status().sync?.session) crowd(id);
       }

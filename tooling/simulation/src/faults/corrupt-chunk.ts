@@ -31,14 +31,14 @@ function listPackFiles(disk: SimDisk): readonly string[] {
 }
 
 /** A bit of a file. */
-interface Bit {
+interface BitLocation {
   readonly path: string;
   readonly offset: number;
   readonly mask: number;
 }
 
 /** Picks some bits in one of the pack files. @param where the relative position, from 0 to 1. */
-export function pickPackBits(disk: SimDisk, where: number): readonly Bit[] {
+export function pickPackBits(disk: SimDisk, where: number): readonly BitLocation[] {
   const packs = listPackFiles(disk);
   const path = packs[Math.floor(where * packs.length)];
   if (path === undefined) return [];
@@ -57,10 +57,10 @@ const NAME_BYTES = 32;
 const HEAD_BYTES = NAME_BYTES + 4;
 
 /** Locates one bit of a checkpoint chunk in every intact copy that the store has. */
-export function pickChunkBits(disk: SimDisk, name: ChunkName, bit: number): readonly Bit[] {
+export function pickChunkBits(disk: SimDisk, name: ChunkName, bit: number): readonly BitLocation[] {
   const head = Buffer.from(fromHex(name));
   return listPackFiles(disk).flatMap((path) => {
-    const found: Bit[] = [];
+    const found: BitLocation[] = [];
     const pack = Buffer.from(disk.contents(path));
     for (let at = pack.indexOf(head); at >= 0; at = pack.indexOf(head, at + 1)) {
       const offset = at + HEAD_BYTES;
@@ -74,7 +74,7 @@ export function pickChunkBits(disk: SimDisk, name: ChunkName, bit: number): read
 }
 
 /** Flips the given bits in a node's checkpoints. @returns false if there are none. */
-export function flipBits(member: Member, bits: readonly Bit[]): boolean {
+export function flipBits(member: Member, bits: readonly BitLocation[]): boolean {
   for (const { path, offset, mask } of bits) member.sim.disk.corrupt(path, offset, mask);
   return bits.length > 0;
 }

@@ -1,5 +1,5 @@
 import type { DiskStage } from '@smalti/simulator';
-import { SEGMENT_PATH } from './disk-targets.ts';
+import { SEGMENT_PATTERN } from './disk-targets.ts';
 import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** The power fails while the log rolls over to a new segment. */
@@ -16,7 +16,7 @@ export const crashAtSegment: Fault = {
     const member = resolveTarget(world, params);
     if (!member.sim.running) return null;
     const end = member.sim.disk.onOperation(({ kind, offset, path }, stage) => {
-      const isHead = kind === 'write' && offset === 0 && SEGMENT_PATH.test(path);
+      const isHead = kind === 'write' && offset === 0 && SEGMENT_PATTERN.test(path);
       if (stage !== 'submitted' || !isHead || member.live === null) return;
       end();
       world.note(`${member.id} begins ${path}`);

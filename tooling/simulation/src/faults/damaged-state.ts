@@ -2,7 +2,7 @@ import { StateSection } from '@smalti/core/checkpoint';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { flipBits, pickChunkBits } from './corrupt-chunk.ts';
-import { drawTarget, type Fault, repeat, resolveTarget } from './fault.ts';
+import { drawTarget, type Fault, pollUntil, resolveTarget } from './fault.ts';
 
 const POLL_INTERVAL_MS = 100;
 
@@ -17,14 +17,14 @@ export const damagedState: Fault = {
   inject: (world, params) => {
     const member = resolveTarget(world, params);
     if (world.settings.checkpoints === undefined || member.lost) return null;
-    return repeat(world, POLL_INTERVAL_MS, 'look for a state', () =>
-      damage(world, member, Number(params.bit)),
+    return pollUntil(world, POLL_INTERVAL_MS, 'look for a state', () =>
+      damageCheckpoint(world, member, Number(params.bit)),
     );
   },
 };
 
 /** @returns false if the node is not running or needs no checkpoint to restart. */
-function damage(world: World, member: Member, bit: number): boolean {
+function damageCheckpoint(world: World, member: Member, bit: number): boolean {
   const { checkpoints } = world.oracle;
   const { id, live, sim } = member;
   const { base } = world.oracle.mirror(id);

@@ -3,7 +3,7 @@ import type { SimDisk } from '@smalti/simulator';
 const SECTOR_BYTES = 512;
 
 /** Matches the path of a log segment. */
-export const SEGMENT_PATH = /\/?wal-\d+\.log$/;
+export const SEGMENT_PATTERN = /\/?wal-\d+\.log$/;
 
 /** Picks a log segment or one of the other files. @param where the relative position in the list, from 0 to 1. */
 export function pickFile(disk: SimDisk, where: number, isOfLog: boolean): string | undefined {

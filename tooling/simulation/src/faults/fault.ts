@@ -38,7 +38,7 @@ export function resolveTarget(world: World, { target }: FaultParams): Member {
 }
 
 /** Calls `step` now and then every `everyMs`, until it returns true or the returned function is called. */
-export function repeat(world: World, everyMs: number, label: string, step: () => unknown): () => void {
+export function pollUntil(world: World, everyMs: number, label: string, step: () => unknown): () => void {
   let isOver = false;
   const again = (): void => {
     if (!isOver && step() !== true) world.sim.schedule(everyMs, label, again);

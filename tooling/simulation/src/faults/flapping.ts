@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, repeat, resolveTarget } from './fault.ts';
+import { drawTarget, type Fault, pollUntil, resolveTarget } from './fault.ts';
 
 /** A node is repeatedly disconnected and reconnected. */
 export const flapping: Fault = {
@@ -20,7 +20,7 @@ export const flapping: Fault = {
         else network.heal(id, other);
       }
     };
-    const stop = repeat(world, Number(params.everyMs), 'flap', () => set(!cut));
+    const stop = pollUntil(world, Number(params.everyMs), 'flap', () => set(!cut));
     return () => {
       stop();
       set(false);

@@ -1,4 +1,4 @@
-import { type Fault, repeat } from './fault.ts';
+import { type Fault, pollUntil } from './fault.ts';
 
 const POLL_INTERVAL_MS = 50;
 
@@ -13,7 +13,7 @@ export const fullDiskInCatchUp: Fault = {
   }),
   inject: (world, { spare, copyOnWrite, fullMs }) => {
     let free = (): void => {};
-    const stop = repeat(world, POLL_INTERVAL_MS, 'look who catches up', () => {
+    const stop = pollUntil(world, POLL_INTERVAL_MS, 'look who catches up', () => {
       const member = world.members.find(({ live }) => live?.status().sync?.session != null);
       if (member === undefined) return false;
       const { disk } = member.sim;

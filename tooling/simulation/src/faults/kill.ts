@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
-const outage = (name: string, how: 'kill' | 'powerLoss'): Fault => ({
+const outageFault = (name: string, how: 'kill' | 'powerLoss'): Fault => ({
   name,
   weight: 2,
   durationMs: [50, 4_000],
@@ -18,7 +18,7 @@ const outage = (name: string, how: 'kill' | 'powerLoss'): Fault => ({
 });
 
 /** A process is killed; what it wrote stays in the page cache. */
-export const kill = outage('kill', 'kill');
+export const kill = outageFault('kill', 'kill');
 
 /** A node loses power and its unsynced data, and restarts later. */
-export const powerLoss = outage('power loss', 'powerLoss');
+export const powerLoss = outageFault('power loss', 'powerLoss');

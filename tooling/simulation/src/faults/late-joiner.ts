@@ -43,11 +43,11 @@ export const lateJoiner: Fault = {
     const isAway = (): void => {
       if (restarts === true) world.restart(member);
       if (returns !== true) return;
-      later(Number(lateMs), `${member.id} is wanted back`, () => addAgain(world, member));
+      later(Number(lateMs), `${member.id} is wanted back`, () => addJoinerAgain(world, member));
     };
     once(true, () => {
       later(Number(pauseMs), `remove ${member.id}`, () => {
-        remove(world, member);
+        removeJoiner(world, member);
         once(false, isAway);
       });
     });
@@ -83,7 +83,7 @@ function isInConfiguration(world: World, { id }: Member): boolean {
   );
 }
 
-function remove(world: World, { id }: Member): void {
+function removeJoiner(world: World, { id }: Member): void {
   const group = world.leader?.live;
   if (!group || !world.budget.mayLeave([id])) return;
   const over = world.budget.leave([id]);
@@ -93,7 +93,7 @@ function remove(world: World, { id }: Member): void {
 }
 
 /** An operator adds the node again with its existing directory, and then starts it. */
-function addAgain(world: World, member: Member): void {
+function addJoinerAgain(world: World, member: Member): void {
   const { key } = world.oracle.mirror(member.id);
   const group = world.leader?.live;
   if (!group || key === null || isInConfiguration(world, member) || member.lost) return;

@@ -1,4 +1,4 @@
-import { type Fault, repeat } from './fault.ts';
+import { type Fault, pollUntil } from './fault.ts';
 
 const POLL_INTERVAL_MS = 10;
 
@@ -28,7 +28,7 @@ export const leaderChurn: Fault = {
     };
     const { leader: first } = world;
     if (first !== null) isolate(first.id);
-    const stop = repeat(world, POLL_INTERVAL_MS, 'look for a leader', () => {
+    const stop = pollUntil(world, POLL_INTERVAL_MS, 'look for a leader', () => {
       const newest = Math.max(0, ...world.oracle.leaders.keys());
       const leader = world.oracle.leaders.get(newest);
       if (newest > term && leader !== undefined) {

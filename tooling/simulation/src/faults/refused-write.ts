@@ -1,9 +1,9 @@
 import type { DiskStage } from '@smalti/simulator';
-import { SEGMENT_PATH } from './disk-targets.ts';
+import { SEGMENT_PATTERN } from './disk-targets.ts';
 import { drawTarget, type Fault, resolveTarget } from './fault.ts';
 
 /** The file that records which log segment is active. */
-const ACTIVE_SEGMENT_RECORD = 'hard-state';
+const HARD_STATE_FILE = 'hard-state';
 
 /**
  * A write to a preallocated segment runs out of space halfway, as on a thinly provisioned volume or when a quota is exceeded. The power
@@ -29,12 +29,12 @@ export const refusedWrite: Fault = {
     const end = disk.onOperation((operation, stage) => {
       // A segment's header is written first; then the hard state file records the segment as active.
       const isHead = operation.offset === 0;
-      const isTarget = isHead === (what !== 'entries') && SEGMENT_PATH.test(operation.path);
+      const isTarget = isHead === (what !== 'entries') && SEGMENT_PATTERN.test(operation.path);
       if (stage !== 'submitted' || operation.kind !== 'write' || !isTarget || member.live === null) return;
       end();
       world.note(`${member.id} is refused room that it has, by a ${kind}: ${what}`);
       const path =
-        what === 'name' ? operation.path.replace(SEGMENT_PATH, ACTIVE_SEGMENT_RECORD) : operation.path;
+        what === 'name' ? operation.path.replace(SEGMENT_PATTERN, HARD_STATE_FILE) : operation.path;
       disk.fail({ kind, path, code: 'full' });
       world.crashPoints.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () => {
         world.faultEffects['room refused, and no power'] += 1;

@@ -3,7 +3,7 @@ import { SimRandom } from '@smalti/simulator';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { flipBits, pickChunkBits } from './corrupt-chunk.ts';
-import { drawTarget, type Fault, repeat, resolveTarget } from './fault.ts';
+import { drawTarget, type Fault, pollUntil, resolveTarget } from './fault.ts';
 
 const POLL_INTERVAL_MS = 100;
 
@@ -13,7 +13,7 @@ export const damageEverywhere: Fault = {
   durationMs: [4_000, 10_000],
   draw: (random) => ({ where: random.next(), restarts: random.chance(0.5) }),
   inject: (world, { where, restarts }) =>
-    repeat(world, POLL_INTERVAL_MS, 'look for a shared checkpoint', () => {
+    pollUntil(world, POLL_INTERVAL_MS, 'look for a shared checkpoint', () => {
       const members = world.members.filter(({ live }) => live !== null);
       const ids = members.map(({ id }) => id);
       const roots = new Set(ids.map((id) => world.oracle.checkpoints.newestAgreed(id)?.root));
@@ -54,7 +54,7 @@ export const droppedVersion: Fault = {
     const { checkpoints, supportedVersions } = world.oracle;
     const member = resolveTarget(world, params);
     const { id, sim } = member;
-    return repeat(world, POLL_INTERVAL_MS, 'look for a checkpoint of version 2', () => {
+    return pollUntil(world, POLL_INTERVAL_MS, 'look for a checkpoint of version 2', () => {
       const newest = checkpoints.newestAgreed(id);
       if (newest === null || member.live === null) return false;
       const old = world.members.find((each) => each.live !== null && supportedVersions.get(each.id) === 1);

@@ -49,8 +49,8 @@ class Scenario {
   #partitionedAt = 0;
   #pausedProcess: SimProcess | null = null;
   /** True once the first leader has its successor's entries. */
-  #isBack = false;
-  #over = false;
+  #hasLeaderCaughtUp = false;
+  #isOver = false;
 
   constructor(world: World) {
     this.#world = world;
@@ -59,8 +59,8 @@ class Scenario {
   }
 
   end(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isOver) return;
+    this.#isOver = true;
     this.#world.oracle.leaderListeners.delete(this.#listener);
     this.#reset();
   }
@@ -100,7 +100,7 @@ class Scenario {
   }
 
   #poll(): void {
-    if (this.#over) return;
+    if (this.#isOver) return;
     const { oracle, sim, faultEffects } = this.#world;
     if (this.#firstLeader !== null) {
       const { id, joint } = this.#firstLeader;
@@ -112,9 +112,9 @@ class Scenario {
         return;
       }
       // The first leader now has the most up-to-date log, and the others cannot reach each other.
-      if (terms.at(-1) === term && !this.#isBack) {
+      if (terms.at(-1) === term && !this.#hasLeaderCaughtUp) {
         this.#lastStepAt = sim.now;
-        this.#isBack = true;
+        this.#hasLeaderCaughtUp = true;
         const gone = this.#successor?.id;
         this.#partition((a, b) => (a === id || b === id) && a !== gone && b !== gone);
       }
@@ -131,7 +131,7 @@ class Scenario {
     this.#canReach = null;
     this.#firstLeader = null;
     this.#successor = null;
-    this.#isBack = false;
+    this.#hasLeaderCaughtUp = false;
   }
 
   #partition(lines: CanReach): void {

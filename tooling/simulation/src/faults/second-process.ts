@@ -14,12 +14,12 @@ export const secondProcess: Fault = {
   inject: (world, params) => {
     const member = resolveTarget(world, params);
     if (member.condition !== 'up') return null;
-    startAgain(world, member);
+    startSecondProcess(world, member);
     return noUndo;
   },
 };
 
-function startAgain(world: World, { id, sim }: Member): void {
+function startSecondProcess(world: World, { id, sim }: Member): void {
   const process = new SimProcess(world.sim, `${id}, started twice`, 1, sim.wall);
   const end = (): void => {
     unlisten();

@@ -1,4 +1,4 @@
-import { type Fault, repeat } from './fault.ts';
+import { type Fault, pollUntil } from './fault.ts';
 
 /** The leader pauses repeatedly, too briefly to lose leadership, like an overloaded process. */
 export const shortLeaderPauses: Fault = {
@@ -10,7 +10,7 @@ export const shortLeaderPauses: Fault = {
   }),
   inject: (world, { forMs, everyMs }) => {
     const { sim } = world;
-    return repeat(world, Number(everyMs), 'stands still', () => {
+    return pollUntil(world, Number(everyMs), 'stands still', () => {
       const process = world.leader?.sim.process;
       if (process?.alive && !process.paused) {
         process.pause();

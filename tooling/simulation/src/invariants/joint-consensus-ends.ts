@@ -1,7 +1,7 @@
 import type { Configuration } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
 import type { CheckerFactory, HealthySince } from '../observe/checker.ts';
-import { describe, isMajority } from '../observe/configurations.ts';
+import { formatConfiguration, isMajority } from '../observe/configurations.ts';
 
 /** The time allowed until the joint configuration commits, in milliseconds: many round trips. */
 const MAX_COMMIT_MS = 2_000;
@@ -39,7 +39,7 @@ export const jointConsensusEnds: CheckerFactory = (oracle) => {
         oracle.now - Math.max(before.since, sound.ofNode(node)) >
         (isCommitted ? MAX_LEAVE_MS : MAX_COMMIT_MS)
       ) {
-        const what = `${node} leads term ${term} with ${describe(configuration)}, of entry ${index}`;
+        const what = `${node} leads term ${term} with ${formatConfiguration(configuration)}, of entry ${index}`;
         oracle.violate(name, `${what}, and has not left it since ${before.since} ms`);
       }
     },

@@ -1,7 +1,7 @@
 import type { Configuration } from '@smalti/core';
 import { keyOf } from '@smalti/core/internal';
 import type { CheckerFactory } from '../observe/checker.ts';
-import { describe, includesNewest } from '../observe/configurations.ts';
+import { formatConfiguration, includesNewest } from '../observe/configurations.ts';
 
 function formatMembers(list: Configuration['voters']): string {
   return list.map(keyOf).sort().join(' ');
@@ -30,7 +30,7 @@ export const oneChangeAtATime: CheckerFactory = (oracle) => {
       for (const [i, at] of mirror.configurations.entries()) {
         const before = mirror.configurations[i - 1];
         if (before === undefined || !entries.some(({ index }) => index === at.index)) continue;
-        const step = `${node} lets ${describe(at.configuration)} follow ${describe(before.configuration)}`;
+        const step = `${node} lets ${formatConfiguration(at.configuration)} follow ${formatConfiguration(before.configuration)}`;
         if (!isValidTransition(before.configuration, at.configuration)) oracle.violate(name, step);
         if (oracle.leaders.get(at.term) !== node || mirror.hard.term !== at.term) continue;
         const first = mirror.terms.indexOf(at.term);

@@ -1,5 +1,5 @@
 import type { CheckerFactory } from '../observe/checker.ts';
-import { checkpointEntriesIn, openMarker } from '../observe/checkpoint-entries.ts';
+import { checkpointEntriesIn, findOpenMarker } from '../observe/checkpoint-entries.ts';
 
 /**
  * A leader writes a checkpoint marker entry only after its log holds the outcome entry of the previous checkpoint. Each outcome entry is
@@ -13,7 +13,7 @@ export const oneMarkerOpen: CheckerFactory = (oracle) => {
       const { checkpointEntries, hard } = oracle.mirror(node);
       for (const { index, term, outcome } of checkpointEntriesIn(entries)) {
         if (term !== hard.term || oracle.leaders.get(term) !== node) continue;
-        const open = openMarker(checkpointEntries.filter((each) => each.index < index));
+        const open = findOpenMarker(checkpointEntries.filter((each) => each.index < index));
         if (outcome === null && open !== null)
           oracle.violate(name, `${node} writes marker ${index} while marker ${open.index} has no outcome`);
         if (outcome !== null && open?.index !== outcome.marker)

@@ -1,7 +1,7 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 import { isSameResult, type KvResult } from '../world/kv-machine.ts';
 
-interface Applied {
+interface AppliedCommand {
   readonly term: number;
   readonly version: number;
   /** The command's id. */
@@ -9,22 +9,22 @@ interface Applied {
   readonly result: KvResult;
 }
 
-function isSame(a: Applied, b: Applied): boolean {
+function isSame(a: AppliedCommand, b: AppliedCommand): boolean {
   return a.term === b.term && a.version === b.version && a.id === b.id && isSameResult(a.result, b.result);
 }
 
-function formatApplied({ term, version, id, result: { before, value } }: Applied): string {
+function formatApplied({ term, version, id, result: { before, value } }: AppliedCommand): string {
   return `${term} ${id} ${before} ${value}, by version ${version}`;
 }
 
 /** All nodes apply the same command at each index, with the same state machine version and result. No command is applied twice. */
 export const replicasApplyEqually: CheckerFactory = (oracle) => {
-  const results = new Map<number, Applied>();
+  const results = new Map<number, AppliedCommand>();
   const places = new Map<number, number>();
   return {
     name: 'every replica applies the same commands',
     applied: (node, { index, term, version }, command, result) => {
-      const now: Applied = { term, version, id: command.id, result };
+      const now: AppliedCommand = { term, version, id: command.id, result };
       const before = results.get(index);
       if (before === undefined) results.set(index, now);
       else if (!isSame(before, now)) {

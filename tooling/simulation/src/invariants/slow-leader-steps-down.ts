@@ -1,11 +1,11 @@
 import type { CheckerFactory } from '../observe/checker.ts';
 
 /**
- * A write is clearly slow if it takes at least `SLOW_MS`. An acknowledgement is clearly fast if it takes at most `FAST_SHARE` of the
+ * A write is clearly slow if it takes at least `SLOW_WRITE_MS`. An acknowledgement is clearly fast if it takes at most `FAST_ACK_FACTOR` of the
  * write's duration.
  */
-const SLOW_MS = 240;
-const FAST_SHARE = 1 / 8;
+const SLOW_WRITE_MS = 240;
+const FAST_ACK_FACTOR = 1 / 8;
 /** A leader may need two measurement windows to notice that it is slow. Each window spans five seconds and five writes. */
 const MAX_STREAK_MS = 12_000;
 const MAX_STREAK_WRITES = 12;
@@ -18,7 +18,7 @@ interface Write {
 }
 
 /** Consecutive slow disk writes of a leader within one term, and the followers that acknowledged all of them quickly. */
-interface Streak {
+interface SlowWriteStreak {
   readonly since: number;
   readonly term: number;
   readonly writes: number;
@@ -30,7 +30,7 @@ export const slowLeaderStepsDown: CheckerFactory = (oracle) => {
   const name = 'a slow leader steps aside';
   /** The writes in flight of each leader, by their last index. */
   const writes = new Map<string, Map<number, Write>>();
-  const streaks = new Map<string, Streak>();
+  const streaks = new Map<string, SlowWriteStreak>();
   const hasTransferred = new Set<string>();
   return {
     name,
@@ -54,11 +54,13 @@ export const slowLeaderStepsDown: CheckerFactory = (oracle) => {
       writes.get(node)?.delete(index);
       const { at, term, acks } = write;
       const tookMs = oracle.now - at;
-      const fast = [...acks].filter(([, sentAt]) => sentAt - at <= tookMs * FAST_SHARE).map(([id]) => id);
+      const fast = [...acks]
+        .filter(([, sentAt]) => sentAt - at <= tookMs * FAST_ACK_FACTOR)
+        .map(([id]) => id);
       const last = streaks.get(node);
       const streak = last?.term === term ? last : { since: at, term, writes: 0, fast };
       const stillFast = fast.filter((id) => streak.fast.includes(id));
-      if (tookMs < SLOW_MS || stillFast.length === 0) streaks.delete(node);
+      if (tookMs < SLOW_WRITE_MS || stillFast.length === 0) streaks.delete(node);
       else streaks.set(node, { ...streak, writes: streak.writes + 1, fast: stillFast });
     },
     statusPolled: (node, { role, term, members }, sound) => {

@@ -8,9 +8,9 @@ interface LoadedConstant {
 }
 
 /** The global in which rewritten sources register their constants, since they cannot import from the simulator. */
-const REGISTRY = 'smaltiLimits';
+const REGISTRY_GLOBAL = 'smaltiLimits';
 
-const FILE = /\/packages\/([^/]+)\/(?:src|dist)\/(?:.+\/)?([^/]+)\.[jt]s$/;
+const SOURCE_PATH_PATTERN = /\/packages\/([^/]+)\/(?:src|dist)\/(?:.+\/)?([^/]+)\.[jt]s$/;
 
 function constantsOf(limits: readonly Limit[]): readonly string[] {
   return limits.flatMap(({ name, shares = {} }) => [name, ...Object.keys(shares)]);
@@ -18,7 +18,7 @@ function constantsOf(limits: readonly Limit[]): readonly string[] {
 
 /** Rewrites a product source, or its built output, so that its limits can be set. Lines and columns are preserved. */
 export function makeAdjustable(url: string, code: string): string {
-  const [, of = '', name = ''] = FILE.exec(url) ?? [];
+  const [, of = '', name = ''] = SOURCE_PATH_PATTERN.exec(url) ?? [];
   const file = `${of}/${name}`;
   const limits = LIMITS[file];
   if (limits === undefined) return code;
@@ -33,7 +33,7 @@ export function makeAdjustable(url: string, code: string): string {
     reported.push(`.set('${file}:${constant}', { original: ${constant}, set: ${set} })`);
   }
   if (reported.length === 0) return code;
-  return `${changed}\n(globalThis.${REGISTRY} ??= new Map())${reported.join('')};\n`;
+  return `${changed}\n(globalThis.${REGISTRY_GLOBAL} ??= new Map())${reported.join('')};\n`;
 }
 
 /** Returns the catalogued limits that were not found in any source, because they were renamed or moved. */
@@ -70,5 +70,8 @@ export function setLimits(drawn: DrawnLimits): void {
 }
 
 function loadedConstants(): ReadonlyMap<string, LoadedConstant> {
-  return (globalThis as { readonly [REGISTRY]?: ReadonlyMap<string, LoadedConstant> })[REGISTRY] ?? new Map();
+  return (
+    (globalThis as { readonly [REGISTRY_GLOBAL]?: ReadonlyMap<string, LoadedConstant> })[REGISTRY_GLOBAL] ??
+    new Map()
+  );
 }

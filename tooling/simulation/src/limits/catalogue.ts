@@ -4,7 +4,7 @@ import type { Limits } from './limit.ts';
  * A time slice length that always counts as used up. Virtual time stands still during an event loop turn, so no positive slice would
  * ever expire. With this value, every piece of work yields.
  */
-const AT_ONCE = -1;
+const SPENT_SLICE = -1;
 
 /**
  * Every constant that a run may override, with its candidate values. Related constants have values that are compatible in
@@ -68,9 +68,9 @@ export const LIMITS: Limits = {
   'raft/node': [{ name: 'GENERATION_INTERVAL_MS', values: [500, 5_000] }],
   'raft/applier': [
     { name: 'READ_BYTES', values: [200, 8_000] },
-    { name: 'SLICE_MS', values: [AT_ONCE] },
+    { name: 'SLICE_MS', values: [SPENT_SLICE] },
   ],
-  'raft/checkpoint-reader': [{ name: 'SLICE_MS', values: [AT_ONCE] }],
+  'raft/checkpoint-reader': [{ name: 'SLICE_MS', values: [SPENT_SLICE] }],
   'raft/ticker': [
     { name: 'TICK_GAP_MS', values: [1, 200] },
     { name: 'MAX_WAIT_MS', values: [200, 2_000] },
@@ -110,7 +110,7 @@ export const LIMITS: Limits = {
     { name: 'BATCH_BYTES', values: [1_000, 16_000] },
     { name: 'STEP_BYTES', values: [64, 512] },
     { name: 'TURN_BYTES', values: [256, 4_096] },
-    { name: 'TURN_MS', values: [AT_ONCE] },
+    { name: 'TURN_MS', values: [SPENT_SLICE] },
     { name: 'LEASE_MS', values: [3_600, 12_000], shares: { LEASE_RENEW_MS: 1 / 12 } },
     { name: 'DISK_FULL_RETRY_MS', values: [100, 1_000] },
   ],
@@ -120,7 +120,7 @@ export const LIMITS: Limits = {
 
   'raft/bounds': [
     { name: 'MAX_POLLS_PER_TURN', values: [1, 4] },
-    { name: 'TURN_MS', values: [AT_ONCE] },
+    { name: 'TURN_MS', values: [SPENT_SLICE] },
     { name: 'MAX_INBOX_BYTES', values: [300_000, 2_000_000] },
     { name: 'MAX_PAUSE_MS', values: [500, 4_000] },
     { name: 'UNSTORED_PROGRESS_FACTOR', values: [2, 5] },
@@ -168,7 +168,7 @@ export const LIMITS: Limits = {
     { name: 'FULL_MS', values: [200, 1_000] },
     { name: 'COPY_BYTES', values: [1_000, 16_000] },
   ],
-  'storage-chunks/environment': [{ name: 'TURN_MS', values: [AT_ONCE] }],
+  'storage-chunks/environment': [{ name: 'TURN_MS', values: [SPENT_SLICE] }],
   'storage-chunks/tree-marker': [{ name: 'MAX_CHUNKS_PER_TURN', values: [1, 32] }],
   'storage-chunks/journal': [{ name: 'TURN_BYTES', values: [1_000, 16_000] }],
   'storage-chunks/chunk-reads': [

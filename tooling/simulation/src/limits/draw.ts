@@ -7,7 +7,7 @@ import type { DrawnLimits, LimitValue } from './limit.ts';
 const KIB = 1024;
 
 /** The limits that expire client sessions. They are sampled separately, and are overridden far more often than the other limits. */
-const SESSIONS = 'core/session-limits';
+const SESSION_LIMITS_FILE = 'core/session-limits';
 
 /** The fraction of runs that expire client sessions with commands in flight, and the fraction of runs that override other limits. */
 const SESSION_EXPIRY_SHARE = 1 / 3;
@@ -21,7 +21,7 @@ export function drawLimits(random: SimRandom): DrawnLimits {
   const forgets = random.chance(SESSION_EXPIRY_SHARE);
   for (const [file, limits] of Object.entries(LIMITS)) {
     for (const { name, values } of limits) {
-      const isDrawn = random.chance(file === SESSIONS ? (forgets ? 0.6 : 0) : share);
+      const isDrawn = random.chance(file === SESSION_LIMITS_FILE ? (forgets ? 0.6 : 0) : share);
       const value = random.pick(values);
       if (isDrawn) drawn[`${file}:${name}`] = value;
     }
@@ -31,7 +31,7 @@ export function drawLimits(random: SimRandom): DrawnLimits {
 
 /** Returns true if these limits expire client sessions that are still in use. */
 export function expiresLiveSessions(limits: DrawnLimits): boolean {
-  return ['SESSION_IDLE_MS', 'MAX_SESSIONS'].some((name) => `${SESSIONS}:${name}` in limits);
+  return ['SESSION_IDLE_MS', 'MAX_SESSIONS'].some((name) => `${SESSION_LIMITS_FILE}:${name}` in limits);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { type ConditionalExpression, type IfStatement, parseSync, type Statement, Visitor } from 'oxc-parser';
 
 /** The syntactic kind of a branch, which determines how it is instrumented. */
-export type Kind = 'block' | 'statement' | 'value' | 'rest';
+export type BranchKind = 'block' | 'statement' | 'value' | 'rest';
 
 /** A part of a source that a run may skip even though it executes the enclosing code. */
 export interface Branch {
@@ -9,7 +9,7 @@ export interface Branch {
   readonly start: number;
   readonly end: number;
   /** The kind of branch. `rest` means the remaining statements of a statement list. */
-  readonly kind: Kind;
+  readonly kind: BranchKind;
 }
 
 /** A range of offsets in a source. */
@@ -18,7 +18,7 @@ export interface Span {
   readonly end: number;
 }
 
-type Piece = Span & { readonly type: string };
+type SyntaxNode = Span & { readonly type: string };
 
 /**
  * Lists a source's branches in order: function and loop bodies, both arms of `if` and `?:`, the code after an `if` that always
@@ -32,11 +32,11 @@ export function findBranches(path: string, source: string): readonly Branch[] {
   if (errors[0] !== undefined) throw new Error(`${path}: ${errors[0].message}`);
   const found: Branch[] = [];
 
-  const add = ({ start, end, type }: Piece): void => {
+  const add = ({ start, end, type }: SyntaxNode): void => {
     const kind = type === 'BlockStatement' ? 'block' : type.endsWith('Statement') ? 'statement' : 'value';
     found.push({ start, end, kind });
   };
-  const addBody = ({ body }: { readonly body: Piece | null }): void => {
+  const addBody = ({ body }: { readonly body: SyntaxNode | null }): void => {
     if (body !== null) add(body);
   };
   const addArms = ({ consequent, alternate }: IfStatement | ConditionalExpression): void => {

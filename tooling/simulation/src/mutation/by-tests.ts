@@ -51,37 +51,38 @@ const INTEGRATION_LIMIT_MS = 60_000;
 
 /** Runs tests against mutations: first the package's own and then the integration tests, or only the chosen ones. */
 export class TestSearch {
-  readonly #eachMs: number;
-  readonly #chosen: readonly string[] | null;
+  readonly #maxFileMs: number;
+  readonly #chosenTests: readonly string[] | null;
   /** The runners used for the last mutation. Their processes stay alive. */
-  readonly #tests = new Map<string, PackageTests>();
+  readonly #testsByPackage = new Map<string, PackageTests>();
 
   /**
    * @param eachMs test files that take longer are skipped; 0 disables tests.
    * @param chosen only the test files whose paths start with one of these are run, package by package in this order.
    */
   constructor(eachMs: number, chosen: readonly string[] | null = null) {
-    this.#chosen = chosen;
-    this.#eachMs = eachMs;
+    this.#chosenTests = chosen;
+    this.#maxFileMs = eachMs;
   }
 
   async find(change: TextMutation): Promise<CaughtByTest | null> {
-    const eachMs = this.#eachMs;
+    const eachMs = this.#maxFileMs;
     if (eachMs === 0) return null;
     const own = packageOf(change.file);
     const folders = [
       ...new Set(
-        this.#chosen?.map(packageOf) ?? [own, ...(DEPENDENT_PACKAGES[own] ?? []), INTEGRATION_TESTS],
+        this.#chosenTests?.map(packageOf) ?? [own, ...(DEPENDENT_PACKAGES[own] ?? []), INTEGRATION_TESTS],
       ),
     ];
-    for (const [folder, tests] of this.#tests) {
+    for (const [folder, tests] of this.#testsByPackage) {
       if (folders.includes(folder)) continue;
       tests.end();
-      this.#tests.delete(folder);
+      this.#testsByPackage.delete(folder);
     }
     for (const folder of folders) {
-      const tests = this.#tests.get(folder) ?? new PackageTests(folder, this.#chosen ?? [folder]);
-      this.#tests.set(folder, tests);
+      const tests =
+        this.#testsByPackage.get(folder) ?? new PackageTests(folder, this.#chosenTests ?? [folder]);
+      this.#testsByPackage.set(folder, tests);
       const caught = await tests.find(change, {
         eachMs,
         allMs: folder === INTEGRATION_TESTS ? INTEGRATION_LIMIT_MS : Infinity,
@@ -92,8 +93,8 @@ export class TestSearch {
   }
 
   end(): void {
-    for (const tests of this.#tests.values()) tests.end();
-    this.#tests.clear();
+    for (const tests of this.#testsByPackage.values()) tests.end();
+    this.#testsByPackage.clear();
   }
 }
 

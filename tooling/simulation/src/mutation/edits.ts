@@ -39,7 +39,7 @@ const REPLACEMENTS: Readonly<Record<string, readonly [Kind, string]>> = {
   every: ['some for every', 'some'],
 };
 /** Larger numbers are sizes and durations, for which an off-by-one makes no difference. */
-const LARGEST_BOUND = 16;
+const MAX_MUTATED_NUMBER = 16;
 
 /** Expressions that involve no call. */
 const CALL_FREE_EXPRESSIONS: ReadonlySet<string> = new Set(['Literal', 'Identifier', 'MemberExpression']);
@@ -100,7 +100,8 @@ export function listEdits(path: string, source: string): readonly Edit[] {
   };
   const byDefault = (value: Expression): void => {
     if (value.type !== 'Literal' || value.value === null) return;
-    if (typeof value.value === 'number' && value.value > LARGEST_BOUND) edit('a default changed', value, '0');
+    if (typeof value.value === 'number' && value.value > MAX_MUTATED_NUMBER)
+      edit('a default changed', value, '0');
   };
 
   new Visitor({
@@ -180,7 +181,7 @@ export function listEdits(path: string, source: string): readonly Edit[] {
     Literal(node) {
       const { value } = node;
       if (typeof value === 'boolean') edit('true for false', node, String(!value));
-      if (typeof value !== 'number' || value > LARGEST_BOUND || !Number.isInteger(value)) return;
+      if (typeof value !== 'number' || value > MAX_MUTATED_NUMBER || !Number.isInteger(value)) return;
       edit('a bound moved by one', node, String(value + 1));
       if (value > 0) edit('a bound moved by one', node, String(value - 1));
     },

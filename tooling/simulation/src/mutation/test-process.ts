@@ -16,7 +16,7 @@ let replacedSources: TestRequest['sources'] = {};
 /** Called before each test file is loaded. */
 let onBegin = (_test: string): void => {};
 
-class RequestedOrder {
+class InOrderSequencer {
   readonly shard = (files: TestSpecification[]) => files;
   readonly sort = (files: TestSpecification[]) => files;
 }
@@ -33,7 +33,7 @@ const vitest = await createVitest(
     maxWorkers: 1,
     isolate: false,
     bail: 1,
-    sequence: { sequencer: RequestedOrder },
+    sequence: { sequencer: InOrderSequencer },
     globals: true,
     reporters: [{ onTestModuleQueued: ({ moduleId }) => onBegin(relative(ROOT, moduleId)) }],
     // Disable the module cache, because it is keyed by each file's contents on disk.

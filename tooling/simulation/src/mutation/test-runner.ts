@@ -76,7 +76,7 @@ export class TestRunner {
     const pid = this.#child?.pid;
     this.#child = null;
     // Tests may have started child processes.
-    if (pid !== undefined) killGroup(pid);
+    if (pid !== undefined) killProcessGroup(pid);
   }
 
   async #start(): Promise<ChildProcess> {
@@ -92,7 +92,7 @@ export class TestRunner {
     );
     const { pid } = child;
     const end = (): void => {
-      if (pid !== undefined) killGroup(pid);
+      if (pid !== undefined) killProcessGroup(pid);
     };
     process.once('exit', end);
     child.once('exit', () => process.off('exit', end));
@@ -118,7 +118,7 @@ export class TestRunner {
   }
 }
 
-function killGroup(pid: number): void {
+function killProcessGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {

@@ -21,7 +21,7 @@ export function checkpointEntriesIn(entries: readonly Entry[]): CheckpointEntry[
 }
 
 /** Returns the checkpoint marker entry that has no outcome entry in `found`, or null. */
-export function openMarker(found: readonly CheckpointEntry[]): CheckpointEntry | null {
+export function findOpenMarker(found: readonly CheckpointEntry[]): CheckpointEntry | null {
   const at = found.findLastIndex(({ outcome }) => outcome === null);
   const marker = found[at];
   if (marker === undefined) return null;

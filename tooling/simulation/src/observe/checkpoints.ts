@@ -34,16 +34,16 @@ export class Checkpoints {
   /** When a leader last recorded a checkpoint as agreed. */
   agreedAt = Number.NEGATIVE_INFINITY;
   /** The nodes whose log was reset to a checkpoint and whose state is not restored yet. */
-  readonly #installing = new Set<string>();
+  readonly #installingNodes = new Set<string>();
   /** The nodes that have detected that their state diverges from the majority's. */
   readonly #knownDiverged = new Set<string>();
   readonly #manifestsByNode = new Map<string, Manifest[]>();
   /** Every chunk that any store has received, and the chunks reachable from each root. */
-  readonly #chunkBytes = new Map<ChunkName, Uint8Array>();
+  readonly #chunksByName = new Map<ChunkName, Uint8Array>();
   readonly #chunksByRoot = new Map<ChunkName, readonly ChunkName[]>();
   readonly #pendingPoisonOf: (node: string) => Position | null;
   /** For each node, the index after which its state is corrupt. */
-  readonly #flipIndexes = new Map<string, number>();
+  readonly #corruptAfterIndex = new Map<string, number>();
 
   /** @param pendingPoisonOf see {@link Skips.pendingPoisonOf}. */
   constructor(pendingPoisonOf: (node: string) => Position | null) {
@@ -52,12 +52,12 @@ export class Checkpoints {
 
   /** The nodes whose state is corrupt. */
   get flippedNodes(): readonly string[] {
-    return [...this.#flipIndexes.keys()];
+    return [...this.#corruptAfterIndex.keys()];
   }
 
   /** Records that a bit of a node's state was flipped after it applied this entry. */
   recordFlip(node: string, after: number): void {
-    if (!this.#flipIndexes.has(node)) this.#flipIndexes.set(node, after);
+    if (!this.#corruptAfterIndex.has(node)) this.#corruptAfterIndex.set(node, after);
   }
 
   /** Records that a node has detected divergence. It hides its checkpoints from peers until it has a new state. */
@@ -68,25 +68,25 @@ export class Checkpoints {
   /** Records that a node's log was reset to a checkpoint. */
   installed(node: string): void {
     this.counts.installs += 1;
-    this.#installing.add(node);
+    this.#installingNodes.add(node);
   }
 
   /** Returns true from the reset of a node's log until its state is restored. */
   isInstalling(node: string): boolean {
-    return this.#installing.has(node);
+    return this.#installingNodes.has(node);
   }
 
   /** Records that a node restored its state from a checkpoint. */
   restored(node: string): void {
-    if (!this.#installing.delete(node)) this.counts.restarts += 1;
-    this.#flipIndexes.delete(node);
+    if (!this.#installingNodes.delete(node)) this.counts.restarts += 1;
+    this.#corruptAfterIndex.delete(node);
     this.#knownDiverged.delete(node);
   }
 
   /** Records that a node's process ended, which discards its state. */
   processEnded(node: string): void {
-    this.#installing.delete(node);
-    this.#flipIndexes.delete(node);
+    this.#installingNodes.delete(node);
+    this.#corruptAfterIndex.delete(node);
     this.#knownDiverged.delete(node);
   }
 
@@ -118,8 +118,8 @@ export class Checkpoints {
 
   /** Records that a store received a chunk. */
   recordChunk(name: ChunkName, bytes: Uint8Array): void {
-    if (this.#chunkBytes.has(name)) return;
-    this.#chunkBytes.set(name, bytes.slice());
+    if (this.#chunksByName.has(name)) return;
+    this.#chunksByName.set(name, bytes.slice());
     try {
       this.headers.set(name, decodeRoot(bytes));
     } catch {
@@ -129,7 +129,7 @@ export class Checkpoints {
 
   /** Returns a chunk that any store has received, or null. */
   bytesOf(name: ChunkName): Uint8Array | null {
-    return this.#chunkBytes.get(name) ?? null;
+    return this.#chunksByName.get(name) ?? null;
   }
 
   /** Returns all chunks of the checkpoint with this root. */
@@ -142,7 +142,7 @@ export class Checkpoints {
       const { value } = step;
       if ('names' in value) for (const name of value.names) names.add(name);
       step = search.next(
-        'get' in value ? value.get.map((name) => this.#chunkBytes.get(name) ?? null) : undefined,
+        'get' in value ? value.get.map((name) => this.#chunksByName.get(name) ?? null) : undefined,
       );
     }
     const all = [...names];
@@ -152,7 +152,7 @@ export class Checkpoints {
 
   /** Records that a node is about to commit a checkpoint of its current state or of an earlier one. */
   beforeCommit(node: string, { anchor, root, agreed }: Manifest): void {
-    const after = this.#flipIndexes.get(node) ?? Number.POSITIVE_INFINITY;
+    const after = this.#corruptAfterIndex.get(node) ?? Number.POSITIVE_INFINITY;
     if (!agreed && anchor.index > after) this.divergedRoots.add(root);
     const held = this.#pendingPoisonOf(node);
     if (!agreed && held !== null && anchor.index >= held.index) this.skippableRoots.set(root, held);

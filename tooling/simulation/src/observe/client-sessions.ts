@@ -10,19 +10,19 @@ export class ClientSessions {
   /** Commands that took effect. */
   readonly #appliedCommands = new Set<string>();
   /** The most recently written uncommitted command at each index. */
-  readonly #entries = new Map<number, Entry>();
+  readonly #uncommitted = new Map<number, Entry>();
   #commitIndex = 0;
 
   wrote(entries: readonly Entry[]): void {
     for (const entry of entries)
       if (entry.kind === EntryKind.command && entry.index > this.#commitIndex)
-        this.#entries.set(entry.index, entry);
+        this.#uncommitted.set(entry.index, entry);
   }
 
   committed(index: number, term: number): void {
     this.#commitIndex = index;
-    const entry = this.#entries.get(index);
-    this.#entries.delete(index);
+    const entry = this.#uncommitted.get(index);
+    this.#uncommitted.delete(index);
     if (entry?.term !== term) return;
     const envelope = decodeEnvelope(payloadOf(entry));
     if (envelope.type === 'close') this.#table.close(envelope.session, entry.stamp);

@@ -64,7 +64,7 @@ export function isVoter(of: Configuration, key: MemberKey): boolean {
 }
 
 /** Formats a configuration for display: `n1 n2 n3`, `n1 n2 n4 after n1 n2 n3, learning n5`. */
-export function describe({ voters, outgoing, learners }: Configuration): string {
+export function formatConfiguration({ voters, outgoing, learners }: Configuration): string {
   const names = (list: readonly Member[]): string =>
     list.map(({ id, incarnation }) => `${id}@${incarnation.slice(0, 4)}`).join(' ');
   const after = outgoing.length > 0 ? ` after ${names(outgoing)}` : '';

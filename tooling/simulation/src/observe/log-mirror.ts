@@ -52,7 +52,7 @@ export class LogMirror {
   /** A fault has corrupted the disk, so nothing can be expected of its contents. */
   damaged = false;
   /** The terms of committed entries by index, used for the compacted prefix of a log. */
-  readonly #committed: Terms;
+  readonly #committedTerms: Terms;
   /**
    * For each data directory that the node has had, the entries that it reported as durable and did not truncate. Entries stay in this
    * map after a disk is lost or damaged, because a leader that counts an earlier acknowledgement cannot know of the loss.
@@ -62,7 +62,7 @@ export class LogMirror {
   readonly #seenCheckpointEntries = new Map<string, CheckpointEntry>();
 
   constructor(committed: Terms) {
-    this.#committed = committed;
+    this.#committedTerms = committed;
   }
 
   get last(): number {
@@ -116,7 +116,7 @@ export class LogMirror {
 
   /** Records a submitted log reset. @param now the log as the store reports it. */
   reset(now: StoredLog): void {
-    this.#adopt(now);
+    this.#adoptStoredLog(now);
     if (!this.checkpointEntries.some(({ index }) => index === now.base.index))
       this.#addCheckpointEntry({ ...now.base, outcome: null });
   }
@@ -134,12 +134,12 @@ export class LogMirror {
   /** Records that a write and all later ones were rejected. The log reverts to what the store reports. */
   refused(now: StoredLog): void {
     this.refusedTerms ??= [...this.terms];
-    this.#adopt(now);
+    this.#adoptStoredLog(now);
   }
 
   /** Records that a store was opened on the previous process's data. */
   recovered(now: StoredLog): void {
-    this.#adopt(now);
+    this.#adoptStoredLog(now);
     this.refusedTerms = null;
     this.#replaceTerms(this.durableTerms, now);
     this.durableHard = now.hard;
@@ -153,7 +153,7 @@ export class LogMirror {
   /** Records an empty disk. Later writes belong to a new directory. */
   wiped(): void {
     const empty: StoredLog = { base: ORIGIN, last: 0, terms: [], hard: NO_HARD_STATE, configurations: [] };
-    this.#adopt(empty);
+    this.#adoptStoredLog(empty);
     this.refusedTerms = null;
     this.#replaceTerms(this.durableTerms, empty);
     this.durableHard = NO_HARD_STATE;
@@ -170,7 +170,7 @@ export class LogMirror {
     return held;
   }
 
-  #adopt(now: StoredLog): void {
+  #adoptStoredLog(now: StoredLog): void {
     this.#replaceTerms(this.terms, now);
     this.base = now.base;
     this.hard = now.hard;
@@ -196,7 +196,7 @@ export class LogMirror {
 
   /** Fills in the compacted prefix of the log, up to the given base entry, with the terms of the committed entries. */
   #fillCompacted(terms: Terms, { index, term }: Cursor): void {
-    for (let i = 1; i < index; i++) terms[i] = this.#committed[i] ?? -1;
+    for (let i = 1; i < index; i++) terms[i] = this.#committedTerms[i] ?? -1;
     if (index > 0) terms[index] = term;
   }
 }

@@ -14,12 +14,12 @@ import type { GroupStatus } from '@smalti/raft';
 import type { ObservedMessage } from '../world/faulty-provider.ts';
 import type { AppliedAt, KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { HistoryDigest } from '../world/kv-snapshot.ts';
-import { BOUNDS, type Bounds } from '../world/settings.ts';
+import { type Bounds, DEFAULT_BOUNDS } from '../world/settings.ts';
 import type { CheckerFactory, ClientResponse, HealthySince, SentMessage, SettledNode } from './checker.ts';
 import { checkpointEntriesIn } from './checkpoint-entries.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { ClientSessions } from './client-sessions.ts';
-import { type ConfigurationAt, describe, isMajority } from './configurations.ts';
+import { type ConfigurationAt, formatConfiguration, isMajority } from './configurations.ts';
 import { collectHooks, type Hooks } from './hooks.ts';
 import { type LeaseRequest, Leases, type LeaseTerms } from './leases.ts';
 import { LogMirror, type StoredLog } from './log-mirror.ts';
@@ -80,11 +80,11 @@ export class Oracle {
   /** Called synchronously when a node becomes leader or a leader writes a configuration, for faults that target that moment. */
   readonly leaderListeners = new Set<(news: LeaderEvent) => void>();
   /** The limits that the nodes were configured with. */
-  bounds: Bounds = BOUNDS;
+  bounds: Bounds = DEFAULT_BOUNDS;
   /** True if the run's state machine is the one that can be paged. */
   hasPaging = false;
   readonly #now: () => number;
-  readonly #note: (what: string) => void;
+  readonly #addToTimeline: (what: string) => void;
   readonly #hooks: Hooks;
 
   /** @param report receives the events that belong in the timeline. */
@@ -95,7 +95,7 @@ export class Oracle {
     report: (what: string) => void,
   ) {
     this.#now = now;
-    this.#note = report;
+    this.#addToTimeline = report;
     for (const node of nodes) this.mirrors.set(node, new LogMirror(this.committed));
     this.#hooks = collectHooks(makers.map((make) => make(this)));
   }
@@ -168,7 +168,7 @@ export class Oracle {
   violate(invariant: string, what: string): void {
     if (this.violation !== null) return;
     this.violation = { invariant, what, at: this.now };
-    this.#note(`violated: ${invariant}`);
+    this.#addToTimeline(`violated: ${invariant}`);
   }
 
   opened(node: string, opened: StoredLog): void {
@@ -181,7 +181,7 @@ export class Oracle {
     const before = mirror.last;
     if (write.truncateFrom !== undefined && write.truncateFrom <= before) {
       this.truncations += 1;
-      this.#note(`${node} cuts its log from ${write.truncateFrom}, it ended at ${before}`);
+      this.#addToTimeline(`${node} cuts its log from ${write.truncateFrom}, it ended at ${before}`);
     }
     const cutTerm = write.truncateFrom === undefined ? undefined : mirror.terms[write.truncateFrom];
     // Take the commit index from the hard state too. Followers learn the commit index with this write's entries or later, and a leader
@@ -207,7 +207,7 @@ export class Oracle {
     const mirror = this.mirror(node);
     const reset = { to, hadEntry: mirror.has(to), before: mirror.last, after: now.last };
     mirror.reset(now);
-    this.#note(`${node} begins its log after ${to.index}, and it ends at ${now.last}`);
+    this.#addToTimeline(`${node} begins its log after ${to.index}, and it ends at ${now.last}`);
     for (const hook of this.#hooks.reset) hook(node, reset);
   }
 
@@ -220,7 +220,7 @@ export class Oracle {
     const { checkpoints } = this;
     checkpoints.committed(node, manifest);
     const { anchor, root, agreed } = manifest;
-    this.#note(
+    this.#addToTimeline(
       `${node} has ${agreed ? 'the agreed' : 'a'} checkpoint ${root.slice(0, 6)} at ${anchor.index}`,
     );
     const doubtful = agreed ? checkpoints.skippableRoots.get(root) : undefined;
@@ -241,7 +241,7 @@ export class Oracle {
   restored(node: string, values: Iterable<[string, string]>, trail: HistoryDigest, isInitial = false): void {
     this.checkpoints.restored(node);
     this.skips.restored(node);
-    this.#note(`${node} has the state of a checkpoint, after ${trail.last}`);
+    this.#addToTimeline(`${node} has the state of a checkpoint, after ${trail.last}`);
     for (const hook of this.#hooks.restored) hook(node, values, trail, isInitial);
   }
 
@@ -255,7 +255,9 @@ export class Oracle {
       this.configurationCount += 1;
       const at = configurations.find((each) => each.index === index);
       if (at === undefined) continue;
-      this.#note(`${node} writes of the members, ${index}: ${describe(at.configuration)}`);
+      this.#addToTimeline(
+        `${node} writes of the members, ${index}: ${formatConfiguration(at.configuration)}`,
+      );
       for (const listener of this.leaderListeners) listener({ node, term, change: at });
     }
     for (const { index, term, outcome } of checkpointEntriesIn(entries)) {
@@ -263,14 +265,14 @@ export class Oracle {
       this.checkpoints.counts[outcome?.verdict ?? 'markers'] += 1;
       if (outcome?.verdict === 'agreed') this.checkpoints.agreedAt = this.now;
       const what = outcome === null ? 'marker' : `${outcome.verdict}, ${outcome.marker}:`;
-      this.#note(`${node} writes of checkpoints, ${what} ${index}`);
+      this.#addToTimeline(`${node} writes of checkpoints, ${what} ${index}`);
     }
   }
 
   #noteSkips(node: string, { entries = [] }: LogWrite): void {
     for (const { at, entry } of this.skips.wrote(entries)) {
       if (at.term === this.mirror(node).hard.term && this.isLeader(node))
-        this.#note(`${node} writes that ${entry.index} is skipped: ${at.index}`);
+        this.#addToTimeline(`${node} writes that ${entry.index} is skipped: ${at.index}`);
     }
   }
 
@@ -278,7 +280,7 @@ export class Oracle {
     if (this.leaders.has(term)) return;
     this.leaders.set(term, node);
     this.#newestTerm = Math.max(this.#newestTerm, term);
-    this.#note(`${node} leads term ${term}`);
+    this.#addToTimeline(`${node} leads term ${term}`);
     for (const listener of this.leaderListeners) listener({ node, term, change: null });
   }
 
@@ -321,21 +323,21 @@ export class Oracle {
     const last = batchEnd(at, command);
     this.recordCommit(node, at.index);
     if (command.op === 'poison') {
-      this.#note(`${node} applies ${last.index}, which is poison`);
+      this.#addToTimeline(`${node} applies ${last.index}, which is poison`);
       this.skips.recordApplied(node, last);
       for (const hook of this.#hooks.poisonReached) hook(node, last);
     }
     for (const hook of this.#hooks.applying) hook(node, at.index);
-    this.#applied(node, at, command, result);
+    this.#onApplied(node, at, command, result);
   }
 
-  #applied(node: string, at: AppliedAt, command: KvCommand, result: KvResult): void {
+  #onApplied(node: string, at: AppliedAt, command: KvCommand, result: KvResult): void {
     const { skips } = this;
     const last = batchEnd(at, command);
     if (skips.pendingPoisonOf(node) === null && command.op === 'poison' && !skips.isReliedOn(last))
       skips.setPendingPoison(node, last);
     if (skips.pendingPoisonOf(node) !== null)
-      skips.deferUntilReliedOn(node, () => this.#applied(node, at, command, result));
+      skips.deferUntilReliedOn(node, () => this.#onApplied(node, at, command, result));
     else for (const hook of this.#hooks.applied) hook(node, at, command, result);
   }
 
@@ -355,7 +357,7 @@ export class Oracle {
   machineFails(node: string, at: AppliedAt, command: KvCommand): void {
     const last = batchEnd(at, command);
     this.recordCommit(node, last.index);
-    this.#note(`the machine of ${node} fails at ${last.index}`);
+    this.#addToTimeline(`the machine of ${node} fails at ${last.index}`);
     this.skips.recordFailure(node, last);
     for (const hook of this.#hooks.poisonReached) hook(node, last);
   }

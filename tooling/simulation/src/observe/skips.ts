@@ -38,9 +38,9 @@ export class Skips {
   /** Every skip entry that was ever written, by index and term. */
   readonly #skipEntries = new Map<string, SkipAt>();
   /** State machine failures, by member and entry. */
-  readonly #failed = new Set<string>();
+  readonly #failureKeys = new Set<string>();
   /** The nodes whose state machine has failed in their current process. */
-  readonly #failing = new Set<string>();
+  readonly #failedNodes = new Set<string>();
   readonly #appliers = new Map<string, Set<MemberKey>>();
   /** The poison entries that were applied, and whose effect a client has relied on. */
   readonly #reliedOnEntries = new Map<string, Position>();
@@ -61,7 +61,7 @@ export class Skips {
 
   /** The number of state machine failures. Each pair of member and command counts once. */
   get failures(): number {
-    return this.#failed.size;
+    return this.#failureKeys.size;
   }
 
   /** Records entries written to any log. @returns the skip entries among them. */
@@ -78,24 +78,24 @@ export class Skips {
   }
 
   isSkipped(entry: Position): boolean {
-    return this.committed.some((skip) => isSame(skip.entry, entry));
+    return this.committed.some((skip) => isSamePosition(skip.entry, entry));
   }
 
   /** Returns true if the node's log has a skip entry that skips `entry`. */
   isSkippedIn(node: string, entry: Position): boolean {
     return [...this.#skipEntries.values()].some(
-      (skip) => isSame(skip.entry, entry) && this.#deps.has(node, skip.at),
+      (skip) => isSamePosition(skip.entry, entry) && this.#deps.has(node, skip.at),
     );
   }
 
   /** Records that a node's state machine failed on this entry's command. */
   recordFailure(node: string, entry: Position): void {
-    this.#failing.add(node);
-    this.#failed.add(`${this.#deps.keyOf(node)} ${positionKey(entry)}`);
+    this.#failedNodes.add(node);
+    this.#failureKeys.add(`${this.#deps.keyOf(node)} ${positionKey(entry)}`);
   }
 
   hasFailedAt(key: MemberKey, entry: Position): boolean {
-    return this.#failed.has(`${key} ${positionKey(entry)}`);
+    return this.#failureKeys.has(`${key} ${positionKey(entry)}`);
   }
 
   /** Records that a node applied a poison command on which other nodes fail. */
@@ -113,7 +113,7 @@ export class Skips {
 
   /** Returns true if there is a known reason why the node's state machine has stopped applying. */
   explainsFailure(node: string): boolean {
-    return this.#failing.has(node) || this.#pendingPoison.has(node);
+    return this.#failedNodes.has(node) || this.#pendingPoison.has(node);
   }
 
   isReliedOn(entry: Position): boolean {
@@ -137,7 +137,7 @@ export class Skips {
    */
   applyLimitOf(node: string): number {
     const held = this.pendingPoisonOf(node);
-    const skips = held === null ? [] : this.committed.filter(({ entry }) => isSame(entry, held));
+    const skips = held === null ? [] : this.committed.filter(({ entry }) => isSamePosition(entry, held));
     return Math.min(...skips.map(({ at }) => at.index));
   }
 
@@ -153,7 +153,7 @@ export class Skips {
   /** Records that a client relies on this entry. @returns the deferred events of the nodes that applied it. */
   reliedOn(entry: Position): readonly (() => void)[] {
     this.#reliedOnEntries.set(positionKey(entry), entry);
-    const found = [...this.#pendingPoison].filter(([, held]) => isSame(held.entry, entry));
+    const found = [...this.#pendingPoison].filter(([, held]) => isSamePosition(held.entry, entry));
     for (const [node] of found) this.#pendingPoison.delete(node);
     return found.flatMap(([, { rest }]) => rest);
   }
@@ -164,7 +164,7 @@ export class Skips {
   }
 
   processEnded(node: string): void {
-    this.#failing.delete(node);
+    this.#failedNodes.delete(node);
     this.#pendingPoison.delete(node);
   }
 }
@@ -173,6 +173,6 @@ function positionKey({ index, term }: Position): string {
   return `${index} ${term}`;
 }
 
-function isSame(a: Position, b: Position): boolean {
+function isSamePosition(a: Position, b: Position): boolean {
   return a.index === b.index && a.term === b.term;
 }

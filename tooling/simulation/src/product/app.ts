@@ -18,7 +18,7 @@ const OUTAGE_CODES = new Set([
 ]);
 
 /** A group activates a new state machine version within this time after the upgrade of its last member. */
-const ACTIVATION_MS = 1_000;
+const VERSION_ACTIVATION_MS = 1_000;
 
 /** One process of the application, on a member or on a client. */
 export class App {
@@ -44,8 +44,8 @@ export class App {
   pausesUntil = 0;
   readonly #cluster: Cluster;
   readonly #process: SimProcess;
-  readonly #stop = new AbortController();
-  #bursts = 0;
+  readonly #stopController = new AbortController();
+  #burstCount = 0;
 
   constructor(cluster: Cluster, host: SimNode, smalti: Collections, isMember: boolean, isIdle = false) {
     this.#cluster = cluster;
@@ -76,7 +76,7 @@ export class App {
 
   /** Aborts when the cluster comes to rest. Every watch and subscription of a workload must end then. */
   get signal(): AbortSignal {
-    return this.#stop.signal;
+    return this.#stopController.signal;
   }
 
   /** The state of a client's connection; undefined on a member. */
@@ -116,10 +116,10 @@ export class App {
     try {
       return await call;
     } catch (error) {
-      if (error instanceof SmaltiError && this.#isExpected(error, calledAt))
+      if (error instanceof SmaltiError && this.#isExpectedError(error, calledAt))
         world.count(`error ${error.code}`);
       else if (this.isAlive)
-        world.fail('no-unexpected-error', `a call of ${this.id} has thrown ${describe(error)}`);
+        world.fail('no-unexpected-error', `a call of ${this.id} has thrown ${formatError(error)}`);
       return undefined;
     }
   }
@@ -138,7 +138,7 @@ export class App {
     const check = (error: SmaltiError): never => {
       const isLate = this.backlogUntil >= calledAt && error.message.includes('timed out after');
       if (this.isOpen && calm.isSince(calledAt) && !isExcused(error, isLate))
-        world.fail('calls-succeed', `a call of ${this.id} has failed without a fault: ${describe(error)}`);
+        world.fail('calls-succeed', `a call of ${this.id} has failed without a fault: ${formatError(error)}`);
       throw error;
     };
     // The thousands of calls of one burst would hide that the workloads make few calls in a calm cluster.
@@ -157,16 +157,16 @@ export class App {
       // A member that was removed, and a client that has given up, are closed a moment later.
       await this.sleep(1);
       if (this.isOpen || !(error instanceof SmaltiError))
-        this.#cluster.world.fail(promise, `the work of ${this.id} has thrown ${describe(error)}`);
+        this.#cluster.world.fail(promise, `the work of ${this.id} has thrown ${formatError(error)}`);
     });
   }
 
   /** Makes `count` calls at once. They delay the other calls of this process. */
   async burst(count: number, call: (index: number) => Promise<unknown>): Promise<void> {
-    this.#bursts++;
+    this.#burstCount++;
     this.backlogUntil = Number.POSITIVE_INFINITY;
     await Promise.all(Array.from({ length: count }, (_, index) => call(index)));
-    if (--this.#bursts === 0) this.backlogUntil = this.#cluster.world.sim.now;
+    if (--this.#burstCount === 0) this.backlogUntil = this.#cluster.world.sim.now;
   }
 
   /** Calls `close()`, but leaves the node of a member or the connection of a client open. */
@@ -179,14 +179,15 @@ export class App {
 
   /** Aborts {@link signal}. */
   stop(): void {
-    this.#stop.abort();
+    this.#stopController.abort();
   }
 
-  #isExpected({ code, message }: SmaltiError, calledAt: number): boolean {
+  #isExpectedError({ code, message }: SmaltiError, calledAt: number): boolean {
     const { shape, faults } = this.#cluster.world.plan;
     if (code === 'OUT_OF_MEMORY') return shape.hasMemoryLimit || faults.includes('full-node');
     if (code === 'SESSION_UNKNOWN') return faults.some((name) => name.startsWith('session-'));
-    const isUpgrading = faults.includes('upgrade') && calledAt < this.#cluster.upgradeEndedAt + ACTIVATION_MS;
+    const isUpgrading =
+      faults.includes('upgrade') && calledAt < this.#cluster.upgradeEndedAt + VERSION_ACTIVATION_MS;
     if (code === 'REJECTED')
       return (shape.machineVersion === 3 || isUpgrading) && message.includes('needs version');
     // A client's probe judges whether it was right to give up.
@@ -205,7 +206,7 @@ export function isNotApplied(error: unknown): boolean {
   return error instanceof SmaltiError && error.outcome === 'not-applied';
 }
 
-export function describe(error: unknown): string {
+export function formatError(error: unknown): string {
   if (error instanceof SmaltiError) return `${error.code}: ${error.message}`;
   return (error instanceof Error && error.stack) || String(error);
 }

@@ -19,7 +19,7 @@ import {
 import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
 import { appendArchived, bootstrapFromCheckpoint, continueFromCheckpoint } from '@smalti/raft';
 import type { TestNode } from 'smalti/internal';
-import { describe } from './app.ts';
+import { formatError } from './app.ts';
 import type { Cluster } from './cluster.ts';
 import { MAX_RECOVERY_MS, type World } from './world.ts';
 
@@ -51,12 +51,14 @@ export async function verifyBackups(world: World): Promise<void> {
   for (const backup of await listCheckpoints(client, NEVER_ABORTED)) {
     await CheckpointDownload.open(client, backup, NEVER_ABORTED)
       .then((download) => download.verify())
-      .catch((error) => world.fail('backups-restore', `the backup at ${backup.index}: ${describe(error)}`));
+      .catch((error) =>
+        world.fail('backups-restore', `the backup at ${backup.index}: ${formatError(error)}`),
+      );
   }
 }
 
 /** Returns the history of the original cluster, which outlives any copy of it. */
-export async function ownHistory(world: World): Promise<ArchivedHistory> {
+export async function findOriginalHistory(world: World): Promise<ArchivedHistory> {
   const client = createArchiveClient(world);
   const [{ cluster }] = (await listCheckpoints(client, NEVER_ABORTED)) as [ArchivedCheckpoint];
   const histories = await ArchivedHistory.list(client, cluster, NEVER_ABORTED);

@@ -7,7 +7,7 @@ import { MAX_RECOVERY_MS } from './world.ts';
 
 const POLL_MS = 100;
 /** Group time counts as having jumped if it advances this much more than virtual time. */
-const JUMP_MS = 20;
+const JUMP_THRESHOLD_MS = 20;
 /** A lease from before the upgrade to state machine version 4 has ended after this time. */
 const OLD_LEASE_MS = 10_000;
 
@@ -25,7 +25,7 @@ export function canBeCalm(shape: Shape): boolean {
  * Tracks whether a cluster is calm, which it is from the recovery after a fault until the next fault. Safety is checked always, and liveness
  * only in that time. A cluster has recovered when its durable members are connected, and every process has had a write acknowledged.
  */
-export class Calm {
+export class CalmTracker {
   /** When the cluster last recovered; infinite during a fault. */
   since = Number.POSITIVE_INFINITY;
   /** When the first operation of state machine version 4 was applied; infinite before. */
@@ -33,7 +33,7 @@ export class Calm {
   /** When group time last jumped ahead under state machine version 3. Such a jump ends leases early. */
   jumpedAt = Number.NEGATIVE_INFINITY;
   readonly #cluster: Cluster;
-  readonly #faults = new Set<object>();
+  readonly #activeFaults = new Set<object>();
   /** The processes that have made a write since the last fault began, and whether it was acknowledged. */
   #probes = new Map<App, boolean>();
   /** How far the leader's group time was ahead of the true time at the last entry. */
@@ -62,23 +62,23 @@ export class Calm {
   async suspend<T>(fault: () => Promise<T>): Promise<T> {
     this.since = Number.POSITIVE_INFINITY;
     this.#probes = new Map();
-    this.#faults.add(fault);
-    return await fault().finally(() => this.#faults.delete(fault));
+    this.#activeFaults.add(fault);
+    return await fault().finally(() => this.#activeFaults.delete(fault));
   }
 
   /** Forgets the faults that were frozen, once the operator has healed them. */
   forgetFaults(): void {
-    this.#faults.clear();
+    this.#activeFaults.clear();
   }
 
   /** Waits until the cluster has recovered, including the processes that have just started. */
   recover(): Promise<void> {
-    return this.#cluster.world.eventually('members-recover', MAX_RECOVERY_MS, () => this.#poll());
+    return this.#cluster.world.eventually('members-recover', MAX_RECOVERY_MS, () => this.#pollRecovery());
   }
 
   /** Notices each recovery, until the workloads' own checks begin. */
   async watch(): Promise<void> {
-    for (; !this.#cluster.isChecking; await this.#cluster.world.sleep(POLL_MS)) this.#poll();
+    for (; !this.#cluster.isChecking; await this.#cluster.world.sleep(POLL_MS)) this.#pollRecovery();
     this.since = Number.POSITIVE_INFINITY;
   }
 
@@ -93,19 +93,19 @@ export class Calm {
     if (shape.machineVersion !== 3 || maxClockErrorMs === 0 || now > this.upgradedAt + OLD_LEASE_MS) return;
     const time = this.#cluster.groupTime;
     if (time === null) return;
-    if (time - world.wallNow > this.#leadMs + JUMP_MS)
+    if (time - world.wallNow > this.#leadMs + JUMP_THRESHOLD_MS)
       [this.jumpedAt, this.since] = [now, Math.max(this.since, now)];
     this.#leadMs = time - world.wallNow;
   }
 
   /** Returns what the recovery still lacks, or null. */
-  #poll(): string | null {
+  #pollRecovery(): string | null {
     const { world, shape, liveApps, callMs } = this.#cluster;
-    const missing = this.#faults.size > 0 ? 'a fault lasts' : this.#missingHost();
+    const missing = this.#activeFaults.size > 0 ? 'a fault lasts' : this.#missingHost();
     if (missing !== null) return missing;
     if (this.#stallsEndedAt > world.sim.now && this.#cluster.version >= (shape.stallsBelowVersion ?? 0))
       this.#stallsEndedAt = Math.min(this.#stallsEndedAt, world.sim.now + callMs);
-    for (const app of liveApps) if (!this.#probes.has(app)) void this.#probe(app);
+    for (const app of liveApps) if (!this.#probes.has(app)) void this.#sendProbeWrite(app);
     const waiting = liveApps.find((app) => this.#probes.get(app) !== true);
     if (waiting !== undefined) return `no write of ${waiting.id} succeeds`;
     if (this.since > world.sim.now) world.note('cluster', 'has recovered');
@@ -131,7 +131,7 @@ export class Calm {
       : null;
   }
 
-  async #probe(app: App): Promise<void> {
+  async #sendProbeWrite(app: App): Promise<void> {
     const probes = this.#probes.set(app, false);
     if ((await app.attempt(app.smalti.cell('probe').set(app.id))) === undefined)
       return void probes.delete(app);

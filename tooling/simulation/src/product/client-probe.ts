@@ -1,6 +1,6 @@
 import type { SmaltiClient } from 'smalti';
 import type { TestClient, TestNode } from 'smalti/internal';
-import { type App, describe } from './app.ts';
+import { type App, formatError } from './app.ts';
 import type { Cluster } from './cluster.ts';
 
 /** This number of checks takes about a minute, in which a client can try each of five nodes twice. */
@@ -30,7 +30,7 @@ export function createProbe(cluster: Cluster, client: TestClient) {
     return issuer === 'late' ? delay().then(() => text) : text;
   };
   const gaveUp = (error: unknown, minRefusedMs: number): void => {
-    const [ms, reason] = [Math.round(sim.now - hopefulAt), describe(error)];
+    const [ms, reason] = [Math.round(sim.now - hopefulAt), formatError(error)];
     world.count('client gives up');
     if (shape.credential === undefined || !reason.startsWith('DENIED') || ms < minRefusedMs)
       world.fail('clients-keep-trying', `${id} has given up after ${ms} ms: ${reason}`);

@@ -6,8 +6,8 @@ import type { GroupStatus } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';
 import type { Collections, Smalti, SmaltiClient } from 'smalti';
 import { TestClient, TestNode, type TestNodeConfig } from 'smalti/internal';
-import { App, describe } from './app.ts';
-import { Calm } from './calm.ts';
+import { App, formatError } from './app.ts';
+import { CalmTracker } from './calm.ts';
 import { createProbe } from './client-probe.ts';
 import { Credentials, ticketValidator } from './credentials.ts';
 import { FaultyArchive } from './faulty-archive.ts';
@@ -38,7 +38,7 @@ export const ARCHIVE_EVERY_MS = 10_000;
 const MAX_CLOSE_MS = 90_000;
 const POLL_MS = 50;
 /** A heap that holds nothing but the state, and never sets the limit. */
-const HEAP = {
+const FAKE_HEAP = {
   used: 0,
   lasting: 0,
   resident: 0,
@@ -59,7 +59,7 @@ export class Cluster {
   readonly nodes: TestNode[] = [];
   readonly clients: TestClient[] = [];
   readonly workloads: RunningWorkload[];
-  readonly calm: Calm;
+  readonly calm: CalmTracker;
   /** A generous bound on the time that a call takes while the cluster is calm, in milliseconds. */
   readonly callMs: number;
   /** The hosts that a fault is stopping, starting or pausing. */
@@ -95,12 +95,12 @@ export class Cluster {
   isFrozen = false;
   /** True once the applications' loops must end. */
   isChecking = false;
-  readonly #closing = new Map<string, Promise<void>>();
+  readonly #pendingCloses = new Map<string, Promise<void>>();
   /** For each host that has been paused: the time that its monotonic clock has missed, and the start of the current pause. */
   readonly #pauses = new Map<string, { readonly sleptMs: number; readonly since: number | null }>();
   #ephemeralCount = 0;
-  #memoryFaults = 0;
-  #lastObserved = 0;
+  #memoryFaultCount = 0;
+  #lastObservedIndex = 0;
 
   constructor(world: World, prefix: string, workloads: readonly Workload[]) {
     this.world = world;
@@ -108,7 +108,7 @@ export class Cluster {
     this.prefix = prefix;
     this.machineVersion = prefix === '' ? this.shape.machineVersion : null;
     this.callMs = 50 + (this.shape.clients === 0 ? 5 : 7) * this.shape.maxDelayMs;
-    this.calm = new Calm(this);
+    this.calm = new CalmTracker(this);
     this.workloads = workloads.map((workload) => workload.create(this));
   }
 
@@ -175,7 +175,7 @@ export class Cluster {
       ...(shape.hasGreedyHolder && { servers: { maxHttpConnections: 16, ticketSharePercent: 10 } }),
     };
     const protocols = redisProtocols(world.hosts, id);
-    const heap = shape.hasMemoryLimit ? HEAP : undefined;
+    const heap = shape.hasMemoryLimit ? FAKE_HEAP : undefined;
     const node = new TestNode(id, world.hosts, { options, peers, settings, protocols, heap });
     this.nodes.push(node);
     return node;
@@ -216,7 +216,7 @@ export class Cluster {
       // The process of a crashed node sends no more requests to the archive.
       connection.pausedUntil = FOREVER_MS;
     });
-    this.#track(host);
+    this.#trackNode(host);
     void this.#supervise(host);
   }
 
@@ -248,15 +248,16 @@ export class Cluster {
   /** Stops a process as SIGTERM does. */
   close(host: TestNode | TestClient): Promise<void> {
     const closing =
-      this.#closing.get(host.id) ?? this.#close(host).finally(() => this.#closing.delete(host.id));
-    this.#closing.set(host.id, closing);
+      this.#pendingCloses.get(host.id) ??
+      this.#close(host).finally(() => this.#pendingCloses.delete(host.id));
+    this.#pendingCloses.set(host.id, closing);
     return closing;
   }
 
   /** Resumes a host, waits for a shutdown that it has begun, and starts it if it is down. */
   async revive(host: TestNode | TestClient): Promise<void> {
     this.resume(host);
-    await this.#closing.get(host.id);
+    await this.#pendingCloses.get(host.id);
     if (!host.host.running && !isEphemeral(host)) await this.start(host);
   }
 
@@ -273,8 +274,8 @@ export class Cluster {
 
   /** Records the start or the end of a fault that makes memory full. */
   noteFullMemory(starts: boolean): void {
-    this.#memoryFaults += starts ? 1 : -1;
-    this.memoryFullUntil = this.#memoryFaults > 0 ? Number.POSITIVE_INFINITY : this.world.sim.now;
+    this.#memoryFaultCount += starts ? 1 : -1;
+    this.memoryFullUntil = this.#memoryFaultCount > 0 ? Number.POSITIVE_INFINITY : this.world.sim.now;
   }
 
   /** Waits in a fault. The promise never resolves once the faults are frozen. */
@@ -322,11 +323,11 @@ export class Cluster {
     return (entry) => {
       const { index, time, leadMs = 0, command, result } = entry;
       // An entry can have several commands.
-      if (index !== lastIndex) [lastIndex, isFirst] = [index, index > this.#lastObserved];
+      if (index !== lastIndex) [lastIndex, isFirst] = [index, index > this.#lastObservedIndex];
       if (!isFirst) return;
-      if (this.shape.hasArchive && index > this.#lastObserved)
+      if (this.shape.hasArchive && index > this.#lastObservedIndex)
         this.datedEntries.push({ index, time: time - leadMs, leadMs, appliedAt: this.world.wallNow });
-      this.#lastObserved = index;
+      this.#lastObservedIndex = index;
       if (command !== undefined && this.world.plan.restores)
         this.results.set(index, [...(this.results.get(index) ?? [time]), structuredClone(result)]);
       this.calm.observe(entry);
@@ -335,7 +336,7 @@ export class Cluster {
   }
 
   /** Records the state machine, the memory reservations and the client sessions of a node that has just started. */
-  #track(node: TestNode): void {
+  #trackNode(node: TestNode): void {
     const member = memberOf(node) as Member;
     const { group, machine } = member;
     this.machines.set(node.id, machine as ObservedMachine);
@@ -366,7 +367,7 @@ export class Cluster {
       () => {
         isClosed = true;
       },
-      (error) => world.fail('no-unexpected-error', `close() of ${host.id} has thrown ${describe(error)}`),
+      (error) => world.fail('no-unexpected-error', `close() of ${host.id} has thrown ${formatError(error)}`),
     );
     await world.eventually('close-ends', MAX_CLOSE_MS, () =>
       isClosed ? null : `${host.id} is still closing`,
@@ -386,7 +387,7 @@ export class Cluster {
     if (process === null) return;
     const { member, api } = process;
     void member.failed.then((error) =>
-      this.world.fail('no-unexpected-error', `${node.id} has stopped: ${describe(error)}`),
+      this.world.fail('no-unexpected-error', `${node.id} has stopped: ${formatError(error)}`),
     );
     void member.removed.then(() => {
       if (!isEphemeral(node))
@@ -395,7 +396,7 @@ export class Cluster {
     });
     const { process: life } = host;
     while (!member.online) await new Promise<void>((resolve) => life.post(POLL_MS, 'start', resolve));
-    if (this.shape.isEmbedded && !this.#closing.has(node.id)) this.#runApp(host, api as Smalti, true);
+    if (this.shape.isEmbedded && !this.#pendingCloses.has(node.id)) this.#runApp(host, api as Smalti, true);
   }
 
   #sleptMs(id: string): number {

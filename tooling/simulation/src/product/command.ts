@@ -6,7 +6,7 @@ import {
   SEED_FLAGS,
   selectSeeds,
 } from '../command/flags.ts';
-import { promiseText } from './promises.ts';
+import { formatPromise } from './promises.ts';
 import type { World } from './world.ts';
 
 const DEFAULT_SEEDS = 100;
@@ -54,7 +54,7 @@ function formatReport({ plan, timeline, violation, sim }: World, maxLines: numbe
   if (violation !== null) {
     lines.push(
       `seed ${seed} breaks ${violation.promise}: ${violation.text}`,
-      `the promise: ${promiseText(violation.promise)}`,
+      `the promise: ${formatPromise(violation.promise)}`,
       `to replay it: pnpm sim --product --seed ${seed}`,
     );
   }

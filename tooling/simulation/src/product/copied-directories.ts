@@ -11,8 +11,8 @@ import { ARCHIVE_EVERY_MS, type Cluster, memberOf, statusOf } from './cluster.ts
 import { FaultyArchive } from './faulty-archive.ts';
 import { FOREVER_MS, MAX_RECOVERY_MS, type World } from './world.ts';
 
-const SEGMENT_KEY = /segments-1\/(\d+)-(\d+)-(\d+)-(\d+)-/;
-const MANIFEST_KEY = /manifests\/(\d+)-(\d+)-/;
+const SEGMENT_KEY_PATTERN = /segments-1\/(\d+)-(\d+)-(\d+)-(\d+)-/;
+const MANIFEST_KEY_PATTERN = /manifests\/(\d+)-(\d+)-/;
 const AUDIT_EVERY_MS = 250;
 
 /** An archived segment with entries from after the snapshot. */
@@ -24,8 +24,8 @@ interface ForkedSegment {
 
 /** A host whose disk is a snapshot of another node's. It runs once, under the id and the address of that node. */
 class CopiedNode extends TestNode {
-  readonly #connection: FaultyArchive;
-  readonly #open: TestNode['openStores'];
+  readonly #archive: FaultyArchive;
+  readonly #openStores: TestNode['openStores'];
 
   constructor(world: World, hosts: TestHosts, original: TestNode, written: Set<string>) {
     const { id, config, stores } = original;
@@ -40,19 +40,19 @@ class CopiedNode extends TestNode {
     const groups = new Map([...log.data.groups].map(([group, state]) => [group, state.clone()]));
     const data = { ...log.data, groups, inUse: false };
     const snapshots = { ...checkpoints.data, parts: new Map(checkpoints.data.parts) };
-    this.#connection = connection;
-    this.#open = (platform) => ({
+    this.#archive = connection;
+    this.#openStores = (platform) => ({
       log: memoryStore({ ...platform, node: data.identity.node, data }),
       checkpoints: new MemorySnapshotStore({ ...platform, durable: true, data: snapshots }),
     });
   }
 
   override openStores(...args: Parameters<TestNode['openStores']>): ReturnType<TestNode['openStores']> {
-    return this.#open(...args);
+    return this.#openStores(...args);
   }
 
   override crash(): void {
-    this.#connection.pausedUntil = FOREVER_MS;
+    this.#archive.pausedUntil = FOREVER_MS;
     super.crash();
   }
 }
@@ -100,7 +100,8 @@ export async function runCopy(cluster: Cluster): Promise<void> {
 
 function forkedSegments(world: World, fork: number, written: ReadonlySet<string>): ForkedSegment[] {
   return [...world.archive.objects.keys()].flatMap((key) => {
-    const [first = 0, index = 0, firstTime = 0, time = 0] = SEGMENT_KEY.exec(key)?.slice(1).map(Number) ?? [];
+    const [first = 0, index = 0, firstTime = 0, time = 0] =
+      SEGMENT_KEY_PATTERN.exec(key)?.slice(1).map(Number) ?? [];
     const start = { index: first, time: firstTime };
     return index > fork ? [{ start, end: { index, time }, isOfCopy: written.has(key) }] : [];
   });
@@ -139,7 +140,7 @@ function haveCheckpoints(world: World, fork: number, written: ReadonlySet<string
 
 function checkpointsAfter(world: World, after: number, written: ReadonlySet<string>) {
   return [...world.archive.objects.keys()].flatMap((key) => {
-    const [index = -1, time = 0] = MANIFEST_KEY.exec(key)?.slice(1).map(Number) ?? [];
+    const [index = -1, time = 0] = MANIFEST_KEY_PATTERN.exec(key)?.slice(1).map(Number) ?? [];
     return index > after ? [{ start: { index, time }, isOfCopy: written.has(key) }] : [];
   });
 }

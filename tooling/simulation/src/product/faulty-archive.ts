@@ -18,32 +18,32 @@ export class FaultyArchive implements CheckpointArchive {
   /** Until this time, the node sends no request and handles no response. */
   pausedUntil = 0;
   readonly #sim: Simulation;
-  readonly #shared: MemoryArchive;
-  readonly #changed: (key: string) => void;
+  readonly #sharedArchive: MemoryArchive;
+  readonly #onChanged: (key: string) => void;
 
   /** @param changed is called after each put and delete. */
   constructor(sim: Simulation, shared: MemoryArchive, changed: (key: string) => void) {
     this.#sim = sim;
-    this.#shared = shared;
-    this.#changed = changed;
+    this.#sharedArchive = shared;
+    this.#onChanged = changed;
   }
 
   async put(key: string, bytes: Uint8Array): Promise<void> {
     await this.#stallAtManifest(key);
     await this.#request(() => {
-      const { objects, storedAt, clock } = this.#shared;
+      const { objects, storedAt, clock } = this.#sharedArchive;
       objects.set(key, bytes);
       if (clock !== undefined) storedAt.set(key, clock.wallNow());
-      this.#changed(key);
+      this.#onChanged(key);
     });
   }
 
   get(key: string, range: ByteRange | null): Promise<Uint8Array | null> {
-    return this.#request(() => this.#shared.get(key, range, NEVER_ABORTED));
+    return this.#request(() => this.#sharedArchive.get(key, range, NEVER_ABORTED));
   }
 
   async *list(prefix: string): AsyncGenerator<ArchiveObject, void> {
-    const { objects, storedAt } = this.#shared;
+    const { objects, storedAt } = this.#sharedArchive;
     for (let last = ''; ; ) {
       const page = await this.#request(() =>
         [...objects.keys()]
@@ -65,8 +65,8 @@ export class FaultyArchive implements CheckpointArchive {
   async delete(key: string): Promise<void> {
     await this.#stallAtManifest(key);
     await this.#request(() => {
-      this.#shared.objects.delete(key);
-      this.#changed(key);
+      this.#sharedArchive.objects.delete(key);
+      this.#onChanged(key);
     });
   }
 
@@ -81,13 +81,13 @@ export class FaultyArchive implements CheckpointArchive {
   }
 
   async #request<T>(apply: () => T | Promise<T>): Promise<T> {
-    await this.#travel();
+    await this.#delayOrFail();
     const result = await apply();
-    await this.#travel();
+    await this.#delayOrFail();
     return result;
   }
 
-  async #travel(): Promise<void> {
+  async #delayOrFail(): Promise<void> {
     const sim = this.#sim;
     const latencyMs = sim.random.next() * (sim.random.next() < this.faults / 8 ? 60_000 : 20);
     const delayMs = Math.max(latencyMs, this.pausedUntil - sim.now);

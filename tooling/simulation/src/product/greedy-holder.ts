@@ -1,16 +1,16 @@
 import type { Member } from '@smalti/node';
 import type { SmaltiClient } from 'smalti';
 import { TestClient } from 'smalti/internal';
-import { describe } from './app.ts';
+import { formatError } from './app.ts';
 import { type Cluster, statusOf } from './cluster.ts';
 import { SERVICE_PASSWORD } from './credentials.ts';
 
 const LARGE_VALUE = 'v'.repeat(100_000);
-const WIDE = Array.from({ length: 500 }, (_, i): [string, number] => [`${i}`, i]);
+const MANY_ENTRIES = Array.from({ length: 500 }, (_, i): [string, number] => [`${i}`, i]);
 /** Each kind of call, with the number of such calls that a connection keeps in flight. */
 const CALLS: Record<string, readonly [number, (client: SmaltiClient, n: number) => Promise<unknown>]> = {
   'small write': [20, (client) => client.cell('small').increment()],
-  'wide write': [1, (client) => client.map('wide').extend(WIDE)],
+  'wide write': [1, (client) => client.map('wide').extend(MANY_ENTRIES)],
   transaction: [2, (client) => client.map<number>('shared').update('total', (total = 0) => total + 1)],
   lock: [5, (client, n) => client.lock(`greed ${n}`, { ttlMs: 1_000 }).tryAcquire()],
   job: [5, (client, n) => client.queue('greed').put(n)],
@@ -58,7 +58,10 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
     for (; rounds < 4; rounds++) {
       await world.sleep(500);
       const backend = await connect('backend', ids, { password: SERVICE_PASSWORD });
-      await Promise.all([backend.map('files').set('0', LARGE_VALUE), backend.map('wide').extend(WIDE)]);
+      await Promise.all([
+        backend.map('files').set('0', LARGE_VALUE),
+        backend.map('wide').extend(MANY_ENTRIES),
+      ]);
       await backend.map('files').get('0');
       await backend.close();
       for (const client of admitted.splice(0)) hog(client);
@@ -73,7 +76,7 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
   for (const id of ids)
     for (let i = 0; i < 16; i++)
       connect(`g${i}${id}`, [id], { ticket }).then(admitted.push.bind(admitted), () => {});
-  serveBackend().catch((error) => world.fail('shares-hold', `the backend got ${describe(error)}`));
+  serveBackend().catch((error) => world.fail('shares-hold', `the backend got ${formatError(error)}`));
   for (; rounds < 4; await world.sleep(50))
     constrain(hasImports ? {} : { bytesPerMs: 600 * ids.length }, limit);
   if (terms() !== termsBefore) world.fail('shares-hold', `the terms were ${termsBefore}, and are ${terms()}`);

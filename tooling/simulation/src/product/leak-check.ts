@@ -15,7 +15,7 @@ const RELEASE_MS = 500;
 /** A client's cancellation, or an upload to the archive, ends within this time. */
 const CLEANUP_MS = 10_000;
 /** The leases of a dead process or a sync session expire within this time. */
-const EXPIRY_MS = 150_000;
+const LEASE_EXPIRY_MS = 150_000;
 
 const TOPIC_SUBSCRIPTION = 'a subscription to a topic';
 const CHECKPOINT_LEASE = 'a checkpoint lease';
@@ -114,7 +114,7 @@ export async function checkForLeaks(
   // A sync session leaves its checkpoint leases to expire, so that the next session can use the chunks that it has fetched.
   const mayStay = (what: string) => world.plan.faults.length > 0 && what.startsWith(CHECKPOINT_LEASE);
   await demandNone(CLEANUP_MS, () => holdings().filter((what) => !mayStay(what)));
-  await demandNone(EXPIRY_MS, () => [...listLeases(cluster), ...holdings()], new Set());
+  await demandNone(LEASE_EXPIRY_MS, () => [...listLeases(cluster), ...holdings()], new Set());
   await cluster.leader?.process?.member.group.checkpoints.take();
   await demandNone(CLEANUP_MS, holdings);
 }

@@ -35,7 +35,7 @@ export class ObservedMachine extends KvMachine {
 
   override apply(...[command, context, evaluate]: Parameters<KvMachine['apply']>): KvResult {
     const result = super.apply(command, context, evaluate);
-    this.#applied(context, { command, result });
+    this.#reportApplied(context, { command, result });
     return result;
   }
 
@@ -46,7 +46,7 @@ export class ObservedMachine extends KvMachine {
 
   override tick(context: KvContext): void {
     super.tick(context);
-    this.#applied(context, { jumpMs: this.#jumpMs });
+    this.#reportApplied(context, { jumpMs: this.#jumpMs });
     this.#jumpMs = 0;
   }
 
@@ -60,14 +60,14 @@ export class ObservedMachine extends KvMachine {
     // Until its first watch, a node keeps only a few recent changes.
     if (db === 0 && !this.#feeds.has(feed) && !feed.keepsAllAfter(0))
       this.keptFrom = Number.POSITIVE_INFINITY;
-    return this.#tracked(feed);
+    return this.#trackFeed(feed);
   }
 
   override get systemChanges(): Changes {
-    return this.#tracked(super.systemChanges);
+    return this.#trackFeed(super.systemChanges);
   }
 
-  #tracked(feed: Changes): Changes {
+  #trackFeed(feed: Changes): Changes {
     if (this.#feeds.has(feed)) return feed;
     this.#feeds.add(feed);
     const follow = feed.follow.bind(feed);
@@ -82,7 +82,10 @@ export class ObservedMachine extends KvMachine {
     return feed;
   }
 
-  #applied({ at, time, version = 1 }: KvContext, rest: Pick<Entry, 'command' | 'result' | 'jumpMs'>): void {
+  #reportApplied(
+    { at, time, version = 1 }: KvContext,
+    rest: Pick<Entry, 'command' | 'result' | 'jumpMs'>,
+  ): void {
     const index = at?.index ?? 0;
     this.keptFrom = Math.min(this.keptFrom, index);
     this.#observe({ index, machine: this, time, version, leadMs: this.calendarLead(version) ?? 0, ...rest });

@@ -108,8 +108,8 @@ export interface Plan {
   readonly copies?: boolean;
 }
 
-export const WORKLOADS = await load<Workload>('workloads', 'workload');
-const GENERAL_FAULTS = await load<Fault>('faults', 'fault');
+export const WORKLOADS = await importFolder<Workload>('workloads', 'workload');
+const GENERAL_FAULTS = await importFolder<Fault>('faults', 'fault');
 /** All faults, including those of the workloads. */
 export const FAULTS = new Map(GENERAL_FAULTS);
 for (const [name, fault] of [...WORKLOADS.values()].flatMap(({ faults = {} }) => Object.entries(faults))) {
@@ -119,7 +119,7 @@ for (const [name, fault] of [...WORKLOADS.values()].flatMap(({ faults = {} }) =>
   FAULTS.set(name, { ...fault, solo: 'gentle', inject });
 }
 
-async function load<T>(folder: string, exported: string): Promise<ReadonlyMap<string, T>> {
+async function importFolder<T>(folder: string, exported: string): Promise<ReadonlyMap<string, T>> {
   const url = new URL(`${folder}/`, import.meta.url);
   const loaded: Record<string, T> = {};
   for (const file of readdirSync(url).sort()) {

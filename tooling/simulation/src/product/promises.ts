@@ -346,7 +346,7 @@ export const PROMISES = {
 export type PromiseName = keyof typeof PROMISES;
 
 /** Returns the text of a promise for a terminal, without the targets of its links. */
-export function promiseText(name: PromiseName): string {
+export function formatPromise(name: PromiseName): string {
   return PROMISES[name].text.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, '$1');
 }
 

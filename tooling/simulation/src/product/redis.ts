@@ -76,7 +76,7 @@ class ServerSocket extends EventEmitter {
  * Computing takes no virtual time, so a script that starts with a comment such as `-- takes 300 ms` is given that duration. Its first run
  * exceeds the time limit at its end, and its run as a slow script pauses once for each millisecond.
  */
-function withDurations(engine: ScriptEngine): ScriptEngine {
+function withScriptDurations(engine: ScriptEngine): ScriptEngine {
   let shared: PausableEngine | undefined;
   const durationOf = ({ source }: Script) => Number(/^-- takes (\d+) ms/.exec(source)?.[1] ?? 0);
   return {
@@ -107,7 +107,7 @@ function withDurations(engine: ScriptEngine): ScriptEngine {
 export function redisProtocols({ sockets, time }: TestHosts, id: string): Partial<Protocols> {
   return {
     ...protocols,
-    scripts: async (logger) => withDurations(await (protocols as Required<Protocols>).scripts(logger)),
+    scripts: async (logger) => withScriptDurations(await (protocols as Required<Protocols>).scripts(logger)),
     async resp(deps) {
       const server = (await protocols.resp(deps)) as RespServer;
       let isDraining = false;
@@ -138,7 +138,7 @@ export function redisProtocols({ sockets, time }: TestHosts, id: string): Partia
 }
 
 /** Throws an error reply, with the outcome that the manual gives it. */
-export function unwrap<T extends Reply>(reply: Reply | undefined): T {
+export function throwIfErrorReply<T extends Reply>(reply: Reply | undefined): T {
   if (!(reply instanceof Error)) return reply as T;
   const [kind] = reply.message.split(' ');
   if (kind === 'UNKNOWN') throw new SmaltiError('TIMEOUT', reply.message, { outcome: 'unknown' });
@@ -156,7 +156,7 @@ export class RedisClient {
   readonly #app: App;
   #socket: ClientSocket | null = null;
   #received: Buffer = Buffer.alloc(0);
-  #wake = (): void => {};
+  #wakeReader = (): void => {};
 
   constructor(cluster: Cluster, app: App) {
     this.#cluster = cluster;
@@ -174,7 +174,9 @@ export class RedisClient {
     }
     const socket = this.#socket ?? this.#dial();
     socket.send(Buffer.from(commands.map((words) => encodeCommand(...words.map(String))).join('')));
-    const timer = this.#app.host.process.post(REPLY_TIMEOUT_MS, 'redis timeout', () => this.#drop(socket));
+    const timer = this.#app.host.process.post(REPLY_TIMEOUT_MS, 'redis timeout', () =>
+      this.#dropSocket(socket),
+    );
     const replies: Reply[] = [];
     while (replies.length < commands.length) {
       const parsed = readReply(this.#received, 0);
@@ -184,7 +186,7 @@ export class RedisClient {
       } else if (this.#socket !== socket) throw new SmaltiError('OFFLINE', 'the connection has ended');
       else
         await new Promise<void>((resolve) => {
-          this.#wake = resolve;
+          this.#wakeReader = resolve;
         });
     }
     timer.cancel();
@@ -203,19 +205,19 @@ export class RedisClient {
       received: (bytes) => {
         if (this.#socket !== socket) return;
         this.#received = Buffer.concat([this.#received, bytes]);
-        this.#wake();
+        this.#wakeReader();
       },
-      closed: () => this.#drop(socket),
+      closed: () => this.#dropSocket(socket),
     });
     this.#received = Buffer.alloc(0);
     this.#socket = socket;
     return socket;
   }
 
-  #drop(socket: ClientSocket): void {
+  #dropSocket(socket: ClientSocket): void {
     if (this.#socket !== socket) return;
     this.#socket = null;
     socket.close();
-    this.#wake();
+    this.#wakeReader();
   }
 }

@@ -8,7 +8,7 @@ import type { Cluster } from './cluster.ts';
 const MAX_DELAY_MS = 1_000;
 /** A wrong clock that showed a time this close before a right one may have run on to that time before its next entry. */
 const MAX_WRONG_RUN_MS = 120_000;
-const SAMPLES = 12;
+const SAMPLE_COUNT = 12;
 
 /** An applied entry, with its calendar time. */
 export interface DatedEntry extends LogPoint {
@@ -34,7 +34,7 @@ export async function checkTimes(
       ranges.some(({ from, to }) => from.index <= index && index < to.index),
   );
   const accepted: number[] = [];
-  for (const { index, time } of world.sim.random.fork('times').shuffle(offered).slice(0, SAMPLES)) {
+  for (const { index, time } of world.sim.random.fork('times').shuffle(offered).slice(0, SAMPLE_COUNT)) {
     const later = datedEntries.filter((each) => each.index > index);
     const next = later.find((each) => each.time !== time)?.index ?? Number.POSITIVE_INFINITY;
     const isRight = (point: { index: number } | null) =>

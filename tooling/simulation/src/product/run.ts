@@ -1,7 +1,14 @@
 import type { Smalti } from 'smalti';
 import type { TestNode } from 'smalti/internal';
-import { App, describe } from './app.ts';
-import { checkReplay, ownHistory, pickPoint, restore, verifyBackups, waitForBackup } from './backups.ts';
+import { App, formatError } from './app.ts';
+import {
+  checkReplay,
+  findOriginalHistory,
+  pickPoint,
+  restore,
+  verifyBackups,
+  waitForBackup,
+} from './backups.ts';
 import { canBeCalm } from './calm.ts';
 import { Cluster, statusOf } from './cluster.ts';
 import { runCopy } from './copied-directories.ts';
@@ -14,7 +21,7 @@ import { preload, withVirtualGlobals } from './virtual-globals.ts';
 import { MAX_RECOVERY_MS, World } from './world.ts';
 
 /** Overlapping faults are injected until both of these are reached. */
-const MIN_FAULTS_MS = 60_000;
+const MIN_FAULT_PHASE_MS = 60_000;
 const MIN_FAULTS = 3;
 /** How long the applications go on after the faults. */
 const CALM_MS = 5_000;
@@ -30,7 +37,7 @@ export async function runPlan(plan: Plan): Promise<World> {
   const { sim, hosts } = world;
   sim.network.set({ delay: [0.1, plan.shape.maxDelayMs] });
   void world.eventually('members-recover', MAX_RUN_MS, () => 'the run has not ended');
-  const thrown = (error: unknown) => world.fail('no-unexpected-error', `uncaught: ${describe(error)}`);
+  const thrown = (error: unknown) => world.fail('no-unexpected-error', `uncaught: ${formatError(error)}`);
   process.on('unhandledRejection', thrown);
   await withVirtualGlobals(world, async () => {
     const ended = Promise.race([runClusters(world).catch(thrown), world.failed]);
@@ -56,7 +63,7 @@ async function runClusters(world: World): Promise<void> {
   await runCluster(first);
   if (!shape.hasArchive) return;
   await verifyBackups(world);
-  const history = await ownHistory(world);
+  const history = await findOriginalHistory(world);
   const times = await checkTimes(first, history);
   if (!restores) return;
 
@@ -129,7 +136,7 @@ async function injectOverlapping(cluster: Cluster): Promise<void> {
   const { plan, random, sim } = world;
   const names = plan.faults.filter((name) => findFault(name).solo === undefined);
   if (names.length === 0) return;
-  const [end, due] = [sim.now + MIN_FAULTS_MS + random.between(0, 20_000), random.shuffle(names)];
+  const [end, due] = [sim.now + MIN_FAULT_PHASE_MS + random.between(0, 20_000), random.shuffle(names)];
   let injected = 0;
   const isEnough = () => sim.now >= end && injected >= MIN_FAULTS && due.length === 0;
   const lanes = Array.from({ length: plan.lanes }, async () => {

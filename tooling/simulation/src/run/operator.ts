@@ -77,7 +77,7 @@ export class Operator {
     this.#restartNext(waiting);
     if (failed !== null && this.#random.chance(CHECKPOINT_PROBABILITY))
       this.#leader?.live?.checkpoints.take().catch(() => {});
-    if (failed !== null && this.#decidesToAct(SKIP_PROBABILITY)) this.#skip(failed);
+    if (failed !== null && this.#decidesToAct(SKIP_PROBABILITY)) this.#requestSkip(failed);
     return busy.length > 0;
   }
 
@@ -128,7 +128,7 @@ export class Operator {
     return [...oracle.skips.appliersOf(at)].some((key) => !members.has(key));
   }
 
-  #skip(at: Position): void {
+  #requestSkip(at: Position): void {
     const { members, oracle, settings } = this.#world;
     const leader = this.#leader;
     if (leader === undefined || this.#wasAppliedElsewhere(at)) return;
@@ -149,7 +149,7 @@ export class Operator {
         this.counts.refused += 1;
         const { reason, members: named } = details as { reason?: string; members?: readonly string[] };
         if (this.actsAtOnce && code === 'SKIP_REFUSED' && reason === 'not-all-failed')
-          this.#removeLost(leader, named ?? []);
+          this.#removeLostMembers(leader, named ?? []);
       },
     );
   }
@@ -158,7 +158,7 @@ export class Operator {
    * Removes members whose state machine has not failed on the command and never will: permanently lost nodes, and incarnations whose
    * disk is gone.
    */
-  #removeLost(leader: Member, named: readonly string[]): void {
+  #removeLostMembers(leader: Member, named: readonly string[]): void {
     const { oracle } = this.#world;
     const members = oracle.activeConfigurations.flatMap(({ configuration }) => membersOf(configuration));
     const lost = members.find((member) => {

@@ -11,7 +11,7 @@ import { nodeIds, type Settings } from '../world/settings.ts';
 import { draw, drawCheckpoints, drawRepeated, type Plan } from './plan.ts';
 
 const KIB = 1024;
-const PREFIX = 'paged-';
+const SEED_PREFIX = 'paged-';
 
 /** These workloads need the keyspace in the state machine, or test parts that have no group. */
 const UNFIT_WORKLOADS: ReadonlySet<string> = new Set([
@@ -46,11 +46,11 @@ const OVERFLOWING_FORMAT = { version: 1, minBytes: 256, targetBytes: 315, maxByt
 
 /** Returns the name of the paged seed with this number. Such seeds are apart from the others, which draw no paging. */
 export function pagedSeed(number: number | string): string {
-  return `${PREFIX}${number}`;
+  return `${SEED_PREFIX}${number}`;
 }
 
 export function isPagedSeed(seed: number | string): boolean {
-  return String(seed).startsWith(PREFIX);
+  return String(seed).startsWith(SEED_PREFIX);
 }
 
 /** Samples an ordinary plan, and adds paging and its faults. */

@@ -14,8 +14,8 @@ import { drawBounds, drawLimits, expiresLiveSessions } from '../limits/draw.ts';
 import { WORKLOADS } from '../workloads/catalogue.ts';
 import type { MachineQuirks } from '../world/kv-machine.ts';
 import {
-  BOUNDS,
   type CheckpointSettings,
+  DEFAULT_BOUNDS,
   nodeIds,
   type PoisonSettings,
   type Settings,
@@ -128,14 +128,14 @@ function withSlowLeader(plan: Plan): Plan {
  * run.
  */
 const STAGED_SHARE = 1 / 2;
-const STAGED_TIMES = 3;
+const STAGED_REPEATS = 3;
 
 /** Each staged fault has its own random source, so that runs without it are unaffected. */
-function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: number): PlannedFault[] {
+function drawStagedFaults(seed: number | string, nodes: readonly string[], lengthMs: number): PlannedFault[] {
   return STAGED_FAULTS.flatMap((fault) => {
     const random = new SimRandom(`${fault.name} ${seed}`);
     if (!random.chance(STAGED_SHARE)) return [];
-    return Array.from({ length: 1 + random.below(STAGED_TIMES) }, () => {
+    return Array.from({ length: 1 + random.below(STAGED_REPEATS) }, () => {
       const forMs = Math.round(random.between(...(fault.durationMs ?? [0, 0])));
       const at = Math.round(random.between(0, Math.max(0, lengthMs - forMs)));
       return { at, fault: fault.name, params: fault.draw(random, nodes), forMs };
@@ -145,7 +145,7 @@ function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: n
 
 /** The fraction of runs with one of the faults that need undamaged disks, and how many times that fault occurs in such a run. */
 const EXCLUSIVE_FRACTION = 1 / 4;
-const EXCLUSIVE_TIMES = 3;
+const EXCLUSIVE_REPEATS = 3;
 
 /** The fraction of runs whose links are repeatedly saturated while a node catches up. */
 const CONGESTED_SHARE = 1 / 4;
@@ -206,18 +206,18 @@ const DISASTER_RECOVERY_SHARE = 1 / 4;
 const IDLE_GROUP_SHARE = 1 / 6;
 /** The fraction of runs in which nodes send impossible messages, and how many times that occurs. */
 const INVALID_MESSAGES_SHARE = 1 / 6;
-const INVALID_MESSAGES_TIMES = 4;
+const INVALID_MESSAGES_REPEATS = 4;
 
 /** The share of runs in which nodes are restarted with different sync strategies, and the number of such restarts. */
 const STRATEGY_CHANGE_SHARE = 1 / 8;
-const STRATEGY_CHANGE_TIMES = 12;
+const STRATEGY_CHANGE_REPEATS = 12;
 
 /** The fraction of runs with third-party sync strategies, and how many times they misbehave. */
 const PLUGINS_SHARE = 1 / 8;
-const FAULTY_STRATEGY_TIMES = 10;
-const INVALID_STRATEGIES_TIMES = 2;
+const FAULTY_STRATEGY_REPEATS = 10;
+const INVALID_STRATEGIES_REPEATS = 2;
 /** All sync strategies may fail at once. Retry them soon, because runs are short. */
-const SHORT_PAUSES = { 'raft/bounds:MAX_PAUSE_MS': 500 };
+const QUICK_RETRY_LIMITS = { 'raft/bounds:MAX_PAUSE_MS': 500 };
 /**
  * Among runs with third-party sync strategies, the fraction in which nodes quickly abandon a sync session that only claims to make
  * progress.
@@ -276,27 +276,32 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const old = isUpgraded ? drawRepeated(new SimRandom(`old program ${seed}`), downgrade, 4, run) : [];
   const bugs = new SimRandom(`confused ${seed}`);
   const confused = bugs.chance(INVALID_MESSAGES_SHARE)
-    ? drawRepeated(bugs, invalidMessages, INVALID_MESSAGES_TIMES, run)
+    ? drawRepeated(bugs, invalidMessages, INVALID_MESSAGES_REPEATS, run)
     : [];
   const others = new SimRandom(`plugins ${seed}`);
   const hasPlugins = !isAlone && others.chance(PLUGINS_SHARE);
   const plugins = { first: others.chance(0.5), choose: others.pick(['first', 'cheapest'] as const) };
-  const misbehaving = hasPlugins ? drawRepeated(others, faultyStrategy, FAULTY_STRATEGY_TIMES, run) : [];
-  const wrong = hasPlugins ? drawRepeated(others, invalidStrategies, INVALID_STRATEGIES_TIMES, run) : [];
-  const sessionLimits = { ...SHORT_PAUSES, ...(others.chance(SHORT_STALL_SHARE) ? SHORT_STALL_LIMITS : {}) };
+  const misbehaving = hasPlugins ? drawRepeated(others, faultyStrategy, FAULTY_STRATEGY_REPEATS, run) : [];
+  const wrong = hasPlugins ? drawRepeated(others, invalidStrategies, INVALID_STRATEGIES_REPEATS, run) : [];
+  const sessionLimits = {
+    ...QUICK_RETRY_LIMITS,
+    ...(others.chance(SHORT_STALL_SHARE) ? SHORT_STALL_LIMITS : {}),
+  };
   const lone = new SimRandom(`solitary ${seed}`);
   const isExclusive = !isAlone && !isQuiet && lone.chance(EXCLUSIVE_FRACTION);
-  const exclusive = isExclusive ? drawRepeated(lone, lone.pick(EXCLUSIVE_FAULTS), EXCLUSIVE_TIMES, run) : [];
+  const exclusive = isExclusive
+    ? drawRepeated(lone, lone.pick(EXCLUSIVE_FAULTS), EXCLUSIVE_REPEATS, run)
+    : [];
   const isSpared = isQuiet || isExclusive;
   const rolling = new SimRandom(`other strategies ${seed}`);
   const isRolled = !isAlone && !isSpared && rolling.chance(STRATEGY_CHANGE_SHARE);
-  const rolled = isRolled ? drawRepeated(rolling, changedStrategies, STRATEGY_CHANGE_TIMES, run) : [];
+  const rolled = isRolled ? drawRepeated(rolling, changedStrategies, STRATEGY_CHANGE_REPEATS, run) : [];
   const reluctance = new SimRandom(`reluctant ${seed}`);
   const reluctant = reluctance.chance(RELUCTANT_LEADER_FRACTION)
     ? { reluctant: reluctance.pick(initialIds) }
     : {};
   const staged =
-    isAlone || isSpared ? [] : drawStaged(seed, nodeIds({ nodes, others: JOINER_COUNT }), lengthMs);
+    isAlone || isSpared ? [] : drawStagedFaults(seed, nodeIds({ nodes, others: JOINER_COUNT }), lengthMs);
   // If the leader keeps few entries in memory, a lagging node has to sync from the lying peers.
   const isSurrounded = staged.some(({ fault }) => fault === catchUpFromFaultyPeers.name);
   const hasToCatchUp = crowded.length > 0 || isSurrounded;
@@ -324,7 +329,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     leases: new SimRandom(`leases ${seed}`).chance(0.25),
     sessionBytes: new SimRandom(`session bytes ${seed}`).pick([64, 64, 256, 16 * 1024]) * 1024,
     timeoutMs: forgets ? 6_000 : 1_500,
-    bounds: drawBounds(new SimRandom(`bounds ${seed}`), BOUNDS, {
+    bounds: drawBounds(new SimRandom(`bounds ${seed}`), DEFAULT_BOUNDS, {
       crowded: crowded.length > 0,
       isSurrounded,
     }),

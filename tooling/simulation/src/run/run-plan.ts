@@ -68,7 +68,7 @@ const READY_TIMEOUT_MS = 30_000;
 const DRAIN_MS = 500;
 const POLL_INTERVAL_MS = 100;
 /** The queued bytes that an idle link may have, because heartbeats and their responses may be queued at any time. */
-const HEARTBEATS_BYTES = 4_096;
+const MAX_IDLE_QUEUE_BYTES = 4_096;
 /** The limit on events per run, which is many times more than any run needs. */
 const MAX_EVENTS = 5_000_000;
 /** Ten election timeouts. */
@@ -84,7 +84,7 @@ const SETTLE_EVERY_EVENTS = 32;
  * The search budget for one key's history. Few searches need even a tenth of the budget, and a search that gives up reports no
  * violation.
  */
-const SEARCH_STEPS = 20_000_000;
+const LINEARIZABILITY_STEPS = 20_000_000;
 
 /**
  * Runs a plan, from bootstrap until the cluster is quiescent after the last fault.
@@ -121,9 +121,9 @@ class Run {
   readonly #plan: Plan;
   readonly #world: World;
   readonly #clients: Clients;
-  readonly #sessions: SyncSessionChecker;
+  readonly #syncChecker: SyncSessionChecker;
   readonly #operator: Operator;
-  readonly #faults: Record<string, number> = {};
+  readonly #faultCounts: Record<string, number> = {};
   /** The undo functions of the active faults. */
   readonly #pendingUndos = new Set<() => void>();
   /** When the cluster became ready. Nothing is injected before then. */
@@ -135,7 +135,7 @@ class Run {
     this.#plan = plan;
     this.#world = new World(plan.settings, invariants);
     this.#clients = new Clients(this.#world);
-    this.#sessions = new SyncSessionChecker(this.#world);
+    this.#syncChecker = new SyncSessionChecker(this.#world);
     this.#operator = new Operator(this.#world);
   }
 
@@ -149,7 +149,7 @@ class Run {
       for (const name of this.#plan.workloads) repeatWorkload(this.#clients, findWorkload(name));
       for (const fault of this.#plan.faults) sim.schedule(fault.at, fault.fault, () => this.#inject(fault));
       await this.#stepUntil(() => sim.now >= this.#readyAt + this.#plan.lengthMs);
-      await this.#recover();
+      await this.#healAndConverge();
     }
     this.#runFinalChecks();
     // Do not recover from a node with a damaged disk. It is unknown which data such a node lacks, and the node may not have noticed the
@@ -157,15 +157,15 @@ class Run {
     const successor = this.#activeMembers.find(
       ({ id }) => !oracle.mirror(id).damaged && !oracle.checkpoints.hasDamage(id),
     );
-    await this.#close();
+    await this.#closeAllNodes();
     if (successor !== undefined && this.#plan.settings.succeeds === true)
       await this.#checkDisasterRecovery(successor);
     for (const name of this.#plan.workloads) await findWorkload(name).finish?.(this.#world);
-    return this.#outcome();
+    return this.#buildOutcome();
   }
 
   /** Closes all nodes at once. No fault is left that could block them. */
-  async #close(): Promise<void> {
+  async #closeAllNodes(): Promise<void> {
     const { oracle } = this.#world;
     const closing = oracle.violation === null ? this.#activeMembers : [];
     this.#world.over = true;
@@ -267,7 +267,7 @@ class Run {
     this.#world.health.poll();
     for (const member of this.#world.members) {
       const status = member.live?.status();
-      this.#sessions.poll(member, status?.sync ?? null);
+      this.#syncChecker.poll(member, status?.sync ?? null);
       if (status === undefined) continue;
       if (status.doubt) this.#world.budget.recordLogLoss(member.id);
       else this.#world.budget.recordRecovery(member.id);
@@ -293,7 +293,7 @@ class Run {
     const { sim } = this.#world;
     const undo = findFault(fault).inject(this.#world, params);
     if (undo === null) return;
-    this.#faults[fault] = (this.#faults[fault] ?? 0) + 1;
+    this.#faultCounts[fault] = (this.#faultCounts[fault] ?? 0) + 1;
     const target = params.target === 'leader' ? ` (${this.#world.leader?.id})` : '';
     this.#world.note(`${fault} ${JSON.stringify(params)}${target}${forMs > 0 ? ` for ${forMs} ms` : ''}`);
     const end = (): void => {
@@ -306,7 +306,7 @@ class Run {
   }
 
   /** Stops the faults, then waits for a leader, an accepted write, and equal states on all nodes. */
-  async #recover(): Promise<void> {
+  async #healAndConverge(): Promise<void> {
     const { sim, oracle } = this.#world;
     if (oracle.violation !== null) return;
     this.#world.note('everything heals');
@@ -365,7 +365,7 @@ class Run {
    */
   #isIdle(): boolean {
     return this.#activeMembers.every(({ live, queuedBytes }) => {
-      if (queuedBytes() > HEARTBEATS_BYTES) return false;
+      if (queuedBytes() > MAX_IDLE_QUEUE_BYTES) return false;
       const { checkpoints = null, sync = null } = live?.status() ?? {};
       return checkpoints?.cutting == null && checkpoints?.waiting == null && sync?.session == null;
     });
@@ -539,7 +539,7 @@ class Run {
         );
     }
     const verdict = checkLinearizability(kvHistoryModel, dropUnseenWrites(this.#clients.history.history()), {
-      budget: SEARCH_STEPS,
+      budget: LINEARIZABILITY_STEPS,
     });
     if (verdict.outcome === 'violation') oracle.violate('linearizable', verdict.lines.join('\n'));
     if (verdict.outcome === 'unknown')
@@ -549,7 +549,7 @@ class Run {
       );
   }
 
-  #outcome(): Outcome {
+  #buildOutcome(): Outcome {
     const { sim, oracle, timeline, crashes } = this.#world;
     const { counts } = this.#clients;
     const { duplicated, reordered } = this.#world.reorderer.counts;
@@ -560,8 +560,8 @@ class Run {
         virtualMs: sim.now - this.#readyAt,
         events: sim.events,
         elections: oracle.leaders.size,
-        sessions: this.#sessions.sum(({ sessions }) => sessions),
-        sessionEntries: this.#sessions.sum(({ entries }) => entries),
+        sessions: this.#syncChecker.sum(({ sessions }) => sessions),
+        sessionEntries: this.#syncChecker.sum(({ entries }) => entries),
         truncations: oracle.truncations,
         crashes,
         calls: counts.calls,
@@ -581,7 +581,7 @@ class Run {
         lateDuplicates: oracle.clientSessions.lateDuplicates,
         laneOverflows: oracle.laneOverflows,
         faults: {
-          ...this.#faults,
+          ...this.#faultCounts,
           ...this.#world.faultEffects,
           ...this.#world.situations,
           'message twice': duplicated,

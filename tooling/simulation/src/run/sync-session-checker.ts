@@ -3,7 +3,7 @@ import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
 /** The deadline of a sync session without progress, plus a poll or two, in milliseconds. */
-const DEADLINE_MS = 30_000 + 500;
+const MAX_STALL_MS = 30_000 + 500;
 
 /** Counts sync sessions, and checks that none outlives its deadline without progress or buffers too much. */
 export class SyncSessionChecker {
@@ -41,7 +41,7 @@ export class SyncSessionChecker {
     ].join();
     const before = this.#progress.get(id);
     if (before?.seen !== seen) this.#progress.set(id, { seen, since: now });
-    else if (now - before.since > DEADLINE_MS) {
+    else if (now - before.since > MAX_STALL_MS) {
       const what = `the session of ${id} has made no progress since ${before.since}`;
       oracle.violate('no session outlives its deadline', what);
     }

@@ -6,12 +6,12 @@ import type { ClientResponse } from '../observe/checker.ts';
 import type { KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
-import { Keys } from './keys.ts';
+import { KeyChooser } from './keys.ts';
 import type { KvRequest } from './kv-history.ts';
 
 /** The extra time that a client waits after its timeout, in case the node does not even report the timeout. */
 const GRACE_MS = 500;
-const SWEEP_MS = 250;
+const SWEEP_EVERY_MS = 250;
 /** The fraction of clients that look up the outcome of a call whose result was unknown. */
 const OUTCOME_LOOKUP_SHARE = 0.7;
 
@@ -70,24 +70,24 @@ export class Clients {
   sendsPoison = true;
   /** How long a call waits for its answer, in milliseconds. */
   readonly timeoutMs: number;
-  readonly #calls = new Set<Call>();
+  readonly #pendingCalls = new Set<Call>();
   /** The value that any client last saw for each key. */
   readonly #lastSeenValues = new Map<string, string | null>();
-  readonly keys: Keys;
+  readonly keys: KeyChooser;
   #lastCommandId = 0;
 
   constructor(world: World) {
     this.world = world;
     this.timeoutMs = world.settings.timeoutMs ?? 1_500;
     this.random = new SimRandom(`clients ${world.settings.seed}`);
-    this.keys = new Keys(this.random, () => world.sim.now);
+    this.keys = new KeyChooser(this.random, () => world.sim.now);
     this.history = new HistoryRecorder({ now: () => world.sim.now });
     world.onEnd((member) => this.#abandonCalls((call) => call.node === member.id));
     this.#expireCalls();
   }
 
   get pendingCalls(): number {
-    return this.#calls.size;
+    return this.#pendingCalls.size;
   }
 
   /** Picks a node that accepts calls, or returns null. */
@@ -101,14 +101,14 @@ export class Clients {
     const group = member?.live;
     if (!group || member === null) return;
     const command = this.#createCommand(key, op);
-    const handle = this.#begin(command);
+    const handle = this.#beginOperation(command);
     const call = this.#trackCommands(member, [command], [handle]);
     group.submit(
       command,
       (error, executed) => {
         if (!this.#settle(call, member)) return;
-        if (error === null && executed !== null) this.#acknowledged(member, command, executed, handle);
-        else this.#failed(member, [command], error as SmaltiError, [handle]);
+        if (error === null && executed !== null) this.#onAcknowledged(member, command, executed, handle);
+        else this.#onFailed(member, [command], error as SmaltiError, [handle]);
       },
       { timeoutMs: this.timeoutMs },
     );
@@ -128,15 +128,15 @@ export class Clients {
       this.#createCommand(this.keys.draw(), i === 0 ? op : 'set', count - 1 - i, size),
     );
     if (first !== undefined && commands[0] !== undefined) commands[0] = { ...commands[0], ...first };
-    const handles = commands.map((command) => this.#begin(command));
+    const handles = commands.map((command) => this.#beginOperation(command));
     const call = this.#trackCommands(member, commands, handles);
     how(commands, { timeoutMs: this.timeoutMs }, group).then(
       ({ results, first, term, by = member }) => {
         if (this.#settle(call, member))
-          this.#acknowledgedAll(by, commands, results, { index: first, term }, handles);
+          this.#onAllAcknowledged(by, commands, results, { index: first, term }, handles);
       },
       (error: SmaltiError) => {
-        if (this.#settle(call, member)) this.#failed(member, commands, error, handles);
+        if (this.#settle(call, member)) this.#onFailed(member, commands, error, handles);
       },
     );
   }
@@ -164,14 +164,14 @@ export class Clients {
         else if (outcome.applied) {
           const first = outcome.at.index - commands.length + 1;
           const at = { index: first, term: outcome.at.term };
-          this.#acknowledgedAll(member, commands, outcome.results, at, handles);
+          this.#onAllAcknowledged(member, commands, outcome.results, at, handles);
         } else {
-          this.#refused(member, commands, handles);
+          this.#onRefused(member, commands, handles);
         }
       },
       (error: SmaltiError) => {
         if (!this.#settle(call, member)) return;
-        if (error.code === 'COMMAND_SKIPPED') this.#refused(member, commands, handles);
+        if (error.code === 'COMMAND_SKIPPED') this.#onRefused(member, commands, handles);
         else forget();
       },
     );
@@ -246,7 +246,7 @@ export class Clients {
     return { id, op, key, value: op === 'delete' ? '' : `${id}${'x'.repeat(size)}.`, expected, more };
   }
 
-  #begin(command: KvCommand): OperationHandle<KvResult> {
+  #beginOperation(command: KvCommand): OperationHandle<KvResult> {
     this.counts.calls += 1;
     return this.history.begin(command.id, command);
   }
@@ -273,7 +273,7 @@ export class Clients {
   #trackCall(member: Member, forget: () => void): Call {
     const until = this.world.sim.now + this.timeoutMs + GRACE_MS;
     const call: Call = { node: member.id, process: member.sim.process, until, settled: false, forget };
-    this.#calls.add(call);
+    this.#pendingCalls.add(call);
     return call;
   }
 
@@ -281,11 +281,11 @@ export class Clients {
   #settle(call: Call, member: Member): boolean {
     if (call.settled || member.sim.process !== call.process || !member.sim.running) return false;
     call.settled = true;
-    this.#calls.delete(call);
+    this.#pendingCalls.delete(call);
     return true;
   }
 
-  #acknowledged(
+  #onAcknowledged(
     member: Member,
     command: KvCommand,
     { result, at }: Omit<ClientResponse, 'command'>,
@@ -299,7 +299,7 @@ export class Clients {
     this.world.oracle.acknowledged(member.id, { command, result, at });
   }
 
-  #acknowledgedAll(
+  #onAllAcknowledged(
     member: Member,
     commands: readonly KvCommand[],
     results: readonly KvResult[],
@@ -309,11 +309,11 @@ export class Clients {
     for (const [i, command] of commands.entries()) {
       const [result, handle] = [results[i], handles[i]];
       if (result === undefined || handle === undefined) continue;
-      this.#acknowledged(member, command, { result, at: cursor(first.term, first.index + i) }, handle);
+      this.#onAcknowledged(member, command, { result, at: cursor(first.term, first.index + i) }, handle);
     }
   }
 
-  #refused(
+  #onRefused(
     member: Member,
     commands: readonly KvCommand[],
     handles: readonly OperationHandle<KvResult>[],
@@ -325,14 +325,14 @@ export class Clients {
     }
   }
 
-  #failed(
+  #onFailed(
     member: Member,
     commands: readonly KvCommand[],
     error: SmaltiError,
     handles: readonly OperationHandle<KvResult>[],
   ): void {
     const id = error.details.id as CommandId | undefined;
-    if (error.outcome === 'not-applied') this.#refused(member, commands, handles);
+    if (error.outcome === 'not-applied') this.#onRefused(member, commands, handles);
     else if (id !== undefined && this.random.chance(OUTCOME_LOOKUP_SHARE))
       this.#lookUpOutcome(id, commands, handles);
     else this.#unknownOutcomeHandler(commands, handles)();
@@ -341,14 +341,14 @@ export class Clients {
   #expireCalls(): void {
     const { now } = this.world.sim;
     this.#abandonCalls((call) => call.until <= now);
-    this.world.sim.schedule(SWEEP_MS, 'impatience', () => this.#expireCalls());
+    this.world.sim.schedule(SWEEP_EVERY_MS, 'impatience', () => this.#expireCalls());
   }
 
   #abandonCalls(which: (call: Call) => boolean): void {
-    for (const call of this.#calls) {
+    for (const call of this.#pendingCalls) {
       if (!which(call)) continue;
       call.settled = true;
-      this.#calls.delete(call);
+      this.#pendingCalls.delete(call);
       call.forget();
     }
   }

@@ -18,7 +18,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /** A plain JavaScript model of the collections, to which the clients' commands are applied in log order. */
 export class CollectionsModel {
-  readonly #keys = new Map<string, Contents>();
+  readonly #contentsByKey = new Map<string, Contents>();
   readonly #streams = new StreamsModel();
   readonly #strings = new Map<string, string>();
 
@@ -32,12 +32,12 @@ export class CollectionsModel {
     if (look.op === 'xinfo') return this.#streams.applyAndCheck(look.key, change, changed, seen, time);
     const key = 'key' in look ? look.key : (look.keys[0] ?? '');
     this.#expire(key, time);
-    const held = this.#keys.get(key) ?? { until: NEVER, members: new Map(), elements: [] };
-    this.#keys.set(key, held);
+    const held = this.#contentsByKey.get(key) ?? { until: NEVER, members: new Map(), elements: [] };
+    this.#contentsByKey.set(key, held);
     applyChange(held, change as KvCommand, changed, time);
     this.#expire(key, time);
     const [expected, found] = [
-      formatModel(this.#keys.get(key)),
+      formatModel(this.#contentsByKey.get(key)),
       seen === undefined ? '' : formatResult(seen),
     ];
     return found === expected ? null : `${change.op} left ${found} at ${key}, not ${expected}`;
@@ -52,10 +52,10 @@ export class CollectionsModel {
 
   /** Removes expired members, and the collection itself if it is then empty. */
   #expire(key: string, time: number): void {
-    const held = this.#keys.get(key);
+    const held = this.#contentsByKey.get(key);
     if (held === undefined) return;
     for (const [member, { until }] of held.members) if (until <= time) held.members.delete(member);
-    if (held.until <= time || held.members.size + held.elements.length === 0) this.#keys.delete(key);
+    if (held.until <= time || held.members.size + held.elements.length === 0) this.#contentsByKey.delete(key);
   }
 }
 
@@ -85,7 +85,7 @@ function applyChange(held: Contents, change: KvCommand, result: KvResult | undef
       for (const member of result?.kind === 'values' ? result.values : []) members.delete(member ?? '');
       return;
     case 'zpop': {
-      const all = byScore(members);
+      const all = sortByScore(members);
       const taken = change.side === 'min' ? all.slice(0, change.count) : all.slice(-change.count);
       for (const [member] of taken) members.delete(member);
       return;
@@ -116,7 +116,7 @@ function applyChange(held: Contents, change: KvCommand, result: KvResult | undef
   }
 }
 
-function byScore(members: Contents['members']): readonly (readonly [string, Entry])[] {
+function sortByScore(members: Contents['members']): readonly (readonly [string, Entry])[] {
   return [...members].sort(([a, { kept: first }], [b, { kept: second }]) => {
     if (typeof first === 'number' && typeof second === 'number' && first !== second)
       return first < second ? -1 : 1;
@@ -127,7 +127,7 @@ function byScore(members: Contents['members']): readonly (readonly [string, Entr
 /** Formats the model's contents in the same way as {@link formatResult}. */
 function formatModel(held: Contents | undefined): string {
   if (held === undefined) return '';
-  const members = byScore(held.members).map(([member, { kept }]) =>
+  const members = sortByScore(held.members).map(([member, { kept }]) =>
     kept === '' ? member : `${member},${kept}`,
   );
   return [...members, ...held.elements].join();

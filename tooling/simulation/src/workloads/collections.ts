@@ -3,15 +3,15 @@ import type { SimRandom } from '@smalti/simulator';
 import type { Workload } from './workload.ts';
 
 /** The number of keys per data type, and the number of members per key. Large collections are stored differently from small ones. */
-const KEYS = 2;
-const MEMBERS = 200;
+const KEYS_PER_TYPE = 2;
+const MEMBERS_PER_KEY = 200;
 const MANY_MEMBERS = 90;
 const EXPIRY_MS = [100, 1_000, 10_000] as const;
 /** The scores for sorted sets. -0 and 0 are equal but have different encodings. */
 const SCORES = [-0, 0, 0.5, 1, 2, Number.NEGATIVE_INFINITY] as const;
 
 /** A data type (a collection type or strings), with the commands that read its whole contents and that modify it. */
-interface Kind {
+interface DataType {
   readonly readAll: (key: string) => KvStep;
   readonly changes: readonly ((key: string, random: SimRandom) => KvPlainCommand)[];
 }
@@ -19,10 +19,13 @@ interface Kind {
 const FULL_RANGE = { by: 'rank', from: 0, to: -1 } as const;
 const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
 
-const KINDS: Readonly<Record<string, Kind>> = {
+const DATA_TYPES: Readonly<Record<string, DataType>> = {
   // For strings, each "member" is a separate key. There are enough keys to fill several storage blocks.
   strings: {
-    readAll: (key) => ({ op: 'mget', keys: Array.from({ length: MEMBERS }, (_, i) => `${key} member ${i}`) }),
+    readAll: (key) => ({
+      op: 'mget',
+      keys: Array.from({ length: MEMBERS_PER_KEY }, (_, i) => `${key} member ${i}`),
+    }),
     changes: [
       (key, random) => ({
         op: 'mset',
@@ -30,7 +33,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       }),
       (key, random) => ({
         op: 'mset',
-        items: [[`${key} member ${random.below(MEMBERS)}`, drawText(random)]],
+        items: [[`${key} member ${random.below(MEMBERS_PER_KEY)}`, drawText(random)]],
       }),
       (key, random) => ({ op: 'del', keys: pickMembers(random).map((name) => `${key} ${name}`) }),
     ],
@@ -77,9 +80,9 @@ const KINDS: Readonly<Record<string, Kind>> = {
   stream: {
     readAll: (key) => ({ op: 'xinfo', key, full: 0 }),
     changes: [
-      (key, random) => append(key, random, null),
-      (key, random) => append(key, random, null),
-      (key, random) => append(key, random, ['maxlen', 6n, 3, 100]),
+      (key, random) => drawStreamAppend(key, random, null),
+      (key, random) => drawStreamAppend(key, random, null),
+      (key, random) => drawStreamAppend(key, random, ['maxlen', 6n, 3, 100]),
       (key, random) => ({ op: 'xtrim', key, trim: ['maxlen', random.pick([0n, 5n, 50n]), 1, 0] }),
       (key) => ({ op: 'xgroupadd', key, group: 'group', id: 0n, read: 0, create: true }),
       (key, random) => {
@@ -104,7 +107,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
 };
 
 /** Occasional operations that apply to every type. */
-const RARE_CHANGES: Kind['changes'] = [
+const RARE_CHANGES: DataType['changes'] = [
   (key) => ({ op: 'del', keys: [key] }),
   (key, random) => ({ op: 'expire', key, in: random.pick(EXPIRY_MS), when: 'always' }),
 ];
@@ -116,9 +119,9 @@ export const collections: Workload = {
   everyMs: [20, 150],
   act: (clients) => {
     const { random } = clients;
-    const type = random.pick(Object.keys(KINDS));
-    const { readAll, changes } = KINDS[type] as Kind;
-    const key = `${type} ${random.below(KEYS)}`;
+    const type = random.pick(Object.keys(DATA_TYPES));
+    const { readAll, changes } = DATA_TYPES[type] as DataType;
+    const key = `${type} ${random.below(KEYS_PER_TYPE)}`;
     const change = random.pick(random.chance(0.05) ? RARE_CHANGES : changes)(key, random);
     // The second key of each type is in another database.
     const steps = [change, readAll(key)].map((step) => (key.endsWith('1') ? { ...step, db: 1 } : step));
@@ -130,7 +133,7 @@ export const collections: Workload = {
 };
 
 /** A few long entries make a stream too large to be packed into one string. */
-function append(
+function drawStreamAppend(
   key: string,
   random: SimRandom,
   trim: Extract<KvStep, { op: 'xadd' }>['trim'],
@@ -141,8 +144,8 @@ function append(
 
 /** Picks one or many distinct members. */
 function pickMembers(random: SimRandom): string[] {
-  const [first, count] = [random.below(MEMBERS), random.pick([1, 1, 2, MANY_MEMBERS])];
-  return Array.from({ length: count }, (_, i) => `member ${(first + i) % MEMBERS}`);
+  const [first, count] = [random.below(MEMBERS_PER_KEY), random.pick([1, 1, 2, MANY_MEMBERS])];
+  return Array.from({ length: count }, (_, i) => `member ${(first + i) % MEMBERS_PER_KEY}`);
 }
 
 function drawText(random: SimRandom): string {

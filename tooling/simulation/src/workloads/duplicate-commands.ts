@@ -24,7 +24,7 @@ export const duplicateCommands: Workload = {
     const known = sessions.get(clients) ?? [];
     sessions.set(clients, known);
     const session = known.find(({ isBusy }) => !isBusy);
-    if (session === undefined || random.chance(0.1)) open(clients, known);
+    if (session === undefined || random.chance(0.1)) openSession(clients, known);
     if (session === undefined) return;
     session.isBusy = true;
     session.last += 1;
@@ -35,7 +35,7 @@ export const duplicateCommands: Workload = {
   },
 };
 
-function open(clients: Clients, known: Session[]): void {
+function openSession(clients: Clients, known: Session[]): void {
   clients
     .pickNode()
     ?.live?.openSession({ timeoutMs: 1_500 })

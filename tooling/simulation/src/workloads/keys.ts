@@ -1,8 +1,8 @@
 import type { SimRandom } from '@smalti/simulator';
 
 /** The numbers of permanent keys and of temporary keys. */
-const PERMANENT_KEYS = 8;
-const TEMPORARY_KEYS = 12;
+const PERMANENT_KEY_COUNT = 8;
+const TEMPORARY_KEY_COUNT = 12;
 const TEMPORARY_KEY_MS = 4_000;
 
 /**
@@ -10,13 +10,13 @@ const TEMPORARY_KEY_MS = 4_000;
  * and only read, because each such write makes the key's linearizability check more expensive. A run still has just as many of these
  * writes, but spread over many keys.
  */
-export class Keys {
+export class KeyChooser {
   readonly #random: SimRandom;
   readonly #now: () => number;
-  readonly #used = new Set<string>();
+  readonly #usedKeys = new Set<string>();
   /** How many times each key was retired and replaced. */
   readonly #generations = new Map<string, number>();
-  readonly #retired: string[] = [];
+  readonly #retiredKeys: string[] = [];
 
   constructor(random: SimRandom, now: () => number) {
     this.#random = random;
@@ -25,21 +25,21 @@ export class Keys {
 
   /** Every key that was ever used. */
   get all(): readonly string[] {
-    return [...this.#used];
+    return [...this.#usedKeys];
   }
 
   /** Picks a key to write or read. */
   draw(): string {
     const name = this.#random.chance(0.5) ? this.#drawPermanent() : this.#drawTemporary();
     const key = `${name}.${this.#generationOf(name)}`;
-    this.#used.add(key);
+    this.#usedKeys.add(key);
     return key;
   }
 
   /** Picks a key to read, which may be a retired one. */
   drawToRead(): string {
-    return this.#retired.length > 0 && this.#random.chance(0.15)
-      ? this.#random.pick(this.#retired)
+    return this.#retiredKeys.length > 0 && this.#random.chance(0.15)
+      ? this.#random.pick(this.#retiredKeys)
       : this.draw();
   }
 
@@ -48,8 +48,8 @@ export class Keys {
     const [name = '', generation] = key.split('.');
     if (Number(generation) !== this.#generationOf(name)) return;
     this.#generations.set(name, this.#generationOf(name) + 1);
-    this.#retired.push(key);
-    if (this.#retired.length > PERMANENT_KEYS) this.#retired.shift();
+    this.#retiredKeys.push(key);
+    if (this.#retiredKeys.length > PERMANENT_KEY_COUNT) this.#retiredKeys.shift();
   }
 
   #generationOf(name: string): number {
@@ -57,10 +57,10 @@ export class Keys {
   }
 
   #drawPermanent(): string {
-    return `lasting-${this.#random.below(PERMANENT_KEYS)}`;
+    return `lasting-${this.#random.below(PERMANENT_KEY_COUNT)}`;
   }
 
   #drawTemporary(): string {
-    return `passing-${Math.floor(this.#now() / TEMPORARY_KEY_MS)}-${this.#random.below(TEMPORARY_KEYS)}`;
+    return `passing-${Math.floor(this.#now() / TEMPORARY_KEY_MS)}-${this.#random.below(TEMPORARY_KEY_COUNT)}`;
   }
 }

@@ -107,7 +107,7 @@ const removeLeader: Action = (clients) => {
   if (leader !== null && isWhole) requestChanges(clients, [{ type: 'remove', node: leader.id }], true);
 };
 
-const transfer: Action = (clients) => {
+const transferLeadership: Action = (clients) => {
   const { world, random } = clients;
   const group = clients.pickNode()?.live;
   if (!group) return;
@@ -134,8 +134,8 @@ const ACTIONS: readonly Action[] = [
   replace,
   replace,
   removeLeader,
-  transfer,
-  transfer,
+  transferLeadership,
+  transferLeadership,
 ];
 
 /** Fewer than three voters tolerate no failure, so such a small group is requested only occasionally. */

@@ -26,10 +26,10 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { type SimRandom, simHasher } from '@smalti/simulator';
 import { areSameItems, fuzzDecoder } from '../standalone/byte-fuzzing.ts';
-import { ChunkStore, type ReadCheckpoint } from '../standalone/checkpoints/chunk-store.ts';
+import { ChunkStore, type LoadedCheckpoint } from '../standalone/checkpoints/chunk-store.ts';
 import { invalidRequests } from '../standalone/checkpoints/invalid-requests.ts';
 import { INVALID_TREES, storeInvalidTree } from '../standalone/checkpoints/invalid-trees.ts';
-import { exchangeMessages } from '../standalone/checkpoints/messages.ts';
+import { checkMessageCodec } from '../standalone/checkpoints/messages.ts';
 import type { Workload } from './workload.ts';
 
 const SMALL_FORMAT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
@@ -130,7 +130,7 @@ function writeSections(
 }
 
 function checkContents(
-  { root, items }: ReadCheckpoint,
+  { root, items }: LoadedCheckpoint,
   { anchor, time }: CheckpointHeader,
   sections: Sections,
 ): void {
@@ -193,8 +193,8 @@ function checkInvalidRequests(random: SimRandom): void {
 }
 
 /** Serves a checkpoint to others over the program's own transport. */
-function serve(random: SimRandom): void {
-  exchangeMessages(new ChunkStore(nodeHasher).put(random.bytes(8)), random);
+function serveCheckpoint(random: SimRandom): void {
+  checkMessageCodec(new ChunkStore(nodeHasher).put(random.bytes(8)), random);
 }
 
 const SCENARIOS = [
@@ -204,5 +204,5 @@ const SCENARIOS = [
   checkInvalidTree,
   fuzzEncodings,
   checkInvalidRequests,
-  serve,
+  serveCheckpoint,
 ];

@@ -23,7 +23,7 @@ import type { SimRandom } from '@smalti/simulator';
 import { areSameItems, decodedOrNull, mutateBytes } from '../standalone/byte-fuzzing.ts';
 import type { Workload } from './workload.ts';
 
-const SESSIONS = 5;
+const SESSION_COUNT = 5;
 const STEPS = 60;
 
 /** A program with its own log deduplicates commands with the client session table, and stores that table as snapshot items. */
@@ -64,7 +64,7 @@ class ExactlyOnceModel {
     for (let i = 0; i < STEPS; i++) {
       this.#index += 1;
       this.#stamp += this.#random.pick([0, 1, 100, 30_000]);
-      if (this.#random.chance(0.05)) this.#close();
+      if (this.#random.chance(0.05)) this.#closeSession();
       else this.#sendCommand();
       if (this.#random.chance(0.2)) this.#restoredTable = restoreTable(captureItems(this.#restoredTable));
     }
@@ -75,7 +75,7 @@ class ExactlyOnceModel {
     return one;
   }
 
-  #close(): void {
+  #closeSession(): void {
     const { key } = this.#pickClient();
     for (const table of [this.#table, this.#restoredTable]) table.close(key, this.#stamp);
     if (this.#table.get(key) !== undefined) throw new Error('a closed session still exists');
@@ -106,7 +106,7 @@ class ExactlyOnceModel {
   }
 
   #pickClient(): { readonly key: ReturnType<typeof sessionKeyOf>; readonly next: number } {
-    const id = toClientSessionId(String(1 + this.#random.below(SESSIONS)).repeat(32));
+    const id = toClientSessionId(String(1 + this.#random.below(SESSION_COUNT)).repeat(32));
     const key = sessionKeyOf(id);
     if (sessionIdOf(key) !== id) throw new Error(`session ${id} is called ${sessionIdOf(key)}`);
     return { key, next: this.#table.get(key)?.next ?? 1 };

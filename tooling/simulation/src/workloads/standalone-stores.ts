@@ -16,12 +16,14 @@ import { SMALL_PACKS } from '../world/open-stores.ts';
 import type { Workload } from './workload.ts';
 
 /** The number of compliance cases in such a run. */
-const CASES = 12;
-const INVARIANT = 'a standalone component keeps its contract';
+const CASES_PER_RUN = 12;
+const INVARIANT_NAME = 'a standalone component keeps its contract';
 
 const owner = { node: OWNER, incarnation: toIncarnation('0f'.repeat(16)), group: toGroupId('a1'.repeat(32)) };
-const logs = simulatedLogStore({ open: (ports, node) => openWal({ ...ports, node, options: SMALL_LIMITS }) });
-const checkpoints = simulatedSnapshotStore({
+const logStoreFactory = simulatedLogStore({
+  open: (ports, node) => openWal({ ...ports, node, options: SMALL_LIMITS }),
+});
+const snapshotStoreFactory = simulatedSnapshotStore({
   open: (ports) => openChunks({ ...ports, owner, options: SMALL_PACKS }),
 });
 
@@ -39,16 +41,17 @@ export const standaloneStores = {
     try {
       run(program);
     } catch (error) {
-      oracle.violate(INVARIANT, `${name}: ${(error as Error).message}`);
+      oracle.violate(INVARIANT_NAME, `${name}: ${(error as Error).message}`);
     }
   },
   async finish({ settings, oracle }) {
     const random = new SimRandom(`compliance ${settings.seed}`);
     const options = { seeds: 1, firstSeed: 1 + random.below(1e9) };
     const cases = random.shuffle([
-      ...logStoreSuite(logs, options),
-      ...snapshotStoreSuite(checkpoints, options),
+      ...logStoreSuite(logStoreFactory, options),
+      ...snapshotStoreSuite(snapshotStoreFactory, options),
     ]);
-    for (const { error } of await failuresOf(cases.slice(0, CASES))) oracle.violate(INVARIANT, String(error));
+    for (const { error } of await failuresOf(cases.slice(0, CASES_PER_RUN)))
+      oracle.violate(INVARIANT_NAME, String(error));
   },
 } satisfies Workload;

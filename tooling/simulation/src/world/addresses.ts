@@ -1,7 +1,7 @@
 import type { Medium, SimNetwork } from '@smalti/simulator';
 
 /** Returns a node's address after this many moves. Before the first move, its id is its address. */
-export function addressAfter(id: string, moves: number): string {
+export function addressAfterMoves(id: string, moves: number): string {
   return moves === 0 ? id : `${id}.${moves}`;
 }
 
@@ -11,7 +11,7 @@ export function addressAfter(id: string, moves: number): string {
  *
  * @param addressOf returns the current address of a host's node.
  */
-export function byAddress(network: SimNetwork, addressOf: (id: string) => string): Medium {
+export function addressedMedium(network: SimNetwork, addressOf: (id: string) => string): Medium {
   const machineAt = (address: string): string => {
     const end = address.indexOf('.');
     return end < 0 ? address : address.slice(0, end);

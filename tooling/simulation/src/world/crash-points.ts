@@ -50,7 +50,7 @@ export class CrashPoints {
     PagingPoint,
     { readonly ending: CrashKind; onTriggered(member: Member): void }
   >();
-  #listening = false;
+  #hasDiskHooks = false;
   /** Called with the root hash when a node has fetched a checkpoint and is about to install it. */
   readonly fetchListeners = new Set<(member: Member, root: ChunkName) => void>();
 
@@ -60,7 +60,7 @@ export class CrashPoints {
 
   /** Ends the process of a node at its `after`-th disk operation from now. */
   atDisk(node: string, after: number, stage: DiskStage, ending: CrashKind, onTriggered: () => void): void {
-    this.#listen();
+    this.#installDiskHooks();
     this.#diskPoints.set(node, { left: after, stage, ending, onTriggered });
   }
 
@@ -125,9 +125,9 @@ export class CrashPoints {
     return true;
   }
 
-  #listen(): void {
-    if (this.#listening) return;
-    this.#listening = true;
+  #installDiskHooks(): void {
+    if (this.#hasDiskHooks) return;
+    this.#hasDiskHooks = true;
     for (const { id, sim } of this.#world.members) {
       sim.disk.onOperation((_operation, stage) => {
         const planned = this.#diskPoints.get(id);

@@ -9,7 +9,7 @@ import { SideProcess, toPromise } from './side-process.ts';
 import type { World } from './world.ts';
 
 /** The content of a forged state that the group never agreed on. */
-export const FORGED = 'forged';
+export const FORGED_VALUE = 'forged';
 
 /** The polling interval for a started copy, and the maximum number of polls. */
 const POLL_INTERVAL_MS = 100;
@@ -56,7 +56,7 @@ export class DirectoryCopy {
     await toPromise((done) => (this.#log as GroupLog).close(done));
     const transport = memoryHub(this.#ports).transport(this.#original.address);
     const restored = (values: Iterable<[string, string]>): void => {
-      for (const [key] of values) if (key === FORGED) this.hasForgedState = true;
+      for (const [key] of values) if (key === FORGED_VALUE) this.hasForgedState = true;
     };
     try {
       const node = { transport, restored, join: ['nobody'] };
@@ -64,7 +64,7 @@ export class DirectoryCopy {
     } catch (error) {
       return error as SmaltiError;
     }
-    await this.#wait();
+    await this.#waitOnePoll();
     return null;
   }
 
@@ -72,12 +72,12 @@ export class DirectoryCopy {
   async waitForApplied(index: number): Promise<boolean> {
     for (let i = 0; i < MAX_POLLS; i++) {
       if ((this.#group?.status().applied.index ?? 0) >= index) return true;
-      await this.#wait();
+      await this.#waitOnePoll();
     }
     return false;
   }
 
-  #wait(): Promise<void> {
+  #waitOnePoll(): Promise<void> {
     return new Promise((chunksPolled) => {
       this.#world.sim.schedule(POLL_INTERVAL_MS, 'look at a copy', chunksPolled);
     });

@@ -16,14 +16,14 @@ export class FaultBudget {
   readonly #tornLogs = new Set<MemberKey>();
   readonly #corruptStores = new Set<MemberKey>();
   /** The nodes that are about to stop voting, with the number of pending requests for each. */
-  readonly #leaving = new Map<string, number>();
+  readonly #leavingVoters = new Map<string, number>();
   readonly #oracle: Oracle;
-  readonly #autopilot: boolean;
+  readonly #hasAutopilot: boolean;
 
   /** @param autopilot whether leaders make membership changes automatically. */
   constructor(oracle: Oracle, autopilot: boolean) {
     this.#oracle = oracle;
-    this.#autopilot = autopilot;
+    this.#hasAutopilot = autopilot;
   }
 
   /** Returns true if the node's disk may be lost now, and then counts it as lost. */
@@ -88,9 +88,9 @@ export class FaultBudget {
 
   /** Records that these nodes are about to stop voting. @returns a function to call once the outcome is known. */
   leave(nodes: readonly string[]): () => void {
-    for (const node of nodes) this.#leaving.set(node, (this.#leaving.get(node) ?? 0) + 1);
+    for (const node of nodes) this.#leavingVoters.set(node, (this.#leavingVoters.get(node) ?? 0) + 1);
     return () => {
-      for (const node of nodes) this.#leaving.set(node, (this.#leaving.get(node) ?? 0) - 1);
+      for (const node of nodes) this.#leavingVoters.set(node, (this.#leavingVoters.get(node) ?? 0) - 1);
     };
   }
 
@@ -105,7 +105,8 @@ export class FaultBudget {
   #fits(key: MemberKey | null, leavers: readonly string[] = [], others: Iterable<MemberKey> = []): boolean {
     const gone = new Set([...this.#lostDisks, ...this.#tornLogs, ...this.#divergedMembers, ...others]);
     if (key !== null) gone.add(key);
-    const leaves = (node: string): boolean => leavers.includes(node) || (this.#leaving.get(node) ?? 0) > 0;
+    const leaves = (node: string): boolean =>
+      leavers.includes(node) || (this.#leavingVoters.get(node) ?? 0) > 0;
     return this.#oracle.activeConfigurations.every(({ configuration }) =>
       voterSets(configuration).every((list) => {
         // A leaving voter may also stay, so assume the worst: voters with lost disks stay, and healthy voters leave.
@@ -125,6 +126,6 @@ export class FaultBudget {
   /** Automatic membership changes demote one voter when the number of voters is even and greater than two. */
   #mayAutoDemote(from: number, to: number): boolean {
     const even = from - (from % 2);
-    return this.#autopilot && even >= 4 && even >= to;
+    return this.#hasAutopilot && even >= 4 && even >= to;
   }
 }

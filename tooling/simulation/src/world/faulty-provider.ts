@@ -87,7 +87,7 @@ export class FaultyProvider {
   /** Builds phantom entries, which are well-formed but were never committed. It is set only if the `phantoms` lie is used. */
   framer: Framer | null = null;
   readonly probe = new ProviderProbe();
-  #earlierRuns: EntryRun[] = [];
+  #earlierEntryRuns: EntryRun[] = [];
   #earlierChunks: ChunksAnswer[] = [];
 
   /** Wraps a sync strategy so that its provider can send false responses. */
@@ -188,8 +188,8 @@ export class FaultyProvider {
     if (lie === 'other request' && (message.type === 'run' || message.type === 'parts'))
       return [{ ...message, id: message.id + 1 }];
     if (message.type === 'run') {
-      const earlier = this.#earlierRuns;
-      this.#earlierRuns = [...earlier.slice(-3), message];
+      const earlier = this.#earlierEntryRuns;
+      this.#earlierEntryRuns = [...earlier.slice(-3), message];
       return lie && this.#tamper(lie, message, earlier);
     }
     if (message.type === 'parts') {

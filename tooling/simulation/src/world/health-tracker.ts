@@ -16,15 +16,15 @@ const COOLDOWN_MS = 6_000;
  */
 export class HealthTracker {
   readonly #world: World;
-  readonly #nodes = new Map<string, { readonly process: object; readonly since: number }>();
-  readonly #links = new Map<string, number>();
+  readonly #healthyNodes = new Map<string, { readonly process: object; readonly since: number }>();
+  readonly #linkHealthySince = new Map<string, number>();
   /** When each node's sync strategies last misbehaved. */
   readonly #misbehavedAt = new Map<string, number>();
 
   constructor(world: World) {
     this.#world = world;
     world.sim.network.onCut((a, b) => {
-      this.#links.delete(linkKey(a, b));
+      this.#linkHealthySince.delete(linkKey(a, b));
     });
   }
 
@@ -34,24 +34,26 @@ export class HealthTracker {
     for (const [i, member] of members.entries()) {
       const { id } = member;
       const { process } = member.sim;
-      if (!this.#isNodeHealthy(member)) this.#nodes.delete(id);
-      else if (this.#nodes.get(id)?.process !== process) this.#nodes.set(id, { process, since: now });
+      if (!this.#isNodeHealthy(member)) this.#healthyNodes.delete(id);
+      else if (this.#healthyNodes.get(id)?.process !== process)
+        this.#healthyNodes.set(id, { process, since: now });
       for (const { id: other } of members.slice(i + 1)) {
         const line = linkKey(id, other);
-        if (!this.#isLinkHealthy(id, other) || !this.#isLinkHealthy(other, id)) this.#links.delete(line);
-        else if (!this.#links.has(line)) this.#links.set(line, now);
+        if (!this.#isLinkHealthy(id, other) || !this.#isLinkHealthy(other, id))
+          this.#linkHealthySince.delete(line);
+        else if (!this.#linkHealthySince.has(line)) this.#linkHealthySince.set(line, now);
       }
     }
   }
 
   /** Returns the time since which the node's process has run on a healthy host and disk, or infinity if it is not doing so now. */
   ofNode(node: string): number {
-    return this.#nodes.get(node)?.since ?? NEVER;
+    return this.#healthyNodes.get(node)?.since ?? NEVER;
   }
 
   /** Returns the time since which the link between two nodes has been healthy, or infinity if it is not. */
   ofLink(a: string, b: string): number {
-    return this.#links.get(linkKey(a, b)) ?? NEVER;
+    return this.#linkHealthySince.get(linkKey(a, b)) ?? NEVER;
   }
 
   /** Returns the time since which both nodes and their link have been healthy, or infinity if any of them is unhealthy. */

@@ -26,8 +26,8 @@ export class IdleGroup {
   readonly #outcomes = new Map<number, boolean>();
   /** The nodes that have returned the string at the end of the run. */
   readonly #checkedNodes = new Set<string>();
-  #asked = 0;
-  #last = 0;
+  #askedAt = 0;
+  #lastWriteNumber = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -56,8 +56,8 @@ export class IdleGroup {
   write(): void {
     const group = this.#groups.get(this.#world.random.pick(this.#world.members).id);
     if (group === undefined) return;
-    this.#last += 1;
-    const id = this.#last;
+    this.#lastWriteNumber += 1;
+    const id = this.#lastWriteNumber;
     const command: KvCommand = { id, op: 'append', key: KEY, value: `${id}.`, expected: null, more: 0 };
     group.execute(command, { timeoutMs: TIMEOUT_MS }).then(
       () => this.#outcomes.set(id, true),
@@ -72,8 +72,8 @@ export class IdleGroup {
     const { now } = this.#world.sim;
     const left = [...this.#groups].filter(([id]) => !this.#checkedNodes.has(id));
     if (left.length === 0) return true;
-    if (now < this.#asked + TIMEOUT_MS) return false;
-    this.#asked = now;
+    if (now < this.#askedAt + TIMEOUT_MS) return false;
+    this.#askedAt = now;
     for (const [id, group] of left) {
       group.ask(
         KEY,

@@ -52,7 +52,7 @@ const SPARE_HEAP_BYTES = 8 * 1024;
 
 const OPS = ['set', 'append', 'cas', 'delete', 'poison', 'refuse', 'keyspace'] as const;
 
-const commands: Codec<KvCommand> = {
+const commandCodec: Codec<KvCommand> = {
   encode: ({ id, op, key, value, expected, more }) =>
     new ByteWriter(64)
       .varint(id)
@@ -76,7 +76,7 @@ const commands: Codec<KvCommand> = {
   },
 };
 
-const results: Codec<KvResult> = {
+const resultCodec: Codec<KvResult> = {
   encode: ({ before, value }) =>
     new ByteWriter(16)
       .u8((before === null ? 0 : 1) + (value === null ? 0 : 2))
@@ -91,12 +91,12 @@ const results: Codec<KvResult> = {
   },
 };
 
-const queries: Codec<string> = {
+const queryCodec: Codec<string> = {
   encode: (key) => new ByteWriter(16).text(key).finish(),
   decode: (bytes) => new ByteReader(bytes).text(64),
 };
 
-export const KV_CODECS = { commands, results, queries };
+export const KV_CODECS = { commands: commandCodec, results: resultCodec, queries: queryCodec };
 
 /** Computes the value that a command leaves, given the previous value. */
 export function valueAfter(
@@ -157,11 +157,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
     contractVersion: 1,
   } as const;
   readonly signature = KV_SIGNATURE;
-  readonly commands = commands;
-  readonly results = results;
-  readonly queries = queries;
+  readonly commands = commandCodec;
+  readonly results = resultCodec;
+  readonly queries = queryCodec;
   #values = emptyValues();
-  #history = EMPTY_HISTORY;
+  #digest = EMPTY_HISTORY;
   readonly #valueSpans = new Map<string, SnapshotSpan>();
   /** The product's own strings, maps, lists, sets and sorted sets. */
   readonly #keyspace = new Keyspace();
@@ -237,7 +237,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
       poisonHandling.fails({ index, term, version }, command);
       throw new Error(`cannot go on with command ${command.id}`);
     }
-    this.#history = extendHistory(this.#history, index, command.id);
+    this.#digest = extendHistory(this.#digest, index, command.id);
     const result = { before, value };
     this.#onApplied({ index, term, version }, command, result);
     return result;
@@ -254,7 +254,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   }
 
   createSnapshot(_version?: number): Snapshot {
-    const snapshot = new KvSnapshot(this.#values.clone(), this.#history, this.#keyspace.createSnapshot());
+    const snapshot = new KvSnapshot(this.#values.clone(), this.#digest, this.#keyspace.createSnapshot());
     snapshot.valueSpans = this.#quirks.incremental === true ? this.#valueSpans : null;
     return snapshot;
   }
@@ -266,18 +266,18 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   installSnapshot(snapshot: Snapshot): void {
     if (!(snapshot instanceof KvSnapshot)) throw new TypeError('a snapshot of another machine');
     this.#values = snapshot.values.clone();
-    this.#history = snapshot.history ?? EMPTY_HISTORY;
+    this.#digest = snapshot.history ?? EMPTY_HISTORY;
     this.#keyspace.installSnapshot(snapshot.keyspace);
-    this.#onRestored(this.values, this.#history);
+    this.#onRestored(this.values, this.#digest);
   }
 
   /** Index of the last command that is in the state. */
   get last(): number {
-    return this.#history.last;
+    return this.#digest.last;
   }
 
   /** Flips bits of the state that no client sees, so that this replica diverges from the others. */
   flipHiddenBits(bits: number): void {
-    this.#history = { ...this.#history, sum: (this.#history.sum ^ bits) >>> 0 };
+    this.#digest = { ...this.#digest, sum: (this.#digest.sum ^ bits) >>> 0 };
   }
 }

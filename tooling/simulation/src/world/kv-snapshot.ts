@@ -43,10 +43,10 @@ const KEYSPACE_TAG = 2;
 const emptyKeyspace = new Keyspace();
 
 /** Padding bytes per item, so that a state of a few hundred keys has many chunks. */
-const PADDING = 96;
+const PADDING_BYTES = 96;
 
-const toBytes = new TextEncoder();
-const toText = new TextDecoder();
+const textEncoder = new TextEncoder();
+const textDecoder = new TextDecoder();
 
 /** A point-in-time snapshot of the simulation's state machine. */
 export class KvSnapshot implements Snapshot {
@@ -59,7 +59,7 @@ export class KvSnapshot implements Snapshot {
   valueSpans: Map<string, SnapshotSpan> | null = null;
   /** The position at which the last range read ended, and the iterator that continues from there. */
   #cursor: { at: number; readonly rest: Iterator<[string, string]> } | null = null;
-  #last: string | null = null;
+  #lastKey: string | null = null;
 
   /** @param values the snapshot takes ownership of them. */
   constructor(
@@ -125,14 +125,14 @@ export class KvSnapshot implements Snapshot {
         continue;
       }
       const reader = new ByteReader(value);
-      const name = toText.decode(key.subarray(1));
+      const name = textDecoder.decode(key.subarray(1));
       if (key[0] === HISTORY_TAG) this.history = { last: reader.varint(), sum: reader.varint() };
-      else if (this.#last !== null && name <= this.#last)
+      else if (this.#lastKey !== null && name <= this.#lastKey)
         throw new DecodeError('items are not sorted by key', 0);
       else {
-        this.#last = name;
+        this.#lastKey = name;
         this.values.set(name, reader.text(1 << 20));
-        reader.raw(PADDING);
+        reader.raw(PADDING_BYTES);
       }
       reader.end();
     }
@@ -161,10 +161,10 @@ function taggedKey(kind: number, name: Uint8Array): Uint8Array {
 }
 
 function encodeItem(key: string, text: string): SnapshotItem {
-  const name = toBytes.encode(key);
+  const name = textEncoder.encode(key);
   // The padding is derived from the key, so that no two items have the same bytes.
-  const padding = new Uint8Array(PADDING);
-  for (let i = 0; i < PADDING; i++) padding[i] = (name[i % name.length] ?? 0) ^ i;
+  const padding = new Uint8Array(PADDING_BYTES);
+  for (let i = 0; i < PADDING_BYTES; i++) padding[i] = (name[i % name.length] ?? 0) ^ i;
   return {
     key: taggedKey(VALUE_TAG, name),
     value: new ByteWriter(128 + text.length).text(text).raw(padding).finish(),

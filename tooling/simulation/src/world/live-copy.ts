@@ -25,13 +25,13 @@ import type { World } from './world.ts';
 export class LiveCopy {
   readonly #world: World;
   readonly #original: Member;
-  readonly #boot: BootNonce;
+  readonly #bootNonce: BootNonce;
   readonly #address: string;
   readonly #process: SimProcess;
   readonly #end: () => void;
   /** True once the copy has logged that it is stopping, with the reason. */
   #isStopping = false;
-  #over = false;
+  #isOver = false;
 
   constructor(world: World, of: Member, number: number) {
     const { hub } = world;
@@ -48,7 +48,7 @@ export class LiveCopy {
       hub.kill(this.#address);
     };
     const ports = side.portsOn(sim.disk.clone(world.sim, { name: `${this.#address}:` }));
-    this.#boot = toBootNonce(toHex(side.random.bytes(8)));
+    this.#bootNonce = toBootNonce(toHex(side.random.bytes(8)));
     openStores(id, ports, world.settings, side.identity, (error, stores) => {
       if (stores === null) {
         world.note(`the copy of ${id} does not open: ${error?.message}`);
@@ -57,19 +57,19 @@ export class LiveCopy {
       }
       const transport = this.#wrapTransport(hub.transport(this.#address, ports));
       const join = world.members.map(({ address }) => address);
-      const node = { transport, join, logger: this.#logger, boot: this.#boot };
+      const node = { transport, join, logger: this.#logger, boot: this.#bootNonce };
       side.join(ports, stores, node).joining.catch(() => this.end());
     });
   }
 
   /** True once the copy no longer participates. */
   get over(): boolean {
-    return this.#over;
+    return this.#isOver;
   }
 
   end(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isOver) return;
+    this.#isOver = true;
     this.#end();
   }
 
@@ -123,7 +123,7 @@ export class LiveCopy {
     return bonds.some(
       ({ id, incarnation, boot }) =>
         memberKey(id, incarnation) === this.#world.oracle.mirror(this.#original.id).key &&
-        boot !== this.#boot,
+        boot !== this.#bootNonce,
     );
   }
 }

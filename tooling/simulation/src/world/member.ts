@@ -2,7 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import type { Group, SmaltiNode } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';
 import type { AddedStrategy } from './added-strategies.ts';
-import { addressAfter } from './addresses.ts';
+import { addressAfterMoves } from './addresses.ts';
 import type { KvCommand, KvMachine, KvResult } from './kv-machine.ts';
 import type { ObservedSnapshots } from './observed-snapshots.ts';
 import type { PagedKv } from './paged-machine.ts';
@@ -66,7 +66,7 @@ export class Member {
 
   /** The address at which peers reach the node. */
   get address(): string {
-    return addressAfter(this.id, this.moves);
+    return addressAfterMoves(this.id, this.moves);
   }
 
   /** The group, if the node is running and participating. */

@@ -27,7 +27,7 @@ import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromCheckpoint } from '@smalti/raft';
 import type { SimRandom } from '@smalti/simulator';
-import { type CopiedStores, FORGED } from './directory-copy.ts';
+import { type CopiedStores, FORGED_VALUE } from './directory-copy.ts';
 import { emptyValues, KvSnapshot } from './kv-snapshot.ts';
 import { toPromise } from './side-process.ts';
 
@@ -52,12 +52,12 @@ interface Misplacement {
 const NO_BYTES = new Uint8Array(0);
 
 /** Returns a position before the start of the log. */
-function beforeLog({ base }: GroupLog): Cursor | null {
+function positionBeforeLog({ base }: GroupLog): Cursor | null {
   return base.index < 2 ? null : cursor(1, base.index - 1);
 }
 
 /** Returns a position after the log, as if the process had crashed between fetching the checkpoint and resetting the log. */
-function afterLog({ last, hardState }: GroupLog): Cursor {
+function positionAfterLog({ last, hardState }: GroupLog): Cursor {
   return cursor(hardState.term + 1, last.index + 1);
 }
 
@@ -78,13 +78,13 @@ function withItems(
 /** Builds a state that the group never agreed on. */
 function forgeState(own: CheckpointRoot, chunks: Chunks): CheckpointRoot {
   const values = emptyValues();
-  values.set(FORGED, FORGED);
+  values.set(FORGED_VALUE, FORGED_VALUE);
   const state = new KvSnapshot(values, { last: 1, sum: 1 });
   return withItems(own, chunks, StateSection.machine, state.items(0, state.length));
 }
 
 /** Builds the checkpoint of another cluster that was bootstrapped from the same state. */
-function rebootstrapped(own: CheckpointRoot, chunks: Chunks): CheckpointRoot {
+function forgeOtherCluster(own: CheckpointRoot, chunks: Chunks): CheckpointRoot {
   const member = { id: toPeerId('n9'), incarnation: toIncarnation('9'.repeat(32)), address: 'n9' } as const;
   const founder = {
     cluster: toClusterId('9'.repeat(32)),
@@ -117,7 +117,7 @@ export const MISPLACEMENTS: Readonly<Record<string, Misplacement>> = {
   'that another cluster was born with': {
     code: null,
     buildRoot: (own, chunks) => {
-      const { configuration } = rebootstrapped(own, new Map());
+      const { configuration } = forgeOtherCluster(own, new Map());
       return withItems(forgeState(own, chunks), chunks, StateSection.birth, [
         { key: NO_BYTES, value: configuration },
       ]);
@@ -143,10 +143,10 @@ export const MISPLACEMENTS: Readonly<Record<string, Misplacement>> = {
   },
   'that the log does not go on from': {
     code: null,
-    place: beforeLog,
+    place: positionBeforeLog,
     buildRoot: forgeState,
   },
-  'that was just fetched': { code: null, place: afterLog, buildRoot: (own) => own },
+  'that was just fetched': { code: null, place: positionAfterLog, buildRoot: (own) => own },
   'with a section of a later release': {
     code: 'STORAGE_VERSION',
     buildRoot: (own, chunks) => withItems(own, chunks, 'wishes', [{ key: NO_BYTES, value: NO_BYTES }]),
@@ -170,11 +170,11 @@ export const MISPLACEMENTS: Readonly<Record<string, Misplacement>> = {
         { key: Uint8Array.of(1), value: textCodec.encode('no') },
       ]),
   },
-  'of another cluster': { code: 'STORAGE_FOREIGN', buildRoot: rebootstrapped },
+  'of another cluster': { code: 'STORAGE_FOREIGN', buildRoot: forgeOtherCluster },
   'of another cluster that the log does not go on from': {
     code: 'STORAGE_FOREIGN',
-    place: beforeLog,
-    buildRoot: rebootstrapped,
+    place: positionBeforeLog,
+    buildRoot: forgeOtherCluster,
   },
 };
 
@@ -204,7 +204,7 @@ export async function replaceCheckpoint(
   await toPromise((done) => checkpoints.commit(manifest, done));
   lease.release();
   // Sometimes leave the other checkpoints in place, so that the node can start from one of them.
-  if (place !== beforeLog && random.chance(0.5)) return true;
+  if (place !== positionBeforeLog && random.chance(0.5)) return true;
   for (const other of manifests) {
     if (other.anchor.index !== anchor.index) await toPromise((done) => checkpoints.drop(other.anchor, done));
   }

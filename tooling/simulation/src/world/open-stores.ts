@@ -16,7 +16,7 @@ import { KV_SIGNATURE } from './kv-machine.ts';
 import { boundsOf, type Settings } from './settings.ts';
 
 /** The folder of the checkpoints on the disk of each node, beside its log. */
-const FOLDER = 'checkpoints';
+const CHECKPOINT_FOLDER = 'checkpoints';
 
 /** The stores that a process opens before it joins the group. */
 export interface Stores {
@@ -36,7 +36,7 @@ export interface GroupIdentity {
 }
 
 type Ports = Omit<Platform, 'logger' | 'meter'> & { readonly disk: Parameters<typeof openWal>[0]['disk'] };
-type Done = (error: SmaltiError | null, stores: Stores | null) => void;
+type OnStoresOpened = (error: SmaltiError | null, stores: Stores | null) => void;
 
 /** Opens the log and the checkpoints of a node. Never calls back if the process ends meanwhile. */
 export function openStores(
@@ -44,7 +44,7 @@ export function openStores(
   ports: Ports,
   settings: Settings,
   place: GroupIdentity,
-  done: Done,
+  done: OnStoresOpened,
 ): void {
   const { segmentBytes, chunks } = boundsOf(settings);
   const options = { segmentBytes, maxBatchBytes: settings.maxBatchBytes };
@@ -61,11 +61,11 @@ export function openStores(
       return;
     }
     // If the folder cannot be created, opening it fails too and reports the reason.
-    makeFolder(ports.disk, FOLDER, () => {
+    makeFolder(ports.disk, CHECKPOINT_FOLDER, () => {
       const given = {
         ...ports,
         meter,
-        disk: folderDisk(ports.disk, FOLDER),
+        disk: folderDisk(ports.disk, CHECKPOINT_FOLDER),
         owner: { ...log.identity, group },
         options: { ...(kept.smallPacks.includes(node) ? SMALL_PACKS : {}), ...chunks },
       };

@@ -25,7 +25,7 @@ const SCANNED_NOTES = 6;
 /** The result of a handler that has caught an error. No client may ever receive it. */
 const CAUGHT_RESULT: KvResult = { before: 'a read error', value: 'a read error' };
 
-const STATE = {
+const STATE_SCHEMA = {
   drafts: mapOf<string>(),
   history: mapOf<HistoryDigest>(),
   notes: mapOf<string>(),
@@ -34,7 +34,7 @@ const STATE = {
   values: mapOf<string>(),
 };
 
-type State = WritableState<typeof STATE>;
+type State = WritableState<typeof STATE_SCHEMA>;
 
 /** Changes the maps that no client sees. Only the roots of checkpoints reveal a mistake here. */
 function changeHiddenMaps({ drafts, notes, records, summaries }: State, id: number): void {
@@ -75,7 +75,7 @@ function applyCommand(
 }
 
 /** Runs `work`. A careless handler turns any error into a result. */
-function attempt(isCareless: boolean, work: () => KvResult): KvResult {
+function runHandler(isCareless: boolean, work: () => KvResult): KvResult {
   try {
     return work();
   } catch (error) {
@@ -87,10 +87,10 @@ function attempt(isCareless: boolean, work: () => KvResult): KvResult {
 /** The handlers of the state machine. An instance that is never given a view is the model of the paged ones. */
 export const PAGED_KV = defineMachine({
   name: 'smalti.test/paged-kv',
-  state: STATE,
+  state: STATE_SCHEMA,
   commands: {
     change: (state, command: KvCommand, { at, version, reject }) => {
-      const result = attempt(command.id % CATCH_EVERY === 0, () =>
+      const result = runHandler(command.id % CATCH_EVERY === 0, () =>
         applyCommand(state, command, { index: at.index, version }),
       );
       if (command.op !== 'refuse') return result;
@@ -103,7 +103,7 @@ export const PAGED_KV = defineMachine({
   },
   queries: {
     get: ({ values }, key: string) =>
-      attempt(key.length % 2 === 0, () => {
+      runHandler(key.length % 2 === 0, () => {
         const value = values.get(key) ?? null;
         return { before: value, value };
       }),
@@ -130,7 +130,7 @@ export interface PagedHooks {
 }
 
 /** The hooks of a machine that is never paged. */
-export const UNPAGED: PagedHooks = {
+export const UNPAGED_HOOKS: PagedHooks = {
   hasFullPasses: false,
   declinesView: () => false,
   failedReads: 0,
@@ -165,7 +165,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   /** True from a failed read until the next install. */
   #hasFailedRead = false;
   /** The snapshot from `openSnapshot` that is neither installed nor released. */
-  #opened: Snapshot | null = null;
+  #openedSnapshot: Snapshot | null = null;
   #isPaged = false;
   /** The index of the last command in the state, and its highest value at a failed read. Reads must not go back behind that. */
   #lastIndex = 0;
@@ -195,8 +195,9 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
 
   apply(command: KvCommand, context: ApplyContext): KvResult {
     const at = { ...context.at, version: context.version };
-    this.#checkUse('apply');
-    if (this.#opened !== null) this.#hooks.misused('apply is called between openSnapshot and its install');
+    this.#checkNoFailedRead('apply');
+    if (this.#openedSnapshot !== null)
+      this.#hooks.misused('apply is called between openSnapshot and its install');
     if (!this.#isInBatch) this.#hooks.applying(this.overlayBytes);
     this.#isInBatch = command.more > 0;
     if (
@@ -207,7 +208,9 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
       this.#poisonHandling.fails(at, command);
       throw new Error(`cannot go on with command ${command.id}`);
     }
-    const result = this.#read(() => this.#inner.apply(PAGED_KV.command('change', command), context));
+    const result = this.#trackFailedReads(() =>
+      this.#inner.apply(PAGED_KV.command('change', command), context),
+    );
     this.#batch.push([at, command, result]);
     if (command.more > 0 || this.#hasFailedRead) return result;
     // A replay may skip a poison command.
@@ -217,20 +220,21 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   }
 
   query(key: string): KvResult {
-    this.#checkUse('query');
+    this.#checkNoFailedRead('query');
     if (this.#lastIndex < this.#minReadIndex)
       this.#hooks.misused(
         `query is called at ${this.#lastIndex}, after it had reached ${this.#minReadIndex}`,
       );
-    return this.#read(() => this.#inner.query(PAGED_KV.query('get', key)));
+    return this.#trackFailedReads(() => this.#inner.query(PAGED_KV.query('get', key)));
   }
 
   createSnapshot(version: number): Snapshot {
-    this.#checkUse('createSnapshot');
+    this.#checkNoFailedRead('createSnapshot');
     const snapshot = this.#inner.createSnapshot(version);
     if (!this.#isPaged) return snapshot;
     return new ObservedCapture(snapshot, !this.#hooks.hasFullPasses, (view, isPrivate) => {
-      if (this.#opened !== null) this.#hooks.misused('stored is called between openSnapshot and its install');
+      if (this.#openedSnapshot !== null)
+        this.#hooks.misused('stored is called between openSnapshot and its install');
       this.#hooks.stored(view, isPrivate);
     });
   }
@@ -246,10 +250,10 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     const snapshot = PagedStore.snapshotOf(view);
     const release = snapshot.release.bind(snapshot);
     snapshot.release = () => {
-      if (this.#opened === snapshot) this.#opened = null;
+      if (this.#openedSnapshot === snapshot) this.#openedSnapshot = null;
       release();
     };
-    this.#opened = snapshot;
+    this.#openedSnapshot = snapshot;
     return snapshot;
   }
 
@@ -275,7 +279,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     return all as { readonly values: [string, string][]; readonly trail: HistoryDigest };
   }
 
-  #read(work: () => unknown): KvResult {
+  #trackFailedReads(work: () => unknown): KvResult {
     const before = this.#hooks.failedReads;
     try {
       return work() as KvResult;
@@ -284,7 +288,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     }
   }
 
-  #checkUse(method: string): void {
+  #checkNoFailedRead(method: string): void {
     if (this.#hasFailedRead) this.#hooks.misused(`${method} is called on a state that has failed a read`);
   }
 }

@@ -8,7 +8,7 @@ import type { PagingSettings } from './settings.ts';
 import type { World } from './world.ts';
 
 /** A node applies nothing above this multiple of its overlay's limit, or above the second if it cannot write a checkpoint. */
-const PAUSE_FACTOR = 2;
+const OVERLAY_PAUSE_FACTOR = 2;
 const STUCK_PAUSE_FACTOR = 4;
 /** The share of processes whose machine needs full passes, and the share of views that a machine declines. */
 const FULL_PASS_SHARE = 1 / 3;
@@ -36,7 +36,7 @@ export class PagedProcess implements PagedHooks {
   readonly #failedChunks = new Set<ChunkName>();
   readonly #world: World;
   readonly #member: Member;
-  readonly #alive: () => boolean;
+  readonly #isAlive: () => boolean;
   readonly #random: SimRandom;
   #isInspecting = false;
   #pendingPuts = 0;
@@ -68,7 +68,7 @@ export class PagedProcess implements PagedHooks {
   ) {
     this.#world = world;
     this.#member = member;
-    this.#alive = alive;
+    this.#isAlive = alive;
     this.#random = random;
     this.options = {
       cacheBytes: random.pick(settings.cacheBytes),
@@ -112,7 +112,7 @@ export class PagedProcess implements PagedHooks {
 
   applying(overlayBytes: number): void {
     const factor = overlayBytes / this.options.overlayBytes;
-    if (factor <= PAUSE_FACTOR) return;
+    if (factor <= OVERLAY_PAUSE_FACTOR) return;
     this.#world.count('overlay above twice its limit');
     if (factor > STUCK_PAUSE_FACTOR || !this.#member.wasFull)
       this.#violate(
@@ -177,14 +177,14 @@ export class PagedProcess implements PagedHooks {
       manifests: () => store.manifests(),
       has: (name) => store.has(name),
       get: (name, done) => store.get(name, done),
-      getNow: (name) => this.#getNow(store, name),
+      getNow: (name) => this.#readChunkNow(store, name),
       put: (chunks, done) => {
-        const point = this.#pointOfPut();
+        const point = this.#crashPointOfPut();
         this.#pendingPuts += 1;
         store.put(chunks, (error) => {
           this.#pendingPuts -= 1;
           if (point !== null) this.#reachCrashPoint(point);
-          if (this.#alive()) done(error);
+          if (this.#isAlive()) done(error);
         });
       },
       commit: (manifest, done) => store.commit(manifest, done),
@@ -197,13 +197,13 @@ export class PagedProcess implements PagedHooks {
   }
 
   /** The status omits a private cut, but only a cut or a sync session puts chunks. */
-  #pointOfPut(): PagingPoint | null {
+  #crashPointOfPut(): PagingPoint | null {
     const status = this.#member.group?.status();
     if (status?.checkpoints?.cutting != null) return 'during a cut';
     return status === undefined || status.sync?.session != null ? null : 'during a private cut';
   }
 
-  #getNow(store: SnapshotStore, name: ChunkName): Uint8Array | null {
+  #readChunkNow(store: SnapshotStore, name: ChunkName): Uint8Array | null {
     if (this.#isInspecting) return this.#world.oracle.checkpoints.bytesOf(name);
     const { beforeRead } = this;
     if (beforeRead !== null && store.has(name)) {
@@ -218,10 +218,10 @@ export class PagedProcess implements PagedHooks {
   }
 
   #reachCrashPoint(point: PagingPoint): void {
-    if (this.#alive()) this.#world.crashPoints.pagingReached(this.#member.id, point);
+    if (this.#isAlive()) this.#world.crashPoints.pagingReached(this.#member.id, point);
   }
 
   #violate(invariant: string, what: string): void {
-    if (this.#alive()) this.#world.oracle.violate(invariant, `${this.#member.id} ${what}`);
+    if (this.#isAlive()) this.#world.oracle.violate(invariant, `${this.#member.id} ${what}`);
   }
 }

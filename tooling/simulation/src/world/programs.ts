@@ -11,7 +11,7 @@ import {
   type RestoreListener,
 } from './kv-machine.ts';
 import { KvSnapshot } from './kv-snapshot.ts';
-import { type PagedHooks, PagedKv, UNPAGED } from './paged-machine.ts';
+import { type PagedHooks, PagedKv, UNPAGED_HOOKS } from './paged-machine.ts';
 import type { Settings } from './settings.ts';
 
 /** The first key byte of the item that version 2 adds. It sorts after all others. */
@@ -112,16 +112,16 @@ class CountedSnapshot extends KvSnapshot {
  * Selects the program that a node starts with. Initial members run the old program first, and the new program from their second start. A
  * corrected program for poison commands is rolled out node by node. It cannot apply poison commands that are issued later.
  */
-export class Programs {
+export class ProgramSelector {
   readonly #upgrades: Settings['upgrades'];
   /** The highest poison command id that each node's program can apply. Nodes that can apply all commands are not listed. */
   readonly #maxPoisonIds: Map<string, number>;
   readonly #quirks: MachineQuirks | undefined;
   readonly #hasPaging: boolean;
   readonly #note: (what: string) => void;
-  readonly #started = new Set<string>();
-  readonly #downgraded = new Set<string>();
-  readonly #dropsOldVersion = new Set<string>();
+  readonly #startedNodes = new Set<string>();
+  readonly #downgradedNodes = new Set<string>();
+  readonly #newVersionOnlyNodes = new Set<string>();
   /** True once the new state machine version has been active on any node. */
   isVersionRaised = false;
   /** The id of the newest poison command. */
@@ -147,26 +147,26 @@ export class Programs {
 
   /** Sets whether the node is downgraded to the old program from its next start. */
   setDowngraded(id: string, isOld: boolean): void {
-    if (isOld) this.#downgraded.add(id);
-    else this.#downgraded.delete(id);
+    if (isOld) this.#downgradedNodes.add(id);
+    else this.#downgradedNodes.delete(id);
     this.#note(`${id} is given the ${isOld ? 'old' : 'new'} program`);
   }
 
   /** From its next start, the node's program supports no version below that of its newest checkpoint. */
   dropOldVersion(id: string): void {
-    this.#dropsOldVersion.add(id);
+    this.#newVersionOnlyNodes.add(id);
     this.#note(`${id} is given a program without version 1`);
   }
 
   /** Returns true if the node is downgraded. A downgraded node must report the version mismatch, and is allowed to stop. */
   isDowngraded(id: string): boolean {
-    return this.#downgraded.has(id);
+    return this.#downgradedNodes.has(id);
   }
 
   /** Creates the newest state machine, for an unpaged process that the invariants do not observe. */
   createUnobserved(restored: RestoreListener): KvMachine | PagedKv {
     const listeners = { applied: () => {}, restored };
-    if (this.#hasPaging) return new PagedKv(listeners, null, 2, UNPAGED);
+    if (this.#hasPaging) return new PagedKv(listeners, null, 2, UNPAGED_HOOKS);
     return new CountingKv(listeners, null, { atOnce: false, inForce: () => {} });
   }
 
@@ -180,16 +180,16 @@ export class Programs {
   ): KvMachine | PagedKv {
     const maxPoisonId = this.#maxPoisonIds.get(id);
     const onPoison = maxPoisonId === undefined ? null : { maxPoisonId, fails };
-    const isNew = (this.#started.has(id) || !isInitial) && !this.#downgraded.has(id);
-    this.#started.add(id);
+    const isNew = (this.#startedNodes.has(id) || !isInitial) && !this.#downgradedNodes.has(id);
+    this.#startedNodes.add(id);
     if (this.#hasPaging) {
       const version = this.#upgrades !== undefined && isNew ? 2 : 1;
-      const oldestVersion = this.#dropsOldVersion.has(id) ? storedVersion : 1;
-      return new PagedKv({ applied, restored }, onPoison, version, paged ?? UNPAGED, oldestVersion);
+      const oldestVersion = this.#newVersionOnlyNodes.has(id) ? storedVersion : 1;
+      return new PagedKv({ applied, restored }, onPoison, version, paged ?? UNPAGED_HOOKS, oldestVersion);
     }
     // Every third node reads its whole state for each checkpoint. This compares the other nodes' incrementally computed root hashes with
     // hashes that are computed from scratch.
-    const quirks = { ...this.#quirks, incremental: [...this.#started].indexOf(id) % 3 !== 1 };
+    const quirks = { ...this.#quirks, incremental: [...this.#startedNodes].indexOf(id) % 3 !== 1 };
     if (this.#upgrades === undefined || !isNew) return new KvMachine(applied, restored, onPoison, quirks);
     const inForce = (): void => {
       this.isVersionRaised = true;

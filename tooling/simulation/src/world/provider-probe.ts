@@ -23,7 +23,7 @@ export class ProviderProbe {
   /** The sync providers by strategy name. */
   readonly #providers = new Map<string, { readonly provider: Provider; readonly context: () => Context }>();
   /** The unanswered requests. */
-  readonly #pending = new Set<string>();
+  readonly #pendingRequests = new Set<string>();
 
   /** Registers a sync provider that a process of the node has started. */
   register(strategy: string, provider: Provider, context: () => Context): void {
@@ -31,7 +31,7 @@ export class ProviderProbe {
   }
 
   get unanswered(): readonly string[] {
-    return [...this.#pending];
+    return [...this.#pendingRequests];
   }
 
   sendRequests(): void {
@@ -54,16 +54,16 @@ export class ProviderProbe {
       report(ask);
       if (strategy === 'log-replay') {
         if (!hasEntries) continue;
-        this.#pending.add('entries');
+        this.#pendingRequests.add('entries');
         report(entries);
       } else {
         const root = context.snapshots?.manifests().at(-1)?.root;
         if (root !== undefined) {
-          this.#pending.add('parts');
+          this.#pendingRequests.add('parts');
           report({ type: 'fetch', nonce: NONCE, id: 1, names: [root], maxBytes: MAX_HELD_BYTES });
         }
         if (hasEntries) {
-          this.#pending.add('entries after parts');
+          this.#pendingRequests.add('entries after parts');
           report({ type: 'entries', message: ask });
           report({ type: 'entries', message: entries });
         }
@@ -77,8 +77,8 @@ export class ProviderProbe {
     const { nonce, type } = output.message ?? output;
     if (nonce !== NONCE) return false;
     if (type === 'run' || type === 'unavailable')
-      this.#pending.delete(output.message === undefined ? 'entries' : 'entries after parts');
-    if (type === 'parts') this.#pending.delete('parts');
+      this.#pendingRequests.delete(output.message === undefined ? 'entries' : 'entries after parts');
+    if (type === 'parts') this.#pendingRequests.delete('parts');
     return true;
   }
 }

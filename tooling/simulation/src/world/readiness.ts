@@ -11,7 +11,7 @@ export class Readiness {
 
   /** @param cameOnline called each time the node comes online, with the term in which it did. */
   constructor(group: Group<KvCommand, string, KvResult>, cameOnline: (term: Term) => void) {
-    void this.#follow(group);
+    void this.#trackOnlineState(group);
     this.#reportOnline(group, cameOnline).catch(() => {});
   }
 
@@ -30,7 +30,7 @@ export class Readiness {
     }
   }
 
-  async #follow({ when }: Group<KvCommand, string, KvResult>): Promise<void> {
+  async #trackOnlineState({ when }: Group<KvCommand, string, KvResult>): Promise<void> {
     try {
       for (;;) {
         await when.online();

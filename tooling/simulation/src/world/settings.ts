@@ -27,7 +27,7 @@ export interface Bounds {
 }
 
 /** The default limits, used unless a run samples others. */
-export const BOUNDS: Bounds = {
+export const DEFAULT_BOUNDS: Bounds = {
   queueBytes: { control: 4 * 1024 * 1024, bulk: 256 * 1024 },
   segmentBytes: 64 * 1024,
   group: { maxInflightBytes: 64 * 1024, maxUncommitted: 200 },
@@ -43,7 +43,7 @@ export const BOUNDS: Bounds = {
 export const MAX_UNCOMMITTED = 1_200;
 
 /** The delays before automatic membership changes, in milliseconds. They are short because runs are short. */
-export const AUTOPILOT = { promoteAfterMs: 400, replaceAfterMs: 5_000, forgetAfterMs: 8_000 } as const;
+export const AUTOPILOT_DELAYS = { promoteAfterMs: 400, replaceAfterMs: 5_000, forgetAfterMs: 8_000 } as const;
 
 /** The checkpoint settings. Checkpoints are far more frequent than in production, because runs are short. */
 export interface CheckpointSettings {
@@ -116,7 +116,7 @@ export interface Settings {
   readonly sessionBytes?: number;
   /** How long clients wait for an answer, in milliseconds. Default 1,500. */
   readonly timeoutMs?: number;
-  /** The user-configurable limits of this run. Default: {@link BOUNDS}. */
+  /** The user-configurable limits of this run. Default: {@link DEFAULT_BOUNDS}. */
   readonly bounds?: Partial<Bounds>;
   /** Overrides of product constants for this run, on all nodes. Default: none. */
   readonly limits?: DrawnLimits;
@@ -144,7 +144,7 @@ export interface Settings {
 
 /** Returns the user-configurable limits of a run. */
 export function boundsOf({ bounds }: Pick<Settings, 'bounds'>): Bounds {
-  return { ...BOUNDS, ...bounds };
+  return { ...DEFAULT_BOUNDS, ...bounds };
 }
 
 /** Returns the ids of all current and potential nodes: n1, n2, ... */

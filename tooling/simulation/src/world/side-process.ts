@@ -24,7 +24,8 @@ export function toPromise<T = void>(submit: (done: StoreCallback<T>) => void): P
 }
 
 /** These options configure the node of a {@link SideProcess}. */
-interface SideNode extends Pick<JoinOptions<KvCommand, string, KvResult>, 'join' | 'peers' | 'bootstrap'> {
+interface SideNodeOptions
+  extends Pick<JoinOptions<KvCommand, string, KvResult>, 'join' | 'peers' | 'bootstrap'> {
   readonly transport: Transport;
   readonly logger?: Logger;
   readonly boot?: BootNonce;
@@ -36,7 +37,7 @@ export class SideProcess {
   readonly process: SimProcess;
   readonly random: SimRandom;
   readonly identity: GroupIdentity;
-  readonly #sync: readonly SyncStrategy[];
+  readonly #strategies: readonly SyncStrategy[];
   readonly #world: World;
   readonly #id: string;
 
@@ -44,7 +45,7 @@ export class SideProcess {
     this.#world = world;
     this.#id = id;
     this.identity = world.identity;
-    this.#sync = world.strategies();
+    this.#strategies = world.strategies();
     this.process = new SimProcess(world.sim, name, 1, sim.wall);
     this.random = new SimRandom(`${name} of ${world.settings.seed}`);
   }
@@ -66,7 +67,7 @@ export class SideProcess {
   }
 
   /** Starts a node on these stores, with the newest state machine. */
-  join(ports: SimPorts, { log: store, checkpoints }: Stores, node: SideNode) {
+  join(ports: SimPorts, { log: store, checkpoints }: Stores, node: SideNodeOptions) {
     const { identity } = this;
     const { transport, logger = silentLogger, boot, restored = () => {}, ...flags } = node;
     const platform = { ...ports, logger, meter: silentMeter };
@@ -80,7 +81,7 @@ export class SideProcess {
     }).join({
       keys: [identity.key],
       machine,
-      sync: this.#sync,
+      sync: this.#strategies,
       timing: TIMING,
       ...flags,
       ...(checkpoints && { checkpoints: { store: checkpoints } }),

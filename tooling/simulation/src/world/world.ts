@@ -20,7 +20,7 @@ import { type Hub, memoryHub } from '@smalti/transport-memory';
 import type { CheckerFactory } from '../observe/checker.ts';
 import { Oracle } from '../observe/oracle.ts';
 import { addedStrategy } from './added-strategies.ts';
-import { byAddress } from './addresses.ts';
+import { addressedMedium } from './addresses.ts';
 import { busyPacer } from './busy-pacer.ts';
 import { CrashPoints } from './crash-points.ts';
 import { recoverCluster } from './disaster-recovery.ts';
@@ -37,13 +37,13 @@ import { observedStore } from './observed-store.ts';
 import { observedTransport } from './observed-transport.ts';
 import { type GroupIdentity, openStores, type Stores } from './open-stores.ts';
 import { PagedProcess } from './paged-process.ts';
-import { type MachineListeners, Programs } from './programs.ts';
+import { type MachineListeners, ProgramSelector } from './programs.ts';
 import { Readiness } from './readiness.ts';
-import { AUTOPILOT, boundsOf, nodeIds, type Settings, TIMING } from './settings.ts';
+import { AUTOPILOT_DELAYS, boundsOf, nodeIds, type Settings, TIMING } from './settings.ts';
 import { applyMistake, isConfigError } from './strategies/invalid-lists.ts';
 import { Plugins } from './strategies/plugins.ts';
 
-const KEY = new TextEncoder().encode('the key of every seed');
+const GROUP_KEY = new TextEncoder().encode('the key of every seed');
 const NETWORK = toNetworkId('seeds');
 
 /** A sync strategy with any message type. */
@@ -53,10 +53,10 @@ export type SyncStrategy = StateSync<AnyStateMachine, never>;
 const MAX_DETECTION_MS = 1_000;
 
 /** The restart delay of a process that exited by itself, in milliseconds. */
-const RESTART_MS = [100, 1_500] as const;
+const RESTART_DELAY_MS = [100, 1_500] as const;
 
 /** The time allowed for a graceful shutdown, in milliseconds. */
-const CLOSE_MS = 5_000;
+const CLOSE_TIMEOUT_MS = 5_000;
 
 /** A whole cluster: the real product code on a simulated network, disk and clock. */
 export class World {
@@ -99,7 +99,7 @@ export class World {
   /** Counts of the situations that paged nodes have reached. */
   readonly situations: Record<string, number> = {};
   readonly hub: Hub;
-  readonly programs: Programs;
+  readonly programs: ProgramSelector;
   /** The latency of an operation on a healthy disk, in milliseconds. */
   readonly latency = ({ kind }: DiskOperation): number =>
     kind === 'sync' || kind === 'syncDirectory'
@@ -107,7 +107,7 @@ export class World {
       : this.random.between(0.01, 0.1);
   /** Readiness is tracked on only one node per run, because a listener adds a little cost to every event loop turn. */
   readonly #readinessNode: string;
-  readonly #onEnd: ((member: Member) => void)[] = [];
+  readonly #exitListeners: ((member: Member) => void)[] = [];
 
   constructor(settings: Settings, invariants: readonly CheckerFactory[]) {
     this.settings = settings;
@@ -129,7 +129,7 @@ export class World {
     this.oracle.hasPaging = settings.paging !== undefined;
     const { control, bulk } = this.oracle.bounds.queueBytes;
     const limits = { controlQueueBytes: control, bulkQueueBytes: bulk };
-    const medium = byAddress(
+    const medium = addressedMedium(
       this.sim.network,
       (id) => this.members.find((member) => member.id === id)?.address ?? id,
     );
@@ -142,7 +142,7 @@ export class World {
       member.notStarted = !member.isInitial;
       return member;
     });
-    this.programs = new Programs(settings, (what) => this.note(what));
+    this.programs = new ProgramSelector(settings, (what) => this.note(what));
     this.budget = new FaultBudget(this.oracle, settings.autopilot);
     this.crashPoints = new CrashPoints(this);
     this.health = new HealthTracker(this);
@@ -265,7 +265,7 @@ export class World {
     const count = (name: string): void => {
       if (name === 'chunks.collected_bytes') this.oracle.checkpoints.counts.collected += 1;
     };
-    return { network: NETWORK, key: KEY, strategies, meter: { ...silentMeter, count } };
+    return { network: NETWORK, key: GROUP_KEY, strategies, meter: { ...silentMeter, count } };
   }
 
   #join(
@@ -348,13 +348,13 @@ export class World {
     const flags = this.#startFlagsFor(member);
     member.givenPeers = flags.join ?? [];
     const joining = node.join({
-      keys: [KEY],
+      keys: [GROUP_KEY],
       machine,
       sync: [...added, ...sync],
       namedBy: sync,
       ...flags,
-      preference: this.#preferenceOf(member),
-      policy: this.settings.autopilot ? autopilot(AUTOPILOT) : null,
+      preference: this.#leaderPreferenceOf(member),
+      policy: this.settings.autopilot ? autopilot(AUTOPILOT_DELAYS) : null,
       timing: TIMING,
       ...(leases ? { reads: { lease: {} } } : {}),
       ...(kept === null ? {} : { checkpoints: { store: kept, ...this.#checkpointOptionsFor(member) } }),
@@ -401,7 +401,7 @@ export class World {
     return made;
   }
 
-  #preferenceOf({ id, observer }: Member): 'normal' | 'reluctant' | 'observer' {
+  #leaderPreferenceOf({ id, observer }: Member): 'normal' | 'reluctant' | 'observer' {
     if (observer) return 'observer';
     return id === this.settings.reluctant ? 'reluctant' : 'normal';
   }
@@ -453,14 +453,14 @@ export class World {
     const { nodes, founding = 'first' } = this.settings;
     const isFirst = id === 'n1';
     const join = this.members.map(({ address }) => address);
-    const isLost = this.#haveMoved && !this.isListed(member);
+    const isLost = this.#hasAnyNodeMoved && !this.isListed(member);
     if (!isInitial || isLost || (founding === 'alone' && !isFirst)) return { join };
     const initialIds = founding === 'alone' ? [id] : this.ids.slice(0, nodes);
     const bootstrap = founding === 'all' || (founding !== 'nobody' && isFirst);
     return { peers: Object.fromEntries(initialIds.map((each) => [each, each])), bootstrap };
   }
 
-  get #haveMoved(): boolean {
+  get #hasAnyNodeMoved(): boolean {
     return this.members.some(({ moves }) => moves > 0);
   }
 
@@ -493,7 +493,7 @@ export class World {
   /** Gives the current peer addresses to a node whose own list is outdated and whose own address no peer knows. */
   announcePeerAddresses(member: Member): void {
     const now = this.members.map(({ address }) => address);
-    const isLost = this.#haveMoved && !this.isListed(member) && member.givenPeers.join() !== now.join();
+    const isLost = this.#hasAnyNodeMoved && !this.isListed(member) && member.givenPeers.join() !== now.join();
     if (!isLost || member.live === null) return;
     this.note(`${member.id} is told where the others are`);
     this.kill(member);
@@ -559,7 +559,7 @@ export class World {
     member.configMistake = null;
     if (!member.mayExit && !lacksSpace && !isTooOld && !isMistaken)
       this.oracle.violate('a node stops for a reason', `${id} stops: ${error.code}: ${error.message}`);
-    this.bootAfter(member, this.random.between(...RESTART_MS), `restart ${id}`);
+    this.bootAfter(member, this.random.between(...RESTART_DELAY_MS), `restart ${id}`);
   }
 
   /** Starts a stopped node again after a delay, unless a fault keeps it down. */
@@ -587,12 +587,12 @@ export class World {
     Object.assign(member, { condition: 'down', group: null, machine: null, node: null, checkpoints: null });
     member.readiness = null;
     this.oracle.processEnded(id);
-    for (const listener of this.#onEnd) listener(member);
+    for (const listener of this.#exitListeners) listener(member);
   }
 
   /** Calls back each time that a process has ended. */
   onEnd(listener: (member: Member) => void): void {
-    this.#onEnd.push(listener);
+    this.#exitListeners.push(listener);
   }
 
   /** Simulates a power loss. Each unsynced sector, file length and directory entry is randomly kept or lost. */
@@ -619,7 +619,7 @@ export class World {
    *
    * @param ended called when the process has ended, unless something else ended it first.
    */
-  close(member: Member, ended: (inOrder: boolean) => void, limitMs = CLOSE_MS): void {
+  close(member: Member, ended: (inOrder: boolean) => void, limitMs = CLOSE_TIMEOUT_MS): void {
     const { id, node, sim } = member;
     if (node === null || member.condition !== 'up') return;
     const { process } = sim;

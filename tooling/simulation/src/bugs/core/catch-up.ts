@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in catch-up, and in changing the sync strategies of a running group. */
-export const CATCH_UP: readonly Bug[] = [
+export const CATCH_UP_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a follower makes progress:/, {
     'never-asks-again': {
       what: 'H12: A session requests missing entries only once',

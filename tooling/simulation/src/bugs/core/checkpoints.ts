@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the contents, agreement and use of checkpoints. */
-export const CHECKPOINTS: readonly Bug[] = [
+export const CHECKPOINT_BUGS: readonly Bug[] = [
   ...bugsFor('packages/raft/test/checkpoints/capture.test.ts', /is the state at the marker/, {
     'captured-later': {
       what: 'H16: A state is captured a moment after its marker was applied',

@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the outcomes that clients receive, and in the sessions that apply a command exactly once. */
-export const CLIENT_SESSIONS: readonly Bug[] = [
+export const CLIENT_SESSION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^answers are honest:/, {
     'unknown-said-not-applied': {
       what: 'H6: A command that may have arrived is reported as not applied',

@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the replication and checkpointing of collections. */
-export const COLLECTIONS: readonly Bug[] = [
+export const COLLECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^checkpoints at one index are equal:/, {
     'captured-trees-written': {
       what: 'The tree of a collection is modified in place while a checkpoint of it is being written',

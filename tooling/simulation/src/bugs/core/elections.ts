@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in elections, in bootstrap, and in detecting a data directory that was copied or rolled back. */
-export const ELECTIONS: readonly Bug[] = [
+export const ELECTION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^state is on disk before messages that depend on it are sent:/, {
     'vote-not-persisted': {
       what: 'H5: A vote is sent before it is on disk',

@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in the write-ahead log. */
-export const LOG_STORAGE: readonly Bug[] = [
+export const LOG_STORAGE_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a node stops for a reason:/, {
     'done-before-sync': {
       what: 'H23: A write completes before it was synced',

@@ -1,7 +1,7 @@
 import { type Bug, bugsFor } from '../bug.ts';
 
 /** Bugs in raising the version of the state machine, and in skipping commands at which it fails. */
-export const MACHINE: readonly Bug[] = [
+export const MACHINE_BUGS: readonly Bug[] = [
   ...bugsFor(
     'packages/raft/test/machine/version-raiser.test.ts',
     /raises the version to what every member supports, once all have reported/,

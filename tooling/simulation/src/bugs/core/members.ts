@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in quorums and membership changes. */
-export const MEMBERS: readonly Bug[] = [
+export const MEMBERSHIP_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^the commit index stays within what a majority has on disk:/, {
     'learners-commit': {
       what: 'H4: Learners are counted for commits',

@@ -4,12 +4,12 @@ import { simulatePaged } from './simulate.ts';
 /** Paged seeds cost more than the others, and most of these bugs show in one of a few. */
 const MAX_SEEDS = 40;
 
-const bySeeds = (...args: [RegExp, Parameters<typeof bugsFor>[2]]): Bug[] =>
+const pagedSeedBugs = (...args: [RegExp, Parameters<typeof bugsFor>[2]]): Bug[] =>
   bugsFor(simulatePaged, ...args).map((bug) => ({ ...bug, maxSeeds: MAX_SEEDS }));
 
 /** Bugs in the views, the overlay and the repairs of paged nodes. */
-export const PAGING: readonly Bug[] = [
-  ...bySeeds(/^a view keeps its chunks:/, {
+export const PAGING_BUGS: readonly Bug[] = [
+  ...pagedSeedBugs(/^a view keeps its chunks:/, {
     'view-without-lease': {
       what: 'A view does not lease its checkpoint',
       file: 'packages/core/src/host/paging/checkpoint-views.ts',
@@ -17,51 +17,54 @@ export const PAGING: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...bySeeds(/^(checkpoints at one index are equal|a paged checkpoint equals a full cut of the model):/, {
-    'leaf-without-lookahead': {
-      what: 'A stored leaf is reused although the item after it has changed',
-      seed: 2,
-      marks: { 'leaf-lookahead': '0' },
+  ...pagedSeedBugs(
+    /^(checkpoints at one index are equal|a paged checkpoint equals a full cut of the model):/,
+    {
+      'leaf-without-lookahead': {
+        what: 'A stored leaf is reused although the item after it has changed',
+        seed: 2,
+        marks: { 'leaf-lookahead': '0' },
+      },
+      'boundary-proves-too-much': {
+        what: 'A small stored node counts as proof that a larger one has no boundary',
+        marks: { 'boundary-proof': 'Number.POSITIVE_INFINITY' },
+      },
     },
-    'boundary-proves-too-much': {
-      what: 'A small stored node counts as proof that a larger one has no boundary',
-      marks: { 'boundary-proof': 'Number.POSITIVE_INFINITY' },
-    },
-  }),
-  ...bySeeds(/^(every replica applies the same commands|checkpoints at one index are equal):/, {
+  ),
+  ...pagedSeedBugs(/^(every replica applies the same commands|checkpoints at one index are equal):/, {
     'stored-drops-later-changes': {
       what: 'A stored snapshot also drops the changes that came after it',
       marks: { 'keeps-later-changes': 'serial' },
     },
   }),
-  ...bySeeds(/^an unverified state is never used: .* stored is called/, {
+  ...pagedSeedBugs(/^an unverified state is never used: .* stored is called/, {
     'stored-during-install': {
       what: 'A snapshot is stored between openSnapshot and installSnapshot',
       seed: 47,
       marks: { 'no-stored-in-install': 'false' },
     },
   }),
-  ...bySeeds(/^the overlay is bounded:/, {
+  ...pagedSeedBugs(/^the overlay is bounded:/, {
     'overlay-never-pauses': {
       what: 'Applying goes on however large the overlay is',
       marks: { 'overlay-pause': 'Number.POSITIVE_INFINITY' },
     },
   }),
-  ...bySeeds(/a read error|^an unverified state is never used:/, {
+  ...pagedSeedBugs(/a read error|^an unverified state is never used:/, {
     'caught-read-error': {
       what: 'A handler that catches a failed read hides it',
       seed: 11,
       marks: { 'damage-flag': 'null' },
     },
   }),
-  ...bySeeds(/^no machine fails:/, {
+  ...pagedSeedBugs(/^no machine fails:/, {
     'read-error-fails-command': {
       what: 'A failed read counts as a failure of the command, which becomes skippable',
       seed: 2,
       marks: { 'damage-is-no-failure': 'false' },
     },
   }),
-  ...bySeeds(/^an agreed checkpoint is dropped only for a newer one:/, {
+  ...pagedSeedBugs(/^an agreed checkpoint is dropped only for a newer one:/, {
     'repair-drops-damaged-checkpoint': {
       what: 'A local repair deletes a damaged checkpoint, whose other chunks the peers may need',
       seed: 13,
@@ -70,14 +73,14 @@ export const PAGING: readonly Bug[] = [
       replace: '    if (lost.length > 0) { store.drop(at, () => {}); continue; }',
     },
   }),
-  ...bySeeds(/^agreed checkpoints are complete:/, {
+  ...pagedSeedBugs(/^agreed checkpoints are complete:/, {
     'read-error-loses-chunk': {
       what: 'The store forgets a chunk after an I/O error',
       seed: 11,
       marks: { 'read-error-is-no-damage': 'true' },
     },
   }),
-  ...bySeeds(/^a node stops for a reason: .* STORAGE_VERSION/, {
+  ...pagedSeedBugs(/^a node stops for a reason: .* STORAGE_VERSION/, {
     'fallback-to-dropped-version': {
       what: 'A start with a damaged checkpoint falls back to one of a dropped machine version',
       file: 'packages/raft/src/checkpoints/restore.ts',
@@ -97,7 +100,7 @@ export const PAGING: readonly Bug[] = [
       marks: { 'inner-lookahead': '0' },
     },
   }),
-  ...bySeeds(/^an unverified state is never used: .* after it had reached/, {
+  ...pagedSeedBugs(/^an unverified state is never used: .* after it had reached/, {
     'reads-during-replay': {
       what: 'A repaired node answers weak reads before it has applied as much as before',
       seed: 14,

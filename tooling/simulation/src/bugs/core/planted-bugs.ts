@@ -1,30 +1,30 @@
 import type { Bug } from '../bug.ts';
-import { CATCH_UP } from './catch-up.ts';
-import { CHECKPOINTS } from './checkpoints.ts';
-import { CLIENT_SESSIONS } from './client-sessions.ts';
-import { COLLECTIONS } from './collections.ts';
-import { ELECTIONS } from './elections.ts';
-import { LOG_STORAGE } from './log-storage.ts';
-import { MACHINE } from './machine.ts';
-import { MEMBERS } from './members.ts';
-import { PAGING } from './paging.ts';
-import { READS } from './reads.ts';
-import { REPLICATION } from './replication.ts';
+import { CATCH_UP_BUGS } from './catch-up.ts';
+import { CHECKPOINT_BUGS } from './checkpoints.ts';
+import { CLIENT_SESSION_BUGS } from './client-sessions.ts';
+import { COLLECTION_BUGS } from './collections.ts';
+import { ELECTION_BUGS } from './elections.ts';
+import { LOG_STORAGE_BUGS } from './log-storage.ts';
+import { MACHINE_BUGS } from './machine.ts';
+import { MEMBERSHIP_BUGS } from './members.ts';
+import { PAGING_BUGS } from './paging.ts';
+import { READ_BUGS } from './reads.ts';
+import { REPLICATION_BUGS } from './replication.ts';
 
 /** Some bugs show in only one of a hundred seeds. */
 const MAX_SEEDS = 300;
 
 /** Bugs in the core, taken from other systems and from the literature. A bug that the first seeds miss has a test as its finder. */
 export const BUGS: readonly Bug[] = [
-  ...ELECTIONS,
-  ...REPLICATION,
-  ...LOG_STORAGE,
-  ...READS,
-  ...CLIENT_SESSIONS,
-  ...CATCH_UP,
-  ...MEMBERS,
-  ...CHECKPOINTS,
-  ...PAGING,
-  ...MACHINE,
-  ...COLLECTIONS,
+  ...ELECTION_BUGS,
+  ...REPLICATION_BUGS,
+  ...LOG_STORAGE_BUGS,
+  ...READ_BUGS,
+  ...CLIENT_SESSION_BUGS,
+  ...CATCH_UP_BUGS,
+  ...MEMBERSHIP_BUGS,
+  ...CHECKPOINT_BUGS,
+  ...PAGING_BUGS,
+  ...MACHINE_BUGS,
+  ...COLLECTION_BUGS,
 ].map((bug) => ({ maxSeeds: MAX_SEEDS, ...bug }));

@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in linearizable reads, group time, the reported age of reads, and leader leases. */
-export const READS: readonly Bug[] = [
+export const READ_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a ready node reports that it is ready:/, {
     'ready-without-a-leader': {
       what: 'H34: A node that has lost its leader still reports ready',

@@ -2,7 +2,7 @@ import { type Bug, bugsFor } from '../bug.ts';
 import { simulate } from './simulate.ts';
 
 /** Bugs in appending, truncating and committing entries. */
-export const REPLICATION: readonly Bug[] = [
+export const REPLICATION_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^a leader commits by counting its own term only:/, {
     'older-term-by-counting': {
       what: 'H8: Entries of an older term are committed by counting',

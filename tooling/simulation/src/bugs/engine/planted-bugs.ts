@@ -1,12 +1,12 @@
 import { type Bug, bugsFor, type SeededRun } from '../bug.ts';
 
-const ENGINE = 'packages/raft/src/engine';
-const PERSISTENCE = `${ENGINE}/persistence.ts`;
-const FOLLOWER = `${ENGINE}/replication/follower.ts`;
-const ELECTION = `${ENGINE}/elections/election.ts`;
-const FRESHNESS = `${ENGINE}/reads/freshness.ts`;
-const SESSION_REQUESTS = `${ENGINE}/sync-session/session-requests.ts`;
-const SESSION_STATE = `${ENGINE}/sync-session/session-state.ts`;
+const ENGINE_DIR = 'packages/raft/src/engine';
+const PERSISTENCE_FILE = `${ENGINE_DIR}/persistence.ts`;
+const FOLLOWER_FILE = `${ENGINE_DIR}/replication/follower.ts`;
+const ELECTION_FILE = `${ENGINE_DIR}/elections/election.ts`;
+const FRESHNESS_FILE = `${ENGINE_DIR}/reads/freshness.ts`;
+const SESSION_REQUESTS_FILE = `${ENGINE_DIR}/sync-session/session-requests.ts`;
+const SESSION_STATE_FILE = `${ENGINE_DIR}/sync-session/session-state.ts`;
 
 /** The Raft package cannot depend on this one, and does not export its test support. */
 const loadSupport = (file: string) =>
@@ -24,30 +24,30 @@ function scenario(file: string, name: string): SeededRun {
   return async (seed) => void (await loadSupport(file))[name](seed);
 }
 
-const histories = historiesWith({});
+const runHistories = historiesWith({});
 /** These histories have heavy network faults, for bugs that need many faults during a sync session. */
-const roughHistories = historiesWith({ rough: true, events: 200 });
-const checkpointHistories = historiesWith({ checkpoints: true });
+const runRoughHistories = historiesWith({ rough: true, events: 200 });
+const runCheckpointHistories = historiesWith({ checkpoints: true });
 
 /** Bugs in the Raft engine that the checker of its own tests must find, without any node around the engine. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(histories, /on its disk/, {
+  ...bugsFor(runHistories, /on its disk/, {
     'vote-not-written': {
       what: 'H5: No write contains the vote',
-      file: PERSISTENCE,
+      file: PERSISTENCE_FILE,
       find: 'vote: core.vote, commit: core.commit,',
       replace: 'vote: null, commit: core.commit,',
       symptom: /on its disk it votes null/,
     },
     'outbox-does-not-wait': {
       what: 'H5: A message is sent before its term and vote are on disk',
-      file: PERSISTENCE,
+      file: PERSISTENCE_FILE,
       find: 'queued.needs > disk.durableSeq',
       replace: 'false',
     },
     'unwritten-entries-acknowledged': {
       what: 'H23: Entries are acknowledged before they are on disk',
-      file: FOLLOWER,
+      file: FOLLOWER_FILE,
       find: 'core.disk.durable) as Index;\n  const answered',
       replace: 'core.log.last.index) as Index;\n  const answered',
       symptom: /on its disk are/,
@@ -55,33 +55,33 @@ export const BUGS: readonly Bug[] = [
     'completion-vouches-for-truncated': {
       what: 'H38, H45: A completion vouches for entries that were truncated in the meantime',
       seed: 79,
-      file: PERSISTENCE,
+      file: PERSISTENCE_FILE,
       find: 'Math.min(write.last, write.provesDurableThrough)',
       replace: 'write.last',
       symptom: /takes \d+ for durable|on its disk|holds another entry/,
     },
     'commit-by-a-minority': {
       what: 'H4: One voter is enough for a commit',
-      file: `${ENGINE}/state/quorum.ts`,
+      file: `${ENGINE_DIR}/state/quorum.ts`,
       find: 'quorumValue(configuration, matchOf)',
       replace: 'Math.max(...configuration.voters.map((voter) => matchOf(keyOf(voter))))',
       symptom: /no majority has on disk/,
     },
   }),
-  ...bugsFor(histories, /misses what was committed/, {
+  ...bugsFor(runHistories, /misses what was committed/, {
     'read-without-a-round': {
       what: 'H9: A strong read is answered without a round of heartbeats',
       seed: 42,
-      file: `${ENGINE}/reads/reads.ts`,
+      file: `${ENGINE_DIR}/reads/reads.ts`,
       find: 'core.reads.waiting.push({ from: core.options.self, id });',
       replace: "core.effects.push({ type: 'read-ready', id, index: core.commit, stamp: 0 });",
     },
   }),
-  ...bugsFor(histories, /holds another entry|was committed of term|received|committed/, {
+  ...bugsFor(runHistories, /holds another entry|was committed of term|received|committed/, {
     'vote-for-a-shorter-log': {
       what: 'A node votes for a candidate whose log lacks one of its entries',
       seed: 39,
-      file: ELECTION,
+      file: ELECTION_FILE,
       find: 'last.index >= ours.index',
       replace: 'last.index + 1 >= ours.index',
       symptom: /leads term \d+ without|committed/,
@@ -89,7 +89,7 @@ export const BUGS: readonly Bug[] = [
     'probe-truncates': {
       what: 'H1: An append that matches the log truncates the entries after it',
       seed: 12,
-      file: FOLLOWER,
+      file: FOLLOWER_FILE,
       find: '  else rejectAppend(core, from, message.prev.index, join);\n',
       replace:
         '  else rejectAppend(core, from, message.prev.index, join);\n  const end = message.prev.index + message.entries.length;\n  const cuts = core.disk.staged.entries.length === 0 && end < core.log.last.index && end > core.commit;\n  if (cuts && end >= core.log.base.index) stageTruncation(core, (end + 1) as Index);\n',
@@ -98,23 +98,23 @@ export const BUGS: readonly Bug[] = [
     'match-outlives-its-leader': {
       what: 'H1: A match with one leader is assumed for the next',
       seed: 23,
-      file: ELECTION,
+      file: ELECTION_FILE,
       find: 'Math.max(core.commit, core.log.base.index, fetched)',
       replace: 'Math.max(core.verified, core.commit, core.log.base.index, fetched)',
     },
   }),
-  ...bugsFor(histories, /holds another entry|was committed of term|what precedes|for committed/, {
+  ...bugsFor(runHistories, /holds another entry|was committed of term|what precedes|for committed/, {
     'session-accepts-any-term': {
       what: 'H44: A session accepts entries of any term',
       seed: 19,
-      file: SESSION_REQUESTS,
+      file: SESSION_REQUESTS_FILE,
       find: 'session.table.termAt(entry.index)',
       replace: 'entry.term',
     },
     'session-trusts-its-log': {
       what: 'H1: A session treats its whole log as committed',
       seed: 4,
-      file: `${ENGINE}/sync-session/session.ts`,
+      file: `${ENGINE_DIR}/sync-session/session.ts`,
       find: '  const session = core.session as SyncSessionState;\n  const { entries } = message;\n',
       replace:
         '  const session = core.session as SyncSessionState;\n  session.end = core.log.last;\n  const { entries } = message;\n',
@@ -123,7 +123,7 @@ export const BUGS: readonly Bug[] = [
     'ended-session-writes': {
       what: 'H17: A session may write after its end',
       seed: 3,
-      file: SESSION_REQUESTS,
+      file: SESSION_REQUESTS_FILE,
       find: 'readonly Entry[]): string | null {\n  const session = sessionWithEpoch(core, epoch);',
       replace:
         'readonly Entry[]): string | null {\n  const session = sessionWithEpoch(core, core.session?.epoch ?? 0);',
@@ -132,7 +132,7 @@ export const BUGS: readonly Bug[] = [
     'session-done-before-disk': {
       what: 'A session finishes before its fetched entries are on disk',
       seed: 2,
-      file: SESSION_REQUESTS,
+      file: SESSION_REQUESTS_FILE,
       find: 'session.end.index}`;\n  if (disk.durable < at.index)',
       replace: 'session.end.index}`;\n  if (false)',
       symptom: /finished before|which is not on its disk|on its disk is/,
@@ -140,41 +140,41 @@ export const BUGS: readonly Bug[] = [
     'any-leader-raises-the-ceiling': {
       what: "A leader of another term raises a session's ceiling",
       seed: 6,
-      file: SESSION_STATE,
+      file: SESSION_STATE_FILE,
       find: 'session.term !== term || !session.table.isOpen',
       replace: '!session.table.isOpen',
       symptom: /the table of/,
     },
   }),
-  ...bugsFor(roughHistories, /is open, and it leads/, {
+  ...bugsFor(runRoughHistories, /is open, and it leads/, {
     'leader-keeps-its-session': {
       what: 'A session stays open in a node that leads',
       seed: 82,
-      file: ELECTION,
+      file: ELECTION_FILE,
       find: "  endSession(core, 'elected');\n",
       replace: '',
     },
   }),
-  ...bugsFor(histories, /for all as of/, {
+  ...bugsFor(runHistories, /for all as of/, {
     'fresh-from-the-receipt': {
       what: 'A follower counts freshness from the receipt of a round, not from an earlier reply',
       seed: 2,
-      file: FRESHNESS,
+      file: FRESHNESS_FILE,
       find: 'answered.findLast(({ round }) => round === message.heard)',
       replace: '{ at: core.now }',
     },
     'fresh-before-own-commit': {
       what: 'A leader counts freshness before it has committed an entry of its term',
-      file: FRESHNESS,
+      file: FRESHNESS_FILE,
       find: '  if (core.commit < core.termStart) return;\n',
       replace: '',
     },
   }),
-  ...bugsFor(roughHistories, /for all as of/, {
+  ...bugsFor(runRoughHistories, /for all as of/, {
     'fresh-from-a-later-reply': {
       what: 'A follower counts freshness from its last reply to a round, not from its first',
       seed: 35,
-      file: FRESHNESS,
+      file: FRESHNESS_FILE,
       find: 'appendBounded(answered, { round: message.round, at: core.now });\n',
       replace:
         'appendBounded(answered, { round: message.round, at: core.now });\n  freshness.answered = answered.map((each) => (each.round === message.round ? { ...each, at: core.now } : each));\n',
@@ -182,16 +182,16 @@ export const BUGS: readonly Bug[] = [
     'campaign-forgets-replies': {
       what: 'A follower forgets its replies when it loses contact with its leader',
       seed: 82,
-      file: ELECTION,
+      file: ELECTION_FILE,
       find: 'export function campaign(core: Core): void {\n',
       replace: 'export function campaign(core: Core): void {\n  core.freshness.answered = [];\n',
     },
   }),
-  ...bugsFor(checkpointHistories, /for durable|on its disk/, {
+  ...bugsFor(runCheckpointHistories, /for durable|on its disk/, {
     'reset-forgets-what-follows': {
       what: 'H36: A reset drops the entries after its checkpoint',
       seed: 2,
-      file: PERSISTENCE,
+      file: PERSISTENCE_FILE,
       find: '  if (!core.log.resetTo(base, inForce)) {\n',
       replace: `  if (core.log.last.index > base.index && core.log.termAt(base.index) === base.term)
     core.log.truncateFrom((base.index + 1) as Index);
@@ -202,20 +202,20 @@ export const BUGS: readonly Bug[] = [
     'write-vouches-across-a-reset': {
       what: 'H38: A write vouches for entries that a reset truncated',
       seed: 15,
-      file: PERSISTENCE,
+      file: PERSISTENCE_FILE,
       find: '!core.log.resetTo(base, inForce)',
       replace: '!core.log.resetTo(base, inForce) && false',
       symptom: /holds another entry|for durable/,
     },
     'install-durable-at-once': {
       what: 'H39: An install is committed before it is on disk',
-      file: PERSISTENCE,
+      file: PERSISTENCE_FILE,
       find: '  const { index } = base;\n',
       replace: '  const { index } = base;\n  if (disk.durable < index) disk.durable = index;\n',
     },
     'reset-loses-the-vote': {
       what: 'H39: A reset writes no vote',
-      file: PERSISTENCE,
+      file: PERSISTENCE_FILE,
       find: 'vote: core.vote, commit, doubt',
       replace: 'vote: null, commit, doubt',
       symptom: /votes for null|on its disk it votes null/,
@@ -226,7 +226,7 @@ export const BUGS: readonly Bug[] = [
     'older-term-is-counted': {
       what: 'H8: An entry of an older term is committed by counting',
       maxSeeds: 1,
-      file: `${ENGINE}/replication/commit.ts`,
+      file: `${ENGINE_DIR}/replication/commit.ts`,
       find: 'reached < core.termStart || ',
       replace: '',
     },
@@ -234,7 +234,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(scenario('lease-scenarios.ts', 'slowAnswers'), /misses what was committed/, {
     'lease-outlasts-the-voters': {
       what: 'H9: A lease lasts for longer than voters wait',
-      file: `${ENGINE}/reads/lease.ts`,
+      file: `${ENGINE_DIR}/reads/lease.ts`,
       find: 'core.lease = { since,',
       replace: 'core.lease = { since: since + 150,',
     },
@@ -243,7 +243,7 @@ export const BUGS: readonly Bug[] = [
     'restart-forgets-the-lease': {
       what: 'H9: A voter forgets a lease when it restarts',
       seed: 2,
-      file: `${ENGINE}/state/core.ts`,
+      file: `${ENGINE_DIR}/state/core.ts`,
       find: 'options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY',
       replace: 'Number.NEGATIVE_INFINITY',
     },
@@ -254,7 +254,7 @@ export const BUGS: readonly Bug[] = [
     {
       'no-learner-stands-in': {
         what: 'H42: No learner leads in place of a sole voter that has lost entries',
-        file: `${ENGINE}/elections/doubt.ts`,
+        file: `${ENGINE_DIR}/elections/doubt.ts`,
         find: 'rejectedPreVoteAt > leaderContactAt',
         replace: 'false',
       },

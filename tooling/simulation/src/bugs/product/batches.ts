@@ -1,11 +1,11 @@
 import { type Bug, bugsFor } from '../bug.ts';
 import { forced } from './forced-plan.ts';
 
-const batches = forced(['batches'], ['crash'], { clients: 2 });
+const runBatchSeed = forced(['batches'], ['crash'], { clients: 2 });
 
 /** Bugs in batches and steps. */
 export const BATCH_BUGS: readonly Bug[] = [
-  ...bugsFor(batches, /^held-jobs-wait:/, {
+  ...bugsFor(runBatchSeed, /^held-jobs-wait:/, {
     'release-before-last-member': {
       what: 'A job is released while one member is unfinished',
       marks: { 'awaited-members': '(unfinished <= 1 || isCancelling === 1)' },
@@ -16,7 +16,7 @@ export const BATCH_BUGS: readonly Bug[] = [
     },
     'requeue-skips-hold': { what: 'A requeued job is not held again', marks: { 'requeue-holds': 'false' } },
   }),
-  ...bugsFor(batches, /^jobs-are-released-once:/, {
+  ...bugsFor(runBatchSeed, /^jobs-are-released-once:/, {
     'release-for-each-attempt': {
       what: 'A failed attempt makes a released job wait again',
       marks: {
@@ -25,7 +25,7 @@ export const BATCH_BUGS: readonly Bug[] = [
       },
     },
   }),
-  ...bugsFor(batches, /^held-jobs-move-on:/, {
+  ...bugsFor(runBatchSeed, /^held-jobs-move-on:/, {
     'cancel-strands': {
       what: 'A cancelled member stays unfinished',
       marks: { 'removed-job-links': 'job.header.hasAfter && this.links.removed(job.id)' },
@@ -50,7 +50,7 @@ export const BATCH_BUGS: readonly Bug[] = [
       marks: { 'deleted-job-links': 'this.#queue.links.requeued(id)' },
     },
   }),
-  ...bugsFor(batches, /^batches-are-counted:/, {
+  ...bugsFor(runBatchSeed, /^batches-are-counted:/, {
     'run-expires-early': {
       what: 'A run is kept for a second instead of an hour',
       marks: { 'run-retention': '1_000' },
@@ -66,10 +66,10 @@ export const BATCH_BUGS: readonly Bug[] = [
       },
     },
   ),
-  ...bugsFor(batches, /^deadlines-hold:/, {
+  ...bugsFor(runBatchSeed, /^deadlines-hold:/, {
     'late-job-starts': { what: 'A take ignores the deadline', marks: { 'take-checks-deadline': 'false' } },
   }),
-  ...bugsFor(batches, /^steps-are-kept:/, {
+  ...bugsFor(runBatchSeed, /^steps-are-kept:/, {
     'requeue-drops-steps': {
       what: 'A requeued job loses its steps',
       marks: { 'requeued-notes': "{ ...notes, errors: [], steps: '' }" },

@@ -1,8 +1,8 @@
 import { type Bug, bugsFor } from '../bug.ts';
 import { CLIENTS, forced } from './forced-plan.ts';
 
-const CALLS = 'packages/client/src/calls.ts';
-const LINK = 'packages/client/src/link.ts';
+const CALLS_FILE = 'packages/client/src/calls.ts';
+const LINK_FILE = 'packages/client/src/link.ts';
 
 /** Bugs in clients and ephemeral members. */
 export const CLIENT_BUGS: readonly Bug[] = [
@@ -16,13 +16,13 @@ export const CLIENT_BUGS: readonly Bug[] = [
     {
       'resent-in-a-new-session': {
         what: 'The writes of an evicted session are sent again in a new one',
-        file: CALLS,
+        file: CALLS_FILE,
         find: "      this.#failWithNodeError(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
         replace: '      call.lane.waiting.add(call);\n',
       },
       'new-number-on-resend': {
         what: 'A write that is resent is followed by a copy with a new number',
-        file: CALLS,
+        file: CALLS_FILE,
         find: 'for (const call of this.#sent.values()) if (call.lane !== this.#renewalLane) this.#transmit(call, false);',
         replace: `for (const call of this.#sent.values()) if (call.lane !== this.#renewalLane) this.#transmit(call, false);
     for (const { spec, sequence } of [...this.#sent.values()]) if (sequence > 0) this.call(spec).catch(() => {});`,
@@ -45,7 +45,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
       'resent-read-sees-later-write': {
         what: 'A resent read is delivered although a later write has overtaken it',
         seed: 2,
-        file: CALLS,
+        file: CALLS_FILE,
         find: 'const { id, spec, rivals } = call;',
         replace: 'const { id, spec } = call; const rivals = [];',
         symptom: /called after it/,
@@ -53,10 +53,12 @@ export const CLIENT_BUGS: readonly Bug[] = [
       'accepts-a-node-that-is-behind': {
         what: 'A client reads from a node that has applied less than the client has seen',
         seed: 2,
-        file: LINK,
+        file: LINK_FILE,
         find: 'seen: this.seen',
         replace: 'seen: 0',
-        also: [{ file: LINK, find: 'if (frame.applied < this.seen) throw', replace: 'if (false) throw' }],
+        also: [
+          { file: LINK_FILE, find: 'if (frame.applied < this.seen) throw', replace: 'if (false) throw' },
+        ],
         symptom: /went back in time/,
       },
       'conditions-always-hold': {
@@ -84,7 +86,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
       'no-fill-after-giving-up': {
         what: 'A write that was given up is not resent as a fill, so its number stays unused',
         seed: 3,
-        file: CALLS,
+        file: CALLS_FILE,
         find: "if (kind === 'write') this.#addConflictingWrite(call);",
         replace: "if (kind === 'write' && !call.isSettled) this.#addConflictingWrite(call);",
       },

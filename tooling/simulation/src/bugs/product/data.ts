@@ -1,10 +1,10 @@
 import { type Bug, bugsFor } from '../bug.ts';
-import { CLIENTS, forced, SLOW_COMMANDS } from './forced-plan.ts';
+import { CLIENTS, forced, SLOW_COMMAND_SHAPE } from './forced-plan.ts';
 
-const ITERATOR = 'packages/core/src/building-blocks/closable-iterator.ts';
-const TURN = 'packages/collections/src/locks/contention-turn.ts';
-const CHANGES = 'packages/keyspace/src/storage/changes/changes.ts';
-const SUBSCRIPTIONS = 'packages/client/src/subscriptions.ts';
+const ITERATOR_FILE = 'packages/core/src/building-blocks/closable-iterator.ts';
+const TURN_FILE = 'packages/collections/src/locks/contention-turn.ts';
+const CHANGES_FILE = 'packages/keyspace/src/storage/changes/changes.ts';
+const SUBSCRIPTIONS_FILE = 'packages/client/src/subscriptions.ts';
 
 /** Bugs in transactions, watches, scripts and restores. */
 export const DATA_BUGS: readonly Bug[] = [
@@ -15,7 +15,7 @@ export const DATA_BUGS: readonly Bug[] = [
     },
     'conflicts-do-not-queue': {
       what: 'Transactions of one process that conflict do not take turns',
-      file: TURN,
+      file: TURN_FILE,
       find: '    await place.untilFirst(this.deadline);\n',
       replace: '',
     },
@@ -27,7 +27,7 @@ export const DATA_BUGS: readonly Bug[] = [
     },
     'ordinals-restart': {
       what: 'All changes of one write have the same position',
-      file: CHANGES,
+      file: CHANGES_FILE,
       find: 'index === this.#lastPosition.index ? this.#lastPosition.ordinal + 1 : 0',
       replace: '0',
     },
@@ -42,7 +42,7 @@ export const DATA_BUGS: readonly Bug[] = [
     },
     'return-hangs': {
       what: 'The return() of a watch waits for the next change',
-      file: ITERATOR,
+      file: ITERATOR_FILE,
       find: '    this.close();\n    await this.#cleanupPromise;',
       replace: '    await this.#source?.return?.(undefined);\n    this.close();',
       symptom: /return\(\) of a watch/,
@@ -58,11 +58,15 @@ export const DATA_BUGS: readonly Bug[] = [
       },
       'watch-resumes-at-its-start': {
         what: 'A watch does not record the changes that it has received',
-        file: SUBSCRIPTIONS,
+        file: SUBSCRIPTIONS_FILE,
         find: 'this.position = { index, ordinal };',
         replace: '',
         also: [
-          { file: SUBSCRIPTIONS, find: 'if (index >= this.position.index) this', replace: 'if (false) this' },
+          {
+            file: SUBSCRIPTIONS_FILE,
+            find: 'if (index >= this.position.index) this',
+            replace: 'if (false) this',
+          },
         ],
         symptom: /the next change in the log is/,
       },
@@ -106,7 +110,7 @@ export const DATA_BUGS: readonly Bug[] = [
       marks: { 'lost-moves-forward': 'true' },
     },
   }),
-  ...bugsFor(forced(['slow-commands'], ['leader-change'], SLOW_COMMANDS), /^linearizable:/, {
+  ...bugsFor(forced(['slow-commands'], ['leader-change'], SLOW_COMMAND_SHAPE), /^linearizable:/, {
     'slow-script-misses-writes': {
       what: 'Other writes commit while a slow script runs, and its effects overwrite them',
       marks: { 'holds-log': 'null', 'fork-is-useless': 'false' },
@@ -120,7 +124,7 @@ export const DATA_BUGS: readonly Bug[] = [
       ],
     },
   }),
-  ...bugsFor(forced(['slow-commands'], ['interrupted-split'], SLOW_COMMANDS), /state machine failed/, {
+  ...bugsFor(forced(['slow-commands'], ['interrupted-split'], SLOW_COMMAND_SHAPE), /state machine failed/, {
     'split-command-outlives-leader': {
       what: "The first entries of a deposed leader's split command are joined with those of the next leader",
       file: 'packages/raft/src/machine/run-assembly.ts',

@@ -1,6 +1,6 @@
 import type { Plan, Shape } from '../../product/plan.ts';
 
-const MEMBERS: Shape = {
+const DEFAULT_SHAPE: Shape = {
   durable: 3,
   ephemeral: 0,
   clients: 0,
@@ -16,7 +16,7 @@ const MEMBERS: Shape = {
   hasQueueControls: false,
 };
 export const CLIENTS: Partial<Shape> = { clients: 3, isEmbedded: false };
-export const SLOW_COMMANDS: Partial<Shape> = { tuning: 'small', hasSlowCommands: true };
+export const SLOW_COMMAND_SHAPE: Partial<Shape> = { tuning: 'small', hasSlowCommands: true };
 
 /**
  * Returns a run whose plan is given instead of drawn, so that its first seeds reach the bug, and a new workload or fault changes none of
@@ -31,7 +31,7 @@ export function forced(
   const plan = {
     workloads,
     faults,
-    shape: { ...MEMBERS, ...shape },
+    shape: { ...DEFAULT_SHAPE, ...shape },
     lanes: 1,
     isLiveness: false,
     restores: false,

@@ -1,10 +1,10 @@
 import { type Bug, bugsFor } from '../bug.ts';
 import { CLIENTS, forced } from './forced-plan.ts';
 
-const HELD = 'packages/collections/src/locks/held.ts';
-const LOCAL_WAITERS = 'packages/collections/src/locks/waiters.ts';
-const GATEWAY = 'packages/node/src/gateway/gateway.ts';
-const CONNECTION = 'packages/server/src/client/client-connection.ts';
+const HELD_FILE = 'packages/collections/src/locks/held.ts';
+const LOCAL_WAITERS_FILE = 'packages/collections/src/locks/waiters.ts';
+const GATEWAY_FILE = 'packages/node/src/gateway/gateway.ts';
+const CONNECTION_FILE = 'packages/server/src/client/client-connection.ts';
 
 /** Bugs in the release of memory, leases and subscriptions. */
 export const LEAK_BUGS: readonly Bug[] = [
@@ -45,21 +45,21 @@ export const LEAK_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['topics', 'job-limits'], []), /^nothing-is-left:/, {
     'release-keeps-bytes': {
       what: 'The gateway does not subtract the memory of a command that has settled',
-      file: GATEWAY,
+      file: GATEWAY_FILE,
       find: '    this.#reservedBytes -= bytes;\n',
       replace: '',
       symptom: /^nothing-is-left:.* \d+ bytes in the gateway/,
     },
     'release-keeps-command': {
       what: 'The gateway counts a command that has settled as in flight',
-      file: GATEWAY,
+      file: GATEWAY_FILE,
       find: '    this.#inFlight[kind] -= 1;\n',
       replace: '',
       symptom: /^nothing-is-left:.* \d+ commands in the gateway/,
     },
     'release-keeps-draw': {
       what: 'A command that has settled keeps its draw on the reserve',
-      file: GATEWAY,
+      file: GATEWAY_FILE,
       find: '    if (draw !== undefined) this.#reserve.release(draw);\n',
       replace: '',
       symptom: /^nothing-is-left:.* \d+ drawnBytes in the gateway/,
@@ -82,14 +82,14 @@ export const LEAK_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['locks', 'watches'], []), /^nothing-is-left:/, {
     'closing-holder-keeps-lock': {
       what: 'A lock that is released during close() stays in the state',
-      file: HELD,
+      file: HELD_FILE,
       find: 'void this.#shutdown.track(this.#claim.release()).then(',
       replace: 'void (this.#shutdown.closing.aborted ? Promise.resolve() : this.#claim.release()).then(',
       symptom: /^nothing-is-left:.* the lease "l/,
     },
     'leaving-waiter-stays': {
       what: 'A process that stops waiting for a lock stays registered',
-      file: LOCAL_WAITERS,
+      file: LOCAL_WAITERS_FILE,
       find: 'if (isStale && queue.shared.mayExist) {',
       replace: 'if (false) {',
       symptom: /^nothing-is-left:.* a waiter for/,
@@ -112,21 +112,21 @@ export const LEAK_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['watches', 'topics'], ['lost-replies'], CLIENTS), /^nothing-is-left:/, {
     'cancel-skips-views': {
       what: 'A node ignores that a client cancels a watch',
-      file: CONNECTION,
+      file: CONNECTION_FILE,
       find: 'of [views, this.#topics]',
       replace: 'of [this.#topics]',
       symptom: /^nothing-is-left:.* a subscription to "items"/,
     },
     'cancel-skips-topics': {
       what: 'A node ignores that a client leaves a topic',
-      file: CONNECTION,
+      file: CONNECTION_FILE,
       find: 'of [views, this.#topics]',
       replace: 'of [views]',
       symptom: /^nothing-is-left:.* a subscription to a topic/,
     },
     'lost-connection-keeps-views': {
       what: 'A connection that has ended keeps its watches',
-      file: CONNECTION,
+      file: CONNECTION_FILE,
       find: '    this.#views.close();\n',
       replace: '',
       symptom: /^nothing-is-left:.* a subscription to "items"/,

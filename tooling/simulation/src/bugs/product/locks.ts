@@ -1,13 +1,13 @@
 import { type Bug, bugsFor } from '../bug.ts';
 import { CLIENTS, forced } from './forced-plan.ts';
 
-const CLAIM = 'packages/collections/src/locks/claim.ts';
-const HELD = 'packages/collections/src/locks/held.ts';
-const SHUTDOWN = 'packages/collections/src/waiting/shutdown.ts';
-const LOCAL_WAITERS = 'packages/collections/src/locks/waiters.ts';
-const LEASES = 'packages/keyspace/src/types/locks/leases.ts';
-const WAITERS = 'packages/keyspace/src/types/locks/waiters.ts';
-const TYPED_CALLS = 'packages/node/src/gateway/typed-calls.ts';
+const CLAIM_FILE = 'packages/collections/src/locks/claim.ts';
+const HELD_FILE = 'packages/collections/src/locks/held.ts';
+const SHUTDOWN_FILE = 'packages/collections/src/waiting/shutdown.ts';
+const LOCAL_WAITERS_FILE = 'packages/collections/src/locks/waiters.ts';
+const LEASES_FILE = 'packages/keyspace/src/types/locks/leases.ts';
+const WAITERS_FILE = 'packages/keyspace/src/types/locks/waiters.ts';
+const TYPED_CALLS_FILE = 'packages/node/src/gateway/typed-calls.ts';
 
 /** Bugs in locks, leases and their release at a close. */
 export const LOCK_BUGS: readonly Bug[] = [
@@ -22,10 +22,10 @@ export const LOCK_BUGS: readonly Bug[] = [
       },
       'one-too-many': {
         what: 'A lock grants one more permit than it has',
-        file: LEASES,
+        file: LEASES_FILE,
         find: 'holders.size >= permits',
         replace: 'holders.size > permits',
-        also: [{ file: WAITERS, find: '?? 0) < permits', replace: '?? 0) <= permits' }],
+        also: [{ file: WAITERS_FILE, find: '?? 0) < permits', replace: '?? 0) <= permits' }],
         symptom: /the log has \d holders/,
       },
       'close-releases-at-once': {
@@ -35,27 +35,27 @@ export const LOCK_BUGS: readonly Bug[] = [
       'close-stops-renewals': {
         what: 'Locks are not renewed during close()',
         seed: 2,
-        file: HELD,
+        file: HELD_FILE,
         find: '    this.#checkLease();\n    if (signal.aborted) return;',
         replace: '    this.#checkLease();\n    if (signal.aborted || this.#shutdown.closing.aborted) return;',
         symptom: /(lost|expired) .*without a fault/,
       },
       'timeout-releases': {
         what: 'The close timeout releases the locks of work that still runs',
-        file: HELD,
+        file: HELD_FILE,
         find: '      shutdown.begin(),',
         replace: '      shutdown.begin(),\n      onAbort([shutdown.timedOut], () => void claim.release()),',
       },
       'drain-has-no-locks': {
         what: 'Draining work cannot take a lock',
-        file: SHUTDOWN,
+        file: SHUTDOWN_FILE,
         find: '    this.#closing.abort(reason);',
         replace: '    this.#closing.abort(reason);\n    this.#drained.abort(reason);',
         symptom: /draining work could not use the API/,
       },
       'releases-overtake': {
         what: 'A release overtakes the unawaited writes of its holder',
-        file: TYPED_CALLS,
+        file: TYPED_CALLS_FILE,
         find: "if (priority === 'renewal')",
         replace: "if (priority !== 'normal')",
         symptom: /an unawaited write/,
@@ -67,7 +67,7 @@ export const LOCK_BUGS: readonly Bug[] = [
       },
       'next-loses-rank': {
         what: 'The second waiter of a process counts as arriving when it becomes the first',
-        file: LOCAL_WAITERS,
+        file: LOCAL_WAITERS_FILE,
         find: '    if (!place.isFirst()) await place.untilFirst(deadline);',
         replace:
           '    if (!place.isFirst()) await place.untilFirst(deadline);\n    waiter.since = this.#client.time();',
@@ -104,7 +104,7 @@ export const LOCK_BUGS: readonly Bug[] = [
     {
       'counts-from-the-answer': {
         what: 'A holder counts its lease from the answer instead of the request',
-        file: CLAIM,
+        file: CLAIM_FILE,
         find: 'this.terms.where), until };',
         replace: 'this.terms.where), until: this.client.clock.now() + this.terms.ttlMs };',
       },

@@ -72,7 +72,7 @@ export class BatchLedger {
   time = 0;
   leadMs = 0;
   version = 0;
-  readonly #newest = new Map<string, BatchRun>();
+  readonly #newestRuns = new Map<string, BatchRun>();
   readonly #reporter: Reporter;
 
   constructor(reporter: Reporter) {
@@ -97,7 +97,7 @@ export class BatchLedger {
   record(step: KvStep, result: KvResult, newestRunOf: (name: string) => number): void {
     if (step.op === 'putlinked' || step.op === 'putstrict') {
       if (this.#meetsCancelledRun(step)) {
-        this.#checkTurnedAway(step, result);
+        this.#checkCancelledPut(step, result);
         return;
       }
       if (result.kind === 'error') this.#checkRefusal(step);
@@ -107,7 +107,7 @@ export class BatchLedger {
       case 'putlinked':
       case 'putstrict':
       case 'enqueue':
-        this.#put(step, result, newestRunOf);
+        this.#onPut(step, result, newestRunOf);
         break;
       case 'finishjobs':
       case 'takejobs':
@@ -169,7 +169,7 @@ export class BatchLedger {
   }
 
   #findRun(reference: RunReference | null): BatchRun | undefined {
-    const number = reference?.run || this.#newest.get(reference?.name ?? '')?.run;
+    const number = reference?.run || this.#newestRuns.get(reference?.name ?? '')?.run;
     return [...this.runs].find(({ name, run }) => name === reference?.name && run === number);
   }
 
@@ -178,7 +178,7 @@ export class BatchLedger {
     return this.#findRun(batch)?.isCancelled === true;
   }
 
-  #checkTurnedAway({ op, name }: LinkedPut, { kind }: KvResult): void {
+  #checkCancelledPut({ op, name }: LinkedPut, { kind }: KvResult): void {
     this.#reporter.count('put into a cancelled run');
     if (kind !== (op === 'putstrict' ? 'error' : 'integer'))
       this.#reporter.fail(
@@ -187,7 +187,7 @@ export class BatchLedger {
       );
   }
 
-  #isInvalid({ batch, after }: LinkedPut): boolean {
+  #isInvalidPut({ batch, after }: LinkedPut): boolean {
     const awaited = this.#findRun(after);
     if (after !== null && (after.name === batch?.name || !awaited)) return true;
     if (awaited?.isCancelled && awaited.keepMs !== undefined) return true;
@@ -212,7 +212,7 @@ export class BatchLedger {
         job.after?.name !== put.after?.name ||
         missesMembers(job, this.#findRun(put.after)),
     );
-    if (!hasConflict && !this.#isInvalid(put))
+    if (!hasConflict && !this.#isInvalidPut(put))
       this.#reporter.fail('batches-are-counted', `a valid put to ${put.name} was refused`);
   }
 
@@ -231,15 +231,15 @@ export class BatchLedger {
     if (run.run === found?.run)
       this.#reporter.fail('batches-are-counted', `the previous run of ${name} goes on`);
     this.runs.add(run);
-    this.#newest.set(name, run);
+    this.#newestRuns.set(name, run);
     return run;
   }
 
-  #put(put: LinkedPut | Step<'enqueue'>, result: KvResult, newestRunOf: (name: string) => number): void {
+  #onPut(put: LinkedPut | Step<'enqueue'>, result: KvResult, newestRunOf: (name: string) => number): void {
     const linked = put.op === 'enqueue' ? null : put;
     if (result.kind !== 'scored')
       this.#reporter.fail('batches-are-counted', `a put to ${put.name} was ignored`);
-    if (linked && this.#isInvalid(linked))
+    if (linked && this.#isInvalidPut(linked))
       this.#reporter.fail('held-jobs-wait', `an invalid put to ${put.name} was accepted`);
     const added = result.kind === 'scored' ? result.members.filter((each) => each !== null) : [];
     const isRepeated = added.length > 0 && added.every(({ score }) => score === 0);

@@ -15,7 +15,7 @@ export const KEEP_RUN_MS = 3_600_000;
 /** The state machine may round the time of a tick up by this much. */
 const MAX_TICK_DELAY_MS = 1_000;
 /** The runs to which nothing refers are many, so they are compared only this often. */
-const SWEEP_MS = 20_000;
+const SWEEP_EVERY_MS = 20_000;
 
 function queryMachine<T>(machine: KvMachine, query: KvQuery): T {
   const result = machine.query(query);
@@ -74,7 +74,7 @@ export class BatchOracle {
       for (const job of ledger.where(({ state }) => state === 'gone')) ledger.remove(job, 'destroyed');
     this.#compareJobs(machine);
     this.#checkProgress(machine, isTick);
-    if (time >= this.#sweptAt + SWEEP_MS || entry.command?.op === 'dropresults') this.#sweptAt = time;
+    if (time >= this.#sweptAt + SWEEP_EVERY_MS || entry.command?.op === 'dropresults') this.#sweptAt = time;
     for (const run of ledger.runs)
       if (run.usedAt === time || this.#sweptAt === time || time >= run.usedAt + retentionOf(run))
         this.#compareRun(run, queryBatch(machine, run), isTick);
@@ -107,7 +107,7 @@ export class BatchOracle {
     }
     // One move can allow the next, as when a failure cascades up a tree.
     for (let hasMoved = true; hasMoved; )
-      hasMoved = jobs.some((job) => this.#moveTowards(job, stateOf(views.get(job.id))));
+      hasMoved = jobs.some((job) => this.#advanceJobState(job, stateOf(views.get(job.id))));
     for (const job of jobs) {
       const view = views.get(job.id);
       job.isCancelled &&= view?.isCancelling === true;
@@ -120,7 +120,7 @@ export class BatchOracle {
   }
 
   /** Makes one move that needs no command. Returns false if the job has arrived, or if no rule allows a move. */
-  #moveTowards(job: LedgerJob, found: LedgerJob['state']): boolean {
+  #advanceJobState(job: LedgerJob, found: LedgerJob['state']): boolean {
     if (job.state === found || job.state === 'gone' || found === 'held') return false;
     const [{ ledger }, verdict] = [this, nextHeldState(job)];
     if (found === 'free') {

@@ -6,7 +6,7 @@ import type { Fault, Shape } from '../plan.ts';
 /** How much longer than its timeout `close()` may take. A client also waits for its pending writes, which a member does afterwards. */
 const GRACE_MS = { member: 1_100, client: 6_100 };
 
-const suits = ({ durable }: Shape) => durable > 0;
+const suitsShape = ({ durable }: Shape) => durable > 0;
 
 async function drain(cluster: Cluster, app: App, timeoutMs: number): Promise<void> {
   const { world, workloads } = cluster;
@@ -48,10 +48,10 @@ async function restartOne(cluster: Cluster, timeoutMs: number): Promise<void> {
 
 /** A process calls `close()`, and starts again. */
 export const faults: Record<string, Fault> = {
-  close: { solo: 'gentle', suits, inject: (cluster) => restartOne(cluster, 20_000) },
+  close: { solo: 'gentle', suits: suitsShape, inject: (cluster) => restartOne(cluster, 20_000) },
   'hasty-close': {
     solo: 'gentle',
-    suits,
+    suits: suitsShape,
     inject: (cluster) => restartOne(cluster, cluster.world.random.pick([0, 50, 300])),
   },
   /** All members restart with the newest release, one after the other. */

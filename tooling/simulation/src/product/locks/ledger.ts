@@ -23,7 +23,7 @@ export interface LedgerListener {
  */
 export class LockLedger {
   readonly #world: World;
-  readonly #locks: readonly string[];
+  readonly #lockNames: readonly string[];
   readonly #listener: LedgerListener;
   /** Keyed by the holder's id. */
   readonly #grants = new Map<string, Grant>();
@@ -31,7 +31,7 @@ export class LockLedger {
 
   constructor(world: World, locks: readonly string[], listener: LedgerListener) {
     this.#world = world;
-    this.#locks = locks;
+    this.#lockNames = locks;
     this.#listener = listener;
   }
 
@@ -41,21 +41,21 @@ export class LockLedger {
 
   observe({ command, result, time, jumpMs = 0 }: Entry): void {
     for (const grant of this.#grants.values()) grant.until += jumpMs;
-    for (const [holder, { until }] of this.#grants) if (until <= time) this.#end(holder, 'expired');
+    for (const [holder, { until }] of this.#grants) if (until <= time) this.#endGrant(holder, 'expired');
     if (command === undefined || result === undefined) return;
-    if (command.op === 'acquire' || command.op === 'lock') this.#acquired(command, result, time);
-    else if (command.op === 'release' || command.op === 'abandon') this.#end(command.holder, 'released');
-    else if (command.op === 'transaction') this.#written(command, result);
+    if (command.op === 'acquire' || command.op === 'lock') this.#onAcquire(command, result, time);
+    else if (command.op === 'release' || command.op === 'abandon') this.#endGrant(command.holder, 'released');
+    else if (command.op === 'transaction') this.#checkFencedWrite(command, result);
   }
 
-  #end(holder: string, how: 'released' | 'expired'): void {
+  #endGrant(holder: string, how: 'released' | 'expired'): void {
     const grant = this.#grants.get(holder);
     this.#grants.delete(holder);
     if (grant !== undefined) this.#listener.ended(grant, how);
   }
 
-  #acquired(command: Extract<KvCommand, { op: 'acquire' | 'lock' }>, result: KvResult, time: number): void {
-    if (result.kind !== 'integer' || !this.#locks.includes(command.name)) return;
+  #onAcquire(command: Extract<KvCommand, { op: 'acquire' | 'lock' }>, result: KvResult, time: number): void {
+    if (result.kind !== 'integer' || !this.#lockNames.includes(command.name)) return;
     const { name: lock, holder, permits, ttl, note } = command;
     const [token, until] = [Number(result.value), time + Number(ttl)];
     const known = this.#grants.get(holder);
@@ -77,9 +77,10 @@ export class LockLedger {
     this.#listener.granted(grant);
   }
 
-  #written({ conditions }: Extract<KvCommand, { op: 'transaction' }>, result: KvResult): void {
+  #checkFencedWrite({ conditions }: Extract<KvCommand, { op: 'transaction' }>, result: KvResult): void {
     for (const condition of conditions) {
-      if (!('token' in condition) || !this.#locks.some((name) => leaseKey(name) === condition.key)) continue;
+      if (!('token' in condition) || !this.#lockNames.some((name) => leaseKey(name) === condition.key))
+        continue;
       const isHolder = this.#grants.get(condition.member)?.token === condition.token;
       if (isHolder !== (result.kind === 'results'))
         this.#world.fail(

@@ -17,9 +17,9 @@ const MAX_OVERTAKERS = 8;
 const DEAD_WAITER_MS = 1_500;
 
 /** Checks that the waiters of one lock get it in order of arrival, and that a free lock is granted soon. */
-export class LockOrder {
+export class LockOrderChecker {
   readonly #cluster: Cluster;
-  readonly #lock: string;
+  readonly #lockName: string;
   readonly #ttlMs: number;
   readonly #waits = new Set<Wait>();
   /** When every process had learned of the last jump of group time. Arrivals are ranked by group time, so a jump can reorder earlier ones. */
@@ -27,7 +27,7 @@ export class LockOrder {
 
   constructor(cluster: Cluster, lock: string, ttlMs: number) {
     this.#cluster = cluster;
-    this.#lock = lock;
+    this.#lockName = lock;
     this.#ttlMs = ttlMs;
   }
 
@@ -58,14 +58,14 @@ export class LockOrder {
   granted(wait: Wait, token: number): void {
     this.leave(wait);
     if (wait.overtakers.some((each) => each < token))
-      this.#cluster.world.fail('locks-are-fair', `a later arrival overtook ${this.#describe(wait)}`);
+      this.#cluster.world.fail('locks-are-fair', `a later arrival overtook ${this.#formatWait(wait)}`);
     for (const other of this.#waits) {
       if (other.arrivedAt >= wait.arrivedAt) continue;
       if (!other.app.isAlive) this.leave(other);
       else if (this.#isAhead(other, wait) && other.overtakers.push(token) === MAX_OVERTAKERS)
         this.#cluster.world.fail(
           'locks-are-fair',
-          `${MAX_OVERTAKERS} later arrivals starved ${this.#describe(other)}`,
+          `${MAX_OVERTAKERS} later arrivals starved ${this.#formatWait(other)}`,
         );
     }
     if ([...this.#waits].some((other) => this.#queuedSince(other) < this.#cluster.world.sim.now))
@@ -83,7 +83,7 @@ export class LockOrder {
     if (idleMs > (dead + 1) * DEAD_WAITER_MS)
       this.#cluster.world.fail(
         'locks-are-fair',
-        `${this.#lock} stayed free for ${Math.round(idleMs)} ms while processes waited for it`,
+        `${this.#lockName} stayed free for ${Math.round(idleMs)} ms while processes waited for it`,
       );
   }
 
@@ -112,7 +112,7 @@ export class LockOrder {
     return earlier.arrivedAt >= this.#jumpKnownAt && this.#queuedSince(earlier) < later.arrivedAt;
   }
 
-  #describe({ app, arrivedAt }: Wait): string {
-    return `${app.id}, which has waited for ${this.#lock} since ${Math.round(arrivedAt)} ms`;
+  #formatWait({ app, arrivedAt }: Wait): string {
+    return `${app.id}, which has waited for ${this.#lockName} since ${Math.round(arrivedAt)} ms`;
   }
 }

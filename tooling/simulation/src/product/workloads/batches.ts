@@ -8,7 +8,7 @@ import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
 
-const OPTIONS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000, backoff: 100 };
+const QUEUE_OPTIONS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000, backoff: 100 };
 const QUEUES = ['kept', 'trimmed'] as const;
 const KINDS = ['plain', 'plain', 'plain', 'failing', 'postponed', 'dying', 'growing'] as const;
 /** Every node learns within this time that memory is full, or free again. */
@@ -43,7 +43,7 @@ export const workload: Workload = {
   ],
   usesVersion: 6,
   isDemandedBy: ({ hasBatches }) => hasBatches === true,
-  create: (cluster) => new Batches(cluster),
+  create: (cluster) => new BatchWorkload(cluster),
 };
 
 /** A run can expire or be cancelled between two puts. The oracle judges the refusal. */
@@ -51,13 +51,13 @@ function allowLostRun(error: Error): void {
   if (!/was (not found|cancelled)/.test(error.message)) throw error;
 }
 
-class Batches implements RunningWorkload {
+class BatchWorkload implements RunningWorkload {
   readonly #cluster: Cluster;
   readonly #prefix: string;
   readonly #oracle: BatchOracle;
   /** The first record of each job's step in the log. */
-  readonly #records = new Map<string, { readonly token: number; readonly result: string }>();
-  readonly #started = new Set<number>();
+  readonly #stepRecords = new Map<string, { readonly token: number; readonly result: string }>();
+  readonly #startedTasks = new Set<number>();
   readonly #finishedTasks = new Set<number>();
   #taskCount = 0;
 
@@ -69,7 +69,7 @@ class Batches implements RunningWorkload {
 
   run(app: App): Promise<unknown> {
     const workers = QUEUES.map((name) =>
-      this.#queue(app, name).work((job) => this.#handle(app, job), {
+      this.#queueOf(app, name).work((job) => this.#handleJob(app, job), {
         concurrency: 2,
         ...(name === 'trimmed' && { keepDead: { maxJobs: 1 } }),
       }),
@@ -97,7 +97,7 @@ class Batches implements RunningWorkload {
     const { command, result } = entry;
     if (command?.op !== 'savestep' || result?.kind !== 'integer' || result.value !== 1) return;
     const id = formatJobId(command.id);
-    if (!this.#records.has(id)) this.#records.set(id, command);
+    if (!this.#stepRecords.has(id)) this.#stepRecords.set(id, command);
   }
 
   async check(app: App): Promise<void> {
@@ -105,8 +105,8 @@ class Batches implements RunningWorkload {
     if (this.#cluster.shape.hasMemoryLimit) await this.#checkFullMemory(app);
   }
 
-  #queue({ smalti, random }: App, name: string = random.pick(QUEUES)) {
-    return smalti.queue<Task>(this.#prefix + name, OPTIONS);
+  #queueOf({ smalti, random }: App, name: string = random.pick(QUEUES)) {
+    return smalti.queue<Task>(this.#prefix + name, QUEUE_OPTIONS);
   }
 
   #createTask(kind: Task['kind'], needs: readonly Task[] = []): Task {
@@ -124,16 +124,16 @@ class Batches implements RunningWorkload {
     const leaves = [0, 1].map(() => this.#createTask(app.random.pick(KINDS)));
     const [branch, top] = [this.#createTask('plain', leaves), `${name} top`];
     return app.smalti.transaction((tx) => {
-      tx.on(this.#queue(app)).put(this.#createTask('failing', [branch]), { after: top });
-      tx.on(this.#queue(app)).put(branch, { after: name, batch: top });
-      tx.on(this.#queue(app)).putAll(leaves, { ...this.#drawTiming(app), batch: name });
+      tx.on(this.#queueOf(app)).put(this.#createTask('failing', [branch]), { after: top });
+      tx.on(this.#queueOf(app)).put(branch, { after: name, batch: top });
+      tx.on(this.#queueOf(app)).putAll(leaves, { ...this.#drawTiming(app), batch: name });
     });
   }
 
   async #putInTurn(app: App, batch: string | Batch): Promise<void> {
     await this.#putMembers(app, batch);
     const onBatchFailure = app.random.pick(['die', 'run'] as const);
-    await this.#queue(app).put(this.#createTask('plain'), {
+    await this.#queueOf(app).put(this.#createTask('plain'), {
       ...this.#drawTiming(app),
       after: batch,
       onBatchFailure,
@@ -154,12 +154,12 @@ class Batches implements RunningWorkload {
     const members = Array.from({ length: app.random.below(4) }, () =>
       this.#createTask(app.random.pick(KINDS)),
     );
-    return this.#queue(app).putAll(members, { ...this.#drawTiming(app), batch });
+    return this.#queueOf(app).putAll(members, { ...this.#drawTiming(app), batch });
   }
 
   async #disturb(app: App, name: string): Promise<void> {
     const { random } = app;
-    const [queue, running] = [this.#queue(app), random.chance(0.5)];
+    const [queue, running] = [this.#queueOf(app), random.chance(0.5)];
     const withOne = async (
       state: 'dead' | 'delayed' | 'running',
       change: (id: string) => Promise<unknown>,
@@ -180,13 +180,13 @@ class Batches implements RunningWorkload {
     ])();
   }
 
-  async #handle(app: App, job: Job<Task>): Promise<number | undefined> {
+  async #handleJob(app: App, job: Job<Task>): Promise<number | undefined> {
     const { kind, number, needs } = job.value;
     if (!needs.every((each) => this.#finishedTasks.has(each)))
       this.#cluster.world.fail('held-jobs-wait', `job ${job.id} runs before the members of its transaction`);
-    const isFirst = !this.#started.has(number);
-    this.#started.add(number);
-    await this.#step(app, job);
+    const isFirst = !this.#startedTasks.has(number);
+    this.#startedTasks.add(number);
+    await this.#runStep(app, job);
     if (isFirst && kind === 'failing') throw new Error('it fails');
     if (isFirst && kind === 'dying') throw new UnrecoverableError('it dies');
     if (isFirst && kind === 'postponed') return void (await job.giveBack(200));
@@ -194,22 +194,22 @@ class Batches implements RunningWorkload {
     if (kind === 'growing')
       await app.smalti.transaction((tx) => {
         const batch = app.random.pick([job.batch, job.batch?.name]);
-        tx.on(this.#queue(app)).put(this.#createTask(app.random.pick(['plain', 'growing'])), { batch });
+        tx.on(this.#queueOf(app)).put(this.#createTask(app.random.pick(['plain', 'growing'])), { batch });
         tx.done(job);
       });
     return number % 2 === 0 ? number : undefined;
   }
 
-  async #step(app: App, job: Job<Task>): Promise<void> {
+  async #runStep(app: App, job: Job<Task>): Promise<void> {
     const { world } = this.#cluster;
     const token = Number('token' in job.held && job.held.token);
     const result = await job.step('work', async () => {
-      if ((this.#records.get(job.id)?.token ?? token) < token)
+      if ((this.#stepRecords.get(job.id)?.token ?? token) < token)
         world.fail('steps-are-kept', `job ${job.id} runs a step that an earlier attempt has recorded`);
       await app.sleep(app.random.between(0, 600));
       return token;
     });
-    const recorded = this.#records.get(job.id)?.result;
+    const recorded = this.#stepRecords.get(job.id)?.result;
     if (recorded !== String(result))
       world.fail(
         'steps-are-kept',
@@ -227,12 +227,12 @@ class Batches implements RunningWorkload {
   /** While memory stays full, a member passes its deadline, its failure cascades, and the root runs its step. Unneeded results are dropped. */
   async #checkFullMemory(app: App): Promise<void> {
     const { world, durable } = this.#cluster;
-    const [idle, root] = [this.#queue(app, 'idle'), this.#createTask('failing')];
+    const [idle, root] = [this.#queueOf(app, 'idle'), this.#createTask('failing')];
     const [lower, upper] = [`${this.#prefix}lower`, `${this.#prefix}upper`];
     await world.sleep(MEMORY_REPORT_DELAY_MS);
     await idle.put(this.#createTask('plain'), { batch: lower, startWithinMs: 3 * MEMORY_REPORT_DELAY_MS });
     await idle.put(this.#createTask('plain'), { after: lower, batch: upper });
-    await this.#queue(app).put(root, { after: upper, onBatchFailure: 'run' });
+    await this.#queueOf(app).put(root, { after: upper, onBatchFailure: 'run' });
     const free = this.#cluster.fillMemory(durable);
     await this.#expectJobsToEnd();
     if (!this.#finishedTasks.has(root.number))

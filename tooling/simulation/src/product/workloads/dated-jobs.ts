@@ -1,5 +1,5 @@
 import type { App } from '../app.ts';
-import { causeLead } from '../faults/clock-jumps.ts';
+import { pushGroupTimeAhead } from '../faults/clock-jumps.ts';
 import type { Workload } from '../plan.ts';
 import { CALENDAR_SETTLE_MS } from '../wall-clocks.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
@@ -8,7 +8,7 @@ import { MAX_RECOVERY_MS } from '../world.ts';
 const LEAD_MS = 120_000;
 /** The jobs that are put before the faults have their dates at this interval. */
 const INTERVAL_MS = 4_000;
-const EARLY_JOBS = 20;
+const JOBS_BEFORE_FAULTS = 20;
 /** The calendar lags the clocks by up to 250 ms and a round trip, and alarms are rounded up to 250 ms. */
 const MAX_LATE_MS = 750;
 
@@ -69,12 +69,12 @@ export const workload: Workload = {
       },
       async prepare() {
         await calm.recover();
-        await causeLead(cluster, LEAD_MS);
+        await pushGroupTimeAhead(cluster, LEAD_MS);
         await world.sleep(CALENDAR_SETTLE_MS);
         hasLead = true;
         const app = cluster.pickApp();
         await Promise.all(
-          Array.from({ length: EARLY_JOBS }, (_, i) => app.attempt(put(app, (i + 1) * INTERVAL_MS))),
+          Array.from({ length: JOBS_BEFORE_FAULTS }, (_, i) => app.attempt(put(app, (i + 1) * INTERVAL_MS))),
         );
       },
       run: (app) =>

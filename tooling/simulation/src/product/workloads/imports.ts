@@ -8,7 +8,7 @@ interface Row {
 }
 
 /** The largest size exceeds the changes that a node keeps before its first watch. */
-const SIZES = [3, 3, 300, 7_000];
+const BATCH_SIZES = [3, 3, 300, 7_000];
 const MAX_ROWS = 15_000;
 
 /** Writes batches of rows in single transactions. One consumer reads them, stops in the middle of a batch, and resumes in any process. */
@@ -22,7 +22,7 @@ export const workload: Workload = {
     /** The next change, if the consumer is in the middle of a batch. */
     let next: { readonly batch: number; readonly row: number } | null = null;
     const write = async (app: App): Promise<void> => {
-      const size = written < MAX_ROWS ? app.random.pick(SIZES) : 3;
+      const size = written < MAX_ROWS ? app.random.pick(BATCH_SIZES) : 3;
       const row = { batch: ++batches, size, padding: 'x'.repeat(300) };
       written += size;
       await app.smalti.transaction((tx) => {

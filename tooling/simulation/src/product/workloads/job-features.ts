@@ -8,7 +8,7 @@ import type { RunningWorkload, Workload } from '../plan.ts';
 
 const KEY_CONCURRENCY = 2;
 /** With these options, only an `UnrecoverableError` makes a job die, and results outlast every jump of the clocks. */
-const OPTIONS = {
+const QUEUE_OPTIONS = {
   leaseMs: 2_400,
   attempts: 1_000,
   maxLostLeases: 1_000,
@@ -58,10 +58,10 @@ class JobFeatures implements RunningWorkload {
   /** How each job has ended since the queue began to record events, in log order. Null until it records events. */
   #endings: string[] | null = null;
   /** The event reader of each host. It resumes from its last position after a restart. */
-  readonly #readers = new Map<string, { after: number; readonly endings: string[] }>();
+  readonly #eventReaders = new Map<string, { after: number; readonly endings: string[] }>();
   /** The slow jobs whose latest attempt ended within the time limit, because its signal aborted for another reason. */
-  readonly #abortedEarly = new Set<string>();
-  readonly #awaiting = new Set<{ readonly app: App }>();
+  readonly #earlyAbortedIds = new Set<string>();
+  readonly #resultWaiters = new Set<{ readonly app: App }>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -69,14 +69,14 @@ class JobFeatures implements RunningWorkload {
   }
 
   run(app: App): Promise<unknown> {
-    const queue = app.smalti.queue<Kind>(this.#name, OPTIONS);
+    const queue = app.smalti.queue<Kind>(this.#name, QUEUE_OPTIONS);
     const put = async (): Promise<void> => {
       for (let i = 0; i < 4; i++) void this.#putAndAwait(app);
     };
     return Promise.all([
       app.runThroughOutages(
         'jobs-run',
-        queue.work((job) => this.#run(app, job), { keyConcurrency: KEY_CONCURRENCY }),
+        queue.work((job) => this.#handleJob(app, job), { keyConcurrency: KEY_CONCURRENCY }),
       ),
       app.runThroughOutages('jobs-keep-options', this.#readEvents(app)),
       app.loop(() => this.#cluster.scalePause(8_000), put),
@@ -91,10 +91,12 @@ class JobFeatures implements RunningWorkload {
   async check(): Promise<void> {
     const { world } = this.#cluster;
     await world.waitFor('jobs-keep-options', 'the awaited results', () =>
-      [...this.#awaiting].every(({ app }) => !app.isOpen),
+      [...this.#resultWaiters].every(({ app }) => !app.isOpen),
     );
     await world.waitFor('jobs-keep-options', 'the ends of jobs', () => this.#liveJobs.length === 0);
-    const readers = this.#cluster.liveApps.map(({ host }) => this.#readers.get(host.name)?.endings ?? []);
+    const readers = this.#cluster.liveApps.map(
+      ({ host }) => this.#eventReaders.get(host.name)?.endings ?? [],
+    );
     const expected = this.#endings ?? [];
     await world.waitFor('jobs-keep-options', 'the events', () =>
       readers.every(({ length }) => length >= expected.length),
@@ -111,22 +113,22 @@ class JobFeatures implements RunningWorkload {
     return [...this.#jobs.values()].filter(({ state }) => state === 'new' || state === 'started');
   }
 
-  async #run(app: App, job: Job<Kind>): Promise<string> {
+  async #handleJob(app: App, job: Job<Kind>): Promise<string> {
     if (job.value === 'fatal') throw new UnrecoverableError('fatal');
     const { sim } = this.#cluster.world;
     const [startedAt, isSlow] = [sim.now, job.value === 'slow' && job.failures === 0];
-    if (isSlow) await app.sleep(2 * OPTIONS.timeLimitMs, job.signal);
+    if (isSlow) await app.sleep(2 * QUEUE_OPTIONS.timeLimitMs, job.signal);
     for (let step = 1; step <= PROGRESS_STEPS; step++) {
       void job.progress(job.id);
       await app.sleep(40);
     }
-    if (isSlow && sim.now - startedAt < OPTIONS.timeLimitMs) this.#abortedEarly.add(job.id);
+    if (isSlow && sim.now - startedAt < QUEUE_OPTIONS.timeLimitMs) this.#earlyAbortedIds.add(job.id);
     return job.id;
   }
 
   async #readEvents(app: App): Promise<void> {
-    const reader = this.#readers.get(app.host.name) ?? { after: 0, endings: [] };
-    this.#readers.set(app.host.name, reader);
+    const reader = this.#eventReaders.get(app.host.name) ?? { after: 0, endings: [] };
+    this.#eventReaders.set(app.host.name, reader);
     for await (const event of app.smalti
       .queue(this.#name)
       .events({ after: reader.after, signal: app.signal })) {
@@ -140,13 +142,13 @@ class JobFeatures implements RunningWorkload {
 
   async #putAndAwait(app: App): Promise<void> {
     const { random } = app;
-    const queue = app.smalti.queue<Kind, string>(this.#name, OPTIONS);
+    const queue = app.smalti.queue<Kind, string>(this.#name, QUEUE_OPTIONS);
     const kind = random.pick<Kind>(['healthy', 'healthy', 'healthy', 'slow', 'fatal']);
     const options = random.pick([{ priority: 5 }, { key: 'k' }, { key: 'k' }, { dedupKey: 'd' }]);
     const awaiting = { app };
-    this.#awaiting.add(awaiting);
+    this.#resultWaiters.add(awaiting);
     const id = (await app.attempt(queue.put(kind, options)))?.id;
-    if (id == null) return void this.#awaiting.delete(awaiting);
+    if (id == null) return void this.#resultWaiters.delete(awaiting);
     if (random.chance(0.15)) void app.attempt(queue.cancel(id));
     const onProgress = (progress: unknown): void =>
       progress === id
@@ -156,7 +158,7 @@ class JobFeatures implements RunningWorkload {
       (result) => (result === id ? 'completed' : `the result ${result}`),
       (error) => (error instanceof SmaltiError ? error.details?.reason : error),
     );
-    this.#awaiting.delete(awaiting);
+    this.#resultWaiters.delete(awaiting);
     const { state } = this.#jobs.get(id) ?? {};
     // A member that was removed, and a client that has given up, are closed a moment later.
     await app.sleep(1);
@@ -165,19 +167,19 @@ class JobFeatures implements RunningWorkload {
 
   #observe(step: KvStep, result: KvResult): void {
     if (step.op === 'configure' && step.events === true) this.#endings ??= [];
-    if ('dedupKeys' in step && result.kind === 'scored') this.#added(step, result.members[0]);
+    if ('dedupKeys' in step && result.kind === 'scored') this.#onAdded(step, result.members[0]);
     if (step.op === 'takejobs')
-      for (const { id } of decodeTakenJobs(result).jobs) this.#started(formatJobId(id));
+      for (const { id } of decodeTakenJobs(result).jobs) this.#onStarted(formatJobId(id));
     if (!('id' in step) || result.kind !== 'integer' || result.value !== 1) return;
     const id = formatJobId(String(step.id));
-    if (step.op === 'finish') this.#ended(id, 'completed');
-    if (step.op === 'bury') this.#ended(id, 'dead');
-    if (step.op === 'changejob') this.#ended(id, 'cancelled');
+    if (step.op === 'finish') this.#onEnded(id, 'completed');
+    if (step.op === 'bury') this.#onEnded(id, 'dead');
+    if (step.op === 'changejob') this.#onEnded(id, 'cancelled');
     if (step.op === 'failjob' || (step.op === 'settle' && step.how === 'again'))
-      this.#failed(id, step.reason);
+      this.#onFailed(id, step.reason);
   }
 
-  #added(
+  #onAdded(
     step: Extract<KvStep, { dedupKeys: unknown }>,
     added?: { member: string; score: number } | null,
   ): void {
@@ -199,7 +201,7 @@ class JobFeatures implements RunningWorkload {
     else this.#cluster.world.count('duplicate job');
   }
 
-  #started(id: string): void {
+  #onStarted(id: string): void {
     const [job, live] = [this.#jobs.get(id) as LoggedJob, this.#liveJobs];
     if (!live.includes(job)) this.#fail(`job ${id} started although it is ${job.state}`);
     const waiting = live.filter((other) => other !== job && other.state === 'new');
@@ -208,24 +210,24 @@ class JobFeatures implements RunningWorkload {
     if (waiting.some(({ priority }) => priority < job.priority))
       this.#cluster.world.count('start by priority');
     job.state = 'started';
-    this.#abortedEarly.delete(id);
+    this.#earlyAbortedIds.delete(id);
     const ofKey = live.filter(({ key, state }) => key !== '' && state === 'started').length;
     if (ofKey > KEY_CONCURRENCY) this.#fail('a key exceeded its concurrency');
     if (ofKey === KEY_CONCURRENCY) this.#cluster.world.count('saturated key');
   }
 
-  #failed(id: string, reason: string): void {
+  #onFailed(id: string, reason: string): void {
     const job = this.#jobs.get(id) as LoggedJob;
     if (!reason.includes('time limit')) this.#fail(`job ${id} is retried after: ${reason}`);
     this.#cluster.world.count('time limit');
     job.hasTimedOut = true;
   }
 
-  #ended(id: string, state: 'completed' | 'dead' | 'cancelled'): void {
+  #onEnded(id: string, state: 'completed' | 'dead' | 'cancelled'): void {
     const job = this.#jobs.get(id) as LoggedJob;
     if (state !== 'cancelled' && (state === 'dead') !== (job.kind === 'fatal'))
       this.#fail(`the ${job.kind} job ${id} is ${state}`);
-    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut && !this.#abortedEarly.has(id))
+    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut && !this.#earlyAbortedIds.has(id))
       this.#fail(`job ${id} completed after its time limit`);
     this.#cluster.world.count(`${state} job`);
     this.#endings?.push(`${state} ${id}`);

@@ -9,7 +9,7 @@ import type { RunningWorkload, Workload } from '../plan.ts';
 const KEYS = ['big', 'big', 'big', 'a', 'b'];
 const RATE = { limit: 4, windowMs: 1_000 };
 /** With these options, no job dies, and results outlast every jump of the clocks. */
-const OPTIONS = {
+const QUEUE_OPTIONS = {
   leaseMs: 2_400,
   attempts: 1_000,
   maxLostLeases: 1_000,
@@ -40,12 +40,12 @@ class JobLimits implements RunningWorkload {
   /** The ids of the unfinished jobs of each key, in log order. */
   readonly #jobsByKey = new Map<string, string[]>(KEYS.map((key) => [key, []]));
   /** The group times at which jobs have started. */
-  readonly #starts: number[] = [];
+  readonly #startTimes: number[] = [];
   /** For each job key, the other keys that overtook it: they started a new job while this key's first job was ready to run. */
   readonly #overtakenBy = new Map<string, Set<string>>();
   readonly #startedIds = new Set<string>();
-  readonly #awaiting = new Set<{ readonly app: App }>();
-  #window = { end: 0, used: 0 };
+  readonly #resultWaiters = new Set<{ readonly app: App }>();
+  #rateWindow = { end: 0, used: 0 };
   #valueCount = 0;
   #isPaused = false;
   /** While this is true, the producers put nothing. */
@@ -57,7 +57,7 @@ class JobLimits implements RunningWorkload {
   }
 
   run(app: App): Promise<unknown> {
-    const queue = app.smalti.queue<number>(this.#name, OPTIONS);
+    const queue = app.smalti.queue<number>(this.#name, QUEUE_OPTIONS);
     const handler = async ({ value, attempt }: Job<number>): Promise<number> => {
       await app.sleep(app.random.between(5, 200));
       if (attempt === 1 && value % 5 === 0) throw new Error('the first attempt fails');
@@ -82,7 +82,7 @@ class JobLimits implements RunningWorkload {
   async check(): Promise<void> {
     const { world } = this.#cluster;
     await world.waitFor('jobs-keep-limits', 'the awaited results', () =>
-      [...this.#awaiting].every(({ app }) => !app.isOpen),
+      [...this.#resultWaiters].every(({ app }) => !app.isOpen),
     );
     await world.waitFor('jobs-keep-limits', 'the ends of jobs', () =>
       [...this.#jobsByKey.values()].every(({ length }) => length === 0),
@@ -94,16 +94,16 @@ class JobLimits implements RunningWorkload {
   }
 
   async #putAndAwait(app: App, key: string): Promise<void> {
-    const queue = app.smalti.queue<number, number>(this.#name, OPTIONS);
+    const queue = app.smalti.queue<number, number>(this.#name, QUEUE_OPTIONS);
     const [value, awaiting] = [++this.#valueCount, { app }];
     const check = async (id: string): Promise<void> => {
       if ((await queue.result(id)) !== -value) this.#fail(`job ${id} has a wrong result`);
       this.#cluster.world.count('job result');
     };
-    this.#awaiting.add(awaiting);
+    this.#resultWaiters.add(awaiting);
     const put = await app.attempt(queue.put(value, { key }));
     if (put?.id != null) await app.runThroughOutages('jobs-keep-options', check(put.id));
-    this.#awaiting.delete(awaiting);
+    this.#resultWaiters.delete(awaiting);
   }
 
   #observe(step: KvStep, result: KvResult, time: number): void {
@@ -114,21 +114,21 @@ class JobLimits implements RunningWorkload {
     if ('dedupKeys' in step && result.kind === 'scored')
       this.#jobsByKey.get(step.keys[0] ?? '')?.push(result.members[0]?.member ?? '');
     if (step.op === 'takejobs')
-      for (const { id, key } of decodeTakenJobs(result).jobs) this.#started(id, key, time);
+      for (const { id, key } of decodeTakenJobs(result).jobs) this.#onStarted(id, key, time);
     if (step.op === 'finish' && result.kind === 'integer' && result.value === 1)
       for (const line of this.#jobsByKey.values()) if (line[0] === step.id) line.shift();
   }
 
-  #started(id: string, key: string, time: number): void {
+  #onStarted(id: string, key: string, time: number): void {
     const line = this.#jobsByKey.get(key) ?? [];
     if (line[0] !== id) this.#fail(`job ${formatJobId(id)} overtook an unfinished job of its key`);
     if (line.length > 1) this.#cluster.world.count('job behind its key');
     if (!this.#startedIds.has(id)) this.#checkFairness(id, key);
     if (this.#isPaused) this.#fail('a job started while its queue was paused');
-    const sinceMs = time - (this.#starts.at(-RATE.limit) ?? Number.NEGATIVE_INFINITY);
+    const sinceMs = time - (this.#startTimes.at(-RATE.limit) ?? Number.NEGATIVE_INFINITY);
     if (sinceMs < RATE.windowMs) this.#fail('the jobs exceeded the rate of their queue');
     if (sinceMs < RATE.windowMs + this.#cluster.callMs) this.#cluster.world.count('start at the rate limit');
-    this.#starts.push(time);
+    this.#startTimes.push(time);
   }
 
   /** Keys take turns, so no key starts two new jobs while the first job of another key is ready. */
@@ -145,10 +145,11 @@ class JobLimits implements RunningWorkload {
   }
 
   #checkRateLimit(result: KvResult, time: number): void {
-    if (time >= this.#window.end) this.#window = { end: time + RATE.windowMs, used: 0 };
+    if (time >= this.#rateWindow.end) this.#rateWindow = { end: time + RATE.windowMs, used: 0 };
     const [first] = result.kind === 'results' ? result.results : [];
     const isAllowed = first?.kind === 'integer' && first.value === 1;
-    if (isAllowed !== this.#window.used++ < RATE.limit) this.#fail('a decision of the rate limiter is wrong');
+    if (isAllowed !== this.#rateWindow.used++ < RATE.limit)
+      this.#fail('a decision of the rate limiter is wrong');
     if (!isAllowed) this.#cluster.world.count('denied request');
   }
 
@@ -160,10 +161,11 @@ class JobLimits implements RunningWorkload {
     for (const key of [...KEYS, ...KEYS]) void this.#putAndAwait(app, key);
     this.#producersStopped = true;
     await world.sleep(2_000);
-    const starts = this.#starts.length;
+    const starts = this.#startTimes.length;
     await queue.resume();
     await world.sleep(2 * callMs);
-    if (this.#starts.length === starts) world.fail('jobs-run', 'no job started after the queue was resumed');
+    if (this.#startTimes.length === starts)
+      world.fail('jobs-run', 'no job started after the queue was resumed');
     this.#producersStopped = false;
   }
 }

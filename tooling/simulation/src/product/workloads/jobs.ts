@@ -14,9 +14,9 @@ const PUT_OPTIONS = { attempts: 3, maxLostLeases: 1_000 };
 /** The limit of a poison job and its neighbours, which meet no other fault. */
 const MAX_LOST_LEASES = 4;
 /** The concurrency of each queue's workers. A job in `mails` is acknowledged by a transaction that records it, and one in `reports` by its worker. */
-const QUEUES = { mails: 3, reports: 4 };
-type QueueName = keyof typeof QUEUES;
-const QUEUE_NAMES = Object.keys(QUEUES) as QueueName[];
+const CONCURRENCY_BY_QUEUE = { mails: 3, reports: 4 };
+type QueueName = keyof typeof CONCURRENCY_BY_QUEUE;
+const QUEUE_NAMES = Object.keys(CONCURRENCY_BY_QUEUE) as QueueName[];
 const RESTART_MS = 200;
 
 /**
@@ -47,11 +47,11 @@ interface TrackedJob {
 export const workload: Workload = {
   situations: ['job run', 'lost job lease', 'job running at a close', 'crash by poison'],
   faults: { 'poison-job': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, minVersion: 4 } },
-  create: (cluster) => new Jobs(cluster),
+  create: (cluster) => new JobWorkload(cluster),
 };
 
-class Jobs implements RunningWorkload {
-  readonly faults = { 'poison-job': () => this.#poison() };
+class JobWorkload implements RunningWorkload {
+  readonly faults = { 'poison-job': () => this.#injectPoisonJob() };
   target: App | undefined;
   readonly #cluster: Cluster;
   readonly #jobs: TrackedJob[] = [];
@@ -65,8 +65,8 @@ class Jobs implements RunningWorkload {
   run(app: App): Promise<unknown> {
     const { random } = app;
     const work = (name: QueueName) =>
-      this.#queueOf(app, name).work((job) => this.#run(app, job), {
-        concurrency: QUEUES[name],
+      this.#queueOf(app, name).work((job) => this.#handleJob(app, job), {
+        concurrency: CONCURRENCY_BY_QUEUE[name],
         retryMs: 100,
       });
     const put = (): Promise<void> => {
@@ -86,10 +86,10 @@ class Jobs implements RunningWorkload {
     if (command === undefined || result === undefined) return;
     const results = result.kind === 'results' ? result.results : [result];
     const lost = results[2];
-    if (command.op === 'finishjobs' && lost?.kind === 'values' && this.#isOwn(command))
-      for (const [id] of command.leases) if (!lost.values.includes(id)) this.#settled(id, 'done');
+    if (command.op === 'finishjobs' && lost?.kind === 'values' && this.#isOwnStep(command))
+      for (const [id] of command.leases) if (!lost.values.includes(id)) this.#onSettled(id, 'done');
     const steps = command.op === 'transaction' ? command.steps : [command];
-    for (const [i, step] of steps.entries()) if (this.#isOwn(step)) this.#observeStep(step, results[i]);
+    for (const [i, step] of steps.entries()) if (this.#isOwnStep(step)) this.#observeStep(step, results[i]);
   }
 
   checkClose(app: App, hasResolved: boolean): void {
@@ -139,7 +139,7 @@ class Jobs implements RunningWorkload {
     });
   }
 
-  #isOwn(step: KvStep | { readonly name: string }): boolean {
+  #isOwnStep(step: KvStep | { readonly name: string }): boolean {
     return 'name' in step && `${step.name}`.startsWith(`${this.#cluster.prefix}jobs `);
   }
 
@@ -171,12 +171,12 @@ class Jobs implements RunningWorkload {
     await app.attemptStrictly(put());
   }
 
-  async #run(app: App, job: Job<number>): Promise<void> {
+  async #handleJob(app: App, job: Job<number>): Promise<void> {
     const [{ random }, tracked, run] = [app, this.#jobs[job.value] as TrackedJob, { app, job }];
     this.#checkStart(app, job, tracked);
     tracked.runs.add(run);
     try {
-      if (tracked.kind === 'poison') await this.#crash(app);
+      if (tracked.kind === 'poison') await this.#crashWorker(app);
       if (tracked.kind === 'endless') {
         while (app.isOpen) await app.sleep(100);
         return await job.giveBack();
@@ -194,13 +194,13 @@ class Jobs implements RunningWorkload {
         throw new RangeError(`job ${job.value} fails`);
       }
       tracked.hasCompleted = true;
-      if (tracked.queue === 'mails') await this.#record(app, job);
+      if (tracked.queue === 'mails') await this.#ackInTransaction(app, job);
     } finally {
       tracked.runs.delete(run);
     }
   }
 
-  async #crash(app: App): Promise<void> {
+  async #crashWorker(app: App): Promise<void> {
     const [cluster, host] = [this.#cluster, this.#cluster.hostOf(app)];
     await app.sleep(5);
     cluster.world.count('crash by poison');
@@ -209,7 +209,7 @@ class Jobs implements RunningWorkload {
   }
 
   /** A transaction that fails is repeated, because otherwise it could count as a failed attempt of the job. */
-  async #record(app: App, job: Job<number>): Promise<void> {
+  async #ackInTransaction(app: App, job: Job<number>): Promise<void> {
     const write = () =>
       app.smalti.transaction((tx) => {
         tx.on(app.smalti.vec<number>(`${this.#cluster.prefix}sent`)).push(job.value);
@@ -253,15 +253,15 @@ class Jobs implements RunningWorkload {
   #observeStep(step: KvStep, result: KvResult | undefined): void {
     if (result?.kind === 'jobs') {
       const { jobs } = decodeTakenJobs(step.op === 'take' ? result : { kind: 'results', results: [result] });
-      for (const { id, value } of jobs) this.#leased(id, Number(value));
+      for (const { id, value } of jobs) this.#onLeased(id, Number(value));
     } else if (result?.kind === 'integer' && result.value === 1) {
-      if (step.op === 'settle') this.#settled(step.id, step.how);
+      if (step.op === 'settle') this.#onSettled(step.id, step.how);
       if (step.op === 'bury' || step.op === 'failjob')
-        this.#settled(step.id, step.op === 'bury' ? 'dead' : 'again');
+        this.#onSettled(step.id, step.op === 'bury' ? 'dead' : 'again');
     }
   }
 
-  #settled(id: string, how: string): void {
+  #onSettled(id: string, how: string): void {
     const job = this.#jobsById.get(id);
     if (job === undefined || how === 'keep') return;
     job.leasedAt = null;
@@ -270,7 +270,7 @@ class Jobs implements RunningWorkload {
       this.#cluster.world.fail('jobs-run', 'an unfinished job was acknowledged');
   }
 
-  #leased(id: string, value: number): void {
+  #onLeased(id: string, value: number): void {
     const [{ world, calm, callMs }, job] = [this.#cluster, this.#jobs[value] as TrackedJob];
     this.#jobsById.set(id, job);
     if (job.leasedAt !== null) {
@@ -286,7 +286,7 @@ class Jobs implements RunningWorkload {
   }
 
   /** Puts a poison job between healthy ones, and waits until all of them are done or dead. */
-  async #poison(): Promise<void> {
+  async #injectPoisonJob(): Promise<void> {
     const cluster = this.#cluster;
     const { world, calm } = cluster;
     const isSuspect = ({ isOver, lostLeases, leasedAt }: TrackedJob) =>

@@ -3,7 +3,7 @@ import type { App } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';
 import { type Grant, LockLedger } from '../locks/ledger.ts';
-import { LockOrder } from '../locks/order.ts';
+import { LockOrderChecker } from '../locks/order.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
 import { FOREVER_MS, MAX_RECOVERY_MS } from '../world.ts';
@@ -28,7 +28,7 @@ const LOCKS: readonly LockSpec[] = [
 
 interface LockState extends LockSpec {
   readonly name: string;
-  readonly order: LockOrder;
+  readonly order: LockOrderChecker;
   /** When the log last granted a permit or ended one. */
   changedAt: number;
   /** The highest fencing token that an external resource has seen. */
@@ -56,35 +56,35 @@ export const workload: Workload = {
     'write that only the token stops',
   ],
   faults: { 'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, minVersion: 4 } },
-  create: (cluster) => new Locks(cluster),
+  create: (cluster) => new LockWorkload(cluster),
 };
 
-class Locks implements RunningWorkload {
+class LockWorkload implements RunningWorkload {
   readonly faults = { 'dead-waiter': () => this.#killWaiter() };
   readonly #cluster: Cluster;
   readonly #locks: readonly LockState[];
   readonly #ledger: LockLedger;
-  readonly #unawaitedWritesMap: string;
+  readonly #unawaitedMapName: string;
   readonly #apps = new Map<string, App>();
   /** These three are keyed by fencing token. */
   readonly #workByToken = new Map<number, Work>();
   readonly #grantedAt = new Map<number, number>();
-  readonly #released = new Set<number>();
+  readonly #releasedTokens = new Set<number>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#unawaitedWritesMap = `${cluster.prefix}unawaited`;
+    this.#unawaitedMapName = `${cluster.prefix}unawaited`;
     this.#locks = LOCKS.map((spec) => {
       const name = cluster.prefix + spec.kind;
-      const order = new LockOrder(cluster, name, spec.ttlMs);
+      const order = new LockOrderChecker(cluster, name, spec.ttlMs);
       return { ...spec, name, order, changedAt: 0, fence: 0, workedAt: new Map() };
     });
     this.#ledger = new LockLedger(
       cluster.world,
       [`${cluster.prefix}drain`, ...this.#locks.map(({ name }) => name)],
       {
-        granted: (grant) => this.#granted(grant),
-        ended: (grant, how) => this.#ended(grant, how),
+        granted: (grant) => this.#onGranted(grant),
+        ended: (grant, how) => this.#onGrantEnded(grant, how),
       },
     );
   }
@@ -97,7 +97,7 @@ class Locks implements RunningWorkload {
   run(app: App): Promise<unknown> {
     const pauseMs = () => this.#cluster.scalePause(app.random.chance(0.3) ? 1_500 : 50);
     const elect = (lock: LockState) =>
-      app.smalti.elect(lock.name, (held) => this.#work({ app, lock, held }), {
+      app.smalti.elect(lock.name, (held) => this.#workUnderLock({ app, lock, held }), {
         ttlMs: lock.ttlMs,
         note: app.id,
       });
@@ -117,11 +117,11 @@ class Locks implements RunningWorkload {
     for (const { name, permits, order, changedAt } of command?.op === 'hset' ? [] : this.#locks)
       if (this.#ledger.holdersOf(name) < permits) order.checkIdle(changedAt);
     this.#ledger.observe(entry);
-    // A write can also be applied after its lease has expired, but `#ended` reports that case unless a fault explains it.
+    // A write can also be applied after its lease has expired, but `#onGrantEnded` reports that case unless a fault explains it.
     if (
       command?.op === 'hset' &&
-      command.key === this.#unawaitedWritesMap &&
-      this.#released.has(Number(command.items[0]?.[1]))
+      command.key === this.#unawaitedMapName &&
+      this.#releasedTokens.has(Number(command.items[0]?.[1]))
     )
       this.#cluster.world.fail(
         'calls-keep-order',
@@ -171,7 +171,7 @@ class Locks implements RunningWorkload {
     const [wait, how] = [order.arrive(app), app.random.pick(['run', 'run', 'acquire', 'try', 'hurry'])];
     const work = (held: Held): Promise<void> => {
       order.granted(wait, held.token);
-      return this.#work({ app, lock: state, held }, wait.arrivedAt);
+      return this.#workUnderLock({ app, lock: state, held }, wait.arrivedAt);
     };
     const hold = async (): Promise<void> => {
       const options = how === 'hurry' ? { timeoutMs: app.random.between(1, 800) } : {};
@@ -183,10 +183,10 @@ class Locks implements RunningWorkload {
   }
 
   /** Some work takes longer than the TTL. Only some work stops when its signal aborts, and even that work still needs the API afterwards. */
-  async #work(work: Work, askedAt = Number.NEGATIVE_INFINITY): Promise<void> {
+  async #workUnderLock(work: Work, askedAt = Number.NEGATIVE_INFINITY): Promise<void> {
     const [{ world }, { app, lock, held }] = [this.#cluster, work];
     const [{ random }, wasOpen] = [app, app.isOpen];
-    this.#begin(work, askedAt);
+    this.#onWorkBegun(work, askedAt);
     if (lock.kind === 'standby') await app.sleep(FOREVER_MS, held.signal);
     const obeys = lock.kind === 'standby' || random.chance(0.4);
     for (let left = random.chance(0.25) ? 6 : 1; left > 0 && !(obeys && held.signal.aborted); left--) {
@@ -196,7 +196,7 @@ class Locks implements RunningWorkload {
     }
     if (wasOpen && !app.isOpen) await this.#drain(work);
     if (lock.kind === 'mutex' && app.isOpen && random.chance(0.2)) {
-      const map = app.smalti.map<number>(this.#unawaitedWritesMap);
+      const map = app.smalti.map<number>(this.#unawaitedMapName);
       // The longer burst can outlast the lease, but is too costly for the long time of the overlapping faults.
       const isLong = this.#cluster.hasSoloFault && random.chance(0.25);
       void app.burst(isLong ? 600 : 40, () => app.attempt(map.set('token', held.token)));
@@ -205,7 +205,7 @@ class Locks implements RunningWorkload {
     this.#workByToken.delete(held.token);
   }
 
-  #begin(work: Work, askedAt: number): void {
+  #onWorkBegun(work: Work, askedAt: number): void {
     const [{ world, calm }, { app, lock, held }] = [this.#cluster, work];
     const beganAt = world.sim.now;
     world.count('grant');
@@ -279,19 +279,19 @@ class Locks implements RunningWorkload {
     }
   }
 
-  #granted({ lock, token }: Grant): void {
+  #onGranted({ lock, token }: Grant): void {
     const { now } = this.#cluster.world.sim;
     this.#grantedAt.set(token, now);
     for (const each of this.#locks) if (each.name === lock) each.changedAt = now;
   }
 
-  #ended({ lock: name, token, note }: Grant, how: 'released' | 'expired'): void {
+  #onGrantEnded({ lock: name, token, note }: Grant, how: 'released' | 'expired'): void {
     const { world } = this.#cluster;
     const [lock, app] = [this.#locks.find((each) => each.name === name), this.#apps.get(note)];
     if (lock === undefined || app === undefined) return;
     lock.changedAt = world.sim.now;
     if (how === 'released') {
-      this.#released.add(token);
+      this.#releasedTokens.add(token);
       if (this.#workByToken.has(token))
         world.fail('close-drains', `${note} released ${name} while its work was running`);
     } else if (this.#mustKeepLease(app, lock, this.#grantedAt.get(token) ?? 0)) {

@@ -3,9 +3,9 @@ import { SmaltiError } from '@smalti/core';
 import type { App } from '../app.ts';
 import { History } from '../history.ts';
 import type { Workload } from '../plan.ts';
-import { RedisClient, unwrap } from '../redis.ts';
+import { RedisClient, throwIfErrorReply } from '../redis.ts';
 
-const INCREMENT =
+const INCREMENT_SCRIPT =
   "local n = (tonumber(redis.call('GET', KEYS[1])) or 0) + 1 redis.call('SET', KEYS[1], n) return n";
 
 /** Reads and writes strings through the Redis server: plain commands, scripts, and transactions with `WATCH`. */
@@ -17,20 +17,20 @@ export const workload: Workload = {
     let lastValue = 0;
     const get = (app: App, redis: RedisClient, key: string) =>
       history.record(app, { op: 'get', key }, async () =>
-        unwrap<string | null>((await redis.send(['GET', key]))[0]),
+        throwIfErrorReply<string | null>((await redis.send(['GET', key]))[0]),
       );
     const step = async (app: App, redis: RedisClient): Promise<unknown> => {
       const key = history.key(app);
       lastValue += 1_000;
       const value = `${lastValue}`;
       const last = async <T extends Reply>(...commands: (string | number)[][]) =>
-        unwrap<T>((await redis.send(...commands)).at(-1));
+        throwIfErrorReply<T>((await redis.send(...commands)).at(-1));
       const kind = app.random.pick(['get', 'set', 'incr', 'script', 'watch']);
       if (kind === 'get') return get(app, redis, key);
       if (kind === 'set')
         return history.record(app, { op: 'set', key, value }, () => last<string>(['SET', key, value]));
       if (kind !== 'watch') {
-        const command = kind === 'incr' ? ['INCR', key] : ['EVAL', INCREMENT, 1, key];
+        const command = kind === 'incr' ? ['INCR', key] : ['EVAL', INCREMENT_SCRIPT, 1, key];
         return history.record(app, { op: 'incr', key, by: 1 }, () => last<number>(command));
       }
       await last(['UNWATCH'], ['WATCH', key]);

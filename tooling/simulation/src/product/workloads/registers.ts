@@ -44,26 +44,26 @@ export const workload: Workload = {
     'error UNKNOWN_OUTCOME',
   ],
   faults: { 'bulk-write': { suits: canBeCalm } },
-  create: (cluster) => new Registers(cluster),
+  create: (cluster) => new RegisterWorkload(cluster),
 };
 
-class Registers implements RunningWorkload {
+class RegisterWorkload implements RunningWorkload {
   readonly faults = { 'bulk-write': () => this.#writeBulk() };
   readonly #cluster: Cluster;
   readonly #name: string;
-  readonly #fields: History;
-  readonly #cells: History;
+  readonly #fieldHistory: History;
+  readonly #cellHistory: History;
   readonly #writes: Write[] = [];
   readonly #callers = new Map<App, Caller>();
   readonly #lastApplied = new Map<App, number>();
-  #applied = 0;
+  #appliedCount = 0;
   #lastCellValue = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#name = `${cluster.prefix}registers`;
-    this.#fields = new History(cluster, 'field');
-    this.#cells = new History(cluster, 'cell');
+    this.#fieldHistory = new History(cluster, 'field');
+    this.#cellHistory = new History(cluster, 'cell');
   }
 
   run(app: App): Promise<unknown> {
@@ -77,7 +77,7 @@ class Registers implements RunningWorkload {
     // A solo fault is short, and must meet calls in flight.
     const pauseMs = () => cluster.scalePause(cluster.hasSoloFault ? 150 : 800);
     const pipeline = () =>
-      Promise.all(Array.from({ length: 1 + app.random.below(6) }, () => this.#call(caller)));
+      Promise.all(Array.from({ length: 1 + app.random.below(6) }, () => this.#makeRandomCall(caller)));
     // Weak reads continue while the other calls wait for a leader.
     return Promise.all([
       app.attempt(mirror()),
@@ -91,33 +91,33 @@ class Registers implements RunningWorkload {
     const [[field = '', text] = []] = command.items;
     const [{ world }, value] = [this.#cluster, Number(text)];
     const write = this.#writes[value];
-    if (!this.#fields.keys.has(field) || write === undefined) return;
+    if (!this.#fieldHistory.keys.has(field) || write === undefined) return;
     if (write.rank > 0) world.fail('linearizable', `write ${value} of ${write.app.id} was applied twice`);
     else if (value < (this.#lastApplied.get(write.app) ?? 0))
       world.fail('calls-keep-order', `write ${value} of ${write.app.id} was applied after a later one`);
     this.#lastApplied.set(write.app, value);
-    write.rank = ++this.#applied;
+    write.rank = ++this.#appliedCount;
     this.#checkOutcome(value, write);
   }
 
   async check(app: App): Promise<void> {
     const caller = this.#createCaller(app);
-    await Promise.all([...this.#fields.keys].map((field) => this.#get(caller, field, {})));
-    await Promise.all([...this.#cells.keys].map((key) => this.#getCell(app, key)));
+    await Promise.all([...this.#fieldHistory.keys].map((field) => this.#get(caller, field, {})));
+    await Promise.all([...this.#cellHistory.keys].map((key) => this.#getCell(app, key)));
     // The search is much faster without the writes that the log shows to be lost.
     for (const { outcome, rank, recorded } of this.#writes)
       if (outcome === 'unknown' && rank === 0) recorded.failed();
-    this.#fields.check();
-    this.#cells.check();
+    this.#fieldHistory.check();
+    this.#cellHistory.check();
   }
 
   #createCaller(app: App): Caller {
     return { app, map: app.smalti.map(this.#name), written: new Map(), seen: new Map(), isMirrored: false };
   }
 
-  async #call(caller: Caller): Promise<unknown> {
+  async #makeRandomCall(caller: Caller): Promise<unknown> {
     const { app } = caller;
-    const field = this.#fields.key(app, app.random.pick(FIELDS));
+    const field = this.#fieldHistory.key(app, app.random.pick(FIELDS));
     const set = (options: CallOptions) => this.#set(caller, field, options);
     const get = (options: CallOptions) => this.#get(caller, field, options);
     const call = app.random.pick([
@@ -146,7 +146,7 @@ class Registers implements RunningWorkload {
 
   async #set(caller: Caller, field: string, options: CallOptions): Promise<void> {
     const [{ app, map }, { world }, value] = [caller, this.#cluster, this.#writes.length];
-    const recorded = this.#fields.begin(app, { op: 'set', key: field, value: `${value}` });
+    const recorded = this.#fieldHistory.begin(app, { op: 'set', key: field, value: `${value}` });
     const write: Write = { app, recorded, rank: 0, outcome: 'unknown' };
     this.#writes.push(write);
     caller.written.set(field, write);
@@ -177,7 +177,7 @@ class Registers implements RunningWorkload {
     const [{ app, map }, { world }] = [caller, this.#cluster];
     const [earlier, firstLater] = [caller.written.get(field), this.#writes.length];
     const read = async () => (await map.get(field, options))?.toString() ?? null;
-    const value = Number((await this.#fields.record(app, { op: 'get', key: field }, read)) ?? -1);
+    const value = Number((await this.#fieldHistory.record(app, { op: 'get', key: field }, read)) ?? -1);
     this.#recordSeen(caller, field, value);
     if (value >= firstLater && this.#writes[value]?.app === app)
       world.fail('calls-keep-order', `a read of ${app.id} saw write ${value}, which was called after it`);
@@ -187,7 +187,7 @@ class Registers implements RunningWorkload {
 
   async #getWeak(caller: Caller): Promise<void> {
     const { app, map, seen } = caller;
-    const field = this.#fields.key(app, app.random.pick(FIELDS));
+    const field = this.#fieldHistory.key(app, app.random.pick(FIELDS));
     const rank = seen.get(field) ?? 0;
     const value = await map.get(field, { consistency: 'weak' });
     if (this.#rankOf(value) < rank)
@@ -197,11 +197,11 @@ class Registers implements RunningWorkload {
 
   #getCell(app: App, key: string, options: CallOptions = {}): Promise<string | null> {
     const read = async () => (await app.smalti.cell<number>(key).get(options))?.toString() ?? null;
-    return this.#cells.record(app, { op: 'get', key }, read);
+    return this.#cellHistory.record(app, { op: 'get', key }, read);
   }
 
   async #useCell(app: App, options: CallOptions): Promise<void> {
-    const [history, key] = [this.#cells, this.#cells.key(app)];
+    const [history, key] = [this.#cellHistory, this.#cellHistory.key(app)];
     const [cell, kind] = [app.smalti.cell<number>(key), app.random.pick(['set', 'incr', 'incr', 'cas'])];
     this.#lastCellValue += 1_000;
     const value = this.#lastCellValue;

@@ -4,13 +4,13 @@ import { statusOf } from '../cluster.ts';
 import type { Workload } from '../plan.ts';
 
 const PERIOD_MS = 5_000;
-const EXPRESSION = '*/5 * * * * *';
+const CRON_EXPRESSION = '*/5 * * * * *';
 /** The expressions between which a schedule changes. They share some occurrences. */
 const ALTERNATING_CRONS = ['*/4 * * * * *', '*/6 * * * * *', '10 * * * * *'];
 const INTERVAL = { everyMs: 7_001 };
 /** Calendar time may differ from the true time by this much while all clocks are right. */
 const MAX_CALENDAR_ERROR_MS = 2_000;
-const OVERLAPS = ['queue', 'skip', 'latest'] as const;
+const OVERLAP_POLICIES = ['queue', 'skip', 'latest'] as const;
 const GRACE_MS = 600_000;
 const MANY_ATTEMPTS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
 /** After the clocks were set back by more than this, the manual allows occurrences to repeat. */
@@ -96,11 +96,11 @@ export const workload: Workload = {
       });
       try {
         await schedules.setAll([
-          entryOf('stored', EXPRESSION, { graceMs: GRACE_MS }),
+          entryOf('stored', CRON_EXPRESSION, { graceMs: GRACE_MS }),
           entryOf('stored and changing', app.random.pick(ALTERNATING_CRONS), {
-            overlap: app.random.pick(OVERLAPS),
+            overlap: app.random.pick(OVERLAP_POLICIES),
           }),
-          entryOf('by hand', EXPRESSION, { overlap: 'latest' }),
+          entryOf('by hand', CRON_EXPRESSION, { overlap: 'latest' }),
         ]);
         isStored = true;
         requested.add(`${(await schedules.runNow('by hand')).id}`);
@@ -114,7 +114,7 @@ export const workload: Workload = {
       const id = `paused interval ${pausedCount++}`;
       try {
         await schedules.set('stored interval', INTERVAL, 'stored interval', {
-          overlap: app.random.pick(OVERLAPS),
+          overlap: app.random.pick(OVERLAP_POLICIES),
         });
       } catch (error) {
         if (error instanceof SmaltiError && error.message.includes('needs version 6')) return;
@@ -145,14 +145,14 @@ export const workload: Workload = {
     const runWhileFull = async (app: App): Promise<void> => {
       const cleanups = app.smalti.queue(`${prefix}cleanups`);
       const waiting = new Set(['declared', 'stored']);
-      await cleanups.schedules.set('stored', EXPRESSION, 0);
+      await cleanups.schedules.set('stored', CRON_EXPRESSION, 0);
       const free = cluster.fillMemory([world.random.pick(cluster.durable)]);
       await world.sleep(2_000);
       await cleanups.schedules.pause('stored');
       await cleanups.schedules.resume('stored');
       const since = world.wallNow;
       void app.attempt(
-        app.smalti.schedule(`${prefix}cleanup`, EXPRESSION, () => void waiting.delete('declared')),
+        app.smalti.schedule(`${prefix}cleanup`, CRON_EXPRESSION, () => void waiting.delete('declared')),
       );
       void app.attempt(
         cleanups.work(({ schedule }) => Number(schedule?.scheduledAt) > since && waiting.delete('stored')),
@@ -167,11 +167,11 @@ export const workload: Workload = {
     return {
       run: (app) =>
         Promise.all([
-          declare(app, 'tick', EXPRESSION, { graceMs: GRACE_MS }),
+          declare(app, 'tick', CRON_EXPRESSION, { graceMs: GRACE_MS }),
           declare(app, 'changing', app.random.pick(ALTERNATING_CRONS), {
-            overlap: app.random.pick(OVERLAPS),
+            overlap: app.random.pick(OVERLAP_POLICIES),
           }),
-          declare(app, 'interval', INTERVAL, { overlap: app.random.pick(OVERLAPS) }),
+          declare(app, 'interval', INTERVAL, { overlap: app.random.pick(OVERLAP_POLICIES) }),
           work(app),
           app.loop(30_000, () => storeAndPause(app)),
           app.loop(30_000, () => store(app)),
@@ -191,7 +191,7 @@ export const workload: Workload = {
         if (version < 5 && cluster.maxClockErrorMs > 0) return;
         let errorMs: number | null = null;
         void app.attempt(
-          app.smalti.schedule(`${prefix}new`, EXPRESSION, ({ value }) => {
+          app.smalti.schedule(`${prefix}new`, CRON_EXPRESSION, ({ value }) => {
             errorMs = value.scheduledAt.getTime() - world.wallNow;
           }),
         );

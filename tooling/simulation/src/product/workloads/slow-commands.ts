@@ -3,7 +3,7 @@ import type { App } from '../app.ts';
 import { type Cluster, SMALL_COMMAND_BYTES } from '../cluster.ts';
 import { History } from '../history.ts';
 import type { Workload } from '../plan.ts';
-import { RedisClient, unwrap } from '../redis.ts';
+import { RedisClient, throwIfErrorReply } from '../redis.ts';
 
 const KINDS = ['slow script', 'large script', 'large transaction'] as const;
 type Kind = (typeof KINDS)[number];
@@ -29,7 +29,10 @@ function buildCommands({ random }: App, kind: Kind, key: string, tag: string): (
 }
 
 /** Cuts the leader off while it runs a slow command, or sends its entries. */
-async function interrupt(cluster: Cluster, send: (app: App, kind: Kind) => Promise<unknown>): Promise<void> {
+async function cutOffLeader(
+  cluster: Cluster,
+  send: (app: App, kind: Kind) => Promise<unknown>,
+): Promise<void> {
   const { world, shape, calm } = cluster;
   const { random, sim } = world;
   for (const kind of KINDS) {
@@ -61,17 +64,19 @@ export const workload: Workload = {
       const [key, tag] = [history.key(app), `${++tagCount}`.padStart(TAG_BYTES)];
       return history.record(app, { op: 'incr', key, by: 1 }, async () => {
         const commands = kind === 'plain' ? [['INCR', key]] : buildCommands(app, kind, key, tag);
-        const reply = unwrap<Reply>((await redis.send(...commands)).at(-1));
+        const reply = throwIfErrorReply<Reply>((await redis.send(...commands)).at(-1));
         if (kind !== 'plain') world.count(`call ${kind}`);
-        return unwrap<number>(Array.isArray(reply) ? reply.at(-1) : reply);
+        return throwIfErrorReply<number>(Array.isArray(reply) ? reply.at(-1) : reply);
       });
     };
     const get = (app: App, redis: RedisClient, key: string) =>
       history.record(app, { op: 'get', key }, async () =>
-        unwrap<string | null>((await redis.send(['GET', key]))[0]),
+        throwIfErrorReply<string | null>((await redis.send(['GET', key]))[0]),
       );
     const checkHalves = async (redis: RedisClient): Promise<void> => {
-      const [left, right] = unwrap<(string | null)[]>((await redis.send(['MGET', ...HALF_KEYS]))[0]);
+      const [left, right] = throwIfErrorReply<(string | null)[]>(
+        (await redis.send(['MGET', ...HALF_KEYS]))[0],
+      );
       const whole = left?.slice(0, TAG_BYTES).repeat(TAGS_PER_HALF) ?? null;
       if (left === whole && right === whole) return;
       const tags = new Set(`${left}${right}`.trim().split(/ +/));
@@ -80,7 +85,7 @@ export const workload: Workload = {
     return {
       faults: {
         'interrupted-split': () =>
-          interrupt(cluster, (app, kind) => increment(app, new RedisClient(cluster, app), kind)),
+          cutOffLeader(cluster, (app, kind) => increment(app, new RedisClient(cluster, app), kind)),
       },
       async run(app) {
         // A new group activates its state machine version a moment after its first election.

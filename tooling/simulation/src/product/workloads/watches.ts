@@ -4,12 +4,12 @@ import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
 
-const MAP = 'items';
+const MAP_NAME = 'items';
 const KEYS = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
 /** One log entry removes up to eight expired keys. With fewer, each key is removed by the first entry after its deadline. */
 const EXPIRING_KEYS = KEYS.slice(0, 6);
 /** The longest time for which each reader stays in one process. A long stay meets snapshots, and a short one stale nodes. */
-const STAYS_MS = [1_000, 1_000, 10_000, 10_000, 10_000];
+const READER_STAYS_MS = [1_000, 1_000, 10_000, 10_000, 10_000];
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** A change of the map, derived from a command in the log. */
@@ -36,24 +36,24 @@ interface Reader {
 /** Writes to a map, and watches it with readers that resume in any process and after a restore. Each event is compared with the log. */
 export const workload: Workload = {
   situations: ['watched change', 'expiry', 'repeated write', 'state after a snapshot'],
-  create: (cluster) => new Watches(cluster),
+  create: (cluster) => new WatchWorkload(cluster),
 };
 
-class Watches implements RunningWorkload {
+class WatchWorkload implements RunningWorkload {
   target: App | undefined;
   readonly #cluster: Cluster;
   readonly #readers: readonly Reader[];
-  #log: LoggedChange[];
+  #changes: LoggedChange[];
   /** The keys of the map, with the group time at which each expires; null before the first entry. */
-  #deadlines: Map<string, number> | null = null;
+  #expiries: Map<string, number> | null = null;
   #lastValue = 0;
 
   constructor(cluster: Cluster) {
-    const earlier = cluster.world.externalData.get('watches') as Watches | undefined;
+    const earlier = cluster.world.externalData.get('watches') as WatchWorkload | undefined;
     cluster.world.externalData.set('watches', this);
     this.#cluster = cluster;
-    this.#log = earlier === undefined ? [] : earlier.#log;
-    this.#readers = STAYS_MS.map((stayMs, i) => {
+    this.#changes = earlier === undefined ? [] : earlier.#changes;
+    this.#readers = READER_STAYS_MS.map((stayMs, i) => {
       const [resumesBy, last] = [
         i % 2 === 0 ? 'position' : 'at',
         earlier === undefined ? null : earlier.#readers[i]?.last,
@@ -73,13 +73,13 @@ class Watches implements RunningWorkload {
   run(app: App): Promise<unknown> {
     const cluster = this.#cluster;
     // A process keeps many changes only from its first watch on, so open and close a watch now.
-    void app.smalti.map(MAP).watch().return?.();
+    void app.smalti.map(MAP_NAME).watch().return?.();
     // After a restore, the readers with a long stay wait until the new log has an entry at their old position.
     const isFree = ({ owner, received, last, stayMs }: Reader) =>
       !owner?.isAlive &&
       (received !== NEVER ||
-        stayMs === STAYS_MS[0] ||
-        (this.#deadlines !== null && (this.#log.at(-1)?.at ?? 0) > (last?.at ?? 0)));
+        stayMs === READER_STAYS_MS[0] ||
+        (this.#expiries !== null && (this.#changes.at(-1)?.at ?? 0) > (last?.at ?? 0)));
     const adopt = async (stayMs: number): Promise<void> => {
       const [reader] = app.random.shuffle(
         this.#readers.filter((each) => each.stayMs === stayMs && isFree(each)),
@@ -91,7 +91,7 @@ class Watches implements RunningWorkload {
         () => cluster.scalePause(cluster.hasSoloFault ? 400 : 800),
         () => this.#write(app),
       ),
-      ...[...new Set(STAYS_MS)].map((stayMs) =>
+      ...[...new Set(READER_STAYS_MS)].map((stayMs) =>
         app.loop(
           () => cluster.scalePause(600),
           () => adopt(stayMs),
@@ -101,15 +101,15 @@ class Watches implements RunningWorkload {
   }
 
   observe({ index, time, command, result }: Entry): void {
-    if (this.#deadlines === null) {
+    if (this.#expiries === null) {
       // A restored cluster shares the entries before its first one with the old cluster.
-      this.#log = this.#log.filter(({ at }) => at < index);
-      this.#deadlines = this.#stateAfter(this.#log.length, 'deadline');
+      this.#changes = this.#changes.filter(({ at }) => at < index);
+      this.#expiries = this.#stateAfter(this.#changes.length, 'deadline');
     }
-    const expired = [...this.#deadlines].filter(([, deadline]) => deadline <= time);
+    const expired = [...this.#expiries].filter(([, deadline]) => deadline <= time);
     for (const [key] of expired.sort(([a, x], [b, y]) => x - y || a.localeCompare(b))) {
       this.#cluster.world.count('expiry');
-      this.#add({ at: index, type: 'delete', key });
+      this.#recordChange({ at: index, type: 'delete', key });
     }
     if (command === undefined || result?.kind === 'error') return;
     for (const step of command.op === 'transaction' ? command.steps : [command])
@@ -119,47 +119,48 @@ class Watches implements RunningWorkload {
   async check(app: App): Promise<void> {
     const { world } = this.#cluster;
     const caughtUp = world.eventually('watches-miss-nothing', 10_000, () => {
-      if ([...(this.#deadlines?.values() ?? [])].some(Number.isFinite)) return 'a key has not expired';
-      const stale = this.#readers.find(({ received }) => received !== this.#log.length);
-      return stale === undefined ? null : `a reader has ${stale.received} of ${this.#log.length} changes`;
+      if ([...(this.#expiries?.values() ?? [])].some(Number.isFinite)) return 'a key has not expired';
+      const stale = this.#readers.find(({ received }) => received !== this.#changes.length);
+      return stale === undefined ? null : `a reader has ${stale.received} of ${this.#changes.length} changes`;
     });
     await Promise.all(this.#readers.map((reader) => this.#follow(reader, app, caughtUp, 0)));
     const [stored, logged] = [
-      new Map(await collect(app.smalti.map<number>(MAP))),
-      this.#stateAfter(this.#log.length),
+      new Map(await collect(app.smalti.map<number>(MAP_NAME))),
+      this.#stateAfter(this.#changes.length),
     ].map(formatState);
     if (stored !== logged)
       world.fail('watches-miss-nothing', `the map holds ${stored}, but the log implies ${logged}`);
   }
 
   #apply(step: KvStep, at: number, time: number): void {
-    if (step.op === 'hset' && step.key === MAP) {
+    if (step.op === 'hset' && step.key === MAP_NAME) {
       const deadline = typeof step.expiry === 'string' ? NEVER : time + Number(step.expiry);
       for (const [key, value] of step.items)
-        this.#add({ at, type: 'set', key, value: Number(value), deadline });
-    } else if (step.op === 'hdel' && step.key === MAP) {
-      for (const key of step.fields) if (this.#deadlines?.has(key)) this.#add({ at, type: 'delete', key });
-    } else if (step.op === 'del' && step.keys.includes(MAP) && this.#deadlines?.size !== 0) {
-      this.#add({ at, type: 'clear' });
+        this.#recordChange({ at, type: 'set', key, value: Number(value), deadline });
+    } else if (step.op === 'hdel' && step.key === MAP_NAME) {
+      for (const key of step.fields)
+        if (this.#expiries?.has(key)) this.#recordChange({ at, type: 'delete', key });
+    } else if (step.op === 'del' && step.keys.includes(MAP_NAME) && this.#expiries?.size !== 0) {
+      this.#recordChange({ at, type: 'clear' });
     }
   }
 
-  #add(change: LoggedChange): void {
-    this.#log.push(change);
-    applyTo(this.#deadlines as Map<string, number>, change, 'deadline');
+  #recordChange(change: LoggedChange): void {
+    this.#changes.push(change);
+    applyTo(this.#expiries as Map<string, number>, change, 'deadline');
   }
 
   #stateAfter(count: number, field: 'value' | 'deadline' = 'value'): Map<string, number> {
     const state = new Map<string, number>();
-    let first = Math.min(count, this.#log.length);
-    while (first > 0 && this.#log[first - 1]?.type !== 'clear') first--;
-    for (const change of this.#log.slice(first, count)) applyTo(state, change, field);
+    let first = Math.min(count, this.#changes.length);
+    while (first > 0 && this.#changes[first - 1]?.type !== 'clear') first--;
+    for (const change of this.#changes.slice(first, count)) applyTo(state, change, field);
     return state;
   }
 
   #write(app: App): Promise<unknown> {
     const { random, smalti } = app;
-    const [map, other] = [smalti.map<number>(MAP), smalti.map<number>('other')];
+    const [map, other] = [smalti.map<number>(MAP_NAME), smalti.map<number>('other')];
     const some = (keys: readonly string[]): string[] => random.shuffle(keys).slice(0, 1 + random.below(4));
     const entries = (keys: readonly string[]) => some(keys).map((key) => [key, ++this.#lastValue] as const);
     const transact = () =>
@@ -180,7 +181,7 @@ class Watches implements RunningWorkload {
   /** Reads until `stay` resolves. With the probability `lapses` per event, it stops or pauses, even between two changes of one write. */
   async #follow(reader: Reader, app: App, stay: Promise<void>, lapses = 0.02): Promise<void> {
     const { world } = this.#cluster;
-    const events = app.smalti.map<number>(MAP).watch({ from: reader.last?.[reader.resumesBy] ?? 0 });
+    const events = app.smalti.map<number>(MAP_NAME).watch({ from: reader.last?.[reader.resumesBy] ?? 0 });
     let [isFirst, hasMoved] = [true, false];
     const read = async (): Promise<void> => {
       for await (const event of events) {
@@ -218,28 +219,28 @@ class Watches implements RunningWorkload {
         `a reader by ${reader.resumesBy} on ${app.id}, after ${reader.last?.position}, ${text}`,
       );
     if (event.type === 'set' || event.type === 'delete') {
-      const [got, logged] = [event, this.#log[reader.received++]].map(describe);
+      const [got, logged] = [event, this.#changes[reader.received++]].map(formatChange);
       if (got !== logged) fail(`received ${got}, but the next change in the log is ${logged}`);
       applyTo(reader.copy, event);
       world.count('watched change');
     } else {
       const count = this.#countUpTo(event.at);
-      const [skipped] = this.#log.slice(reader.received, count);
+      const [skipped] = this.#changes.slice(reader.received, count);
       const nodes = app.isMember ? [app.host.name] : durable.map(({ id }) => id);
       const isGap = nodes.some(
-        (id) => (this.#log[reader.received - 1]?.at ?? 0) < (machines.get(id)?.keptFrom ?? NEVER),
+        (id) => (this.#changes[reader.received - 1]?.at ?? 0) < (machines.get(id)?.keptFrom ?? NEVER),
       );
       if (reader.received !== NEVER && event.at < (reader.last?.at ?? 0))
         fail(`received the older state of ${event.at}`);
       if (skipped !== undefined && skipped.type !== 'clear' && !isGap)
-        fail(`missed ${describe(skipped)}, which its node had kept`);
+        fail(`missed ${formatChange(skipped)}, which its node had kept`);
       if (isGap && reader.last !== null) world.count('state after a snapshot');
       reader.received = count;
       reader.copy.clear();
       if (event.type === 'lagged') for (const [key, value] of event.state) reader.copy.set(key, value);
     }
     // While the changes of a write are delivered again, the copy already has that write's later changes. Compare only between writes.
-    const isWhole = this.#log[reader.received]?.at !== event.at;
+    const isWhole = this.#changes[reader.received]?.at !== event.at;
     if (isWhole && (event.type !== 'set' || reader.received % 16 === 0)) {
       const [copy, logged] = [reader.copy, this.#stateAfter(reader.received)].map(formatState);
       if (copy !== logged) fail(`has the copy ${copy} at ${event.at}, but the log implies ${logged}`);
@@ -248,7 +249,7 @@ class Watches implements RunningWorkload {
   }
 
   #countUpTo(at: number): number {
-    return this.#log.findLastIndex((change) => change.at <= at) + 1;
+    return this.#changes.findLastIndex((change) => change.at <= at) + 1;
   }
 }
 
@@ -263,7 +264,7 @@ function applyTo(
   else state.clear();
 }
 
-function describe(change: LoggedChange | undefined): string {
+function formatChange(change: LoggedChange | undefined): string {
   return change === undefined ? 'none' : `[${change.at} ${change.type} ${change.key} ${change.value}]`;
 }
 

@@ -16,7 +16,7 @@ import type { SimRandom } from '@smalti/simulator';
 const FAULT_PROBABILITY = 0.1;
 
 /** A checkpoint that was read in full. */
-export interface ReadCheckpoint {
+export interface LoadedCheckpoint {
   readonly root: CheckpointRoot;
   readonly items: readonly SnapshotItem[];
 }
@@ -54,7 +54,7 @@ export class ChunkStore {
   }
 
   /** @throws DamagedChunk if the checkpoint is incomplete or incorrectly chunked. */
-  read(name: ChunkName): ReadCheckpoint {
+  read(name: ChunkName): LoadedCheckpoint {
     const items: SnapshotItem[] = [];
     const walk = verifyCheckpoint(name, this.#hasher);
     let step = walk.next();

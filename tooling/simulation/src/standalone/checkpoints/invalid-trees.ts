@@ -24,7 +24,7 @@ interface WrittenChunk {
   readonly bytes: number;
 }
 
-const KINDS = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5, none: 9 } as const;
+const CHUNK_KINDS = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5, none: 9 } as const;
 
 /** Writes chunks in the correct layout without validating their contents. */
 class ChunkWriter {
@@ -36,8 +36,8 @@ class ChunkWriter {
     this.maxBytes = maxBytes;
   }
 
-  chunk(kind: keyof typeof KINDS, ...pieces: readonly Uint8Array[]): WrittenChunk {
-    const writer = new ByteWriter().u8(KINDS[kind]);
+  chunk(kind: keyof typeof CHUNK_KINDS, ...pieces: readonly Uint8Array[]): WrittenChunk {
+    const writer = new ByteWriter().u8(CHUNK_KINDS[kind]);
     for (const piece of pieces) writer.raw(piece);
     const bytes = writer.finish().slice();
     return { name: this.#store.put(bytes), items: 1, bytes: bytes.length };
@@ -49,7 +49,7 @@ class ChunkWriter {
 
   /** Builds a Merkle tree leaf for one item that is split across several chunks. The leaf states the correct byte count for those chunks. */
   splitItemLeaf(length: number, top: WrittenChunk): WrittenChunk {
-    const leaf = this.leaf(splitEntry(length, top.name));
+    const leaf = this.leaf(encodeSplitEntry(length, top.name));
     const segments = Math.ceil(length / (SEGMENT_BOUNDS * this.maxBytes - 1));
     const list = segments > 1 ? 1 + segments * 32 : 0;
     return { ...leaf, bytes: leaf.bytes + list + segments + length };
@@ -75,7 +75,7 @@ function inlineEntry(key: string, value = 'value'): Uint8Array {
     .finish();
 }
 
-function splitEntry(length: number, top: ChunkName): Uint8Array {
+function encodeSplitEntry(length: number, top: ChunkName): Uint8Array {
   return new ByteWriter().u8(1).varint(length).raw(fromHex(top)).finish();
 }
 
@@ -108,7 +108,7 @@ export const INVALID_TREES: Readonly<Record<string, (builder: ChunkWriter) => In
   'items in another order': (builder) => badAtTop(builder.leaf(inlineEntry('b'), inlineEntry('a'))),
   'an entry of no kind': (builder) => badAtTop(builder.leaf(Uint8Array.of(3))),
   'an item beyond all bounds': (builder) =>
-    badAtTop(builder.leaf(splitEntry(MAX_ITEM_BYTES + 1, builder.chunk('segment').name))),
+    badAtTop(builder.leaf(encodeSplitEntry(MAX_ITEM_BYTES + 1, builder.chunk('segment').name))),
   'an inner node as low as leaves': (builder) => badAtTop(builder.inner(0, builder.leaf(inlineEntry('a')))),
   'a child with nothing below it': (builder) =>
     badAtTop(

@@ -4,7 +4,7 @@ import { type SnapshotSyncMessage, snapshotSync } from '@smalti/snapshot-sync';
 import { decodedOrNull, mutateBytes } from '../byte-fuzzing.ts';
 
 const codec = snapshotSync().messages(1);
-const receive = (bytes: Uint8Array) => decodedOrNull(() => codec.decode(bytes));
+const tryDecode = (bytes: Uint8Array) => decodedOrNull(() => codec.decode(bytes));
 const FUZZ_ROUNDS = 16;
 
 /** More checkpoints than a node may offer in one message, whatever limits a run uses. */
@@ -38,20 +38,20 @@ function invalidMessagesAbout(root: ChunkName): readonly SnapshotSyncMessage[] {
 }
 
 /** Checks that snapshot sync messages round-trip over a custom transport, and that invalid ones are rejected. */
-export function exchangeMessages(root: ChunkName, random: SimRandom): void {
+export function checkMessageCodec(root: ChunkName, random: SimRandom): void {
   const message = random.pick(messagesAbout(root, random));
   const bytes = codec.encode(message);
   const output = formatMessage(message);
   if (formatMessage(codec.decode(bytes)) !== output)
     throw new Error(`${output} is decoded as another message`);
   for (let i = 0; i < FUZZ_ROUNDS; i++) {
-    const received = receive(mutateBytes(bytes, random));
+    const received = tryDecode(mutateBytes(bytes, random));
     if (received !== null && formatMessage(codec.decode(codec.encode(received))) !== formatMessage(received))
       throw new Error(`${formatMessage(received)} is decoded, but cannot be encoded`);
   }
-  if (receive(new Uint8Array(0)) !== null) throw new Error('empty input is decoded as a message');
+  if (tryDecode(new Uint8Array(0)) !== null) throw new Error('empty input is decoded as a message');
   for (const invalid of invalidMessagesAbout(root)) {
-    if (receive(codec.encode(invalid)) !== null) throw new Error(`${formatMessage(invalid)} is taken`);
+    if (tryDecode(codec.encode(invalid)) !== null) throw new Error(`${formatMessage(invalid)} is taken`);
   }
 }
 

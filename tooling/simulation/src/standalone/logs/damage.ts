@@ -14,42 +14,42 @@ type Outcome = 'refused' | 'kept' | 'either';
 /** Corrupts something in a closed directory. */
 type Corruption = (program: StandaloneProgram, end: LogEnd) => Outcome;
 
-function flip({ node, random }: StandaloneProgram, path: string, from: number, bytes: number): void {
+function flipBits({ node, random }: StandaloneProgram, path: string, from: number, bytes: number): void {
   node.disk.corrupt(path, from + random.below(bytes), 1 + random.below(255));
 }
 
-function lengthOf({ node }: StandaloneProgram, path: string): number {
+function fileLength({ node }: StandaloneProgram, path: string): number {
   return node.disk.contents(path).length;
 }
 
 /** Returns the offsets of the two copies of the hard state. */
 function hardStateOffsets(program: StandaloneProgram): readonly [number, number] {
-  return [0, lengthOf(program, HARD_STATE_FILE) / 2];
+  return [0, fileLength(program, HARD_STATE_FILE) / 2];
 }
 
 const CORRUPTIONS: Readonly<Record<string, Corruption>> = {
   'any byte': (program) => {
     const path = program.random.pick(program.node.disk.paths().filter((each) => each !== 'lock'));
-    flip(program, path, 0, Math.min(lengthOf(program, path), 8 * SECTOR_BYTES));
+    flipBits(program, path, 0, Math.min(fileLength(program, path), 8 * SECTOR_BYTES));
     return 'either';
   },
   'the last batch': (program, { segment, at, lastAt }) => {
-    flip(program, segmentPath(segment), SECTOR_BYTES * lastAt, SECTOR_BYTES * (at - lastAt));
+    flipBits(program, segmentPath(segment), SECTOR_BYTES * lastAt, SECTOR_BYTES * (at - lastAt));
     return 'either';
   },
   'the end of the last batch, and what was never written': (program, { segment, at, lastAt }) => {
-    flip(program, segmentPath(segment), SECTOR_BYTES * (at - 1), SECTOR_BYTES);
-    flip(program, segmentPath(segment), SECTOR_BYTES * at + 8, SECTOR_BYTES - 8);
+    flipBits(program, segmentPath(segment), SECTOR_BYTES * (at - 1), SECTOR_BYTES);
+    flipBits(program, segmentPath(segment), SECTOR_BYTES * at + 8, SECTOR_BYTES - 8);
     // If the batch has only one sector, its start is damaged too. The store then cannot know the batch's length, so either outcome is
     // acceptable.
     return at - lastAt > 1 ? 'refused' : 'either';
   },
   'one copy of the promises': (program) => {
-    flip(program, HARD_STATE_FILE, program.random.pick(hardStateOffsets(program)), COPY_HEADER_BYTES);
+    flipBits(program, HARD_STATE_FILE, program.random.pick(hardStateOffsets(program)), COPY_HEADER_BYTES);
     return 'kept';
   },
   'both copies of the promises': (program) => {
-    for (const copy of hardStateOffsets(program)) flip(program, HARD_STATE_FILE, copy, COPY_HEADER_BYTES);
+    for (const copy of hardStateOffsets(program)) flipBits(program, HARD_STATE_FILE, copy, COPY_HEADER_BYTES);
     return 'refused';
   },
   'the length of the promises': (program) => {

@@ -14,10 +14,10 @@ import type { SimRandom } from '@smalti/simulator';
 import { type Change, type Content, lastOf } from './log-model.ts';
 
 const framer = new Framer(toClusterId('c3'.repeat(16)), nodeHasher);
-const SIZES = [8, 40, 200, 1_500] as const;
+const PAYLOAD_SIZES = [8, 40, 200, 1_500] as const;
 
 /** The members that a generated hard state may vote for. */
-const CANDIDATES = ['n1', 'n2', 'n3'].map((id) => `${id}@${'0f'.repeat(16)}` as MemberKey);
+const VOTE_CANDIDATES = ['n1', 'n2', 'n3'].map((id) => `${id}@${'0f'.repeat(16)}` as MemberKey);
 
 /** Generates consecutive, distinct entries. */
 export function drawEntries(
@@ -25,7 +25,7 @@ export function drawEntries(
   first: number,
   count: number,
   term: number,
-  size = random.pick(SIZES) as number,
+  size = random.pick(PAYLOAD_SIZES) as number,
 ): Entry[] {
   const drafts = Array.from({ length: count }, () => ({
     kind: random.chance(0.1) ? EntryKind.configuration : EntryKind.command,
@@ -87,7 +87,7 @@ function drawHardState(
 ): HardState {
   const { hardState } = content;
   const term = (atLeast + (random.chance(0.4) ? 1 : 0)) as Term;
-  const vote = term === hardState.term ? hardState.vote : random.pick([null, ...CANDIDATES]);
+  const vote = term === hardState.term ? hardState.vote : random.pick([null, ...VOTE_CANDIDATES]);
   const commit = random.chance(0.3) ? newest : hardState.commit;
   return { term, vote, commit: Math.max(commit, hardState.commit) as Index, doubt: false };
 }

@@ -7,11 +7,11 @@ import { groupOf, ModelledLogs, openStore } from './modelled-logs.ts';
 import { check, type LogScenario, type StandaloneProgram } from './standalone-program.ts';
 
 const HARD_STATE_FILE = 'hard-state';
-const KINDS = { segment: 1, group: 2, open: 3, write: 4, prune: 5, reset: 6, copy: 7 } as const;
+const RECORD_KINDS = { segment: 1, group: 2, open: 3, write: 4, prune: 5, reset: 6, copy: 7 } as const;
 
 /** Starts a record for the log with the number `group`. */
-function beginRecord(kind: keyof typeof KINDS, group = 1): ByteWriter {
-  return new ByteWriter().u8(KINDS[kind]).raw(fromHex(groupOf(group)));
+function beginRecord(kind: keyof typeof RECORD_KINDS, group = 1): ByteWriter {
+  return new ByteWriter().u8(RECORD_KINDS[kind]).raw(fromHex(groupOf(group)));
 }
 
 /** A batch written by a buggy program. */
@@ -63,7 +63,7 @@ const INVALID_BATCHES: readonly ((random: SimRandom) => InvalidBatch)[] = [
 ];
 
 /** Creates and closes some logs, and returns where they end. */
-function closedLogs(program: StandaloneProgram) {
+function createClosedLogs(program: StandaloneProgram) {
   const logs = new ModelledLogs(program);
   logs.applyRandomChanges(2 + program.random.below(4));
   const { identity } = logs.store;
@@ -84,7 +84,7 @@ function expectOpenToFail(program: StandaloneProgram, segment: number, at: numbe
 export const invalidRecords: LogScenario = {
   name: 'a log that makes no sense',
   run: (program) => {
-    const { identity, end } = closedLogs(program);
+    const { identity, end } = createClosedLogs(program);
     const nonsense = program.random.pick(INVALID_BATCHES)(program.random);
     const bytes = encodeBatch(identity, end, end.segment, nonsense);
     program.overwrite(segmentPath(end.segment), SECTOR_BYTES * end.at, bytes);
@@ -96,10 +96,10 @@ export const invalidRecords: LogScenario = {
 export const invalidSegment: LogScenario = {
   name: 'a segment that does not go on from the one before',
   run: (program) => {
-    const { logs, identity, end } = closedLogs(program);
+    const { logs, identity, end } = createClosedLogs(program);
     const segment = end.segment + 1;
     const length = 8 * 1024;
-    const table = new ByteWriter().u8(KINDS.segment).text(identity.node).text(identity.incarnation);
+    const table = new ByteWriter().u8(RECORD_KINDS.segment).text(identity.node).text(identity.incarnation);
     table.varint(segment).varint(length).varint(end.segment).varint(end.at);
     // Either misstate where one log ends, or list no logs at all.
     const { term, index } = logs.logs[0]?.last ?? { term: 0, index: 0 };
@@ -132,12 +132,12 @@ export const invalidLastBatch: LogScenario = {
   name: 'a log whose end is in doubt',
   run: (program) => {
     const { random } = program;
-    const { logs, identity, end } = closedLogs(program);
+    const { logs, identity, end } = createClosedLogs(program);
     const isWhole = random.chance(0.5);
     const claims = isWhole ? random.pick(INVALID_HEADERS)(end.sequence) : {};
     const tables = [
       beginRecord('open').finish(),
-      new ByteWriter().u8(KINDS.segment).text('x').text('y').raw(new Uint8Array(4)).finish(),
+      new ByteWriter().u8(RECORD_KINDS.segment).text('x').text('y').raw(new Uint8Array(4)).finish(),
       new Uint8Array([99]),
     ];
     const batch = { table: random.pick(tables), frames: random.bytes(900) };
@@ -152,7 +152,7 @@ export const invalidLastBatch: LogScenario = {
 export const invalidHardState: LogScenario = {
   name: 'promises that make no sense',
   run: (program) => {
-    const { logs } = closedLogs(program);
+    const { logs } = createClosedLogs(program);
     const body = program.random.bytes(program.random.below(20));
     const head = new ByteWriter().u32(0x616d_5332).u32(body.length).finish();
     const sum = nodeHasher.crc32(body, nodeHasher.crc32(head));

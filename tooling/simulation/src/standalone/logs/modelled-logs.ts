@@ -28,8 +28,8 @@ export const OWNER = toPeerId('alone');
 /** Small limits, so that there are many segments. */
 export const SMALL_LIMITS: WalOptions = { segmentBytes: 8 * 1024, maxBatchBytes: 4 * 1024 };
 
-const GROUPS = 3;
-const ALL_BYTES = 1e9;
+const GROUP_COUNT = 3;
+const UNLIMITED_BYTES = 1e9;
 
 export function groupOf(number: number): GroupId {
   return toGroupId(number.toString(16).padStart(64, '0'));
@@ -46,9 +46,9 @@ export class ModelledLogs {
   readonly store: LogStore;
   readonly logs: readonly GroupLog[];
   /** The acknowledged contents. */
-  #acknowledged: readonly Content[] = Array.from({ length: GROUPS }, () => EMPTY_LOG);
+  #ackedContents: readonly Content[] = Array.from({ length: GROUP_COUNT }, () => EMPTY_LOG);
   /** The contents before the last write. */
-  #beforeLastWrite = this.#acknowledged;
+  #beforeLastWrite = this.#ackedContents;
 
   /** Opens a new store. */
   constructor(program: StandaloneProgram) {
@@ -75,16 +75,16 @@ export class ModelledLogs {
     }
     const found = readContents(this.#program, openLogs(this.#program, value as LogStore));
     const text = found.map(formatEntries).join('\n');
-    const isWhole = text === this.#acknowledged.map(formatEntries).join('\n');
+    const isWhole = text === this.#ackedContents.map(formatEntries).join('\n');
     const isDoubted = found.some(({ hardState }) => hardState.doubt);
     const isCut = isDoubted && text === this.#beforeLastWrite.map(formatEntries).join('\n');
     check(
       isWhole || isCut,
-      `a damaged log is read as\n${text}\nbut was\n${this.#acknowledged.map(formatEntries).join('\n')}`,
+      `a damaged log is read as\n${text}\nbut was\n${this.#ackedContents.map(formatEntries).join('\n')}`,
     );
     const promises = found.map(formatHardState).join();
     check(
-      promises === this.#acknowledged.map(formatHardState).join(),
+      promises === this.#ackedContents.map(formatHardState).join(),
       `a damaged log has the hard state ${promises}`,
     );
     return null;
@@ -95,7 +95,7 @@ export class ModelledLogs {
    * sole voter may.
    */
   append(bytes: number, commits: boolean): void {
-    const [content] = this.#acknowledged as readonly [Content];
+    const [content] = this.#ackedContents as readonly [Content];
     const { hardState } = content;
     const { index, term } = lastOf(content);
     const entries = drawEntries(this.#program.random, index + 1, 1, term, bytes);
@@ -112,8 +112,8 @@ export class ModelledLogs {
   applyRandomChanges(changes: number): void {
     const { random } = this.#program;
     for (let i = 0; i < changes; i++) {
-      const number = random.below(GROUPS);
-      this.#apply(number, drawChange(random, this.#acknowledged[number] as Content));
+      const number = random.below(GROUP_COUNT);
+      this.#apply(number, drawChange(random, this.#ackedContents[number] as Content));
     }
   }
 
@@ -123,10 +123,10 @@ export class ModelledLogs {
 
   /** Changes one of the logs, and waits until the change is durable. */
   #apply(number: number, change: Change): void {
-    const content = this.#acknowledged[number] as Content;
+    const content = this.#ackedContents[number] as Content;
     this.#program.call((done) => submit(this.logs[number] as GroupLog, change, done));
-    if (needsWrite(change, content)) this.#beforeLastWrite = this.#acknowledged;
-    this.#acknowledged = this.#acknowledged.with(number, applyChange(content, change));
+    if (needsWrite(change, content)) this.#beforeLastWrite = this.#ackedContents;
+    this.#ackedContents = this.#ackedContents.with(number, applyChange(content, change));
   }
 }
 
@@ -137,7 +137,7 @@ function needsWrite(change: Change, { base }: Content): boolean {
 }
 
 function openLogs(program: StandaloneProgram, store: LogStore): readonly GroupLog[] {
-  return Array.from({ length: GROUPS }, (_, i) =>
+  return Array.from({ length: GROUP_COUNT }, (_, i) =>
     program.call<GroupLog>((done) => store.openGroup(groupOf(i + 1), done)),
   );
 }
@@ -147,7 +147,7 @@ function readContents(program: StandaloneProgram, logs: readonly GroupLog[]): re
   return logs.map((log) => {
     const { base, last, hardState } = log;
     const entries = program.call<Content['entries']>((done) =>
-      log.read((base.index + 1) as Index, last.index, ALL_BYTES, done),
+      log.read((base.index + 1) as Index, last.index, UNLIMITED_BYTES, done),
     );
     return { base, entries, hardState };
   });

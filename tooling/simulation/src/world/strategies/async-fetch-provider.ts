@@ -21,7 +21,7 @@ const READ_LEASE_MS = 5_000;
 export class FetchProvider implements SyncProvider<AnyStateMachine, FetchMessage> {
   receive(message: FetchMessage, sender: PeerId, cx: Context): boolean {
     if (message.kind === 'delivery') return false;
-    cx.start(() => (message.kind === 'entries' ? entriesFor(message, cx) : chunksFor(message, cx)), sender);
+    cx.start(() => (message.kind === 'entries' ? readEntries(message, cx) : readChunks(message, cx)), sender);
     return true;
   }
 
@@ -31,7 +31,7 @@ export class FetchProvider implements SyncProvider<AnyStateMachine, FetchMessage
 }
 
 /** Returns only committed entries. */
-async function entriesFor({ nonce, first, last, maxBytes }: EntriesRequest, cx: Context): Promise<Delivery> {
+async function readEntries({ nonce, first, last, maxBytes }: EntriesRequest, cx: Context): Promise<Delivery> {
   const { available } = cx.log;
   const end = Math.min(last, available?.last ?? 0, cx.committed.index);
   if (available === null || first < available.first || end < first)
@@ -43,7 +43,7 @@ async function entriesFor({ nonce, first, last, maxBytes }: EntriesRequest, cx: 
 }
 
 /** Returns all requested chunks, or none. */
-async function chunksFor({ nonce, root, names }: ChunksRequest, cx: Context): Promise<Delivery> {
+async function readChunks({ nonce, root, names }: ChunksRequest, cx: Context): Promise<Delivery> {
   const { snapshots } = cx;
   const none: Delivery = { kind: 'delivery', nonce, pieces: [] };
   if (snapshots === null || !snapshots.manifests().some((each) => each.root === root)) return none;

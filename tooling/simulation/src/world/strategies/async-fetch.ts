@@ -14,13 +14,13 @@ import { type FetchMessage, type FetchRequest, fetchCodec } from './async-fetch-
 import { FetchProvider } from './async-fetch-provider.ts';
 
 type Context = AsyncSessionContext<AnyStateMachine, FetchMessage>;
-type Question<Kind extends FetchRequest['kind']> = Omit<
+type RequestBody<Kind extends FetchRequest['kind']> = Omit<
   Extract<FetchRequest, { readonly kind: Kind }>,
   'nonce'
 >;
 
-/** How much one response carries: `RUN_BYTES` bytes of entries, or `CHUNKS_PER_REQUEST` chunks. */
-const RUN_BYTES = 16 * 1024;
+/** How much one response carries: `ENTRY_BYTES_PER_REQUEST` bytes of entries, or `CHUNKS_PER_REQUEST` chunks. */
+const ENTRY_BYTES_PER_REQUEST = 16 * 1024;
 const CHUNKS_PER_REQUEST = 32;
 /** After this many consecutive requests without a useful response, another strategy is tried. */
 const MAX_FAILED_REQUESTS = 6;
@@ -64,7 +64,10 @@ async function catchUp(cx: Context, signal: AbortSignal): Promise<Cursor> {
 async function copyEntries(cx: Context): Promise<number> {
   const first = cx.verified.index + 1;
   const last = cx.ceiling;
-  const frames = await firstAnswer({ kind: 'entries', first, last, maxBytes: RUN_BYTES }, cx);
+  const frames = await askUntilAnswered(
+    { kind: 'entries', first, last, maxBytes: ENTRY_BYTES_PER_REQUEST },
+    cx,
+  );
   if (frames === null) return 0;
   try {
     const entries = cx.verify(frames);
@@ -80,7 +83,7 @@ async function copyEntries(cx: Context): Promise<number> {
 }
 
 /** Asks all peers repeatedly until one responds. Returns null if none does for a long time. */
-async function firstAnswer(question: Question<'entries'>, cx: Context): Promise<Uint8Array | null> {
+async function askUntilAnswered(question: RequestBody<'entries'>, cx: Context): Promise<Uint8Array | null> {
   const nonce = createNonce(cx);
   let isOver = false;
   const asking = async (): Promise<null> => {
@@ -147,7 +150,7 @@ async function fetchChunks({ root }: Anchor, snapshots: SnapshotWriter, cx: Cont
     const missing = names.filter((name) => !snapshots.has(name) && !here.has(name));
     for (let at = 0; at < missing.length; at += CHUNKS_PER_REQUEST) {
       const some = missing.slice(at, at + CHUNKS_PER_REQUEST);
-      const pieces = await chunksFrom(cx, { kind: 'chunks', root, names: some });
+      const pieces = await requestChunks(cx, { kind: 'chunks', root, names: some });
       const chunks = new Map(some.map((name, i) => [name, pieces[i] ?? new Uint8Array()]));
       if (![...chunks].every(([name, chunk]) => isNameOf(name, chunk, cx.hasher))) return null;
       for (const [name, chunk] of chunks) {
@@ -162,7 +165,7 @@ async function fetchChunks({ root }: Anchor, snapshots: SnapshotWriter, cx: Cont
 }
 
 /** Asks one peer. Returns no chunks on timeout. */
-async function chunksFrom(cx: Context, question: Question<'chunks'>): Promise<readonly Uint8Array[]> {
+async function requestChunks(cx: Context, question: RequestBody<'chunks'>): Promise<readonly Uint8Array[]> {
   const { bonds } = cx;
   const peer = bonds[Math.floor(cx.random.next() * bonds.length)];
   const nonce = createNonce(cx);

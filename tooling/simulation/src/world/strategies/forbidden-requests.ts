@@ -41,7 +41,7 @@ const noop = (): void => {};
 const keepsCheckpoints = ({ snapshots }: AnyContext): boolean => snapshots !== null;
 const hasLog = ({ log }: AnyContext): boolean => log.available !== null;
 const REFUSED = ['SYNC_REFUSED'] as const;
-const NO_CHUNK = '0'.repeat(64) as ChunkName;
+const UNKNOWN_CHUNK = '0'.repeat(64) as ChunkName;
 /** Repeats an action, to exceed any context's limit on concurrent requests. */
 const repeat = (count: number, act: () => unknown): void => {
   for (let i = 0; i < count; i++) act();
@@ -74,7 +74,7 @@ export interface OversizedMessage {
 }
 
 /** The forbidden requests that can be tried on every kind of sync context. */
-export const COMMON_REQUESTS: readonly ForbiddenRequest<AnyContext>[] = [
+export const ANY_CONTEXT_REQUESTS: readonly ForbiddenRequest<AnyContext>[] = [
   {
     what: 'entries backwards',
     expectedErrors: ['RangeError'],
@@ -135,7 +135,7 @@ export const COMMON_REQUESTS: readonly ForbiddenRequest<AnyContext>[] = [
     what: 'a chunk for nobody',
     when: keepsCheckpoints,
     expectedErrors: ['TypeError'],
-    make: ({ snapshots }) => snapshots?.get(NO_CHUNK, asNever(null)),
+    make: ({ snapshots }) => snapshots?.get(UNKNOWN_CHUNK, asNever(null)),
   },
   {
     what: 'a chunk without a name',
@@ -147,7 +147,7 @@ export const COMMON_REQUESTS: readonly ForbiddenRequest<AnyContext>[] = [
     what: 'too many chunks',
     when: keepsCheckpoints,
     expectedErrors: REFUSED,
-    make: ({ snapshots }) => repeat(257, () => snapshots?.get(NO_CHUNK, noop)),
+    make: ({ snapshots }) => repeat(257, () => snapshots?.get(UNKNOWN_CHUNK, noop)),
   },
   {
     what: 'a lease without an end',
@@ -187,7 +187,7 @@ function concatFrames(...entries: readonly Entry[]): Uint8Array {
   return joinFrames(entries).slice();
 }
 
-function at(index: number, term: number): Cursor {
+function cursorAt(index: number, term: number): Cursor {
   return { index: index as Index, term: term as Term };
 }
 
@@ -207,7 +207,7 @@ function tamperedAppend(
       const { index, term } = position;
       const frames = concatFrames(forgeEntry(forger, index - 1, term), forgeEntry(forger, index, term));
       const entries = cx.verify(frames);
-      write(frames, forger, at(index - 1, term));
+      write(frames, forger, cursorAt(index - 1, term));
       return cx.append(entries, reported);
     },
   };
@@ -314,18 +314,18 @@ export const SESSION_REQUESTS: readonly ForbiddenRequest<SessionCx>[] = [
   {
     what: 'to commit above the ceiling',
     expectedErrors: REFUSED,
-    make: (cx) => cx.setCommitted(at(cx.ceiling + 1, cx.position.term)),
+    make: (cx) => cx.setCommitted(cursorAt(cx.ceiling + 1, cx.position.term)),
   },
   {
     what: 'to commit what is not here',
     when: ({ verified, ceiling }) => verified.index < ceiling,
     expectedErrors: REFUSED,
-    make: (cx) => cx.setCommitted(at(cx.verified.index + 1, cx.position.term)),
+    make: (cx) => cx.setCommitted(cursorAt(cx.verified.index + 1, cx.position.term)),
   },
   {
     what: 'to commit another entry than is here',
     expectedErrors: REFUSED,
-    make: (cx) => cx.setCommitted(at(cx.verified.index, cx.verified.term + 1)),
+    make: (cx) => cx.setCommitted(cursorAt(cx.verified.index, cx.verified.term + 1)),
   },
   {
     what: 'to commit what is no place',
@@ -341,7 +341,7 @@ export const SESSION_REQUESTS: readonly ForbiddenRequest<SessionCx>[] = [
     what: 'to commit what was pruned',
     when: ({ log }) => log.base.index > 1,
     expectedErrors: [null, 'SYNC_REFUSED'],
-    make: ({ log, setCommitted }) => setCommitted(at(log.base.index - 1, log.base.term)),
+    make: ({ log, setCommitted }) => setCommitted(cursorAt(log.base.index - 1, log.base.term)),
   },
   {
     what: 'to install for nobody',
@@ -358,13 +358,13 @@ export const SESSION_REQUESTS: readonly ForbiddenRequest<SessionCx>[] = [
     what: 'to install from nowhere',
     expectedErrors: REFUSED,
     isAsync: true,
-    make: (cx, reported) => cx.install({ at: asNever(null), root: NO_CHUNK }, reported),
+    make: (cx, reported) => cx.install({ at: asNever(null), root: UNKNOWN_CHUNK }, reported),
   },
   {
     what: 'to install what nobody has announced',
     expectedErrors: REFUSED,
     isAsync: true,
-    make: (cx, reported) => cx.install({ at: cx.position, root: NO_CHUNK }, reported),
+    make: (cx, reported) => cx.install({ at: cx.position, root: UNKNOWN_CHUNK }, reported),
   },
   {
     what: 'to install before the chunks are there, and twice',
@@ -386,7 +386,7 @@ export const SESSION_REQUESTS: readonly ForbiddenRequest<SessionCx>[] = [
     what: 'to put what are no bytes',
     when: keepsCheckpoints,
     expectedErrors: ['TypeError'],
-    make: ({ snapshots }) => snapshots?.put(new Map([[NO_CHUNK, asNever('bytes')]]), noop),
+    make: ({ snapshots }) => snapshots?.put(new Map([[UNKNOWN_CHUNK, asNever('bytes')]]), noop),
   },
   {
     what: 'to put too often',
@@ -401,31 +401,31 @@ export const SESSION_REQUESTS: readonly ForbiddenRequest<SessionCx>[] = [
   },
 ];
 
-const leads = (cx: ProviderCx): boolean => cx.isLeader();
+const isLeader = (cx: ProviderCx): boolean => cx.isLeader();
 
 /** Additional forbidden requests for sync providers. */
 export const PROVIDER_REQUESTS: readonly ForbiddenRequest<ProviderCx>[] = [
   {
     what: 'to feed what are no bytes',
-    when: leads,
+    when: isLeader,
     expectedErrors: ['TypeError'],
     make: (cx) => cx.feedCommand({ bytes: asNever('bytes') }),
   },
   {
     what: 'to feed too much',
-    when: leads,
+    when: isLeader,
     expectedErrors: ['RangeError'],
     make: (cx) => cx.feedCommand({ bytes: new Uint8Array(64 * 1024 + 1) }),
   },
   {
     what: 'to feed what is no command',
-    when: leads,
+    when: isLeader,
     expectedErrors: ['TypeError'],
     make: (cx) => cx.feedCommand({ command: asNever(null) }),
   },
   {
     what: 'to feed without leading',
-    when: (cx) => !leads(cx) && cx.leader() !== cx.localId,
+    when: (cx) => !isLeader(cx) && cx.leader() !== cx.localId,
     expectedErrors: [null],
     make: (cx) => cx.feedCommand({ bytes: new Uint8Array(1) }),
   },

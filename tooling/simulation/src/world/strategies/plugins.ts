@@ -13,13 +13,13 @@ import { StrategyFaults } from './strategy-faults.ts';
 const FIRST_COMMAND_ID = 1_000_000_000;
 
 /** The releases of the `replicaComparison` sync strategy, which compares replicas. */
-const RELEASES: readonly Release[] = [
+const COMPARISON_RELEASES: readonly Release[] = [
   { name: 'witness', min: 1, max: 1 },
   { name: 'witness', min: 1, max: 2 },
   { name: 'witness', min: 1, max: 2, ignoresState: true },
 ];
-/** Incompatible releases. The first shares no protocol version with `RELEASES[0]`, and the second has a different name. */
-const LATER_RELEASES: readonly Release[] = [
+/** Incompatible releases. The first shares no protocol version with `COMPARISON_RELEASES[0]`, and the second has a different name. */
+const INCOMPATIBLE_RELEASES: readonly Release[] = [
   { name: 'witness', min: 2, max: 2 },
   { name: 'witness-2', min: 2, max: 2 },
 ];
@@ -45,7 +45,7 @@ export class Plugins {
     // If the sync strategies are composed into one, a single strategy that is incompatible with a peer would keep all the others from
     // using that peer.
     const isComposed = this.#world.settings.checkpoints?.auto === true;
-    const releases = isComposed ? RELEASES : [...RELEASES, ...LATER_RELEASES];
+    const releases = isComposed ? COMPARISON_RELEASES : [...COMPARISON_RELEASES, ...INCOMPATIBLE_RELEASES];
     const others = [
       asyncFetch(),
       replicaComparison(this.#createHooks(member), this.#random.pick(releases)),

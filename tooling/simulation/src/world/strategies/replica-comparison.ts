@@ -83,19 +83,19 @@ export function replicaComparison(
 class ReplicaComparer implements SyncProvider<AnyStateMachine, StateSample> {
   readonly #hooks: ComparisonHooks;
   readonly #samples = new Map<number, string>();
-  #nextIndex = COMPARE_EVERY;
-  #comparisons = 0;
+  #nextCompareIndex = COMPARE_EVERY;
+  #comparisonCount = 0;
 
   constructor(hooks: ComparisonHooks) {
     this.#hooks = hooks;
   }
 
   committed({ index }: Cursor, cx: Context): void {
-    if (index < this.#nextIndex) return;
-    this.#nextIndex = index + COMPARE_EVERY;
+    if (index < this.#nextCompareIndex) return;
+    this.#nextCompareIndex = index + COMPARE_EVERY;
     if (!cx.feedCommand({ bytes: new ByteWriter().varint(index).finish() })) return;
-    this.#comparisons += 1;
-    cx.feedCommand({ command: this.#hooks.createCountCommand(this.#comparisons) });
+    this.#comparisonCount += 1;
+    cx.feedCommand({ command: this.#hooks.createCountCommand(this.#comparisonCount) });
   }
 
   marker(_: Uint8Array, { index }: Cursor, snapshot: Snapshot | null, cx: Context): void {

@@ -20,7 +20,7 @@ import type { SimRandom } from '@smalti/simulator';
 import { asyncSession } from '@smalti/sync-kit';
 import { carelessSession } from './careless-session.ts';
 import {
-  COMMON_REQUESTS,
+  ANY_CONTEXT_REQUESTS,
   errorCodeOf,
   type ForbiddenRequest,
   type OversizedMessage,
@@ -36,7 +36,7 @@ type ProviderContext = SyncProviderContext<AnyStateMachine, unknown>;
 type Session = SyncSession<AnyStateMachine, unknown>;
 
 const asNever = (value: unknown): never => value as never;
-const beyond = (at: Cursor, more: number): Cursor => ({ ...at, index: (at.index + more) as Index });
+const advanceCursor = (at: Cursor, more: number): Cursor => ({ ...at, index: (at.index + more) as Index });
 
 /** Poll results that end a sync session with a failure, unless the session happens to be complete. */
 const FAILING_POLLS = {
@@ -56,7 +56,7 @@ const FAILING_POLLS = {
   },
   'is done too early': ({ verified }: Context) => ({ done: verified }),
   'is done before its disk': ({ log }: Context) => ({ done: log.last }),
-  'is done beyond its log': ({ log }: Context) => ({ done: beyond(log.last, 5) }),
+  'is done beyond its log': ({ log }: Context) => ({ done: advanceCursor(log.last, 5) }),
   'gives up': () => ({ failed: asNever('planted') }),
 } as const satisfies Record<string, (cx: Context) => SessionPoll>;
 
@@ -156,7 +156,7 @@ export class StrategyFaults {
     this.#checkEndedSession();
     this.#expiredLease?.renew(cx.clock.now() + LEASE_MS);
     for (let i = 0; i < REQUESTS_PER_ROUND; i++)
-      this.#expectRefusal([...COMMON_REQUESTS, ...SESSION_REQUESTS], cx);
+      this.#expectRefusal([...ANY_CONTEXT_REQUESTS, ...SESSION_REQUESTS], cx);
   }
 
   #expectRefusal<Cx extends SyncContext<AnyStateMachine, unknown>>(
@@ -216,7 +216,7 @@ export class StrategyFaults {
       receive: (message: unknown, sender: PeerId, cx: ProviderContext) => {
         const honestly = (): boolean => honest.receive(message, sender, cx);
         if (!misbehaves()) return honestly();
-        this.#expectRefusal([...COMMON_REQUESTS, ...PROVIDER_REQUESTS], cx);
+        this.#expectRefusal([...ANY_CONTEXT_REQUESTS, ...PROVIDER_REQUESTS], cx);
         return badly(honestly);
       },
     };
@@ -251,10 +251,10 @@ class FaultySession implements Session {
   readonly estimate?: NonNullable<Session['estimate']>;
   #cx: Context | null = null;
   /** The poll result that ended the session. No further call may follow it. */
-  #end: string | null = null;
-  #repolls = 0;
+  #endReason: string | null = null;
+  #repollCount = 0;
   #triedAt = Number.NEGATIVE_INFINITY;
-  #reports = 0;
+  #reportCount = 0;
   #lease: SnapshotLease | null = null;
 
   constructor(faults: StrategyFaults, honest: Session) {
@@ -271,10 +271,11 @@ class FaultySession implements Session {
     if (misbehavior === null) return this.#inner.poll(cx);
     // Ask for a later poll, because the misbehavior may have ended by then.
     cx.wakeAfter(cx.timing.heartbeatMs);
-    if (misbehavior in FAILING_POLLS) return this.#endBy(misbehavior as keyof typeof FAILING_POLLS, cx);
+    if (misbehavior in FAILING_POLLS)
+      return this.#endByMisbehavior(misbehavior as keyof typeof FAILING_POLLS, cx);
     if (misbehavior === 'sleeps') return 'pending';
     if (misbehavior === 'reports alone') return this.#reportFalseProgress(cx);
-    if (misbehavior === 'is never content' && this.#repolls++ < MAX_REPOLLS) return 'again';
+    if (misbehavior === 'is never content' && this.#repollCount++ < MAX_REPOLLS) return 'again';
     const now = cx.clock.now();
     if (misbehavior === 'asks for what is refused' && now >= this.#triedAt + ROUND_INTERVAL_MS) {
       this.#triedAt = now;
@@ -287,7 +288,7 @@ class FaultySession implements Session {
   receive(message: unknown, sender: PeerId, cx: Context): void {
     this.#assertNotEnded('told');
     if (this.#faults.misbehavior === 'throws at a message') {
-      this.#end = 'throws at a message';
+      this.#endReason = 'throws at a message';
       throw new Error('planted');
     }
     this.#inner.receive(message, sender, this.#wrapContext(cx));
@@ -321,22 +322,23 @@ class FaultySession implements Session {
   }
 
   #assertNotEnded(what: string): void {
-    if (this.#end !== null) this.#faults.violated(`a session ${this.#end}, and is ${what} once more`);
+    if (this.#endReason !== null)
+      this.#faults.violated(`a session ${this.#endReason}, and is ${what} once more`);
   }
 
-  #endBy(misbehavior: keyof typeof FAILING_POLLS, cx: Context): SessionPoll {
-    this.#end = misbehavior;
+  #endByMisbehavior(misbehavior: keyof typeof FAILING_POLLS, cx: Context): SessionPoll {
+    this.#endReason = misbehavior;
     this.#faults.counts.endings += 1;
     return FAILING_POLLS[misbehavior](cx);
   }
 
   /** Reports false progress: bytes that never arrive, from unknown peers. */
   #reportFalseProgress(cx: Context): SessionPoll {
-    this.#reports += 1;
+    this.#reportCount += 1;
     const unknown = { bytesTotal: null, partsReused: 0, remainingMs: null };
-    const nobody = (i: number) => [`nobody-${this.#reports}-${i}` as PeerId, 1] as const;
+    const nobody = (i: number) => [`nobody-${this.#reportCount}-${i}` as PeerId, 1] as const;
     const sources = new Map(Array.from({ length: PEERS_PER_REPORT }, (_, i) => nobody(i)));
-    cx.report({ phase: 'talking', bytesDone: this.#reports, peers: [], sources, ...unknown });
+    cx.report({ phase: 'talking', bytesDone: this.#reportCount, peers: [], sources, ...unknown });
     return 'pending';
   }
 }
