@@ -10,8 +10,8 @@ import {
   listClusters,
   type RestoreTarget,
 } from '../src/index.ts';
-import { CLUSTER, Replica, START, signal } from './replica.ts';
-import { type Checkpoint, chunksIn } from './support.ts';
+import { CLUSTER, Replica, START_TIME, signal } from './replica.ts';
+import { type Checkpoint, toChunkSource } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -84,7 +84,7 @@ describe('the archived log', () => {
     [10_001, null],
   ])('gives for the time %i ms the index %s', async (ms, index) => {
     const replica = await replicaWithBackup();
-    expect(await expectRestore(replica, await historyOf(replica), { time: START + ms })).toBe(index);
+    expect(await expectRestore(replica, await historyOf(replica), { time: START_TIME + ms })).toBe(index);
   });
 
   it('is selected by calendar time while group time is ahead', async () => {
@@ -93,12 +93,12 @@ describe('the archived log', () => {
     replica.now += replica.leadMs;
     replica.write(5);
     await replica.uploadLog();
-    expect(await expectRestore(replica, await historyOf(replica), { time: START + 12_500 })).toBe(14);
+    expect(await expectRestore(replica, await historyOf(replica), { time: START_TIME + 12_500 })).toBe(14);
   });
 
   it('dates a checkpoint from the record of another history, if its own history has none', async () => {
     const archive = new MemoryArchive();
-    const original = Object.assign(new Replica(archive), { leadMs: HOUR_MS, now: START + HOUR_MS });
+    const original = Object.assign(new Replica(archive), { leadMs: HOUR_MS, now: START_TIME + HOUR_MS });
     await original.backUp();
     // The copy uploads no checkpoint, so it writes no record.
     const copy = original.copy();
@@ -107,12 +107,12 @@ describe('the archived log', () => {
     original.write(1);
     await original.backUp();
     const starts = (await listHistories(original)).map((history) => history.ranges()[0]?.from.time);
-    expect(starts).toEqual([START, START]);
+    expect(starts).toEqual([START_TIME, START_TIME]);
   });
 
   it('dates a checkpoint whose manifest arrives after the next leader has replaced its record', async () => {
     const archive = new MemoryArchive();
-    const deposed = Object.assign(new Replica(archive), { leadMs: HOUR_MS, now: START + HOUR_MS });
+    const deposed = Object.assign(new Replica(archive), { leadMs: HOUR_MS, now: START_TIME + HOUR_MS });
     await deposed.backUp();
     const key = [...archive.objects.keys()].find((each) => each.includes('/manifests/')) as string;
     const manifest = archive.objects.get(key) as Uint8Array;
@@ -121,7 +121,7 @@ describe('the archived log', () => {
     successor.write(1);
     await successor.backUp();
     await archive.put(key, manifest, signal);
-    expect((await historyOf(successor)).ranges()[0]?.from).toEqual({ index: 1, time: START });
+    expect((await historyOf(successor)).ranges()[0]?.from).toEqual({ index: 1, time: START_TIME });
   });
 
   it('stays one history if a copy records a shared checkpoint long before its manifest arrives', async () => {
@@ -137,7 +137,7 @@ describe('the archived log', () => {
     await goOn();
     const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    const upload = { manifest, parts: chunksIn(chunks), signal, evidence };
+    const upload = { manifest, parts: toChunkSource(chunks), signal, evidence };
     const crash = () => Promise.reject(new Error('crashed'));
     await expect(copy.uploader.upload({ ...upload, pace: crash })).rejects.toThrow('crashed');
     await goOn();
@@ -241,7 +241,7 @@ describe('the archived log', () => {
 
   it('dates a cluster by its last entry', async () => {
     const { client } = await replicaWithBackup();
-    expect(await listClusters(client, signal)).toEqual([{ cluster: CLUSTER, time: START + 10_000 }]);
+    expect(await listClusters(client, signal)).toEqual([{ cluster: CLUSTER, time: START_TIME + 10_000 }]);
   });
 
   it('reports a flipped bit, with the first index that it affects', async () => {
@@ -277,10 +277,12 @@ describe('a time, after the clock was set back', () => {
   /** Returns the index that a time selects, or the indexes that its refusal names. */
   async function selected(replica: Replica, ms: number) {
     await replica.uploadLog();
-    return await expectRestore(replica, await historyOf(replica), { time: START + ms }).catch((error) => {
-      expect(error).toMatchObject({ code: 'BAD_OPTION', message: expect.stringContaining('is ambiguous') });
-      return error.details.points.map(({ index }: { index: number }) => index);
-    });
+    return await expectRestore(replica, await historyOf(replica), { time: START_TIME + ms }).catch(
+      (error) => {
+        expect(error).toMatchObject({ code: 'BAD_OPTION', message: expect.stringContaining('is ambiguous') });
+        return error.details.points.map(({ index }: { index: number }) => index);
+      },
+    );
   }
 
   /** Starts with a clock that is an hour behind, and writes the commands 15 and 16. */
@@ -333,8 +335,8 @@ describe('a time, after the clock was set back', () => {
     await replica.setClockBack(HOUR_MS);
     replica.write(3);
     expect(await selected(replica, 11_500)).toBe(15);
-    const point = await (await historyOf(replica)).find({ time: START + 11_500 }, signal);
-    expect(point?.skipped).toEqual([{ index: 12, time: START + 10_000 }]);
+    const point = await (await historyOf(replica)).find({ time: START_TIME + 11_500 }, signal);
+    expect(point?.skipped).toEqual([{ index: 12, time: START_TIME + 10_000 }]);
   });
 
   it.each([
@@ -360,7 +362,7 @@ describe('a time, after the clock was set back', () => {
     await replica.setClockBack(-HOUR_MS);
     const object = archive.objects.get(segmentKeys(archive).at(-1) ?? '') as Uint8Array;
     object[20] = (object[20] ?? 0) ^ 1;
-    await expect((await historyOf(replica)).find({ time: START + 11_500 }, signal)).rejects.toThrow(
+    await expect((await historyOf(replica)).find({ time: START_TIME + 11_500 }, signal)).rejects.toThrow(
       'is ambiguous',
     );
   });
@@ -458,7 +460,7 @@ describe('a copy that has uploaded only its log', () => {
     // A new leader uploads its last checkpoint again, and with it a record.
     const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    await copy.uploader.upload({ manifest, parts: chunksIn(chunks), signal, evidence });
+    await copy.uploader.upload({ manifest, parts: toChunkSource(chunks), signal, evidence });
     await copy.uploadLog();
     const expected = async () => {
       const [ofOriginal, ofCopy] = (await listHistories(original)) as [ArchivedHistory, ArchivedHistory];
@@ -479,7 +481,7 @@ describe('a copy that has uploaded only its log', () => {
     copy.write(2);
     const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    await copy.uploader.upload({ manifest, parts: chunksIn(chunks), signal, evidence });
+    await copy.uploader.upload({ manifest, parts: toChunkSource(chunks), signal, evidence });
     await copy.uploadLog();
     original.write(9);
     original.checkpoint();
@@ -676,7 +678,7 @@ describe('a backup that fails at any request', () => {
     before.checkpoint();
     const { manifest, chunks } = before.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: before, remembered: [], readBarrier: async () => {} };
-    await before.uploader.upload({ manifest, parts: chunksIn(chunks), signal: stop.signal, evidence });
+    await before.uploader.upload({ manifest, parts: toChunkSource(chunks), signal: stop.signal, evidence });
     expect([stop.signal.aborted, before.warnings]).toEqual([true, []]);
   });
 });

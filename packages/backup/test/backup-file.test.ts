@@ -2,17 +2,17 @@ import { type ChunkName, SmaltiError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeManifest } from '../src/checkpoint/manifest.ts';
-import { encodeMagic, encodeTrailer, HashChain, recordHead } from '../src/file/format.ts';
+import { encodeMagic, encodeRecordHead, encodeTrailer, HashChain } from '../src/file/format.ts';
 import { BackupReader, verifyBackup, writeBackup } from '../src/index.ts';
 import {
   buildCheckpoint,
   type Checkpoint,
-  chunksIn,
   createBackup,
   hasher,
   header,
   items,
   toByteSource,
+  toChunkSource,
 } from './support.ts';
 
 const STATE = buildCheckpoint({ birth: items(1, 'b'), machine: items(60), sessions: [] });
@@ -45,9 +45,9 @@ function forge(
   const bytes = chunks.reduce((sum, [, chunk]) => sum + chunk.length, 0);
   return Buffer.concat([
     encodeMagic(),
-    recordHead(head, hasher),
+    encodeRecordHead(head, hasher),
     head,
-    ...chunks.flatMap(([, chunk]) => [recordHead(chunk, hasher), chunk]),
+    ...chunks.flatMap(([, chunk]) => [encodeRecordHead(chunk, hasher), chunk]),
     encodeTrailer({ records: chunks.length, bytes, seal: seal.bytes }, hasher),
   ]);
 }
@@ -117,7 +117,7 @@ describe('a backup', () => {
     const chunks = {
       get: (names: readonly ChunkName[]) => {
         asked += names.length;
-        return chunksIn(big.chunks).get(names);
+        return toChunkSource(big.chunks).get(names);
       },
     };
     const backup = writeBackup({ manifest: big.manifest, parts: chunks, hasher });

@@ -12,7 +12,7 @@ import {
   listCheckpoints,
   type UploaderOptions,
 } from '../src/index.ts';
-import { buildCheckpoint, type Checkpoint, chunksIn, hasher, header, items } from './support.ts';
+import { buildCheckpoint, type Checkpoint, hasher, header, items, toChunkSource } from './support.ts';
 
 const DAY_MS = 86_400_000;
 const { signal } = new AbortController();
@@ -42,7 +42,7 @@ class Harness {
   }
 
   upload({ manifest, chunks }: Checkpoint, uploader = this.uploader): Promise<ArchivedCheckpoint> {
-    return uploader.upload({ manifest, parts: chunksIn(chunks), signal });
+    return uploader.upload({ manifest, parts: toChunkSource(chunks), signal });
   }
 
   async verify(checkpoint: ArchivedCheckpoint): Promise<CheckpointDownload> {

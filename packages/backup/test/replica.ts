@@ -17,14 +17,14 @@ import { ArchiveClient, ArchiveUploader, LogUploader, type UploaderOptions } fro
 import {
   buildCheckpoint,
   type Checkpoint,
-  chunksIn,
   hasher,
   header,
   items,
   SMALL_FORMAT,
+  toChunkSource,
 } from './support.ts';
 
-export const START = Date.UTC(2026, 0, 1);
+export const START_TIME = Date.UTC(2026, 0, 1);
 export const { cluster: CLUSTER } = header(1);
 export const { signal } = new AbortController();
 
@@ -32,7 +32,7 @@ export const { signal } = new AbortController();
 export class Replica implements CommittedLog {
   base: Index = toIndex(0);
   /** Group time. */
-  now = START;
+  now = START_TIME;
   leadMs = 0;
   term = 7;
   /** The number of items in the next checkpoint. */
@@ -142,7 +142,7 @@ export class Replica implements CommittedLog {
     const { manifest, chunks } = this.checkpoints.at(-1) as Checkpoint;
     await this.uploader.upload({
       manifest,
-      parts: chunksIn(chunks),
+      parts: toChunkSource(chunks),
       signal,
       leadMs: this.leadMs,
       evidence: { log: this, remembered: [], readBarrier: async () => {} },

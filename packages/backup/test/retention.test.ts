@@ -3,7 +3,7 @@ import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import { expiredObjects } from '../src/history/retention.ts';
 import { ArchiveClient, ArchiveUploader, listCheckpoints, type Retention } from '../src/index.ts';
-import { buildCheckpoint, chunksIn, hasher, header, items } from './support.ts';
+import { buildCheckpoint, hasher, header, items, toChunkSource } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 const START = Date.UTC(2026, 0, 1);
@@ -54,7 +54,7 @@ class Group {
       };
       await new ArchiveUploader(this.#client, options).upload({
         manifest: this.isBusy ? { ...manifest, bytes: 1 } : manifest,
-        parts: chunksIn(chunks),
+        parts: toChunkSource(chunks),
         signal,
         leadMs: this.lead * HOUR_MS,
       });

@@ -64,13 +64,14 @@ export function buildCheckpoint(
   return { manifest: { anchor: head.anchor, root: name, format, bytes, agreed: true }, chunks };
 }
 
-export function chunksIn(chunks: ReadonlyMap<ChunkName, Uint8Array>): ChunkSource {
+export function toChunkSource(chunks: ReadonlyMap<ChunkName, Uint8Array>): ChunkSource {
   return { get: (names) => Promise.resolve(names.map((name) => chunks.get(name) ?? null)) };
 }
 
 export async function createBackup({ manifest, chunks }: Checkpoint): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
-  for await (const piece of writeBackup({ manifest, parts: chunksIn(chunks), hasher })) pieces.push(piece);
+  for await (const piece of writeBackup({ manifest, parts: toChunkSource(chunks), hasher }))
+    pieces.push(piece);
   return Buffer.concat(pieces);
 }
 

@@ -15,7 +15,7 @@ import { guardStartup } from './terminal/startup-signals.ts';
 import { bufferedStreams, standardStreams } from './terminal/streams.ts';
 
 /** How long pending output may take to flush before the process exits. */
-const FLUSH_MS = 500;
+const FLUSH_TIMEOUT_MS = 500;
 /**
  * The Node.js options for the nodes that `start` runs on one host. With a larger young generation V8 runs a full garbage collection more
  * often than necessary, and with more GC threads the nodes compete for the cores.
@@ -63,7 +63,7 @@ export async function runCommand(deps: NodeDeps): Promise<void> {
   process.exitCode = code === ExitCode.done ? (process.exitCode ?? code) : code;
   // Everything has been closed, and a leaked handle must not keep the process alive.
   if (process.connected === true) process.disconnect();
-  setTimeout(() => process.exit(), FLUSH_MS).unref();
+  setTimeout(() => process.exit(), FLUSH_TIMEOUT_MS).unref();
 }
 
 /** Returns a signal that aborts when the process is asked to stop. Repeating the OS signal terminates the process at once. */

@@ -18,16 +18,16 @@ async function rewrite({ directory, file, disk }: StoreContext) {
   return await openDisk(join(directory, 'db', 'data'));
 }
 
-function renamed<Store extends { descriptor: object }>(store: Store): Store {
+function renameStore<Store extends { descriptor: object }>(store: Store): Store {
   return Object.defineProperty(store, 'descriptor', { value: { ...store.descriptor, name: 'rewriting' } });
 }
 
 /** Plugins that keep a built-in store in a subfolder, and write whenever they are opened. */
 export const rewriting = {
   logStore: async (context: LogStoreContext) =>
-    renamed(await openWal({ ...context, disk: await rewrite(context) })),
+    renameStore(await openWal({ ...context, disk: await rewrite(context) })),
   checkpointStore: async (context: CheckpointStoreContext) =>
-    renamed(await openChunks({ ...context, disk: await rewrite(context) })),
+    renameStore(await openChunks({ ...context, disk: await rewrite(context) })),
 };
 
 /** Plugins that keep a built-in store beside the data directory `data`, in a folder that is named after the path of their directory. */
@@ -35,9 +35,9 @@ export function keptBeside(data: string) {
   const diskOf = ({ directory }: StoreContext) => openDisk(siblingDirectory(data, directory));
   return {
     logStore: async (context: LogStoreContext) =>
-      renamed(await openWal({ ...context, disk: await diskOf(context) })),
+      renameStore(await openWal({ ...context, disk: await diskOf(context) })),
     checkpointStore: async (context: CheckpointStoreContext) =>
-      renamed(await openChunks({ ...context, disk: await diskOf(context) })),
+      renameStore(await openChunks({ ...context, disk: await diskOf(context) })),
   };
 }
 
@@ -73,7 +73,7 @@ export async function convertToRewriting(data: string, group: GroupId): Promise<
 }
 
 /** Returns the name, modification time and contents of everything in a folder. */
-export function filesIn(folder: string): unknown {
+export function snapshotFiles(folder: string): unknown {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .map((each) => join(each.parentPath, each.name))
     .sort()

@@ -3,7 +3,7 @@ import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { KINDS, type PluginKind } from './kinds.ts';
 
-const TEMPLATES = fileURLToPath(new URL('../templates', import.meta.url));
+const TEMPLATES_DIR = fileURLToPath(new URL('../templates', import.meta.url));
 
 /** Describes the plugin to create. */
 export interface NewPlugin {
@@ -29,11 +29,12 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
     throw new Error(`${folder} already exists and is not empty: choose another name`);
 
   mkdirSync(folder, { recursive: true });
-  for (const part of ['common', kind]) cpSync(join(TEMPLATES, part), folder, { recursive: true });
+  for (const part of ['common', kind]) cpSync(join(TEMPLATES_DIR, part), folder, { recursive: true });
   // The template has no leading dot, because npm omits `.gitignore` files from packages.
   renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(buildManifest(kind, name), null, 2)}\n`);
-  for (const file of ['README.md', 'src/index.ts']) rename(join(folder, file), KINDS[kind].example, name);
+  for (const file of ['README.md', 'src/index.ts'])
+    replaceTemplateName(join(folder, file), KINDS[kind].example, name);
   return folder;
 }
 
@@ -70,7 +71,7 @@ function buildManifest(kind: PluginKind, name: string): object {
 }
 
 /** Replaces the template's name with the package's name wherever users, error messages and other nodes see it. */
-function rename(file: string, example: string, name: string): void {
+function replaceTemplateName(file: string, example: string, name: string): void {
   const renamed = readFileSync(file, 'utf8')
     .replaceAll(`example.com/${example}/`, `${name}/`)
     .replaceAll(new RegExp(`(\\{\\s+name: |from )'${example}'`, 'g'), `$1'${name}'`)

@@ -13,7 +13,7 @@ import {
   type Timer,
 } from '@smalti/core';
 import { isBytes } from '@smalti/core/internal';
-import { checkedListing, checkListed, checkRead } from './checked-results.ts';
+import { checkGetResult, checkListedObject, requireIterable } from './checked-results.ts';
 
 /** The time limit of a request's first attempt. It doubles after each timeout, so that a slow link still finishes. */
 const FIRST_TIMEOUT_MS = 30_000;
@@ -25,7 +25,7 @@ const FIRST_BACKOFF_MS = 100;
 /** With this many attempts, a request outlasts an outage of about 12 seconds. */
 const DEFAULT_ATTEMPTS = 8;
 /** A request counts as hanging after this long, and a listing this long after its last object. Larger objects get as long as they need at `MIN_BYTES_PER_MS`. */
-const HANGING_MS = 10_000;
+const HANGING_AFTER_MS = 10_000;
 const MIN_BYTES_PER_MS = 100;
 /** The keys of the objects that are read with their exact size, and can take long. */
 const LARGE_OBJECT_KEY = /\/(packs|segments-1)\//;
@@ -51,16 +51,16 @@ interface PendingRequest {
 }
 
 /** Makes one attempt at a request. It may call `progress` whenever a part of the response has arrived. */
-type Send<T> = (signal: AbortSignal, progress: () => void) => Promise<T>;
+type AttemptRequest<T> = (signal: AbortSignal, progress: () => void) => Promise<T>;
 
 /** Adds timeouts and retries to an archive. A call rejects with `ARCHIVE_FAILED`, or with the reason of its signal. */
 export class ArchiveClient {
   readonly location: string;
   readonly ports: ArchivePorts;
   readonly #archive: CheckpointArchive;
-  readonly #attempts: number;
+  readonly #maxAttempts: number;
   readonly #warn: ((message: string) => void) | undefined;
-  readonly #open = new Set<PendingRequest>();
+  readonly #pendingRequests = new Set<PendingRequest>();
   #warningTimer: Timer | null = null;
 
   /**
@@ -77,13 +77,13 @@ export class ArchiveClient {
     this.location = archive.location;
     this.ports = ports;
     this.#archive = archive;
-    this.#attempts = attempts;
+    this.#maxAttempts = attempts;
   }
 
   /** Describes a request that is being retried or hangs, long before its call rejects. Null if there is none. */
   get trouble(): string | null {
     const now = this.ports.clock.now();
-    for (const { what, hangsAt, failure } of this.#open) {
+    for (const { what, hangsAt, failure } of this.#pendingRequests) {
       if (failure !== null) return failure;
       if (now >= hangsAt) return `${this.location}: ${what} hangs; check the network and the store`;
     }
@@ -109,7 +109,7 @@ export class ArchiveClient {
     const send = (attempt: AbortSignal) => this.#archive.get(key, range, attempt);
     const bytes = LARGE_OBJECT_KEY.test(key) ? range?.length : 0;
     return this.#request(`reading ${key}`, signal, send, bytes, (result) =>
-      checkRead(this.#archive, result, range),
+      checkGetResult(this.#archive, result, range),
     );
   }
 
@@ -131,8 +131,8 @@ export class ArchiveClient {
   list(prefix: string, signal: AbortSignal): Promise<readonly ArchiveObject[]> {
     return this.#request(`listing ${prefix}`, signal, async (attempt, progress) => {
       const objects: ArchiveObject[] = [];
-      for await (const object of checkedListing(this.#archive, this.#archive.list(prefix, attempt))) {
-        checkListed(this.#archive, object, prefix);
+      for await (const object of requireIterable(this.#archive, this.#archive.list(prefix, attempt))) {
+        checkListedObject(this.#archive, object, prefix);
         progress();
         if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;
         const message = `${this.location}: more than ${MAX_LISTED_OBJECTS} objects start with ${prefix}; give the archive a prefix of its own, and the nodes the right to delete`;
@@ -145,21 +145,21 @@ export class ArchiveClient {
   async #request<T>(
     what: string,
     signal: AbortSignal,
-    send: Send<T>,
+    send: AttemptRequest<T>,
     bytes = 0,
     check?: (result: T) => void,
   ): Promise<T> {
-    const hangsAt = this.ports.clock.now() + Math.max(HANGING_MS, bytes / MIN_BYTES_PER_MS);
+    const hangsAt = this.ports.clock.now() + Math.max(HANGING_AFTER_MS, bytes / MIN_BYTES_PER_MS);
     const open: PendingRequest = { what, bytes, hangsAt, failure: null };
-    this.#open.add(open);
-    if (this.#open.size === 1) this.#warnLater();
+    this.#pendingRequests.add(open);
+    if (this.#pendingRequests.size === 1) this.#warnLater();
     try {
       const result = await this.#retry(open, signal, send);
       check?.(result);
       return result;
     } finally {
-      this.#open.delete(open);
-      if (this.#open.size === 0) this.#warningTimer?.cancel();
+      this.#pendingRequests.delete(open);
+      if (this.#pendingRequests.size === 0) this.#warningTimer?.cancel();
     }
   }
 
@@ -167,20 +167,20 @@ export class ArchiveClient {
     const warn = this.#warn;
     if (warn === undefined) return;
     // A timer can fire a moment before the clock shows its time.
-    this.#warningTimer = this.ports.clock.setTimer(HANGING_MS + 10, () => {
+    this.#warningTimer = this.ports.clock.setTimer(HANGING_AFTER_MS + 10, () => {
       const { trouble } = this;
       if (trouble !== null) warn(trouble);
       this.#warnLater();
     });
   }
 
-  async #retry<T>(open: PendingRequest, signal: AbortSignal, send: Send<T>): Promise<T> {
+  async #retry<T>(open: PendingRequest, signal: AbortSignal, send: AttemptRequest<T>): Promise<T> {
     const { clock, random } = this.ports;
     let [timeoutMs, progressAt, isHopeless] = [FIRST_TIMEOUT_MS, clock.now(), false];
     const lastTimeoutMs = Math.max(MAX_TIMEOUT_MS, (SLOWEST_LINK_FACTOR * open.bytes) / MIN_BYTES_PER_MS);
     const progress = (): void => {
       progressAt = clock.now();
-      open.hangsAt = clock.now() + HANGING_MS;
+      open.hangsAt = clock.now() + HANGING_AFTER_MS;
     };
     for (let attempt = 1; ; attempt++) {
       signal.throwIfAborted();
@@ -197,7 +197,7 @@ export class ArchiveClient {
         signal.throwIfAborted();
         const failure = this.#toArchiveError(open.what, error);
         open.failure = failure.message;
-        if (!failure.retryable || attempt >= this.#attempts || isHopeless) throw failure;
+        if (!failure.retryable || attempt >= this.#maxAttempts || isHopeless) throw failure;
       } finally {
         timer.cancel();
         unsubscribe();

@@ -3,7 +3,7 @@ import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError
 import { isBytes, isThenable, wrongResult } from '@smalti/core/internal';
 
 /** @throws SmaltiError `ARCHIVE_FAILED` unless the result of `get` is null, or bytes that can be the range. */
-export function checkRead(archive: CheckpointArchive, result: unknown, range: ByteRange | null): void {
+export function checkGetResult(archive: CheckpointArchive, result: unknown, range: ByteRange | null): void {
   if (result === null) return;
   if (!isBytes(result)) throw pluginError(archive, 'get', result, 'a Uint8Array, or null for a missing key');
   // A range from offset 0 only bounds the size of an object that is read whole.
@@ -12,7 +12,7 @@ export function checkRead(archive: CheckpointArchive, result: unknown, range: By
 }
 
 /** @throws SmaltiError `ARCHIVE_FAILED` unless the result of `list` is iterable. */
-export function checkedListing<T>(archive: CheckpointArchive, listing: T): T {
+export function requireIterable<T>(archive: CheckpointArchive, listing: T): T {
   const isObject = typeof listing === 'object' && listing !== null;
   if (isObject && (Symbol.asyncIterator in listing || Symbol.iterator in listing)) return listing;
   // An unhandled rejection would end the process before the error below is reported.
@@ -21,7 +21,7 @@ export function checkedListing<T>(archive: CheckpointArchive, listing: T): T {
 }
 
 /** @throws SmaltiError `ARCHIVE_FAILED` unless an item of a listing is an object under the prefix. */
-export function checkListed(archive: CheckpointArchive, object: ArchiveObject, prefix: string): void {
+export function checkListedObject(archive: CheckpointArchive, object: ArchiveObject, prefix: string): void {
   if (typeof object?.key !== 'string')
     throw pluginError(archive, 'list', object, 'objects with a key and bytes');
   const { key, bytes, storedAt = 0 } = object;

@@ -23,10 +23,10 @@ export interface ChunkLocation {
 export class ChunkTable {
   #rows = new Uint32Array(INITIAL_ROWS * ROW_WORDS);
   #size = 0;
-  readonly #row = new Uint32Array(ROW_WORDS);
+  readonly #scratchRow = new Uint32Array(ROW_WORDS);
 
   get(name: ChunkName): ChunkLocation | null {
-    const at = this.#find(this.#parse(name)) + NAME_WORDS;
+    const at = this.#findRow(this.#parseName(name)) + NAME_WORDS;
     const length = this.#rows[at + 2] as number;
     return length === 0
       ? null
@@ -36,17 +36,18 @@ export class ChunkTable {
   /** Adds a chunk's location. If the chunk is already in the table, its earlier location is kept. */
   add(name: ChunkName, { pack, offset, length }: ChunkLocation): void {
     if (this.#size * ROW_WORDS * 4 > this.#rows.length * 3) this.#grow();
-    this.#parse(name).set([pack, offset, length], NAME_WORDS);
-    this.#insert(this.#row);
+    this.#parseName(name).set([pack, offset, length], NAME_WORDS);
+    this.#insert(this.#scratchRow);
   }
 
-  #parse(name: ChunkName): Uint32Array {
-    for (let i = 0; i < NAME_WORDS; i++) this.#row[i] = Number.parseInt(name.slice(8 * i, 8 * i + 8), 16);
-    return this.#row;
+  #parseName(name: ChunkName): Uint32Array {
+    for (let i = 0; i < NAME_WORDS; i++)
+      this.#scratchRow[i] = Number.parseInt(name.slice(8 * i, 8 * i + 8), 16);
+    return this.#scratchRow;
   }
 
   /** Returns the position of the row with this name, or of the free row where it belongs. */
-  #find(row: Uint32Array): number {
+  #findRow(row: Uint32Array): number {
     const rows = this.#rows;
     for (let at = ((row[0] as number) * ROW_WORDS) % rows.length; ; at = (at + ROW_WORDS) % rows.length) {
       if (rows[at + ROW_WORDS - 1] === 0) return at;
@@ -57,7 +58,7 @@ export class ChunkTable {
   }
 
   #insert(row: Uint32Array): void {
-    const at = this.#find(row);
+    const at = this.#findRow(row);
     if (this.#rows[at + ROW_WORDS - 1] !== 0) return;
     this.#rows.set(row, at);
     this.#size += 1;

@@ -12,8 +12,8 @@ import type { ArchiveClient } from './archive-client.ts';
 
 const VERSION = 'v1';
 const KEY_PATTERN = /^v1\/([0-9a-f]{32})\/(\d{10}-[0-9a-f]{8})\/(packs|indexes|manifests)\/([0-9a-f-]+)$/;
-const MANIFEST_NAME = /^(\d{16})-(\d{1,15})-([0-9a-f]{64})-([0-9a-f]{16})$/;
-const PACK_ID = /^[0-9a-f]{64}$/;
+const MANIFEST_NAME_PATTERN = /^(\d{16})-(\d{1,15})-([0-9a-f]{64})-([0-9a-f]{16})$/;
+const PACK_ID_PATTERN = /^[0-9a-f]{64}$/;
 
 /** A checkpoint in an archive, as the key of its manifest describes it. */
 export interface ArchivedCheckpoint {
@@ -118,7 +118,7 @@ function groupByGeneration(objects: readonly ArchiveObject[]): Generation[] {
   const generations = new Map<string, Generation>();
   for (const { key, bytes, storedAt, isCold } of objects.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
     const [, cluster = '', generation = '', kind, name = ''] = KEY_PATTERN.exec(key) ?? [];
-    const match = (kind === 'manifests' ? MANIFEST_NAME : PACK_ID).exec(name);
+    const match = (kind === 'manifests' ? MANIFEST_NAME_PATTERN : PACK_ID_PATTERN).exec(name);
     if (match === null) continue;
     const place = { cluster: cluster as ClusterId, generation };
     const found = generations.get(cluster + generation) ?? emptyGeneration(place);

@@ -8,10 +8,10 @@ import type { ChunkName, ClusterId } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
 import type { ArchivedCheckpoint } from './layout.ts';
 
-const SEGMENT_NAME =
+const SEGMENT_NAME_PATTERN =
   /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,16})-(\d{1,16})-([0-9a-f]{16})-([0-9a-f]{16})-([0-9a-f]{8})(?:-c(\d{1,16})_([0-9a-f]{16}))?(-skip)?$/;
-const CLUSTER_FOLDER = /^log\/([0-9a-f]{32})\//;
-const RECORD_NAME = /^\d{16}-[0-9a-f]{16}$/;
+const CLUSTER_FOLDER_PATTERN = /^log\/([0-9a-f]{32})\//;
+const RECORD_NAME_PATTERN = /^\d{16}-[0-9a-f]{16}$/;
 
 /** Consecutive committed entries in an archive, as the key of their object describes them. */
 export interface Segment {
@@ -75,7 +75,7 @@ export async function listSegments(
   while (digits < low.length && low[digits] === high[digits]) digits++;
   const segments: Segment[] = [];
   for (const { key, bytes, isCold = false } of await client.list(folder + low.slice(0, digits), signal)) {
-    const match = SEGMENT_NAME.exec(key.slice(folder.length));
+    const match = SEGMENT_NAME_PATTERN.exec(key.slice(folder.length));
     if (match === null) continue;
     const [first = 0, last = 0, firstTime = 0, lastTime = 0, leadMs = 0] = match.slice(1, 6).map(Number);
     const [parent = '', id = '', checksum = '', index, name = '', skip] = match.slice(6);
@@ -89,7 +89,9 @@ export async function listSegments(
 /** Lists the clusters that have objects under `log/`. */
 export async function listLoggedClusters(client: ArchiveClient, signal: AbortSignal): Promise<ClusterId[]> {
   const objects = await client.list('log/', signal);
-  return [...new Set(objects.flatMap(({ key }) => CLUSTER_FOLDER.exec(key)?.[1] ?? []))] as ClusterId[];
+  return [
+    ...new Set(objects.flatMap(({ key }) => CLUSTER_FOLDER_PATTERN.exec(key)?.[1] ?? [])),
+  ] as ClusterId[];
 }
 
 /** Lists the keys of a cluster's history records, in ascending order. */
@@ -100,7 +102,7 @@ export async function listRecordKeys(
 ): Promise<readonly string[]> {
   const folder = recordFolder(cluster);
   const keys = (await client.list(folder, signal)).map(({ key }) => key);
-  return keys.filter((key) => RECORD_NAME.test(key.slice(folder.length))).sort();
+  return keys.filter((key) => RECORD_NAME_PATTERN.test(key.slice(folder.length))).sort();
 }
 
 /** Returns the longest path to each segment without children, in descending order of the last index. */
@@ -121,7 +123,7 @@ export function endsOf(path: SegmentPath): { readonly head: Segment; readonly ti
 }
 
 /** Returns the short names of the checkpoints that a path shows, whether or not the archive has them. */
-export function rootsOn(path: SegmentPath): string[] {
+export function checkpointNamesOn(path: SegmentPath): string[] {
   return [endsOf(path).head.parent, ...path.flatMap(({ agreed }) => agreed?.name ?? [])];
 }
 

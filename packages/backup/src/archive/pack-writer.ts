@@ -15,7 +15,7 @@ export class PackWriter {
   readonly #packs: PackSet;
   readonly #packBytes: number;
   readonly #signal: AbortSignal;
-  readonly #inFlight: Promise<void>[] = [];
+  readonly #pendingUploads: Promise<void>[] = [];
   #content = new ByteWriter();
   readonly #entries = new Map<ChunkName, IndexEntry>();
 
@@ -48,12 +48,12 @@ export class PackWriter {
   /** Resolves when all chunks are durable in the archive. */
   async finish(): Promise<void> {
     await this.#flush();
-    await Promise.all(/* mark: packs-in-flight */ this.#inFlight);
+    await Promise.all(/* mark: packs-in-flight */ this.#pendingUploads);
   }
 
   async #flush(): Promise<void> {
     if (this.#entries.size === 0) return;
-    if (this.#inFlight.length >= MAX_PACKS_IN_FLIGHT) await this.#inFlight.shift();
+    if (this.#pendingUploads.length >= MAX_PACKS_IN_FLIGHT) await this.#pendingUploads.shift();
     const entries = [...this.#entries.values()];
     const [content, index] = [this.#content.finish(), encodeIndex(entries)];
     const id = computePackId(index, this.#client.ports.hasher);
@@ -65,7 +65,7 @@ export class PackWriter {
     const upload = this.#upload(id, content, index);
     // Prevent an unhandled rejection: the upload may fail before it is awaited. The error is thrown when it is awaited.
     upload.catch(() => {});
-    this.#inFlight.push(upload);
+    this.#pendingUploads.push(upload);
   }
 
   async #upload(id: string, content: Uint8Array, index: Uint8Array): Promise<void> {

@@ -77,10 +77,10 @@ export async function readAll(
   names: readonly ChunkName[],
 ): Promise<readonly Uint8Array[]> {
   const answers = await from.get(names);
-  return names.map((name, i) => answers[i] ?? refuse(name));
+  return names.map((name, i) => answers[i] ?? throwMissingChunk(name));
 }
 
-function refuse(chunk: ChunkName): never {
+function throwMissingChunk(chunk: ChunkName): never {
   throw damageError(chunk, `chunk ${chunk}: it is missing`);
 }
 

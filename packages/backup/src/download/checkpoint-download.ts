@@ -11,7 +11,7 @@ const BATCH_BYTES = 16 * 1024 * 1024;
 const MAX_READ_BYTES = 2 * 1024 * 1024;
 
 /** Called with the bytes read so far and the checkpoint's size. */
-type Progress = (done: number, all: number) => void;
+type ProgressCallback = (done: number, all: number) => void;
 
 /** Reads one checkpoint from an archive, once, and verifies every chunk against the checkpoint's root hash. */
 export class CheckpointDownload {
@@ -55,13 +55,13 @@ export class CheckpointDownload {
   }
 
   /** Reads all chunks, and discards them. */
-  async verify(progress: Progress = () => {}): Promise<void> {
-    for await (const _ of this.#batches(progress));
+  async verify(progress: ProgressCallback = () => {}): Promise<void> {
+    for await (const _ of this.#readBatches(progress));
   }
 
   /** Copies the chunks below the root into the target's store, and then commits the target's checkpoint. */
-  restore(target: Target, progress: Progress = () => {}): Promise<void> {
-    return fillTarget(target, this.#batches(progress));
+  restore(target: Target, progress: ProgressCallback = () => {}): Promise<void> {
+    return fillTarget(target, this.#readBatches(progress));
   }
 
   async #open(): Promise<void> {
@@ -76,14 +76,14 @@ export class CheckpointDownload {
     const lost = object.packs.find((id) => !loaded.has(id));
     if (lost !== undefined)
       throw this.#damageError(`${packKey(listed, lost)} or its index is missing or corrupt`);
-    await this.#read(this.#plan.take(1));
+    await this.#readChunks(this.#plan.take(1));
     const { root } = this;
     if (root.cluster !== cluster || root.anchor.index !== index || root.time !== time) {
       throw this.#damageError(`its root belongs to index ${root.anchor.index} of cluster ${root.cluster}`);
     }
   }
 
-  async *#batches(progress: Progress): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {
+  async *#readBatches(progress: ProgressCallback): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {
     const plan = this.#plan;
     while (!plan.done) {
       const names: ChunkName[] = [];
@@ -93,23 +93,24 @@ export class CheckpointDownload {
         names.push(name);
         bytes += plan.likelyBytes(name);
       }
-      yield await this.#read(names);
+      yield await this.#readChunks(names);
       progress(plan.bytes.added, plan.bytes.total);
     }
   }
 
-  async #read(names: readonly ChunkName[]): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
+  async #readChunks(names: readonly ChunkName[]): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
     const absent = names.find((name) => !this.#packs.has(name));
     if (absent !== undefined) throw this.#damageError(`chunk ${absent} is in none of its packs`);
     const batch = new Map<ChunkName, Uint8Array>();
     await forEachConcurrently(this.#packs.plan(names, MAX_READ_BYTES), async (read) => {
       const chunks = await read.run(this.#signal);
-      for (const [i, name] of read.names.entries()) batch.set(name, this.#accept(name, chunks[i] ?? null));
+      for (const [i, name] of read.names.entries())
+        batch.set(name, this.#acceptChunk(name, chunks[i] ?? null));
     });
     return batch;
   }
 
-  #accept(name: ChunkName, bytes: Uint8Array | null): Uint8Array {
+  #acceptChunk(name: ChunkName, bytes: Uint8Array | null): Uint8Array {
     if (bytes === null)
       throw this.#damageError(`chunk ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
     try {

@@ -64,7 +64,7 @@ export class ArchivedHistory {
   readonly #exclusiveStates: readonly string[];
   readonly #clockLeads: ReadonlyMap<string, number>;
   /** The last segments of the cluster's paths that belong to no history with a checkpoint. */
-  #orphans: readonly Segment[] = [];
+  #orphanedTips: readonly Segment[] = [];
 
   private constructor(client: ArchiveClient, listing: ClusterListing, claims: Claim[], others: Claim[]) {
     const states = claims.flatMap(({ states }) => states).sort(byIndex);
@@ -102,7 +102,7 @@ export class ArchivedHistory {
       .filter(({ checkpoints }) => checkpoints.length > 0);
     const known = new Set(histories.flatMap((each) => each.#paths));
     const orphans = listing.paths.filter((path) => !known.has(path)).map((path) => endsOf(path).tip);
-    for (const each of histories) each.#orphans = orphans;
+    for (const each of histories) each.#orphanedTips = orphans;
     return histories;
   }
 
@@ -116,7 +116,7 @@ export class ArchivedHistory {
     signal: AbortSignal,
   ): Promise<(LogPoint & { readonly cluster: ClusterId }) | null> {
     const client = this.#client;
-    const logs = [this.#orphans];
+    const logs = [this.#orphanedTips];
     if (scope === 'archive') {
       const restorable = new Set((await listCheckpoints(client, signal)).map(({ cluster }) => cluster));
       for (const cluster of await listLoggedClusters(client, signal))

@@ -9,7 +9,7 @@ import {
   isKnownVersion,
   MAGIC_LENGTH,
   MAX_RECORD_BYTES,
-  matchesHead,
+  matchesChecksum,
   parseVersion,
   RECORD_HEAD_BYTES,
   readLength,
@@ -34,14 +34,14 @@ export class BackupReader {
   readonly #buffer: ReadAhead;
   readonly #source: ByteSource;
   readonly #hasher: Hasher;
-  readonly #seal: HashChain;
+  readonly #hashChain: HashChain;
   #offset: number;
 
   private constructor(buffer: ReadAhead, source: ByteSource, hasher: Hasher, head: Uint8Array, at: number) {
     this.#buffer = buffer;
     this.#source = source;
     this.#hasher = hasher;
-    this.#seal = new HashChain(head, hasher);
+    this.#hashChain = new HashChain(head, hasher);
     this.#offset = at;
     try {
       this.manifest = decodeManifest(head);
@@ -70,7 +70,7 @@ export class BackupReader {
       const chunk = await readRecord(this.#buffer, this.#source, offset, this.#hasher);
       if (chunk === null) break;
       const name = nameOfChunk(chunk, this.#hasher);
-      this.#seal.add(name);
+      this.#hashChain.add(name);
       records += 1;
       bytes += chunk.length;
       this.#offset += RECORD_HEAD_BYTES + chunk.length;
@@ -85,7 +85,7 @@ export class BackupReader {
     };
     const raw = await this.#buffer.take(this.#offset, TRAILER_BYTES);
     if (raw.length < TRAILER_BYTES) refuse('it is truncated');
-    if (!matchesHead(raw.subarray(0, RECORD_HEAD_BYTES), raw.subarray(RECORD_HEAD_BYTES), this.#hasher))
+    if (!matchesChecksum(raw.subarray(0, RECORD_HEAD_BYTES), raw.subarray(RECORD_HEAD_BYTES), this.#hasher))
       refuse('checksum mismatch in its trailer');
     const end = decodeTrailer(raw.subarray(RECORD_HEAD_BYTES));
     if (end.records !== records || end.bytes !== bytes) {
@@ -93,7 +93,7 @@ export class BackupReader {
         `it has ${records} chunks of ${bytes} bytes, but its trailer lists ${end.records} chunks of ${end.bytes} bytes`,
       );
     }
-    if (!this.#hasher.equal(end.seal, this.#seal.bytes)) refuse('its chunks were changed or reordered');
+    if (!this.#hasher.equal(end.seal, this.#hashChain.bytes)) refuse('its chunks were changed or reordered');
     if (this.#source.length !== this.#offset + TRAILER_BYTES) refuse('data follows its trailer');
   }
 }
@@ -112,6 +112,7 @@ async function readRecord(
   if (length > MAX_RECORD_BYTES) throw damagedBackup(source, offset, `a record of ${length} bytes`);
   const bytes = await buffer.take(offset + RECORD_HEAD_BYTES, length);
   if (bytes.length < length) throw damagedBackup(source, offset, 'it is truncated within a chunk');
-  if (!matchesHead(head, bytes, hasher)) throw damagedBackup(source, offset, 'checksum mismatch in a chunk');
+  if (!matchesChecksum(head, bytes, hasher))
+    throw damagedBackup(source, offset, 'checksum mismatch in a chunk');
   return bytes;
 }

@@ -1,7 +1,7 @@
 import type { ChunkName } from '@smalti/core';
 
 /** How many hex digits of each chunk name are stored: 52 bits, which fit in a double. A match is confirmed by reading the chunk. */
-const TAG_DIGITS = 13;
+const NAME_PREFIX_DIGITS = 13;
 const INITIAL_SLOTS = 1024;
 
 /**
@@ -9,7 +9,7 @@ const INITIAL_SLOTS = 1024;
  * candidates, which the caller must read and hash.
  */
 export class ChunkOffsets {
-  #tags = new Float64Array(INITIAL_SLOTS);
+  #namePrefixes = new Float64Array(INITIAL_SLOTS);
   /**
    * Each slot holds a record's file offset, which is never 0, or 0 if the slot is free. The offset is negated once the chunk is marked
    * as reachable.
@@ -29,17 +29,17 @@ export class ChunkOffsets {
   }
 
   add(name: ChunkName, offset: number): void {
-    if (this.#size * 4 > this.#tags.length * 3) this.#grow();
-    this.#put(tagOf(name), offset);
+    if (this.#size * 4 > this.#namePrefixes.length * 3) this.#grow();
+    this.#put(namePrefixOf(name), offset);
     this.#size += 1;
   }
 
   /** Yields the slots that may hold the chunk. */
   *slots(name: ChunkName): Generator<number, void> {
-    const tag = tagOf(name);
-    const mask = this.#tags.length - 1;
-    for (let slot = tag % this.#tags.length; this.#offsets[slot] !== 0; slot = (slot + 1) & mask) {
-      if (this.#tags[slot] === tag) yield slot;
+    const tag = namePrefixOf(name);
+    const mask = this.#namePrefixes.length - 1;
+    for (let slot = tag % this.#namePrefixes.length; this.#offsets[slot] !== 0; slot = (slot + 1) & mask) {
+      if (this.#namePrefixes[slot] === tag) yield slot;
     }
   }
 
@@ -56,21 +56,21 @@ export class ChunkOffsets {
   }
 
   #put(tag: number, offset: number): void {
-    const mask = this.#tags.length - 1;
-    let slot = tag % this.#tags.length;
+    const mask = this.#namePrefixes.length - 1;
+    let slot = tag % this.#namePrefixes.length;
     while (this.#offsets[slot] !== 0) slot = (slot + 1) & mask;
-    this.#tags[slot] = tag;
+    this.#namePrefixes[slot] = tag;
     this.#offsets[slot] = offset;
   }
 
   #grow(): void {
-    const [tags, offsets] = [this.#tags, this.#offsets];
-    this.#tags = new Float64Array(tags.length * 2);
+    const [tags, offsets] = [this.#namePrefixes, this.#offsets];
+    this.#namePrefixes = new Float64Array(tags.length * 2);
     this.#offsets = new Float64Array(tags.length * 2);
     for (const [slot, offset] of offsets.entries()) if (offset !== 0) this.#put(tags[slot] as number, offset);
   }
 }
 
-function tagOf(name: ChunkName): number {
-  return Number.parseInt(name.slice(0, TAG_DIGITS), 16);
+function namePrefixOf(name: ChunkName): number {
+  return Number.parseInt(name.slice(0, NAME_PREFIX_DIGITS), 16);
 }

@@ -45,7 +45,7 @@ export function isKnownVersion(version: number): boolean {
 }
 
 /** Returns the header of a record. It is separate from the payload, so the payload is not copied. */
-export function recordHead(bytes: Uint8Array, hasher: Hasher): Uint8Array {
+export function encodeRecordHead(bytes: Uint8Array, hasher: Hasher): Uint8Array {
   const head = new Uint8Array(RECORD_HEAD_BYTES);
   const view = viewOf(head);
   view.setUint32(0, bytes.length, true);
@@ -54,7 +54,7 @@ export function recordHead(bytes: Uint8Array, hasher: Hasher): Uint8Array {
 }
 
 /** Returns true if the payload matches the header's checksum. */
-export function matchesHead(head: Uint8Array, bytes: Uint8Array, hasher: Hasher): boolean {
+export function matchesChecksum(head: Uint8Array, bytes: Uint8Array, hasher: Hasher): boolean {
   return viewOf(head).getUint32(4, true) === crcOf(head, bytes, hasher);
 }
 

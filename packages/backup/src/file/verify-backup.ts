@@ -52,7 +52,7 @@ export async function verifyBackup(source: ByteSource, options: ReadOptions): Pr
     if ((await chunks.find(name)) === null) offsets.add(name, offset);
     progress(offset, all);
   }
-  const root = await walk(source, manifest, chunks, hasher, () =>
+  const root = await verifyChunkTree(source, manifest, chunks, hasher, () =>
     progress(source.length + Math.round((source.length * offsets.marked) / Math.max(1, offsets.size)), all),
   );
   const top = await chunks.find(manifest.root);
@@ -64,7 +64,7 @@ export async function verifyBackup(source: ByteSource, options: ReadOptions): Pr
   return { manifest, root, parts: offsets.size, bytes: source.length };
 }
 
-async function walk(
+async function verifyChunkTree(
   source: ByteSource,
   manifest: Manifest,
   chunks: ChunkLookup,

@@ -1,6 +1,6 @@
 import { encodeManifest } from '../checkpoint/manifest.ts';
 import { type BackupContent, reachableChunks, requireAgreed } from '../checkpoint/reachable-chunks.ts';
-import { encodeMagic, encodeTrailer, HashChain, recordHead } from './format.ts';
+import { encodeMagic, encodeRecordHead, encodeTrailer, HashChain } from './format.ts';
 
 /** The approximate size of each yielded piece, in bytes. */
 const PIECE_BYTES = 64 * 1024;
@@ -19,12 +19,12 @@ export async function* writeBackup(content: BackupContent): AsyncGenerator<Uint8
   const seal = new HashChain(head, hasher);
   const pieces = new PieceBuffer();
   pieces.add(encodeMagic());
-  pieces.add(recordHead(head, hasher));
+  pieces.add(encodeRecordHead(head, hasher));
   pieces.add(head);
   let [records, bytes] = [0, 0];
   for await (const batch of reachableChunks(content)) {
     for (const [name, chunk] of batch) {
-      pieces.add(recordHead(chunk, hasher));
+      pieces.add(encodeRecordHead(chunk, hasher));
       pieces.add(chunk);
       seal.add(name);
       records += 1;
@@ -38,7 +38,7 @@ export async function* writeBackup(content: BackupContent): AsyncGenerator<Uint8
 
 /** Joins small arrays into larger pieces, so that the consumer gets fewer of them. */
 class PieceBuffer {
-  #list: Uint8Array[] = [];
+  #buffers: Uint8Array[] = [];
   #length = 0;
 
   get length(): number {
@@ -46,18 +46,18 @@ class PieceBuffer {
   }
 
   add(bytes: Uint8Array): void {
-    this.#list.push(bytes);
+    this.#buffers.push(bytes);
     this.#length += bytes.length;
   }
 
   take(): Uint8Array {
     const whole = new Uint8Array(this.#length);
     let at = 0;
-    for (const bytes of this.#list) {
+    for (const bytes of this.#buffers) {
       whole.set(bytes, at);
       at += bytes.length;
     }
-    this.#list = [];
+    this.#buffers = [];
     this.#length = 0;
     return whole;
   }

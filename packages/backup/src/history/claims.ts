@@ -85,9 +85,9 @@ export class Claim {
   readonly names: ReadonlySet<string>;
   /** The states, and the checkpoints and the parent that the path names although the archive may lack them. */
   readonly mentions: readonly StateReference[];
-  readonly #foreign: readonly string[];
+  readonly #foreignNames: readonly string[];
   readonly #stateIndexes: ReadonlySet<number>;
-  readonly #roots: ReadonlyMap<number, string>;
+  readonly #checkpointNames: ReadonlyMap<number, string>;
   readonly #points: readonly LogPoint[];
 
   constructor({ checkpoints, entries = [], path, record, rivals = [] }: Evidence) {
@@ -102,9 +102,9 @@ export class Claim {
     this.states = [...checkpoints, ...ends].sort(byIndex);
     this.names = new Set(this.states.map(({ name }) => name));
     this.mentions = [...this.states, ...parents, ...(path ?? []).flatMap(({ agreed }) => agreed ?? [])];
-    this.#foreign = [.../* mark: recorded-as-foreign */ (record?.foreign ?? []), ...rivals];
+    this.#foreignNames = [.../* mark: recorded-as-foreign */ (record?.foreign ?? []), ...rivals];
     this.#stateIndexes = new Set(this.states.map(({ index }) => index));
-    this.#roots = new Map(checkpoints.toSorted(byIndex).map(({ index, name }) => [index, name]));
+    this.#checkpointNames = new Map(checkpoints.toSorted(byIndex).map(({ index, name }) => [index, name]));
     this.#points = [...this.states, ...starts, ...entries].sort(byIndex);
   }
 
@@ -115,30 +115,32 @@ export class Claim {
   /** Returns an index at which the histories of the two claims certainly differ, or null if they can be one history. */
   forkWith(other: Claim): number | null {
     // Each change of leader can leave a short branch on a long path, so the common segments are not compared.
-    const from = commonEnd(this.path ?? [], other.path ?? []) + 1;
+    const from = lastCommonIndex(this.path ?? [], other.path ?? []) + 1;
     const countOf = (claim: Claim): number => claim.#points.length - claim.#positionOf(from);
     const [small, large] = countOf(this) < countOf(other) ? [this, other] : [other, this];
     const points = small.#points.slice(small.#positionOf(from));
     const isContradicted =
-      /* mark: times-conflict */ points.some((point) => !large.#allows(point)) ||
+      /* mark: times-conflict */ points.some((point) => !large.#fitsTimeOrder(point)) ||
       this.#excludes(other, from) ||
       other.#excludes(this, from);
-    const forks = [...this.#namedForeign(other), ...other.#namedForeign(this)].map(({ index }) => index);
+    const forks = [...this.#foreignStatesAmong(other), ...other.#foreignStatesAmong(this)].map(
+      ({ index }) => index,
+    );
     if (isContradicted) forks.push(...[this, other].map((each) => (each.#points.at(-1) as LogPoint).index));
     return forks.length === 0 ? null : Math.min(...forks);
   }
 
-  #namedForeign({ states, names }: Claim): NamedPoint[] {
-    const named = new Set(this.#foreign.filter((name) => names.has(name)));
+  #foreignStatesAmong({ states, names }: Claim): NamedPoint[] {
+    const named = new Set(this.#foreignNames.filter((name) => names.has(name)));
     return named.size === 0 ? [] : states.filter(({ name }) => named.has(name));
   }
 
   #excludes(other: Claim, from: number): boolean {
     const ends = this.path && endsOf(this.path);
-    for (const [index, name] of other.#roots) {
+    for (const [index, name] of other.#checkpointNames) {
       if (index < from) continue;
       if (index > (this.#points.at(-1) as LogPoint).index) break;
-      if ((this.#roots.get(index) ?? name) !== name) return true;
+      if ((this.#checkpointNames.get(index) ?? name) !== name) return true;
       // A segment ends at every checkpoint marker.
       const isPassed = ends !== null && ends.head.first <= index && index <= ends.tip.last;
       if (isPassed && !this.#stateIndexes.has(index)) return true;
@@ -146,7 +148,7 @@ export class Claim {
     return false;
   }
 
-  #allows(point: LogPoint): boolean {
+  #fitsTimeOrder(point: LogPoint): boolean {
     const at = this.#positionOf(point.index);
     const [before, after] = [this.#points[at - 1], this.#points[at]];
     return (
@@ -170,9 +172,9 @@ export class Claim {
 export class Lineage {
   readonly members: Claim[] = [];
   readonly #claims: readonly Claim[];
-  readonly #excluded = new Set<Claim>();
+  readonly #excludedClaims = new Set<Claim>();
   /** The names of the states that are known to lie outside this history. */
-  readonly #outside = new Set<string>();
+  readonly #outsideNames = new Set<string>();
 
   constructor(claims: readonly Claim[], first: Claim) {
     this.#claims = claims;
@@ -188,7 +190,7 @@ export class Lineage {
   }
 
   excludes(claim: Claim): boolean {
-    return this.#excluded.has(claim);
+    return this.#excludedClaims.has(claim);
   }
 
   /**
@@ -221,9 +223,9 @@ export class Lineage {
 
   /** Rules out a claim's states from an index on. A claim that shares one of them follows, although it may conflict with nothing itself. */
   #exclude(excluded: Claim, from: number): void {
-    this.#excluded.add(excluded);
-    const added = excluded.states.filter(({ index, name }) => index >= from && !this.#outside.has(name));
-    for (const { name } of added) this.#outside.add(name);
+    this.#excludedClaims.add(excluded);
+    const added = excluded.states.filter(({ index, name }) => index >= from && !this.#outsideNames.has(name));
+    for (const { name } of added) this.#outsideNames.add(name);
     for (const claim of /* mark: shared-exclusion */ this.#claims) {
       const shared = added.find(({ name }) => claim.names.has(name));
       if (shared !== undefined) this.#exclude(claim, shared.index);
@@ -269,7 +271,7 @@ export function byIndex(a: { readonly index: number }, b: { readonly index: numb
 }
 
 /** Returns the last index of the segments with which both paths begin, or 0. */
-function commonEnd(a: SegmentPath, b: SegmentPath): number {
+function lastCommonIndex(a: SegmentPath, b: SegmentPath): number {
   let [low, high] = [0, Math.min(a.length, b.length)];
   while (low < high) {
     const middle = (low + high) >>> 1;

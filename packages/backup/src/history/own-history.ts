@@ -1,6 +1,6 @@
 import type { CommittedLog } from '@smalti/core';
 import type { ArchivedCheckpoint } from '../archive/layout.ts';
-import { rootsOn, type Segment, shortName } from '../archive/log-layout.ts';
+import { checkpointNamesOn, type Segment, shortName } from '../archive/log-layout.ts';
 import {
   buildClaims,
   byIndex,
@@ -31,17 +31,19 @@ export class OwnHistory {
   readonly foreign: readonly Claim[];
   /** The index of the last checkpoint that another history may share, or 0. */
   readonly sharedIndex: number;
-  readonly #own: ReadonlySet<string>;
-  readonly #others: ReadonlySet<string>;
+  readonly #ownNames: ReadonlySet<string>;
+  readonly #otherNames: ReadonlySet<string>;
 
   /** @param undecided claims that may be of this history, such as those that a successor of this leader has made. */
   private constructor(listing: ClusterListing, adopted: Claim[], foreign: Claim[], undecided: Claim[]) {
     this.listing = listing;
     this.adopted = adopted;
     this.foreign = foreign;
-    this.#own = new Set(adopted.flatMap(({ names }) => [...names]));
-    this.#others = new Set([...foreign, ...undecided].flatMap(({ names }) => [...names]));
-    const shared = listing.checkpoints.filter((each) => this.has(each) && this.#others.has(shortName(each)));
+    this.#ownNames = new Set(adopted.flatMap(({ names }) => [...names]));
+    this.#otherNames = new Set([...foreign, ...undecided].flatMap(({ names }) => [...names]));
+    const shared = listing.checkpoints.filter(
+      (each) => this.has(each) && this.#otherNames.has(shortName(each)),
+    );
     this.sharedIndex = shared.at(-1)?.index ?? 0;
   }
 
@@ -88,7 +90,7 @@ export class OwnHistory {
     const disputed = lineage.disputedAmong(open, [...foreign, ...ahead]);
     for (const claim of open) (disputed.has(claim) ? undecided : adopted).push(claim);
     // A copy may have replaced the record of the common past with its own. Up to a checkpoint of this history, its claims are shared.
-    const agreed = new Set(adopted.flatMap(({ path }) => (path === null ? [] : rootsOn(path))));
+    const agreed = new Set(adopted.flatMap(({ path }) => (path === null ? [] : checkpointNamesOn(path))));
     const isOwn = ({ index, time, name }: NamedPoint): boolean =>
       agreed.has(name) ||
       adopted.some(({ names }) => names.has(name)) ||
@@ -109,7 +111,7 @@ export class OwnHistory {
   }
 
   has(checkpoint: ArchivedCheckpoint): boolean {
-    return this.#own.has(shortName(checkpoint));
+    return this.#ownNames.has(shortName(checkpoint));
   }
 
   /** Returns true if the checkpoint belongs to this history and to no other. */
@@ -120,7 +122,7 @@ export class OwnHistory {
   /** The segments that belong to this history and to no other, in ascending order. */
   get deletableSegments(): Segment[] {
     return this.listing.segments.filter(
-      ({ id, last }) => this.#own.has(id) && !this.#others.has(id) && last > this.sharedIndex,
+      ({ id, last }) => this.#ownNames.has(id) && !this.#otherNames.has(id) && last > this.sharedIndex,
     );
   }
 
@@ -128,7 +130,7 @@ export class OwnHistory {
   get foreignNames(): string[] {
     const earlier = this.adopted.flatMap(({ record }) => record?.foreign ?? []);
     const names = new Set([...earlier, ...this.foreign.map(({ tip }) => tip.name)]);
-    return [...names].filter((name) => this.#others.has(name) && !this.#own.has(name));
+    return [...names].filter((name) => this.#otherNames.has(name) && !this.#ownNames.has(name));
   }
 
   /** The newest state of another history, or null. */

@@ -17,9 +17,9 @@ const AGE_FREEZE_MS = DAY_MS;
 const MAX_JUMP_CREDIT_MS = AGE_FREEZE_MS / 2;
 /** The last day's generations, and its log, are thinned out to these multiples of the largest state of that day. */
 const MAX_RECENT_GENERATION_FACTOR = 30;
-const MAX_LOG_FACTOR = 10;
+const LOG_BUDGET_FACTOR = 10;
 /** A checkpoint shows a large drop if it has less than this share of its predecessor's size. */
-const DROP_SHARE = 0.75;
+const SIZE_DROP_RATIO = 0.75;
 /** A wall clock may be this far behind the stamps that it gave. */
 const CLOCK_TOLERANCE_MS = 3_600_000;
 
@@ -130,7 +130,7 @@ export function expiredObjects(
   const since = (ms: number): number => firstIndexWithin(views, ms, uploaded.index);
   const kept = new Set([
     ...[...complete.slice(-retention.generations), ...aroundJumps].map(({ generation }) => generation),
-    ...views.flatMap((view) => lastOfDays(view, retention.days)),
+    ...views.flatMap((view) => dailyGenerations(view, retention.days)),
   ]);
   // A restore to the beginning of the last day starts at the checkpoint before it.
   const lastDay = checkpoints.slice(Math.max(0, lastBefore(checkpoints, since(DAY_MS))));
@@ -164,7 +164,7 @@ export function expiredObjects(
   );
   return {
     generations: expired,
-    segments: expiredSegments(segments, recentStarts, budgetOf(MAX_LOG_FACTOR)),
+    segments: expiredSegments(segments, recentStarts, budgetOf(LOG_BUDGET_FACTOR)),
   };
 }
 
@@ -196,7 +196,7 @@ function clockViews(
 }
 
 /** Returns the generations that hold the last checkpoint of today or of one of the `days` before. */
-function lastOfDays({ checkpoints, now, isOpenEnded }: ClockView, days: number): string[] {
+function dailyGenerations({ checkpoints, now, isOpenEnded }: ClockView, days: number): string[] {
   // A deposed leader or a second writer can put an older checkpoint into a higher generation.
   const ordered = /* mark: day-order */ checkpoints.toSorted((a, b) => a.index - b.index);
   const byDay = new Map(ordered.map(({ time, generation }) => [dayOf(time), generation]));
@@ -221,7 +221,7 @@ function lastBefore(checkpoints: readonly ArchivedCheckpoint[], index: number): 
 
 /** Returns true if the sizes of two consecutive checkpoints show a large loss. A size of 0 is unknown. */
 export function isSizeDrop(beforeBytes: number, afterBytes: number): boolean {
-  return afterBytes > 0 && afterBytes < DROP_SHARE * beforeBytes;
+  return afterBytes > 0 && afterBytes < SIZE_DROP_RATIO * beforeBytes;
 }
 
 /** Returns the newest and the largest drop in size from an index on. A later small drop must not displace a mistaken `FLUSHALL`. */

@@ -13,7 +13,7 @@ const CLOCK_TOLERANCE_MS = 1_000;
 /** A clock may have been ahead by this much since before the archive begins, as after a wrong time zone. */
 const MAX_UNSEEN_ERROR_MS = 86_400_000;
 /** A tick's payload begins with the jump of group time that it logs. */
-const JUMP_BYTES = 8;
+const TIME_JUMP_FIELD_BYTES = 8;
 
 /** A position in a log with its group time, and the lead of group time over calendar time. */
 export interface DatedPoint extends LogPoint {
@@ -45,7 +45,7 @@ interface StalePeriod {
 }
 
 /** The state at a time. */
-export interface Moment {
+export interface StateAtTime {
   readonly index: number;
   /** Earlier states at which the clock seems to have jumped over that time. If it was set back by mistake instead, one of them is meant. */
   readonly skipped: readonly LogPoint[];
@@ -56,7 +56,7 @@ export class Timeline {
   readonly #segments: readonly Segment[];
   /** The first and the last entry of each segment, and the checkpoints outside the segments, in ascending order. */
   readonly #points: readonly DatedPoint[];
-  readonly #read: (segment: Segment) => Promise<readonly Entry[]>;
+  readonly #readSegment: (segment: Segment) => Promise<readonly Entry[]>;
 
   constructor(
     segments: readonly Segment[],
@@ -70,32 +70,32 @@ export class Timeline {
     const points = new Map([...checkpoints, ...ends].map((each) => [each.index, each]));
     this.#segments = segments;
     this.#points = [...points.values()].sort(byIndex);
-    this.#read = read;
+    this.#readSegment = read;
   }
 
   /**
    * Returns the last entry up to a calendar time, or null if the archive does not have that moment.
    * @throws SmaltiError `BAD_OPTION` if the time is ambiguous, with the states that it may mean in `details.points`; the errors of `read`.
    */
-  async momentAt(time: number): Promise<Moment | null> {
+  async momentAt(time: number): Promise<StateAtTime | null> {
     const passes: TimeCrossing[] = [];
     for (const [at, point] of this.#points.entries()) {
       const next = this.#points[at + 1];
       // Before the clock was set back, it ran on with the old lead.
       const end = next === undefined ? Infinity : next.time - Math.min(point.leadMs, next.leadMs);
       if ((dateOf(point) <= time && time < end) || /* mark: repeats-in-gap */ this.#mayRepeatInGap(at, time))
-        passes.push(await this.#crossingAt(at, time));
+        passes.push(await this.#findTimeCrossing(at, time));
     }
     if (!passes.some(({ isKnown }) => isKnown)) return null;
     const possible: TimeCrossing[] = [];
     for (const pass of passes)
-      if (!(/* mark: is-correction */ (await this.#isCorrection(pass, time)))) possible.push(pass);
+      if (!(/* mark: is-correction */ (await this.#isClockCorrection(pass, time)))) possible.push(pass);
     const chosen = possible.pop();
     const isCertain =
       chosen?.isKnown === true &&
       (chosen.isShown || chosen === passes.at(-1)) &&
       possible.every((each) => this.#isJumpAhead(each, chosen)) &&
-      !(await this.#isStale(chosen, time, possible.at(-1)));
+      !(await this.#mayClockBeStale(chosen, time, possible.at(-1)));
     if (/* mark: time-is-certain */ isCertain && chosen !== undefined) {
       if (chosen.damage !== undefined) throw chosen.damage;
       return { index: chosen.before.index, skipped: possible.map(({ before }) => before) };
@@ -122,7 +122,7 @@ export class Timeline {
     return stepMs <= MAX_UNSEEN_ERROR_MS || this.#points.slice(0, at).some(isJump);
   }
 
-  async #crossingAt(at: number, time: number): Promise<TimeCrossing> {
+  async #findTimeCrossing(at: number, time: number): Promise<TimeCrossing> {
     const [point, next] = [this.#pointAt(at), this.#points[at + 1]];
     const segment = next && this.#segmentWith(point.index + 1, next.index);
     if (next === undefined || segment === undefined) {
@@ -150,14 +150,14 @@ export class Timeline {
     // A new term begins with an empty entry, and may follow an outage. Only an estimated lead changes without a tick.
     const hasJumped =
       after.kind === EntryKind.tick
-        ? payloadOf(after).subarray(0, JUMP_BYTES).some(Boolean)
+        ? payloadOf(after).subarray(0, TIME_JUMP_FIELD_BYTES).some(Boolean)
         : after.kind === EntryKind.empty || next.leadMs !== point.leadMs;
     const isShown = before.time === time || (!hasJumped && time < after.stamp - point.leadMs);
     return { at, before, isKnown: true, isShown, term: after.term };
   }
 
   /** Returns true if a stale clock was set forward over the time. Between two terms, an outage would look the same. */
-  async #isCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
+  async #isClockCorrection(pass: TimeCrossing, time: number): Promise<boolean> {
     const period = pass.isShown ? null : this.#findStalePeriod(pass, time);
     return period !== null && (await this.#hasTerm(period.start + 1, pass.term));
   }
@@ -166,7 +166,11 @@ export class Timeline {
    * Returns true if the clock may be stale in `pass`. It is not if it jumped over the time in the `previous` pass, was set back in the same
    * term, and has then shown the time: that clock was ahead, and a later outage gives its lead back.
    */
-  async #isStale(pass: TimeCrossing, time: number, previous: TimeCrossing | undefined): Promise<boolean> {
+  async #mayClockBeStale(
+    pass: TimeCrossing,
+    time: number,
+    previous: TimeCrossing | undefined,
+  ): Promise<boolean> {
     const period = this.#findStalePeriod(pass, time);
     if (period === null) return false;
     const wasAhead = pass.isShown && (await this.#hasTerm(period.start + 1, previous?.term));
@@ -212,7 +216,7 @@ export class Timeline {
   }
 
   #readEntries(segment: Segment): Promise<readonly Entry[] | SmaltiError> {
-    return this.#read(segment).catch((error: unknown) => {
+    return this.#readSegment(segment).catch((error: unknown) => {
       if (!(error instanceof SmaltiError) || error.retryable) throw error;
       return error;
     });

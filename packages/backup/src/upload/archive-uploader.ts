@@ -26,16 +26,16 @@ import { sweep } from './sweep.ts';
 
 const PACK_BYTES = 8 * 1024 * 1024;
 /**
- * A generation is full when its size exceeds both `MAX_GROWTH` times the checkpoint's size and the size of two packs. A generation is
+ * A generation is full when its size exceeds both `MAX_GROWTH_FACTOR` times the checkpoint's size and the size of two packs. A generation is
  * also full when it reaches the maximum age or the maximum number of checkpoints (the next two constants).
  */
-const MAX_GROWTH = 3;
+const MAX_GROWTH_FACTOR = 3;
 const MAX_GENERATION_MS = 7 * DAY_MS;
 const MAX_GENERATION_CHECKPOINTS = 500;
 /** Retention thins nothing out below the size of this many packs, which is 1 GiB. */
 const MIN_BUDGET_PACKS = 128;
 /** An upload gives up after it has had to move to another generation this many times. */
-const MAX_MOVES = 4;
+const MAX_GENERATION_SWITCHES = 4;
 /**
  * The minimum interval between full uploads that are triggered by damage. Without it, an archive that corrupts or freezes every pack would
  * fill up quickly.
@@ -74,7 +74,8 @@ export interface Upload {
   readonly expectsBackups?: boolean;
 }
 
-type Settled = Upload & Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointLeadMs: number };
+type ResolvedUpload = Upload &
+  Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointLeadMs: number };
 
 /**
  * Uploads checkpoints to an archive, sending only the chunks that the newest generation lacks, and applies the retention policy. It
@@ -90,7 +91,7 @@ export class ArchiveUploader {
   listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
   readonly #client: ArchiveClient;
   readonly #options: Required<UploaderOptions>;
-  readonly #keeper: HistoryKeeper;
+  readonly #historyKeeper: HistoryKeeper;
   readonly #warnings = new Map<'second writer' | 'emptied' | 'not deleted', string>();
   #emptiedAt = 0;
   /** The loaded packs of the last generation that was written to. */
@@ -108,7 +109,7 @@ export class ArchiveUploader {
     this.#client = client;
     this.#options = { retention, maxGapMs, packBytes: Math.min(packBytes, PACK_BYTES), warn };
     this.#packs = new PackSet(client);
-    this.#keeper = new HistoryKeeper(client, (history) => this.#noteListing(history));
+    this.#historyKeeper = new HistoryKeeper(client, (history) => this.#noteListing(history));
   }
 
   /** The problems that the last upload found, although they did not fail it. */
@@ -126,12 +127,12 @@ export class ArchiveUploader {
    * @param segments the result of {@link LogUploader.check}.
    */
   hasChanged(signal: AbortSignal, segments: readonly string[] = []): Promise<boolean> {
-    return this.#keeper.hasChanged(signal, segments);
+    return this.#historyKeeper.hasChanged(signal, segments);
   }
 
   /** Returns true if the archive was emptied since the last upload. Unlike `hasChanged`, it needs no listing. */
   isEmptied(signal: AbortSignal): Promise<boolean> {
-    return this.#keeper.isEmptied(signal);
+    return this.#historyKeeper.isEmptied(signal);
   }
 
   /**
@@ -158,22 +159,22 @@ export class ArchiveUploader {
     }
   }
 
-  async #upload(root: CheckpointRoot, upload: Settled): Promise<ArchivedCheckpoint> {
+  async #upload(root: CheckpointRoot, upload: ResolvedUpload): Promise<ArchivedCheckpoint> {
     const { manifest } = upload;
-    let { history } = await this.#list(root, upload);
+    let { history } = await this.#listHistory(root, upload);
     this.#checkNotEmptied(history, upload);
-    for (let moves = 0; moves <= MAX_MOVES; moves++) {
+    for (let moves = 0; moves <= MAX_GENERATION_SWITCHES; moves++) {
       const generation = this.#chooseGeneration(history, root, manifest);
       this.#noteListing(history);
-      const stored = await this.#store(generation, root, upload);
+      const stored = await this.#storeCheckpoint(generation, root, upload);
       // List the generations again. Another uploader that has started a higher generation may delete our generation without ever having
       // seen the new manifest.
-      const recorded = await this.#list(root, upload);
+      const recorded = await this.#listHistory(root, upload);
       ({ history } = recorded);
       const { generations } = history.listing;
       const highest = /* mark: highest-generation */ generations.at(-1);
       if (highest?.generation !== generation.generation) continue;
-      if (!stored.packs.every((pack) => isListed(pack, highest))) continue;
+      if (!stored.packs.every((pack) => isPackListed(pack, highest))) continue;
       const { checkpoint, damage } = stored;
       if (checkpoint === null) this.#abandonGeneration(generation, damage);
       else if (
@@ -189,10 +190,10 @@ export class ArchiveUploader {
   }
 
   /** Writes a checkpoint into a generation, and checks that it can be read. `checkpoint` is null if the generation has some `damage`. */
-  async #store(
+  async #storeCheckpoint(
     generation: Generation,
     root: CheckpointRoot,
-    upload: Settled,
+    upload: ResolvedUpload,
   ): Promise<{ packs: readonly Pack[]; checkpoint: ArchivedCheckpoint | null; damage: string }> {
     const { signal } = upload;
     let damage = 'a corrupt object';
@@ -229,13 +230,13 @@ export class ArchiveUploader {
     this.#options.warn(`generation ${generation} has ${damage}: uploading a full copy`);
   }
 
-  async #list(
+  async #listHistory(
     root: CheckpointRoot,
-    { manifest, checkpointLeadMs, evidence, signal }: Settled,
+    { manifest, checkpointLeadMs, evidence, signal }: ResolvedUpload,
   ): Promise<RecordedHistory> {
     const point = pointOf({ index: root.anchor.index, time: root.time, root: manifest.root });
     const uploaded = { ...point, leadMs: checkpointLeadMs, bytes: manifest.bytes };
-    const recorded = await this.#keeper.update(root.cluster, uploaded, evidence, signal);
+    const recorded = await this.#historyKeeper.update(root.cluster, uploaded, evidence, signal);
     const other = recorded.history.foreignTip;
     this.#setWarning(
       'second writer',
@@ -257,7 +258,7 @@ export class ArchiveUploader {
     };
   }
 
-  #checkNotEmptied({ listing }: OwnHistory, { expectsBackups }: Settled): void {
+  #checkNotEmptied({ listing }: OwnHistory, { expectsBackups }: ResolvedUpload): void {
     const now = this.#client.ports.clock.now();
     if (expectsBackups && listing.checkpoints.length === 0) {
       this.#emptiedAt = now;
@@ -299,7 +300,7 @@ export class ArchiveUploader {
       const next = { ...first, index: root.anchor.index, time: root.time };
       const { time } = trustedTime(checkpoints, next, this.#options.maxGapMs);
       const isFull =
-        bytes > Math.max(MAX_GROWTH * stateBytes, 2 * this.#options.packBytes) ||
+        bytes > Math.max(MAX_GROWTH_FACTOR * stateBytes, 2 * this.#options.packBytes) ||
         time - first.time > MAX_GENERATION_MS ||
         checkpoints.length >= MAX_GENERATION_CHECKPOINTS;
       if (!isFull) return highest;
@@ -308,7 +309,10 @@ export class ArchiveUploader {
   }
 
   /** Writes the chunks that the generation lacks. Returns the packs that the checkpoint needs. */
-  async #writePacks(generation: Generation, { manifest, parts, signal, pace }: Settled): Promise<Pack[]> {
+  async #writePacks(
+    generation: Generation,
+    { manifest, parts, signal, pace }: ResolvedUpload,
+  ): Promise<Pack[]> {
     const client = this.#client;
     const { hasher } = client.ports;
     const stored = this.#packs;
@@ -355,7 +359,7 @@ export class ArchiveUploader {
 
   /** Loads the generation's usable packs. Indexes that were loaded earlier are reused if all their packs are in this listing. */
   async #loadPacks(generation: Generation, signal: AbortSignal): Promise<void> {
-    if (/* mark: packs-are-foreign */ !this.#packs.packs.every((pack) => isListed(pack, generation)))
+    if (/* mark: packs-are-foreign */ !this.#packs.packs.every((pack) => isPackListed(pack, generation)))
       this.#packs = new PackSet(this.#client);
     const loaded = new Set(this.#packs.packs.map(({ id }) => id));
     const others = [...generation.indexes.keys()].filter((id) => !loaded.has(id));
@@ -363,7 +367,7 @@ export class ArchiveUploader {
   }
 
   /** Reads one random pack back, because a corrupt pack would spoil every later checkpoint of its generation. */
-  #verifyRandomPack(packs: readonly Pack[], { signal, pace }: Settled): Promise<boolean> {
+  #verifyRandomPack(packs: readonly Pack[], { signal, pace }: ResolvedUpload): Promise<boolean> {
     const pack = packs[Math.floor(this.#client.ports.random.next() * packs.length)] as Pack;
     return this.#packs.verify(pack, signal, pace);
   }
@@ -372,7 +376,7 @@ export class ArchiveUploader {
   async #sweep(
     { history, recordKey, sizeOf }: RecordedHistory,
     uploaded: ArchivedCheckpoint,
-    { signal, leadMs }: Settled,
+    { signal, leadMs }: ResolvedUpload,
   ): Promise<void> {
     const { retention, maxGapMs, packBytes } = this.#options;
     const dates = [this.#client.ports.clock.wallNow(), uploaded.time - leadMs];
@@ -398,7 +402,7 @@ export class ArchiveUploader {
   }
 }
 
-function isListed({ generation, id, bytes }: Pack, listing: Generation): boolean {
+function isPackListed({ generation, id, bytes }: Pack, listing: Generation): boolean {
   return (
     generation.generation === listing.generation && listing.packs.get(id) === bytes && listing.indexes.has(id)
   );

@@ -22,7 +22,7 @@ export interface RecordedHistory {
 export class HistoryKeeper {
   readonly #client: ArchiveClient;
   readonly #onListed: (history: OwnHistory) => void;
-  #last: (RecordedHistory & { readonly cluster: ClusterId }) | null = null;
+  #lastHistory: (RecordedHistory & { readonly cluster: ClusterId }) | null = null;
 
   /** @param onListed called with each listing before anything is written, because a store may refuse writes alone. */
   constructor(client: ArchiveClient, onListed: (history: OwnHistory) => void) {
@@ -38,7 +38,7 @@ export class HistoryKeeper {
     signal: AbortSignal,
   ): Promise<RecordedHistory> {
     const client = this.#client;
-    const listing = await listCluster(client, cluster, signal, this.#last?.history.listing);
+    const listing = await listCluster(client, cluster, signal, this.#lastHistory?.history.listing);
     const history = await OwnHistory.of(listing, uploaded, evidence, signal);
     this.#onListed(history);
     const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
@@ -68,18 +68,18 @@ export class HistoryKeeper {
       client.ports.hasher,
     );
     if (!listing.records.some((each) => each.key === key)) await client.put(key, object, signal);
-    this.#last = {
+    this.#lastHistory = {
       cluster,
       history,
       recordKey: key,
       sizeOf: (each) => known.get(shortName(each))?.bytes ?? 0,
     };
-    return this.#last;
+    return this.#lastHistory;
   }
 
   /** Returns true if the last record is gone. It costs one small read. */
   async isEmptied(signal: AbortSignal): Promise<boolean> {
-    return this.#last !== null && !(await this.#client.has(this.#last.recordKey, signal));
+    return this.#lastHistory !== null && !(await this.#client.has(this.#lastHistory.recordKey, signal));
   }
 
   /**
@@ -87,8 +87,8 @@ export class HistoryKeeper {
    * @param segments the ids of archived segments that the caller has not written.
    */
   async hasChanged(signal: AbortSignal, segments: readonly string[]): Promise<boolean> {
-    if (this.#last === null) return false;
-    const { cluster, history, recordKey } = this.#last;
+    if (this.#lastHistory === null) return false;
+    const { cluster, history, recordKey } = this.#lastHistory;
     const { listing, foreign } = history;
     const keys = await listRecordKeys(this.#client, cluster, signal);
     const known = new Set([recordKey, ...listing.recordKeys, ...listing.segments.map(({ id }) => id)]);

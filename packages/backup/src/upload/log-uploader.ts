@@ -59,7 +59,7 @@ export class LogUploader {
   /** The archive's checkpoints at the last listing; null if the next upload must list the archive. */
   #checkpoints: readonly ArchivedCheckpoint[] | null = null;
   /** Counts the calls of `refresh`, which may come during a listing. */
-  #refreshes = 0;
+  #refreshCount = 0;
   #isRestorable = false;
 
   constructor(client: ArchiveClient, source: LogSource) {
@@ -75,7 +75,7 @@ export class LogUploader {
   /** Makes the next upload check that the archive still has the log. Call it after the upload of a checkpoint. */
   refresh(): void {
     this.#checkpoints = null;
-    this.#refreshes += 1;
+    this.#refreshCount += 1;
   }
 
   /**
@@ -96,7 +96,7 @@ export class LogUploader {
         if (entries.length > 0) await this.#append(tip, entries, signal);
       }
     } finally {
-      this.#isRestorable ||= this.#leadsFrom(checkpoints);
+      this.#isRestorable ||= this.#isRestorableFrom(checkpoints);
       if (this.#isRestorable) this.gap = null;
     }
   }
@@ -146,7 +146,7 @@ export class LogUploader {
   /** Finds the path to extend, and returns the archive's checkpoints. */
   async #resume(signal: AbortSignal): Promise<readonly ArchivedCheckpoint[]> {
     const { cluster, log } = this.#source;
-    const refreshes = this.#refreshes;
+    const refreshes = this.#refreshCount;
     const generations = await listGenerations(this.#client, cluster, signal);
     const checkpoints = generations.flatMap((each) => (each.cold.size > 0 ? [] : each.checkpoints));
     const segments = await listSegments(this.#client, cluster, signal);
@@ -159,7 +159,7 @@ export class LogUploader {
     for (const path of paths) {
       // A path that has lost a segment since the checkpoint is of no use. The log still has those entries.
       const isWhole = endsOf(path).head.first <= start + 1 && !path.some((s) => s.last > start && s.isCold);
-      if (!isWhole || endsOf(path).tip.last < log.base || !(await this.#isOwn(path))) continue;
+      if (!isWhole || endsOf(path).tip.last < log.base || !(await this.#isOwnPath(path))) continue;
       own = path;
       break;
     }
@@ -173,8 +173,8 @@ export class LogUploader {
       this.#source.warn(`the archive has lost log entries after ${reached}: uploading them again`);
     this.#path = [...(own ?? [])];
     this.#tip = this.#path.at(-1) ?? null;
-    this.#isRestorable = this.#leadsFrom(checkpoints);
-    if (refreshes === this.#refreshes) this.#checkpoints = checkpoints;
+    this.#isRestorable = this.#isRestorableFrom(checkpoints);
+    if (refreshes === this.#refreshCount) this.#checkpoints = checkpoints;
     return checkpoints;
   }
 
@@ -191,7 +191,7 @@ export class LogUploader {
    * Compares a path with this node's log. A copy of the cluster can write an identical segment, such as a single tick. So the comparison
    * goes back to a checkpoint that the path names, whose root covers all earlier entries.
    */
-  async #isOwn(path: SegmentPath): Promise<boolean> {
+  async #isOwnPath(path: SegmentPath): Promise<boolean> {
     const { log } = this.#source;
     const uploaded = new Set(this.#path.map(({ id }) => id));
     const since = path.findLast(({ agreed }) => agreed !== null)?.agreed?.index ?? 0;
@@ -232,7 +232,7 @@ export class LogUploader {
     this.#source.warn(this.gap);
   }
 
-  #leadsFrom(checkpoints: readonly ArchivedCheckpoint[]): boolean {
+  #isRestorableFrom(checkpoints: readonly ArchivedCheckpoint[]): boolean {
     return this.#path.length === 0
       ? checkpoints.some((each) => shortName(each) === this.#tip?.id)
       : checkpointsOn(this.#path, checkpoints).length > 0;

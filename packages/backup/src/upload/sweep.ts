@@ -5,7 +5,7 @@ import { type Segment, segmentKey } from '../archive/log-layout.ts';
 import type { OwnHistory } from '../history/own-history.ts';
 
 /** The objects that retention has given up. The generations list only the checkpoints of the uploader's history. */
-interface Expired {
+interface ExpiredObjects {
   readonly generations: readonly Generation[];
   readonly segments: readonly Segment[];
   /** The key of the uploader's record, which replaces the earlier records of its history. */
@@ -19,7 +19,7 @@ interface Expired {
 export async function sweep(
   client: ArchiveClient,
   history: OwnHistory,
-  { generations, segments, recordKey }: Expired,
+  { generations, segments, recordKey }: ExpiredObjects,
   signal: AbortSignal,
 ): Promise<{ readonly bytes: number; readonly failure: string | null }> {
   const records = history.adopted.flatMap(({ record }) =>

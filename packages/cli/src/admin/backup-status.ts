@@ -5,7 +5,7 @@ import {
   backupReport,
 } from '@smalti/node/internal';
 import type { Body } from '../requests/http-request.ts';
-import { printable, showTime } from '../terminal/format.ts';
+import { printable, showDuration } from '../terminal/format.ts';
 
 /** Describes the backups in one line, followed by a line for each warning. Returns an empty string if no node is known to have an archive. */
 export function showBackupStatus(statuses: readonly Body[]): string {
@@ -36,7 +36,7 @@ function parseNodeArchive({ id, voter, archive = null }: Body): ArchiveOfNode {
 }
 
 function stateLine({ state, location, ageMs, reason }: BackupReport): string {
-  const age = ageMs === null ? null : `the last good backup is ${showTime(ageMs)} old`;
+  const age = ageMs === null ? null : `the last good backup is ${showDuration(ageMs)} old`;
   switch (state) {
     case 'good':
       return `backups to ${location} work${age === null ? '' : `; ${age}`}`;

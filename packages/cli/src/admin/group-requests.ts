@@ -12,7 +12,7 @@ export function buildRequest(command: GroupCommand, { force, timeoutMs }: AdminS
     case 'audit':
       return { method: 'GET', path: '/audit', body: null, isForOperator: true };
     case 'add':
-      return { method: 'POST', path: `/admin/members?${query}`, body: newMember(command) };
+      return { method: 'POST', path: `/admin/members?${query}`, body: encodeNewMember(command) };
     case 'remove':
       return { method: 'DELETE', path: `/admin/members/${command.nodes.join()}?${query}`, body: null };
     case 'init':
@@ -36,7 +36,7 @@ export function buildRequest(command: GroupCommand, { force, timeoutMs }: AdminS
 }
 
 /** Omits the fields that were not given, because the node may already know their values. */
-function newMember(command: Extract<GroupCommand, { name: 'add' }>): string {
+function encodeNewMember(command: Extract<GroupCommand, { name: 'add' }>): string {
   const { id, incarnation, address, preference } = command;
   const fields = Object.entries({ id, incarnation, address, preference });
   return JSON.stringify(Object.fromEntries(fields.filter(([, value]) => value !== null)));

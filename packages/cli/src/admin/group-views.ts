@@ -16,7 +16,7 @@ export function showMembers(body: Body): string {
     cell(member.address),
     cell(member.incarnation),
   ]);
-  const order = ([, role = '']: readonly string[]): number => ORDER.indexOf(role);
+  const order = ([, role = '']: readonly string[]): number => ROLE_ORDER.indexOf(role);
   // The node lists the members by name, and the stable sort keeps that order within a role.
   rows.sort((a, b) => order(a) - order(b));
   const head = ['NODE', 'ROLE', 'HEARD', 'PREFERENCE', 'ON DISK', 'ADDRESS', 'INCARNATION'];
@@ -28,7 +28,7 @@ export function showMembers(body: Body): string {
 
 const REACHABLE_LABELS: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
 
-const ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
+const ROLE_ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
 
 /**
  * Formats a row for each queried node, then the nodes' resources and plugins, the backups, and the membership problems. The problems come from

@@ -15,7 +15,15 @@ import type {
   StoredScheduleListing,
 } from '@smalti/node/view';
 import type { ChangeCommand, ListCommand } from '../settings/job-command.ts';
-import { NONE, printable, printableLines, showBytes, showTime, table, timeCell } from '../terminal/format.ts';
+import {
+  NONE,
+  printable,
+  printableLines,
+  showBytes,
+  showDuration,
+  table,
+  timeCell,
+} from '../terminal/format.ts';
 
 /** The number of characters of a job's data or error that fit into a table cell. */
 const MAX_CELL_LENGTH = 60;
@@ -63,16 +71,16 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
       if (command.forMs === null) return `${queue} ${changed === 0 ? 'was already' : 'is now'} paused`;
       return changed === 0
         ? `${queue} was already paused for longer: resume it first to shorten the pause`
-        : `${queue} is now paused for ${exactDuration(command.forMs)}`;
+        : `${queue} is now paused for ${formatExactDuration(command.forMs)}`;
     case 'resume-queue':
       return `${queue} ${changed === 0 ? 'was already' : 'is now'} active`;
     case 'delete-queue':
       return `deleted ${queue}`;
     case 'drain-queue':
-      return `deleted ${jobCount(changed)} of ${queue}${done ? '' : timedOut}`;
+      return `deleted ${formatJobCount(changed)} of ${queue}${done ? '' : timedOut}`;
     default: {
-      const [verb, states] = JOB_CHANGES[command.name];
-      const sum = `${verb} ${jobCount(changed)} of ${queue}`;
+      const [verb, states] = JOB_CHANGE_TEXTS[command.name];
+      const sum = `${verb} ${formatJobCount(changed)} of ${queue}`;
       if (!done) return sum + timedOut;
       if (command.name === 'retry-jobs' && command.state === 'delayed')
         return `${sum}; any job that waits for a batch stays delayed`;
@@ -82,7 +90,7 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
   }
 }
 
-const JOB_CHANGES = {
+const JOB_CHANGE_TEXTS = {
   'retry-jobs': ['retried', 'dead or delayed jobs, or waiting for a batch'],
   'cancel-jobs': ['cancelled', 'running, delayed or waiting jobs, or already cancelled'],
   'delete-jobs': ['deleted', 'dead, delayed or waiting jobs'],
@@ -151,11 +159,11 @@ function showLimits(queue: QueueLimitsView): string {
 
 function showLimit(value: NonNullable<QueueLimitsView[keyof QueueLimitsView]>): string {
   if (typeof value !== 'object') return String(value);
-  if ('windowMs' in value) return `${value.limit} in ${exactDuration(value.windowMs)}`;
+  if ('windowMs' in value) return `${value.limit} in ${formatExactDuration(value.windowMs)}`;
   const { maxJobs, maxAgeMs } = value;
   const retention = [
-    maxJobs !== null && jobCount(maxJobs),
-    maxAgeMs !== null && `for ${exactDuration(maxAgeMs)}`,
+    maxJobs !== null && formatJobCount(maxJobs),
+    maxAgeMs !== null && `for ${formatExactDuration(maxAgeMs)}`,
   ];
   return retention.filter(Boolean).join(' ');
 }
@@ -176,9 +184,9 @@ function showJobs({ jobs, queue }: JobListing, state: string): string {
     job.id,
     timeCell(job.createdAt),
     String(job.attempts),
-    ...optional.map(([, cell]) => shortened(cell(job) ?? NONE)),
-    shortened(formatExcerpt(job.data ?? job.result)),
-    ...(hasErrors ? [shortened(job.reason ?? job.errors?.at(-1)?.reason ?? NONE)] : []),
+    ...optional.map(([, cell]) => truncateCell(cell(job) ?? NONE)),
+    truncateCell(formatExcerpt(job.data ?? job.result)),
+    ...(hasErrors ? [truncateCell(job.reason ?? job.errors?.at(-1)?.reason ?? NONE)] : []),
     ...(isRunning ? [formatJobState(job)] : []),
   ]);
   const head = [
@@ -238,7 +246,7 @@ function showFields(fields: Readonly<Record<string, string | null>>): string {
     .join('');
 }
 
-const SCHEDULE_HEAD = ['SCHEDULE', 'EXPRESSION', 'TIME ZONE', 'NEXT', 'LAST'];
+const SCHEDULE_COLUMNS = ['SCHEDULE', 'EXPRESSION', 'TIME ZONE', 'NEXT', 'LAST'];
 
 function scheduleCells({ name, expression, timeZone, nextAt, lastAt }: ScheduleFacts): string[] {
   return [name, expression, timeZone, ...[nextAt, lastAt].map((at) => (at === null ? NONE : timeCell(at)))];
@@ -251,7 +259,7 @@ function showSchedules({ schedules }: ScheduleListing): string {
     each.overdue ? 'overdue: no process runs it' : formatQueueState(each.queue),
     each.runs?.[0]?.outcome ?? NONE,
   ]);
-  return formatTable('schedules', [...SCHEDULE_HEAD, 'DEAD', 'STATE', 'LAST RUN'], rows);
+  return formatTable('schedules', [...SCHEDULE_COLUMNS, 'DEAD', 'STATE', 'LAST RUN'], rows);
 }
 
 function showStoredSchedules({ schedules, queue }: StoredScheduleListing): string {
@@ -259,10 +267,10 @@ function showStoredSchedules({ schedules, queue }: StoredScheduleListing): strin
     ...scheduleCells(each),
     each.paused ? 'schedule paused' : each.overdue ? 'overdue' : formatQueueState(queue),
     each.runs?.[0]?.outcome ?? NONE,
-    shortened(formatExcerpt(each.data)),
+    truncateCell(formatExcerpt(each.data)),
   ]);
   const subject = `stored schedules in queue ${printable(queue.name)}`;
-  return formatTable(subject, [...SCHEDULE_HEAD, 'STATE', 'LAST RUN', 'DATA'], rows);
+  return formatTable(subject, [...SCHEDULE_COLUMNS, 'STATE', 'LAST RUN', 'DATA'], rows);
 }
 
 function showSchedule(
@@ -296,7 +304,7 @@ function showLocks({ locks, time }: LockListing): string {
   const rows = locks.flatMap(({ name, holders, holderCount, waiterCount, waitingSince }) => {
     const [first = [NONE, NONE, NONE], ...others] = holders.map(({ token, note, expiresAt }) => [
       String(token),
-      showTime(Math.max(0, expiresAt - time)),
+      showDuration(Math.max(0, expiresAt - time)),
       note || NONE,
     ]);
     const lock = [name, String(holderCount), String(waiterCount), formatAge(waitingSince, time)];
@@ -322,12 +330,12 @@ export function formatTable(
   );
 }
 
-function jobCount(count: number): string {
+function formatJobCount(count: number): string {
   return `${count} ${count === 1 ? 'job' : 'jobs'}`;
 }
 
 /** Formats a setting in the largest unit that divides it. */
-function exactDuration(ms: number): string {
+function formatExactDuration(ms: number): string {
   const units = [
     ['d', 86_400_000],
     ['h', 3_600_000],
@@ -339,7 +347,7 @@ function exactDuration(ms: number): string {
 }
 
 function formatAge(start: number | null, time: number): string {
-  return start === null ? NONE : showTime(Math.max(0, time - start));
+  return start === null ? NONE : showDuration(Math.max(0, time - start));
 }
 
 function formatExcerpt(excerpt: Excerpt | null): string {
@@ -348,7 +356,7 @@ function formatExcerpt(excerpt: Excerpt | null): string {
   return `${encoding === 'base64' ? 'base64:' : ''}${text}${truncated ? `… (${showBytes(bytes)})` : ''}`;
 }
 
-function shortened(text: string): string {
+function truncateCell(text: string): string {
   const characters = [...text];
   return characters.length > MAX_CELL_LENGTH ? `${characters.slice(0, MAX_CELL_LENGTH - 1).join('')}…` : text;
 }

@@ -21,10 +21,10 @@ export function memberWarnings(body: Body): string {
   const stalled = members
     .filter((member) => member.stalled === true)
     .map(({ id }) => `${cell(id)} is stalled, and counts as down: its own status names what it waits for`);
-  return [...stalled, ...downLine(body), ...twice].map((line) => `${line}\n`).join('');
+  return [...stalled, ...describeDownVoters(body), ...twice].map((line) => `${line}\n`).join('');
 }
 
-function downLine(body: Body): string[] {
+function describeDownVoters(body: Body): string[] {
   const voters = asList(body.members).filter(({ role }) => role === 'voter');
   const down = voters.filter((voter) => isReachable(voter, body) === false || voter.stalled === true);
   if (down.length === 0) return [];

@@ -19,7 +19,7 @@ export async function runAdmin(settings: AdminSettings, output: Output): Promise
   const answer = await sendToAny(settings, buildRequest(command, settings));
   if (!answer.ok) return printFailure(answer.failure, settings.json, output);
   if (settings.json) output.out(jsonText(answer.body));
-  else output.out(`${summary(command, answer.body)}${showMembers(answer.body)}`);
+  else output.out(`${describeResult(command, answer.body)}${showMembers(answer.body)}`);
   if (typeof answer.body.warning === 'string') output.error(`warning: ${answer.body.warning}\n`);
   return ExitCode.done;
 }
@@ -36,7 +36,7 @@ async function queryAllNodes(
   const all = await Promise.all(
     http.map(async (address) => [address, await sendRequest(address, request, settings, timeoutMs)] as const),
   );
-  const members = membersIn(all);
+  const members = collectMemberIds(all);
   // Do not report a node of `smalti start` as missing if the group has removed it.
   const answers = all.filter(([, answer], i) => {
     const id = started[i];
@@ -60,12 +60,12 @@ async function queryAllNodes(
 }
 
 /** Returns the union of the member ids in all responses; null if no response lists any. */
-function membersIn(answers: readonly (readonly [string, NodeAnswer])[]): ReadonlySet<unknown> | null {
+function collectMemberIds(answers: readonly (readonly [string, NodeAnswer])[]): ReadonlySet<unknown> | null {
   const members = answers.flatMap(([, answer]) => (answer.ok ? asList(answer.body.members) : []));
   return members.length === 0 ? null : new Set(members.map(({ id }) => id));
 }
 
-function summary(command: GroupCommand, body: Readonly<Record<string, unknown>>): string {
+function describeResult(command: GroupCommand, body: Readonly<Record<string, unknown>>): string {
   switch (command.name) {
     case 'add':
       return `${command.id} is a member\n`;

@@ -33,7 +33,7 @@ export class BackupFile implements ByteSource {
       const found = await stat(file);
       if (found.isFile()) return new BackupFile(file, found.size, await open(file, 'r'));
     } catch (error) {
-      throw readError(file, error);
+      throw toReadError(file, error);
     }
     throw new SmaltiError('STORAGE_ACCESS', `${file}: is not a file; give the path of a backup`);
   }
@@ -55,7 +55,7 @@ export class BackupFile implements ByteSource {
     try {
       return new BackupFile(name, 0, await open(path, 'wx+', 0o600), place);
     } catch (error) {
-      throw writeError(place, error);
+      throw toWriteError(place, error);
     }
   }
 
@@ -74,7 +74,7 @@ export class BackupFile implements ByteSource {
       return file;
     } catch (error) {
       await file.close();
-      throw error instanceof SmaltiError ? error : readError(name, error);
+      throw error instanceof SmaltiError ? error : toReadError(name, error);
     }
   }
 
@@ -118,11 +118,11 @@ export class BackupFile implements ByteSource {
   }
 
   #mapWriteErrors(work: () => Promise<void>): Promise<void> {
-    return work().catch((error: unknown) => Promise.reject(writeError(this.#shownLocation, error)));
+    return work().catch((error: unknown) => Promise.reject(toWriteError(this.#shownLocation, error)));
   }
 }
 
-function readError(name: string, error: unknown): SmaltiError {
+function toReadError(name: string, error: unknown): SmaltiError {
   const { code } = error as NodeJS.ErrnoException;
   return new SmaltiError('STORAGE_ACCESS', `${name}: cannot be read (${code}); give the path of a backup`, {
     cause: error,
@@ -130,7 +130,7 @@ function readError(name: string, error: unknown): SmaltiError {
 }
 
 /** Returns the error to show for a failed write to `place`. */
-export function writeError(place: string, error: unknown): SmaltiError {
+export function toWriteError(place: string, error: unknown): SmaltiError {
   const { code } = error as NodeJS.ErrnoException;
   const isFull = code === 'ENOSPC' || code === 'EDQUOT';
   let advice = isFull ? 'free some space, or choose another path' : 'choose a writable path';

@@ -65,7 +65,7 @@ export async function showList(source: ArchiveSource, json: boolean, output: Out
     ]),
   );
   const lossRows = listed.flatMap(({ history, flushes, drops }) =>
-    [...flushes.map(showFlush), ...drops.map(showDrop)]
+    [...flushes.map(showFlush), ...drops.map(showSizeDrop)]
       .sort((a, b) => a.to - b.to)
       .map(({ to, cells }) => [history.checkpoints[0]?.cluster ?? '', history.name, ...cells, `--to ${to}`]),
   );
@@ -111,7 +111,7 @@ function showFlush(flush: Flush) {
   };
 }
 
-function showDrop({ before, after }: SizeDrop) {
+function showSizeDrop({ before, after }: SizeDrop) {
   const loss = `from ${showBytes(before.bytes)} to ${showBytes(after.bytes)}`;
   return { to: before.index, cells: [loss, `between ${showPoint(before)} and ${showPoint(after)}`] };
 }

@@ -22,8 +22,8 @@ export const signal: AbortSignal = new AbortController().signal;
 /** A message names at most this many other checkpoints. */
 const MAX_ALTERNATIVES = 5;
 /** A file system that has not answered for this long is reported. */
-const HANGING_MS = 10_000;
-const SELECTORS = ['at', 'generation', 'root'] as const;
+const HANGING_AFTER_MS = 10_000;
+const SELECTOR_FLAGS = ['at', 'generation', 'root'] as const;
 
 /** A state that is being read from an archive. */
 export interface ArchivedState {
@@ -63,7 +63,7 @@ export class ArchiveSource {
   static async open(source: BackupSource, warn: (message: string) => void): Promise<ArchiveSource | null> {
     const { file, archive: plugin } = source;
     if (plugin === undefined && !isS3Url(file) && !(await isDirectory(file, warn))) {
-      const flag = ([...SELECTORS, 'to', 'history', 'cluster', 'list'] as const).find(
+      const flag = ([...SELECTOR_FLAGS, 'to', 'history', 'cluster', 'list'] as const).find(
         (name) => source[name] !== undefined,
       );
       if (flag === undefined) return null;
@@ -123,12 +123,13 @@ export class ArchiveSource {
    */
   async read<T>(use: (state: ArchivedState) => Promise<T>): Promise<T> {
     const { history, point, checkpoints } = await this.#select();
-    if (!this.#selectsCheckpoint() && this.#source.to === undefined) await this.#checkNewest(history, point);
+    if (!this.#selectsCheckpoint() && this.#source.to === undefined)
+      await this.#checkNewestRestorable(history, point);
     try {
       return await use(await this.#open(history, point, checkpoints));
     } catch (error) {
       if (!(error instanceof SmaltiError)) throw error;
-      const advice = adviceOn(error, history, point);
+      const advice = adviceOnDamage(error, history, point);
       if (advice === null) throw error;
       if (await this.#isDeleted(point)) {
         const message = `${this.location}: the state at index ${point.index} was deleted while it was read, as the retention of a running cluster does; run the command again`;
@@ -146,7 +147,7 @@ export class ArchiveSource {
   }
 
   /** Warns of archived entries that are newer than the newest state that can be restored. @throws SmaltiError `STORAGE_CORRUPT`. */
-  async #checkNewest(history: ArchivedHistory, point: RestorePoint): Promise<void> {
+  async #checkNewestRestorable(history: ArchivedHistory, point: RestorePoint): Promise<void> {
     if (history.end.index > point.index) {
       const gap = `the archive has entries up to ${showPoint(history.end)}, but they cannot be restored, because entries after ${point.index} are missing`;
       if (history.hasLostSegmentAfter(point.index))
@@ -202,7 +203,7 @@ export class ArchiveSource {
   }
 
   #selectsCheckpoint(): boolean {
-    return SELECTORS.some((name) => this.#source[name] !== undefined);
+    return SELECTOR_FLAGS.some((name) => this.#source[name] !== undefined);
   }
 
   async #select(): Promise<{
@@ -227,7 +228,7 @@ export class ArchiveSource {
     const histories = (await this.histories()).filter((each) => matchesOf(each).length > 0);
     const [history] = histories;
     if (history === undefined) {
-      const flag = SELECTORS.find((name) => this.#source[name] !== undefined) ?? 'at';
+      const flag = SELECTOR_FLAGS.find((name) => this.#source[name] !== undefined) ?? 'at';
       throw new UsageError(
         `--${flag}`,
         this.#source[flag],
@@ -325,7 +326,7 @@ async function readClusterId(data: string): Promise<string | undefined> {
 }
 
 /** Suggests flags that avoid the damage. Returns null if the error is not about damage in the archive. */
-function adviceOn(
+function adviceOnDamage(
   { details }: SmaltiError,
   history: ArchivedHistory,
   { checkpoint }: RestorePoint,
@@ -361,7 +362,7 @@ function formatSelectorFlags(checkpoints: readonly ArchivedCheckpoint[]): string
 /** A call to a network mount that hangs cannot be aborted. */
 async function isDirectory(path: string, warn: (message: string) => void): Promise<boolean> {
   if (path === '-') return false;
-  const timer = setInterval(() => warn(`still waiting for ${path}: check its volume`), HANGING_MS);
+  const timer = setInterval(() => warn(`still waiting for ${path}: check its volume`), HANGING_AFTER_MS);
   const found = await stat(path).catch(() => null);
   clearInterval(timer);
   return found?.isDirectory() ?? false;

@@ -5,11 +5,11 @@ import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '@smalti/node/internal';
 import { syncFolder } from '@smalti/platform-node';
-import { BackupFile, writeError } from '../backup-file/backup-file.ts';
+import { BackupFile, toWriteError } from '../backup-file/backup-file.ts';
 
 /** How long to wait for a named pipe to get a reader, and how often to check for a reader. */
-const READER_WAIT_MS = 5_000;
-const READER_CHECK_MS = 50;
+const PIPE_READER_WAIT_MS = 5_000;
+const PIPE_READER_POLL_MS = 50;
 
 /** The standard output of the process. */
 export type Stdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
@@ -35,7 +35,7 @@ export interface Destination {
  */
 export async function openDestination(name: string, force: boolean, stdout: Stdout): Promise<Destination> {
   const found = name === '-' ? null : await statOrNull(name);
-  if (name === '-' || (found !== null && isOpenAs(found, stdout))) {
+  if (name === '-' || (found !== null && isStdoutFile(found, stdout))) {
     if (stdout.isTTY === true)
       throw new UsageError('FILE', name, 'is a terminal; redirect the output, or give a file name');
     const write = (bytes: Uint8Array): Promise<void> =>
@@ -48,7 +48,7 @@ export async function openDestination(name: string, force: boolean, stdout: Stdo
   if (found === null || found.isFile()) return await fileDestination(name, force);
   const handle = await (found.isFIFO() ? openPipe(name) : open(name, constants.O_WRONLY)).catch(
     (error: unknown) => {
-      throw error instanceof UsageError ? error : writeError(name, error);
+      throw error instanceof UsageError ? error : toWriteError(name, error);
     },
   );
   return await streamDestination(name, false, {
@@ -81,7 +81,7 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
         await rename(temporary, file);
         await syncFolder(dirname(file));
       } catch (error) {
-        throw writeError(file, error);
+        throw toWriteError(file, error);
       }
     },
     async close() {
@@ -106,7 +106,7 @@ async function streamDestination(
     async deliver(progress) {
       let done = 0;
       for await (const bytes of staged.pieces()) {
-        await stream.write(bytes).catch((error: unknown) => Promise.reject(writeError(name, error)));
+        await stream.write(bytes).catch((error: unknown) => Promise.reject(toWriteError(name, error)));
         done += bytes.length;
         progress(done, staged.length);
       }
@@ -120,14 +120,14 @@ async function streamDestination(
 
 /** Opens a named pipe. A plain open would block forever if no reader comes. */
 async function openPipe(name: string): Promise<FileHandle> {
-  for (let waitedMs = 0; waitedMs < READER_WAIT_MS; waitedMs += READER_CHECK_MS) {
+  for (let waitedMs = 0; waitedMs < PIPE_READER_WAIT_MS; waitedMs += PIPE_READER_POLL_MS) {
     try {
       const probe = await open(name, constants.O_WRONLY | constants.O_NONBLOCK);
       return await open(name, constants.O_WRONLY).finally(() => probe.close());
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENXIO') throw error;
     }
-    await sleep(READER_CHECK_MS);
+    await sleep(PIPE_READER_POLL_MS);
   }
   throw new UsageError('FILE', name, 'is a pipe without a reader; start the reader first');
 }
@@ -151,12 +151,12 @@ async function isRegularFile(path: string): Promise<boolean> {
 
 function statOrNull(name: string): Promise<Stats | null> {
   return stat(name).catch((error: NodeJS.ErrnoException) =>
-    error.code === 'ENOENT' ? null : Promise.reject(writeError(name, error)),
+    error.code === 'ENOENT' ? null : Promise.reject(toWriteError(name, error)),
   );
 }
 
 /** Recognizes other names of standard output, such as `/dev/stdout`. */
-function isOpenAs({ dev, ino }: Stats, { fd }: Stdout): boolean {
+function isStdoutFile({ dev, ino }: Stats, { fd }: Stdout): boolean {
   const opened = fd === undefined ? null : fstatSync(fd);
   return opened !== null && ino !== 0 && opened.dev === dev && opened.ino === ino;
 }

@@ -11,19 +11,19 @@ import {
   onceConnected,
   parseResponse,
   sendRequest,
-  unanswered,
-  unreachable,
+  unansweredFailure,
+  unreachableFailure,
 } from '../requests/http-request.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
 
 /** A download fails if no data arrives for this long. */
 const STALL_MS = 60_000;
 /** The client waits this much longer than the node, so that the node's own error arrives first. */
-const SLACK_MS = 2_000;
+const TIMEOUT_MARGIN_MS = 2_000;
 /** How often the node's status is read while it takes a checkpoint. */
 const POLL_MS = 500;
 /** The largest error response that is read. */
-const MAX_ANSWER_BYTES = 64 * 1024;
+const MAX_ERROR_BODY_BYTES = 64 * 1024;
 
 /** A request for a backup. */
 export interface BackupRequest {
@@ -47,7 +47,7 @@ interface CheckpointsStatus {
 }
 
 /** Returns a node's newest agreed checkpoint, the one that it is writing, and its trouble. Returns null if the node does not respond. */
-export async function fetchCheckpoints(
+export async function fetchCheckpointStatus(
   address: string,
   credentials: Credentials,
   timeoutMs: number,
@@ -90,33 +90,34 @@ export async function fetchBackup(
       resolve(response);
     });
     // The node reports a stalled checkpoint itself, so the client only has to detect a silent node.
-    const silence = setTimeout(() => call.destroy(new Error('timed out')), timeoutMs + SLACK_MS);
+    const silence = setTimeout(() => call.destroy(new Error('timed out')), timeoutMs + TIMEOUT_MARGIN_MS);
     onAbort([answered.signal], () => clearTimeout(silence));
-    if (take !== null) void showCheckpoint(address, request, answered.signal, () => silence.refresh());
+    if (take !== null)
+      void showCheckpointProgress(address, request, answered.signal, () => silence.refresh());
     onceConnected(call, () => (connected = true));
     // Once the response has begun, the code that reads the response body gets the error too.
     call.on('error', (error: NodeJS.ErrnoException) => {
       const answer = connected
-        ? unanswered(address, describeError(error), false)
-        : unreachable(address, error.code ?? error.message, tls);
+        ? unansweredFailure(address, describeError(error), false)
+        : unreachableFailure(address, error.code ?? error.message, tls);
       resolve(answer.failure);
     });
     call.end();
   }).finally(() => answered.abort());
   if ('code' in begun) return begun;
   if (begun.statusCode !== 200) return await readFailure(address, begun);
-  return await receive(address, begun, into, progress);
+  return await receiveBackup(address, begun, into, progress);
 }
 
 /** Shows the progress of a checkpoint until `signal` aborts. The size of the previous checkpoint serves as the total. */
-async function showCheckpoint(
+async function showCheckpointProgress(
   address: string,
   { credentials, timeoutMs, progress }: BackupRequest,
   signal: AbortSignal,
   onResponse: () => void,
 ): Promise<void> {
   while (await sleep(POLL_MS, true, { signal }).catch(() => false)) {
-    const status = await fetchCheckpoints(address, credentials, timeoutMs, signal);
+    const status = await fetchCheckpointStatus(address, credentials, timeoutMs, signal);
     if (status === null || signal.aborted) continue;
     onResponse();
     const { cutting, newest, trouble } = status;
@@ -129,7 +130,7 @@ async function showCheckpoint(
   }
 }
 
-async function receive(
+async function receiveBackup(
   address: string,
   response: IncomingMessage,
   into: BackupFile,
@@ -144,7 +145,7 @@ async function receive(
         next = await chunks.next();
       } catch (error) {
         const why = `the backup was interrupted after ${done} bytes: ${(error as Error).message}; see the node's log for the cause before you run the command again`;
-        return unanswered(address, why, false).failure;
+        return unansweredFailure(address, why, false).failure;
       }
       if (next.done === true) return null;
       await into.append(next.value);
@@ -161,7 +162,7 @@ async function readFailure(address: string, response: IncomingMessage): Promise<
   try {
     for await (const chunk of response) {
       text += String(chunk);
-      if (text.length > MAX_ANSWER_BYTES) break;
+      if (text.length > MAX_ERROR_BODY_BYTES) break;
     }
   } catch {
     // Use the part of the response that has arrived.

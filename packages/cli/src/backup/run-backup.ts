@@ -7,13 +7,13 @@ import { type BackupSummary, showSummary, summarizeBackup } from '../backup-file
 import type { Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { BackupSettings, VerifySettings } from '../settings/backup-settings.ts';
-import { showTime } from '../terminal/format.ts';
+import { showDuration } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { showList } from './archive-list.ts';
 import { type ArchivedState, ArchiveSource, signal } from './archive-source.ts';
 import { openDestination, type Stdout } from './destination.ts';
-import { type BackupRequest, fetchBackup, fetchCheckpoints } from './fetch-backup.ts';
+import { type BackupRequest, fetchBackup, fetchCheckpointStatus } from './fetch-backup.ts';
 
 /** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;
@@ -47,14 +47,19 @@ export async function runBackup(
     if (failure !== null && !stale) return printFailure(failure, json, messages);
     const summary = summarizeBackup(file, await verify(destination.staged, json, messages));
     await withProgress('writing', json ? null : messages, (progress) => destination.deliver(progress));
-    if (failure === null) print(summary, 'backed up and verified', json, messages);
+    if (failure === null) printSummary(summary, 'backed up and verified', json, messages);
     else {
       const ageMs = Math.max(0, Date.now() - summary.time);
       messages.error(
-        `smalti: warning: this backup is ${showTime(ageMs)} old: it lacks all writes after index ${summary.index} ` +
+        `smalti: warning: this backup is ${showDuration(ageMs)} old: it lacks all writes after index ${summary.index} ` +
           `(${new Date(summary.time).toISOString()}), because no node could take a new checkpoint: ${failure.message}\n`,
       );
-      print({ ...summary, stale, ageMs }, `stale backup, ${showTime(ageMs)} old, verified`, json, messages);
+      printSummary(
+        { ...summary, stale, ageMs },
+        `stale backup, ${showDuration(ageMs)} old, verified`,
+        json,
+        messages,
+      );
     }
     return ExitCode.done;
   } finally {
@@ -72,19 +77,19 @@ export async function runVerify(settings: VerifySettings, output: Output, stdin?
   const archive = await ArchiveSource.open(settings, (message) => output.error(`warning: ${message}\n`));
   if (archive !== null) {
     if (settings.list) output.out(await showList(archive, json, output));
-    else print(await verifyArchived(archive, settings, output), 'whole', json, output);
+    else printSummary(await verifyArchived(archive, settings, output), 'whole', json, output);
     return ExitCode.done;
   }
   const source = await BackupFile.openInput(file, stdin);
   try {
-    print(summarizeBackup(file, await verify(source, json, output)), 'whole', json, output);
+    printSummary(summarizeBackup(file, await verify(source, json, output)), 'whole', json, output);
   } finally {
     await source.close();
   }
   return ExitCode.done;
 }
 
-interface Download {
+interface DownloadResult {
   /** Why there is no current backup, or null if there is one. */
   readonly failure: Failure | null;
   /** True if an older checkpoint was downloaded instead. */
@@ -92,7 +97,7 @@ interface Download {
 }
 
 /** Asks every node for a current backup before it accepts an older one: the first node may merely be partitioned from the others. */
-async function download(settings: BackupSettings, into: BackupFile, output: Output): Promise<Download> {
+async function download(settings: BackupSettings, into: BackupFile, output: Output): Promise<DownloadResult> {
   const { http, fresh, token, password = null, tls = null, timeoutMs, json } = settings;
   const credentials = { token, password, tls };
   const quorumTimeoutMs = fresh ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
@@ -112,7 +117,7 @@ async function download(settings: BackupSettings, into: BackupFile, output: Outp
   }
   const candidates = await Promise.all(
     [...(fresh ? [] : refusals)].map(async ([address, refusal]) => {
-      const newest = (await fetchCheckpoints(address, credentials, timeoutMs))?.newest;
+      const newest = (await fetchCheckpointStatus(address, credentials, timeoutMs))?.newest;
       return { address, refusal, index: newest?.marker ?? 0 };
     }),
   );
@@ -156,7 +161,7 @@ function verifyArchived(
   return archive.read(verify);
 }
 
-function print(summary: BackupSummary, headline: string, json: boolean, output: Output): void {
+function printSummary(summary: BackupSummary, headline: string, json: boolean, output: Output): void {
   output.out(
     json ? `${JSON.stringify(summary, null, 2)}\n` : `${summary.file}: ${headline}\n${showSummary(summary)}`,
   );

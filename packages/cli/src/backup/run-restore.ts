@@ -30,7 +30,7 @@ import { ArchiveSource, signal } from './archive-source.ts';
 const CLOCK_TOLERANCE_MS = 1_000;
 
 /** A node under construction, and its initial checkpoint. */
-interface Restored extends Target {
+interface RestoredNode extends Target {
   readonly node: NewNode;
   /** The root of the checkpoint in the backup, which belongs to the old cluster. */
   readonly old: CheckpointRoot;
@@ -59,7 +59,7 @@ export async function runRestore(
   const name = source instanceof ArchiveSource ? source.location : file;
   const begun: NewNode[] = [];
   const held: Release[] = [];
-  const begin = async (old: CheckpointRoot, point: RestorePoint | null = null): Promise<Restored> => {
+  const begin = async (old: CheckpointRoot, point: RestorePoint | null = null): Promise<RestoredNode> => {
     await checkMachine({ ...settings, file: name }, old.machine);
     checkKey(settings, old, warn);
     const { log, release } = await beginRestore(data);
@@ -67,16 +67,17 @@ export async function runRestore(
     const node = await NewNode.make(log, settings, keys);
     begun.push(node);
     // Entries need their checkpoint's term and client sessions.
-    const found = hasEntries(point) ? continueFromCheckpoint : bootstrapFromCheckpoint;
+    const found = hasEntriesToReplay(point) ? continueFromCheckpoint : bootstrapFromCheckpoint;
     return { node, old, point, store: node.store, checkpoint: found(old, node.founder, nodeHasher) };
   };
-  let restored: Restored;
+  let restored: RestoredNode;
   try {
     try {
       restored = await withProgress('restoring', json ? null : output, (progress) =>
         source instanceof ArchiveSource
           ? source.read(async ({ download, point, lastGroupTime }) => {
-              if (lastGroupTime > Date.now() + CLOCK_TOLERANCE_MS) output.error(tokenWarning(lastGroupTime));
+              if (lastGroupTime > Date.now() + CLOCK_TOLERANCE_MS)
+                output.error(fencingTokenWarning(lastGroupTime));
               const target = await begin(download.root, point);
               const all = download.bytes + point.logBytes;
               await download.restore(target, (done) => progress(done, all));
@@ -107,14 +108,14 @@ export async function runRestore(
   return ExitCode.done;
 }
 
-function hasEntries(point: RestorePoint | null): point is RestorePoint {
+function hasEntriesToReplay(point: RestorePoint | null): point is RestorePoint {
   return point !== null && point.index > point.checkpoint.index;
 }
 
 /** Starts the log where the committed checkpoint ends, and copies the archived entries into it. */
 function writeLog(
   settings: RestoreSettings,
-  { node, old, checkpoint, point }: Restored,
+  { node, old, checkpoint, point }: RestoredNode,
   progress: (bytes: number) => void,
 ): Promise<void> {
   async function* checked(batches: AsyncIterable<readonly Entry[]>): AsyncGenerator<readonly Entry[], void> {
@@ -128,7 +129,7 @@ function writeLog(
     await awaitStore((done) =>
       log.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
     );
-    if (!hasEntries(point)) return;
+    if (!hasEntriesToReplay(point)) return;
     const entries = {
       checkpoint: old,
       skips: await point.skips(signal),
@@ -171,7 +172,7 @@ function checkKey(
     );
 }
 
-function lossWarning({ old, point }: Restored): string {
+function lossWarning({ old, point }: RestoredNode): string {
   const [{ cluster }, { time }] = [old, point ?? old];
   const minutes = Math.max(0, Math.round((Date.now() - time) / 60_000));
   return (
@@ -180,7 +181,7 @@ function lossWarning({ old, point }: Restored): string {
   );
 }
 
-function tokenWarning(groupTime: number): string {
+function fencingTokenWarning(groupTime: number): string {
   return (
     `warning: the old cluster's time had reached ${new Date(groupTime).toISOString()}, which is ahead of this machine's clock. The new ` +
     "cluster's fencing tokens can be lower than the old ones: reset the highest token that your resources remember\n"
@@ -189,7 +190,7 @@ function tokenWarning(groupTime: number): string {
 
 function printResult(
   settings: RestoreSettings & Pick<CreatedNode, 'fromArchive'>,
-  { node, old, point }: Restored,
+  { node, old, point }: RestoredNode,
   output: Output,
 ): void {
   const { file, data, id, network, json } = settings;

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { command } from '../requests/redis-socket.ts';
+import { encodeCommand } from '../requests/redis-socket.ts';
 import type { LoadConnection } from './load-connection.ts';
 
 /** The TTL of the keys, so that they disappear even if they cannot be deleted. */
@@ -14,20 +14,20 @@ const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 export class BenchKeys {
   readonly prefix = `smalti-bench:${randomBytes(6).toString('hex')}:`;
   readonly count: number;
-  readonly #open: () => Promise<LoadConnection>;
+  readonly #connect: () => Promise<LoadConnection>;
 
   /** @param open returns a connection to any node, or throws. */
   constructor(count: number, open: () => Promise<LoadConnection>) {
     this.count = count;
-    this.#open = open;
+    this.#connect = open;
   }
 
   get(number: number): string {
-    return command('GET', this.#nameOf(number));
+    return encodeCommand('GET', this.#nameOf(number));
   }
 
   set(number: number, value: string): string {
-    return command('SET', this.#nameOf(number), value, 'EX', String(KEY_TTL_SECONDS));
+    return encodeCommand('SET', this.#nameOf(number), value, 'EX', String(KEY_TTL_SECONDS));
   }
 
   /**
@@ -35,9 +35,9 @@ export class BenchKeys {
    * @throws Error with the reply, if that is an error.
    */
   async databaseSize(): Promise<number> {
-    const connection = await this.#open();
+    const connection = await this.#connect();
     try {
-      const line = await connection.ask(command('DBSIZE'));
+      const line = await connection.ask(encodeCommand('DBSIZE'));
       return Number(requireSuccess(line).slice(1));
     } finally {
       connection.close();
@@ -59,7 +59,7 @@ export class BenchKeys {
    */
   async remove(): Promise<void> {
     try {
-      await this.#sendInBatches(MAX_BATCH_COMMANDS, (number) => command('DEL', this.#nameOf(number)));
+      await this.#sendInBatches(MAX_BATCH_COMMANDS, (number) => encodeCommand('DEL', this.#nameOf(number)));
     } catch (error) {
       const rest = `the keys under ${this.prefix} could not be deleted, and will expire in ${KEY_TTL_SECONDS / 60} minutes`;
       throw new Error(`${(error as Error).message}; ${rest}`, { cause: error });
@@ -71,7 +71,7 @@ export class BenchKeys {
   }
 
   async #sendInBatches(batchSize: number, commandOf: (number: number) => string): Promise<void> {
-    const connection = await this.#open();
+    const connection = await this.#connect();
     try {
       for (let at = 0; at < this.count; at += batchSize) {
         const length = Math.min(batchSize, this.count - at);

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { command, openSocket, type RedisAccess } from '../requests/redis-socket.ts';
+import { encodeCommand, openSocket, type RedisAccess } from '../requests/redis-socket.ts';
 
 const LF = 10;
 
@@ -12,7 +12,7 @@ export class LoadConnection {
   /** The callbacks for the outstanding replies, in order. */
   readonly #replyHandlers: ((line: string | null) => void)[] = [];
   /** The part of the current line received so far. */
-  #line = '';
+  #partialLine = '';
   /** The remaining bytes of a bulk value, which are skipped. */
   #bytesToSkip = 0;
   #isLost = false;
@@ -33,7 +33,7 @@ export class LoadConnection {
     const socket = await openSocket(address, tls, timeoutMs);
     const connection = new LoadConnection(socket);
     if (password === null) return connection;
-    const reply = await connection.ask(command('AUTH', Buffer.from(password).toString('latin1')));
+    const reply = await connection.ask(encodeCommand('AUTH', Buffer.from(password).toString('latin1')));
     // A node without a password replies with `-ERR`, and serves the client anyway.
     if (reply === '+OK' || reply?.startsWith('-ERR')) return connection;
     connection.close();
@@ -83,19 +83,19 @@ export class LoadConnection {
         continue;
       }
       const end = chunk.indexOf(LF, at);
-      this.#line += chunk.toString('latin1', at, end < 0 ? chunk.length : end);
+      this.#partialLine += chunk.toString('latin1', at, end < 0 ? chunk.length : end);
       if (end < 0) return;
       at = end + 1;
-      this.#line = this.#line.trimEnd();
-      const length = this.#line.startsWith('$') ? Number(this.#line.slice(1)) : -1;
+      this.#partialLine = this.#partialLine.trimEnd();
+      const length = this.#partialLine.startsWith('$') ? Number(this.#partialLine.slice(1)) : -1;
       if (length < 0) this.#finishReply();
       else this.#bytesToSkip = length + 2;
     }
   }
 
   #finishReply(): void {
-    const line = this.#line;
-    this.#line = '';
+    const line = this.#partialLine;
+    this.#partialLine = '';
     this.#replyHandlers.shift()?.(line);
   }
 }

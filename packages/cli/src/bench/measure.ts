@@ -32,7 +32,7 @@ export interface TrialResult extends Trial {
 const RECONNECT_DELAY_MS = 100;
 
 /** Runs the trial's clients in a closed loop, spread evenly over the nodes. The signal ends the trial early. */
-export async function measure(
+export async function runTrial(
   trial: Trial,
   addresses: readonly string[],
   access: RedisAccess,
@@ -72,8 +72,8 @@ class LoadClient {
   readonly #addresses: readonly string[];
   readonly #access: RedisAccess;
   #connection: LoadConnection | null = null;
-  #tries: number;
-  #next: number;
+  #nextAddressIndex: number;
+  #nextKeyNumber: number;
 
   constructor(
     number: number,
@@ -87,14 +87,14 @@ class LoadClient {
     this.#value = randomText(trial.size);
     this.#addresses = addresses;
     this.#access = access;
-    this.#tries = number;
+    this.#nextAddressIndex = number;
     // Each client starts at a different key, and cycles through all keys.
-    this.#next = Math.floor((number * keys.count) / trial.connections);
+    this.#nextKeyNumber = Math.floor((number * keys.count) / trial.connections);
   }
 
   /** Connects to the next node. Never rejects. */
   async connect(): Promise<void> {
-    const address = this.#addresses[this.#tries++ % this.#addresses.length] as string;
+    const address = this.#addresses[this.#nextAddressIndex++ % this.#addresses.length] as string;
     this.#connection = await LoadConnection.open(address, this.#access).catch(() => null);
   }
 
@@ -102,7 +102,7 @@ class LoadClient {
     while (!isOver()) {
       const connection = this.#connection;
       if (connection !== null && !connection.isLost) {
-        await this.#round(connection, answered);
+        await this.#runPipeline(connection, answered);
         continue;
       }
       if (connection === null) answered(null, 0);
@@ -113,9 +113,9 @@ class LoadClient {
   }
 
   /** Sends one pipeline of commands, and waits for all replies. */
-  #round(connection: LoadConnection, answered: OnReply): Promise<void> {
+  #runPipeline(connection: LoadConnection, answered: OnReply): Promise<void> {
     const { pipeline } = this.#trial;
-    const commands = Array.from({ length: pipeline }, () => this.#command());
+    const commands = Array.from({ length: pipeline }, () => this.#nextCommand());
     return new Promise((resolve) => {
       const sentAt = performance.now();
       let left = pipeline;
@@ -127,8 +127,8 @@ class LoadClient {
     });
   }
 
-  #command(): string {
-    const number = this.#next++;
+  #nextCommand(): string {
+    const number = this.#nextKeyNumber++;
     const { work } = this.#trial;
     const reads = work === 'strong reads' || (work === 'half of each' && number % 2 === 0);
     return reads ? this.#keys.get(number) : this.#keys.set(number, this.#value);

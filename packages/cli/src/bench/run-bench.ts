@@ -7,7 +7,7 @@ import { showBytes, table } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { BenchKeys, randomText } from './bench-keys.ts';
 import { LoadConnection } from './load-connection.ts';
-import { measure, type Trial, type TrialResult, type Workload } from './measure.ts';
+import { runTrial, type Trial, type TrialResult, type Workload } from './measure.ts';
 
 const WORKLOADS: readonly Workload[] = ['writes', 'strong reads', 'half of each'];
 
@@ -30,16 +30,16 @@ export async function runBench(
   for (const { code, message } of failures) printNotice(`${code} ${message}; measuring the other nodes\n`);
 
   const access = { password, tls, timeoutMs };
-  const keys = new BenchKeys(settings.keys, () => openAny(resp, access));
+  const keys = new BenchKeys(settings.keys, () => connectToAny(resp, access));
   const trials = planTrials(settings);
   const measured: TrialResult[] = [];
   let wrong: Failure | null = null;
   try {
-    printNotice(`${resp.join(', ')}: ${introduction(await keys.databaseSize(), keys, trials)}`);
+    printNotice(`${resp.join(', ')}: ${describeBenchmark(await keys.databaseSize(), keys, trials)}`);
     await measureAll(trials, keys, signal, async (trial, number) => {
       const { statusLine } = output;
       statusLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, statusLine.width));
-      const result = await measure(trial, resp, access, keys, signal);
+      const result = await runTrial(trial, resp, access, keys, signal);
       statusLine?.show('');
       // An interrupted trial is not meaningful.
       if (!signal.aborted) measured.push(result);
@@ -49,7 +49,7 @@ export async function runBench(
   }
   if (wrong !== null && measured.length === 0) return printFailure(wrong, json, output);
   if (json) output.out(`${JSON.stringify({ nodes: ids, prefix: keys.prefix, measured }, null, 2)}\n`);
-  else if (measured.length > 0) output.out(showMeasured(measured));
+  else if (measured.length > 0) output.out(showResults(measured));
   return wrong === null ? ExitCode.done : printFailure(wrong, false, output);
 }
 
@@ -85,7 +85,7 @@ function planTrials({ connections, sizes, pipelines, seconds }: BenchSettings): 
 }
 
 /** Describes what the benchmark is about to do, and how it affects other clients of the group. */
-function introduction(others: number, { count, prefix }: BenchKeys, trials: readonly Trial[]): string {
+function describeBenchmark(others: number, { count, prefix }: BenchKeys, trials: readonly Trial[]): string {
   const bytes = count * Math.max(...trials.map(({ size }) => size));
   const seconds = trials.reduce((sum, { ms }) => sum + ms, 0) / 1_000;
   const there =
@@ -98,7 +98,7 @@ function introduction(others: number, { count, prefix }: BenchKeys, trials: read
   );
 }
 
-async function openAny(addresses: readonly string[], access: RedisAccess): Promise<LoadConnection> {
+async function connectToAny(addresses: readonly string[], access: RedisAccess): Promise<LoadConnection> {
   let last: unknown = null;
   for (const address of addresses) {
     try {
@@ -116,7 +116,7 @@ function withAdvice(failure: Failure): Failure {
 }
 
 /** Formats the results as a table. */
-function showMeasured(measured: readonly TrialResult[]): string {
+function showResults(measured: readonly TrialResult[]): string {
   const rows = measured.map(({ work, connections, size, pipeline, perSecond, p50, p99, errors }) => [
     work,
     String(connections),

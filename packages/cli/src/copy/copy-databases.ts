@@ -1,5 +1,5 @@
 import type { CopySettings } from '../settings/copy-settings.ts';
-import { copyKey, type KeyOutcome, UNKNOWN_FIELD_TTLS } from './copy-key.ts';
+import { copyKey, type KeyOutcome, UNKNOWN_FIELD_TTLS_TEXT } from './copy-key.ts';
 import type { CopyState } from './copy-state.ts';
 import { type RedisConnection, ReplyError, toLatin1 } from './redis-connection.ts';
 
@@ -8,7 +8,7 @@ const BATCH_KEYS = 256;
 /** Keys above this size are copied one at a time, because a string or a page of elements is held in memory whole. */
 const LARGE_KEY_BYTES = 1024 * 1024;
 /** The number of databases that a node has. */
-const DATABASES = 16;
+const DATABASE_COUNT = 16;
 
 /** The facts about a server that `INFO` gives. */
 export interface ServerInfo {
@@ -34,16 +34,16 @@ export interface ServerInfo {
 }
 
 /** One side of a copy. */
-export interface Side {
+export interface CopySide {
   readonly connection: RedisConnection;
   readonly info: ServerInfo;
 }
 
 /** A copy in progress. */
-export interface Copy {
+export interface CopyContext {
   readonly settings: Pick<CopySettings, 'match'>;
-  readonly source: Side;
-  readonly target: Side;
+  readonly source: CopySide;
+  readonly target: CopySide;
   readonly state: CopyState;
   readonly signal: AbortSignal;
   /** Called after each batch, when `state` describes only finished work. */
@@ -51,7 +51,7 @@ export interface Copy {
 }
 
 /** @param only the number of the only database to include, or null for all. */
-export async function serverInfo(connection: RedisConnection, only: number | null): Promise<ServerInfo> {
+export async function fetchServerInfo(connection: RedisConnection, only: number | null): Promise<ServerInfo> {
   // A node answers INFO from its local state. DBSIZE is a linearizable read, and brings that state up to date first.
   await connection.call('DBSIZE');
   const text = await connection.call<string>('INFO');
@@ -85,7 +85,7 @@ async function isOnlyShard(connection: RedisConnection): Promise<boolean> {
 }
 
 /** Copies the keys that `state` does not cover yet. @throws Error if the copy cannot go on, or the signal aborts. */
-export async function copyDatabases(copy: Copy): Promise<void> {
+export async function copyDatabases(copy: CopyContext): Promise<void> {
   const { source, target, state } = copy;
   if (state.sourceRun !== source.info.runId) {
     // The database is copied again, so its earlier problems are either found again or gone.
@@ -97,7 +97,9 @@ export async function copyDatabases(copy: Copy): Promise<void> {
     if (db < state.db) continue;
     if (db > state.db) [state.db, state.cursor] = [db, '0'];
     const refusal =
-      db < DATABASES ? await select(target.connection, db) : `Smalti has databases 0 to ${DATABASES - 1}`;
+      db < DATABASE_COUNT
+        ? await selectDatabase(target.connection, db)
+        : `Smalti has databases 0 to ${DATABASE_COUNT - 1}`;
     await source.connection.call('SELECT', String(db));
     if (refusal === null) await copyDatabase(copy, db, hasFieldTtls);
     else {
@@ -110,7 +112,7 @@ export async function copyDatabases(copy: Copy): Promise<void> {
 }
 
 /** Returns the server's reason if it does not have the database, and otherwise null. */
-async function select(connection: RedisConnection, db: number): Promise<string | null> {
+async function selectDatabase(connection: RedisConnection, db: number): Promise<string | null> {
   try {
     await connection.call('SELECT', String(db));
     return null;
@@ -121,13 +123,13 @@ async function select(connection: RedisConnection, db: number): Promise<string |
 }
 
 /** Returns the next cursor, and the keys of one batch that `--match` selects. */
-function scanKeys({ settings, source, signal }: Copy, cursor: string): Promise<[string, string[]]> {
+function scanKeys({ settings, source, signal }: CopyContext, cursor: string): Promise<[string, string[]]> {
   signal.throwIfAborted();
   const match = settings.match === null ? [] : ['MATCH', toLatin1(settings.match)];
   return source.connection.call('SCAN', cursor, 'COUNT', String(BATCH_KEYS), ...match);
 }
 
-async function countKeys(copy: Copy): Promise<number> {
+async function countKeys(copy: CopyContext): Promise<number> {
   let [cursor, count] = ['0', 0];
   do {
     const [next, keys] = await scanKeys(copy, cursor);
@@ -136,7 +138,7 @@ async function countKeys(copy: Copy): Promise<number> {
   return count;
 }
 
-async function copyDatabase(copy: Copy, db: number, reportsFieldTtls: boolean): Promise<void> {
+async function copyDatabase(copy: CopyContext, db: number, reportsFieldTtls: boolean): Promise<void> {
   const { source: from, target: to, state, signal, advanced } = copy;
   const [source, target] = [from.connection, to.connection];
   const facts = {
@@ -153,7 +155,7 @@ async function copyDatabase(copy: Copy, db: number, reportsFieldTtls: boolean): 
     const keys = [...new Set(found)];
     const sizes = await Promise.all(keys.map((key) => fetchKeySize(source, key)));
     let lastLarge: Promise<unknown> = Promise.resolve();
-    const outcomes = await allFinished(
+    const outcomes = await awaitAllKeys(
       keys.map((key, at) => {
         const start = (): Promise<KeyOutcome> => copyKey({ source, target, key, signal, ...facts });
         if ((sizes[at] ?? 0) <= LARGE_KEY_BYTES) return start();
@@ -166,7 +168,7 @@ async function copyDatabase(copy: Copy, db: number, reportsFieldTtls: boolean): 
       if (copied) state.copied++;
       if (problem === null) continue;
       // Every hash of the database has this problem, so it is recorded once.
-      const isUnknown = problem === UNKNOWN_FIELD_TTLS;
+      const isUnknown = problem === UNKNOWN_FIELD_TTLS_TEXT;
       if (isUnknown && hasUnknownTtls) continue;
       hasUnknownTtls ||= isUnknown;
       state.omissions.push({ db, key: isUnknown ? null : (keys[at] ?? ''), reason: problem });
@@ -192,7 +194,7 @@ async function fetchKeySize(source: RedisConnection, key: string): Promise<numbe
  * Like `Promise.all`, but if one key fails, this function rejects only after every other key has been either completely copied or
  * deleted.
  */
-async function allFinished(copies: readonly Promise<KeyOutcome>[]): Promise<KeyOutcome[]> {
+async function awaitAllKeys(copies: readonly Promise<KeyOutcome>[]): Promise<KeyOutcome[]> {
   await Promise.allSettled(copies);
   return Promise.all(copies);
 }

@@ -27,15 +27,15 @@ const MAX_UNANSWERED_BYTES = 1024 * 1024;
  * While a key with a TTL is being copied, the target key gets the source's TTL plus this grace period, so that an interrupted copy does
  * not leave the key without a TTL.
  */
-const INCOMPLETE_GRACE_MS = 60_000;
+const PARTIAL_KEY_GRACE_MS = 60_000;
 const MAX_ATTEMPTS = 5;
 /** The errors caused by a failover, or by a key that was replaced while it was read. Copying the key again is always safe. */
 const TRANSIENT_ERRORS = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
 
 /** The problem of a hash whose source reports the TTLs of fields only for a whole database. */
-export const UNKNOWN_FIELD_TTLS =
+export const UNKNOWN_FIELD_TTLS_TEXT =
   'the database has TTLs of hash fields, which are not copied: the source refuses HPTTL';
-const LOST_FIELD_TTLS = 'copied, except for the TTLs of hash fields';
+const LOST_FIELD_TTLS_TEXT = 'copied, except for the TTLs of hash fields';
 
 /**
  * Replaces a key in the target with the source's version. If the target refuses part of the value, the key is deleted from the target.
@@ -88,7 +88,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
       },
       (error: unknown) => {
         if (words[0] !== 'HPEXPIRE' || !isRefusal(error)) throw error;
-        problem = `${LOST_FIELD_TTLS}: the target refuses HPEXPIRE (${error.message.replace(/, with args.*/, '')})`;
+        problem = `${LOST_FIELD_TTLS_TEXT}: the target refuses HPEXPIRE (${error.message.replace(/, with args.*/, '')})`;
       },
     );
     // Prevent an unhandled rejection. The command's failure is reported when the batch is awaited.
@@ -108,7 +108,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
     if (copy.isToSmalti && !copy.isFromSmalti && words[0] === 'SET' && isHyperLogLog(words[2] ?? ''))
       problem = 'a HyperLogLog was copied as a string; Smalti has no commands for it';
     send(words);
-    if (needsTtl) send(['PEXPIRE', key, String(ttlMs + INCOMPLETE_GRACE_MS)]);
+    if (needsTtl) send(['PEXPIRE', key, String(ttlMs + PARTIAL_KEY_GRACE_MS)]);
     needsTtl = false;
     if (unanswered.length < MAX_UNANSWERED_COMMANDS && bytes < MAX_UNANSWERED_BYTES) continue;
     await Promise.all(unanswered);
@@ -120,7 +120,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
   if (hasUnreadTtls && copy.reportsFieldTtls) {
     const hasTtls = copy.isFromSmalti ? await hasFieldTtls(copy) : null;
     if (hasTtls !== false)
-      problem = hasTtls ? `${LOST_FIELD_TTLS}: the source refuses HPTTL` : UNKNOWN_FIELD_TTLS;
+      problem = hasTtls ? `${LOST_FIELD_TTLS_TEXT}: the source refuses HPTTL` : UNKNOWN_FIELD_TTLS_TEXT;
   }
   return { copied: true, problem };
 }

@@ -14,7 +14,7 @@ export interface SourceKey {
 /** Returns the reply of `HPTTL` for fields of the key, or an empty list if their TTLs are unknown. */
 export type ReadFieldTtls = (fields: Strings) => Promise<readonly number[]>;
 
-type Reader = (from: SourceKey, readFieldTtls: ReadFieldTtls) => AsyncGenerator<Words>;
+type KeyReader = (from: SourceKey, readFieldTtls: ReadFieldTtls) => AsyncGenerator<Words>;
 type Strings = readonly string[];
 
 /** The number of elements that one read asks for. */
@@ -26,14 +26,14 @@ const PAGE_SIZE = 256;
 const PIECE_BYTES = 256 * 1024;
 /** `HPTTL` returns these for a field without a TTL, and for a field that has expired since the scan. */
 const [NO_TTL, NO_FIELD] = [-1, -2];
-const MAX_SEQUENCE = 2n ** 64n - 1n;
+const MAX_STREAM_SEQUENCE = 2n ** 64n - 1n;
 
 /**
  * For each type, a generator of the commands that recreate a key on a target where the key does not exist. Each generator reads the
  * source in pages.
  */
-export const READERS: ReadonlyMap<string, Reader> = new Map(
-  Object.entries<Reader>({
+export const READERS: ReadonlyMap<string, KeyReader> = new Map(
+  Object.entries<KeyReader>({
     string: readString,
     list: readList,
     set: scanReader('SSCAN', 'SADD', (members) => members.map((member) => [member])),
@@ -82,7 +82,7 @@ async function* readHash(from: SourceKey, readFieldTtls: ReadFieldTtls): AsyncGe
   }
 }
 
-function scanReader(scan: string, add: string, toArguments: (items: Strings) => readonly Words[]): Reader {
+function scanReader(scan: string, add: string, toArguments: (items: Strings) => readonly Words[]): KeyReader {
   return async function* (from) {
     for await (const items of scanPages(from, scan)) yield* packCommands([add, from.key], toArguments(items));
   };
@@ -136,11 +136,11 @@ async function* readStream(from: SourceKey): AsyncGenerator<Words> {
   for (const group of (await source.call<Reply[][]>('XINFO', 'GROUPS', key)).map(toFieldMap)) {
     const [name, delivered] = [String(group.get('name')), String(group.get('last-delivered-id'))];
     yield ['XGROUP', 'CREATE', key, name, delivered, ...counters(group, 'ENTRIESREAD', 'entries-read')];
-    yield* readGroup(from, name);
+    yield* readConsumerGroup(from, name);
   }
 }
 
-async function* readGroup({ source, key }: SourceKey, group: string): AsyncGenerator<Words> {
+async function* readConsumerGroup({ source, key }: SourceKey, group: string): AsyncGenerator<Words> {
   for (const consumer of (await source.call<Reply[][]>('XINFO', 'CONSUMERS', key, group)).map(toFieldMap))
     yield ['XGROUP', 'CREATECONSUMER', key, group, String(consumer.get('name'))];
   const pending = pageByStreamId<[string, string, number, number]>((start) =>
@@ -162,7 +162,7 @@ async function* pageByStreamId<Item extends readonly [string, ...Reply[]]>(
     if (page.length < PAGE_SIZE) return;
     // Redis has exclusive ranges only since 6.2.
     const [ms = 0n, sequence = 0n] = (page.at(-1)?.[0] ?? '').split('-').map(BigInt);
-    start = sequence < MAX_SEQUENCE ? `${ms}-${sequence + 1n}` : `${ms + 1n}-0`;
+    start = sequence < MAX_STREAM_SEQUENCE ? `${ms}-${sequence + 1n}` : `${ms + 1n}-0`;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { command, openSocket, type RedisAccess } from '../requests/redis-socket.ts';
+import { encodeCommand, openSocket, type RedisAccess } from '../requests/redis-socket.ts';
 
 /** A RESP2 reply. Strings are latin1, with one character for each byte. */
 export type Reply = string | number | null | readonly Reply[];
@@ -23,12 +23,12 @@ export class RedisConnection {
   readonly address: string;
   readonly #socket: Socket;
   readonly #pending: { resolve(reply: Reply): void; reject(error: Error): void }[] = [];
-  #lost: Error | null = null;
+  #connectionError: Error | null = null;
   /** The unparsed input, and the length that it must reach before parsing can go on. */
   #input = '';
-  #needed = 0;
+  #neededLength = 0;
   /** The arrays that are incomplete, outermost first. */
-  readonly #open: { readonly items: Reply[]; readonly length: number }[] = [];
+  readonly #incompleteArrays: { readonly items: Reply[]; readonly length: number }[] = [];
 
   private constructor(socket: Socket, { address, timeoutMs }: RedisEndpoint) {
     this.address = address;
@@ -43,8 +43,8 @@ export class RedisConnection {
       reason = message;
     });
     socket.on('close', () => {
-      this.#lost = new Error(`NO_ANSWER ${address}: ${reason}`);
-      for (const { reject } of this.#pending.splice(0)) reject(this.#lost);
+      this.#connectionError = new Error(`NO_ANSWER ${address}: ${reason}`);
+      for (const { reject } of this.#pending.splice(0)) reject(this.#connectionError);
     });
   }
 
@@ -65,12 +65,12 @@ export class RedisConnection {
 
   /** Sends a command, whose words are latin1 strings. Rejects with a {@link ReplyError}, or with an `Error` if the connection is lost. */
   call<Result extends Reply = Reply>(...words: readonly string[]): Promise<Result> {
-    if (this.#lost !== null) return Promise.reject(this.#lost);
+    if (this.#connectionError !== null) return Promise.reject(this.#connectionError);
     if (this.#socket.writableCorked === 0) {
       this.#socket.cork();
       setImmediate(() => this.#socket.uncork());
     }
-    this.#socket.write(command(...words), 'latin1');
+    this.#socket.write(encodeCommand(...words), 'latin1');
     return new Promise((resolve, reject) =>
       this.#pending.push({ resolve: resolve as (reply: Reply) => void, reject }),
     );
@@ -82,10 +82,10 @@ export class RedisConnection {
 
   #receive(text: string): void {
     this.#input += text;
-    if (this.#input.length < this.#needed) return;
+    if (this.#input.length < this.#neededLength) return;
     const input = this.#input;
     let at = 0;
-    this.#needed = 0;
+    this.#neededLength = 0;
     for (let end = input.indexOf('\r\n'); end >= 0; end = input.indexOf('\r\n', at)) {
       const [kind, line] = [input.charAt(at), input.slice(at + 1, end)];
       const length = kind === '$' || kind === '*' ? Number(line) : 0;
@@ -95,24 +95,25 @@ export class RedisConnection {
         return;
       }
       if (next > input.length) {
-        this.#needed = next - at;
+        this.#neededLength = next - at;
         break;
       }
       at = next;
       if (kind === '-') this.#pending.shift()?.reject(new ReplyError(line));
-      else if (length < 0) this.#add(null);
-      else if (kind === '$') this.#add(input.slice(end + 2, next - 2));
-      else if (kind !== '*') this.#add(kind === ':' ? Number(line) : line);
-      else if (length === 0) this.#add([]);
-      else this.#open.push({ items: [], length });
+      else if (length < 0) this.#addReply(null);
+      else if (kind === '$') this.#addReply(input.slice(end + 2, next - 2));
+      else if (kind !== '*') this.#addReply(kind === ':' ? Number(line) : line);
+      else if (length === 0) this.#addReply([]);
+      else this.#incompleteArrays.push({ items: [], length });
     }
     this.#input = input.slice(at);
   }
 
-  #add(reply: Reply): void {
-    const array = this.#open.at(-1);
+  #addReply(reply: Reply): void {
+    const array = this.#incompleteArrays.at(-1);
     if (array === undefined) this.#pending.shift()?.resolve(reply);
-    else if (array.items.push(reply) === array.length) this.#add(this.#open.pop()?.items ?? []);
+    else if (array.items.push(reply) === array.length)
+      this.#addReply(this.#incompleteArrays.pop()?.items ?? []);
   }
 }
 

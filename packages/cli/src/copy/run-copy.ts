@@ -5,18 +5,18 @@ import { redisFailure } from '../requests/redis-socket.ts';
 import type { CopySettings } from '../settings/copy-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
-import { copyDatabases, type Side, serverInfo } from './copy-databases.ts';
+import { type CopySide, copyDatabases, fetchServerInfo } from './copy-databases.ts';
 import { type CopyState, loadState, type Omission, removeState, saveState } from './copy-state.ts';
 import { RedisConnection, type RedisEndpoint, type Reply, ReplyError } from './redis-connection.ts';
 
 /** The state file is written this often, in milliseconds. */
 const SAVE_EVERY_MS = 1_000;
 
-const ONE_SHARD =
+const ONE_SHARD_NOTE =
   'the source is one node of a Redis Cluster: import each of its other masters with --replace';
-const KEYS_ONLY =
+const KEYS_ONLY_NOTE =
   'an export leaves out the jobs, queues, schedules and locks of the typed API: smalti backup includes them';
-const STOP_EVICTION = 'set its maxmemory-policy to noeviction';
+const EVICTION_ADVICE = 'set its maxmemory-policy to noeviction';
 
 /**
  * Runs `smalti import` or `smalti export`, and returns the exit code.
@@ -43,10 +43,10 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
       : { resp: [settings.resp], failures: [] };
   if (resp[0] === undefined && failures[0] !== undefined) return printFailure(failures[0], json, output);
   const connections: RedisConnection[] = [];
-  const open = async (endpoint: RedisEndpoint): Promise<Side> => {
+  const open = async (endpoint: RedisEndpoint): Promise<CopySide> => {
     const connection = await RedisConnection.open(endpoint);
     connections.push(connection);
-    return { connection, info: await serverInfo(connection, database) };
+    return { connection, info: await fetchServerInfo(connection, database) };
   };
   let begun: CopyState | null = null;
   try {
@@ -74,11 +74,11 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
       };
       return copyDatabases({ settings, source, target, state, signal, advanced });
     });
-    state.omissions.push(...(await evictions(target, state.evictedBefore)));
+    state.omissions.push(...(await detectEvictions(target, state.evictedBefore)));
     // `--match` asks for certain keys only.
     if (direction === 'import' && (match ?? '*') === '*')
-      state.omissions.push(...(await functionLibraries(source.connection)));
-    if (source.info.isShard) state.omissions.push({ db: null, key: null, reason: ONE_SHARD });
+      state.omissions.push(...(await findOmittedLibraries(source.connection)));
+    if (source.info.isShard) state.omissions.push({ db: null, key: null, reason: ONE_SHARD_NOTE });
     removeState(stateFile);
     return report(state, notesOn(settings, source, target, state), target.connection.address, json, output);
   } catch (error) {
@@ -95,12 +95,12 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
   }
 }
 
-function totalKeys({ info }: Side): number {
+function totalKeys({ info }: CopySide): number {
   return info.databases.reduce((sum, { keys }) => sum + keys, 0);
 }
 
 /** @throws UsageError if the copy would overwrite data without permission, or if the target is the source itself. */
-function checkTarget(source: Side, target: Side, mayReplace: boolean): void {
+function checkTarget(source: CopySide, target: CopySide, mayReplace: boolean): void {
   const { address } = target.connection;
   if (source.info.identity !== '' && source.info.identity === target.info.identity)
     throw new UsageError(
@@ -114,7 +114,7 @@ function checkTarget(source: Side, target: Side, mayReplace: boolean): void {
   }
 }
 
-async function functionLibraries(source: RedisConnection): Promise<readonly Omission[]> {
+async function findOmittedLibraries(source: RedisConnection): Promise<readonly Omission[]> {
   const libraries = await source.call<Reply[][]>('FUNCTION', 'LIST').catch((error: unknown) => {
     // The server is older than Redis 7.0, or does not permit the command.
     if (error instanceof ReplyError) return [];
@@ -128,29 +128,34 @@ async function functionLibraries(source: RedisConnection): Promise<readonly Omis
 }
 
 /** A server that evicts accepts every write, so only its counter shows the loss. */
-async function evictions({ connection, info }: Side, before: number): Promise<readonly Omission[]> {
+async function detectEvictions({ connection, info }: CopySide, before: number): Promise<readonly Omission[]> {
   if (info.isSmalti) return [];
-  const { evictedKeys } = await serverInfo(connection, null);
+  const { evictedKeys } = await fetchServerInfo(connection, null);
   // CONFIG RESETSTAT resets the counter.
   const evicted = evictedKeys < before ? evictedKeys : evictedKeys - before;
   if (evicted === 0) return [];
-  const reason = `the target evicted ${evicted} keys during the copy, so copied keys or its own are missing: raise its maxmemory, ${STOP_EVICTION}, and export again with --replace`;
+  const reason = `the target evicted ${evicted} keys during the copy, so copied keys or its own are missing: raise its maxmemory, ${EVICTION_ADVICE}, and export again with --replace`;
   return [{ db: null, key: null, reason }];
 }
 
 /** Returns the remarks on a finished copy that do not make it fail. */
-function notesOn(settings: CopySettings, source: Side, target: Side, { copied }: CopyState): string[] {
+function notesOn(
+  settings: CopySettings,
+  source: CopySide,
+  target: CopySide,
+  { copied }: CopyState,
+): string[] {
   const notes = copied === 0 ? [describeSourceKeys(settings, source)] : [];
   const { evictionPolicy } = target.info;
   if (evictionPolicy !== null)
     notes.push(
-      `the target evicts keys when it is full (${evictionPolicy}): to keep all keys, ${STOP_EVICTION}`,
+      `the target evicts keys when it is full (${evictionPolicy}): to keep all keys, ${EVICTION_ADVICE}`,
     );
-  if (settings.direction === 'export') notes.push(KEYS_ONLY);
+  if (settings.direction === 'export') notes.push(KEYS_ONLY_NOTE);
   return notes;
 }
 
-function describeSourceKeys({ database, match }: CopySettings, { connection, info }: Side): string {
+function describeSourceKeys({ database, match }: CopySettings, { connection, info }: CopySide): string {
   const source = `the source ${connection.address}`;
   if (info.allDatabases.length === 0) return `${source} reports no keys in any database`;
   const places = info.allDatabases.map(({ db, keys }) => `${keys} keys in database ${db}`);

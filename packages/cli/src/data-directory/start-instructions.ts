@@ -1,5 +1,5 @@
 import { showCommand, splitAddress } from '@smalti/node/internal';
-import type { UsualSettings } from '../settings/new-node-flags.ts';
+import type { ConfiguredSettings } from '../settings/new-node-flags.ts';
 
 /** A node whose directory was created, and that has yet to be started. */
 export interface CreatedNode {
@@ -16,7 +16,7 @@ export interface CreatedNode {
   readonly config?: string | undefined;
   /** Set if the node runs a custom state machine, and therefore has no Redis port. */
   readonly machine?: unknown;
-  readonly usual?: UsualSettings | undefined;
+  readonly usual?: ConfiguredSettings | undefined;
   /** The location of the archive that the node was restored from, or undefined if it was restored from something else. */
   readonly fromArchive?: string | undefined;
 }
@@ -24,14 +24,14 @@ export interface CreatedNode {
 /** The client port numbers are lower than the peer port by these offsets, as with `smalti start`. */
 const RESP_PORT_OFFSET = 2_000;
 const HTTP_PORT_OFFSET = 1_000;
-const FIRST_FREE_PORT = 1_024;
+const FIRST_UNPRIVILEGED_PORT = 1_024;
 const DEFAULT_PORT = 9_001;
 
 /** Returns instructions for starting the new cluster: with the flags that its nodes had, or with complete commands. */
 export function startInstructions(node: CreatedNode): string {
   const { id, data, cluster, network, keyFile, listen, address, config, usual = {} } = node;
   const { port } = splitAddress(listen);
-  const base = port - RESP_PORT_OFFSET < FIRST_FREE_PORT ? DEFAULT_PORT : port;
+  const base = port - RESP_PORT_OFFSET < FIRST_UNPRIVILEGED_PORT ? DEFAULT_PORT : port;
   const common = ['--cluster', cluster, '--key-file', keyFile];
   if (network !== 'smalti' || usual.network !== undefined) common.push('--network', network);
   if (node.fromArchive !== undefined && !usual.hasArchive) common.push('--archive', node.fromArchive);

@@ -22,14 +22,14 @@ import {
 import { findHolder } from '@smalti/platform-node';
 import { awaitStore } from '../data-directory/await-store.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
-import { damage, type Finding, note, toDamageFinding } from './finding.ts';
-import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './read-checkpoints.ts';
+import { damageFinding, type Finding, noteFinding, toDamageFinding } from './finding.ts';
+import { type CheckpointReport, type OpenedCheckpoints, readCheckpoints } from './read-checkpoints.ts';
 import { type GroupReport, readGroup, readLog, readOwner } from './read-log.ts';
 
 const BLOCK_BYTES = 512;
 
 /** The disk space that a node's files take, in bytes. */
-export interface Space {
+export interface DiskUsage {
   readonly log: number;
   readonly checkpoints: number;
   /** The space of files that do not belong to the node. */
@@ -47,12 +47,12 @@ export interface NodeReport {
   readonly checkpoints: readonly CheckpointReport[];
   /** The new cluster that was recovered from this directory, if the directory's original cluster was abandoned. */
   readonly successor: Successor | null;
-  readonly space: Space;
+  readonly space: DiskUsage;
   readonly findings: readonly Finding[];
 }
 
 /** The log is read twice: once when its store opens, and once entry by entry. */
-const READS_OF_LOG = 2;
+const LOG_READ_PASSES = 2;
 
 /**
  * Reports the contents and the integrity of a node's directory. It only reads and takes no lock, so a node may run, start or stop
@@ -71,7 +71,7 @@ export async function examineNode(
   const usedBy = holder.name;
   if (!holder.isSeen) {
     const text = `${directory}: was locked by ${usedBy}, which may still be using it, unless this directory is a copy`;
-    return { ...first, usedBy, findings: [...first.findings, note('STORAGE_LOCKED', text)] };
+    return { ...first, usedBy, findings: [...first.findings, noteFinding('STORAGE_LOCKED', text)] };
   }
   if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
   if (existsSync(join(directory, NODE_FILES.storeRecord))) {
@@ -81,7 +81,7 @@ export async function examineNode(
       ...first,
       usedBy,
       findings: first.findings.map((each) =>
-        each.code === 'DIVERGED' ? each : note(each.code, `${each.message}; ${advice}`),
+        each.code === 'DIVERGED' ? each : noteFinding(each.code, `${each.message}; ${advice}`),
       ),
     };
   }
@@ -104,9 +104,9 @@ async function examineDirectory(
   );
   if (successor !== null) findings.push(abandonedFinding(directory, successor));
   const alarm = divergenceAlarm(directory, await divergedFiles(directory));
-  if (alarm !== null) findings.push(damage('DIVERGED', alarm));
+  if (alarm !== null) findings.push(damageFinding('DIVERGED', alarm));
   const owner = await readOwner(directory, findings);
-  const all = READS_OF_LOG * space.log + space.checkpoints;
+  const all = LOG_READ_PASSES * space.log + space.checkpoints;
   let done = 0;
   const wasRead = (bytes: number): void => {
     done += bytes;
@@ -114,7 +114,7 @@ async function examineDirectory(
   };
   const stores = new DirectoryStores(directory, new NodePlugins(plugins), { readOnly: 'shared', wasRead });
   let log: LogStore | null = null;
-  let checkpoints: ReadCheckpoints | null = null;
+  let checkpoints: OpenedCheckpoints | null = null;
   const groups: GroupReport[] = [];
   try {
     log = owner === null ? null : await readLog(directory, owner, stores, findings);
@@ -147,7 +147,7 @@ function abandonedFinding(directory: string, { cluster, data }: Successor): Find
   const text =
     `${resolve(directory)}: its cluster was abandoned: smalti recover created cluster ${cluster} from it, in ` +
     `${data}. Nodes refuse to start here`;
-  return note('STORAGE_FOREIGN', text);
+  return noteFinding('STORAGE_FOREIGN', text);
 }
 
 /** Without a checkpoint, the name of a custom state machine is known only from the record in the data directory. */
@@ -160,7 +160,7 @@ function withRecordedMachine(report: GroupReport, directory: string): GroupRepor
  * Measures a node's directory. Files that are removed meanwhile are not counted.
  * @throws the system's error if the directory cannot be read.
  */
-async function measureSpace(directory: string): Promise<Space> {
+async function measureSpace(directory: string): Promise<DiskUsage> {
   const space = { log: 0, checkpoints: 0, other: 0 };
   for (const each of await readdir(directory, { withFileTypes: true, recursive: true })) {
     if (!each.isFile()) continue;
@@ -171,7 +171,7 @@ async function measureSpace(directory: string): Promise<Space> {
   return space;
 }
 
-function classifyFile(folder: string, name: string): keyof Space {
+function classifyFile(folder: string, name: string): keyof DiskUsage {
   if (folder.split(sep)[0] === NODE_FOLDERS.checkpoints) return 'checkpoints';
   return folder === '' && isLogFile(name) ? 'log' : 'other';
 }

@@ -8,7 +8,7 @@ import { nodeHasher } from '@smalti/platform-node';
 import { chunkFiles } from '@smalti/storage-chunks';
 import { BackupFile } from '../backup-file/backup-file.ts';
 import { type BackupSummary, summarizeBackup } from '../backup-file/summary.ts';
-import { FileName, isWritten } from '../local-cluster/layout.ts';
+import { FileName, isNonEmptyFile } from '../local-cluster/layout.ts';
 import { type Marker, readMarker } from '../local-cluster/marker.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
 import { examineNode, type NodeReport } from './examine-node.ts';
@@ -84,7 +84,7 @@ async function examineNodes(
   }
   const nodes: NodeReport[] = [];
   for (const folder of folders) nodes.push(await examineNodeFolder(folder, section, plugins));
-  if (marker !== null && nodes.length > 0 && !(await isWritten(join(path, FileName.key)))) {
+  if (marker !== null && nodes.length > 0 && !(await isNonEmptyFile(join(path, FileName.key)))) {
     const where = join(path, FileName.key);
     const text = `${where} is missing or empty, but ${nodes[0]?.node} has data; restore the key file`;
     findings.push(toDamageFinding(new SmaltiError('STORAGE_FOREIGN', text)));
@@ -94,7 +94,7 @@ async function examineNodes(
 
 async function examineFile(path: string, section: RunPhase): Promise<Report> {
   try {
-    return createReport(path, { backups: [await verify(path, section)] });
+    return createReport(path, { backups: [await verifyBackupFile(path, section)] });
   } catch (error) {
     if (!(error instanceof SmaltiError)) throw error;
     if (error.code !== 'STORAGE_FOREIGN') return createReport(path, { findings: [toDamageFinding(error)] });
@@ -114,7 +114,7 @@ async function examineBackups(path: string, names: readonly Dirent[], section: R
   for (const file of names.filter((each) => each.isFile()).map((each) => join(path, each.name))) {
     if (!(await isBackup(file))) continue;
     try {
-      backups.push(await verify(file, section));
+      backups.push(await verifyBackupFile(file, section));
     } catch (error) {
       findings.push(toDamageFinding(error));
     }
@@ -145,7 +145,7 @@ async function isBackup(file: string): Promise<boolean> {
   }
 }
 
-async function verify(file: string, section: RunPhase): Promise<BackupSummary> {
+async function verifyBackupFile(file: string, section: RunPhase): Promise<BackupSummary> {
   const source = await BackupFile.open(file);
   try {
     const verified = await section(`verifying ${file}`, (progress) =>

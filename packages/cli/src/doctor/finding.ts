@@ -12,16 +12,17 @@ export interface Finding {
 }
 
 /** Stores report a lack of file descriptors as `STORAGE_FULL`. */
-const READ_FAILURES: ReadonlySet<string> = new Set(['STORAGE_ACCESS', 'STORAGE_FAILED', 'STORAGE_FULL']);
+const READ_FAILURE_CODES: ReadonlySet<string> = new Set(['STORAGE_ACCESS', 'STORAGE_FAILED', 'STORAGE_FULL']);
 
 /** Returns true if a file could not be read. Its data may be intact, so nothing may be concluded from the absence of that data. */
 export function isReadFailure({ code }: Finding): boolean {
-  return READ_FAILURES.has(code);
+  return READ_FAILURE_CODES.has(code);
 }
 
 /** Converts an error of a store or node into a finding. Any other error is a bug, and is rethrown. */
 export function toDamageFinding(error: unknown): Finding {
-  if (error instanceof DecodeError) return damage('STORAGE_CORRUPT', `the data is invalid: ${error.message}`);
+  if (error instanceof DecodeError)
+    return damageFinding('STORAGE_CORRUPT', `the data is invalid: ${error.message}`);
   if (!(error instanceof SmaltiError)) throw error;
   // A misconfigured store or a full temporary folder is not data damage, so these errors are rethrown too.
   if (error instanceof StoreMismatch || error instanceof CopyFailed || error.code === 'PLUGIN_MISMATCH')
@@ -30,10 +31,10 @@ export function toDamageFinding(error: unknown): Finding {
 }
 
 /** Creates a finding of damage from a code and a message. */
-export function damage(code: string, message: string): Finding {
+export function damageFinding(code: string, message: string): Finding {
   return { weight: 'damage', code, message };
 }
 
-export function note(code: string, message: string): Finding {
+export function noteFinding(code: string, message: string): Finding {
   return { weight: 'note', code, message };
 }

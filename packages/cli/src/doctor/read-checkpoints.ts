@@ -14,7 +14,7 @@ import { type DirectoryStores, NODE_FOLDERS, readStoreRecord } from '@smalti/nod
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { damage, type Finding, isReadFailure, toDamageFinding } from './finding.ts';
+import { damageFinding, type Finding, isReadFailure, toDamageFinding } from './finding.ts';
 import { explainCheckpointWarning, findingsLogger } from './findings-logger.ts';
 
 /** A checkpoint, and whether it is complete. */
@@ -31,7 +31,7 @@ export interface CheckpointReport {
 }
 
 /** The opened checkpoints of a node. */
-export interface ReadCheckpoints {
+export interface OpenedCheckpoints {
   readonly owner: ChunksOwner;
   readonly store: SnapshotStore;
   readonly reports: readonly CheckpointReport[];
@@ -51,7 +51,7 @@ export async function readCheckpoints(
   groups: readonly GroupId[],
   stores: DirectoryStores,
   findings: Finding[],
-): Promise<ReadCheckpoints | null> {
+): Promise<OpenedCheckpoints | null> {
   const folder = join(directory, NODE_FOLDERS.checkpoints);
   if (!existsSync(folder)) return null;
   const [group] = groups.length === 1 ? groups : [];
@@ -93,7 +93,7 @@ function incompleteFinding(folder: string, { anchor }: Manifest, chunks: number,
     `${folder}: the checkpoint at index ${anchor.index} has ${missing} of ${chunks} chunks missing or corrupt. ` +
     'The node fetches them from its peers when they are needed; if no peer is left, restore the group from a ' +
     'backup';
-  return damage('STORAGE_CORRUPT', text);
+  return damageFinding('STORAGE_CORRUPT', text);
 }
 
 /**
@@ -135,7 +135,7 @@ async function checkChunks(
 
 /** Returns the root of a checkpoint that is known to be complete. `inspectSurvivor` needs this lookup. */
 export function readRoot(
-  { roots }: Pick<ReadCheckpoints, 'roots'>,
+  { roots }: Pick<OpenedCheckpoints, 'roots'>,
   { root, anchor }: Manifest,
 ): CheckpointRoot {
   const found = roots.get(root);
@@ -145,8 +145,8 @@ export function readRoot(
 
 /** Returns true if the checkpoints belong to the group. */
 export function belongsToGroup(
-  checkpoints: ReadCheckpoints | null,
+  checkpoints: OpenedCheckpoints | null,
   group: GroupId,
-): checkpoints is ReadCheckpoints {
+): checkpoints is OpenedCheckpoints {
   return checkpoints?.owner.group === group;
 }

@@ -17,13 +17,13 @@ import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { damage, type Finding, isReadFailure, note, toDamageFinding } from './finding.ts';
+import { damageFinding, type Finding, isReadFailure, noteFinding, toDamageFinding } from './finding.ts';
 import { explainLogWarning, findingsLogger } from './findings-logger.ts';
-import { belongsToGroup, type ReadCheckpoints, readRoot } from './read-checkpoints.ts';
+import { belongsToGroup, type OpenedCheckpoints, readRoot } from './read-checkpoints.ts';
 
 /** The approximate number of bytes of entries that are read at once. */
 const PAGE_BYTES = 1024 * 1024;
-const ONLY_IN_CHECKPOINTS =
+const ONLY_IN_CHECKPOINTS_TEXT =
   'the checkpoints that precede the log are missing or cannot be opened, so the node cannot start. If a majority of the nodes ' +
   'have their data, move the data directory aside and the node rejoins; otherwise repair the checkpoints, or restore the group from a backup. ' +
   'The checkpoints covered the log up to entry';
@@ -74,7 +74,7 @@ export async function readLog(
 export async function readGroup(
   store: LogStore,
   group: GroupId,
-  checkpoints: ReadCheckpoints | null,
+  checkpoints: OpenedCheckpoints | null,
   findings: Finding[],
 ): Promise<GroupReport | null> {
   const log = await awaitStore<GroupLog>((done) => store.openGroup(group, done));
@@ -82,24 +82,28 @@ export async function readGroup(
   try {
     if (log.last.index === 0) {
       findings.push(
-        note('STORAGE_RANGE', `the log of group ${group} is empty: the node never belonged to a cluster`),
+        noteFinding(
+          'STORAGE_RANGE',
+          `the log of group ${group} is empty: the node never belonged to a cluster`,
+        ),
       );
       return null;
     }
     const hasUnreadFiles = findings.some(isReadFailure);
     if (log.base.index > 0 && hasUnreadFiles) return null;
     if (log.base.index > 0 && (own === null || own.reports.length === 0)) {
-      findings.push(damage('STORAGE_CORRUPT', `${ONLY_IN_CHECKPOINTS} ${log.base.index}`));
+      findings.push(damageFinding('STORAGE_CORRUPT', `${ONLY_IN_CHECKPOINTS_TEXT} ${log.base.index}`));
       return null;
     }
     const stores = { log, checkpoints: own?.store ?? null };
     const survivor = await inspectSurvivor(stores, nodeHasher, async (manifest) =>
-      readRoot(own as ReadCheckpoints, manifest),
+      readRoot(own as OpenedCheckpoints, manifest),
     );
     if (survivor.doubt || (!hasUnreadFiles && isRolledBack(store.record?.bytes ?? new Uint8Array(0), group)))
       findings.push(logLossFinding(survivor));
-    const root = survivor.checkpoint === null ? null : readRoot(own as ReadCheckpoints, survivor.checkpoint);
-    const version = await readEntries(log, survivor.cluster, nodeHasher);
+    const root =
+      survivor.checkpoint === null ? null : readRoot(own as OpenedCheckpoints, survivor.checkpoint);
+    const version = await verifyEntries(log, survivor.cluster, nodeHasher);
     return {
       group,
       cluster: survivor.cluster,
@@ -126,7 +130,7 @@ function logLossFinding({ last }: SurvivingReplica): Finding {
     `entries that the node acknowledged after entry ${last.index} may be missing: the end of its log was ` +
     'corrupt, or its directory was rolled back. Start the node: it fetches the log from its peers before its ' +
     'vote counts again. If no peer is left, smalti recover shows what is lost';
-  return damage('STORAGE_CORRUPT', text);
+  return damageFinding('STORAGE_CORRUPT', text);
 }
 
 function membersOf({
@@ -141,7 +145,7 @@ function membersOf({
 }
 
 /** Verifies each entry as a node does before applying it. Returns the highest machine version in the entries, or 0. */
-async function readEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): Promise<number> {
+async function verifyEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): Promise<number> {
   const framer = new Framer(cluster, hasher);
   let newest = 0;
   for (let next = (log.base.index + 1) as Index; next <= log.last.index; ) {
@@ -152,7 +156,7 @@ async function readEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): P
     for (const entry of entries) {
       if (!framer.verify(entry))
         throw new SmaltiError('STORAGE_CORRUPT', `entry ${entry.index} is corrupt: checksum mismatch`);
-      newest = Math.max(newest, versionIn(entry));
+      newest = Math.max(newest, machineVersionIn(entry));
     }
     if (entries.length === 0)
       throw new SmaltiError('STORAGE_CORRUPT', `entry ${next} is missing from the log`);
@@ -161,7 +165,7 @@ async function readEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): P
   return newest;
 }
 
-function versionIn(entry: Entry): number {
+function machineVersionIn(entry: Entry): number {
   if (entry.kind === EntryKind.genesis) return decodeGenesis(payloadOf(entry)).machineVersion;
   return entry.kind === EntryKind.version ? decodeMachineVersion(payloadOf(entry)) : 0;
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 const HOST = '127.0.0.1';
 
 /** The default data directory and base port of `smalti start`. */
-export const START_DATA = '.smalti';
-export const START_PORT = 7_000;
+export const START_DATA_DIR = '.smalti';
+export const START_BASE_PORT = 7_000;
 
 /** The addresses and paths of one node of `smalti start`. */
 export interface NodeLayout {
@@ -70,7 +70,7 @@ export function logName(id: string): string {
 }
 
 /** Returns true if the file exists and is not empty. A process that is killed while creating a file leaves it empty. */
-export async function isWritten(path: string): Promise<boolean> {
+export async function isNonEmptyFile(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => null);
   return found !== null && found.size > 0;
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { listDirectory, VERSION } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
-import { createLayout, FileName, type NodeLayout, START_DATA, START_PORT } from './layout.ts';
+import { createLayout, FileName, type NodeLayout, START_BASE_PORT, START_DATA_DIR } from './layout.ts';
 
 /** Marks a directory as created by `start`, and records what it contains. */
 export interface Marker {
@@ -16,7 +16,7 @@ export interface Marker {
 }
 
 const MADE_BY = 'smalti start';
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 const MAX_NODES = 1_000;
 
 /**
@@ -31,9 +31,9 @@ export async function readMarker(directory: string): Promise<Marker | null> {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code !== 'ENOENT') throw unreadableError(directory, error);
-    return await emptyOrForeign(directory);
+    return await requireEmptyDirectory(directory);
   }
-  return parse(directory, content);
+  return parseMarker(directory, content);
 }
 
 /** Writes the marker file atomically. A crash leaves the old file, the new one, or none. */
@@ -41,7 +41,7 @@ export async function writeMarker(directory: string, { nodes, cluster, basePort 
   const path = join(directory, FileName.marker);
   const file = await open(`${path}.new`, 'w', 0o600);
   try {
-    const content = { madeBy: MADE_BY, format: FORMAT, version: VERSION, nodes, cluster, basePort };
+    const content = { madeBy: MADE_BY, format: FORMAT_VERSION, version: VERSION, nodes, cluster, basePort };
     await file.writeFile(`${JSON.stringify(content, null, 2)}\n`);
     await file.sync();
   } finally {
@@ -50,7 +50,7 @@ export async function writeMarker(directory: string, { nodes, cluster, basePort 
   await retryFileCall(() => rename(`${path}.new`, path));
 }
 
-function parse(directory: string, content: string): Marker {
+function parseMarker(directory: string, content: string): Marker {
   let value: Partial<
     Record<'madeBy' | 'format' | 'version' | 'nodes' | 'cluster' | 'basePort', unknown>
   > | null;
@@ -62,11 +62,11 @@ function parse(directory: string, content: string): Marker {
   if (value?.madeBy !== MADE_BY) {
     throw foreignError(directory, `its ${FileName.marker} was not written by ${MADE_BY}`);
   }
-  if (value.format !== FORMAT) {
+  if (value.format !== FORMAT_VERSION) {
     throw new SmaltiError(
       'STORAGE_VERSION',
       `--data ${directory}: created by smalti ${String(value.version)} in format ${String(value.format)}, but ` +
-        `this is ${VERSION} with format ${FORMAT}; use that version, or another directory`,
+        `this is ${VERSION} with format ${FORMAT_VERSION}; use that version, or another directory`,
       { details: { directory } },
     );
   }
@@ -81,7 +81,7 @@ function parse(directory: string, content: string): Marker {
   return { nodes, cluster, ...(typeof basePort === 'number' ? { basePort } : {}) };
 }
 
-async function emptyOrForeign(directory: string): Promise<null> {
+async function requireEmptyDirectory(directory: string): Promise<null> {
   // Ignore the files that a crash can leave before the marker file is written.
   const others = (await listDirectory(directory)).filter(
     (name) => name !== FileName.lock && name !== `${FileName.marker}.new`,
@@ -105,10 +105,10 @@ function unreadableError(directory: string, cause: unknown): SmaltiError {
 }
 
 /** Returns the nodes that `smalti start` has created in this folder, if any. */
-export function startedNodes(data = START_DATA): readonly Pick<NodeLayout, 'id' | 'http'>[] {
+export function createdNodes(data = START_DATA_DIR): readonly Pick<NodeLayout, 'id' | 'http'>[] {
   try {
     const made = JSON.parse(readFileSync(`${data}/${FileName.marker}`, 'utf8')) as Record<string, unknown>;
-    const { nodes, basePort = START_PORT } = made;
+    const { nodes, basePort = START_BASE_PORT } = made;
     const areNumbers = Number.isInteger(nodes) && Number.isInteger(basePort);
     return areNumbers ? createLayout(data, Number(nodes), Number(basePort)).nodes : [];
   } catch {

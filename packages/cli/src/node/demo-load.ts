@@ -7,8 +7,8 @@ const BATCH_INTERVAL_MS = 20;
 const BATCH_SIZE = 12;
 /** The maximum number of writes in flight. */
 const MAX_IN_FLIGHT = 240;
-const SESSIONS = 4_000;
-const USERS = 200;
+const SESSION_COUNT = 4_000;
+const USER_COUNT = 200;
 /** Every key expires this long after its last write. */
 const KEY_TTL_MS = 600_000;
 const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
@@ -20,8 +20,8 @@ export class DemoLoad {
   /** The prefix is random, so it cannot collide with a user's keys. */
   readonly #prefix = `smalti-demo:${randomBytes(6).toString('hex')}:`;
   #timer: NodeJS.Timeout | null = null;
-  #open = 0;
-  #sent = 0;
+  #inFlightCount = 0;
+  #sentCount = 0;
 
   constructor(service: KvService) {
     this.#service = service;
@@ -37,17 +37,17 @@ export class DemoLoad {
     const { group } = this.#service;
     if (group === null) return;
     const handle = guardedHandle(group, gatewayOf(this.#service));
-    for (let left = BATCH_SIZE; left > 0 && this.#open < MAX_IN_FLIGHT; left--) {
-      this.#open++;
-      handle.submit(createCommand(this.#prefix, this.#sent++), () => {
-        this.#open--;
+    for (let left = BATCH_SIZE; left > 0 && this.#inFlightCount < MAX_IN_FLIGHT; left--) {
+      this.#inFlightCount++;
+      handle.submit(createCommand(this.#prefix, this.#sentCount++), () => {
+        this.#inFlightCount--;
       });
     }
   }
 }
 
 function createCommand(prefix: string, number: number): KvCommand {
-  const user = `user:${(number * 7) % USERS}`;
+  const user = `user:${(number * 7) % USER_COUNT}`;
   switch (number % 12) {
     case 0:
       return withExpiry({ op: 'hincrby', key: prefix + user, field: 'visits', delta: 1 });
@@ -68,7 +68,7 @@ function createCommand(prefix: string, number: number): KvCommand {
         basket: [number % 97, number % 31],
         note: PADDING,
       });
-      const key = `${prefix}session:${number % SESSIONS}`;
+      const key = `${prefix}session:${number % SESSION_COUNT}`;
       return { op: 'set', key, value, when: 'always', expiry: KEY_TTL_MS, get: false };
     }
   }

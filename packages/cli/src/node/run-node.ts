@@ -79,7 +79,7 @@ export async function runNodeProcess(
   } catch (error) {
     reporter.end();
     const isAborted = signals.stopping.aborted && error instanceof SmaltiError && error.code === 'ABORTED';
-    if (!isAborted) return fail(error, output);
+    if (!isAborted) return reportFailure(error, output);
     logger.info('stopped', { because: await signals.stop });
     return ExitCode.done;
   }
@@ -123,7 +123,7 @@ async function runNode(
   clearInterval(waiting);
   // An ephemeral node fails when it is removed, so that its supervisor restarts it as a new member.
   if (typeof end !== 'string' && (end.code !== 'REMOVED' || settings.ephemeral)) {
-    const code = fail(end, output);
+    const code = reportFailure(end, output);
     await closeInTime(node, logger, STOP_TIMEOUT_MS);
     return code;
   }
@@ -176,7 +176,7 @@ function reportWaitReason(node: KvNode<AnyStateMachine>): void {
   sendToParent({ type: 'waiting', why: node.waitsFor });
 }
 
-function fail(error: unknown, output: LineWriter): number {
+function reportFailure(error: unknown, output: LineWriter): number {
   const line = errorLine(error);
   output.write(line);
   sendToParent({ type: 'failed', line: line.trim() });

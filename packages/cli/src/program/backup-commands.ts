@@ -4,7 +4,7 @@ import { repeatable } from './cluster-commands.ts';
 
 /** The commands for backup and recovery. */
 export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover';
-type Run = (name: BackupCommand, file: string, flags: Flags) => Promise<void>;
+type RunBackupCommand = (name: BackupCommand, file: string, flags: Flags) => Promise<void>;
 
 /** The flag with which an offline command reads the configuration of a node. */
 export const CONFIG_FLAG = [
@@ -13,7 +13,7 @@ export const CONFIG_FLAG = [
 ] as const;
 
 /** Adds the commands that create and verify backups, and that bootstrap a cluster from existing data. */
-export function addBackupCommands(program: Command, run: Run): void {
+export function addBackupCommands(program: Command, run: RunBackupCommand): void {
   const define = (name: BackupCommand, text: string, argument = '<file>'): Command => {
     const command = program.command(`${name} ${argument}`).description(text);
     command.option('--json', 'print JSON');

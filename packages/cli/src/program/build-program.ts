@@ -21,12 +21,12 @@ import { addAdminCommands, addBenchCommand, addCopyCommands, repeatable } from '
 import { completionScript } from './completion/completion-script.ts';
 import { addTicketCommand, issueFromFlags } from './ticket-command.ts';
 
-type Run = (flags: Flags) => Promise<void>;
+type CommandHandler = (flags: Flags) => Promise<void>;
 
-interface Runs {
-  readonly node: Run;
-  readonly start: Run;
-  readonly bench: Run;
+interface CommandHandlers {
+  readonly node: CommandHandler;
+  readonly start: CommandHandler;
+  readonly bench: CommandHandler;
   copy(direction: CopySettings['direction'], url: string, flags: Flags): Promise<void>;
   doctor(path: string, flags: Flags): Promise<void>;
   admin(name: AdminCommand['name'], words: readonly string[], flags: Flags): Promise<void>;
@@ -34,7 +34,7 @@ interface Runs {
 }
 
 /** Builds the program with all its commands and flags. */
-export function build(args: readonly string[], output: Output, run: Runs): Command {
+export function build(args: readonly string[], output: Output, run: CommandHandlers): Command {
   const program: Command = new Command('smalti')
     .description('A replicated key-value server that speaks the Redis protocol and HTTP.')
     .version(VERSION)
@@ -64,7 +64,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     .description(
       'Run one node of a group in this process. Each flag can also be set by a variable: --key-file by SMALTI_KEY_FILE.',
     );
-  addSettings(
+  addSettingFlags(
     node,
     SETTING_ROWS.map(([key]) => key),
   ).action((options: Flags) => run.node(toFlagNames(options)));
@@ -72,7 +72,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
   const warn = (warning: string): void => output.error(`warning: ${warning}\n`);
   program.hook('preAction', (_, command) => {
     // A node logs its own warnings about durations, which also cover its variables and its config file.
-    for (const warning of command === node ? repetitionWarnings(args) : durationWarnings(command))
+    for (const warning of command === node ? repeatedFlagWarnings(args) : durationWarnings(command))
       warn(warning);
   });
 
@@ -83,7 +83,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     .option('--base-port <port>', 'Redis protocol on port+i, HTTP on port+1000+i (default: 7000)')
     .option('--data <dir>', 'the directory for all data and logs (default: .smalti)')
     .option('--fresh', 'start over: delete only what an earlier start created in the directory');
-  addSettings(start, START_SETTINGS).action((options: Flags) => run.start(toFlagNames(options)));
+  addSettingFlags(start, START_SETTINGS).action((options: Flags) => run.start(toFlagNames(options)));
   addAdminCommands(program, (name, words, options) => run.admin(name, words, toFlagNames(options)));
   addBenchCommand(program, (options) => run.bench(toFlagNames(options)));
   addBackupCommands(program, (name, file, options) => run.backup(name, file, toFlagNames(options)));
@@ -107,7 +107,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
 }
 
 /** Unlike lists of addresses, these lists are not combined: a command that overrides the origins must not admit the earlier ones too. */
-function repetitionWarnings(args: readonly string[]): string[] {
+function repeatedFlagWarnings(args: readonly string[]): string[] {
   return [SETTINGS.allowedOrigins, SETTINGS.sentinelNames]
     .filter(({ flag }) => args.filter((arg) => arg.split('=')[0] === `--${flag}`).length > 1)
     .map(({ flag }) => `--${flag} is repeated, and only its last value counts: give one list with commas`);
@@ -122,7 +122,7 @@ function durationWarnings(command: Command): string[] {
 }
 
 /** Adds the flags of these settings to a command. */
-function addSettings(command: Command, keys: readonly SettingKey[]): Command {
+function addSettingFlags(command: Command, keys: readonly SettingKey[]): Command {
   for (const key of keys) {
     const setting: Setting = SETTINGS[key];
     if (setting.flag === undefined) continue;

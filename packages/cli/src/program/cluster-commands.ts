@@ -3,10 +3,10 @@ import type { Command } from 'commander';
 import type { AdminCommand } from '../settings/admin-settings.ts';
 import { DEFAULT_JOB_LIMIT, DEFAULT_LIST_LIMIT } from '../settings/job-command.ts';
 
-type Run = (name: AdminCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
+type RunAdminCommand = (name: AdminCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
 
 /** Adds the commands that talk to a running group over HTTP. */
-export function addAdminCommands(program: Command, run: Run): void {
+export function addAdminCommands(program: Command, run: RunAdminCommand): void {
   const define = (name: AdminCommand['name'], usage: string, text: string): Command => {
     const command = addConnectionFlags(program.command(`${name}${usage}`).description(text));
     return command.action(() => run(name, command.args, command.opts()));

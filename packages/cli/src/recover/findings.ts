@@ -62,7 +62,10 @@ export function showFindings(findings: Findings): string {
   const facts = [
     ['last entry', `${index}, term ${term}, written ${written}`],
     ['committed', `at least up to entry ${Math.min(index, committed)}`],
-    ['uncertain', uncertain === 0 ? 'nothing' : `${describeEntries(uncertain, index)}: ${UNCERTAIN}`],
+    [
+      'uncertain',
+      uncertain === 0 ? 'nothing' : `${describeEntries(uncertain, index)}: ${UNCERTAIN_COMMIT_TEXT}`,
+    ],
     ['members', members.join(', ')],
     ['running', running.length === 0 ? 'no member responds at its last known address' : running.join(', ')],
   ];
@@ -72,12 +75,12 @@ export function showFindings(findings: Findings): string {
       ? ''
       : `  Already recovered: cluster ${successor.cluster} was created from it, in ${successor.data}\n`;
   const losses = describeLosses(findings).map((loss) => `  - ${loss}\n`);
-  return `${directory}: data of ${id} in cluster ${cluster}\n${lines}${before}What may be lost:\n${losses.join('')}${CHOICE}`;
+  return `${directory}: data of ${id} in cluster ${cluster}\n${lines}${before}What may be lost:\n${losses.join('')}${SURVIVOR_CHOICE_ADVICE}`;
 }
 
-const UNCERTAIN =
+const UNCERTAIN_COMMIT_TEXT =
   'may or may not have been committed. The new cluster applies them, even if a client received an error';
-const CHOICE =
+const SURVIVOR_CHOICE_ADVICE =
   "If another node's directory survives, inspect it too with --dry-run. Recover the one whose last entry " +
   'has the highest term, and among equal terms the highest index.\n';
 

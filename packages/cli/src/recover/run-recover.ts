@@ -39,7 +39,7 @@ export async function runRecover(
   const { data, into, json } = settings;
   if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
   if (into !== null) {
-    await refuseNested(data, into.data);
+    await refuseNestedDirectories(data, into.data);
     await refuseUsed(into.data);
   }
   const successor = await readSuccessor(data);
@@ -60,7 +60,7 @@ export async function runRecover(
     refuseRunning(await call(), survivor, old.identity);
     const { founder } = await makeNode(settings, into, keys, old, survivor);
     if (json) output.out(`${JSON.stringify({ ...findings, new: { ...into, ...founder } }, null, 2)}\n`);
-    else output.out(nextSteps(settings, findings, { ...into, cluster: founder.cluster }));
+    else output.out(describeNextSteps(settings, findings, { ...into, cluster: founder.cluster }));
     return ExitCode.done;
   } finally {
     await old.close();
@@ -68,7 +68,7 @@ export async function runRecover(
 }
 
 /** Refuses nested directories, because deleting or reinitializing one directory later would destroy the other. */
-async function refuseNested(old: string, made: string): Promise<void> {
+async function refuseNestedDirectories(old: string, made: string): Promise<void> {
   const [from, to] = [await realPath(old), await realPath(made)];
   if (!isWithin(from, to) && !isWithin(to, from)) return;
   throw new UsageError(
@@ -142,7 +142,7 @@ async function makeNode(
   }
 }
 
-function nextSteps(
+function describeNextSteps(
   { network, keyFile, config, machine, usual }: RecoverSettings,
   { directory, id, last, members }: Findings,
   made: NewNodeLocation & { readonly cluster: string },

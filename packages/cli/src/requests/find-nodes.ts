@@ -25,9 +25,9 @@ export async function findNodes(
       if (!answer.ok) return answer.failure;
       const machine = answer.body.machine as { readonly signature?: unknown } | undefined;
       if (machine !== undefined && machine.signature !== KEYSPACE_SIGNATURE)
-        return noKeyspace(address, machine.signature);
+        return noKeyspaceFailure(address, machine.signature);
       const place = resp?.[i] ?? resolveRedisAddress(address, answer.body.resp);
-      return place === null ? unknownAddress(address) : { id: String(answer.body.id), place };
+      return place === null ? noRedisAddressFailure(address) : { id: String(answer.body.id), place };
     }),
   );
   const nodes = found.flatMap((each) => ('place' in each ? [each] : []));
@@ -44,12 +44,12 @@ function resolveRedisAddress(http: string, resp: unknown): string | null {
   return isWildcard(resp) ? `${http.slice(0, http.lastIndexOf(':'))}:${splitAddress(resp).port}` : resp;
 }
 
-function noKeyspace(address: string, signature: unknown): Failure {
+function noKeyspaceFailure(address: string, signature: unknown): Failure {
   const message = `${address}: runs the state machine ${String(signature)}, but this command needs the built-in keyspace`;
   return { code: 'BAD_OPTION', message, outcome: null, reason: null };
 }
 
-function unknownAddress(address: string): Failure {
+function noRedisAddressFailure(address: string): Failure {
   const message = `${address}: does not report a Redis address; start the node with --resp, or if it serves one, pass that to this command's --resp`;
   return { code: 'NOT_READY', message, outcome: null, reason: null };
 }

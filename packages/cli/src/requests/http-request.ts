@@ -33,7 +33,7 @@ export type NodeAnswer =
   | { readonly ok: true; readonly body: Body }
   | { readonly ok: false; readonly failure: Failure };
 
-type Refused = Extract<NodeAnswer, { readonly ok: false }>;
+type FailedAnswer = Extract<NodeAnswer, { readonly ok: false }>;
 
 /** The reason why a request failed, or why its outcome is unknown. */
 export interface Failure {
@@ -45,7 +45,7 @@ export interface Failure {
 }
 
 /** The client waits this much longer than the node's own timeout. */
-const SLACK_MS = 2_000;
+const TIMEOUT_MARGIN_MS = 2_000;
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 
 /** The credentials and TLS settings for requests to nodes; null for those that are not set. */
@@ -72,15 +72,15 @@ export function sendRequest(
       const what = isLate ? 'timed out' : describeError(error);
       resolve(
         connected
-          ? unanswered(address, what, isChange, checkWith)
-          : unreachable(address, error.code ?? what, tls),
+          ? unansweredFailure(address, what, isChange, checkWith)
+          : unreachableFailure(address, error.code ?? what, tls),
       );
     };
     const headers = {
       ...(body === null ? {} : { 'content-type': 'application/json' }),
       ...authHeader(credentials, isChange || isForOperator),
     };
-    const signal = AbortSignal.timeout(timeoutMs + SLACK_MS);
+    const signal = AbortSignal.timeout(timeoutMs + TIMEOUT_MARGIN_MS);
     const abort = (): void => void call.destroy(new Error('cancelled'));
     const call = beginRequest(address, path, tls, { method, headers, signal }, (response) => {
       const chunks: Buffer[] = [];
@@ -157,7 +157,7 @@ export function parseResponse(address: string, status: number, text: string, isC
     body = null;
   }
   if (typeof body !== 'object' || body === null) {
-    return unanswered(
+    return unansweredFailure(
       address,
       `unexpected response with status ${status}; use the node's --http address`,
       isChange,
@@ -175,23 +175,28 @@ export function parseResponse(address: string, status: number, text: string, isC
 }
 
 /** The Node.js error codes for rejected certificates, and for servers that do not use TLS. */
-const NOT_TRUSTED = /CERT|SIGNATURE|^ERR_TLS/;
-const NO_TLS = /^(?:EPROTO|ERR_SSL)/;
+const UNTRUSTED_CERT_CODES = /CERT|SIGNATURE|^ERR_TLS/;
+const NO_TLS_CODES = /^(?:EPROTO|ERR_SSL)/;
 
 /** Returns the failure for a request that was never sent, because the connection or the TLS handshake failed. */
-export function unreachable(address: string, why: string, tls: ClientTls | null): Refused {
+export function unreachableFailure(address: string, why: string, tls: ClientTls | null): FailedAnswer {
   let advice = 'give the --http address of a running node';
-  if (tls !== null && NOT_TRUSTED.test(why)) {
+  if (tls !== null && UNTRUSTED_CERT_CODES.test(why)) {
     advice =
       "give the certificate of its CA with --tls-ca-file, and use a host name that the node's certificate lists";
-  } else if (tls !== null && NO_TLS.test(why))
+  } else if (tls !== null && NO_TLS_CODES.test(why))
     advice = 'if that node does not use TLS, omit --tls and --tls-ca-file';
   const message = `${address}: cannot be reached (${why}); ${advice}`;
   return { ok: false, failure: { code: 'UNREACHABLE', message, outcome: 'not-applied', reason: null } };
 }
 
 /** Returns the failure for a request that may have been received, but whose outcome is unknown. */
-export function unanswered(address: string, what: string, isChange: boolean, checkWith = 'members'): Refused {
+export function unansweredFailure(
+  address: string,
+  what: string,
+  isChange: boolean,
+  checkWith = 'members',
+): FailedAnswer {
   const rest = isChange
     ? `; the change may have been applied, or may still be: check with smalti ${checkWith}`
     : '';

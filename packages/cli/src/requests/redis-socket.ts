@@ -11,7 +11,7 @@ export interface RedisAccess {
 }
 
 /** Encodes a command in RESP. The words are latin1 strings. */
-export function command(...words: readonly string[]): string {
+export function encodeCommand(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 

@@ -13,8 +13,8 @@ import {
   SettingsSource,
   UsageError,
 } from '@smalti/node/internal';
-import { START_DATA } from '../local-cluster/layout.ts';
-import { startedNodes } from '../local-cluster/marker.ts';
+import { START_DATA_DIR } from '../local-cluster/layout.ts';
+import { createdNodes } from '../local-cluster/marker.ts';
 import { isJobCommandName, type JobCommand, parseJobCommand } from './job-command.ts';
 
 /** An operator's command and its arguments. */
@@ -53,8 +53,8 @@ export interface AdminSettings {
 }
 
 /** The default address of a node, and the file with the token that `smalti start` gives its nodes. */
-const DEFAULT_HTTP = '127.0.0.1:8001';
-const DEFAULT_TOKEN_FILE = `${START_DATA}/admin.token`;
+const DEFAULT_HTTP_ADDRESS = '127.0.0.1:8001';
+const DEFAULT_TOKEN_FILE = `${START_DATA_DIR}/admin.token`;
 const MAX_TIMEOUT_MS = 300_000;
 /** The largest 15-digit number. `wholeNumber` accepts at most 15 digits. */
 const MAX_INDEX = 999_999_999_999_999;
@@ -71,7 +71,7 @@ export function adminSettings(
   return {
     command,
     ...accessSettings(flags),
-    started: flags.http === undefined ? startedNodes().map(({ id }) => id) : [],
+    started: flags.http === undefined ? createdNodes().map(({ id }) => id) : [],
     force: readFlag(flags, 'force', checks.flag, false),
     timeoutMs: requestTimeout(flags),
     json: readFlag(flags, 'json', checks.flag, false),
@@ -91,13 +91,13 @@ export function requestTimeout(flags: Flags): number {
  * @throws UsageError.
  */
 export function accessSettings(flags: Flags): Pick<AdminSettings, 'http' | 'token' | 'password' | 'tls'> {
-  const started = flags.http === undefined ? startedNodes() : [];
+  const started = flags.http === undefined ? createdNodes() : [];
   return {
     http: readFlag(
       flags,
       'http',
       checks.httpAddresses,
-      started.length === 0 ? [DEFAULT_HTTP] : started.map(({ http }) => http),
+      started.length === 0 ? [DEFAULT_HTTP_ADDRESS] : started.map(({ http }) => http),
     ),
     token: resolveToken(flags),
     password: clientPassword(
@@ -120,7 +120,7 @@ function parseGroupCommand(name: GroupCommand['name'], words: readonly string[],
     case 'voters':
       return { name, count: checked('COUNT', first, checks.voters) };
     case 'transfer':
-      return { name, to: first === undefined ? null : node(first) };
+      return { name, to: first === undefined ? null : parseNodeName(first) };
     case 'skip': {
       const index = checked('INDEX', first, checks.wholeNumber(1, MAX_INDEX));
       const reason = readFlag<string | null>(flags, 'reason', checks.skipReason, null);
@@ -128,18 +128,18 @@ function parseGroupCommand(name: GroupCommand['name'], words: readonly string[],
       return { name, index, reason };
     }
     case 'add': {
-      const [id = '', incarnation = null] = node(first ?? '').split('@');
+      const [id = '', incarnation = null] = parseNodeName(first ?? '').split('@');
       const address = second === undefined ? null : checked('ADDRESS', second, checks.ownAddress);
       const preference = readFlag<Preference | null>(flags, 'preference', checks.preference, null);
       return { name, id, incarnation, address, preference };
     }
     default:
-      return { name, nodes: words.map(node) };
+      return { name, nodes: words.map(parseNodeName) };
   }
 }
 
 /** Accepts `ID` or `ID@INCARNATION`. */
-function node(word: string): string {
+function parseNodeName(word: string): string {
   return checked('NODE', word, (value) => {
     const [id, incarnation, ...more] = checks.text(value).split('@');
     checks.peerId(id);

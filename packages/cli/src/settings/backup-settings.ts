@@ -13,7 +13,7 @@ import {
 } from '@smalti/node/internal';
 import { accessSettings } from './admin-settings.ts';
 import { type NodeConfig, pickNodeConfig } from './config-module.ts';
-import type { UsualSettings } from './new-node-flags.ts';
+import type { ConfiguredSettings } from './new-node-flags.ts';
 import { parseRestoreTarget } from './restore-target.ts';
 
 /** The validated settings of `smalti backup`. */
@@ -85,7 +85,7 @@ export interface RestoreSettings extends NodeConfig, BackupSource {
   readonly network: string;
   /** Empty for a program without a key. */
   readonly keyFile: string;
-  readonly usual?: UsualSettings;
+  readonly usual?: ConfiguredSettings;
   readonly json: boolean;
 }
 
@@ -114,7 +114,7 @@ export interface RecoverSettings extends NodeConfig {
   readonly into: NewNodeLocation | null;
   /** The confirmation phrase; null to prompt for it. */
   readonly yes: string | null;
-  readonly usual?: UsualSettings;
+  readonly usual?: ConfiguredSettings;
   readonly json: boolean;
 }
 
@@ -150,7 +150,7 @@ export function restoreSettings(file: string | undefined, flags: Flags): Restore
     ...configuredCluster(file, flags, false),
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     ...parseIdentity(flags),
-    ...pickUsualSettings(flags),
+    ...pickConfiguredSettings(flags),
     ...pickNodeConfig(flags),
     network: readFlag(flags, 'network', checks.networkId, 'smalti'),
     json: readFlag(flags, 'json', checks.flag, false),
@@ -164,7 +164,7 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
   return {
     data: checked('DIRECTORY', directory, checks.path),
     ...pickNodeConfig(flags),
-    ...pickUsualSettings(flags),
+    ...pickConfiguredSettings(flags),
     id,
     network: readFlag(flags, 'network', checks.networkId, 'smalti'),
     keyFile,
@@ -238,8 +238,8 @@ function configuredCluster(
 }
 
 /** @param flags the result of `newNodeFlags`. */
-function pickUsualSettings({ usual }: Flags): { readonly usual?: UsualSettings } {
-  return usual === undefined ? {} : { usual: usual as UsualSettings };
+function pickConfiguredSettings({ usual }: Flags): { readonly usual?: ConfiguredSettings } {
+  return usual === undefined ? {} : { usual: usual as ConfiguredSettings };
 }
 
 function parseLocation(flags: Flags): NewNodeLocation {

@@ -15,12 +15,12 @@ export interface BenchSettings
 }
 
 const MAX_CONNECTIONS = 1_000;
-const MAX_SIZE = 1024 * 1024;
+const MAX_VALUE_BYTES = 1024 * 1024;
 const MAX_PIPELINE = 1_000;
 const MAX_KEYS = 1_000_000;
 const MAX_SECONDS = 3_600;
 /** The limit on the benchmark's data, which has to fit beside the existing state. */
-const MAX_BYTES = 1024 * 1024 * 1024;
+const MAX_TOTAL_BYTES = 1024 * 1024 * 1024;
 
 /** @throws UsageError. */
 export function benchSettings(flags: Flags): BenchSettings {
@@ -35,9 +35,9 @@ export function benchSettings(flags: Flags): BenchSettings {
       `must list as many addresses as --http, which lists ${http.length}`,
     );
   }
-  const sizes = readFlag(flags, 'size', numberList(checks.size(1, MAX_SIZE)), [100]);
+  const sizes = readFlag(flags, 'size', numberList(checks.size(1, MAX_VALUE_BYTES)), [100]);
   const keys = readFlag(flags, 'keys', checks.wholeNumber(1, MAX_KEYS), 1_000);
-  if (keys * Math.max(...sizes) > MAX_BYTES) {
+  if (keys * Math.max(...sizes) > MAX_TOTAL_BYTES) {
     throw new UsageError(
       '--keys',
       keys,

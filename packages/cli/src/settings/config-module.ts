@@ -12,7 +12,7 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 
-const MODULE_FILE = /\.[cm]?[jt]s$/;
+const MODULE_FILE_PATTERN = /\.[cm]?[jt]s$/;
 
 /**
  * Imports the config module that `--config` or `SMALTI_CONFIG` names, and returns the flags with the module's default export added.
@@ -21,7 +21,7 @@ const MODULE_FILE = /\.[cm]?[jt]s$/;
  */
 export async function withConfigModule(flags: Flags, environment: Environment = process.env): Promise<Flags> {
   const file = flags.config ?? environment.SMALTI_CONFIG;
-  if (typeof file !== 'string' || !MODULE_FILE.test(file)) return flags;
+  if (typeof file !== 'string' || !MODULE_FILE_PATTERN.test(file)) return flags;
   const where = flags.config === undefined ? 'SMALTI_CONFIG' : '--config';
   if (!existsSync(file)) throw new UsageError(where, file, `is not found in ${process.cwd()}`);
   let config: unknown;

@@ -34,7 +34,7 @@ export type ChangeCommand =
 
 export type JobCommand = ListCommand | ChangeCommand;
 
-const NAMES: readonly string[] = [
+const JOB_COMMAND_NAMES: readonly string[] = [
   'queues',
   'jobs',
   'batches',
@@ -59,7 +59,7 @@ const MAX_LIST_LIMIT = 100_000;
 const MAX_SAMPLE_MS = 60_000;
 
 export function isJobCommandName(name: string): name is JobCommand['name'] {
-  return NAMES.includes(name);
+  return JOB_COMMAND_NAMES.includes(name);
 }
 
 export function isJobCommand(command: { readonly name: string }): command is JobCommand {

@@ -5,7 +5,7 @@ import { pickNodeConfig, withNodeConfig } from './config-module.ts';
 const NODE_KEYS = ['id', 'data', 'listen', 'advertise', 'keyFile', 'network', 'group', 'archive'] as const;
 
 /** The new node will get these settings from its config file or environment. They decide which flags the printed start commands need. */
-export interface UsualSettings {
+export interface ConfiguredSettings {
   readonly network?: string;
   /** The id of the cluster that the settings pin the node to. */
   readonly cluster?: string;
@@ -28,20 +28,20 @@ export async function newNodeFlags(
   environment: Environment = process.env,
 ): Promise<Flags> {
   const explicit = await withNodeConfig(given, NODE_KEYS);
-  const flags = isComplete(source, explicit)
+  const flags = hasRequiredFlags(source, explicit)
     ? explicit
     : await withNodeConfig({ ...given, plugins: explicit.plugins }, NODE_KEYS, environment);
-  const usual = usualSettings(flags, environment);
+  const usual = configuredSettings(flags, environment);
   return Object.keys(usual).length === 0 ? flags : { ...flags, usual };
 }
 
-function isComplete(source: string | undefined, flags: Flags): boolean {
+function hasRequiredFlags(source: string | undefined, flags: Flags): boolean {
   const needed = ['id', 'key-file', ...(flags['dry-run'] ? [] : ['data', 'listen'])];
   const hasSource = (source ?? flags.archive ?? pickNodeConfig(flags).plugins?.archive) !== undefined;
   return hasSource && needed.every((name) => flags[name] !== undefined);
 }
 
-function usualSettings(flags: Flags, environment: Environment): UsualSettings {
+function configuredSettings(flags: Flags, environment: Environment): ConfiguredSettings {
   // The command's own `--cluster` selects a backup, and is no setting of the node.
   const { cluster: _, network: __, ...rest } = flags;
   const source = SettingsSource.fromCommand(rest, { ...environment, SMALTI_CONFIG: undefined });

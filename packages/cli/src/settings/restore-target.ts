@@ -1,17 +1,17 @@
 import type { RestoreTarget } from '@smalti/backup';
 import { UsageError } from '@smalti/node/internal';
 
-const TIME = /^(\d{4}-\d\d-\d\d)(?:T|\s+)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(.*)$/i;
+const TIME_PATTERN = /^(\d{4}-\d\d-\d\d)(?:T|\s+)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(.*)$/i;
 /** `Z`, `UTC`, an offset as ISO 8601 and PostgreSQL write it, or an offset with a name after it as Go writes it. */
-const ZONE = /^(?:Z|UTC|GMT|(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?(?:\s+[A-Z]{3,5})?)$/i;
-const EXAMPLE = "such as '2026-12-27 10:14:59Z' or '2026-12-27 11:14:59+01:00'";
+const ZONE_PATTERN = /^(?:Z|UTC|GMT|(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?(?:\s+[A-Z]{3,5})?)$/i;
+const TIME_EXAMPLES = "such as '2026-12-27 10:14:59Z' or '2026-12-27 11:14:59+01:00'";
 const MAX_OFFSET_HOURS = 14;
 /** Seconds since 1970 with ten digits, which lie between 2001 and 2286. A fraction may follow, or up to nine more digits without a point. */
-const UNIX_TIME = /^@?([1-9]\d{9})(?:\.(\d+)|((?:\d{3}){0,3}))$/;
+const UNIX_TIME_PATTERN = /^@?([1-9]\d{9})(?:\.(\d+)|((?:\d{3}){0,3}))$/;
 
 /** Parses a Unix time in seconds, milliseconds, microseconds or nanoseconds. Returns milliseconds, or null if the text is none. */
 export function parseUnixTime(text: string): number | null {
-  const [, seconds, fraction, digits = ''] = UNIX_TIME.exec(text) ?? [];
+  const [, seconds, fraction, digits = ''] = UNIX_TIME_PATTERN.exec(text) ?? [];
   return seconds === undefined ? null : Number(seconds + (fraction ?? digits).padEnd(3, '0').slice(0, 3));
 }
 
@@ -25,20 +25,20 @@ export function parseRestoreTarget(given: string): RestoreTarget {
   const unixTime = /^\d{10}$/.test(text) ? null : parseUnixTime(text);
   if (unixTime !== null) return { time: unixTime };
   if (/^[1-9]\d{0,14}$/.test(text)) return { index: Number(text) };
-  const [, date, hour = '', minute, second = '00', fraction = '', zone = ''] = TIME.exec(text) ?? [];
+  const [, date, hour = '', minute, second = '00', fraction = '', zone = ''] = TIME_PATTERN.exec(text) ?? [];
   if (date === undefined)
     throw new UsageError(
       '--to',
       given,
-      `is neither a log index nor a date with a time, ${EXAMPLE} with the quotes`,
+      `is neither a log index nor a date with a time, ${TIME_EXAMPLES} with the quotes`,
     );
   const local = `${date}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`;
   const time = Date.parse(local);
   // `Date.parse` turns 30 February into a day in March.
   if (Number.isNaN(time) || new Date(time).toISOString() !== local)
     throw new UsageError('--to', given, 'is not a date and time that exists');
-  const [isZone, sign, hours = '0', minutes = '0'] = ZONE.exec(zone) ?? [];
+  const [isZone, sign, hours = '0', minutes = '0'] = ZONE_PATTERN.exec(zone) ?? [];
   if (isZone === undefined || Number(hours) > MAX_OFFSET_HOURS)
-    throw new UsageError('--to', given, `needs a time zone as Z or as an offset, ${EXAMPLE}`);
+    throw new UsageError('--to', given, `needs a time zone as Z or as an offset, ${TIME_EXAMPLES}`);
   return { time: time - (sign === '-' ? -1 : 1) * (60 * Number(hours) + Number(minutes)) * 60_000 };
 }

@@ -8,12 +8,12 @@ import {
   type StartSettings,
   tlsFiles,
 } from '@smalti/node/internal';
-import { START_DATA, START_PORT } from '../local-cluster/layout.ts';
+import { START_BASE_PORT, START_DATA_DIR } from '../local-cluster/layout.ts';
 
 /** More nodes on one host would demonstrate nothing new. */
 const MAX_NODES = 25;
 /** The offset of the peer ports from the base port. */
-const HIGHEST_OFFSET = 2_000;
+const HIGHEST_PORT_OFFSET = 2_000;
 
 /** The settings that `smalti start` passes on to its nodes. */
 export const START_SETTINGS = [
@@ -28,8 +28,8 @@ export const START_SETTINGS = [
 /** @throws UsageError naming the flag, what was given, and what to do. */
 export function startSettings(flags: Flags): StartSettings {
   const nodes = readFlag<number | null>(flags, 'nodes', checks.wholeNumber(1, MAX_NODES), null);
-  const highest = 65_535 - HIGHEST_OFFSET - (nodes ?? MAX_NODES);
-  const basePort = readFlag(flags, 'base-port', checks.wholeNumber(1, highest), START_PORT);
+  const highest = 65_535 - HIGHEST_PORT_OFFSET - (nodes ?? MAX_NODES);
+  const basePort = readFlag(flags, 'base-port', checks.wholeNumber(1, highest), START_BASE_PORT);
   const source = SettingsSource.fromCommand(flags, process.env);
   const passwordFile = source.get('passwordFile');
   const config = source.get('config');
@@ -41,7 +41,7 @@ export function startSettings(flags: Flags): StartSettings {
   return {
     nodes,
     basePort,
-    data: resolve(readFlag(flags, 'data', checks.path, START_DATA)),
+    data: resolve(readFlag(flags, 'data', checks.path, START_DATA_DIR)),
     fresh: readFlag(flags, 'fresh', checks.flag, false),
     logLevel: source.get('logLevel'),
     ...(config === undefined ? {} : { config: resolve(config) }),

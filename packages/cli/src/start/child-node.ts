@@ -43,7 +43,7 @@ export class ChildNode {
   cutOff = false;
   #failure: string | null = null;
   /** Windows has no SIGSTOP, and terminates a process at once whichever signal is sent. */
-  readonly #hasSignals = process.platform !== 'win32';
+  readonly #supportsSignals = process.platform !== 'win32';
 
   constructor(place: NodeLayout, command: readonly string[], listener: NodeListener) {
     this.place = place;
@@ -51,7 +51,7 @@ export class ChildNode {
     try {
       const [program = process.execPath, ...args] = command;
       this.#process = spawn(program, args, {
-        stdio: [this.#hasSignals ? 'ignore' : 'pipe', log, log, 'ipc'],
+        stdio: [this.#supportsSignals ? 'ignore' : 'pipe', log, log, 'ipc'],
       });
     } finally {
       closeSync(log);
@@ -72,7 +72,7 @@ export class ChildNode {
     });
     this.ended = new Promise((resolve) => {
       this.#process.once('error', (error) => resolve(error.message));
-      this.#process.once('exit', (code, signal) => resolve(this.#reason(code, signal)));
+      this.#process.once('exit', (code, signal) => resolve(this.#describeExit(code, signal)));
     }).then((reason) => {
       this.alive = false;
       this.online = false;
@@ -96,7 +96,7 @@ export class ChildNode {
 
   /** Asks the node to shut down cleanly, even if it is paused. */
   stop(): void {
-    if (this.#hasSignals) this.kill('SIGINT');
+    if (this.#supportsSignals) this.kill('SIGINT');
     else if (this.#process.connected) this.#process.disconnect();
     this.pause(false);
   }
@@ -105,7 +105,7 @@ export class ChildNode {
   pause(isPaused: boolean): void {
     if (isPaused === this.paused) return;
     this.paused = isPaused;
-    if (this.#hasSignals) this.kill(isPaused ? 'SIGSTOP' : 'SIGCONT');
+    if (this.#supportsSignals) this.kill(isPaused ? 'SIGSTOP' : 'SIGCONT');
     else if (isPaused) this.send({ type: 'pause' });
     else this.#process.stdin?.write('\n');
   }
@@ -122,7 +122,7 @@ export class ChildNode {
     }
   }
 
-  #reason(code: number | null, signal: NodeJS.Signals | null): string {
+  #describeExit(code: number | null, signal: NodeJS.Signals | null): string {
     if (this.#failure !== null) return this.#failure;
     return signal === null ? `exit code ${code}; see its log: ${this.place.log}` : `killed by ${signal}`;
   }

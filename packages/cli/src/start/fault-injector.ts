@@ -14,14 +14,14 @@ export interface FaultInjectorDeps {
 /** Injects the faults that dashboard users request, to demonstrate how the other nodes react. */
 export class FaultInjector {
   readonly #deps: FaultInjectorDeps;
-  #writes = false;
+  #isLoadWanted = false;
 
   constructor(deps: FaultInjectorDeps) {
     this.#deps = deps;
   }
 
   handle(request: DemoRequest): void {
-    if (request.type === 'write') this.#writes = request.isWanted;
+    if (request.type === 'write') this.#isLoadWanted = request.isWanted;
     else this.#injectFault(request);
     this.broadcastState();
   }
@@ -32,9 +32,11 @@ export class FaultInjector {
     const states = nodes.map(
       (node): DemoNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),
     );
-    const view = { nodes: states, writes: this.#writes };
+    const view = { nodes: states, writes: this.#isLoadWanted };
     // One node generates the demo writes. Choose that node again each time, because it must be able to reach its peers.
-    const writer = this.#writes ? nodes.find((node) => node.online && stateOf(node) === 'runs') : undefined;
+    const writer = this.#isLoadWanted
+      ? nodes.find((node) => node.online && stateOf(node) === 'runs')
+      : undefined;
     for (const node of nodes) {
       node.send({ type: 'rehearsal', view });
       node.send({ type: 'write', isWanted: node === writer });
@@ -47,15 +49,15 @@ export class FaultInjector {
     this.#deps.print(`${id}  ${misfortune}  requested from the dashboard`);
     if (misfortune === 'kill') node.kill('SIGKILL');
     else if (misfortune === 'pause') node.pause(true);
-    else if (misfortune === 'cut-off') this.#cutOff(node, true);
+    else if (misfortune === 'cut-off') this.#setCutOff(node, true);
     else if (!node.alive) this.#deps.startAgain(node);
     else {
       if (node.paused) node.pause(false);
-      if (node.cutOff) this.#cutOff(node, false);
+      if (node.cutOff) this.#setCutOff(node, false);
     }
   }
 
-  #cutOff(node: ChildNode, isCutOff: boolean): void {
+  #setCutOff(node: ChildNode, isCutOff: boolean): void {
     node.cutOff = isCutOff;
     node.send({ type: 'cut-off', isCutOff });
   }

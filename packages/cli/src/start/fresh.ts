@@ -15,7 +15,7 @@ import { FileName, logName, nodeId } from '../local-cluster/layout.ts';
 import type { Marker } from '../local-cluster/marker.ts';
 
 /** These markers keep a node from starting on the data beside them. They are removed last, because a run may be interrupted. */
-const REMOVED_LAST: readonly string[] = [NODE_FILES.abandoned, NODE_FOLDERS.unfinishedRestore];
+const FILES_REMOVED_LAST: readonly string[] = [NODE_FILES.abandoned, NODE_FOLDERS.unfinishedRestore];
 
 /**
  * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker file, which
@@ -72,7 +72,7 @@ async function removeOwn(root: string, folder: string, own: OwnContents, held?: 
   }
   const kept: string[] = [];
   const names = (await readdir(path)).filter((name) => name !== held);
-  for (const name of names.sort((a, b) => REMOVED_LAST.indexOf(a) - REMOVED_LAST.indexOf(b))) {
+  for (const name of names.sort((a, b) => FILES_REMOVED_LAST.indexOf(a) - FILES_REMOVED_LAST.indexOf(b))) {
     const inner = own.ownFolder?.(name);
     if (inner !== undefined) kept.push(...(await removeOwn(root, join(folder, name), inner)));
     else if (!own.isOwnFile(name) || !(await removeFile(join(path, name)))) kept.push(join(folder, name));

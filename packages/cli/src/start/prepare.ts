@@ -12,7 +12,7 @@ import {
   type StartSettings,
   UsageError,
 } from '@smalti/node/internal';
-import { createLayout, isWritten, type Layout, type NodeLayout } from '../local-cluster/layout.ts';
+import { createLayout, isNonEmptyFile, type Layout, type NodeLayout } from '../local-cluster/layout.ts';
 import { type Marker, readMarker, writeMarker } from '../local-cluster/marker.ts';
 import { removeCreatedFiles } from './fresh.ts';
 
@@ -25,7 +25,7 @@ const PORT_USES = [
 ] as const;
 
 /** A directory that is ready for its nodes. */
-export interface Prepared {
+export interface PreparedDirectory {
   readonly layout: Layout;
   /** False if the directory is reused from an earlier start. */
   readonly made: boolean;
@@ -41,7 +41,7 @@ export interface Prepared {
  * Runs all checks before changing anything, and then creates the missing files.
  * @throws SmaltiError `STORAGE_*`, `ADDRESS_IN_USE`, `BAD_OPTION`.
  */
-export async function prepare(settings: StartSettings): Promise<Prepared> {
+export async function prepare(settings: StartSettings): Promise<PreparedDirectory> {
   const { data, basePort, fresh } = settings;
   await checkDirectory(data);
   const marker = await readMarker(data);
@@ -60,7 +60,8 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
     // Other commands read the marker file to find the nodes.
     if (made || marker.basePort !== basePort || marker.cluster !== cluster)
       await writeMarker(data, { nodes, cluster, basePort });
-    for (const file of [layout.keyFile, layout.tokenFile]) if (!(await isWritten(file))) await makeKey(file);
+    for (const file of [layout.keyFile, layout.tokenFile])
+      if (!(await isNonEmptyFile(file))) await makeKey(file);
     return { layout, made, cluster, kept, release };
   } catch (error) {
     await release();
@@ -92,7 +93,7 @@ async function checkMarker(marker: Marker | null, layout: Layout, nodes: number)
         'with --fresh, or choose another --data',
     );
   }
-  if (await isWritten(layout.keyFile)) return;
+  if (await isNonEmptyFile(layout.keyFile)) return;
   const [node] = await nodesWithData(layout);
   if (node !== undefined) {
     throw new SmaltiError(

@@ -9,9 +9,9 @@ import { FaultInjector } from './fault-injector.ts';
 import { nodeCommand } from './node-command.ts';
 
 /** How long the nodes may take to stop. This is longer than their own shutdown timeout. */
-const GRACE_MS = 10_000;
+const STOP_GRACE_MS = 10_000;
 /** Signals within this interval count as one. A single Ctrl-C can arrive twice: from the terminal, and forwarded by a package manager. */
-const SAME_SIGNAL_MS = 500;
+const SIGNAL_DEBOUNCE_MS = 500;
 /** How often the nodes that are not online yet are listed. */
 const WAITING_REPORT_INTERVAL_MS = 10_000;
 
@@ -26,12 +26,12 @@ export class Supervisor {
   readonly #onBootstrap: (cluster: string) => void;
   readonly #output: Output;
   readonly #nodes: ChildNode[] = [];
-  readonly #announced = new Set<ChildNode>();
+  readonly #announcedNodes = new Set<ChildNode>();
   readonly #bar: Bar | null;
-  #ready = false;
-  #stopping = false;
+  #isReady = false;
+  #isStopping = false;
   #stoppedAt = 0;
-  #end: (code: number) => void = () => {};
+  #resolveExitCode: (code: number) => void = () => {};
   readonly #faults = new FaultInjector({
     nodes: () => this.#nodes.filter((node) => !node.removed),
     startAgain: (node) => this.#launch(node.place),
@@ -62,7 +62,7 @@ export class Supervisor {
   /** Runs until it is asked to stop, or no node is left. Returns the exit code. */
   async run(): Promise<number> {
     const ended = new Promise<number>((resolve) => {
-      this.#end = resolve;
+      this.#resolveExitCode = resolve;
     });
     for (const place of this.#layout.nodes) this.#launch(place);
     const waitingTimer = setInterval(() => this.#printWaitingNodes(), WAITING_REPORT_INTERVAL_MS);
@@ -73,33 +73,33 @@ export class Supervisor {
 
   /** Stops every node. A later call kills the nodes that are still shutting down. */
   stop(): void {
-    if (this.#stopping) {
-      if (performance.now() - this.#stoppedAt < SAME_SIGNAL_MS) return;
+    if (this.#isStopping) {
+      if (performance.now() - this.#stoppedAt < SIGNAL_DEBOUNCE_MS) return;
       for (const node of this.#nodes) node.kill('SIGKILL');
       return;
     }
-    this.#stopping = true;
+    this.#isStopping = true;
     this.#stoppedAt = performance.now();
     this.#showStage();
     this.#print('stopping');
     for (const node of this.#nodes) node.stop();
     const late = setTimeout(() => {
       for (const node of this.#nodes) node.kill('SIGKILL');
-    }, GRACE_MS);
+    }, STOP_GRACE_MS);
     void Promise.all(this.#nodes.map((node) => node.ended)).then(() => {
       clearTimeout(late);
-      this.#end(ExitCode.done);
+      this.#resolveExitCode(ExitCode.done);
     });
   }
 
   /** Launches a node, replacing any earlier process of the same node. */
   #launch(place: NodeLayout): void {
-    const node = new ChildNode(place, this.#command(place), {
+    const node = new ChildNode(place, this.#commandFor(place), {
       changed: () => this.#onNodeChange(),
       advanced: () => this.#showStage(),
       warned: (text) => this.#output.error(`warning: ${text}\n`),
       requested: (request) => {
-        if (!this.#stopping) this.#faults.handle(request);
+        if (!this.#isStopping) this.#faults.handle(request);
       },
     });
     const before = this.#nodes.findIndex((each) => each.place === place);
@@ -124,31 +124,31 @@ export class Supervisor {
   #showStage(): void {
     const busy = this.#nodes.flatMap(({ place, stage }) => (stage === null ? [] : [{ id: place.id, stage }]));
     const [last] = busy.toSorted((a, b) => a.stage.done / a.stage.all - b.stage.done / b.stage.all);
-    const isShown = last !== undefined && !this.#stopping;
+    const isShown = last !== undefined && !this.#isStopping;
     this.#bar?.show(isShown ? { ...last.stage, what: `${last.id}  ${last.stage.what}` } : null);
   }
 
-  #command(place: NodeLayout): string[] {
+  #commandFor(place: NodeLayout): string[] {
     return nodeCommand(this.#program, this.#layout, place, this.#settings, this.#cluster);
   }
 
   #checkNodes(): void {
-    if (this.#stopping) return;
+    if (this.#isStopping) return;
     const clusterId = this.#nodes.find((node) => node.cluster !== null)?.cluster ?? null;
     if (this.#cluster === null && clusterId !== null) {
       this.#cluster = clusterId;
       this.#onBootstrap(clusterId);
     }
     for (const node of this.#nodes) {
-      if (!node.online || this.#announced.has(node)) continue;
-      this.#announced.add(node);
+      if (!node.online || this.#announcedNodes.has(node)) continue;
+      this.#announcedNodes.add(node);
       const { id, resp, http } = node.place;
       const redis = this.#settings.machine === undefined ? `  redis ${resp}` : '';
       this.#print(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
     }
     const living = this.#aliveNodes;
-    if (this.#ready || living.length === 0 || living.some((node) => !node.online)) return;
-    this.#ready = true;
+    if (this.#isReady || living.length === 0 || living.some((node) => !node.online)) return;
+    this.#isReady = true;
     this.#print(this.#dashboardLine());
     this.#print(this.#readyLine());
   }
@@ -176,9 +176,9 @@ export class Supervisor {
   }
 
   #onNodeExit(node: ChildNode, reason: string): void {
-    if (this.#stopping) return;
+    if (this.#isStopping) return;
     const { id } = node.place;
-    const command = this.#command(node.place);
+    const command = this.#commandFor(node.place);
     const living = this.#aliveNodes;
     if (node.removed && living.length > 0) {
       const back = `stop the cluster, move ${node.place.data} aside, start the cluster again, and run smalti add ${id}`;
@@ -189,7 +189,7 @@ export class Supervisor {
     this.#printError(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}`);
     if (living.length === 0) {
       this.#printError('no node is left');
-      this.#end(ExitCode.failed);
+      this.#resolveExitCode(ExitCode.failed);
       return;
     }
     const members = this.#nodes.filter((each) => !each.removed);
@@ -199,7 +199,7 @@ export class Supervisor {
         ? 'the other nodes keep running'
         : `only ${living.length} of ${members.length} are left`;
     this.#printError(`${rest}; to restart ${id} on its own: ${showCommand(command)}`);
-    if (!this.#ready && living.length < majority) {
+    if (!this.#isReady && living.length < majority) {
       this.#printError(`${majority} nodes are needed to start`);
       this.#fail();
       return;
@@ -209,13 +209,13 @@ export class Supervisor {
 
   /** Stops the remaining nodes, because too few are left to form the group. */
   #fail(): void {
-    const end = this.#end;
-    this.#end = () => end(ExitCode.failed);
+    const end = this.#resolveExitCode;
+    this.#resolveExitCode = () => end(ExitCode.failed);
     this.stop();
   }
 
   #printWaitingNodes(): void {
-    if (this.#ready || this.#stopping) return;
+    if (this.#isReady || this.#isStopping) return;
     for (const node of this.#nodes) {
       if (node.alive && !node.online) this.#print(`${node.place.id}  waiting  ${whyWaiting(node)}`);
     }

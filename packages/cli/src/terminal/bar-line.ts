@@ -1,4 +1,4 @@
-import { showBytes, showTime } from './format.ts';
+import { showBytes, showDuration } from './format.ts';
 
 /** The progress of a long-running task. */
 export interface Stage {
@@ -20,23 +20,24 @@ export function barLine({ what, unit, done, all }: Stage, perSecond: number, wid
   const show = (amount: number): string => (unit === 'bytes' ? showBytes(amount) : `${Math.round(amount)}`);
   if (all === 0 && done === 0) return firstThatFits([what], width);
   const rate = perSecond > 0 ? `${show(perSecond)}/s` : '';
-  if (all <= done) return firstThatFits([joined(what, show(done), rate), joined(what, show(done))], width);
+  if (all <= done)
+    return firstThatFits([joinWords(what, show(done), rate), joinWords(what, show(done))], width);
   const share = `${String(Math.floor((100 * done) / all)).padStart(3)} %`;
-  const left = perSecond > 0 ? `${showTime((1_000 * (all - done)) / perSecond)} left` : '';
-  for (const facts of [joined(share, rate, left), joined(share, rate), share]) {
+  const left = perSecond > 0 ? `${showDuration((1_000 * (all - done)) / perSecond)} left` : '';
+  for (const facts of [joinWords(share, rate, left), joinWords(share, rate), share]) {
     const freeWidth = width - what.length - facts.length - '  []  '.length;
     if (freeWidth >= MIN_BAR_WIDTH)
-      return joined(what, bar(done / all, Math.min(freeWidth, MAX_BAR_WIDTH)), facts);
+      return joinWords(what, formatBar(done / all, Math.min(freeWidth, MAX_BAR_WIDTH)), facts);
   }
-  return firstThatFits([joined(what, share), share.trim()], width);
+  return firstThatFits([joinWords(what, share), share.trim()], width);
 }
 
-function bar(share: number, length: number): string {
+function formatBar(share: number, length: number): string {
   const full = Math.floor(share * length);
   return `[${'#'.repeat(full)}${'-'.repeat(length - full)}]`;
 }
 
-function joined(...words: readonly string[]): string {
+function joinWords(...words: readonly string[]): string {
   return words.filter((word) => word !== '').join('  ');
 }
 

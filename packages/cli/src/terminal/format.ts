@@ -49,7 +49,7 @@ export function showBytes(bytes: number): string {
 }
 
 /** Formats a duration for display, in at most two units: `12 s`, `3 min`, `1 h 40 min`. */
-export function showTime(ms: number): string {
+export function showDuration(ms: number): string {
   const seconds = Math.ceil(ms / 1_000);
   if (seconds < 100) return `${seconds} s`;
   const minutes = Math.round(seconds / 60);

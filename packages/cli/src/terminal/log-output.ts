@@ -3,9 +3,9 @@ import type { Clock } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
 
 /** The maximum number of characters buffered for a slow reader. With the write in flight, twice as many may be held. */
-const MAX_WAITING = 512 * 1024;
+const MAX_BUFFERED_LENGTH = 512 * 1024;
 /** How long to wait before retrying a write to a full pipe. */
-const FULL_PIPE_MS = 100;
+const FULL_PIPE_RETRY_MS = 100;
 const NEWLINE = 0x0a;
 
 /** The error of a failed system call. It is declared here so that this declaration does not need the types of Node.js. */
@@ -30,15 +30,15 @@ export class LogOutput {
   readonly #writeBytes: WriteBytes;
   readonly #onLostLines: LostLinesCallback;
   readonly #clock: Clock;
-  #waiting = '';
-  #writing = false;
+  #bufferedText = '';
+  #isWriting = false;
   /**
    * True when the buffer is full. New lines are dropped until the buffered lines start to be written. The output then has one gap
    * instead of many.
    */
-  #full = false;
+  #isFull = false;
   /** True if the last write ended in the middle of a line, and the rest of that line is lost. */
-  #torn = false;
+  #isLineTorn = false;
   #lostLines = 0;
   #lossReason = '';
   #hasUnreportedLoss = false;
@@ -51,55 +51,55 @@ export class LogOutput {
 
   /** Writes a line, which must include its newline. */
   write(line: string): void {
-    if (this.#full) {
+    if (this.#isFull) {
       this.#recordLoss(1, 'the output is not being read');
       return;
     }
-    this.#waiting += line;
-    this.#full = this.#waiting.length >= MAX_WAITING;
-    if (!this.#writing) this.#writeNext();
+    this.#bufferedText += line;
+    this.#isFull = this.#bufferedText.length >= MAX_BUFFERED_LENGTH;
+    if (!this.#isWriting) this.#writeNext();
   }
 
   /** Removes and returns the buffered lines, for example to write them synchronously at exit. */
   takeWaiting(): Uint8Array {
-    const bytes = Buffer.from(this.#torn ? `\n${this.#waiting}` : this.#waiting);
-    this.#waiting = '';
-    this.#full = false;
+    const bytes = Buffer.from(this.#isLineTorn ? `\n${this.#bufferedText}` : this.#bufferedText);
+    this.#bufferedText = '';
+    this.#isFull = false;
     return bytes;
   }
 
   #writeNext(): void {
-    this.#writing = this.#waiting !== '';
-    if (this.#writing) this.#writeFrom(this.takeWaiting(), 0);
+    this.#isWriting = this.#bufferedText !== '';
+    if (this.#isWriting) this.#writeFrom(this.takeWaiting(), 0);
   }
 
   #writeFrom(bytes: Uint8Array, at: number): void {
     this.#writeBytes(bytes.subarray(at), (error, written) => {
       if (error?.code === 'EAGAIN') {
-        this.#clock.setTimer(FULL_PIPE_MS, () => this.#writeFrom(bytes, at));
+        this.#clock.setTimer(FULL_PIPE_RETRY_MS, () => this.#writeFrom(bytes, at));
         return;
       }
-      if (error) this.#failed(bytes, at, error);
+      if (error) this.#onWriteError(bytes, at, error);
       else if (at + written < bytes.length) {
         this.#writeFrom(bytes, at + written);
         return;
-      } else this.#succeeded();
+      } else this.#onWritten();
       this.#writeNext();
     });
   }
 
-  #succeeded(): void {
-    this.#torn = false;
+  #onWritten(): void {
+    this.#isLineTorn = false;
     // Lost lines must be reported after the buffered lines, so the report is delayed while the buffer is full.
-    if (!this.#hasUnreportedLoss || this.#full) return;
+    if (!this.#hasUnreportedLoss || this.#isFull) return;
     this.#hasUnreportedLoss = false;
     this.#onLostLines(this.#lostLines, this.#lossReason);
   }
 
-  #failed(bytes: Uint8Array, at: number, error: SystemError): void {
+  #onWriteError(bytes: Uint8Array, at: number, error: SystemError): void {
     // The newline that terminates an earlier torn line does not count as a lost line.
-    const rest = bytes.subarray(at === 0 && this.#torn ? 1 : at);
-    if (at > 0) this.#torn = bytes[at - 1] !== NEWLINE;
+    const rest = bytes.subarray(at === 0 && this.#isLineTorn ? 1 : at);
+    if (at > 0) this.#isLineTorn = bytes[at - 1] !== NEWLINE;
     this.#recordLoss(rest.filter((byte) => byte === NEWLINE).length, error.code ?? error.message);
   }
 

@@ -1,10 +1,10 @@
-const CLEAR = '\r\u001b[K';
+const CLEAR_LINE = '\r\u001b[K';
 
 /** A status line at the bottom of a terminal, which is updated in place. All other output appears above it. */
 export class StatusLine {
   readonly #write: (text: string) => void;
   readonly #columns: () => number;
-  #shown = '';
+  #shownText = '';
 
   /** @param columns returns the terminal's width, which may change at any time. */
   constructor(write: (text: string) => void, columns: () => number) {
@@ -20,14 +20,14 @@ export class StatusLine {
 
   /** Replaces the line's text. An empty text clears it. */
   show(text: string): void {
-    if (text === this.#shown) return;
-    this.#write(`${CLEAR}${text}`);
-    this.#shown = text;
+    if (text === this.#shownText) return;
+    this.#write(`${CLEAR_LINE}${text}`);
+    this.#shownText = text;
   }
 
   /** Clears the line, runs `write`, which must write whole lines, and redraws the line below them. */
   printAbove(write: () => void): void {
-    const shown = this.#shown;
+    const shown = this.#shownText;
     this.show('');
     write();
     this.show(shown);

@@ -7,7 +7,7 @@ type Stream = Pick<LogOutput, 'write'>;
 
 /** Returns standard output and standard error for a command that fails if its result cannot be written. */
 export function standardStreams(): Output {
-  const output = outputTo(process.stdout, process.stderr);
+  const output = createOutput(process.stdout, process.stderr);
   process.stderr.on('error', () => {});
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
     // A reader such as `head` may exit early once it has what it needs. That is not an error.
@@ -20,12 +20,12 @@ export function standardStreams(): Output {
 
 /** Returns standard output and standard error for a process that must keep running even if its output cannot be written. */
 export function bufferedStreams(): Output {
-  const error = buffered(2);
+  const error = createBufferedOutput(2);
   // If both streams go to one file, they share a buffer so that the lines stay in order.
-  return outputTo(isSameFile() ? error : buffered(1), error);
+  return createOutput(isSameFile() ? error : createBufferedOutput(1), error);
 }
 
-function outputTo(out: Stream, error: Stream): Output {
+function createOutput(out: Stream, error: Stream): Output {
   const statusLine = openStatusLine((text) => error.write(text));
   const write = (stream: Stream, text: string): void => {
     if (statusLine === undefined) stream.write(text);
@@ -34,7 +34,7 @@ function outputTo(out: Stream, error: Stream): Output {
   return { out: (text) => write(out, text), error: (text) => write(error, text), statusLine };
 }
 
-function buffered(descriptor: 1 | 2): LogOutput {
+function createBufferedOutput(descriptor: 1 | 2): LogOutput {
   const output: LogOutput = standardOutput(descriptor, (count, because) => {
     output.write(`smalti: ${count} lines of output were dropped (${because})\n`);
   });

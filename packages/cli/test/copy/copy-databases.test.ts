@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { copyDatabases, type Side } from '../../src/copy/copy-databases.ts';
+import { type CopySide, copyDatabases } from '../../src/copy/copy-databases.ts';
 import type { CopyState } from '../../src/copy/copy-state.ts';
 import { READERS } from '../../src/copy/key-commands.ts';
 import { type RedisConnection, ReplyError } from '../../src/copy/redis-connection.ts';
@@ -13,7 +13,7 @@ const REPLIES: Readonly<Record<string, unknown>> = {
 };
 
 /** Returns a node of release 0.3.0, which reports the TTLs of fields only for a whole database. */
-function olderNode(): Side {
+function olderNode(): CopySide {
   const call = async (name: string): Promise<unknown> => {
     if (name === 'SMALTI.FIELDTTLS' || name === 'HPTTL')
       throw new ReplyError(`ERR unknown command '${name}'`);

@@ -49,9 +49,9 @@ import { writeMarker } from '../../src/local-cluster/marker.ts';
 import {
   convertToKeptBeside,
   convertToRewriting,
-  filesIn,
   keptBeside,
   rewriting,
+  snapshotFiles,
 } from '../rewriting-stores.ts';
 
 const GROUP = toGroupId('a1'.repeat(32));
@@ -134,7 +134,7 @@ function lastSector(file: string): number {
 
 describe('smalti doctor', () => {
   it('reports the data of a node, and changes nothing', async () => {
-    const before = filesIn(dir);
+    const before = snapshotFiles(dir);
     const { code, error, report } = await doctor();
     expect({ code, error }).toEqual({ code: 0, error: '' });
     expect(report).toMatchObject({
@@ -166,7 +166,7 @@ describe('smalti doctor', () => {
     expect(out).toMatch(/n3: node n3\n {2}cluster +c3c3/);
     expect(out).toMatch(/formats +log 1, checkpoints 1, state machine 7: for releases after 0\.5\.0\n/);
     expect(out.endsWith(`${data}: whole\n`)).toBe(true);
-    expect(filesIn(dir)).toEqual(before);
+    expect(snapshotFiles(dir)).toEqual(before);
   });
 
   it('inspects a directory that is in use, and names the process that holds it', async () => {
@@ -405,21 +405,21 @@ describe('with store plugins that write whenever they open', () => {
 
   it('changes nothing, whether or not a node holds the directory', async () => {
     const stop = await lockDirectory(data, NODE_LOCK, 'a node');
-    const running = filesIn(dir);
+    const running = snapshotFiles(dir);
     expect(await examine()).toMatchObject(whole);
-    expect(filesIn(dir)).toEqual(running);
+    expect(snapshotFiles(dir)).toEqual(running);
     await stop();
-    const stopped = filesIn(dir);
+    const stopped = snapshotFiles(dir);
     expect(await examine()).toMatchObject(whole);
-    expect(filesIn(dir)).toEqual(stopped);
+    expect(snapshotFiles(dir)).toEqual(stopped);
   });
 
   it.runIf(THOROUGH)('changes nothing if the directory was written by another store', async () => {
     rmSync(data, { recursive: true });
     cpSync(template, data, { recursive: true });
-    const before = filesIn(dir);
+    const before = snapshotFiles(dir);
     await expect(examine()).rejects.toThrow(`${data} was written by @smalti/storage-wal`);
-    expect(filesIn(dir)).toEqual(before);
+    expect(snapshotFiles(dir)).toEqual(before);
   });
 
   it.runIf(THOROUGH)('does not write through a symbolic link, or follow one in circles', async () => {
@@ -427,9 +427,9 @@ describe('with store plugins that write whenever they open', () => {
     renameSync(join(data, 'db'), elsewhere);
     symlinkSync(elsewhere, join(data, 'db'), 'junction');
     symlinkSync(dir, join(data, 'parent'), 'junction');
-    const before = filesIn(elsewhere);
+    const before = snapshotFiles(elsewhere);
     expect(await examine()).toMatchObject(whole);
-    expect(filesIn(elsewhere)).toEqual(before);
+    expect(snapshotFiles(elsewhere)).toEqual(before);
   });
 
   it.runIf(THOROUGH)('names the damaged file in the data directory, and not its copy', async () => {
@@ -458,9 +458,9 @@ describe('with store plugins that write whenever they open', () => {
 
   it.runIf(THOROUGH)('refuses a temporary folder inside the data directory', async () => {
     for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, join(data, 'db'));
-    const before = filesIn(dir);
+    const before = snapshotFiles(dir);
     await expect(examine()).rejects.toThrow('inside the data directory');
-    expect(filesIn(dir)).toEqual(before);
+    expect(snapshotFiles(dir)).toEqual(before);
   });
 
   it.runIf(THOROUGH)('passes the original directory to a store that keeps its data elsewhere', async () => {
@@ -479,12 +479,12 @@ describe('with store plugins that derive an outside location from their director
 
   it('finds their data, and creates no other store', async () => {
     const stores = () => readdirSync(join(data, '..', 'outside'));
-    const before = [stores(), filesIn(data)];
+    const before = [stores(), snapshotFiles(data)];
     expect(await doctor(data, true, keptBeside(data))).toMatchObject({
       code: 0,
       report: { nodes: [{ groups: [{ last: { index: 20 } }], checkpoints: [{ index: 12 }], findings: [] }] },
     });
-    expect([stores(), filesIn(data)]).toEqual(before);
+    expect([stores(), snapshotFiles(data)]).toEqual(before);
   });
 
   it.runIf(THOROUGH)(

@@ -46,7 +46,7 @@ import { wsTransport } from '@smalti/transport-ws';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runRecover } from '../../src/recover/run-recover.ts';
 import type { RecoverSettings } from '../../src/settings/backup-settings.ts';
-import { convertToRewriting, filesIn, keptBeside, rewriting } from '../rewriting-stores.ts';
+import { convertToRewriting, keptBeside, rewriting, snapshotFiles } from '../rewriting-stores.ts';
 
 const KEYS = { keys: [Buffer.from('the key of the group')], exposed: false, doubt: null };
 const CLUSTER = toClusterId('c3'.repeat(16));
@@ -343,9 +343,9 @@ describe('smalti recover', () => {
 
 it('writes nothing in a dry run, not even to the lock files of a killed node', async () => {
   writeFileSync(join(settings.data, 'lock'), `process 1 on ${hostname()}\n`, { mode: 0o600 });
-  const before = filesIn(dir);
+  const before = snapshotFiles(dir);
   expect((await recover({ into: null })).code).toBe(0);
-  expect(filesIn(dir)).toEqual(before);
+  expect(snapshotFiles(dir)).toEqual(before);
 });
 
 describe('with store plugins that write whenever they open', () => {
@@ -357,10 +357,10 @@ describe('with store plugins that write whenever they open', () => {
       for (const into of [null, settings.into])
         await expect(recover({ plugins: rewriting, into })).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
       await stop();
-      const before = filesIn(dir);
+      const before = snapshotFiles(dir);
       const { out } = await recover({ plugins: rewriting, into: null });
       expect(JSON.parse(out)).toMatchObject({ words: CONFIRMATION });
-      expect(filesIn(dir)).toEqual(before);
+      expect(snapshotFiles(dir)).toEqual(before);
     },
   );
 
@@ -373,7 +373,7 @@ describe('with store plugins that write whenever they open', () => {
 
   it('keeps nodes out of the old directory while it reads the copy, and leaves the files of its log unchanged', async () => {
     await convertToRewriting(settings.data, GROUP);
-    const stored = () => filesIn(join(settings.data, 'db'));
+    const stored = () => snapshotFiles(join(settings.data, 'db'));
     const before = stored();
     const holders: unknown[] = [];
     const logStore: typeof rewriting.logStore = async (context) => {

@@ -25,14 +25,14 @@ import {
 } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createLayout } from '../../src/local-cluster/layout.ts';
-import { readMarker, startedNodes, writeMarker } from '../../src/local-cluster/marker.ts';
+import { createdNodes, readMarker, writeMarker } from '../../src/local-cluster/marker.ts';
 import { removeCreatedFiles } from '../../src/start/fresh.ts';
 import { nodeCommand } from '../../src/start/node-command.ts';
-import { checkPorts, type Prepared, prepare as prepareOnly } from '../../src/start/prepare.ts';
+import { checkPorts, type PreparedDirectory, prepare as prepareOnly } from '../../src/start/prepare.ts';
 
 let dir: string;
 let data: string;
-const prepared: Prepared[] = [];
+const prepared: PreparedDirectory[] = [];
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'smalti-start-'));
@@ -44,7 +44,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-async function prepare(settings: StartSettings): Promise<Prepared> {
+async function prepare(settings: StartSettings): Promise<PreparedDirectory> {
   const each = await prepareOnly(settings);
   prepared.push(each);
   return each;
@@ -88,15 +88,15 @@ describe('preparing smalti start', () => {
   });
 
   it('records the addresses of its nodes for other commands, also when they change', async () => {
-    expect(startedNodes(data)).toEqual([]);
+    expect(createdNodes(data)).toEqual([]);
     const { layout, release } = await prepareOnly(await createSettings());
     await release();
-    expect(startedNodes(data)).toEqual(layout.nodes);
+    expect(createdNodes(data)).toEqual(layout.nodes);
     const moved = await prepare(await createSettings());
     expect(moved.layout.nodes).not.toEqual(layout.nodes);
-    expect(startedNodes(data)).toEqual(moved.layout.nodes);
+    expect(createdNodes(data)).toEqual(moved.layout.nodes);
     writeFileSync(layout.marker, '{"nodes": "many"}');
-    expect(startedNodes(data)).toEqual([]);
+    expect(createdNodes(data)).toEqual([]);
   });
 
   it('resumes with the existing data and the same number of nodes', async () => {

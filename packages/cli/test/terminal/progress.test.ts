@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { barLine } from '../../src/terminal/bar-line.ts';
-import { showBytes, showTime } from '../../src/terminal/format.ts';
+import { showBytes, showDuration } from '../../src/terminal/format.ts';
 import { withProgress } from '../../src/terminal/progress.ts';
 import { isInteractive, StatusLine } from '../../src/terminal/status-line.ts';
 
@@ -43,7 +43,7 @@ describe('a progress bar', () => {
       '1.5 MiB',
       '2.0 GiB',
     ]);
-    expect([1, 99_000, 100_000, 3_900_000, 7_200_000].map(showTime)).toEqual([
+    expect([1, 99_000, 100_000, 3_900_000, 7_200_000].map(showDuration)).toEqual([
       '1 s',
       '99 s',
       '2 min',

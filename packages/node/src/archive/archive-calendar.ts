@@ -54,10 +54,10 @@ class LoggedCalendar implements ArchiveCalendar {
   async leadAt({ index }: Pick<LogPoint, 'index'>): Promise<number> {
     const { log } = this.#deps;
     const applied = this.#appliedLead();
-    for await (const next of changesIn(log, index + 1, applied.index))
+    for await (const next of readLeadChanges(log, index + 1, applied.index))
       return /* mark: lead-before-tick */ next.previousMs;
     let { leadMs } = applied;
-    for await (const change of changesIn(log, applied.index + 1, index)) ({ leadMs } = change);
+    for await (const change of readLeadChanges(log, applied.index + 1, index)) ({ leadMs } = change);
     return leadMs;
   }
 
@@ -89,7 +89,7 @@ class EstimatedCalendar implements ArchiveCalendar {
   }
 
   leadMs(): number {
-    return this.#estimate() ?? 0;
+    return this.#estimateLeadMs() ?? 0;
   }
 
   async leadAt({ time }: LogPoint): Promise<number> {
@@ -97,7 +97,7 @@ class EstimatedCalendar implements ArchiveCalendar {
   }
 
   async date(entries: readonly Entry[], previousMs = 0) {
-    const leadMs = this.#estimate() ?? previousMs;
+    const leadMs = this.#estimateLeadMs() ?? previousMs;
     const now = this.#deps.clock.wallNow();
     const future = leadMs <= previousMs ? 0 : entries.findIndex(({ stamp }) => stamp - previousMs > now);
     if (future === 0) return { count: entries.length, leadMs };
@@ -105,7 +105,7 @@ class EstimatedCalendar implements ArchiveCalendar {
   }
 
   /** Returns null if this node does not know group time, as after it has lost its quorum. */
-  #estimate(): number | null {
+  #estimateLeadMs(): number | null {
     const { aheadMs } = this.#deps.group.status().clock;
     if (aheadMs === null) return null;
     return -aheadMs >= MIN_ESTIMATED_LEAD_MS ? -Math.round(aheadMs) : 0;
@@ -116,7 +116,7 @@ function leadChangeOf(entry: Entry): CalendarLeadChange | null {
   return entry.kind === EntryKind.tick ? decodeCalendarLeadChange(payloadOf(entry)) : null;
 }
 
-async function* changesIn(
+async function* readLeadChanges(
   log: CommittedLog,
   first: number,
   last: number,

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { LogPoint } from '@smalti/backup';
 import { NODE_FILES } from '../data-directory/layout.ts';
 
-const MAX_ELECTIONS = 32;
+const MAX_RECORDED_ELECTIONS = 32;
 
-interface Remembered {
+interface ArchiveRecord {
   readonly cluster: string;
   /** The first committed entry that this node saw in each of its last periods of leadership. */
   readonly elections: readonly LogPoint[];
@@ -19,21 +19,21 @@ interface Remembered {
  */
 export class ArchiveMemory {
   /** Empty if the node has no data directory. */
-  readonly #data: string;
-  #remembered: Remembered | null = null;
+  readonly #dataDir: string;
+  #record: ArchiveRecord | null = null;
   #isClosed = false;
   /** The file operations, which run one after another. */
   #fileQueue: Promise<void> = Promise.resolve();
 
   private constructor(data: string) {
-    this.#data = data;
+    this.#dataDir = data;
   }
 
   static async open(data: string): Promise<ArchiveMemory> {
     const memory = new ArchiveMemory(data);
     if (data !== '')
-      memory.#remembered = await readFile(join(data, NODE_FILES.archiveMemory), 'utf8').then(
-        parse,
+      memory.#record = await readFile(join(data, NODE_FILES.archiveMemory), 'utf8').then(
+        parseRecord,
         () => null,
       );
     return memory;
@@ -41,7 +41,7 @@ export class ArchiveMemory {
 
   /** The cluster that this node has led last, if any. */
   get cluster(): string | undefined {
-    return this.#remembered?.cluster;
+    return this.#record?.cluster;
   }
 
   pointsOf(cluster: string): readonly LogPoint[] {
@@ -55,7 +55,7 @@ export class ArchiveMemory {
 
   noteElection(cluster: string, point: LogPoint): void {
     const remembered = this.#recordFor(cluster);
-    this.#save({ ...remembered, elections: [...remembered.elections, point].slice(-MAX_ELECTIONS) });
+    this.#save({ ...remembered, elections: [...remembered.elections, point].slice(-MAX_RECORDED_ELECTIONS) });
   }
 
   noteUpload(cluster: string, location: string, { index, time }: LogPoint): void {
@@ -68,16 +68,14 @@ export class ArchiveMemory {
     return this.#fileQueue;
   }
 
-  #recordFor(cluster: string): Remembered {
-    return this.#remembered?.cluster === cluster
-      ? this.#remembered
-      : { cluster, elections: [], uploaded: null };
+  #recordFor(cluster: string): ArchiveRecord {
+    return this.#record?.cluster === cluster ? this.#record : { cluster, elections: [], uploaded: null };
   }
 
-  #save(remembered: Remembered): void {
-    this.#remembered = remembered;
-    if (this.#data === '' || this.#isClosed) return;
-    const file = join(this.#data, NODE_FILES.archiveMemory);
+  #save(remembered: ArchiveRecord): void {
+    this.#record = remembered;
+    if (this.#dataDir === '' || this.#isClosed) return;
+    const file = join(this.#dataDir, NODE_FILES.archiveMemory);
     this.#fileQueue = this.#fileQueue
       .then(() => writeFile(`${file}.new`, `${JSON.stringify(remembered)}\n`, { mode: 0o600 }))
       .then(() => rename(`${file}.new`, file))
@@ -85,9 +83,9 @@ export class ArchiveMemory {
   }
 }
 
-function parse(text: string): Remembered | null {
+function parseRecord(text: string): ArchiveRecord | null {
   try {
-    const { cluster, elections, uploaded } = JSON.parse(text) as Remembered;
+    const { cluster, elections, uploaded } = JSON.parse(text) as ArchiveRecord;
     const points = uploaded === null ? elections : [...elections, uploaded];
     const numbers = points.flatMap(({ index, time }) => [index, time]);
     return numbers.every(Number.isSafeInteger) ? { cluster, elections, uploaded } : null;

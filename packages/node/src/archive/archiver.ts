@@ -26,14 +26,14 @@ const MAX_RETRY_MS = 60_000;
 /** A scheduled checkpoint fails after this long without progress. */
 const CHECKPOINT_TIMEOUT_MS = 60_000;
 /** An upload that makes no progress keeps its checkpoint on disk for this long. */
-const LEASE_MS = 600_000;
+const CHECKPOINT_LEASE_MS = 600_000;
 /** An upload yields to other work after this long, and pauses if the pacer requires it. */
 const SLICE_MS = 2;
 /** A stopping node waits this long for its last upload. With the rest of its shutdown, that fits into Docker's ten seconds. */
-const LAST_UPLOAD_MS = 5_000;
+const LAST_UPLOAD_WAIT_MS = 5_000;
 
 /** The status of a node that does not lead. */
-export const NOT_LEADING: Omit<Archiver['status'], 'uploads'> = {
+export const NON_LEADER_STATUS: Omit<Archiver['status'], 'uploads'> = {
   index: null,
   logIndex: null,
   ageMs: null,
@@ -84,14 +84,14 @@ interface Leadership {
  */
 export class Archiver {
   readonly #deps: ArchiverDeps;
-  readonly #uploads = { done: 0, failed: 0 };
+  readonly #uploadCounts = { done: 0, failed: 0 };
   readonly #log: CommittedLog;
-  readonly #calendar: ArchiveCalendar;
+  readonly #entryDater: ArchiveCalendar;
   #leadership: Leadership | null = null;
   /** The last leadership that has ended, which may still be uploading its log. */
-  #previous: Leadership | null = null;
+  #previousLeadership: Leadership | null = null;
   /** The promise of the previous backup, which may still be cleaning up after an abort. */
-  #running = Promise.resolve();
+  #runningBackup = Promise.resolve();
   #timer: Timer | null = null;
   #isClosed = false;
 
@@ -99,8 +99,8 @@ export class Archiver {
     invariant(deps.group.log !== undefined, 'the group of a node has a log');
     this.#deps = deps;
     this.#log = deps.group.log;
-    this.#calendar = archiveCalendar({ ...deps, log: this.#log, clock: deps.platform.clock });
-    this.#check();
+    this.#entryDater = archiveCalendar({ ...deps, log: this.#log, clock: deps.platform.clock });
+    this.#backUpIfDue();
   }
 
   get status(): Pick<
@@ -109,13 +109,13 @@ export class Archiver {
   > {
     const { client, uploader, platform } = this.#deps;
     const leadership = this.#leadership;
-    const uploads = { ...this.#uploads };
-    if (leadership === null) return { ...NOT_LEADING, uploads };
+    const uploads = { ...this.#uploadCounts };
+    if (leadership === null) return { ...NON_LEADER_STATUS, uploads };
     const { log } = leadership;
     const newest = uploader.listed?.newest ?? null;
     // Before its first upload, and after that was lost or damaged, a leader knows only what the listing shows.
     const hasUpload = leadership.uploaded !== null && (newest?.index ?? 0) >= leadership.uploaded;
-    const listedAt = newest === null ? null : this.#localTime(newest.time);
+    const listedAt = newest === null ? null : this.#toMonotonicTime(newest.time);
     const checkpointAt = hasUpload ? leadership.completeAt : listedAt;
     // While checkpoints fail, the one that the log follows may be unreadable.
     const logAt =
@@ -135,16 +135,16 @@ export class Archiver {
   heard({ type }: GroupEvent): void {
     // The log is compacted after a checkpoint.
     if (type === 'checkpoint') this.#leadership?.log.requestUpload();
-    if (type === 'leader' && this.#previous !== null)
-      this.#previous.hasSuccessor ||= this.#knowsOtherLeader();
-    if (type === 'role' || type === 'checkpoint' || type === 'stopped') this.#check();
+    if (type === 'leader' && this.#previousLeadership !== null)
+      this.#previousLeadership.hasSuccessor ||= this.#knowsOtherLeader();
+    if (type === 'role' || type === 'checkpoint' || type === 'stopped') this.#backUpIfDue();
   }
 
   /** Aborts the uploads in progress, without waiting for the archive. */
   close(): void {
     this.#isClosed = true;
-    this.#check();
-    this.#previous?.log.abort();
+    this.#backUpIfDue();
+    this.#previousLeadership?.log.abort();
   }
 
   /**
@@ -153,8 +153,8 @@ export class Archiver {
    */
   async finish(): Promise<void> {
     const { client, memory, platform } = this.#deps;
-    this.#check();
-    const last = this.#leadership ?? this.#previous;
+    this.#backUpIfDue();
+    const last = this.#leadership ?? this.#previousLeadership;
     const commit = (): number => (last === this.#leadership ? this.#log.commit : (last?.lastCommit ?? 0));
     const isArchived = (): boolean => (last?.log.restorableIndex ?? 0) >= commit();
     const hasSuccessor = last?.hasSuccessor === true || this.#knowsOtherLeader();
@@ -163,7 +163,7 @@ export class Archiver {
       if (!hasSuccessor || (last.log.error ?? client.trouble) === null) {
         let timer: Timer | undefined;
         const late = new Promise<void>((resolve) => {
-          timer = platform.clock.setTimer(LAST_UPLOAD_MS, resolve);
+          timer = platform.clock.setTimer(LAST_UPLOAD_WAIT_MS, resolve);
         });
         await Promise.race([this.#uploadRest(last, isArchived), late]);
         timer?.cancel();
@@ -191,8 +191,8 @@ export class Archiver {
     if (last === this.#leadership && last.log.restorableIndex === null) {
       // The archive has no checkpoint yet that the log can follow.
       last.retryAt = 0;
-      this.#check();
-      await this.#running;
+      this.#backUpIfDue();
+      await this.#runningBackup;
       await last.log.flush();
     }
     // More entries may be committed during an upload.
@@ -207,7 +207,7 @@ export class Archiver {
     return role !== 'leader' && leader !== null;
   }
 
-  #check(): void {
+  #backUpIfDue(): void {
     const { group, uploader, platform, everyMs } = this.#deps;
     const status = this.#isClosed ? null : group.status();
     this.#timer?.cancel();
@@ -216,7 +216,7 @@ export class Archiver {
       return;
     }
     const now = platform.clock.now();
-    this.#timer = platform.clock.setTimer(CHECK_EVERY_MS, () => this.#check());
+    this.#timer = platform.clock.setTimer(CHECK_EVERY_MS, () => this.#backUpIfDue());
     this.#leadership ??= this.#beginLeadership(status.cluster);
     const leadership = this.#leadership;
     leadership.log.check();
@@ -231,14 +231,14 @@ export class Archiver {
     const isScheduled = !isNew || (leadership.error !== null && now - leadership.takenAt >= everyMs);
     if (isScheduled) leadership.takenAt = now;
     leadership.isBusy = true;
-    this.#running = this.#running.then(() => this.#backUp(leadership, isScheduled));
+    this.#runningBackup = this.#runningBackup.then(() => this.#backUp(leadership, isScheduled));
   }
 
   #beginLeadership(cluster: ClusterId): Leadership {
     const { checkpoints, uploader, logUploader, everyMs, platform } = this.#deps;
     const now = platform.clock.now();
-    this.#previous?.log.abort();
-    this.#previous = null;
+    this.#previousLeadership?.log.abort();
+    this.#previousLeadership = null;
     // The last upload of a deposed leader can be slow. It must not begin a path at a checkpoint that the node has installed since.
     const isOfTerm = ({ anchor }: Manifest): boolean =>
       !leadership.ended.signal.aborted || anchor.index <= leadership.lastCommit;
@@ -250,7 +250,7 @@ export class Archiver {
         cluster,
         log: this.#log,
         checkpoints: () => checkpoints.store.manifests().filter((each) => each.agreed && isOfTerm(each)),
-        date: (entries, previousMs) => this.#calendar.date(entries, previousMs),
+        date: (entries, previousMs) => this.#entryDater.date(entries, previousMs),
         warn: (message) => platform.logger.warn(message),
       }),
       checkpoints: {
@@ -264,7 +264,7 @@ export class Archiver {
         log.refresh();
       },
       onFailure: () => {
-        this.#uploads.failed += 1;
+        this.#uploadCounts.failed += 1;
       },
     });
     const leadership: Leadership = {
@@ -292,7 +292,7 @@ export class Archiver {
     if (leadership === null) return;
     leadership.ended.abort();
     leadership.lastCommit = this.#log.commit;
-    [this.#leadership, this.#previous] = [null, leadership];
+    [this.#leadership, this.#previousLeadership] = [null, leadership];
     if (!this.#isClosed) void (/* mark: last-flush */ leadership.log.flush());
   }
 
@@ -324,21 +324,21 @@ export class Archiver {
       const { index, time } = await this.#upload(manifest, leadership);
       memory.noteUpload(leadership.cluster, client.location, { index, time });
       leadership.log.refresh();
-      const completeAt = isScheduled ? startedAt : this.#localTime(time);
+      const completeAt = isScheduled ? startedAt : this.#toMonotonicTime(time);
       if (index !== leadership.uploaded || leadership.error !== null)
         logger.info('archived a checkpoint', { index });
       leadership.completeAt = Math.max(completeAt, leadership.completeAt ?? completeAt);
       leadership.uploaded = index;
       leadership.error = null;
       leadership.failures = 0;
-      this.#uploads.done += 1;
+      this.#uploadCounts.done += 1;
     } catch (error) {
       if (signal.aborted) return;
       leadership.error = error instanceof Error ? error.message : String(error);
       const retryAfterMs = backoffMs(MIN_RETRY_MS, leadership.failures++, MAX_RETRY_MS);
       logger.warn('the backup to the archive failed', { reason: leadership.error, retryAfterMs });
       leadership.retryAt = clock.now() + retryAfterMs;
-      this.#uploads.failed += 1;
+      this.#uploadCounts.failed += 1;
     } finally {
       leadership.isBusy = false;
     }
@@ -348,10 +348,10 @@ export class Archiver {
     const { checkpoints, client, uploader, memory, platform } = this.#deps;
     const { clock, scheduler } = platform;
     let yieldedAt = clock.now();
-    const lease = checkpoints.store.lease(manifest.root, yieldedAt + LEASE_MS);
+    const lease = checkpoints.store.lease(manifest.root, yieldedAt + CHECKPOINT_LEASE_MS);
     const pace = async (): Promise<void> => {
       if (clock.now() - yieldedAt < SLICE_MS) return;
-      lease.renew(clock.now() + LEASE_MS);
+      lease.renew(clock.now() + CHECKPOINT_LEASE_MS);
       // Any time beyond two time slices was spent waiting for the disk or the archive.
       scheduler.pacer?.worked(Math.min(clock.now() - yieldedAt, 2 * SLICE_MS));
       const waitMs = scheduler.pacer?.waitMs() ?? 0;
@@ -367,8 +367,8 @@ export class Archiver {
         parts: chunkSourceOf(checkpoints.store),
         signal,
         pace,
-        leadMs: this.#calendar.leadMs(),
-        leadAt: (checkpoint) => this.#calendar.leadAt(checkpoint),
+        leadMs: this.#entryDater.leadMs(),
+        leadAt: (checkpoint) => this.#entryDater.leadAt(checkpoint),
         evidence: {
           log: this.#log,
           remembered: memory.pointsOf(cluster),
@@ -388,7 +388,7 @@ export class Archiver {
   }
 
   /** Converts group time to the monotonic clock. */
-  #localTime(groupTime: number): number {
+  #toMonotonicTime(groupTime: number): number {
     const { group, platform } = this.#deps;
     const { clock } = platform;
     return clock.now() - Math.max(0, Math.max(group.time ?? 0, clock.wallNow()) - groupTime);

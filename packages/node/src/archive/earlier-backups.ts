@@ -12,7 +12,7 @@ import { isS3Url, openArchive } from './open-archive.ts';
 const MIN_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 60_000;
 /** The peer address that a restored node with a key and without a peer port is recorded with. Nothing listens there or dials it. */
-const UNUSED_ADDRESS = '127.0.0.1:9001';
+const PLACEHOLDER_ADDRESS = '127.0.0.1:9001';
 
 type Ports = Pick<Platform, 'clock' | 'random' | 'hasher'>;
 
@@ -23,11 +23,11 @@ export class EarlierBackups implements KvEarlierBackups {
   readonly #ports: Ports;
   readonly #ownCluster: () => string | null;
   readonly #hasKey: boolean;
-  readonly #closed = new AbortController();
+  readonly #closeController = new AbortController();
   #listing: Promise<readonly ArchivedCluster[]> | null = null;
-  #retry: Timer | null = null;
+  #retryTimer: Timer | null = null;
   /** Why there is no listing yet. */
-  #problem = 'it has not answered in time';
+  #whyNoListing = 'it has not answered in time';
 
   private constructor(
     settings: AllSettings,
@@ -83,7 +83,7 @@ export class EarlierBackups implements KvEarlierBackups {
     const late = new Promise<string>((warn) => {
       timer = this.#ports.clock.setTimer(timeoutMs, () =>
         warn(
-          `the archive ${this.#archive.location} could not be checked for backups of an earlier cluster (${this.#problem}). ` +
+          `the archive ${this.#archive.location} could not be checked for backups of an earlier cluster (${this.#whyNoListing}). ` +
             'If it has some, smalti restore gets that data back',
         ),
       );
@@ -93,17 +93,17 @@ export class EarlierBackups implements KvEarlierBackups {
   }
 
   close(): void {
-    this.#closed.abort();
-    this.#retry?.cancel();
+    this.#closeController.abort();
+    this.#retryTimer?.cancel();
   }
 
   #list(listed: (clusters: readonly ArchivedCluster[]) => void, failures = 0): void {
-    const { signal } = this.#closed;
+    const { signal } = this.#closeController;
     listClusters(new ArchiveClient(this.#archive, this.#ports, 1), signal).then(listed, (error: Error) => {
       if (signal.aborted) return;
-      this.#problem = error.message;
+      this.#whyNoListing = error.message;
       const again = () => this.#list(listed, failures + 1);
-      this.#retry = this.#ports.clock.setTimer(backoffMs(MIN_RETRY_MS, failures, MAX_RETRY_MS), again);
+      this.#retryTimer = this.#ports.clock.setTimer(backoffMs(MIN_RETRY_MS, failures, MAX_RETRY_MS), again);
     });
   }
 }
@@ -118,7 +118,7 @@ function restoreAdvice(settings: AllSettings, cluster: string, hasKey: boolean):
   const words = ['smalti', 'restore'];
   if (archive !== undefined) words.push(isS3Url(archive) ? archive : resolve(archive));
   words.push('--cluster', cluster, '--id', id, '--data', data === '' ? 'DIR' : resolve(data));
-  if (hasKey) words.push('--listen', listen || UNUSED_ADDRESS);
+  if (hasKey) words.push('--listen', listen || PLACEHOLDER_ADDRESS);
   if (address !== listen) words.push('--advertise', address);
   if (network !== 'smalti') words.push('--network', network);
   if (origin !== 'options') {

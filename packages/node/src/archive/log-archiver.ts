@@ -27,15 +27,15 @@ export class LogArchiver {
   completeAt: number | null = null;
   error: string | null = null;
   readonly #deps: LogArchiverDeps;
-  readonly #aborted = new AbortController();
-  #rounds = Promise.resolve();
-  #openRounds = 0;
-  #nextAt = 0;
-  #checkAt: number;
+  readonly #abortController = new AbortController();
+  #uploadQueue = Promise.resolve();
+  #pendingUploadCount = 0;
+  #nextUploadAt = 0;
+  #nextCheckAt: number;
 
   constructor(deps: LogArchiverDeps) {
     this.#deps = deps;
-    this.#checkAt = deps.platform.clock.now() + FIRST_CHECK_MS;
+    this.#nextCheckAt = deps.platform.clock.now() + FIRST_CHECK_MS;
   }
 
   get restorableIndex(): number | null {
@@ -48,7 +48,8 @@ export class LogArchiver {
 
   /** Starts an upload if one is due. */
   check(): void {
-    if (this.#openRounds === 0 && this.#deps.platform.clock.now() >= this.#nextAt) void this.flush();
+    if (this.#pendingUploadCount === 0 && this.#deps.platform.clock.now() >= this.#nextUploadAt)
+      void this.flush();
   }
 
   /** Makes the next check upload the log, and verify that it follows a checkpoint in the archive. */
@@ -59,35 +60,35 @@ export class LogArchiver {
 
   /** Makes the next check upload the log. */
   requestUpload(): void {
-    this.#nextAt = 0;
+    this.#nextUploadAt = 0;
   }
 
   /** Uploads the entries that are committed now, after the upload in progress. It never rejects. */
   flush(): Promise<void> {
-    this.#openRounds += 1;
-    this.#rounds = this.#rounds.then(() => this.#upload());
-    return this.#rounds;
+    this.#pendingUploadCount += 1;
+    this.#uploadQueue = this.#uploadQueue.then(() => this.#upload());
+    return this.#uploadQueue;
   }
 
   abort(): void {
-    this.#aborted.abort();
+    this.#abortController.abort();
   }
 
   async #upload(): Promise<void> {
     const { uploader, checkpoints, everyMs, platform, onChange, onFailure } = this.#deps;
-    const { signal } = this.#aborted;
+    const { signal } = this.#abortController;
     const [startedAt, sent] = [platform.clock.now(), uploader.uploadedSegments];
-    this.#nextAt = startedAt + Math.min(UPLOAD_EVERY_MS, everyMs);
+    this.#nextUploadAt = startedAt + Math.min(UPLOAD_EVERY_MS, everyMs);
     try {
       signal.throwIfAborted();
       await uploader.upload(signal);
-      const isCheckDue = startedAt >= this.#checkAt;
+      const isCheckDue = startedAt >= this.#nextCheckAt;
       if (!isCheckDue && uploader.uploadedSegments === sent && this.error === null) return;
       const wasRestorable = uploader.restorableIndex !== null;
       const hasChanged = isCheckDue
         ? await checkpoints.hasChanged(signal, await uploader.check(signal))
         : await checkpoints.isEmptied(signal);
-      if (isCheckDue) this.#checkAt = startedAt + CHECK_EVERY_MS;
+      if (isCheckDue) this.#nextCheckAt = startedAt + CHECK_EVERY_MS;
       if (hasChanged || (wasRestorable && uploader.restorableIndex === null)) onChange();
       else if (uploader.restorableIndex !== null) this.completeAt = startedAt;
       if (this.error !== null) platform.logger.info('the log is archived again');
@@ -100,7 +101,7 @@ export class LogArchiver {
       this.error = reason;
       onFailure();
     } finally {
-      this.#openRounds -= 1;
+      this.#pendingUploadCount -= 1;
     }
   }
 }

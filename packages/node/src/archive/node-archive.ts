@@ -16,7 +16,7 @@ import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import { ArchiveMemory } from './archive-memory.ts';
-import { Archiver, NOT_LEADING } from './archiver.ts';
+import { Archiver, NON_LEADER_STATUS } from './archiver.ts';
 import { openArchive, withLoggedWarnings } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
@@ -30,11 +30,11 @@ const CATCH_UP_ATTEMPTS = 3;
 export class NodeArchive {
   readonly parts: ChunkArchive;
   readonly #client: ArchiveClient;
-  readonly #memory: ArchiveMemory;
+  readonly #archiveMemory: ArchiveMemory;
   readonly #machine: AnyStateMachine;
   readonly #platform: Platform;
   readonly #uploader: ArchiveUploader;
-  readonly #everyMs: number;
+  readonly #backupEveryMs: number;
   readonly #store: CheckpointArchive;
   #archiver: Archiver | null = null;
   #receivedBytes = 0;
@@ -52,18 +52,18 @@ export class NodeArchive {
     } = settings;
     const logger = platform.logger.with({ archive: archive.location });
     this.#client = new ArchiveClient(archive, platform);
-    this.#memory = memory;
+    this.#archiveMemory = memory;
     this.#machine = machine;
     this.#platform = { ...platform, logger };
     this.#store = archive;
-    this.#everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
+    this.#backupEveryMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
     this.#uploader = new ArchiveUploader(this.#client, {
       retention: {
         generations,
         days,
         keepsLastDay: (settings.archiveGenerations ?? Infinity) > DEFAULT_RETENTION.generations,
       },
-      maxGapMs: Math.min(this.#everyMs, DAY_MS) + GAP_TOLERANCE_MS,
+      maxGapMs: Math.min(this.#backupEveryMs, DAY_MS) + GAP_TOLERANCE_MS,
       warn: (message) => logger.warn(message),
     });
     const source = chunkArchive(new ArchiveClient(archive, platform, CATCH_UP_ATTEMPTS));
@@ -101,7 +101,7 @@ export class NodeArchive {
   }
 
   get status(): ArchiveStatus {
-    const status = this.#archiver?.status ?? { ...NOT_LEADING, uploads: { done: 0, failed: 0 } };
+    const status = this.#archiver?.status ?? { ...NON_LEADER_STATUS, uploads: { done: 0, failed: 0 } };
     // Only the leader writes, so the store's warnings would go stale on a follower.
     const ofStore = status.bytes === null ? [] : (this.#store.warnings ?? []);
     return {
@@ -124,9 +124,9 @@ export class NodeArchive {
       client: this.#client,
       uploader: this.#uploader,
       logUploader: (source) => new LogUploader(this.#client, source),
-      memory: this.#memory,
+      memory: this.#archiveMemory,
       machine: this.#machine,
-      everyMs: this.#everyMs,
+      everyMs: this.#backupEveryMs,
       platform: this.#platform,
     });
     return this.#archiver;

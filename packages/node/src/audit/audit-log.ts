@@ -13,7 +13,7 @@ const MAX_AUDIT_ENTRIES = 500;
 const MAX_FILE_BYTES = 16 * 1024 * 1024;
 /** The delay before a failed write is retried, and the longest that `close` waits for a write. */
 const RETRY_MS = 60_000;
-const CLOSE_MS = 1_000;
+const CLOSE_TIMEOUT_MS = 1_000;
 
 /** The dependencies of an audit log. */
 export interface AuditDeps {
@@ -27,17 +27,17 @@ export interface AuditDeps {
  */
 export class AuditLog {
   readonly #file: string;
-  readonly #node: string;
+  readonly #nodeId: string;
   readonly #deps: AuditDeps;
   #entries: readonly AuditEntry[];
   #isSaved = true;
-  #saving: Promise<void> | null = null;
+  #pendingSave: Promise<void> | null = null;
   #hasWarned = false;
   #isClosed = false;
 
   private constructor(directory: string, node: string, deps: AuditDeps, entries: readonly AuditEntry[]) {
     this.#file = join(directory, NODE_FILES.audit);
-    this.#node = node;
+    this.#nodeId = node;
     this.#deps = deps;
     this.#entries = entries;
   }
@@ -54,7 +54,7 @@ export class AuditLog {
 
   record(order: AuditOrder): AuditEntry {
     const { clock, logger } = this.#deps;
-    const entry = truncateEntry({ time: clock.wallNow(), node: this.#node, ...order });
+    const entry = truncateEntry({ time: clock.wallNow(), node: this.#nodeId, ...order });
     this.#entries = [...this.#entries, entry].slice(-MAX_AUDIT_ENTRIES);
     const { time: _, node: __, ...facts } = entry;
     logger.info(`audit: ${entry.detail}`, { audit: true, ...facts });
@@ -63,15 +63,15 @@ export class AuditLog {
     return entry;
   }
 
-  /** Waits up to `CLOSE_MS` for pending writes. Never rejects. */
+  /** Waits up to `CLOSE_TIMEOUT_MS` for pending writes. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true;
     // Retry a failed write: the disk may have space now.
     if (!this.#isSaved) this.#save();
-    const saving = this.#saving;
+    const saving = this.#pendingSave;
     if (saving === null) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#deps.clock.setTimer(CLOSE_MS, resolve);
+      const timer = this.#deps.clock.setTimer(CLOSE_TIMEOUT_MS, resolve);
       void saving.then(() => {
         timer.cancel();
         resolve();
@@ -81,7 +81,7 @@ export class AuditLog {
 
   /** Entries that arrive during a write are batched into the next write. */
   #save(): void {
-    this.#saving ??= this.#write();
+    this.#pendingSave ??= this.#write();
   }
 
   async #write(): Promise<void> {
@@ -93,13 +93,13 @@ export class AuditLog {
       }
     } catch (error) {
       this.#isSaved = false;
-      this.#failed(error);
+      this.#onWriteError(error);
     } finally {
-      this.#saving = null;
+      this.#pendingSave = null;
     }
   }
 
-  #failed(error: unknown): void {
+  #onWriteError(error: unknown): void {
     const { clock, logger } = this.#deps;
     if (!this.#hasWarned) {
       const { code = String(error) } = error as NodeJS.ErrnoException;

@@ -12,7 +12,7 @@ export interface Successor {
   readonly data: string;
 }
 
-const UNKNOWN: Successor = { cluster: 'unknown', data: 'unknown' };
+const UNKNOWN_SUCCESSOR: Successor = { cluster: 'unknown', data: 'unknown' };
 
 /**
  * Durably marks a directory as superseded by another cluster. Its other contents are unchanged.
@@ -39,14 +39,16 @@ export async function readSuccessor(directory: string): Promise<Successor | null
     text = await readFile(join(directory, NODE_FILES.abandoned), 'utf8');
   } catch {
     // A node must not start here even if another user, such as root, has written the file.
-    return (await lstat(join(directory, NODE_FILES.abandoned)).catch(() => null)) === null ? null : UNKNOWN;
+    return (await lstat(join(directory, NODE_FILES.abandoned)).catch(() => null)) === null
+      ? null
+      : UNKNOWN_SUCCESSOR;
   }
   try {
     const { cluster, data } = JSON.parse(text);
     return { cluster: String(cluster), data: String(data) };
   } catch {
     // The file's existence is what matters, even if its content is invalid.
-    return UNKNOWN;
+    return UNKNOWN_SUCCESSOR;
   }
 }
 

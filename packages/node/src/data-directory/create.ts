@@ -32,7 +32,7 @@ export async function makeDirectory(directory: string, setting = '--data'): Prom
   try {
     // Create each level separately: `recursive` retries forever on a file system that allows no directories, such as /proc.
     for (const each of await missingDirectories(path)) {
-      await makeOne(each);
+      await makeOneDirectory(each);
       // Sync now, because later code that finds the directory assumes that it survives a power loss.
       await syncFolder(dirname(each));
     }
@@ -56,7 +56,7 @@ export async function exists(path: string): Promise<boolean> {
   return (await stat(path).catch(() => null)) !== null;
 }
 
-async function makeOne(path: string): Promise<void> {
+async function makeOneDirectory(path: string): Promise<void> {
   try {
     await mkdir(path, { mode: 0o700 });
   } catch (error) {

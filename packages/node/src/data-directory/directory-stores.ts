@@ -25,7 +25,7 @@ import { WatchedDisk, watchPluginFiles, withholdWrites } from './watched-stores.
  * For each kind of store: the built-in store, the start of its `identity` file, the name of `StoreContext.file`, and the names in
  * its directory that a copy for a plugin omits.
  */
-const STORES = {
+const STORE_KINDS = {
   logStore: {
     builtIn: '@smalti/storage-wal',
     identity: walFiles.identityPrefix,
@@ -42,13 +42,13 @@ const STORES = {
     omitted: new Set<string>([NODE_LOCK, NODE_FOLDERS.lostAndFound]),
   },
 } as const;
-type StoreKind = keyof typeof STORES;
+type StoreKind = keyof typeof STORE_KINDS;
 type Store = LogStore | SnapshotStore;
 
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
-const NEVER_MS = 86_400_000;
+const NO_GC_GRACE_MS = 86_400_000;
 /** A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a damaged chunk. */
-const READ_ONLY_CHUNKS = { graceMs: NEVER_MS, verifyAtOpen: true };
+const READ_ONLY_CHUNK_OPTIONS = { graceMs: NO_GC_GRACE_MS, verifyAtOpen: true };
 
 /** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
 export interface ReadOnlyAccess {
@@ -61,7 +61,7 @@ export interface ReadOnlyAccess {
 export class StoreMismatch extends SmaltiError {
   constructor(kind: StoreKind, directory: string, writtenBy: string, configured: string) {
     const advice =
-      writtenBy === STORES[kind].builtIn
+      writtenBy === STORE_KINDS[kind].builtIn
         ? `remove plugins.${kind}`
         : `set plugins.${kind} to that store (on the command line, in the module that --config names)`;
     const message =
@@ -77,7 +77,7 @@ export class StoreMismatch extends SmaltiError {
  * it with any other store.
  */
 export class DirectoryStores {
-  readonly #data: string;
+  readonly #dataDir: string;
   readonly #plugins: NodePlugins;
   readonly #access: ReadOnlyAccess | undefined;
   readonly #copy: StoreCopy;
@@ -85,10 +85,10 @@ export class DirectoryStores {
   #isLocked = false;
   #watch: FileWatch | null = null;
   #startWatch: StartWatch | undefined;
-  readonly #releases: (() => Promise<void>)[] = [];
+  readonly #cleanups: (() => Promise<void>)[] = [];
 
   constructor(data: string, plugins: NodePlugins, access?: ReadOnlyAccess) {
-    this.#data = data;
+    this.#dataDir = data;
     this.#plugins = plugins;
     this.#access = access;
     this.#copy = new StoreCopy(data, access?.wasRead);
@@ -109,7 +109,7 @@ export class DirectoryStores {
     platform: Platform,
     given: Pick<LogStoreContext, 'node'> &
       Partial<Pick<LogStoreContext, 'accept' | 'progress'>> & { readonly wal?: WalOptions },
-    directory = this.#data,
+    directory = this.#dataDir,
   ): Promise<LogStore> {
     const { node, accept = () => {}, progress = () => {}, wal = {} } = given;
     const factory = this.#plugins.given.logStore ?? openWal;
@@ -122,7 +122,7 @@ export class DirectoryStores {
     const place = await this.#createContext('logStore', directory, platform, isBuiltIn, isCopied);
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
     const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
-    await closedOnError(store, async () => {
+    await closeOnError(store, async () => {
       // If the lock is already held at this point, the log store has taken it.
       if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared') await this.#holdLock(place.disk);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
@@ -131,8 +131,8 @@ export class DirectoryStores {
       if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
       // These checkpoints belong to a log that was lost with the previous process.
       if (recorded !== null)
-        await rm(join(this.#data, NODE_FOLDERS.checkpoints), { recursive: true, force: true });
-      await record('logStore', directory, store, store.identity);
+        await rm(join(this.#dataDir, NODE_FOLDERS.checkpoints), { recursive: true, force: true });
+      await recordPlugin('logStore', directory, store, store.identity);
     });
     if (this.#watch !== null && store.durable) withholdWrites(store, this.#watch);
     await this.#watchPlugin('logStore', directory, store);
@@ -141,14 +141,14 @@ export class DirectoryStores {
 
   /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. */
   async openCheckpoints(platform: Platform, owner: CheckpointStoreContext['owner']): Promise<SnapshotStore> {
-    const directory = join(this.#data, NODE_FOLDERS.checkpoints);
+    const directory = join(this.#dataDir, NODE_FOLDERS.checkpoints);
     const given = this.#plugins.given.checkpointStore ?? openChunks;
     const isBuiltIn = given === openChunks;
     if (this.#access === undefined) await makeDirectory(directory);
     const recorded = await this.#readRecord('checkpointStore', directory, isBuiltIn);
     const factory =
       isBuiltIn && this.#access !== undefined
-        ? (context: CheckpointStoreContext) => openChunks({ ...context, options: READ_ONLY_CHUNKS })
+        ? (context: CheckpointStoreContext) => openChunks({ ...context, options: READ_ONLY_CHUNK_OPTIONS })
         : given;
     // Nothing shows whether a copy has all of a store's checkpoints, so a recovery, which has no other source, reads the original.
     const isCopied =
@@ -158,7 +158,7 @@ export class DirectoryStores {
     const place = await this.#createContext('checkpointStore', directory, platform, isBuiltIn, isCopied);
     const store = await this.#open('checkpointStore', factory, { ...place, owner }, recorded);
     if (this.#access === undefined && recorded === null)
-      await closedOnError(store, () => record('checkpointStore', directory, store, owner));
+      await closeOnError(store, () => recordPlugin('checkpointStore', directory, store, owner));
     await this.#watchPlugin('checkpointStore', directory, store);
     return store;
   }
@@ -171,7 +171,7 @@ export class DirectoryStores {
   /** Releases the directory, and removes its copy. Call it after the stores have closed. */
   async release(): Promise<void> {
     this.#watch?.close();
-    for (const release of this.#releases.splice(0)) await release();
+    for (const release of this.#cleanups.splice(0)) await release();
     await this.#copy.remove();
   }
 
@@ -180,14 +180,14 @@ export class DirectoryStores {
     directory: string,
     { descriptor: { name }, durable }: Store,
   ): Promise<void> {
-    if (this.#watch === null || name === STORES[kind].builtIn || !durable) return;
+    if (this.#watch === null || name === STORE_KINDS[kind].builtIn || !durable) return;
     await watchPluginFiles(this.#watch, resolvePath(directory), name, await listStoreFiles(kind, directory));
   }
 
   async #readRecord(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
     const recorded = await readStoreRecord(directory);
     if (recorded !== null && isBuiltIn)
-      throw new StoreMismatch(kind, directory, recorded.name, STORES[kind].builtIn);
+      throw new StoreMismatch(kind, directory, recorded.name, STORE_KINDS[kind].builtIn);
     return recorded;
   }
 
@@ -198,7 +198,7 @@ export class DirectoryStores {
     isBuiltIn: boolean,
     isCopied: boolean,
   ): Promise<StoreContext> {
-    const { file, omitted } = STORES[kind];
+    const { file, omitted } = STORE_KINDS[kind];
     if (this.#access === undefined || isBuiltIn) {
       const opened = await openDisk(directory, this.#access);
       const disk = this.#watch === null ? opened : new WatchedDisk(opened, this.#watch, this.#startWatch);
@@ -228,15 +228,15 @@ export class DirectoryStores {
     recorded: StoreRecord | null,
   ): Promise<Opened> {
     const directory = context.copyOf ?? context.directory;
-    const { builtIn, identity } = STORES[kind];
+    const { builtIn, identity } = STORE_KINDS[kind];
     const identityFile = await readFile(join(directory, IDENTITY_FILE), 'utf8').catch(() => '');
     const writtenBy = recorded?.name ?? (identityFile.startsWith(identity) ? builtIn : null);
     const hadFiles = (await listStoreFiles(kind, directory)).length > 0;
     const store = await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
-      throw this.#explain(error, recorded);
+      throw this.#explainOpenError(error, recorded);
     });
     if (writtenBy === null || writtenBy === store.descriptor.name) return store;
-    await close(store);
+    await closeStore(store);
     if (!hadFiles && this.#access === undefined)
       for (const name of await listStoreFiles(kind, directory))
         await rm(join(directory, name), { force: true });
@@ -244,7 +244,7 @@ export class DirectoryStores {
   }
 
   /** Explains why a store did not open. The result names the data directory instead of its copy. */
-  #explain(error: unknown, recorded: StoreRecord | null): unknown {
+  #explainOpenError(error: unknown, recorded: StoreRecord | null): unknown {
     if (!(error instanceof SmaltiError)) return error;
     const { code, details, retryable } = error;
     const owner =
@@ -267,7 +267,7 @@ export class DirectoryStores {
     return new Promise((resolve) => {
       disk.lock(NODE_LOCK, (error, lock) => {
         this.#isLocked ||= error === null;
-        if (error === null) this.#releases.push(() => new Promise((done) => lock.release(() => done())));
+        if (error === null) this.#cleanups.push(() => new Promise((done) => lock.release(() => done())));
         resolve(error);
       });
     });
@@ -300,13 +300,13 @@ function logMismatchError(directory: string, { descriptor }: LogStore, isCopy: b
   return new (isCopy ? CopyFailed : SmaltiError)('STORAGE_FOREIGN', message, { details: { directory } });
 }
 
-async function record(
+async function recordPlugin(
   kind: StoreKind,
   directory: string,
   { descriptor: { name }, durable = false }: Store,
   owner: Omit<StoreRecord, 'name' | 'durable'>,
 ): Promise<void> {
-  if (name !== STORES[kind].builtIn) await writeStoreRecord(directory, { name, durable, ...owner });
+  if (name !== STORE_KINDS[kind].builtIn) await writeStoreRecord(directory, { name, durable, ...owner });
 }
 
 /**
@@ -318,7 +318,7 @@ async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<bool
   return (
     names.includes(NODE_FILES.storeRecord) &&
     names.every(
-      (name) => STORES[kind].omitted.has(name) || isNodeFile(name) || name.startsWith(LOCK_FILE_PREFIX),
+      (name) => STORE_KINDS[kind].omitted.has(name) || isNodeFile(name) || name.startsWith(LOCK_FILE_PREFIX),
     )
   );
 }
@@ -326,18 +326,18 @@ async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<bool
 /** Lists `StoreContext.file` and the files whose names add a suffix to it. */
 async function listStoreFiles(kind: StoreKind, directory: string): Promise<string[]> {
   const names = await readdir(directory).catch(() => []);
-  return names.filter((name) => name.startsWith(STORES[kind].file));
+  return names.filter((name) => name.startsWith(STORE_KINDS[kind].file));
 }
 
-async function closedOnError(store: Store, work: () => Promise<void>): Promise<void> {
+async function closeOnError(store: Store, work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (error) {
-    await close(store);
+    await closeStore(store);
     throw error;
   }
 }
 
-function close(store: Store): Promise<void> {
+function closeStore(store: Store): Promise<void> {
   return new Promise((resolve) => store.close(() => resolve()));
 }

@@ -22,7 +22,7 @@ export async function retryWhileFull<T>(
       if (!(error instanceof SmaltiError) || error.code !== 'STORAGE_FULL') throw error;
       if (tries === 0)
         logger.warn(`startup is waiting for free disk space: ${error.message}`, { code: error.code });
-      await pause(clock, signal);
+      await waitForRetry(clock, signal);
       const text = `startup was aborted while waiting for free disk space: ${error.message}`;
       if (signal?.aborted) throw new SmaltiError('ABORTED', text);
     }
@@ -30,7 +30,7 @@ export async function retryWhileFull<T>(
 }
 
 /** Waits for the next retry, or until the signal aborts. */
-function pause(clock: Pick<Clock, 'setTimer'>, signal: AbortSignal | undefined): Promise<void> {
+function waitForRetry(clock: Pick<Clock, 'setTimer'>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.setTimer(RETRY_DELAY_MS, () => {
       unsubscribe();

@@ -5,7 +5,7 @@ import { type ChunkName, type Manifest, SmaltiError, type SnapshotStore, type Ti
 import { syncFolder } from '@smalti/platform-node';
 import type { DivergedStateSaver, Platform } from '@smalti/raft';
 import { makeDirectory } from './create.ts';
-import { DIVERGED_FILE, NODE_FOLDERS } from './layout.ts';
+import { DIVERGED_FILE_PATTERN, NODE_FOLDERS } from './layout.ts';
 
 /** The number of backups that are kept: the newest, and otherwise the oldest, which are closest to the cause. */
 const MAX_BACKUPS = 3;
@@ -23,10 +23,10 @@ type Ports = Pick<Platform, 'clock' | 'hasher' | 'logger'>;
 export class DivergedStates implements DivergedStateSaver {
   readonly interrupted: readonly ChunkName[];
   /** Empty if the node has no data directory. */
-  readonly #data: string;
+  readonly #dataDir: string;
   readonly #store: SnapshotStore;
   readonly #ports: Ports;
-  #names: readonly string[];
+  #fileNames: readonly string[];
   /** Describes a state that is not saved, which the files cannot show. */
   #failure: string | null = null;
   #timer: Timer | null = null;
@@ -35,11 +35,13 @@ export class DivergedStates implements DivergedStateSaver {
   #isClosed = false;
 
   private constructor(data: string, names: readonly string[], store: SnapshotStore, ports: Ports) {
-    this.#data = data;
-    this.#names = names;
+    this.#dataDir = data;
+    this.#fileNames = names;
     this.#store = store;
     this.#ports = ports;
-    this.interrupted = names.filter(isPartial).map((name) => DIVERGED_FILE.exec(name)?.[2] as ChunkName);
+    this.interrupted = names
+      .filter(isPartial)
+      .map((name) => DIVERGED_FILE_PATTERN.exec(name)?.[2] as ChunkName);
   }
 
   /** Raises the alarm again if the directory holds diverged states. `data` is empty for a node without a directory. */
@@ -50,20 +52,20 @@ export class DivergedStates implements DivergedStateSaver {
   }
 
   get alarm(): string | null {
-    return this.#failure ?? divergenceAlarm(this.#data, this.#names);
+    return this.#failure ?? divergenceAlarm(this.#dataDir, this.#fileNames);
   }
 
   save(manifest: Manifest, signal: AbortSignal): Promise<void> {
     return this.#enqueue(async () => {
       const before = this.alarm;
       try {
-        if (this.#data !== '') await this.#save(manifest, signal);
-        this.#failure = this.#data === '' ? lostText(manifest) : null;
+        if (this.#dataDir !== '') await this.#save(manifest, signal);
+        this.#failure = this.#dataDir === '' ? lostStateText(manifest) : null;
       } catch (error) {
         this.#failure = failureText(manifest, error);
         throw error;
       } finally {
-        if (this.#data !== '') this.#names = await divergedFiles(this.#data, this.#names);
+        if (this.#dataDir !== '') this.#fileNames = await divergedFiles(this.#dataDir, this.#fileNames);
         if (this.alarm !== before && !signal.aborted) this.#raiseAlarm();
       }
     });
@@ -83,16 +85,16 @@ export class DivergedStates implements DivergedStateSaver {
   }
 
   async #save(manifest: Manifest, signal: AbortSignal): Promise<void> {
-    const folder = join(this.#data, NODE_FOLDERS.diverged);
+    const folder = join(this.#dataDir, NODE_FOLDERS.diverged);
     const stem = `${manifest.anchor.index}-${manifest.root}`;
     const [name, partial] = [`${stem}.backup`, join(folder, `${stem}.partial`)];
     await makeDirectory(folder, 'the folder');
-    if (!(await divergedFiles(this.#data)).includes(name)) {
+    if (!(await divergedFiles(this.#dataDir)).includes(name)) {
       if (!(await this.#write(partial, manifest, signal))) return;
       await rename(partial, join(folder, name));
     }
     await syncFolder(folder);
-    const others = (await divergedFiles(this.#data)).filter((each) => each !== name && !isPartial(each));
+    const others = (await divergedFiles(this.#dataDir)).filter((each) => each !== name && !isPartial(each));
     for (const surplus of others.slice(MAX_BACKUPS - 1)) {
       await rm(join(folder, surplus), { force: true });
       this.#ports.logger.warn(
@@ -103,7 +105,7 @@ export class DivergedStates implements DivergedStateSaver {
 
   /** Writes a backup durably, or leaves the file empty. Returns false if the checkpoint is corrupt, so that no retry can succeed. */
   async #write(path: string, manifest: Manifest, signal: AbortSignal): Promise<boolean> {
-    const folder = join(this.#data, NODE_FOLDERS.diverged);
+    const folder = join(this.#dataDir, NODE_FOLDERS.diverged);
     const file = await open(path, 'w', 0o600);
     try {
       await syncFolder(folder);
@@ -111,7 +113,7 @@ export class DivergedStates implements DivergedStateSaver {
       const neededBytes = manifest.bytes + MIN_FREE_BYTES;
       if (bavail * bsize < neededBytes)
         throw new Error(`${resolve(folder)} needs ${Math.ceil(neededBytes / 2 ** 20)} MiB of free space`);
-      await this.#copy(manifest, file, signal);
+      await this.#copyCheckpoint(manifest, file, signal);
       return true;
     } catch (error) {
       await file.truncate(0);
@@ -124,7 +126,7 @@ export class DivergedStates implements DivergedStateSaver {
     }
   }
 
-  async #copy(manifest: Manifest, file: FileHandle, signal: AbortSignal): Promise<void> {
+  async #copyCheckpoint(manifest: Manifest, file: FileHandle, signal: AbortSignal): Promise<void> {
     // Restoring the file makes this the agreed state of a new cluster, and `verify` and `restore` accept no other.
     const content = {
       manifest: { ...manifest, agreed: true },
@@ -145,10 +147,10 @@ export class DivergedStates implements DivergedStateSaver {
   }
 
   #poll(): void {
-    if (this.#names.length === 0 || this.#timer !== null || this.#isClosed) return;
+    if (this.#fileNames.length === 0 || this.#timer !== null || this.#isClosed) return;
     this.#timer = this.#ports.clock.setTimer(POLL_MS, () => {
       void this.#enqueue(async () => {
-        this.#names = await divergedFiles(this.#data, this.#names);
+        this.#fileNames = await divergedFiles(this.#dataDir, this.#fileNames);
         if (this.alarm === null)
           this.#ports.logger.info('the diverged states were removed, which clears the alarm');
         this.#timer = null;
@@ -167,7 +169,7 @@ export async function divergedFiles(data: string, lastKnown: readonly string[] =
     code === 'ENOENT' || code === 'ENOTDIR' ? [] : lastKnown,
   );
   return names
-    .filter((name) => DIVERGED_FILE.test(name))
+    .filter((name) => DIVERGED_FILE_PATTERN.test(name))
     .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10));
 }
 
@@ -191,7 +193,7 @@ function isPartial(name: string): boolean {
   return name.endsWith('.partial');
 }
 
-function lostText({ anchor }: Manifest): string {
+function lostStateText({ anchor }: Manifest): string {
   return (
     `this node's state diverged from the majority at entry ${anchor.index}, and the majority may be wrong. Its own state was not saved, ` +
     'because it has no data directory. To clear this alarm, restart the node'

@@ -13,7 +13,7 @@ export interface WatchPorts {
 }
 
 /** How a file is watched. */
-export interface WatchOptions {
+export interface LossDetection {
   /**
    * True to notice another file under the same name. It costs a system call in every check. Of the files with `while-newest`, only the one
    * that was added last is compared.
@@ -23,7 +23,7 @@ export interface WatchOptions {
   readonly holdsOpen: boolean;
 }
 
-interface WatchedFile extends WatchOptions {
+interface WatchedFile extends LossDetection {
   inode?: bigint;
   /** True once the file has content. Some file systems derive the inode number from a file's first block. */
   isInodeFinal?: boolean;
@@ -66,11 +66,11 @@ export class FileWatch {
   }
 
   /** Watches the file that is at `path` now, unless that path is watched already. Never rejects. */
-  async add(path: string, options: WatchOptions): Promise<void> {
+  async add(path: string, options: LossDetection): Promise<void> {
     if (this.#isClosed || this.#files.has(path)) return;
     const file = { ...options, isChanging: false, isLost: false };
     this.#files.set(path, file);
-    await Promise.all([this.#holdOpen(path, file), this.#examine(path, file)]);
+    await Promise.all([this.#holdOpen(path, file), this.#checkFile(path, file)]);
   }
 
   /** Announces that the store deletes or replaces a file. Call the result afterwards, with true if the file is no longer needed. */
@@ -99,7 +99,7 @@ export class FileWatch {
       const needsStat = file.comparesInode === true || file === newest || !file.isInodeFinal || file.isLost;
       if (!needsStat && !listings.has(folder))
         listings.set(folder, new Set(await readdir(folder).catch(() => [])));
-      if (needsStat || !listings.get(folder)?.has(basename(path))) await this.#examine(path, file);
+      if (needsStat || !listings.get(folder)?.has(basename(path))) await this.#checkFile(path, file);
       await this.#holdOpen(path, file);
     }
     if (!this.#isClosed) this.#updateLoss();
@@ -110,10 +110,10 @@ export class FileWatch {
     this.#isClosed = true;
     this.#timer?.cancel();
     for (const path of this.#files.keys()) void this.#remove(path);
-    this.#resume();
+    this.#resumeWaiters();
   }
 
-  async #examine(path: string, file: WatchedFile): Promise<void> {
+  async #checkFile(path: string, file: WatchedFile): Promise<void> {
     let isLost = true;
     try {
       const { ino, size } = await this.#stat(path);
@@ -155,11 +155,11 @@ export class FileWatch {
     } else if (path === undefined && this.loss !== null) {
       this.loss = null;
       this.#logger.info('the files of the data directory are back, so this node acknowledges entries again');
-      this.#resume();
+      this.#resumeWaiters();
     }
   }
 
-  #resume(): void {
+  #resumeWaiters(): void {
     for (const work of this.#waiters.splice(0)) work();
   }
 }

@@ -28,15 +28,15 @@ export interface LastStart {
  * a node may inherit leases from clients of an earlier start. It is recorded as private only when those leases have run out.
  */
 export class LastStartRecord {
-  readonly #data: string;
+  readonly #dataDir: string;
   readonly #file: string;
   readonly #clock: Pick<Clock, 'setTimer'>;
-  readonly #leases: Pick<KvMachine, 'longestLeaseMs'> | null;
+  readonly #leaseSource: Pick<KvMachine, 'longestLeaseMs'> | null;
   #wasPrivate = false;
   /** True if this start still has to be recorded, which happens once the node is online. */
-  #isPending = false;
+  #isRecordPending = false;
   /** Fires when the inherited leases have run out. */
-  #timer: Timer | null = null;
+  #leaseExpiryTimer: Timer | null = null;
   /** The chain of file operations, which run in order. This promise never rejects. */
   #fileQueue: Promise<void> = Promise.resolve();
 
@@ -46,10 +46,10 @@ export class LastStartRecord {
     clock: Pick<Clock, 'setTimer'>,
     leases: Pick<KvMachine, 'longestLeaseMs'> | null,
   ) {
-    this.#data = data;
+    this.#dataDir = data;
     this.#file = join(data, NODE_FILES.lastStart);
     this.#clock = clock;
-    this.#leases = leases;
+    this.#leaseSource = leases;
   }
 
   /**
@@ -60,31 +60,31 @@ export class LastStartRecord {
     const last = await this.#read().catch(() => ({ isOriginal: false, wasPrivate: false }));
     this.#wasPrivate = last.wasPrivate;
     // The record stays true, and keeping it means that a crash during this start cannot lose it.
-    if (last.wasPrivate && last.isOriginal && this.#leases !== null) return last;
-    if (last.wasPrivate && this.#leases === null) {
+    if (last.wasPrivate && last.isOriginal && this.#leaseSource !== null) return last;
+    if (last.wasPrivate && this.#leaseSource === null) {
       // Clients may take leases from now on, so the old record must not return after a power failure.
       await rm(this.#file);
-      await syncFolder(this.#data);
+      await syncFolder(this.#dataDir);
     }
-    this.#forget();
+    this.#deleteRecord();
     // Record this start only when the node is online, so that a copy counts as the original only after its node has waited for other
     // members.
-    this.#isPending = isAlone;
+    this.#isRecordPending = isAlone;
     await this.#fileQueue;
     return last;
   }
 
   /** Records or forgets this start, depending on the members. Call it when the node goes online, and when the members change. */
   update(online: boolean, { members }: Pick<GroupStatus, 'members'>): void {
-    if (members.length > 1) this.#forget();
-    else if (online && this.#isPending) {
-      this.#isPending = false;
-      this.#enqueue(() => this.#record());
-      if (this.#leases === null) return;
+    if (members.length > 1) this.#deleteRecord();
+    else if (online && this.#isRecordPending) {
+      this.#isRecordPending = false;
+      this.#enqueue(() => this.#writeRecord());
+      if (this.#leaseSource === null) return;
       const recordPrivate = (): void => this.#enqueue(() => appendFile(this.#file, PRIVATE_LINE));
-      const inheritedMs = this.#wasPrivate ? 0 : this.#leases.longestLeaseMs();
+      const inheritedMs = this.#wasPrivate ? 0 : this.#leaseSource.longestLeaseMs();
       if (inheritedMs === 0) recordPrivate();
-      else this.#timer = this.#clock.setTimer(inheritedMs, recordPrivate);
+      else this.#leaseExpiryTimer = this.#clock.setTimer(inheritedMs, recordPrivate);
     }
   }
 
@@ -95,11 +95,11 @@ export class LastStartRecord {
   }
 
   #stopRecording(): void {
-    this.#isPending = false;
-    this.#timer?.cancel();
+    this.#isRecordPending = false;
+    this.#leaseExpiryTimer?.cancel();
   }
 
-  #forget(): void {
+  #deleteRecord(): void {
     this.#stopRecording();
     this.#enqueue(() => rm(this.#file, { force: true }));
   }
@@ -116,7 +116,7 @@ export class LastStartRecord {
     return { isOriginal, wasPrivate: text.endsWith(PRIVATE_LINE) };
   }
 
-  async #record(): Promise<void> {
+  async #writeRecord(): Promise<void> {
     const file = await open(this.#file, 'wx', 0o600);
     try {
       await file.writeFile(formatFileId(await file.stat({ bigint: true })));

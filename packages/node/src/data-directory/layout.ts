@@ -48,7 +48,7 @@ export const NODE_LOCK = 'lock';
 /** The empty file on which the operating system holds that lock. */
 export const HELD_LOCK_FILE = LOCK_FILE_PREFIX + NODE_LOCK;
 /** Matches the files of diverged states. A name consists of the checkpoint's log index and its root hash. */
-export const DIVERGED_FILE = /^(\d+)-([0-9a-f]{64})\.(backup|partial)$/;
+export const DIVERGED_FILE_PATTERN = /^(\d+)-([0-9a-f]{64})\.(backup|partial)$/;
 
 /** Returns true if `name` is one of `files`, or the new content of one. */
 export function isNodeFile(name: string, files: readonly string[] = Object.values(NODE_FILES)): boolean {
@@ -59,7 +59,10 @@ export function isNodeFile(name: string, files: readonly string[] = Object.value
 export function isLogFile(name: string): boolean {
   const isMachineRecord = isNodeFile(name, [NODE_FILES.machineRecord]);
   return (
-    walFiles.includes(name) || name.startsWith(PLUGIN_FILES.logStore) || isMachineRecord || isOfAnyStore(name)
+    walFiles.includes(name) ||
+    name.startsWith(PLUGIN_FILES.logStore) ||
+    isMachineRecord ||
+    isCommonStoreFile(name)
   );
 }
 
@@ -78,10 +81,10 @@ export const NODE_CONTENTS: OwnContents = {
 const FOLDER_CONTENTS: Record<(typeof NODE_FOLDERS)[keyof typeof NODE_FOLDERS], OwnContents | undefined> = {
   [NODE_FOLDERS.checkpoints]: {
     isOwnFile: (name) =>
-      chunkFiles.includes(name) || name.startsWith(PLUGIN_FILES.checkpointStore) || isOfAnyStore(name),
+      chunkFiles.includes(name) || name.startsWith(PLUGIN_FILES.checkpointStore) || isCommonStoreFile(name),
   },
   [NODE_FOLDERS.machineState]: 'all',
-  [NODE_FOLDERS.diverged]: { isOwnFile: (name) => DIVERGED_FILE.test(name) },
+  [NODE_FOLDERS.diverged]: { isOwnFile: (name) => DIVERGED_FILE_PATTERN.test(name) },
   [NODE_FOLDERS.beforeRemoval]: NODE_CONTENTS,
   [NODE_FOLDERS.unfinishedRestore]: 'all',
   [NODE_FOLDERS.lostAndFound]: undefined,
@@ -98,6 +101,6 @@ export function showsNodeDirectory(name: string): boolean {
   return walFiles.holdsData(name) || markers.includes(name);
 }
 
-function isOfAnyStore(name: string): boolean {
+function isCommonStoreFile(name: string): boolean {
   return name === NODE_LOCK || name.startsWith(HELD_LOCK_FILE) || isNodeFile(name, [NODE_FILES.storeRecord]);
 }

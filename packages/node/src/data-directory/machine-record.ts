@@ -5,7 +5,7 @@ import { SmaltiError } from '@smalti/core';
 import { syncFolder } from '@smalti/platform-node';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { NODE_FILES } from './layout.ts';
-import { cannotWrite, replaceFile } from './replace-file.ts';
+import { replaceFile, toWriteError } from './replace-file.ts';
 
 /** Returns the signature of the state machine that wrote a data directory. @throws SmaltiError `STORAGE_ACCESS`. */
 export function recordedMachine(data: string): string {
@@ -31,7 +31,7 @@ export async function recordMachine(data: string, signature: string): Promise<vo
     await rm(path);
     await syncFolder(data);
   } catch (cause) {
-    throw cannotWrite(path, cause);
+    throw toWriteError(path, cause);
   }
 }
 

@@ -11,7 +11,7 @@ export async function replaceFile(path: string, text: string): Promise<void> {
 }
 
 /** Converts the system's error into `STORAGE_FULL`, which is retryable, or `STORAGE_ACCESS`. */
-export function cannotWrite(path: string, cause: unknown): SmaltiError {
+export function toWriteError(path: string, cause: unknown): SmaltiError {
   const { code } = cause as NodeJS.ErrnoException;
   const retryable = code === 'ENOSPC' || code === 'EDQUOT';
   const message = `${path} cannot be written (${code})`;

@@ -6,28 +6,28 @@ import type { RestoreRecord } from '@smalti/raft';
 import { NODE_FILES } from './layout.ts';
 import { replaceFile } from './replace-file.ts';
 
-type Content = Pick<RestoreRecord, 'cluster' | 'joined'>;
+type MarkerContent = Pick<RestoreRecord, 'cluster' | 'joined'>;
 
 /** Keeps the {@link RestoreRecord} of a restored node in its data directory, until the new cluster has formed. */
 export class RestoreMarker implements RestoreRecord {
   readonly cluster: string;
   readonly joined: readonly string[];
-  readonly #data: string;
+  readonly #dataDir: string;
   readonly #logger: Logger;
   /** The chain of file operations, which run in order. This promise never rejects. */
   #fileQueue: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  private constructor(data: string, { cluster, joined }: Content, logger: Logger) {
+  private constructor(data: string, { cluster, joined }: MarkerContent, logger: Logger) {
     this.cluster = cluster;
     this.joined = joined;
-    this.#data = data;
+    this.#dataDir = data;
     this.#logger = logger;
   }
 
   /** Marks a directory under construction as that of the first node of `cluster`. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
   static async create(data: string, cluster: string): Promise<void> {
-    await write(data, { cluster, joined: [] }).catch((cause: NodeJS.ErrnoException) => {
+    await writeMarker(data, { cluster, joined: [] }).catch((cause: NodeJS.ErrnoException) => {
       const code = cause.code === 'ENOSPC' || cause.code === 'EDQUOT' ? 'STORAGE_FULL' : 'STORAGE_ACCESS';
       throw new SmaltiError(code, `${join(data, NODE_FILES.restored)} cannot be written (${cause.code})`, {
         cause,
@@ -47,20 +47,20 @@ export class RestoreMarker implements RestoreRecord {
       throw new SmaltiError('STORAGE_ACCESS', message, { cause });
     });
     if (text === null) return null;
-    const content = parse(text);
+    const content = parseMarker(text);
     if (content !== null) return new RestoreMarker(data, content, logger);
     const message = `${file} is corrupt; delete it, and start the nodes that are not members yet with --join`;
     throw new SmaltiError('STORAGE_CORRUPT', message, { details: { file } });
   }
 
   update(joined: readonly string[]): void {
-    this.#enqueue(() => write(this.#data, { cluster: this.cluster, joined }));
+    this.#enqueue(() => writeMarker(this.#dataDir, { cluster: this.cluster, joined }));
   }
 
   end(): void {
     this.#enqueue(async () => {
-      await rm(join(this.#data, NODE_FILES.restored), { force: true });
-      await syncFolder(this.#data);
+      await rm(join(this.#dataDir, NODE_FILES.restored), { force: true });
+      await syncFolder(this.#dataDir);
     });
   }
 
@@ -74,17 +74,17 @@ export class RestoreMarker implements RestoreRecord {
     if (this.#isClosed) return;
     this.#fileQueue = this.#fileQueue.then(operation).catch(({ code }: NodeJS.ErrnoException) => {
       this.#logger.warn(
-        `${join(this.#data, NODE_FILES.restored)} cannot be updated (${code}); the next start tries again`,
+        `${join(this.#dataDir, NODE_FILES.restored)} cannot be updated (${code}); the next start tries again`,
       );
     });
   }
 }
 
-function write(data: string, content: Content): Promise<void> {
+function writeMarker(data: string, content: MarkerContent): Promise<void> {
   return replaceFile(join(data, NODE_FILES.restored), `${JSON.stringify(content)}\n`);
 }
 
-function parse(text: string): Content | null {
+function parseMarker(text: string): MarkerContent | null {
   try {
     const { cluster, joined } = JSON.parse(text);
     const isValid = Array.isArray(joined) && [cluster, ...joined].every((each) => typeof each === 'string');

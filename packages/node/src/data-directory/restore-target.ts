@@ -10,7 +10,7 @@ import { listDirectory, lockDirectory, type Release } from './lock.ts';
 /* `smalti restore` and `smalti recover` build a data directory before a node starts in it. */
 
 /** Describes the possible users of a restore's target directory, for the error message. */
-const USER = 'a node or another restore';
+const LOCK_HOLDER_TEXT = 'a node or another restore';
 
 /**
  * Refuses a directory whose restore did not finish. Call this before the node touches the directory.
@@ -30,11 +30,11 @@ export async function refuseUnfinished(data: string, setting = '--data'): Promis
 export async function refuseUsed(data: string): Promise<void> {
   const found = await listDirectory(data);
   // Report a directory in use before checking its content. Do not create a lock file in a directory that has none.
-  if (found.includes(NODE_LOCK)) await (await lockDirectory(data, NODE_LOCK, USER))();
-  await refuseContent(data);
+  if (found.includes(NODE_LOCK)) await (await lockDirectory(data, NODE_LOCK, LOCK_HOLDER_TEXT))();
+  await refuseNonEmpty(data);
 }
 
-async function refuseContent(data: string): Promise<void> {
+async function refuseNonEmpty(data: string): Promise<void> {
   const names = (await listDirectory(data)).filter((name) => name !== NODE_LOCK);
   if (names.length === 0 || (await isUnfinished(data))) return;
   const shown = names.slice(0, 3).join(', ');
@@ -43,7 +43,7 @@ async function refuseContent(data: string): Promise<void> {
 }
 
 /** A directory that is being built, and is locked against other processes. */
-export interface Unfinished {
+export interface UnfinishedRestore {
   /** The temporary folder for the log. Checkpoints are written to their final location. */
   readonly log: string;
   readonly release: Release;
@@ -54,11 +54,11 @@ export interface Unfinished {
  * {@link finishRestore}.
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`, `STORAGE_ACCESS`.
  */
-export async function beginRestore(data: string): Promise<Unfinished> {
-  const release = await lockDirectory(data, NODE_LOCK, USER);
+export async function beginRestore(data: string): Promise<UnfinishedRestore> {
+  const release = await lockDirectory(data, NODE_LOCK, LOCK_HOLDER_TEXT);
   try {
     // Check again under the lock: another process may have used the directory in the meantime.
-    await refuseContent(data);
+    await refuseNonEmpty(data);
     const log = join(data, NODE_FOLDERS.unfinishedRestore);
     await mkdir(log, { recursive: true, mode: 0o700 });
     await syncFolder(data);

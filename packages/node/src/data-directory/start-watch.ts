@@ -10,7 +10,7 @@ export class StartWatch {
   readonly #logger: Logger;
   #clock: Pick<Clock, 'setTimer'> | null;
   #timer: Timer | null = null;
-  #pending = 0;
+  #pendingCount = 0;
   #idleSamples = 0;
   #hasWarned = false;
 
@@ -32,8 +32,8 @@ export class StartWatch {
   /** Watches work that waits only for the directory. Returns the same promise. */
   during<T>(work: Promise<T>): Promise<T> {
     if (this.#clock === null) return work;
-    this.#begin();
-    const end = (): void => this.#end();
+    this.#beginOperation();
+    const end = (): void => this.#endOperation();
     work.then(end, end);
     return work;
   }
@@ -41,9 +41,9 @@ export class StartWatch {
   /** Watches one call of a disk. Pass the result to that call instead of `done`. */
   track<T>(done: DiskCallback<T>): DiskCallback<T> {
     if (this.#clock === null) return done;
-    this.#begin();
+    this.#beginOperation();
     return (error, value) => {
-      this.#end();
+      this.#endOperation();
       done(error, value);
     };
   }
@@ -73,22 +73,22 @@ export class StartWatch {
     this.recordProgress();
   }
 
-  #begin(): void {
-    if (this.#pending++ === 0) this.#schedule();
+  #beginOperation(): void {
+    if (this.#pendingCount++ === 0) this.#scheduleSample();
   }
 
-  #end(): void {
+  #endOperation(): void {
     this.recordProgress();
-    if (--this.#pending === 0) this.#timer?.cancel();
+    if (--this.#pendingCount === 0) this.#timer?.cancel();
   }
 
-  #schedule(): void {
-    this.#timer = this.#clock?.setTimer(SAMPLE_EVERY_MS, () => this.#sample()) ?? null;
+  #scheduleSample(): void {
+    this.#timer = this.#clock?.setTimer(SAMPLE_EVERY_MS, () => this.#checkForStall()) ?? null;
   }
 
-  #sample(): void {
+  #checkForStall(): void {
     this.#idleSamples++;
-    this.#schedule();
+    this.#scheduleSample();
     if (!this.isStalled || this.#hasWarned) return;
     this.#hasWarned = true;
     this.#logger.warn(

@@ -29,14 +29,14 @@ interface ListedFile {
 export class StoreCopy {
   /** True if files changed while they were copied, so that the copy may be inconsistent. */
   isTorn = false;
-  readonly #data: string;
+  readonly #dataDir: string;
   readonly #onRead: (bytes: number) => void;
   /** The private folder that contains the copy, or null before the first `add`. */
   #root: string | null = null;
 
   /** @param wasRead is called with the size of each file that has been copied. */
   constructor(data: string, wasRead: (bytes: number) => void = () => {}) {
-    this.#data = resolve(data);
+    this.#dataDir = resolve(data);
     this.#onRead = wasRead;
   }
 
@@ -51,7 +51,7 @@ export class StoreCopy {
       const entries = await list(directory, isWanted);
       await this.#checkFreeSpace(directory, entries);
       this.#root ??= this.#makeRoot();
-      const copy = join(this.#root, basename(this.#data), relative(this.#data, directory));
+      const copy = join(this.#root, basename(this.#dataDir), relative(this.#dataDir, directory));
       await mkdir(copy, { recursive: true });
       for (const { path, stats } of entries) {
         const [from, to] = [join(directory, path), join(copy, path)];
@@ -69,7 +69,7 @@ export class StoreCopy {
       if (cause instanceof CopyFailed) throw cause;
       const { code, message } = cause as NodeJS.ErrnoException;
       const isFull = code === 'ENOSPC' || code === 'EDQUOT';
-      const text = `${needsCopy(directory)}, but copying failed (${message}); check the permissions, or ${CHOOSE_FOLDER}`;
+      const text = `${explainCopy(directory)}, but copying failed (${message}); check the permissions, or ${TEMP_FOLDER_ADVICE}`;
       throw new CopyFailed(isFull ? 'STORAGE_FULL' : 'STORAGE_ACCESS', text, { cause });
     }
   }
@@ -78,21 +78,21 @@ export class StoreCopy {
   withOriginalPaths(message: string): string {
     return this.#root === null
       ? message
-      : message.replaceAll(join(this.#root, basename(this.#data)), () => this.#data);
+      : message.replaceAll(join(this.#root, basename(this.#dataDir)), () => this.#dataDir);
   }
 
   /** Removes the copy. Call it after the stores have closed. */
   async remove(): Promise<void> {
     if (this.#root !== null) await rm(this.#root, RM_OPTIONS);
     process.off('exit', this.#removeNow);
-    for (const signal of SIGNALS) process.off(signal, this.#interrupt);
+    for (const signal of SIGNALS) process.off(signal, this.#onSignal);
   }
 
   async #checkFreeSpace(directory: string, entries: readonly ListedFile[]): Promise<void> {
-    if (`${await realpath(tmpdir())}${sep}`.startsWith(`${await realpath(this.#data)}${sep}`))
+    if (`${await realpath(tmpdir())}${sep}`.startsWith(`${await realpath(this.#dataDir)}${sep}`))
       throw new CopyFailed(
         'STORAGE_ACCESS',
-        `${needsCopy(directory)}, which is inside the data directory; ${CHOOSE_FOLDER}`,
+        `${explainCopy(directory)}, which is inside the data directory; ${TEMP_FOLDER_ADVICE}`,
       );
     const files = entries.filter(({ stats }) => stats.isFile());
     const needed = files.reduce((sum, { stats }) => sum + stats.size, 0);
@@ -103,13 +103,13 @@ export class StoreCopy {
     const sizes = `${Math.floor((bavail * bsize) / MIB)} MiB free for ${Math.ceil(needed / MIB)} MiB of files (the largest is ${largest.path})`;
     throw new CopyFailed(
       'STORAGE_FULL',
-      `${needsCopy(directory)}, which has only ${sizes}; ${CHOOSE_FOLDER}`,
+      `${explainCopy(directory)}, which has only ${sizes}; ${TEMP_FOLDER_ADVICE}`,
     );
   }
 
   #makeRoot(): string {
     process.on('exit', this.#removeNow);
-    for (const signal of SIGNALS) process.prependListener(signal, this.#interrupt);
+    for (const signal of SIGNALS) process.prependListener(signal, this.#onSignal);
     return mkdtempSync(join(resolve(tmpdir()), 'smalti-store-'));
   }
 
@@ -118,15 +118,15 @@ export class StoreCopy {
   };
 
   /** A signal without a listener would end the process without the event `exit`. Any other listener decides by itself when to exit. */
-  readonly #interrupt = (signal: NodeJS.Signals): void => {
+  readonly #onSignal = (signal: NodeJS.Signals): void => {
     if (process.listenerCount(signal) === 1) process.exit(128 + osConstants.signals[signal]);
   };
 }
 
 const RM_OPTIONS = { recursive: true, force: true, maxRetries: 5 } as const;
-const CHOOSE_FOLDER = `set ${process.platform === 'win32' ? 'TEMP' : 'TMPDIR'} to another folder`;
+const TEMP_FOLDER_ADVICE = `set ${process.platform === 'win32' ? 'TEMP' : 'TMPDIR'} to another folder`;
 
-function needsCopy(directory: string): string {
+function explainCopy(directory: string): string {
   return `${directory}: a store plugin is opened on a copy of its files in ${tmpdir()}`;
 }
 

@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
 import { NODE_FILES } from './layout.ts';
-import { cannotWrite, replaceFile } from './replace-file.ts';
+import { replaceFile, toWriteError } from './replace-file.ts';
 
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 
 /** The plugin that wrote a directory, and the node that it wrote for. */
 export interface StoreRecord extends StoreIdentity {
@@ -30,8 +30,8 @@ export async function readStoreRecord(directory: string): Promise<StoreRecord | 
     if (code !== undefined)
       throw new SmaltiError('STORAGE_ACCESS', `${file} cannot be read (${code})`, { cause: error });
   }
-  if (typeof record?.format === 'number' && record.format !== FORMAT) {
-    const message = `${file} has format ${record.format}, but this release reads format ${FORMAT}; use the release that wrote it`;
+  if (typeof record?.format === 'number' && record.format !== FORMAT_VERSION) {
+    const message = `${file} has format ${record.format}, but this release reads format ${FORMAT_VERSION}; use the release that wrote it`;
     throw new SmaltiError('STORAGE_VERSION', message);
   }
   if (
@@ -46,7 +46,9 @@ export async function readStoreRecord(directory: string): Promise<StoreRecord | 
 /** Replaces the record atomically and durably. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
 export async function writeStoreRecord(directory: string, record: StoreRecord): Promise<void> {
   const path = join(directory, NODE_FILES.storeRecord);
-  await replaceFile(path, `${JSON.stringify({ format: FORMAT, ...record }, null, 2)}\n`).catch((cause) => {
-    throw cannotWrite(path, cause);
-  });
+  await replaceFile(path, `${JSON.stringify({ format: FORMAT_VERSION, ...record }, null, 2)}\n`).catch(
+    (cause) => {
+      throw toWriteError(path, cause);
+    },
+  );
 }

@@ -17,22 +17,22 @@ import {
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { chunkFiles } from '@smalti/storage-chunks';
 import { walFiles } from '@smalti/storage-wal';
-import type { FileWatch, WatchOptions } from './file-watch.ts';
+import type { FileWatch, LossDetection } from './file-watch.ts';
 import { NODE_FILES, PLUGIN_FILES } from './layout.ts';
 import type { StartWatch } from './start-watch.ts';
 
-const OPEN_FILE: WatchOptions = { comparesInode: true, holdsOpen: false };
-const CLOSED_FILE: WatchOptions = { comparesInode: true, holdsOpen: true };
-const MANIFEST: WatchOptions = { comparesInode: false, holdsOpen: true };
+const OPEN_FILE_WATCH: LossDetection = { comparesInode: true, holdsOpen: false };
+const CLOSED_FILE_WATCH: LossDetection = { comparesInode: true, holdsOpen: true };
+const MANIFEST_WATCH: LossDetection = { comparesInode: false, holdsOpen: true };
 /** A large state has hundreds of packs. Only the newest is written, so a copy can take the place of any other. */
-const PACK: WatchOptions = { comparesInode: 'while-newest', holdsOpen: false };
+const PACK_WATCH: LossDetection = { comparesInode: 'while-newest', holdsOpen: false };
 
 /** Returns how a file of a built-in store is watched, or null if a restart does not need it. */
-function watchOptionsFor(name: string): WatchOptions | null {
-  if (name === IDENTITY_FILE) return CLOSED_FILE;
-  if (walFiles.holdsData(name)) return OPEN_FILE;
+function lossDetectionFor(name: string): LossDetection | null {
+  if (name === IDENTITY_FILE) return CLOSED_FILE_WATCH;
+  if (walFiles.holdsData(name)) return OPEN_FILE_WATCH;
   if (!chunkFiles.holdsData(name)) return null;
-  return name.startsWith('manifest') ? MANIFEST : PACK;
+  return name.startsWith('manifest') ? MANIFEST_WATCH : PACK_WATCH;
 }
 
 /** Watches the files of a store plugin. Other plugins than SQLite may replace their own files, so only their record is watched. */
@@ -42,10 +42,10 @@ export async function watchPluginFiles(
   plugin: string,
   existing: readonly string[],
 ): Promise<void> {
-  await watch.add(join(directory, NODE_FILES.storeRecord), CLOSED_FILE);
+  await watch.add(join(directory, NODE_FILES.storeRecord), CLOSED_FILE_WATCH);
   if (plugin !== '@smalti/storage-sqlite') return;
   for (const name of [PLUGIN_FILES.logStore, `${PLUGIN_FILES.logStore}-wal`])
-    if (existing.includes(name)) await watch.add(join(directory, name), OPEN_FILE);
+    if (existing.includes(name)) await watch.add(join(directory, name), OPEN_FILE_WATCH);
 }
 
 /**
@@ -89,28 +89,28 @@ export class WatchedDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
-    this.#run(path, done, (opened) =>
+    this.#runUnlessLost(path, done, (opened) =>
       this.#disk.open(path, mode, (error, file) => {
         if (error !== null) return opened(error, file);
-        this.#add(path);
+        this.#watchFile(path);
         opened(null, this.#startWatch?.trackFile(file) ?? file);
       }),
     );
   }
 
   rename(from: string, to: string, done: DiskCallback): void {
-    this.#run(from, done, (renamed) => {
+    this.#runUnlessLost(from, done, (renamed) => {
       const changes = [from, to].map((path) => this.#watch.beginChange(join(this.location, path)));
       this.#disk.rename(from, to, (error) => {
         for (const end of changes) end(error === null);
-        if (error === null) this.#add(to);
+        if (error === null) this.#watchFile(to);
         renamed(error);
       });
     });
   }
 
   unlink(path: string, done: DiskCallback): void {
-    this.#run(path, done, (removed) => {
+    this.#runUnlessLost(path, done, (removed) => {
       const end = this.#watch.beginChange(join(this.location, path));
       this.#disk.unlink(path, (error) => {
         // Even after an error, the store has shown that it does not need the file.
@@ -121,27 +121,27 @@ export class WatchedDisk implements Disk {
   }
 
   makeDirectory(path: string, done: DiskCallback): void {
-    this.#run(path, done, (made) => this.#disk.makeDirectory(path, made));
+    this.#runUnlessLost(path, done, (made) => this.#disk.makeDirectory(path, made));
   }
 
   list(path: string, done: DiskCallback<readonly string[]>): void {
-    this.#run(path, done, (listed) => this.#disk.list(path, listed));
+    this.#runUnlessLost(path, done, (listed) => this.#disk.list(path, listed));
   }
 
   syncDirectory(path: string, done: DiskCallback): void {
-    this.#run(path, done, (synced) => this.#disk.syncDirectory(path, synced));
+    this.#runUnlessLost(path, done, (synced) => this.#disk.syncDirectory(path, synced));
   }
 
   lock(path: string, done: DiskCallback<DiskLock>): void {
     this.#disk.lock(path, done);
   }
 
-  #add(path: string): void {
-    const options = watchOptionsFor(path);
+  #watchFile(path: string): void {
+    const options = lossDetectionFor(path);
     if (options !== null) void this.#watch.add(join(this.location, path), options);
   }
 
-  #run<T>(path: string, done: DiskCallback<T>, call: (done: DiskCallback<T>) => void): void {
+  #runUnlessLost<T>(path: string, done: DiskCallback<T>, call: (done: DiskCallback<T>) => void): void {
     const watch = this.#watch;
     watch.afterLoss(() => {
       const { loss } = watch;
@@ -153,7 +153,7 @@ export class WatchedDisk implements Disk {
         // The call may have met a loss before the periodic check has.
         void watch
           .check()
-          .then(() => (watch.loss === null ? done(error, value) : this.#run(path, done, call)));
+          .then(() => (watch.loss === null ? done(error, value) : this.#runUnlessLost(path, done, call)));
       };
       call(this.#startWatch?.track(ended) ?? ended);
     });

@@ -29,7 +29,7 @@ const NODE_METRICS = allMetrics.filter((metric) => !metric.isOfGroup);
  * ```
  */
 export function adaptMeter(meter: OpenTelemetryMeter): GroupMeter {
-  return new ReportedNode(meter);
+  return new NodeRecorder(meter);
 }
 
 /**
@@ -55,7 +55,7 @@ export function adaptTracer(tracer: OpenTelemetryTracer, node: string): Pick<KvT
 }
 
 /** Aggregates the measurements of a node's components, and reads the status of its groups whenever metrics are collected. */
-class ReportedNode extends Recorder implements GroupMeter {
+class NodeRecorder extends Recorder implements GroupMeter {
   readonly #groups = new Map<GroupStatusSource, NodeMetrics>();
 
   constructor(meter: OpenTelemetryMeter) {

@@ -75,19 +75,19 @@ class ExternalGroupService implements KvService {
   readonly metrics = new NodeMetrics(this);
   addresses = { resp: '', http: '' };
   servers: NodeServers | null = null;
-  readonly #online: OnlineTracker;
-  readonly #closed = new AbortController();
+  readonly #onlineTracker: OnlineTracker;
+  readonly #closeController = new AbortController();
 
   constructor({ group, machine }: JoinedGroup) {
     this.group = group;
     this.machine = machine;
-    this.#online = new OnlineTracker(group, () => {});
-    void broadcastEvents(group.events({ signal: this.#closed.signal }), [this.metrics]);
+    this.#onlineTracker = new OnlineTracker(group, () => {});
+    void broadcastEvents(group.events({ signal: this.#closeController.signal }), [this.metrics]);
   }
 
   /** Stops following the group's events after the servers have closed. The group may keep running. */
   forget(): void {
-    this.#closed.abort();
+    this.#closeController.abort();
   }
 
   get node(): KvService['node'] {
@@ -97,11 +97,11 @@ class ExternalGroupService implements KvService {
   }
 
   get online(): boolean {
-    return this.#online.online;
+    return this.#onlineTracker.online;
   }
 
   get onlineMs(): number {
-    return this.#online.onlineMs;
+    return this.#onlineTracker.onlineMs;
   }
 
   get traffic(): KvTraffic | null {

@@ -15,7 +15,7 @@ import { SendWindow } from './send-window.ts';
 /** While calls wait, the queue checks deadlines, the machine version and the group's capacity at this interval. */
 const POLL_MS = 10;
 /** The memory of a waiting call besides its arguments: its record, promises and closures. */
-const CALL_BYTES = 512;
+const CALL_OVERHEAD_BYTES = 512;
 /** Completions (commands that end a lease) may exceed the queue's memory limit by this fraction of the limit. */
 const RESERVED_SHARE = 1 / 8;
 
@@ -69,7 +69,7 @@ export class CallQueue<Command, Query, Result> {
   #last: Call | null = null;
   #waitingBytes = 0;
   readonly #window: SendWindow<Command>;
-  readonly #signals = new Map<AbortSignal, AbortSubscription>();
+  readonly #abortSubscriptions = new Map<AbortSignal, AbortSubscription>();
   #timer: Timer | null = null;
   #isSendDue = false;
   /** No waiting call expires before this time. */
@@ -90,7 +90,7 @@ export class CallQueue<Command, Query, Result> {
 
   /** @param isReserved lets the command use the reserved capacity. */
   execute(command: Command, options: CallOptions, isReserved: boolean): Promise<Executed<Result>> {
-    return this.#call({ kind: 'command', command }, options, isReserved);
+    return this.#submit({ kind: 'command', command }, options, isReserved);
   }
 
   query(
@@ -99,7 +99,7 @@ export class CallQueue<Command, Query, Result> {
     options: CallOptions,
     onAnswer?: OnAnswer<Result>,
   ): Promise<Answer<Result>> {
-    return this.#call({ kind: 'query', query, consistency, onAnswer }, options, false);
+    return this.#submit({ kind: 'query', query, consistency, onAnswer }, options, false);
   }
 
   /** Fails all waiting and later calls, because the group has ended on this node. */
@@ -108,7 +108,7 @@ export class CallQueue<Command, Query, Result> {
     while (this.#first !== null) this.#fail(this.#first, endError(reason, this.#first));
   }
 
-  #call<T>(request: Request, options: CallOptions, isReserved: boolean): Promise<T> {
+  #submit<T>(request: Request, options: CallOptions, isReserved: boolean): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       const { rules } = this.#deps.gateway;
       const bytes =
@@ -119,9 +119,9 @@ export class CallQueue<Command, Query, Result> {
       const call: Call = { request, options, bytes, calledAt, resolve, reject, previous: null, next: null };
       if (this.#endError !== null) throw endError(this.#endError, call);
       if (options.signal?.aborted) throw abortError(call);
-      checkTimeout(call);
+      validateTimeout(call);
       if (this.#first === null && this.#trySend(call, calledAt)) return;
-      this.#checkBound(call, isReserved);
+      this.#checkWaitingBytes(call, isReserved);
       // The group encodes a call when it is sent, and by then the caller may have reused its buffer.
       if (request.kind === 'command') request.command = rules.commandToKeep(request.command as Command);
       else request.query = rules.queryToKeep(request.query);
@@ -129,10 +129,10 @@ export class CallQueue<Command, Query, Result> {
     });
   }
 
-  #checkBound(call: Call, isReserved: boolean): void {
+  #checkWaitingBytes(call: Call, isReserved: boolean): void {
     const limit = Math.floor(this.#deps.maxWaitingBytes * (isReserved ? 1 + RESERVED_SHARE : 1));
     const inUse = this.#waitingBytes;
-    if (inUse === 0 || inUse + call.bytes + CALL_BYTES <= limit) return;
+    if (inUse === 0 || inUse + call.bytes + CALL_OVERHEAD_BYTES <= limit) return;
     const facts = { bound: 'maxWaitingBytes', limit, inUse, retryAfterMs: 10 * POLL_MS };
     throw new Overloaded('the queue of waiting calls', facts, outcomeOf(call));
   }
@@ -242,14 +242,15 @@ export class CallQueue<Command, Query, Result> {
 
   #add(call: Call): void {
     const { signal } = call.options;
-    if (signal !== undefined) (this.#signals.get(signal) ?? this.#listen(signal)).calls.add(call);
+    if (signal !== undefined)
+      (this.#abortSubscriptions.get(signal) ?? this.#watchAbort(signal)).calls.add(call);
     call.previous = this.#last;
     if (this.#last === null) this.#first = call;
     else this.#last.next = call;
     this.#last = call;
-    this.#waitingBytes += call.bytes + CALL_BYTES;
+    this.#waitingBytes += call.bytes + CALL_OVERHEAD_BYTES;
     this.#nextDeadline = Math.min(this.#nextDeadline, this.#deadlineOf(call));
-    this.#poll();
+    this.#schedulePoll();
   }
 
   #remove(call: Call): void {
@@ -260,39 +261,39 @@ export class CallQueue<Command, Query, Result> {
     else next.previous = previous;
     call.previous = null;
     call.next = null;
-    this.#waitingBytes -= call.bytes + CALL_BYTES;
-    this.#unlisten(call);
+    this.#waitingBytes -= call.bytes + CALL_OVERHEAD_BYTES;
+    this.#unwatchAbort(call);
     if (this.#first !== null) return;
     this.#timer?.cancel();
     this.#timer = null;
   }
 
-  #poll(): void {
+  #schedulePoll(): void {
     this.#timer ??= this.#deps.clock.setTimer(POLL_MS, () => {
       this.#timer = null;
       this.#sendWaiting();
-      if (this.#first !== null) this.#poll();
+      if (this.#first !== null) this.#schedulePoll();
     });
   }
 
-  #listen(signal: AbortSignal): AbortSubscription {
+  #watchAbort(signal: AbortSignal): AbortSubscription {
     const calls = new Set<Call>();
     const unsubscribe = onAbort([signal], () => {
       for (const call of calls) this.#fail(call, abortError(call));
       this.#sendSoon();
     });
-    this.#signals.set(signal, { calls, unsubscribe });
+    this.#abortSubscriptions.set(signal, { calls, unsubscribe });
     return { calls, unsubscribe };
   }
 
-  #unlisten(call: Call): void {
+  #unwatchAbort(call: Call): void {
     const { signal } = call.options;
-    const listening = signal && this.#signals.get(signal);
+    const listening = signal && this.#abortSubscriptions.get(signal);
     if (signal === undefined || listening === undefined) return;
     listening.calls.delete(call);
     if (listening.calls.size > 0) return;
     listening.unsubscribe();
-    this.#signals.delete(signal);
+    this.#abortSubscriptions.delete(signal);
   }
 }
 
@@ -309,7 +310,7 @@ function endError({ code, message, cause }: SmaltiError, call: Call): SmaltiErro
 }
 
 /** The group validates the timeout too, but only once the call is sent. */
-function checkTimeout(call: Call): void {
+function validateTimeout(call: Call): void {
   const { timeoutMs } = call.options;
   if (timeoutMs === undefined || (Number.isFinite(timeoutMs) && timeoutMs >= 0)) return;
   const text = `invalid timeoutMs ${String(timeoutMs)}: must be a finite number of milliseconds, at least 0`;

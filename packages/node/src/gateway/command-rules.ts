@@ -4,7 +4,7 @@ import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, size
 import { isKeyspace, type NodeMachine } from '../machine/node-machine.ts';
 
 /** A command of a custom machine is assumed to add twice its encoded size to the state, plus this many bytes. */
-const ENTRY_BYTES = 160;
+const ENTRY_OVERHEAD_BYTES = 160;
 
 /** The properties of a machine's commands and queries that the gateway and its queues use. */
 export interface CommandRules<Command> {
@@ -55,7 +55,7 @@ function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): 
       bytes:
         synchronous(machine.grows?.(command), grows) === false
           ? 0
-          : 2 * encodedBytes(machine.commands, command) + ENTRY_BYTES,
+          : 2 * encodedBytes(machine.commands, command) + ENTRY_OVERHEAD_BYTES,
       elements: 0,
       dependsOnState: false,
       hasScript: false,

@@ -46,7 +46,7 @@ const ALLOWANCE_SHARE = 3 / 4;
 /** The memory allowance while no voter has reported its memory. */
 const UNLIMITED_BYTES = 2 ** 48;
 /** The machine version that introduced limits in log entries. */
-const LIMITS_SINCE = 4;
+const LIMITS_MIN_VERSION = 4;
 
 /** The parts of a node that the gateway reads. */
 export type GatewayDeps = Pick<
@@ -58,7 +58,7 @@ export type GatewayDeps = Pick<
  * How a command's memory is accounted for. `fixed`: it is known in advance. `allowance`: it is charged to an allowance when the command
  * is applied. `answer`: the command shortens its answer to fit.
  */
-type Kind = 'fixed' | 'allowance' | 'answer';
+type AccountingKind = 'fixed' | 'allowance' | 'answer';
 
 /** A command that may be sent. Its sender must pass this to {@link Gateway.release} when the command has settled. */
 export interface Admitted<Command = KvCommand> {
@@ -69,7 +69,7 @@ export interface Admitted<Command = KvCommand> {
   readonly bytes: number;
   /** The further memory that the command may take from the reserve. */
   readonly draw?: Draw | undefined;
-  readonly kind: Kind;
+  readonly kind: AccountingKind;
 }
 
 /** The reason why a command must not be sent. */
@@ -78,7 +78,7 @@ export type Refusal =
   | { readonly refused: 'machine'; readonly cause: PluginMismatch }
   | { readonly refused: 'memory' | 'work'; readonly isLimited?: boolean };
 
-const CODES = {
+const REFUSAL_CODES = {
   version: 'REJECTED',
   machine: 'PLUGIN_MISMATCH',
   memory: 'OUT_OF_MEMORY',
@@ -89,10 +89,10 @@ const CODES = {
 export class Gateway<Command = KvCommand> {
   readonly rules: CommandRules<Command>;
   readonly #deps: GatewayDeps;
-  #version = 1;
+  #machineVersion = 1;
   #reservedBytes = 0;
   readonly #reserve = new Reserve(() => this.#memory);
-  readonly #inFlight: Record<Kind, number> = { fixed: 0, allowance: 0, answer: 0 };
+  readonly #inFlight: Record<AccountingKind, number> = { fixed: 0, allowance: 0, answer: 0 };
 
   constructor(deps: GatewayDeps) {
     this.#deps = deps;
@@ -102,8 +102,9 @@ export class Gateway<Command = KvCommand> {
   /** The active machine version on this node. It never decreases, so the value is cached once it reaches the newest version. */
   get version(): number {
     const { group, machine } = this.#deps;
-    if (this.#version < (machine.version ?? 1)) this.#version = group?.status().machineVersion.inForce ?? 1;
-    return this.#version;
+    if (this.#machineVersion < (machine.version ?? 1))
+      this.#machineVersion = group?.status().machineVersion.inForce ?? 1;
+    return this.#machineVersion;
   }
 
   /**
@@ -120,9 +121,9 @@ export class Gateway<Command = KvCommand> {
     } catch (cause) {
       if (cause instanceof PluginMismatch) return { refused: 'machine', cause };
       // The codec cannot encode this command either, so the group rejects it with `ENCODING`.
-      return this.#hold(command, 0, 'fixed', undefined);
+      return this.#admitAndReserve(command, 0, 'fixed', undefined);
     }
-    if (version > this.#version && version > this.version)
+    if (version > this.#machineVersion && version > this.version)
       return { refused: 'version', op: this.rules.nameOf(command), version };
     const { reserve, elements, dependsOnState, shortens, hasScript } = demands;
     const work = this.#maxWork - elements * ELEMENT_WORK;
@@ -134,14 +135,14 @@ export class Gateway<Command = KvCommand> {
       reserve === undefined
         ? Number.POSITIVE_INFINITY
         : this.#reserveLeft(command as KvCommand, reserve, { isLimited, freeBytes: free });
-    const fits = this.#fits(demands, free) && (reserve?.bytes ?? 0) <= reserveLeft;
+    const fits = this.#fitsInMemory(demands, free) && (reserve?.bytes ?? 0) <= reserveLeft;
     const draw = fits
       ? reserve && ({ by: 'operation', bytes: reserve.bytes } as const)
-      : this.#drawToFree(command as KvCommand, demands, isLimited, free);
+      : this.#drawReserveToFree(command as KvCommand, demands, isLimited, free);
     if (draw === null) return { refused: 'memory', isLimited };
     const bytes = fits ? demands.bytes : 0;
     const { machine } = this.#deps;
-    if (!dependsOnState || !isKeyspace(machine)) return this.#hold(command, bytes, 'fixed', draw);
+    if (!dependsOnState || !isKeyspace(machine)) return this.#admitAndReserve(command, bytes, 'fixed', draw);
     // The results of all commands in flight are held in this node's memory. Each further result gets a smaller share of that memory, so
     // that the shares add up to less than twice the first share.
     const share = shortens ? 1 / (1 + this.#inFlight.answer) ** 2 : 1;
@@ -149,10 +150,11 @@ export class Gateway<Command = KvCommand> {
     const spare = Math.min(this.#spareBytes, shortens ? reserveLeft : Number.POSITIVE_INFINITY);
     const limits = this.#limits(machine, work, free - this.#reservedBytes - bytes, spare, share);
     const kind = shortens ? 'answer' : bytes > 0 || hasScript ? 'allowance' : 'fixed';
-    if (this.version >= LIMITS_SINCE) return this.#hold({ ...command, limits }, bytes, kind, draw);
+    if (this.version >= LIMITS_MIN_VERSION)
+      return this.#admitAndReserve({ ...command, limits }, bytes, kind, draw);
     // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
     const growth = machine.estimate(command as KvCommand, limits);
-    if (typeof growth === 'number') return this.#hold(command, bytes + growth, 'fixed', draw);
+    if (typeof growth === 'number') return this.#admitAndReserve(command, bytes + growth, 'fixed', draw);
     return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory' };
   }
 
@@ -236,7 +238,12 @@ export class Gateway<Command = KvCommand> {
     this.#inFlight[kind] -= 1;
   }
 
-  #hold(command: Command, bytes: number, kind: Kind, draw: Draw | undefined): Admitted<Command> {
+  #admitAndReserve(
+    command: Command,
+    bytes: number,
+    kind: AccountingKind,
+    draw: Draw | undefined,
+  ): Admitted<Command> {
     if (draw !== undefined) this.#reserve.hold(draw);
     this.#reservedBytes += bytes;
     this.#inFlight[kind] += 1;
@@ -255,7 +262,7 @@ export class Gateway<Command = KvCommand> {
   }
 
   /** Returns true if the free memory, less that of the commands in flight, is enough for a command's arguments. */
-  #fits({ bytes, dependsOnState }: Demands, freeBytes: number): boolean {
+  #fitsInMemory({ bytes, dependsOnState }: Demands, freeBytes: number): boolean {
     if (bytes === 0) return true;
     const share = this.#inFlight.allowance > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
     const left = freeBytes * share - this.#reservedBytes;
@@ -263,7 +270,7 @@ export class Gateway<Command = KvCommand> {
   }
 
   /** Lets a transaction that may free memory draw on the reserve. Returns null for any other command, and if the reserve refuses it. */
-  #drawToFree(command: KvCommand, demands: Demands, isLimited: boolean, free: number): Draw | null {
+  #drawReserveToFree(command: KvCommand, demands: Demands, isLimited: boolean, free: number): Draw | null {
     const { machine } = this.#deps;
     if (!isKeyspace(machine) || demands.hasScript || /* mark: frees-memory */ !mayFree(command)) return null;
     const caller = { isLimited, freeBytes: Math.max(0, free - this.#reservedBytes) };
@@ -291,14 +298,14 @@ export class Gateway<Command = KvCommand> {
 
   /** Records in the metrics that a caller received this refusal. */
   count({ refused }: Refusal): void {
-    this.#deps.metrics?.meter.count('group.errors', 1, { code: CODES[refused] });
+    this.#deps.metrics?.meter.count('group.errors', 1, { code: REFUSAL_CODES[refused] });
   }
 
   /** Counts a refusal, and returns the error for its caller. */
   errorOf(refusal: Refusal): SmaltiError {
     this.count(refusal);
     if (refusal.refused === 'machine')
-      return new GroupError(CODES.machine, refusal.cause.message, {
+      return new GroupError(REFUSAL_CODES.machine, refusal.cause.message, {
         outcome: 'not-applied',
         cause: refusal.cause,
       });
@@ -307,7 +314,7 @@ export class Gateway<Command = KvCommand> {
         refusal.refused === 'memory'
           ? this.#describeShortage(refusal.isLimited === true)
           : TOO_MUCH_WORK.message.replace('ERR ', '');
-      return new GroupError(CODES[refusal.refused], text, { outcome: 'not-applied' });
+      return new GroupError(REFUSAL_CODES[refusal.refused], text, { outcome: 'not-applied' });
     }
     const message = `${refusal.op} needs version ${refusal.version} of the state machine`;
     return new GroupError(

@@ -10,7 +10,7 @@ type Writes<C, Q, R> = Pick<GroupHandle<C, Q, R>, 'execute' | 'executeMany' | 'f
  */
 export function guardedGroup<C, Q, R>(group: Group<C, Q, R>, gateway: Gateway<C>): Group<C, Q, R> {
   const handle = (): GroupHandle<C, Q, R> => guardedHandle(group.handle(), gateway);
-  return overlay(group, { ...guardedWrites(group, gateway), handle });
+  return overrideMethods(group, { ...guardedWrites(group, gateway), handle });
 }
 
 /** Returns a view of a handle whose commands go through the gateway's admission checks. */
@@ -18,7 +18,7 @@ export function guardedHandle<C, Q, R>(
   handle: GroupHandle<C, Q, R>,
   gateway: Gateway<C>,
 ): GroupHandle<C, Q, R> {
-  return overlay(handle, guardedWrites(handle, gateway));
+  return overrideMethods(handle, guardedWrites(handle, gateway));
 }
 
 function guardedWrites<C, Q, R>(handle: GroupHandle<C, Q, R>, gateway: Gateway<C>): Writes<C, Q, R> {
@@ -69,7 +69,7 @@ function guardedWrites<C, Q, R>(handle: GroupHandle<C, Q, R>, gateway: Gateway<C
 }
 
 /** Returns `target` with some methods replaced. The others are bound to `target`, because they use its private fields. */
-function overlay<T extends object>(target: T, methods: Partial<T>): T {
+function overrideMethods<T extends object>(target: T, methods: Partial<T>): T {
   return new Proxy(target, {
     get(_, name) {
       if (Object.hasOwn(methods, name)) return Reflect.get(methods, name);

@@ -19,10 +19,10 @@ const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
  * A row of the operation table names the first five kinds. A `firstStep` is the first record of a queue's oldest running job. The others are
  * transactions: a `completing` one completes a job, and a `shrinking` one has not grown the state in a dry run.
  */
-type Kind = NonNullable<Demands['reserve']>['kind'] | 'firstStep' | 'completing' | 'shrinking';
+type CommandKind = NonNullable<Demands['reserve']>['kind'] | 'firstStep' | 'completing' | 'shrinking';
 
 /** The share of the reserve that each kind of command may use. */
-const SHARES: Readonly<Record<Kind, number>> = {
+const SHARE_BY_KIND: Readonly<Record<CommandKind, number>> = {
   bulk: /* mark: bulk-share */ 1 / 4,
   counting: 1 / 4,
   steps: 3 / 8,
@@ -63,7 +63,7 @@ type Memory = Pick<KvMemory, 'tightest' | 'grownWhileFull' | 'grownInAll'>;
  */
 export class Reserve {
   readonly #memory: () => Memory | undefined;
-  readonly #inFlight: Record<Draw['by'], number> = { operation: 0, transaction: 0 };
+  readonly #inFlightBytes: Record<Draw['by'], number> = { operation: 0, transaction: 0 };
   /** The fencing tokens of the leases whose first step was refused once. */
   readonly #warnedLeases = new Set<number>();
 
@@ -73,22 +73,22 @@ export class Reserve {
 
   /** The bytes that the commands in flight may take. */
   get drawnBytes(): number {
-    return this.#inFlight.operation + this.#inFlight.transaction;
+    return this.#inFlightBytes.operation + this.#inFlightBytes.transaction;
   }
 
   /** Returns the bytes that a command of this kind may add. They are negative if its share is overdrawn. */
-  leftFor(kind: Kind, { isLimited, freeBytes }: Caller): number {
+  leftFor(kind: CommandKind, { isLimited, freeBytes }: Caller): number {
     const memory = this.#memory();
     const { bytes: belowLimit = 0, limit = 0 } = memory?.tightest ?? {};
     // What a completing transaction adds is lasting, and each restart forgets the measured growth. So only the smallest reserve is granted
     // to a group that is already a whole reserve beyond its limit.
     const isSpent = kind === 'completing' && belowLimit < -limit * RESERVE_SHARE;
     const size = Math.max(isSpent ? 0 : limit * RESERVE_SHARE, MIN_RESERVE_BYTES);
-    const share = size * SHARES[kind] * (isLimited ? TICKET_FRACTION : 1);
+    const share = size * SHARE_BY_KIND[kind] * (isLimited ? TICKET_FRACTION : 1);
     const isTransaction = kind === 'completing' || kind === 'shrinking';
-    const inFlight = this.#inFlight.operation + (isTransaction ? this.#inFlight.transaction : 0);
+    const inFlight = this.#inFlightBytes.operation + (isTransaction ? this.#inFlightBytes.transaction : 0);
     // A program that does not measure its growth could not bound transactions or ticket holders, so they get no share.
-    const grown = usedOf(memory, isTransaction, isLimited && kind !== 'draining') ?? share;
+    const grown = usedReserveBytes(memory, isTransaction, isLimited && kind !== 'draining') ?? share;
     // Every delete of a member refills a measured share, so the lasting data of ticket holders would displace that of members bit by bit.
     const trespass = isLimited && kind === 'completing' ? limit * UNSHARED_FRACTION - belowLimit : 0;
     return freeBytes + share - inFlight - Math.max(grown, trespass);
@@ -144,16 +144,16 @@ export class Reserve {
 
   /** Counts a draw while its command is in flight. Once the command is applied, its real growth is measured. */
   hold({ by, bytes }: Draw): void {
-    this.#inFlight[by] += bytes;
+    this.#inFlightBytes[by] += bytes;
   }
 
   release({ by, bytes }: Draw): void {
-    this.#inFlight[by] -= bytes;
+    this.#inFlightBytes[by] -= bytes;
   }
 }
 
 /** @param startsEarly is true if the reserve is in use as soon as the memory of ticket holders is full. */
-function usedOf(
+function usedReserveBytes(
   memory: Memory | undefined,
   isTransaction: boolean,
   startsEarly: boolean,

@@ -15,7 +15,7 @@ const TARGET_LATENCY_MS = 1_000;
 const MIN_WINDOW = 256;
 
 /** A command that is first in its sender's queue. */
-export interface Offer<Command> {
+export interface OfferedCommand<Command> {
   readonly command: Command;
   readonly bytes: number;
   /** The time that the command has left. Default: the group's default timeout. */
@@ -32,7 +32,7 @@ export class SendWindow<Command> {
   readonly #handle: Pick<GroupHandle<Command, unknown, unknown>, 'hasRoom'>;
   readonly #clock: Pick<Clock, 'now'>;
   #inFlightBytes = 0;
-  #inFlight = 0;
+  #inFlightCount = 0;
   #size = MIN_WINDOW;
 
   constructor(
@@ -47,7 +47,7 @@ export class SendWindow<Command> {
 
   /** The number of admitted commands that have not settled. */
   get inFlight(): number {
-    return this.#inFlight;
+    return this.#inFlightCount;
   }
 
   /** Returns null if the command has to wait. The caller must send an admitted command, and then call {@link settled}. */
@@ -57,32 +57,32 @@ export class SendWindow<Command> {
     timeoutMs,
     mayAwaitVersion,
     isLimited,
-  }: Offer<Command>): Admitted<Command> | Refusal | null {
-    if (this.#inFlight >= this.#size) return null;
-    if (this.#inFlight > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return null;
+  }: OfferedCommand<Command>): Admitted<Command> | Refusal | null {
+    if (this.#inFlightCount >= this.#size) return null;
+    if (this.#inFlightCount > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return null;
     if (this.#handle.hasRoom?.(bytes, timeoutMs) === false) return null;
     const verdict = this.#gateway.admitOrDowngrade(command, isLimited);
     if (verdict.refused === 'version' && mayAwaitVersion) return null;
     // The writes in flight may need less memory than is reserved for them.
-    if (verdict.refused === 'memory' && this.#inFlight > 0) return null;
+    if (verdict.refused === 'memory' && this.#inFlightCount > 0) return null;
     if (verdict.refused !== null) return verdict;
     this.#inFlightBytes += bytes;
-    this.#inFlight++;
+    this.#inFlightCount++;
     return verdict;
   }
 
   /** @param hasWaiting is true if further calls wait in the sender's queue. */
   settled(admitted: Admitted<Command>, bytes: number, sentAt: number, hasWaiting: boolean): void {
     this.#inFlightBytes -= bytes;
-    this.#inFlight--;
+    this.#inFlightCount--;
     this.#gateway.release(admitted);
     if (!hasWaiting) {
-      if (this.#inFlight === 0) this.#size = MIN_WINDOW;
+      if (this.#inFlightCount === 0) this.#size = MIN_WINDOW;
     } else if (this.#clock.now() - sentAt > TARGET_LATENCY_MS) {
       this.#size = Math.max(MIN_WINDOW, this.#size - 1);
     } else {
       // If another limit keeps the window from filling up, the window must not keep growing.
-      this.#size = Math.min(this.#size + 1, Math.max(this.#size, 2 * this.#inFlight + 2));
+      this.#size = Math.min(this.#size + 1, Math.max(this.#size, 2 * this.#inFlightCount + 2));
     }
   }
 }

@@ -7,7 +7,7 @@ import { CallQueue } from './call-queue.ts';
 import type { Gateway } from './gateway.ts';
 
 /** Waiting calls may take this share of the heap limit. */
-const WAITING_SHARE = 1 / 8;
+const WAITING_HEAP_SHARE = 1 / 8;
 /** A flush ends after this time at the latest. */
 const MAX_FLUSH_MS = 10_000;
 /**
@@ -33,20 +33,20 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
   readonly #gateway: Gateway<Command>;
   readonly #group: Group<Command, Query, Result>;
   readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
-  readonly #ordered: CallQueue<Command, Query, Result>;
+  readonly #orderedQueue: CallQueue<Command, Query, Result>;
   /** Renewals have their own handle, and so their own client session and flow-control credit. */
-  readonly #renewals: CallQueue<Command, Query, Result>;
-  readonly #end = new AbortController();
+  readonly #renewalQueue: CallQueue<Command, Query, Result>;
+  readonly #endController = new AbortController();
   /** The pub/sub messages that are held back until earlier writes have settled. */
-  readonly #messages = new Set<Promise<unknown>>();
+  readonly #heldMessages = new Set<Promise<unknown>>();
   /** The writes of the ordered queue that have not settled. */
-  readonly #writes = new Set<Promise<unknown>>();
+  readonly #pendingWrites = new Set<Promise<unknown>>();
 
   constructor(
     group: Group<Command, Query, Result>,
     gateway: Gateway<Command>,
     clock: Pick<Clock, 'now' | 'setTimer'>,
-    maxWaitingBytes = processHeap.limit * WAITING_SHARE,
+    maxWaitingBytes = processHeap.limit * WAITING_HEAP_SHARE,
   ) {
     const queueOn = (handle: GroupHandle<Command, Query, Result>) =>
       new CallQueue({
@@ -59,42 +59,42 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     this.#gateway = gateway;
     this.#group = group;
     this.#clock = clock;
-    this.#ordered = queueOn(group);
-    this.#renewals = queueOn(group.handle());
+    this.#orderedQueue = queueOn(group);
+    this.#renewalQueue = queueOn(group.handle());
     // This index is never reached, so the wait ends only when the group ends.
     group.when.reaches('applied', Number.MAX_SAFE_INTEGER).catch((reason: SmaltiError) => {
-      this.#ordered.end(reason);
-      this.#renewals.end(reason);
-      this.#end.abort(this.isClosing || reason.details?.isRequested === true ? undefined : reason);
+      this.#orderedQueue.end(reason);
+      this.#renewalQueue.end(reason);
+      this.#endController.abort(this.isClosing || reason.details?.isRequested === true ? undefined : reason);
     });
   }
 
   /** Aborts when the group has ended on this node. The reason is the group's error, unless this node is closing, or has asked for its own removal. */
   get ended(): AbortSignal {
-    return this.#end.signal;
+    return this.#endController.signal;
   }
 
   /** True while a write other than a lease renewal has not settled. */
   get hasWrites(): boolean {
-    return this.#writes.size > 0;
+    return this.#pendingWrites.size > 0;
   }
 
   execute(command: Command, options: CallOptions = {}): Promise<Executed<Result>> {
     const priority = this.#gateway.rules.priorityOf(command);
     if (priority === 'renewal')
-      return /* mark: renewal-lane */ this.#renewals.execute(command, options, true);
-    const write = this.#ordered.execute(command, options, priority === 'completion');
-    const forget = (): void => void this.#writes.delete(write);
-    this.#writes.add(write);
+      return /* mark: renewal-lane */ this.#renewalQueue.execute(command, options, true);
+    const write = this.#orderedQueue.execute(command, options, priority === 'completion');
+    const forget = (): void => void this.#pendingWrites.delete(write);
+    this.#pendingWrites.add(write);
     write.then(forget, forget);
     return write;
   }
 
   /** A read that may be answered from local state does not wait. A strong read sees the earlier writes of this process. */
   query(query: Query, consistency: Consistency, options: CallOptions = {}): Promise<Answer<Result>> {
-    if (this.#ordered.canSendRead || this.#isLocal(consistency))
+    if (this.#orderedQueue.canSendRead || this.#isLocalRead(consistency))
       return this.#group.query(query, consistency, options);
-    return this.#ordered.query(query, consistency, options);
+    return this.#orderedQueue.query(query, consistency, options);
   }
 
   /** Calls `evaluate` at the log position at which {@link query} would answer, before later writes of this process are applied. */
@@ -106,22 +106,22 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
   ): Promise<Answer<Value>> {
     return new Promise((resolve, reject) => {
       const onAnswer = (answer: Answer<KvResult>): void => resolve({ ...answer, result: evaluate() });
-      if (this.#ordered.canSendRead || this.#isLocal(consistency)) {
+      if (this.#orderedQueue.canSendRead || this.#isLocalRead(consistency)) {
         this.#group.ask(
           READ_BARRIER,
           (error, answer) => (answer === null ? reject(error) : onAnswer(answer)),
           { ...options, consistency },
         );
       } else {
-        this.#ordered.query(READ_BARRIER, consistency, options, onAnswer).catch(reject);
+        this.#orderedQueue.query(READ_BARRIER, consistency, options, onAnswer).catch(reject);
       }
     });
   }
 
   /** Makes {@link flush} wait for a message that is not sent yet. */
   flushAlso(sending: Promise<unknown>): void {
-    const forget = (): void => void this.#messages.delete(sending);
-    this.#messages.add(sending);
+    const forget = (): void => void this.#heldMessages.delete(sending);
+    this.#heldMessages.add(sending);
     sending.then(forget, forget);
   }
 
@@ -130,7 +130,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
    * {@link MAX_FLUSH_MS}.
    */
   flush(): Promise<void> {
-    const pending = [...this.#writes, ...this.#messages];
+    const pending = [...this.#pendingWrites, ...this.#heldMessages];
     let left = pending.length;
     if (left === 0) return Promise.resolve();
     const clock = this.#clock;
@@ -152,7 +152,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     });
   }
 
-  #isLocal(consistency: Consistency): boolean {
+  #isLocalRead(consistency: Consistency): boolean {
     if (consistency === 'strong') return false;
     // The group rejects an invalid consistency at once.
     if (typeof consistency !== 'object' || !(consistency?.maxAgeMs >= 0)) return true;

@@ -28,16 +28,16 @@ export function findBacklog(machine: KvMachine): Backlog | null {
   const jobs = queues.reduce((sum, queue) => sum + queue.jobs, 0);
   return {
     advice:
-      `job queues hold ${formatAmount({ bytes, jobs })} (see smalti queues, or the dashboard); ` +
+      `job queues hold ${formatBacklogSize({ bytes, jobs })} (see smalti queues, or the dashboard); ` +
       'add workers to drain the queues, delete jobs with smalti delete-jobs',
     largest: queues
       .slice(0, MAX_QUEUES_NAMED)
       .filter((queue, rank) => rank === 0 || queue.bytes >= MIB)
-      .map((queue) => `${percentEncoded(queue.name)} (${formatAmount(queue)})`)
+      .map((queue) => `${percentEncoded(queue.name)} (${formatBacklogSize(queue)})`)
       .join(', '),
   };
 }
 
-function formatAmount({ bytes, jobs }: { readonly bytes: number; readonly jobs: number }): string {
+function formatBacklogSize({ bytes, jobs }: { readonly bytes: number; readonly jobs: number }): string {
   return `${Math.round(bytes / MIB)} MiB in ${jobs} ${jobs === 1 ? 'job' : 'jobs'}`;
 }

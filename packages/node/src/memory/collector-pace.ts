@@ -5,10 +5,10 @@ import type { Heap } from './heap.ts';
 /** The percentage by which a small heap may grow before the next full collection. This is the most that V8 would choose itself. */
 const GROWTH_PERCENT = 300;
 /** Leaves the decision to V8. */
-const V8_DEFAULT = 0;
+const V8_DEFAULT_GROWTH = 0;
 /** A heap counts as small while it is within both of these limits: a fraction of the heap limit, and a fixed number of bytes. */
-const SMALL_SHARE = 1 / 32;
-const SMALL_BYTES = 128 * 1024 * 1024;
+const SMALL_HEAP_SHARE = 1 / 32;
+const SMALL_HEAP_BYTES = 128 * 1024 * 1024;
 const GROWTH_FLAG = /^--heap[-_]growing[-_]percent/;
 
 /**
@@ -24,10 +24,12 @@ export function paceCollector(
   allowGrowth: (percent: number) => void = configureV8,
 ): void {
   if (options.some((option) => GROWTH_FLAG.test(option))) return;
-  let allowed = V8_DEFAULT;
+  let allowed = V8_DEFAULT_GROWTH;
   const adjust = (): void => {
     const percent =
-      heap.lasting <= Math.min(SMALL_BYTES, heap.limit * SMALL_SHARE) ? GROWTH_PERCENT : V8_DEFAULT;
+      heap.lasting <= Math.min(SMALL_HEAP_BYTES, heap.limit * SMALL_HEAP_SHARE)
+        ? GROWTH_PERCENT
+        : V8_DEFAULT_GROWTH;
     if (percent !== allowed) allowGrowth(percent);
     allowed = percent;
   };

@@ -6,7 +6,7 @@ const MIN_RISE_SHARE = 1 / 8;
 /** A rise counts as lasting after this long, in milliseconds. No script may run that long. */
 const LASTING_RISE_MS = 8_000;
 /** A rise is measured again after these times, in milliseconds, until it has gone. */
-const RECHECK_MS = [500, 3_000, 6_500, 20_000];
+const RECHECK_DELAYS_MS = [500, 3_000, 6_500, 20_000];
 
 /** A measurement that was much higher than the estimate. */
 interface Rise {
@@ -33,7 +33,7 @@ export class HeapMeter {
   /** The recent rises that have not gone, oldest first. */
   #rises: Rise[] = [];
   /** The number of rechecks that were asked for since the last rise. */
-  #rechecks = 0;
+  #recheckCount = 0;
 
   /** @param state provides an estimate of its own memory. */
   constructor(heap: Pick<Heap, 'used' | 'lasting'>, state: { readonly memory: number }) {
@@ -62,7 +62,7 @@ export class HeapMeter {
       const overhead = this.needed - this.#state.memory;
       this.#rises = this.#rises.filter(({ at }) => now < at + LASTING_RISE_MS);
       this.#rises.push({ at: now, overhead, goneAt: overhead + margin });
-      this.#rechecks = 0;
+      this.#recheckCount = 0;
     }
     this.#setEstimate(lasting);
   }
@@ -70,9 +70,9 @@ export class HeapMeter {
   /** Call this periodically. Returns true if a collection should now show whether a rise has lasted. */
   wantsRecheck(now: number): boolean {
     const rise = this.#rises.at(-1);
-    const afterMs = RECHECK_MS[this.#rechecks];
+    const afterMs = RECHECK_DELAYS_MS[this.#recheckCount];
     if (rise === undefined || afterMs === undefined || now < rise.at + afterMs) return false;
-    this.#rechecks++;
+    this.#recheckCount++;
     return true;
   }
 

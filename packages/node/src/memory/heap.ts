@@ -35,33 +35,33 @@ const MIB = 1024 * 1024;
  */
 const GC_TRIGGER_BYTES = 72 * MIB;
 
-const MACHINE_BYTES = machineMemory(totalmem(), process.constrainedMemory?.() ?? 0);
+const HOST_MEMORY_BYTES = hostMemory(totalmem(), process.constrainedMemory?.() ?? 0);
 
-let lastResident = 0;
+let lastResidentBytes = 0;
 
 /** The heap of this process. */
 export const processHeap: Heap = {
   get used() {
-    return usedIn((space) => !UNCOUNTED_SPACES.test(space));
+    return usedBytesInSpaces((space) => !UNCOUNTED_SPACES.test(space));
   },
   get lasting() {
     // Large objects count even while they are new, because they tend to live longer.
-    return usedIn((space) => !UNCOUNTED_SPACES.test(space) && space !== 'new_space');
+    return usedBytesInSpaces((space) => !UNCOUNTED_SPACES.test(space) && space !== 'new_space');
   },
   limit: oldGenerationLimit(
     getHeapStatistics().heap_size_limit,
     listNodeOptions(process),
     process.versions.v8,
-    MACHINE_BYTES,
+    HOST_MEMORY_BYTES,
   ),
-  machine: MACHINE_BYTES,
+  machine: HOST_MEMORY_BYTES,
   get resident() {
     try {
-      lastResident = process.memoryUsage.rss();
+      lastResidentBytes = process.memoryUsage.rss();
     } catch {
       // On Linux the measurement opens a file, which fails while no descriptor is free.
     }
-    return lastResident;
+    return lastResidentBytes;
   },
   get allocated() {
     const { used_heap_size: heap, external_memory: outside } = getHeapStatistics();
@@ -81,7 +81,7 @@ export const processHeap: Heap = {
   },
 };
 
-function usedIn(counts: (space: string) => boolean): number {
+function usedBytesInSpaces(counts: (space: string) => boolean): number {
   let used = 0;
   for (const space of getHeapSpaceStatistics()) if (counts(space.space_name)) used += space.space_used_size;
   return used;
@@ -117,6 +117,6 @@ function listNodeOptions({ env, execArgv }: NodeJS.Process): string[] {
 }
 
 /** @param container the container's memory limit. Without a limit, it is 0 or more than `total`. */
-function machineMemory(total: number, container: number): number {
+function hostMemory(total: number, container: number): number {
   return container > 0 ? Math.min(total, container) : total;
 }

@@ -17,10 +17,10 @@ const USABLE_SHARE = 3 / 4;
 const PROCESS_SHARE = 0.85;
 const REPORT_EVERY_MS = 200;
 /** The node also reports its free memory at once when the size of its state has changed by this share of the limit. */
-const REPORT_SHARE = 1 / 128;
+const REPORT_CHANGE_SHARE = 1 / 128;
 /** While the node is out of memory, it asks V8 for a garbage collection at intervals that double between these bounds. */
-const MIN_COLLECT_MS = 5_000;
-const MAX_COLLECT_MS = 60_000;
+const MIN_GC_INTERVAL_MS = 5_000;
+const MAX_GC_INTERVAL_MS = 60_000;
 const WARN_EVERY_MS = 60_000;
 /** Every refused write mentions any job backlog in its error, so the result of scanning the job queues is reused for this long. */
 const BACKLOG_CACHE_MS = 2_000;
@@ -54,25 +54,25 @@ export class NodeMemory implements KvMemory {
   readonly #heapMeter: HeapMeter;
   readonly #processMeter: ProcessMeter;
   readonly #stopObserving: () => void;
-  readonly #closed = new AbortController();
+  readonly #closeController = new AbortController();
   #limit: number | null;
   #group: KvGroup | null = null;
   #onReport: (() => void) | undefined;
   #timer: Timer;
-  #collectAt = 0;
+  #nextGcAt = 0;
   #futileCollections = 0;
-  #stateAtCollect = 0;
+  #stateBytesAtGc = 0;
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** The node reports again as soon as the size of its state leaves this range. */
-  #reportBelow = 0;
-  #reportAbove = 0;
+  #reportBelowBytes = 0;
+  #reportAboveBytes = 0;
   /** The free memory that the group last reported, and the state size that this report is known to include. */
-  #reported: FreeMemory | null = null;
-  #reportedState = 0;
-  #stateAtLastTick = 0;
-  readonly #byOperations = new Growth();
-  readonly #whileFull = new Growth();
-  readonly #whileShort = new Growth();
+  #lastReport: FreeMemory | null = null;
+  #reportedStateBytes = 0;
+  #stateBytesAtTick = 0;
+  readonly #growthByOperations = new GrowthMeter();
+  readonly #growthWhileFull = new GrowthMeter();
+  readonly #growthWhileShort = new GrowthMeter();
   #cachedBacklog: { readonly at: number; readonly backlog: Backlog | null } | null = null;
 
   constructor(deps: NodeMemoryDeps) {
@@ -102,7 +102,7 @@ export class NodeMemory implements KvMemory {
    * to stop writes.
    */
   get use(): MemoryUse {
-    const uses = this.#uses();
+    const uses = this.#usagePerLimit();
     const [heap, state, whole] = uses;
     if (tightestOf(uses) === whole) return whole;
     return heap.used / heap.limit >= state.used / state.limit ? heap : state;
@@ -120,22 +120,22 @@ export class NodeMemory implements KvMemory {
   get tightest(): FreeMemory | null {
     const reported = this.#group?.memory.tightest ?? null;
     const { memory } = this.#deps.state;
-    if (reported !== this.#reported) {
-      this.#reported = reported;
-      this.#reportedState = memory;
+    if (reported !== this.#lastReport) {
+      this.#lastReport = reported;
+      this.#reportedStateBytes = memory;
     }
-    if (reported === null || memory <= this.#reportedState) return reported;
-    return { ...reported, bytes: reported.bytes - (memory - this.#reportedState) };
+    if (reported === null || memory <= this.#reportedStateBytes) return reported;
+    return { ...reported, bytes: reported.bytes - (memory - this.#reportedStateBytes) };
   }
 
   get grownWhileFull(): number {
     this.#noteGrowth();
-    return this.#byOperations.bytes;
+    return this.#growthByOperations.bytes;
   }
 
   get grownInAll(): { readonly whileFull: number; readonly whileShort: number } {
     this.#noteGrowth();
-    return { whileFull: this.#whileFull.bytes, whileShort: this.#whileShort.bytes };
+    return { whileFull: this.#growthWhileFull.bytes, whileShort: this.#growthWhileShort.bytes };
   }
 
   #noteGrowth(): void {
@@ -146,9 +146,9 @@ export class NodeMemory implements KvMemory {
     const tightest = this.tightest;
     const isShort = isFull || (tightest !== null && tightest.bytes <= tightest.limit * UNSHARED_FRACTION);
     const isOnline = isShort && (this.#deps.isOnline?.() ?? true);
-    this.#byOperations.note(size - gainedBytes, isFull, isOnline);
-    this.#whileFull.note(size, isFull, isOnline);
-    this.#whileShort.note(size, isShort, isOnline);
+    this.#growthByOperations.note(size - gainedBytes, isFull, isOnline);
+    this.#growthWhileFull.note(size, isFull, isOnline);
+    this.#growthWhileShort.note(size, isShort, isOnline);
   }
 
   setLimit(bytes: number | null): void {
@@ -164,7 +164,7 @@ export class NodeMemory implements KvMemory {
   close(): void {
     this.#timer.cancel();
     this.#stopObserving();
-    this.#closed.abort();
+    this.#closeController.abort();
   }
 
   #backlog(): Backlog | null {
@@ -183,7 +183,7 @@ export class NodeMemory implements KvMemory {
   }
 
   /** Short strings, and those of more than a megabyte, are outside the heap, so the state has a limit of its own. */
-  #uses(): readonly [heap: MemoryUse, state: MemoryUse, whole: MemoryUse] {
+  #usagePerLimit(): readonly [heap: MemoryUse, state: MemoryUse, whole: MemoryUse] {
     const { clock, heap, state } = this.#deps;
     return [
       // Exceeding V8's limit would crash the process, so only the configured limit can wait to see whether a rise lasts.
@@ -201,15 +201,15 @@ export class NodeMemory implements KvMemory {
 
   /** Writes that enter at other nodes can fill this node's memory between two periodic checks. */
   async #followState(group: KvGroup): Promise<void> {
-    for await (const _ of group.when.advances('applied', { signal: this.#closed.signal }))
+    for await (const _ of group.when.advances('applied', { signal: this.#closeController.signal }))
       this.#reportIfChanged();
   }
 
   #scheduleTick(): Timer {
     return this.#deps.clock.setTimer(REPORT_EVERY_MS, () => {
       // A voter that has not reported for a whole interval had no change to report.
-      this.#reportedState = Math.max(this.#reportedState, this.#stateAtLastTick);
-      this.#stateAtLastTick = this.#deps.state.memory;
+      this.#reportedStateBytes = Math.max(this.#reportedStateBytes, this.#stateBytesAtTick);
+      this.#stateBytesAtTick = this.#deps.state.memory;
       this.#heapMeter.capEstimate();
       this.#report();
       this.#noteGrowth();
@@ -223,37 +223,37 @@ export class NodeMemory implements KvMemory {
   #collectIfFull(): void {
     const { clock, heap } = this.#deps;
     const now = clock.now();
-    const [inHeap, , whole] = this.#uses();
+    const [inHeap, , whole] = this.#usagePerLimit();
     if (inHeap.used < inHeap.limit && whole.used < whole.limit) {
       this.#futileCollections = 0;
-      this.#collectAt = now;
-    } else if (now >= this.#collectAt) {
+      this.#nextGcAt = now;
+    } else if (now >= this.#nextGcAt) {
       heap.collect();
-      this.#stateAtCollect = this.#deps.state.memory;
-      this.#collectAt = now + backoffMs(MIN_COLLECT_MS, this.#futileCollections++, MAX_COLLECT_MS);
+      this.#stateBytesAtGc = this.#deps.state.memory;
+      this.#nextGcAt = now + backoffMs(MIN_GC_INTERVAL_MS, this.#futileCollections++, MAX_GC_INTERVAL_MS);
     }
   }
 
   #reportIfChanged(): void {
     const { memory } = this.#deps.state;
-    if (memory >= this.#reportAbove || memory <= this.#reportBelow) this.#report();
+    if (memory >= this.#reportAboveBytes || memory <= this.#reportBelowBytes) this.#report();
   }
 
   #report(): void {
     this.#processMeter.measure();
-    const use = tightestOf(this.#uses());
+    const use = tightestOf(this.#usagePerLimit());
     const { memory } = this.#deps.state;
     const free = use.limit - use.used;
-    const step = use.limit * REPORT_SHARE;
+    const step = use.limit * REPORT_CHANGE_SHARE;
     // Crossing the limit is always reported, in either direction.
-    this.#reportAbove = memory + (free > 0 ? Math.min(step, free) : step);
-    this.#reportBelow = memory - (free > 0 ? step : Math.min(step, 1 - free));
+    this.#reportAboveBytes = memory + (free > 0 ? Math.min(step, free) : step);
+    this.#reportBelowBytes = memory - (free > 0 ? step : Math.min(step, 1 - free));
     this.#group?.memory.report(use);
     this.#onReport?.();
     if (free > 0) return;
     this.#warn(use);
     // Deleted data stays in the process until it is collected, so deletes trigger the next garbage collection early.
-    if (memory <= this.#stateAtCollect - step) this.#collectAt = 0;
+    if (memory <= this.#stateBytesAtGc - step) this.#nextGcAt = 0;
   }
 
   #warn({ used, limit }: MemoryUse): void {
@@ -278,16 +278,16 @@ export class NodeMemory implements KvMemory {
  * Measures how far a size has grown beyond its smallest value during a shortage. The reserve is measured in this way, and not from the limit.
  * A limit that was lowered, or a heap that the program itself fills, would otherwise stop locks and workers.
  */
-class Growth {
+class GrowthMeter {
   bytes = 0;
-  #smallest: number | null = null;
+  #smallestBytes: number | null = null;
 
   note(size: number, isShortage: boolean, isOnline: boolean): void {
-    if (!isShortage) this.#smallest = null;
-    else if (this.#smallest !== null) this.#smallest = Math.min(this.#smallest, size);
+    if (!isShortage) this.#smallestBytes = null;
+    else if (this.#smallestBytes !== null) this.#smallestBytes = Math.min(this.#smallestBytes, size);
     // A node that replays its log or catches up grows, although the group's state does not.
-    else if (isOnline) this.#smallest = size;
-    this.bytes = size - (this.#smallest ?? size);
+    else if (isOnline) this.#smallestBytes = size;
+    this.bytes = size - (this.#smallestBytes ?? size);
   }
 }
 

@@ -8,10 +8,10 @@ import type { Heap } from './heap.ts';
 export class ProcessMeter {
   readonly #heap: Pick<Heap, 'resident' | 'allocated'>;
   readonly #state: { readonly memory: number };
-  #peak = 0;
+  #peakBytes = 0;
   /** Resident minus allocated memory at the peak: code, stacks and fragmentation. */
-  #overhead = 0;
-  #needed = 0;
+  #overheadBytes = 0;
+  #neededBytes = 0;
   /** The size of the state at the last measurement. */
   #measuredStateBytes = 0;
 
@@ -23,16 +23,16 @@ export class ProcessMeter {
 
   /** The last measurement plus the growth of the state since then, in bytes. */
   get needed(): number {
-    return this.#needed + Math.max(0, this.#state.memory - this.#measuredStateBytes);
+    return this.#neededBytes + Math.max(0, this.#state.memory - this.#measuredStateBytes);
   }
 
   measure(): void {
     const { resident, allocated } = this.#heap;
-    if (resident > this.#peak) {
-      this.#peak = resident;
-      this.#overhead = Math.max(0, resident - allocated);
+    if (resident > this.#peakBytes) {
+      this.#peakBytes = resident;
+      this.#overheadBytes = Math.max(0, resident - allocated);
     }
-    this.#needed = Math.min(resident, allocated + this.#overhead);
+    this.#neededBytes = Math.min(resident, allocated + this.#overheadBytes);
     this.#measuredStateBytes = this.#state.memory;
   }
 }

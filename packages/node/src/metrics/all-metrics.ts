@@ -11,17 +11,17 @@ import type { Sources } from './sources.ts';
 import {
   MAX_LABELLED_QUEUES,
   MAX_LOCKS_SCANNED,
-  OTHER_QUEUES,
+  OTHER_QUEUES_LABEL,
   perQueue,
   scanWorkOnce,
 } from './work-samples.ts';
 
 /** Bucket bounds for network and disk latency, in seconds: from the fsync of a fast disk up to the deadline of a call. */
-const CALL_BOUNDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-const SYNC_BOUNDS = [
+const LATENCY_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+const FSYNC_BUCKETS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
 ];
-const CHECKPOINT_BOUNDS = [0.1, 0.5, 1, 5, 10, 30, 60, 120, 300, 600, 1_200, 3_600];
+const CHECKPOINT_BUCKETS = [0.1, 0.5, 1, 5, 10, 30, 60, 120, 300, 600, 1_200, 3_600];
 
 type Labels = Readonly<Record<string, string>>;
 type Status = NonNullable<Sources['status']>;
@@ -52,9 +52,9 @@ function statusGauge(
   return gaugeOfGroup(name, unit, help, ({ status }) => (status === null ? null : read(status)), labels);
 }
 
-const boundsByName = new Map<string, readonly number[]>();
+const bucketsByName = new Map<string, readonly number[]>();
 /** The bucket bounds of each histogram, by the name that the node's components report it under. */
-export const histogramBounds: ReadonlyMap<string, readonly number[]> = boundsByName;
+export const histogramBounds: ReadonlyMap<string, readonly number[]> = bucketsByName;
 
 /** Declares a histogram of the durations that the node's components report to their meter under the name `recordedAs`. */
 function histogram(
@@ -63,7 +63,7 @@ function histogram(
   recordedAs: string,
   bounds: readonly number[],
 ): HistogramMetric {
-  boundsByName.set(recordedAs, bounds);
+  bucketsByName.set(recordedAs, bounds);
   const read: HistogramMetric['read'] = (from) => from.told.distribution(recordedAs);
   return { kind: 'histogram', name: `smalti.${name}`, unit: 's', help, bounds, isOfGroup: false, read };
 }
@@ -76,13 +76,13 @@ function stallSamples({ service, status }: Sources): Reading {
   const current = status.stall?.waitsFor;
   const causes = stallCauses.get(service) ?? new Set(['']);
   stallCauses.set(service, causes.add(current ?? ''));
-  return [...causes].map((cause) => ({ value: flag(cause === current), labels: { waits_for: cause } }));
+  return [...causes].map((cause) => ({ value: oneIf(cause === current), labels: { waits_for: cause } }));
 }
 
-const MEMBER = { member: 'the id of the member' };
-const PROTOCOL = { protocol: '`redis` or `http`' };
-const QUEUE = { queue: 'the name of the queue' };
-const QUEUE_OR_OTHER = { queue: `the name of the queue, or \`${OTHER_QUEUES}\`` };
+const MEMBER_LABEL = { member: 'the id of the member' };
+const PROTOCOL_LABEL = { protocol: '`redis` or `http`' };
+const QUEUE_LABEL = { queue: 'the name of the queue' };
+const QUEUE_OR_OTHER_LABEL = { queue: `the name of the queue, or \`${OTHER_QUEUES_LABEL}\`` };
 
 /** The only metric that needs an answer from the peers. */
 export const workersMetric: NumberMetric = gauge(
@@ -90,7 +90,7 @@ export const workersMetric: NumberMetric = gauge(
   '{worker}',
   'The running `work()` calls of the queue in the whole cluster. While a member does not report, it is a lower bound, and absent instead of 0.',
   (from) => perQueue(from, ({ name }) => scanWorkOnce(from)?.workers?.counts.get(name) ?? null, add),
-  QUEUE_OR_OTHER,
+  QUEUE_OR_OTHER_LABEL,
 );
 
 /** The metrics of a node, grouped by topic. */
@@ -112,7 +112,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'node.online',
       '',
       '1 while the node is the leader or follows one, and has applied the entries committed before that.',
-      ({ service }) => flag(service.online),
+      ({ service }) => oneIf(service.online),
     ),
     gaugeOfGroup(
       'node.stalled',
@@ -125,7 +125,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'node.leading',
       '',
       '1 while the node is the leader. A healthy cluster has exactly one.',
-      ({ role }) => flag(role === 'leader'),
+      ({ role }) => oneIf(role === 'leader'),
     ),
     gaugeOfGroup(
       'node.trouble',
@@ -134,7 +134,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       ({ service, status }) =>
         status === null
           ? null
-          : flag(status.trouble !== null || isFull(service) || backupTrouble(service) !== null),
+          : oneIf(status.trouble !== null || isMemoryFull(service) || backupTrouble(service) !== null),
     ),
     statusGauge(
       'term',
@@ -163,28 +163,28 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'member.reachable',
       '',
       '1 if this node is connected to the member.',
-      (status) => perPeer(status, ({ bonded }) => flag(bonded)),
-      MEMBER,
+      (status) => perPeer(status, ({ bonded }) => oneIf(bonded)),
+      MEMBER_LABEL,
     ),
     statusGauge(
       'member.lag',
       '{entry}',
       'Entries not yet known to be durable on the member. Only the leader reports it.',
       (status) => perPeer(status, ({ lag }) => lag),
-      MEMBER,
+      MEMBER_LABEL,
     ),
     statusGauge(
       'member.silence',
       's',
       'Time since the last message from the member. The leader reports it for all other members, and they report it for the leader.',
-      (status) => perPeer(status, ({ heardMs }) => seconds(heardMs)),
-      MEMBER,
+      (status) => perPeer(status, ({ heardMs }) => toSeconds(heardMs)),
+      MEMBER_LABEL,
     ),
     statusGauge(
       'clock.ahead',
       's',
       "This node's clock minus the group's calendar time; negative if the clock is behind.",
-      ({ clock }) => seconds(clock.aheadMs),
+      ({ clock }) => toSeconds(clock.aheadMs),
     ),
   ],
   Log: [
@@ -203,13 +203,13 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ),
     statusGauge('log.size', 'By', 'The size of the log on disk.', ({ log }) => log.bytes),
     statusGauge('state.age', 's', "An upper bound on the staleness of this node's state.", ({ ageMs }) =>
-      seconds(ageMs),
+      toSeconds(ageMs),
     ),
     histogram(
       'disk.sync.duration',
       'Time to write and fsync one batch of log entries.',
       'wal.sync_ms',
-      SYNC_BOUNDS,
+      FSYNC_BUCKETS,
     ),
     counter('disk.written', 'By', 'Bytes written to the log.', (from) => from.told.total('wal.bytes')),
     gauge('disk.used', 'By', 'The size of the data directory.', ({ service }) => service.disk?.used ?? null),
@@ -254,7 +254,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'command.duration',
       'Latency of commands sent through this node, from the call until they were applied here.',
       'group.command_ms',
-      CALL_BOUNDS,
+      LATENCY_BUCKETS,
     ),
     counter(
       'reads',
@@ -270,7 +270,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       },
       { outcome: '`answered` or `failed`' },
     ),
-    histogram('read.duration', 'Latency of linearizable reads on this node.', 'group.read_ms', CALL_BOUNDS),
+    histogram(
+      'read.duration',
+      'Latency of linearizable reads on this node.',
+      'group.read_ms',
+      LATENCY_BUCKETS,
+    ),
     counter(
       'errors',
       '{error}',
@@ -354,7 +359,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'checkpoint.divergence.alarm',
       '',
       "1 from the time that the node's state diverged from the majority's until an operator removes the saved state, and from a disputed checkpoint until one is agreed.",
-      ({ checkpoints }) => flag(checkpoints?.divergenceAlarm !== undefined),
+      ({ checkpoints }) => oneIf(checkpoints?.divergenceAlarm !== undefined),
     ),
     statusGauge(
       'checkpoint.distance',
@@ -393,7 +398,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'checkpoint.duration',
       'Time from capturing the state until its checkpoint was durable on this node.',
       'checkpoint.cut_ms',
-      CHECKPOINT_BOUNDS,
+      CHECKPOINT_BUCKETS,
     ),
     counter(
       'checkpoint.written',
@@ -410,13 +415,13 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
   ],
   Archive: [
     gaugeOfGroup('archive.configured', '', '1 if the node has an archive.', ({ service }) =>
-      flag(service.archive != null),
+      oneIf(service.archive != null),
     ),
     gaugeOfGroup(
       'archive.failing',
       '',
       '1 on the leader while its backups fail or hang; `smalti status` gives the reason. 0 on other nodes that have an archive.',
-      ({ service }) => (service.archive == null ? null : flag(service.archive.status.error !== null)),
+      ({ service }) => (service.archive == null ? null : oneIf(service.archive.status.error !== null)),
     ),
     gaugeOfGroup(
       'archive.warnings',
@@ -478,14 +483,14 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
         (['waiting', 'delayed', 'running', 'dead'] as const).flatMap((state) =>
           perQueue(from, (queue) => queue[state], add, { state }),
         ),
-      { ...QUEUE_OR_OTHER, state: '`waiting`, `delayed`, `running` or `dead`' },
+      { ...QUEUE_OR_OTHER_LABEL, state: '`waiting`, `delayed`, `running` or `dead`' },
     ),
     gauge(
       'queue.wait',
       's',
       'How long the oldest waiting job has waited; 0 if none waits.',
       (from) => perQueue(from, ({ oldestWaitingAt }, time) => secondsSince(oldestWaitingAt, time), Math.max),
-      QUEUE_OR_OTHER,
+      QUEUE_OR_OTHER_LABEL,
     ),
     counter(
       'queue.outcomes',
@@ -499,7 +504,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
             )
           : null,
       {
-        ...QUEUE,
+        ...QUEUE_LABEL,
         outcome: '`completed`; `failed`, for each failed attempt; `dead`, when the last attempt has failed',
       },
     ),
@@ -508,14 +513,14 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'By',
       'The estimated memory of the queue.',
       (from) => perQueue(from, ({ bytes }) => bytes, add),
-      QUEUE_OR_OTHER,
+      QUEUE_OR_OTHER_LABEL,
     ),
     gauge(
       'queue.paused',
       '',
       '1 while the queue is paused.',
-      (from) => perQueue(from, ({ settings }) => flag(settings.isPaused), Math.max),
-      QUEUE_OR_OTHER,
+      (from) => perQueue(from, ({ settings }) => oneIf(settings.isPaused), Math.max),
+      QUEUE_OR_OTHER_LABEL,
     ),
     workersMetric,
     gauge(
@@ -529,7 +534,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
             schedule && secondsSince(schedule.next?.[0] ?? null, time - (scanWorkOnce(from)?.leadMs ?? 0)),
           Math.max,
         ),
-      { queue: `\`schedule:\` and the name of the schedule, or \`${OTHER_QUEUES}\`` },
+      { queue: `\`schedule:\` and the name of the schedule, or \`${OTHER_QUEUES_LABEL}\`` },
     ),
     gauge(
       'lock.holders',
@@ -555,7 +560,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
   ],
   'Catch-up': [
     statusGauge('catchup.active', '', '1 while the node is catching up from its peers.', ({ sync }) =>
-      sync === null ? null : flag(sync.session !== null),
+      sync === null ? null : oneIf(sync.session !== null),
     ),
     counterOfGroup(
       'catchup.sessions',
@@ -584,28 +589,28 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       '{connection}',
       'Open client connections.',
       (from) => perProtocol(from, ({ connections }) => connections),
-      PROTOCOL,
+      PROTOCOL_LABEL,
     ),
     counter(
       'server.accepted',
       '{connection}',
       'Accepted client connections.',
       (from) => perProtocol(from, ({ accepted }) => accepted),
-      PROTOCOL,
+      PROTOCOL_LABEL,
     ),
     counter(
       'server.refused',
       '{connection}',
       'Connections refused because of the connection limit or protected mode.',
       (from) => perProtocol(from, ({ refused }) => refused),
-      PROTOCOL,
+      PROTOCOL_LABEL,
     ),
     counter(
       'server.requests',
       '{request}',
       'Redis commands and HTTP requests of any kind.',
       (from) => perProtocol(from, ({ requests }) => requests),
-      PROTOCOL,
+      PROTOCOL_LABEL,
     ),
     counter(
       'http.errors',
@@ -618,7 +623,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'tls.certificate.expiry.timestamp',
       's',
       "The expiry time of the node's certificate, as a Unix timestamp.",
-      ({ service }) => seconds(service.tls?.until.getTime()),
+      ({ service }) => toSeconds(service.tls?.until.getTime()),
     ),
   ],
   Process: [
@@ -637,7 +642,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
 
 export const allMetrics: readonly Metric[] = Object.values(METRICS).flat();
 
-function flag(is: boolean): number {
+function oneIf(is: boolean): number {
   return is ? 1 : 0;
 }
 
@@ -662,11 +667,11 @@ function secondsSince(since: number | null, time: number): number {
   return Math.max(0, time - (since ?? time)) / 1_000;
 }
 
-function isFull({ memory }: Sources['service']): boolean {
+function isMemoryFull({ memory }: Sources['service']): boolean {
   return (memory?.full ?? []).length > 0;
 }
 
-function seconds(ms: number | null | undefined): number | null {
+function toSeconds(ms: number | null | undefined): number | null {
   return ms == null ? null : ms / 1_000;
 }
 

@@ -5,7 +5,7 @@ import type { Sources } from './sources.ts';
 /** A UCUM unit, as in OpenTelemetry. Counted things are written in braces, and a dimensionless value has an empty unit. */
 export type Unit = 's' | 'By' | '' | `{${string}}`;
 
-interface Described {
+interface MetricBase {
   /** The OpenTelemetry name. `prometheusName` derives the Prometheus name from it. */
   readonly name: string;
   readonly unit: Unit;
@@ -20,12 +20,12 @@ interface Described {
 export type Reading = number | null | readonly Sample[];
 
 /** A counter, which only grows, or a gauge. */
-export interface NumberMetric extends Described {
+export interface NumberMetric extends MetricBase {
   readonly kind: 'counter' | 'gauge';
   read(from: Sources): Reading;
 }
 
-export interface HistogramMetric extends Described {
+export interface HistogramMetric extends MetricBase {
   readonly kind: 'histogram';
   /** The upper bounds of the buckets, ascending. */
   readonly bounds: readonly number[];

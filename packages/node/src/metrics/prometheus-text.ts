@@ -3,7 +3,7 @@ import type { Distribution } from './distribution.ts';
 import { type Measured, prometheusName } from './metric.ts';
 
 /** One line of output, in the registry's format. It uses the metric's name unless `metricName` is set. */
-interface Value {
+interface PrometheusSample {
   readonly value: number;
   readonly labels: Readonly<Record<string, string | number>>;
   readonly metricName?: string;
@@ -33,19 +33,19 @@ async function processRegistry(): Promise<Registry> {
 }
 
 /** Wraps aggregated values in the minimal object that a registry needs. The library's own metrics take only single observations. */
-function toPrometheusMetric({ metric }: Measured, values: readonly Value[]): PrometheusMetric {
+function toPrometheusMetric({ metric }: Measured, values: readonly PrometheusSample[]): PrometheusMetric {
   const { kind: type, help } = metric;
   const name = prometheusName(metric);
   return { name, get: async () => ({ name, help, type, values }) } as unknown as PrometheusMetric;
 }
 
-function toValues({ metric, samples, distribution }: Measured): readonly Value[] {
+function toValues({ metric, samples, distribution }: Measured): readonly PrometheusSample[] {
   if (distribution !== null) return histogramValues(prometheusName(metric), distribution);
   return samples.map(({ value, labels = {} }) => ({ value, labels }));
 }
 
 /** Prometheus buckets are cumulative: each counts all observations up to its bound. */
-function histogramValues(name: string, { bounds, counts, count, sum }: Distribution): Value[] {
+function histogramValues(name: string, { bounds, counts, count, sum }: Distribution): PrometheusSample[] {
   let below = 0;
   const buckets = counts.map((each, at) => {
     below += each;

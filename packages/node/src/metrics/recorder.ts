@@ -3,7 +3,7 @@ import { Distribution } from './distribution.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-interface Counted {
+interface LabelledCount {
   readonly labels: Labels;
   value: number;
 }
@@ -16,7 +16,7 @@ const MAX_SERIES = 200;
  * no metric uses are aggregated too, because that costs little memory beyond the name itself.
  */
 export class Recorder implements Meter {
-  readonly #counts = new Map<string, Map<string, Counted>>();
+  readonly #counts = new Map<string, Map<string, LabelledCount>>();
   readonly #gauges = new Map<string, number>();
   readonly #distributions = new Map<string, Distribution>();
   readonly #onObserve: ((name: string, value: number, times: number) => void) | null;
@@ -34,7 +34,7 @@ export class Recorder implements Meter {
   }
 
   count(name: string, by = 1, labels: Labels = NO_LABELS): void {
-    const series = this.#counts.get(name) ?? new Map<string, Counted>();
+    const series = this.#counts.get(name) ?? new Map<string, LabelledCount>();
     if (series.size === 0) this.#counts.set(name, series);
     const key = labels === NO_LABELS ? '' : Object.values(labels).join('\0');
     const known = series.get(key);

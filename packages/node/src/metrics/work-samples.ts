@@ -14,11 +14,11 @@ export const MAX_LABELLED_QUEUES = 100;
  * The label under which gauges report the queues beyond `MAX_LABELLED_QUEUES`. A real name with parentheses is percent-encoded, so it
  * cannot collide.
  */
-export const OTHER_QUEUES = '(other)';
+export const OTHER_QUEUES_LABEL = '(other)';
 export const MAX_LOCKS_SCANNED = 1_000;
 
 /** The queues and locks of a node's state. */
-interface Work {
+interface QueuesAndLocks {
   /** Group time, and how far it is ahead of calendar time. */
   readonly time: number;
   readonly leadMs: number;
@@ -30,14 +30,14 @@ interface Work {
   workers?: ClusterWorkers;
 }
 
-const scans = new WeakMap<Sources, Work>();
+const scanCache = new WeakMap<Sources, QueuesAndLocks>();
 
 /** Scans the state once each time that metrics are collected. Returns null for a custom machine, and while there is no group. */
-export function scanWorkOnce(from: Sources): Work | null {
+export function scanWorkOnce(from: Sources): QueuesAndLocks | null {
   const { machine, group } = from.service;
   if (group === null || machine?.signature !== KEYSPACE_SIGNATURE) return null;
-  const work = scans.get(from) ?? scanWork(from.service as KvService);
-  scans.set(from, work);
+  const work = scanCache.get(from) ?? scanWork(from.service as KvService);
+  scanCache.set(from, work);
   return work;
 }
 
@@ -49,7 +49,7 @@ export async function collectWorkers(from: Sources): Promise<void> {
   work.workers = await askForWorkers(from.service as KvService, names);
 }
 
-function scanWork(service: KvService): Work {
+function scanWork(service: KvService): QueuesAndLocks {
   const { machine } = service;
   const queues = scanQueues(machine);
   const stored = new Set(queues.map(({ name }) => name));
@@ -90,7 +90,7 @@ export function perQueue(
     const isLabelled = rank < MAX_LABELLED_QUEUES;
     const value = isLabelled || combine !== undefined ? read(queue, time) : null;
     if (value === null) continue;
-    const label = isLabelled ? formatLabel(queue.name) : OTHER_QUEUES;
+    const label = isLabelled ? formatLabel(queue.name) : OTHER_QUEUES_LABEL;
     const earlier = values.get(label);
     values.set(label, earlier === undefined || combine === undefined ? value : combine(earlier, value));
   }

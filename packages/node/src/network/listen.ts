@@ -3,7 +3,7 @@ import { SmaltiError } from '@smalti/core';
 import { splitAddress } from './address.ts';
 
 /** Error codes for an address or host name that this machine does not have yet, but may still get from DHCP, a VPN or a name server. */
-const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
+const UNASSIGNED_ADDRESS_CODES: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 
 /**
  * Makes a server listen, and returns its port.
@@ -40,7 +40,7 @@ function listenError(error: NodeJS.ErrnoException, flag: string, address: string
       { cause: error, details: { flag, address } },
     );
   }
-  const retryable = NOT_YET_ASSIGNED.has(error.code ?? '');
+  const retryable = UNASSIGNED_ADDRESS_CODES.has(error.code ?? '');
   const advice = retryable ? '; use an address of this machine, or retry once the address is assigned' : '';
   const message = `${flag} ${address}: cannot listen there (${error.code ?? error.message})${advice}`;
   return new SmaltiError('BAD_OPTION', message, { cause: error, retryable, details: { flag, address } });

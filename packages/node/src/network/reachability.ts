@@ -60,13 +60,13 @@ function hostOf(address: string): string {
   }
 }
 
-let lastHosts: readonly string[] = [];
+let lastOwnHosts: readonly string[] = [];
 
 function hostsOfThisMachine(): readonly string[] {
   try {
-    lastHosts = Object.values(networkInterfaces()).flatMap((each = []) => each.map((at) => at.address));
+    lastOwnHosts = Object.values(networkInterfaces()).flatMap((each = []) => each.map((at) => at.address));
   } catch {
     // The query opens a socket, which fails while no descriptor is free.
   }
-  return lastHosts;
+  return lastOwnHosts;
 }

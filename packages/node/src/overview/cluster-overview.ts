@@ -4,7 +4,7 @@ import { isKeyspace } from '../machine/node-machine.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from '../peer-queries/answers.ts';
 import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/backup-report.ts';
 import { encodeMemberProgress, MEMBER_PROGRESS } from '../peer-queries/member-progress.ts';
-import { NAMED_MASTER } from '../peer-queries/named-master.ts';
+import { NAMED_MASTER_MESSAGE } from '../peer-queries/named-master.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
 import { WORKERS_REQUEST, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
@@ -17,12 +17,12 @@ import { RecentEvents } from './recent-events.ts';
 /** How long a view is cached. All viewers share it. */
 const VIEW_CACHE_MS = 950;
 const REQUEST_BODY = Buffer.from(REPORT);
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 type Status = ReturnType<KvGroup['status']>;
 
 /** The components that exist only after the node has joined its group. */
-interface Served {
+interface GroupComponents {
   readonly group: KvGroup;
   readonly events: RecentEvents;
   readonly roundTrips: RoundTrips;
@@ -36,9 +36,9 @@ export class ClusterOverview implements KvOverview {
   wasNamedMaster = false;
   readonly #service: NodeService;
   readonly #now: () => number;
-  #served: Served | null = null;
-  #view: { readonly text: Promise<string>; readonly at: number } | null = null;
-  #ownReport: { readonly report: NodeReport; readonly at: number } | null = null;
+  #components: GroupComponents | null = null;
+  #cachedView: { readonly text: Promise<string>; readonly at: number } | null = null;
+  #cachedReport: { readonly report: NodeReport; readonly at: number } | null = null;
 
   constructor(service: NodeService, now: () => number = () => performance.now()) {
     this.#service = service;
@@ -48,59 +48,62 @@ export class ClusterOverview implements KvOverview {
   /** Starts answering the status requests of peers, once the group exists. */
   serve(group: KvGroup): void {
     const events = new RecentEvents(group.status().id, () => group.status().sync?.totals.bySource ?? {});
-    this.#served = { group, events, roundTrips: new RoundTrips(group, this.#now) };
+    this.#components = { group, events, roundTrips: new RoundTrips(group, this.#now) };
     group.questions.answerBy((question) => {
       const text = Buffer.from(question).toString();
-      if (text === NAMED_MASTER) this.wasNamedMaster = true;
-      if (text === PING || text === NAMED_MASTER) return NOTHING;
+      if (text === NAMED_MASTER_MESSAGE) this.wasNamedMaster = true;
+      if (text === PING || text === NAMED_MASTER_MESSAGE) return EMPTY_BYTES;
       if (text === MEMBER_PROGRESS) return encodeMemberProgress(group.status());
       if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
       const { machine } = this.#service;
       if (text.startsWith(`${WORKERS_REQUEST} `) && isKeyspace(machine))
         return Buffer.from(JSON.stringify(workerCountsOf(machine).answer(text)));
-      return text === REPORT ? Buffer.from(JSON.stringify(this.#report())) : null;
+      return text === REPORT ? Buffer.from(JSON.stringify(this.#getOwnReport())) : null;
     });
   }
 
   /** Records a group event. */
   heard(event: GroupEvent): void {
-    this.#served?.events.onGroupEvent(event);
+    this.#components?.events.onGroupEvent(event);
   }
 
   /** Records an admin operation that this node received. */
   ordered(entry: AuditEntry): void {
-    this.#served?.events.record(describeAdminOperation(entry));
+    this.#components?.events.record(describeAdminOperation(entry));
   }
 
   look(): Promise<string> | null {
-    if (this.#served === null) return null;
+    if (this.#components === null) return null;
     const now = this.#now();
-    if (this.#view === null || now - this.#view.at >= VIEW_CACHE_MS) {
-      this.#view = { text: this.#buildView(this.#served).then((view) => JSON.stringify(view)), at: now };
+    if (this.#cachedView === null || now - this.#cachedView.at >= VIEW_CACHE_MS) {
+      this.#cachedView = {
+        text: this.#buildView(this.#components).then((view) => JSON.stringify(view)),
+        at: now,
+      };
     }
-    return this.#view.text;
+    return this.#cachedView.text;
   }
 
   /** Returns this node's report, which is cached briefly for concurrent requests. */
-  #report(): NodeReport | null {
+  #getOwnReport(): NodeReport | null {
     const now = this.#now();
-    if (this.#served === null) return null;
-    if (this.#ownReport === null || now - this.#ownReport.at >= VIEW_CACHE_MS / 2) {
-      const { group, events, roundTrips } = this.#served;
+    if (this.#components === null) return null;
+    if (this.#cachedReport === null || now - this.#cachedReport.at >= VIEW_CACHE_MS / 2) {
+      const { group, events, roundTrips } = this.#components;
       const report = nodeReport(this.#service, group.status(), events, roundTrips.latest());
-      this.#ownReport = { report, at: now };
+      this.#cachedReport = { report, at: now };
     }
-    return this.#ownReport.report;
+    return this.#cachedReport.report;
   }
 
-  async #buildView({ group }: Served): Promise<ClusterView> {
+  async #buildView({ group }: GroupComponents): Promise<ClusterView> {
     const status = group.status();
     const others = status.bonds.map(async ({ id, incarnation }) => {
       const answer = await group.questions.ask(id, REQUEST_BODY, ANSWER_TIMEOUT_MS);
       return [`${id}@${incarnation}`, parseAnswer(answer, isReport) ?? null] as const;
     });
     const reports = new Map(await Promise.all(others));
-    reports.set(`${status.id}@${status.incarnation}`, this.#report());
+    reports.set(`${status.id}@${status.incarnation}`, this.#getOwnReport());
     return clusterView(this.#service, status, reports);
   }
 }

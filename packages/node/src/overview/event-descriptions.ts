@@ -24,22 +24,22 @@ function toDescription(event: GroupEvent, self: string): Description | null {
   switch (event.type) {
     case 'leader':
       return event.leader === null
-        ? bad(`lost ${self}`, `${self} has no leader`)
-        : good(`leader ${event.term}`, `${event.leader} became leader in term ${event.term}`);
+        ? badEvent(`lost ${self}`, `${self} has no leader`)
+        : goodEvent(`leader ${event.term}`, `${event.leader} became leader in term ${event.term}`);
     case 'online':
       return event.online
-        ? good(`online ${self}`, `${self} is online`)
-        : bad(`offline ${self}`, `${self} is offline`);
+        ? goodEvent(`online ${self}`, `${self} is online`)
+        : badEvent(`offline ${self}`, `${self} is offline`);
     case 'stall':
       return event.stalled
-        ? bad(`stalled ${event.member}`, `${event.member} is stalled`)
-        : good(`resumed ${event.member}`, `${event.member} makes progress again`);
+        ? badEvent(`stalled ${event.member}`, `${event.member} is stalled`)
+        : goodEvent(`resumed ${event.member}`, `${event.member} makes progress again`);
     case 'bonded':
-      return good(`reached ${event.peer}`, `${event.peer} is reachable`);
+      return goodEvent(`reached ${event.peer}`, `${event.peer} is reachable`);
     case 'unbonded':
       return event.code === 'DEPARTED'
-        ? plain(`gone ${event.peer}`, `${event.peer} has shut down or left`)
-        : bad(`gone ${event.peer}`, `${event.peer} is unreachable`);
+        ? plainEvent(`gone ${event.peer}`, `${event.peer} has shut down or left`)
+        : badEvent(`gone ${event.peer}`, `${event.peer} is unreachable`);
     case 'refused':
       return describeRefusal(event, self);
     case 'configuration':
@@ -49,22 +49,22 @@ function toDescription(event: GroupEvent, self: string): Description | null {
     case 'checkpoint':
       return describeCheckpoint(event, self);
     case 'machine-failed':
-      return bad(`failed ${self}`, `${self} stopped applying entries: ${event.error.message}`);
+      return badEvent(`failed ${self}`, `${self} stopped applying entries: ${event.error.message}`);
     case 'skip':
-      return plain(
+      return plainEvent(
         `skip ${event.entry.index}`,
-        `${event.by} skipped entry ${formatCount(event.entry.index)}: ${event.reason}`,
+        `${event.by} skipped entry ${groupThousands(event.entry.index)}: ${event.reason}`,
       );
     case 'disk':
       return event.full
-        ? bad(`disk ${self}`, `the disk of ${self} is full`)
-        : good(`disk ${self}`, `the disk of ${self} has free space again`);
+        ? badEvent(`disk ${self}`, `the disk of ${self} is full`)
+        : goodEvent(`disk ${self}`, `the disk of ${self} has free space again`);
     case 'note':
-      return event.level === 'warn' ? bad(`note ${event.text}`, `${self}: ${event.text}`) : null;
+      return event.level === 'warn' ? badEvent(`note ${event.text}`, `${self}: ${event.text}`) : null;
     case 'removed':
-      return plain(`removed ${self}`, `${self} was removed from the group`);
+      return plainEvent(`removed ${self}`, `${self} was removed from the group`);
     case 'stopped':
-      return bad(`stopped ${self}`, `${self} has stopped: ${event.error.message}`);
+      return badEvent(`stopped ${self}`, `${self} has stopped: ${event.error.message}`);
     case 'role':
     case 'doubt':
     case 'missed':
@@ -77,7 +77,7 @@ function describeRefusal({ refusal }: EventOf<'refused'>, self: string): Descrip
   const { code, claimed, address, detail } = refusal;
   if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;
   const who = claimed ?? address;
-  return bad(`refused ${who} ${code}`, `${self} and ${who} cannot connect: ${detail}`);
+  return badEvent(`refused ${who} ${code}`, `${self} and ${who} cannot connect: ${detail}`);
 }
 
 function describeMembers({ voters, learners, outgoing }: EventOf<'configuration'>): Description {
@@ -91,20 +91,20 @@ function describeMembers({ voters, learners, outgoing }: EventOf<'configuration'
     learners.length === 0 ? '' : `; learner${learners.length === 1 ? '' : 's'}: ${names(learners)}`;
   const leaving = outgoing.length === 0 ? '' : `, replacing ${names(outgoing)}`;
   const text = `voter${voters.length === 1 ? '' : 's'}: ${names(voters)}${leaving}${learning}`;
-  return plain(`members ${text}`, text);
+  return plainEvent(`members ${text}`, text);
 }
 
 function describeCatchUp(event: EventOf<'catch-up'>, self: string): Description | null {
   switch (event.stage) {
     case 'opened': {
       const lacks = event.ceiling - event.position.index;
-      const what = lacks > 0 ? `at least ${formatCount(lacks)} entries` : 'missing entries';
-      return plain(`catch-up ${self}`, `${self} is fetching ${what} from its peers`);
+      const what = lacks > 0 ? `at least ${groupThousands(lacks)} entries` : 'missing entries';
+      return plainEvent(`catch-up ${self}`, `${self} is fetching ${what} from its peers`);
     }
     case 'done':
-      return good(`caught-up ${self}`, `${self} has caught up`);
+      return goodEvent(`caught-up ${self}`, `${self} has caught up`);
     case 'failed':
-      return bad(
+      return badEvent(
         `catch-up ${self}`,
         `${self} could not catch up yet${event.reason === null ? '' : `: ${event.reason}`}`,
       );
@@ -114,27 +114,27 @@ function describeCatchUp(event: EventOf<'catch-up'>, self: string): Description 
 }
 
 function describeCheckpoint(event: EventOf<'checkpoint'>, self: string): Description {
-  if (event.stage === 'repaired') return good(`repaired ${self}`, `the state of ${self} was repaired`);
-  const at = formatCount(event.marker.index);
+  if (event.stage === 'repaired') return goodEvent(`repaired ${self}`, `the state of ${self} was repaired`);
+  const at = groupThousands(event.marker.index);
   const key = `checkpoint ${event.marker.index} ${event.stage}`;
   switch (event.stage) {
     case 'agreed':
-      return plain(key, `a checkpoint was taken at entry ${at}`);
+      return plainEvent(key, `a checkpoint was taken at entry ${at}`);
     case 'diverged':
-      return bad(
+      return badEvent(
         `${key} ${self}`,
         `the state of ${self} diverged from the majority at entry ${at}, and is being repaired`,
       );
     default:
-      return bad(key, `there was no agreement on a checkpoint at entry ${at}`);
+      return badEvent(key, `there was no agreement on a checkpoint at entry ${at}`);
   }
 }
 
 /** Avoids `toLocaleString`, whose first call loads locale data and would delay commands by 20 ms or more. */
-function formatCount(number: number): string {
+function groupThousands(number: number): string {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-const good = (key: string, text: string): Description => ({ key, tone: 'good', text });
-const bad = (key: string, text: string): Description => ({ key, tone: 'bad', text });
-const plain = (key: string, text: string): Description => ({ key, tone: 'plain', text });
+const goodEvent = (key: string, text: string): Description => ({ key, tone: 'good', text });
+const badEvent = (key: string, text: string): Description => ({ key, tone: 'bad', text });
+const plainEvent = (key: string, text: string): Description => ({ key, tone: 'plain', text });

@@ -9,44 +9,44 @@ const MAX_CHARACTERS = 300;
 /** How long a finished sync session stays visible. */
 const SESSION_VISIBLE_MS = 15_000;
 /** If a node is back online within this time, the gap is treated as a leadership transfer rather than an outage. */
-const MAX_TRANSFER_MS = 500;
+const MAX_LEADER_TRANSFER_MS = 500;
 
-type CatchUp = Extract<GroupEvent, { readonly type: 'catch-up' }>;
-type Sources = Readonly<Record<string, number>>;
+type CatchUpEvent = Extract<GroupEvent, { readonly type: 'catch-up' }>;
+type CountsByPeer = Readonly<Record<string, number>>;
 
-interface Session {
+interface SyncSession {
   readonly report: CatchUpReport;
   readonly since: number;
   readonly until: number | null;
   /** The number of entries or chunks that had been received from each peer before this sync session began. */
-  readonly before: Sources;
+  readonly before: CountsByPeer;
 }
 
 /** The recent events of a group on this node. */
 export class RecentEvents {
   readonly #self: string;
-  readonly #sources: () => Sources;
+  readonly #receivedByPeer: () => CountsByPeer;
   readonly #now: () => number;
   readonly #reports: EventReport[] = [];
   /** The peers that have disconnected and not reconnected. */
   readonly #disconnectedPeers = new Set<string>();
   #leader: { readonly id: string | null; readonly since: number } | null = null;
-  #session: Session | null = null;
+  #syncSession: SyncSession | null = null;
   #isDiskFull = false;
 
   /** @param sources returns the number of entries or chunks that sync sessions have received from each peer so far. */
-  constructor(self: string, sources: () => Sources, now: () => number = () => performance.now()) {
+  constructor(self: string, sources: () => CountsByPeer, now: () => number = () => performance.now()) {
     this.#self = self;
-    this.#sources = sources;
+    this.#receivedByPeer = sources;
     this.#now = now;
   }
 
   onGroupEvent(event: GroupEvent): void {
     if (event.type === 'leader') this.#leader = { id: event.leader, since: this.#now() };
     if (event.type === 'disk') this.#isDiskFull = event.full;
-    if (event.type === 'catch-up') this.#caughtUp(event);
+    if (event.type === 'catch-up') this.#onCatchUpEvent(event);
     if (event.type === 'unbonded') this.#disconnectedPeers.add(event.peer);
-    if (event.type === 'online' && event.online) this.#excuseTransfer(event.time);
+    if (event.type === 'online' && event.online) this.#downgradeTransferEvents(event.time);
     // The first connection to a peer at startup is not worth reporting.
     if (event.type === 'bonded' && !this.#disconnectedPeers.delete(event.peer)) return;
     const report = describeEvent(event, this.#self);
@@ -77,7 +77,7 @@ export class RecentEvents {
    * @param progress the current progress of a running session.
    */
   catchUp(progress: SyncProgress | null): CatchUpReport | null {
-    const session = this.#session;
+    const session = this.#syncSession;
     if (session === null) return null;
     const { report, since, until } = session;
     if (until !== null && this.#now() - until > SESSION_VISIBLE_MS) return null;
@@ -85,29 +85,34 @@ export class RecentEvents {
     return { ...report, ...now, tookMs: Math.round((until ?? this.#now()) - since) };
   }
 
-  #excuseTransfer(onlineAt: number): void {
+  #downgradeTransferEvents(onlineAt: number): void {
     const keys = [`lost ${this.#self}`, `offline ${this.#self}`];
     for (const [at, report] of this.#reports.entries()) {
-      if (keys.includes(report.key) && onlineAt - report.time <= MAX_TRANSFER_MS)
+      if (keys.includes(report.key) && onlineAt - report.time <= MAX_LEADER_TRANSFER_MS)
         this.#reports[at] = { ...report, tone: 'plain' };
     }
   }
 
-  #caughtUp(event: CatchUp): void {
+  #onCatchUpEvent(event: CatchUpEvent): void {
     const since = this.#now();
     if (event.stage === 'opened') {
-      this.#session = { report: initialReport(event.strategy), since, until: null, before: this.#sources() };
+      this.#syncSession = {
+        report: initialReport(event.strategy),
+        since,
+        until: null,
+        before: this.#receivedByPeer(),
+      };
       return;
     }
-    const session = this.#session;
+    const session = this.#syncSession;
     if (session === null) return;
     const { report, before } = session;
     if (event.stage === 'progress') {
-      this.#session = { ...session, report: { ...report, ...progressReport(event.progress) } };
+      this.#syncSession = { ...session, report: { ...report, ...progressReport(event.progress) } };
       return;
     }
     // Progress is reported once a second, so the final figures are only in the totals.
-    const came = Object.entries(this.#sources()).map(
+    const came = Object.entries(this.#receivedByPeer()).map(
       ([peer, count]) => [peer, count - (before[peer] ?? 0)] as const,
     );
     const sources = Object.fromEntries(came.filter(([, count]) => count > 0));
@@ -116,7 +121,7 @@ export class RecentEvents {
     const outcome = event.stage === 'ended' && !this.#isDiskFull ? 'done' : event.stage;
     const bytesDone = outcome === 'done' ? (report.bytesTotal ?? report.bytesDone) : report.bytesDone;
     const over = { outcome, bytesDone, sources, peers: [], leftMs: null };
-    this.#session = { ...session, report: { ...report, ...over }, until: since };
+    this.#syncSession = { ...session, report: { ...report, ...over }, until: since };
   }
 }
 

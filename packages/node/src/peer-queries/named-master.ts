@@ -3,9 +3,9 @@ import type { KvGroup } from '../service/node-service.ts';
 import { ANSWER_TIMEOUT_MS } from './answers.ts';
 
 /** The message by which a node learns that it may have Sentinel clients. Releases up to 0.5.0 ignore it. */
-export const NAMED_MASTER = 'named master';
+export const NAMED_MASTER_MESSAGE = 'named master';
 
 /** Notifies a peer that this node has named it to a Sentinel client. */
 export function notifyNamedMaster(group: KvGroup, peer: PeerId): void {
-  void group.questions.ask(peer, Buffer.from(NAMED_MASTER), ANSWER_TIMEOUT_MS);
+  void group.questions.ask(peer, Buffer.from(NAMED_MASTER_MESSAGE), ANSWER_TIMEOUT_MS);
 }

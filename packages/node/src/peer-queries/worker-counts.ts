@@ -8,7 +8,7 @@ export const WORKERS_REQUEST = 'smalti queue workers 1';
 /** With digests of this length, a request for 2,000 queues stays within the 64 KiB that a peer accepts, however long their names are. */
 const DIGEST_CHARACTERS = 22;
 
-interface Observed {
+interface ObservedQueue {
   readonly name: string;
   workers: number;
   observations: number;
@@ -17,7 +17,7 @@ interface Observed {
 /** The workers that observe queues through one node: those of its own process, and those of its clients. The counts are not replicated. */
 export class WorkerCounts {
   /** Keyed by the digests of the names. */
-  readonly #queues = new Map<string, Observed>();
+  readonly #queues = new Map<string, ObservedQueue>();
 
   /** The names of the observed queues. Such a queue need not exist in the state. */
   get names(): string[] {

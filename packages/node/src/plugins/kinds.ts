@@ -111,7 +111,7 @@ export const PLUGIN_KINDS = {
  * Checks the plugin that a factory has opened, and returns the plugin to use. The results of stores are checked from here on, because
  * offline commands call them without a Raft node. The node itself checks the results of its transport.
  */
-export const OPENED_CHECKS: {
+export const OPENED_PLUGIN_CHECKS: {
   readonly [Kind in PluginKindName]?: (plugin: never, platform: Platform) => unknown;
 } = {
   logStore: checkedLogStore,

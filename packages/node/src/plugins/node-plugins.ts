@@ -3,7 +3,7 @@ import { checkDescriptor } from '@smalti/core/internal';
 import type { Platform } from '@smalti/raft';
 import {
   descriptorOf,
-  OPENED_CHECKS,
+  OPENED_PLUGIN_CHECKS,
   PLUGIN_KINDS,
   type PluginFactory,
   type PluginKindName,
@@ -49,7 +49,7 @@ export class NodePlugins {
         : await Reflect.apply(factory, undefined, [context]);
       checkDescriptor(descriptorOf(plugin), PLUGIN_KINDS[kind].contract);
       this.use(kind, [plugin]);
-      const check = OPENED_CHECKS[kind];
+      const check = OPENED_PLUGIN_CHECKS[kind];
       try {
         return check === undefined ? plugin : (check(plugin as never, context as Platform) as Plugin);
       } catch (error) {

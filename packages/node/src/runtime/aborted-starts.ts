@@ -26,7 +26,7 @@ export function recordAbortedStart(settings: AllSettings, ended: Promise<unknown
  */
 export async function awaitAbortedStarts(settings: AllSettings, signal?: AbortSignal): Promise<void> {
   for (const [earlier, released] of abortedStarts) {
-    const shared = sharedSetting(earlier, settings);
+    const shared = findConflictingSetting(earlier, settings);
     if (shared === undefined) continue;
     const text =
       `${settingName(settings, shared)} ${settings[shared]} is still held by an aborted start in this process, because the open ` +
@@ -46,7 +46,7 @@ export async function awaitAbortedStarts(settings: AllSettings, signal?: AbortSi
 }
 
 /** Returns the setting by which two nodes need the same directory or port. */
-function sharedSetting(a: AllSettings, b: AllSettings) {
+function findConflictingSetting(a: AllSettings, b: AllSettings) {
   if (a.data !== '' && b.data !== '' && resolve(a.data) === resolve(b.data)) return 'data';
   return PORT_SETTINGS.find((key) => {
     const address = b[key];

@@ -51,10 +51,10 @@ import { NO_KEY } from './no-peer-port.ts';
 import type { NodeDeps } from './node-deps.ts';
 import { NodeDirectory } from './node-directory.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
-import { awaitedPeers, Readiness, whyWaiting } from './readiness.ts';
+import { describeAwaitedPeers, Readiness, whyWaiting } from './readiness.ts';
 import { createResultTrimmer } from './result-trimmer.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
-import { Shutdown, STOPPING_NODE } from './shutdown.ts';
+import { SHUTDOWN_REQUESTER, Shutdown } from './shutdown.ts';
 import { WatchedLeases } from './watched-leases.ts';
 
 /** A no-op replacement for the metrics, used if nothing can read them. */
@@ -192,7 +192,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     // nodes that hold the data.
     return this.group === null || this.#settings.ephemeral
       ? null
-      : awaitedPeers(this.group.status(), this.#readiness.aliveMs());
+      : describeAwaitedPeers(this.group.status(), this.#readiness.aliveMs());
   }
 
   /** The reason why the node is not online, as far as it is known. */
@@ -310,7 +310,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const settings = this.#settings;
     const { closers } = this.#shutdown;
     const cluster = settings.data === '' ? settings.cluster : await this.#directory.check(logger, watch);
-    const servers = await this.#serve(logger);
+    const servers = await this.#startServers(logger);
     const { scheduler } = this;
     const { backgroundPercent } = settings.checkpoints;
     if (backgroundPercent !== undefined) scheduler.pacer.setMinShare(backgroundPercent / 100);
@@ -443,7 +443,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
-  async #serve(logger: Logger): Promise<NodeServers> {
+  async #startServers(logger: Logger): Promise<NodeServers> {
     const servers = await NodeServers.open(this, this.#settings, logger, this.#deps.loadProtocols);
     this.#shutdown.closers.push(() => servers.close());
     this.#servers = servers;
@@ -453,7 +453,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 
   #onAdminOperation({ error, ...order }: AdminOperation): void {
     // A failed transfer at shutdown, as when no other node can lead, is not worth recording.
-    if (order.by === STOPPING_NODE && error !== null) return;
+    if (order.by === SHUTDOWN_REQUESTER && error !== null) return;
     const outcome = error === null ? 'done' : `${error.code} ${error.message}`;
     this.recordOrder({ ...order, outcome });
   }

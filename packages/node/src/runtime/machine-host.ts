@@ -25,8 +25,8 @@ export class MachineHost {
   /** Rejects if the start's signal aborts while `open` is pending. */
   readonly abandoned: Promise<never>;
   readonly #settings: AllSettings;
-  #temporary: string | null = null;
-  #abandon: (error: SmaltiError) => void = () => {};
+  #tempDirectory: string | null = null;
+  #rejectOpening: (error: SmaltiError) => void = () => {};
 
   /** @throws SmaltiError `BAD_OPTION`, `PLUGIN_MISMATCH`, or what the `machine` function throws. */
   constructor(settings: AllSettings) {
@@ -45,7 +45,7 @@ export class MachineHost {
           : new KvMachine(),
     );
     this.abandoned = new Promise((_, reject) => {
-      this.#abandon = reject;
+      this.#rejectOpening = reject;
     });
   }
 
@@ -56,13 +56,13 @@ export class MachineHost {
   async open(withSpace: RetryWhileFull, signal: AbortSignal | undefined): Promise<void> {
     const { data, id, machine: opener } = this.#settings;
     if (typeof opener !== 'object') return;
-    this.#temporary = data === '' ? await mkdtemp(join(tmpdir(), 'smalti-machine-')) : null;
-    const directory = this.#temporary ?? join(data, NODE_FOLDERS.machineState);
+    this.#tempDirectory = data === '' ? await mkdtemp(join(tmpdir(), 'smalti-machine-')) : null;
+    const directory = this.#tempDirectory ?? join(data, NODE_FOLDERS.machineState);
     await withSpace(() => makeDirectory(directory, "the state machine's directory"));
     const aborted = () =>
       new SmaltiError('ABORTED', 'the start was aborted while the state machine was being opened');
     if (signal?.aborted) throw abortedError();
-    const unlisten = onAbort([signal], () => this.#abandon(aborted()));
+    const unlisten = onAbort([signal], () => this.#rejectOpening(aborted()));
     this.machine = CheckedMachine.of(
       markUsed(await openMachine(opener, { id, directory }).finally(unlisten)),
     );
@@ -92,7 +92,7 @@ export class MachineHost {
     try {
       await this.machine.close();
     } finally {
-      if (this.#temporary !== null) await rm(this.#temporary, { recursive: true, force: true });
+      if (this.#tempDirectory !== null) await rm(this.#tempDirectory, { recursive: true, force: true });
     }
   }
 }

@@ -18,8 +18,8 @@ import type { AllSettings } from '../settings/settings.ts';
 import { refuseJoiningItself, refuseUnreachable } from './address-checks.ts';
 import type { Shutdown } from './shutdown.ts';
 
-type Owner = Pick<NodeService, 'group' | 'machine'> & { readonly plugins: NodePlugins };
-type Claim = Pick<
+type OwningNode = Pick<NodeService, 'group' | 'machine'> & { readonly plugins: NodePlugins };
+type ClaimedJoinOptions = Pick<
   JoinOptions<unknown, unknown, unknown>,
   'leadAloneAtOnce' | 'leasesAreOrphaned' | 'restored'
 >;
@@ -28,11 +28,11 @@ type Claim = Pick<
 export class NodeDirectory {
   lastStart: LastStartRecord | null = null;
   diskMeter: DiskMeter | null = null;
-  readonly #node: Owner;
+  readonly #node: OwningNode;
   readonly #settings: AllSettings;
   readonly #closers: Shutdown['closers'];
 
-  constructor(node: Owner, settings: AllSettings, closers: Shutdown['closers']) {
+  constructor(node: OwningNode, settings: AllSettings, closers: Shutdown['closers']) {
     this.#node = node;
     this.#settings = settings;
     this.#closers = closers;
@@ -45,14 +45,14 @@ export class NodeDirectory {
     await watch.during(checkDirectory(settings.data, dataName));
     await watch.during(refuseUnfinished(settings.data, dataName));
     await watch.during(refuseAbandoned(settings.data, dataName));
-    const pinned = settings.ephemeral ? await watch.during(this.#renew(settings.data)) : null;
+    const pinned = settings.ephemeral ? await watch.during(this.#resetIfRemoved(settings.data)) : null;
     await refuseUnreachable(settings, logger);
     await refuseJoiningItself(settings, logger);
     return settings.cluster ?? pinned;
   }
 
   /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */
-  async claim({ clock, logger }: Platform): Promise<Claim> {
+  async claim({ clock, logger }: Platform): Promise<ClaimedJoinOptions> {
     const { data, id, listen, resp, http, peers, join, discover } = this.#settings;
     await refuseAbandoned(data, settingName(this.#settings, 'data'));
     if (listen === '') await storeId(data, id);
@@ -87,7 +87,7 @@ export class NodeDirectory {
    * Moves the data of a removed member aside. If this node is removed while it runs, the directory is marked on close, so that the next
    * start does the same. Returns the cluster to rejoin, or null.
    */
-  async #renew(data: string): Promise<string | null> {
+  async #resetIfRemoved(data: string): Promise<string | null> {
     this.#closers.push(async () => {
       const status = this.#node.group?.status();
       if (status?.removed && status.cluster !== null) await markRemoved(data, status.cluster);

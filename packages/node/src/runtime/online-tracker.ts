@@ -2,47 +2,47 @@ import { type Clock, SmaltiError } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
 import type { Group } from '@smalti/raft';
 
-type Awaited = Pick<Group<never, never, never>, 'when'>;
+type TrackedGroup = Pick<Group<never, never, never>, 'when'>;
 
 /** Tracks whether a group is online on this node. It stops when the group closes. */
 export class OnlineTracker {
   /** Resolves with the `REMOVED` error when this node is removed from the group; otherwise it never resolves. */
   readonly removed: Promise<SmaltiError>;
   readonly #clock: Clock;
-  #online = false;
+  #isOnline = false;
   #onlineAt = 0;
 
   /** @param changed called after each change. */
-  constructor(group: Awaited, changed: (online: boolean) => void, clock: Clock = nodeClock) {
+  constructor(group: TrackedGroup, changed: (online: boolean) => void, clock: Clock = nodeClock) {
     this.#clock = clock;
-    this.removed = new Promise((resolve) => void this.#follow(group, changed, resolve));
+    this.removed = new Promise((resolve) => void this.#trackOnlineState(group, changed, resolve));
   }
 
   get online(): boolean {
-    return this.#online;
+    return this.#isOnline;
   }
 
   get onlineMs(): number {
-    return this.#online ? this.#clock.now() - this.#onlineAt : 0;
+    return this.#isOnline ? this.#clock.now() - this.#onlineAt : 0;
   }
 
-  async #follow(
-    group: Awaited,
+  async #trackOnlineState(
+    group: TrackedGroup,
     changed: (online: boolean) => void,
     removed: (why: SmaltiError) => void,
   ): Promise<void> {
     try {
       for (;;) {
         await group.when.online();
-        this.#online = true;
+        this.#isOnline = true;
         this.#onlineAt = this.#clock.now();
         changed(true);
         await group.when.offline();
-        this.#online = false;
+        this.#isOnline = false;
         changed(false);
       }
     } catch (error) {
-      this.#online = false;
+      this.#isOnline = false;
       // Any other error means that the group closed or the node stopped, which is reported elsewhere.
       if (error instanceof SmaltiError && error.code === 'REMOVED') removed(error);
     }

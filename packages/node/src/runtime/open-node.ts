@@ -27,9 +27,9 @@ import type { NodeDeps } from './node-deps.ts';
 import { BUILT_IN_SIGNATURE } from './sync-strategies.ts';
 
 /** The log of a node without a peer port starts small, because tests and development create many directories and write little. */
-const SMALL_WAL = { firstSegmentBytes: 64 * 1024 };
+const SOLO_WAL_OPTIONS = { firstSegmentBytes: 64 * 1024 };
 /** A new node waits until its first log segment is zero-filled and synced. Later segments are prepared in the background. */
-const PEER_WAL = { firstSegmentBytes: 1024 * 1024 };
+const CLUSTER_WAL_OPTIONS = { firstSegmentBytes: 1024 * 1024 };
 
 /** A transport, with the methods that only some transports have. */
 export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertificate' | 'cutOff'>>;
@@ -121,7 +121,7 @@ export async function openNode(
     keys,
     platform.hasher,
   );
-  const wal = settings.listen === '' ? SMALL_WAL : PEER_WAL;
+  const wal = settings.listen === '' ? SOLO_WAL_OPTIONS : CLUSTER_WAL_OPTIONS;
   const store = await withSpace(() =>
     stores.openLog(platform, { node: toPeerId(settings.id), accept, progress, wal }),
   );

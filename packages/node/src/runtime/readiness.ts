@@ -19,18 +19,18 @@ const LOG_OPEN_WAIT_MS = 10_000;
 
 /** Follows a node from its start, through the opening of its log, to being online. */
 export class Readiness {
-  #tracker: OnlineTracker | null = null;
+  #onlineTracker: OnlineTracker | null = null;
   /** Returns the time since the log was opened. */
   aliveMs = (): number => 0;
   /** The callers that wait for the log to open. */
-  readonly #callers = new Set<() => void>();
+  readonly #logOpenWaiters = new Set<() => void>();
 
   get online(): boolean {
-    return this.#tracker?.online ?? false;
+    return this.#onlineTracker?.online ?? false;
   }
 
   get onlineMs(): number {
-    return this.#tracker?.onlineMs ?? 0;
+    return this.#onlineTracker?.onlineMs ?? 0;
   }
 
   /** Resolves at `releaseCallers`, or after `LOG_OPEN_WAIT_MS`. */
@@ -39,15 +39,15 @@ export class Readiness {
       const timer = setTimeout(() => done(), LOG_OPEN_WAIT_MS).unref();
       const done = (): void => {
         clearTimeout(timer);
-        this.#callers.delete(done);
+        this.#logOpenWaiters.delete(done);
         resolve();
       };
-      this.#callers.add(done);
+      this.#logOpenWaiters.add(done);
     });
   }
 
   releaseCallers(): void {
-    for (const done of this.#callers) done();
+    for (const done of this.#logOpenWaiters) done();
   }
 
   /** Call it when the log is open. The result resolves if the group removes this node. */
@@ -55,8 +55,8 @@ export class Readiness {
     const since = clock.now();
     this.aliveMs = () => clock.now() - since;
     this.releaseCallers();
-    this.#tracker = new OnlineTracker(group, changed, clock);
-    return this.#tracker.removed;
+    this.#onlineTracker = new OnlineTracker(group, changed, clock);
+    return this.#onlineTracker.removed;
   }
 }
 
@@ -78,7 +78,7 @@ function findRefusal(
  * has contacted a group, or was refused by a group is ready only when it is online.
  * @param waitedMs the time since the node started.
  */
-export function awaitedPeers(status: GroupStatus, waitedMs: number): string | null {
+export function describeAwaitedPeers(status: GroupStatus, waitedMs: number): string | null {
   const { founding } = status;
   if (founding === null || waitedMs < PEER_WAIT_MS) return null;
   if (founding.missing === null || founding.missing.length === 0) return null;

@@ -8,37 +8,37 @@ import { UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { KvGroup, KvHandle } from '../service/node-service.ts';
 
 /** The machine version that introduced `dropresults`. */
-const DROP_RESULTS_SINCE = 7;
+const DROP_RESULTS_MIN_VERSION = 7;
 /** Memory is short if less than this share of a voter's limit is free. */
-const SHORT_SHARE = 1 / 4;
+const LOW_FREE_SHARE = 1 / 4;
 /** Below these shares, the writes of ticket holders are about to be refused. The margins cover the delay of a voter's report. */
-const URGENT_SHARE = UNSHARED_FRACTION + 1 / 16;
-const CRITICAL_SHARE = UNSHARED_FRACTION + 1 / 32;
+const URGENT_FREE_SHARE = UNSHARED_FRACTION + 1 / 16;
+const CRITICAL_FREE_SHARE = UNSHARED_FRACTION + 1 / 32;
 /** A program may read the results right after its held job, so they stay this long unless memory is needed urgently. */
 const MIN_IDLE_MS = 60_000;
 /** Dropped results count as free for this long, because a voter may report them as used until its next garbage collection. */
-const CREDIT_MS = 5_000;
+const COUNT_AS_FREED_MS = 5_000;
 /** A search that has found nothing pauses this long for each full page, which bounds its share of the processor. */
 const PAUSE_PER_PAGE_MS = 50;
 const RETRY_MS = 1_000;
 const POLL_MS = 200;
 
-type Run = ReturnType<KvMachine['unneededResults']>['runs'][number];
+type BatchRun = ReturnType<KvMachine['unneededResults']>['runs'][number];
 
 /** The runs of a tier lose their results while less than `share` of the memory is free. */
 interface Tier {
   readonly share: number;
-  includes(run: Run, time: number): boolean;
+  includes(run: BatchRun, time: number): boolean;
 }
 
 /** A run that has not ended comes last, because it may still get its held job. */
 const TIERS: readonly Tier[] = [
   {
-    share: SHORT_SHARE,
+    share: LOW_FREE_SHARE,
     includes: ({ hasEnded, idleSince }, time) => hasEnded && time - idleSince >= MIN_IDLE_MS,
   },
-  { share: URGENT_SHARE, includes: ({ hasEnded }) => hasEnded },
-  { share: CRITICAL_SHARE, includes: () => true },
+  { share: URGENT_FREE_SHARE, includes: ({ hasEnded }) => hasEnded },
+  { share: CRITICAL_FREE_SHARE, includes: () => true },
 ];
 
 export interface ResultTrimmerDeps {
@@ -76,7 +76,7 @@ export class ResultTrimmer {
   /** Call this whenever the free memory may have changed. It only schedules the work, so it is safe during the admission of a command. */
   check(): void {
     const { clock } = this.#deps;
-    if (this.#isBusy || clock.now() < this.#pausedUntil || this.#bytesToDrop(SHORT_SHARE) === 0) return;
+    if (this.#isBusy || clock.now() < this.#pausedUntil || this.#bytesToDrop(LOW_FREE_SHARE) === 0) return;
     this.#isBusy = true;
     clock.setTimer(0, () => void this.#run());
   }
@@ -109,10 +109,10 @@ export class ResultTrimmer {
     for (const tier of TIERS) {
       for (let after: string | null = null; this.#bytesToDrop(tier.share) > 0; ) {
         const { runs, next } = machine.unneededResults(after);
-        const chosen = this.#choose(tier, /* mark: drop-order */ runs);
+        const chosen = this.#chooseRuns(tier, /* mark: drop-order */ runs);
         if (chosen.length > 0) {
           // The state can grow during the drop, so the cursor stays on this page.
-          await this.#drop(chosen);
+          await this.#dropResults(chosen);
           fullPages = 0;
         } else if (next === null) break;
         else {
@@ -125,7 +125,7 @@ export class ResultTrimmer {
     return fullPages * PAUSE_PER_PAGE_MS;
   }
 
-  #choose(tier: Tier, runs: readonly Run[]): number[] {
+  #chooseRuns(tier: Tier, runs: readonly BatchRun[]): number[] {
     const time = this.#deps.time();
     const chosen: number[] = [];
     let missing = this.#bytesToDrop(tier.share);
@@ -138,13 +138,13 @@ export class ResultTrimmer {
     return chosen;
   }
 
-  #drop(runs: readonly number[]): Promise<unknown> {
+  #dropResults(runs: readonly number[]): Promise<unknown> {
     const { machine, clock, tightest, execute } = this.#deps;
     const free = tightest();
     this.#capacity ??= free && {
       bytes: machine.memory + free.bytes,
       limit: free.limit,
-      until: clock.now() + CREDIT_MS,
+      until: clock.now() + COUNT_AS_FREED_MS,
     };
     return execute({ op: 'dropresults', runs });
   }
@@ -157,7 +157,7 @@ export class ResultTrimmer {
     if (this.#capacity?.limit !== free.limit || clock.now() >= this.#capacity.until) this.#capacity = null;
     const credited = this.#capacity === null ? free.bytes : this.#capacity.bytes - machine.memory;
     const missing = free.limit * share - Math.max(free.bytes, credited);
-    return missing > 0 && version() >= DROP_RESULTS_SINCE && isLeader() ? missing : 0;
+    return missing > 0 && version() >= DROP_RESULTS_MIN_VERSION && isLeader() ? missing : 0;
   }
 }
 

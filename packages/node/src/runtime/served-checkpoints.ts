@@ -25,7 +25,7 @@ export function servedCheckpoints(group: AnyGroup, store: WatchedLeases, platfor
       const finished = new AbortController();
       const taken = group.checkpoints.take(AbortSignal.any([finished.signal, ...(signal ? [signal] : [])]));
       try {
-        await followProgress(taken, group, clock, timeoutMs, quorumTimeoutMs);
+        await waitWhileProgressing(taken, group, clock, timeoutMs, quorumTimeoutMs);
       } finally {
         finished.abort();
       }
@@ -34,7 +34,7 @@ export function servedCheckpoints(group: AnyGroup, store: WatchedLeases, platfor
 }
 
 /** Waits for `taken` as long as the checkpoint makes progress. */
-async function followProgress(
+async function waitWhileProgressing(
   taken: Promise<unknown>,
   group: AnyGroup,
   clock: Clock,
@@ -60,7 +60,7 @@ async function followProgress(
 async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Promise<void> {
   invariant(group.readBarrier !== undefined, 'the group of a node has a read barrier');
   const late = new AbortController();
-  const timer = clock.setTimer(timeoutMs, () => late.abort(barrierTimeout(group.status(), timeoutMs)));
+  const timer = clock.setTimer(timeoutMs, () => late.abort(barrierTimeoutError(group.status(), timeoutMs)));
   try {
     await group.readBarrier({ signal: late.signal, timeoutMs });
   } catch (error) {
@@ -70,7 +70,7 @@ async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Pr
   }
 }
 
-function barrierTimeout(status: GroupStatus, timeoutMs: number): SmaltiError {
+function barrierTimeoutError(status: GroupStatus, timeoutMs: number): SmaltiError {
   const cause = status.stall
     ? `because this node is stalled: it waits for ${status.stall.waitsFor}`
     : `waiting for a majority of the voters, which a checkpoint needs${catchUpHint(status)}`;

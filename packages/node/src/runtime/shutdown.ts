@@ -7,7 +7,7 @@ const HAND_OVER_MS = 2_000;
 /** How long a stopping node waits for the requests in flight, after the leadership transfer. */
 const DRAIN_MS = 1_000;
 /** The requester that is recorded when a stopping node transfers leadership. */
-export const STOPPING_NODE = 'this node, which is shutting down';
+export const SHUTDOWN_REQUESTER = 'this node, which is shutting down';
 
 /** The members of a node that its shutdown uses. */
 interface StoppingNode {
@@ -82,7 +82,9 @@ export class Shutdown {
     const { group } = this.#node;
     if (group?.status().role !== 'leader') return;
     // If no other node can lead, the transfer fails without waiting.
-    await group.members.transfer(undefined, { timeoutMs: HAND_OVER_MS, by: STOPPING_NODE }).catch(() => {});
+    await group.members
+      .transfer(undefined, { timeoutMs: HAND_OVER_MS, by: SHUTDOWN_REQUESTER })
+      .catch(() => {});
   }
 
   /** Gives the messages that were published here time to reach the other members. */

@@ -23,7 +23,7 @@ export class WatchedLeases implements SnapshotStore {
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
   readonly #store: SnapshotStore;
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #held = new Set<HeldLease>();
+  readonly #heldLeases = new Set<HeldLease>();
 
   constructor(store: SnapshotStore, clock: Pick<Clock, 'now'>) {
     this.descriptor = store.descriptor;
@@ -36,7 +36,7 @@ export class WatchedLeases implements SnapshotStore {
   /** The active leases, in the order in which they were taken. */
   get leases(): readonly KvLease[] {
     const now = this.#forgetEnded();
-    return [...this.#held].map(({ root, until }) => ({ root, leftMs: until - now }));
+    return [...this.#heldLeases].map(({ root, until }) => ({ root, leftMs: until - now }));
   }
 
   manifests(): readonly Manifest[] {
@@ -67,7 +67,7 @@ export class WatchedLeases implements SnapshotStore {
     this.#forgetEnded();
     const lease = this.#store.lease(root, untilMs);
     const held: HeldLease = { root, until: untilMs };
-    this.#held.add(held);
+    this.#heldLeases.add(held);
     return {
       root,
       renew: (until) => {
@@ -76,7 +76,7 @@ export class WatchedLeases implements SnapshotStore {
       },
       release: () => {
         lease.release();
-        this.#held.delete(held);
+        this.#heldLeases.delete(held);
       },
     };
   }
@@ -96,7 +96,7 @@ export class WatchedLeases implements SnapshotStore {
   /** Leases expire without notification, so drop the expired ones here. Returns the current time. */
   #forgetEnded(): number {
     const now = this.#clock.now();
-    for (const held of this.#held) if (held.until <= now) this.#held.delete(held);
+    for (const held of this.#heldLeases) if (held.until <= now) this.#heldLeases.delete(held);
     return now;
   }
 }

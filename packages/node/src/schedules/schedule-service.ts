@@ -36,7 +36,7 @@ const OUT_OF_MEMORY_DELAY_MS = 10_000;
 /** A warning of one kind is logged at most this often, however many schedules it applies to. */
 const WARNING_INTERVAL_MS = 60_000;
 /** The errors that a smaller batch may avoid. */
-const SIZE_REFUSALS: ReadonlySet<string> = new Set(['OUT_OF_MEMORY', 'COMMAND_TOO_LARGE']);
+const SIZE_ERROR_CODES: ReadonlySet<string> = new Set(['OUT_OF_MEMORY', 'COMMAND_TOO_LARGE']);
 
 type Batch = Extract<KvCommand, { readonly op: 'fireschedules' }>;
 type Firing = Extract<StoredPlan, { readonly kind: 'fire' }>;
@@ -62,35 +62,35 @@ export class ScheduleService {
   #isLeader: boolean;
   #isBusy = false;
   #isClosed = false;
-  #wake: { readonly at: number; readonly timer: Timer } | null = null;
+  #nextWakeUp: { readonly at: number; readonly timer: Timer } | null = null;
   /** It shrinks while batches are refused for their size. */
-  #batchSchedules = MAX_BATCH_SCHEDULES;
+  #maxBatchSize = MAX_BATCH_SCHEDULES;
   /** For each kind of warning, the time until which it is held back, and how often it was. */
-  readonly #warnings = new Map<string, { readonly until: number; held: number }>();
+  readonly #warningThrottles = new Map<string, { readonly until: number; held: number }>();
   /** The schedules whose last firing left an occurrence that was already due. */
-  readonly #behind = new Set<string>();
+  readonly #laggingSchedules = new Set<string>();
 
   constructor(deps: ScheduleServiceDeps) {
     this.#deps = deps;
     this.#isLeader = deps.isLeader();
     deps.machine.onSchedulesSet = () => this.#wakeIn(BATCH_PAUSE_MS);
-    this.#wakeIfStored();
+    this.#wakeIfAnySchedule();
   }
 
   heard({ type }: GroupEvent): void {
     if (type !== 'role' && type !== 'leader' && type !== 'online' && type !== 'missed') return;
     this.#isLeader = this.#deps.isLeader();
-    if (type === 'role') this.#behind.clear();
-    this.#wakeIfStored();
+    if (type === 'role') this.#laggingSchedules.clear();
+    this.#wakeIfAnySchedule();
   }
 
   close(): void {
     this.#isClosed = true;
     this.#deps.machine.onSchedulesSet = null;
-    this.#wake?.timer.cancel();
+    this.#nextWakeUp?.timer.cancel();
   }
 
-  #wakeIfStored(): void {
+  #wakeIfAnySchedule(): void {
     if (this.#deps.machine.dueSchedules(0, 0).nextAt !== Number.POSITIVE_INFINITY) this.#wakeIn(0);
   }
 
@@ -98,50 +98,50 @@ export class ScheduleService {
     if (!this.#isLeader || this.#isBusy || this.#isClosed) return;
     const { clock } = this.#deps;
     const at = clock.now() + ms;
-    if (this.#wake !== null && this.#wake.at <= at) return;
-    this.#wake?.timer.cancel();
-    this.#wake = { at, timer: clock.setTimer(ms, () => void this.#run()) };
+    if (this.#nextWakeUp !== null && this.#nextWakeUp.at <= at) return;
+    this.#nextWakeUp?.timer.cancel();
+    this.#nextWakeUp = { at, timer: clock.setTimer(ms, () => void this.#run()) };
   }
 
   async #run(): Promise<void> {
-    this.#wake = null;
+    this.#nextWakeUp = null;
     if (!this.#isLeader) return;
     this.#isBusy = true;
-    const pauseMs = await this.#step().catch((error: Error) => {
+    const pauseMs = await this.#sendDueBatch().catch((error: Error) => {
       if (!this.#isClosed && this.#deps.isLeader())
         this.#warn('failure', `could not fire the stored schedules, and will retry: ${error.message}`);
       return RETRY_MS;
     });
     this.#isBusy = false;
-    if (pauseMs === null) this.#wakeIfStored();
+    if (pauseMs === null) this.#wakeIfAnySchedule();
     else this.#wakeIn(pauseMs);
   }
 
   /** Sends one batch if one is needed. Returns the pause before the next step; null if no schedule is stored. */
-  async #step(): Promise<number | null> {
+  async #sendDueBatch(): Promise<number | null> {
     const { machine } = this.#deps;
     const exactTime = this.#deps.time();
     if (exactTime === null) return RETRY_MS;
     const [time, { leadMs }] = [Math.floor(exactTime), machine];
-    const { due, nextAt, isSweeping } = machine.dueSchedules(time - leadMs, this.#batchSchedules);
-    if (due.length === 0) this.#behind.clear();
+    const { due, nextAt, isSweeping } = machine.dueSchedules(time - leadMs, this.#maxBatchSize);
+    if (due.length === 0) this.#laggingSchedules.clear();
     if (due.length === 0 && !isSweeping)
       return nextAt === Number.POSITIVE_INFINITY ? null : Math.min(nextAt + leadMs - exactTime, MAX_SLEEP_MS);
-    const { batch, plans } = this.#plan(due, leadMs, time);
+    const { batch, plans } = this.#planBatch(due, leadMs, time);
     let result: KvResult;
     try {
       result = await this.#deps.execute(batch);
     } catch (error) {
-      if (!(error instanceof SmaltiError) || !SIZE_REFUSALS.has(error.code)) throw error;
+      if (!(error instanceof SmaltiError) || !SIZE_ERROR_CODES.has(error.code)) throw error;
       return await this.#shrinkOrPostpone(batch, error);
     }
-    this.#batchSchedules = Math.min(2 * this.#batchSchedules, MAX_BATCH_SCHEDULES);
+    this.#maxBatchSize = Math.min(2 * this.#maxBatchSize, MAX_BATCH_SCHEDULES);
     if (result.kind !== 'value')
       throw new Error(result.kind === 'error' ? result.message : 'unexpected result');
     const fired: readonly (Fired | null)[] = JSON.parse(result.value ?? '[]');
     for (const [place, each] of fired.entries())
       if (each !== null)
-        this.#report(
+        this.#reportFiring(
           batch.firings[place] as Batch['firings'][number],
           plans[place] as Firing,
           each,
@@ -151,7 +151,7 @@ export class ScheduleService {
     return hasMore ? 0 : BATCH_PAUSE_MS;
   }
 
-  #plan(due: readonly DueSchedule[], leadMs: number, time: number): { batch: Batch; plans: Firing[] } {
+  #planBatch(due: readonly DueSchedule[], leadMs: number, time: number): { batch: Batch; plans: Firing[] } {
     const { clock, random } = this.#deps;
     const moves: Batch['moves'][number][] = [];
     const firings: Batch['firings'][number][] = [];
@@ -203,7 +203,7 @@ export class ScheduleService {
 
   /** Tries ever smaller batches, and then puts off the one schedule, whose job may be the only one that does not fit. */
   async #shrinkOrPostpone(batch: Batch, error: SmaltiError): Promise<number> {
-    this.#batchSchedules = Math.ceil(sizeOf(batch) / 2);
+    this.#maxBatchSize = Math.ceil(sizeOf(batch) / 2);
     if (sizeOf(batch) > 1) return 0;
     this.#warn('memory', `the jobs of stored schedules are put off: ${error.message}`);
     const delays = batch.firings.map(({ name, id, revision }) => ({
@@ -216,16 +216,16 @@ export class ScheduleService {
     return RETRY_MS;
   }
 
-  #report(
+  #reportFiring(
     schedule: Pick<DueSchedule, 'name' | 'id'>,
     plan: Firing,
     { missed, overlapped, unfinished }: Fired,
     now: number,
   ): void {
     const key = `${schedule.name.length}:${schedule.name}${schedule.id}`;
-    const wasBehind = this.#behind.delete(key);
+    const wasBehind = this.#laggingSchedules.delete(key);
     const isBehind = isNextOccurrenceDue(plan, now);
-    if (isBehind) this.#behind.add(key);
+    if (isBehind) this.#laggingSchedules.add(key);
     if (missed > 0) this.#warn('missed', `${describeSchedule(schedule)}: ${missedText(plan, missed)}`);
     if (overlapped > 0) this.#warn('overlap', `${describeSchedule(schedule)}: ${overlapText(plan.overlap)}`);
     if (unfinished >= PILED_UP_RUNS && plan.overlap === 'queue' && !isBehind && !wasBehind)
@@ -235,12 +235,12 @@ export class ScheduleService {
   #warn(kind: string, text: string): void {
     const { clock, logger } = this.#deps;
     const now = (clock.continuous ?? clock).now();
-    const last = this.#warnings.get(kind);
+    const last = this.#warningThrottles.get(kind);
     if (last !== undefined && now < last.until) {
       last.held++;
       return;
     }
-    this.#warnings.set(kind, { until: now + WARNING_INTERVAL_MS, held: 0 });
+    this.#warningThrottles.set(kind, { until: now + WARNING_INTERVAL_MS, held: 0 });
     logger.warn(last?.held ? `${text} (${last.held} similar warnings were left out)` : text);
   }
 }

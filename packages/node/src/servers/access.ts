@@ -11,7 +11,7 @@ export class Access {
   readonly protectedMode: boolean;
   /** Verifies tickets; null if the node accepts none. */
   tickets: TicketValidator | null = null;
-  #digests: readonly SecretDigest[] = [];
+  #passwordDigests: readonly SecretDigest[] = [];
 
   constructor(passwords: readonly string[] = [], protectedMode = false) {
     this.protectedMode = protectedMode;
@@ -19,12 +19,12 @@ export class Access {
   }
 
   get needsPassword(): boolean {
-    return this.#digests.length > 0;
+    return this.#passwordDigests.length > 0;
   }
 
   /** Replaces the accepted passwords. Clients that are already authenticated stay connected. */
   accept(passwords: readonly string[]): void {
-    this.#digests = passwords.map((password) =>
+    this.#passwordDigests = passwords.map((password) =>
       digestOfSecret(Buffer.from(password, 'utf8').toString('latin1')),
     );
   }
@@ -35,7 +35,7 @@ export class Access {
    */
   isPassword(given: string): boolean {
     const digest = digestOfSecret(given);
-    return this.#digests.filter((each) => areSameSecret(each, digest)).length > 0;
+    return this.#passwordDigests.filter((each) => areSameSecret(each, digest)).length > 0;
   }
 
   /** Returns true if protected mode refuses a client with this address. */

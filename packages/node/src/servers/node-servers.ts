@@ -19,7 +19,7 @@ import { Access } from './access.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
 import { ReloadedFiles } from './reloaded-files.ts';
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BYTES = Buffer.alloc(0);
 
 /** The settings of the protocol servers, and those of an identity provider, which no protocol server reads. */
 type ServerSettings = ServedSettings &
@@ -39,17 +39,17 @@ export class NodeServers {
   tickets: TicketValidator | null = null;
   /** A warning, with advice, if other machines can use a port without a password; otherwise null. */
   exposed: string | null = null;
-  readonly #files: ReloadedFiles;
+  readonly #fileReloader: ReloadedFiles;
   #keySet: RemoteKeySet | undefined;
   readonly #servers: ProtocolServer[] = [];
-  readonly #serverOf: { redis: ProtocolServer | null; http: ProtocolServer | null } = {
+  readonly #serverByProtocol: { redis: ProtocolServer | null; http: ProtocolServer | null } = {
     redis: null,
     http: null,
   };
   readonly #ports: ClientPort[] = [];
 
   private constructor(logger: Logger) {
-    this.#files = new ReloadedFiles(logger);
+    this.#fileReloader = new ReloadedFiles(logger);
   }
 
   /** @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure. */
@@ -61,7 +61,7 @@ export class NodeServers {
   ): Promise<NodeServers> {
     const servers = new NodeServers(logger);
     try {
-      await servers.#open(service, settings, logger, load ?? missingProtocols);
+      await servers.#open(service, settings, logger, load ?? throwMissingProtocols);
       return servers;
     } catch (error) {
       await servers.close();
@@ -71,18 +71,18 @@ export class NodeServers {
 
   /** The connection and request counts of the servers. */
   get traffic(): KvTraffic {
-    const { redis, http } = this.#serverOf;
+    const { redis, http } = this.#serverByProtocol;
     return { redis: redis?.counts ?? null, http: http?.counts ?? null };
   }
 
   /** True if any files are reloaded while the servers run. */
   get hasLiveFiles(): boolean {
-    return !this.#files.isEmpty;
+    return !this.#fileReloader.isEmpty;
   }
 
   /** Reloads the servers' reloadable files now. This also happens automatically, a few seconds after they change. Never rejects. */
   async readFilesAgain(): Promise<void> {
-    await this.#files.poll(true);
+    await this.#fileReloader.poll(true);
   }
 
   /** Stops accepting clients, and serves the connected ones until they are disconnected, for at most `maxMs`. */
@@ -91,7 +91,7 @@ export class NodeServers {
   }
 
   async close(): Promise<void> {
-    this.#files.close();
+    this.#fileReloader.close();
     this.#keySet?.close();
     await Promise.all(this.#servers.map((server) => server.close()));
   }
@@ -103,21 +103,21 @@ export class NodeServers {
     load: LoadProtocols,
   ): Promise<void> {
     for (const warning of settings.warnings ?? []) logger.warn(warning);
-    const access = await createAccess(settings, this.#files, logger);
+    const access = await createAccess(settings, this.#fileReloader, logger);
     if (settings.ticketJwksUrl !== undefined) {
       // `KvNode.start` also takes settings that a program has built itself, which no parser has checked.
       requireTicketClaims(settings, settingName(settings, 'ticketJwksUrl'));
       const clock = service.ports?.clock ?? nodeClock;
       this.#keySet = new RemoteKeySet(settings.ticketJwksUrl, { clock, fetch, logger });
     }
-    this.tickets = await createTicketValidator(settings, this.#files, this.#keySet, logger);
+    this.tickets = await createTicketValidator(settings, this.#fileReloader, this.#keySet, logger);
     access.tickets = this.tickets;
     if (this.tickets !== null && !access.needsPassword && (settings.resp ?? settings.http) !== null) {
       const rule =
         'is missing: a node that accepts tickets needs a password; otherwise clients without a ticket would have full access';
       throw new UsageError(settingName(settings, 'passwordFile'), undefined, rule);
     }
-    this.tls = await loadTls(settings, this.#files, logger);
+    this.tls = await loadTls(settings, this.#fileReloader, logger);
     const deps = { service, settings, logger, access, tls: this.tls };
     if (settings.resp !== null) {
       if (!usesKeyspace(service)) {
@@ -126,12 +126,12 @@ export class NodeServers {
       }
       const resp = await (await load()).resp({ ...deps, service });
       this.resp = await this.#listen(resp, settingName(settings, 'resp'), settings.resp);
-      this.#serverOf.redis = resp;
+      this.#serverByProtocol.redis = resp;
     }
     if (settings.http !== null) {
       const http = await (await load()).http(deps);
       this.http = await this.#listen(http, settingName(settings, 'http'), settings.http);
-      this.#serverOf.http = http;
+      this.#serverByProtocol.http = http;
     }
     this.exposed = exposureWarning(this.#ports, access, settings);
     if (this.exposed !== null) logger.warn(this.exposed);
@@ -145,7 +145,7 @@ export class NodeServers {
   }
 }
 
-function missingProtocols(): never {
+function throwMissingProtocols(): never {
   throw new SmaltiError(
     'BAD_OPTION',
     'cannot open a Redis or HTTP port without protocol servers: pass loadProtocols, or use @smalti/server',
@@ -157,7 +157,7 @@ async function createAccess(settings: ServedSettings, files: ReloadedFiles, logg
   const access = new Access(passwords, protectedMode);
   if (file !== null) {
     const flag = settingName(settings, 'passwordFile');
-    await files.add([{ flag, file }], ([bytes = NOTHING]) => {
+    await files.add([{ flag, file }], ([bytes = EMPTY_BYTES]) => {
       access.accept(decodePasswords(file, bytes, flag));
       for (const doubt of secretWarnings(decodeText(bytes), 'password'))
         logger.warn(`${flag}: ${doubt}`, { file });
@@ -184,7 +184,7 @@ async function createTicketValidator(
   const validator = new JwtValidator({ audience, clientId, issuer, keySet });
   if (file !== undefined) {
     const flag = settingName(settings, 'ticketKeyFile');
-    await files.add([{ flag, file }], ([bytes = NOTHING]) => {
+    await files.add([{ flag, file }], ([bytes = EMPTY_BYTES]) => {
       checked(flag, file, () =>
         validator.accept(decodeText(bytes), (doubt) => logger.warn(`${flag}: ${doubt}`, { file })),
       );
@@ -234,7 +234,7 @@ async function loadTls(
     { flag: settingName(settings, 'tlsCertFile'), file: certFile },
     { flag: settingName(settings, 'tlsKeyFile'), file: keyFile },
   ];
-  await files.add(both, ([cert = NOTHING, key = NOTHING]) => {
+  await files.add(both, ([cert = EMPTY_BYTES, key = EMPTY_BYTES]) => {
     const certificate = parseCertificate(named, cert, key, settings);
     const until = certificate.until.toISOString();
     if (certificate.until.getTime() < Date.now())

@@ -13,7 +13,7 @@ export interface NamedFile {
   readonly file: string;
 }
 
-interface Watched {
+interface WatchedFiles {
   readonly files: readonly NamedFile[];
   readonly take: (contents: readonly Buffer[]) => void;
   /** The contents that were last accepted or rejected. */
@@ -27,9 +27,9 @@ interface Watched {
 /** Reloads files when they change, without a restart. If the new contents are invalid, the previous ones stay in use. */
 export class ReloadedFiles {
   readonly #logger: Logger;
-  readonly #watched: Watched[] = [];
+  readonly #watched: WatchedFiles[] = [];
   #timer: NodeJS.Timeout | null = null;
-  #polling: Promise<void> | null = null;
+  #pendingPoll: Promise<void> | null = null;
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -60,11 +60,11 @@ export class ReloadedFiles {
    */
   async poll(isWhole: boolean): Promise<void> {
     // Do not pile up reads on a disk that hangs.
-    if (this.#polling !== null && !isWhole) return;
-    await this.#polling;
-    this.#polling = this.#pollAll(isWhole);
-    await this.#polling;
-    this.#polling = null;
+    if (this.#pendingPoll !== null && !isWhole) return;
+    await this.#pendingPoll;
+    this.#pendingPoll = this.#pollAll(isWhole);
+    await this.#pendingPoll;
+    this.#pendingPoll = null;
   }
 
   close(): void {

@@ -15,7 +15,7 @@ interface LatencySample {
 /** Samples the recent latency of client commands. It takes a few samples after each report, and none while no reports are requested. */
 export class CommandTimes {
   readonly #now: () => number;
-  #taken: LatencySample[] = [];
+  #samples: LatencySample[] = [];
   #samplesLeft = 0;
 
   constructor(now: () => number = () => performance.now()) {
@@ -26,16 +26,16 @@ export class CommandTimes {
   took(ms: number, times: number): void {
     if (this.#samplesLeft === 0) return;
     this.#samplesLeft--;
-    this.#taken.push({ at: this.#now(), ms, times });
+    this.#samples.push({ at: this.#now(), ms, times });
   }
 
   /** Returns the latency percentiles, or null if there are no samples, and enables the next round of sampling. */
   report(): CommandReport | null {
     this.#samplesLeft = SAMPLES_PER_REPORT;
     const since = this.#now() - SAMPLE_WINDOW_MS;
-    this.#taken = this.#taken.filter(({ at }) => at > since);
-    if (this.#taken.length === 0) return null;
-    const sorted = this.#taken.toSorted((a, b) => a.ms - b.ms);
+    this.#samples = this.#samples.filter(({ at }) => at > since);
+    if (this.#samples.length === 0) return null;
+    const sorted = this.#samples.toSorted((a, b) => a.ms - b.ms);
     const looked = sorted.reduce((sum, { times }) => sum + times, 0);
     const below = (share: number): number => {
       let left = Math.ceil(looked * share);

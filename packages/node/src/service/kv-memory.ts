@@ -21,15 +21,15 @@ export interface KvMemory {
   readonly backlogAdvice?: string | null;
 }
 
-type Advised = Pick<KvMemory, 'full' | 'backlogAdvice'> | null | undefined;
+type AdviceSource = Pick<KvMemory, 'full' | 'backlogAdvice'> | null | undefined;
 
 /** Returns what to do about a memory shortage. */
-export function memoryAdvice(memory: Advised): string {
+export function memoryAdvice(memory: AdviceSource): string {
   return `${memory?.backlogAdvice ?? 'delete keys, let workers drain the queues'}, or give the node more memory`;
 }
 
 /** Returns why writes that need memory are refused and what to do, or null if no voter is full. */
-export function memoryTrouble(memory: Advised): string | null {
+export function memoryTrouble(memory: AdviceSource): string | null {
   const full = memory?.full ?? [];
   if (full.length === 0) return null;
   const have = full.length === 1 ? 'has' : 'have';
@@ -39,7 +39,7 @@ export function memoryTrouble(memory: Advised): string | null {
 /** Returns why a node is degraded, or null. The divergence alarm can last for days, so it does not hide a shortage of memory. */
 export function nodeTrouble(
   { trouble, checkpoints }: Pick<GroupStatus, 'trouble' | 'checkpoints'>,
-  memory: Advised,
+  memory: AdviceSource,
 ): string | null {
   const shortage = memoryTrouble(memory);
   return trouble === checkpoints?.divergenceAlarm ? (shortage ?? trouble) : (trouble ?? shortage);

@@ -1,6 +1,6 @@
 import { readNamedFile } from './flag-values.ts';
 import { SETTINGS } from './schema.ts';
-import { GENERATE_SECRET, secretLines } from './secret-lines.ts';
+import { NEW_SECRET_ADVICE, secretLines } from './secret-lines.ts';
 import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -27,7 +27,7 @@ export function adminToken(
 
 /** @throws UsageError. The message never shows the token. */
 export function readTokenFile(flag: string, file: string): string {
-  return checkToken(flag, file, decodeText(readNamedFile(flag, file, GENERATE_SECRET)));
+  return checkToken(flag, file, decodeText(readNamedFile(flag, file, NEW_SECRET_ADVICE)));
 }
 
 /**

@@ -6,7 +6,7 @@ import { normalizeEventFlags } from '@smalti/keyspace';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { isLoopback, splitAddress } from '../network/address.ts';
 import { isWildcard } from '../network/reachability.ts';
-import { s3UrlIn, whyNoPath } from './archive-location.ts';
+import { s3UrlIn, whyNotLocalPath } from './archive-location.ts';
 import { findTypo, findUnexpanded } from './typing-hints.ts';
 
 /** Parses a value as it was given. @throws RangeError with the rule that the value breaks. */
@@ -39,7 +39,7 @@ export const archiveLocation: Check<string> = (value) => {
   const location = text(value);
   const url = s3UrlIn(location);
   if (url !== null) return url;
-  const rule = whyNoPath(location);
+  const rule = whyNotLocalPath(location);
   if (rule !== null) throw new RangeError(rule);
   return path(location);
 };
@@ -119,9 +119,9 @@ export const sentinelNames: Check<readonly string[]> = (value) => {
 export const origins: Check<readonly string[]> = (value) =>
   texts(value)
     .flatMap((each) => splitList(each))
-    .map((each) => listItem(each, pageOrigin));
+    .map((each) => listItem(each, checkPageOrigin));
 
-const pageOrigin: Check<string> = (value) => {
+const checkPageOrigin: Check<string> = (value) => {
   const url = URL.parse(String(value));
   const origin = `${url?.protocol}//${url?.host}`;
   const isOrigin = url?.href.replace(/\/$/, '') === origin && url.protocol !== 'file:';
@@ -151,7 +151,7 @@ export function withMethod(method: string, expected: string): Check<unknown> {
 }
 
 /** Accepts a text for which `convert` does not throw. @param foreign matches a character that `rule` forbids. */
-function identifier<T>(convert: (given: string) => T, rule: string, foreign: RegExp): Check<T> {
+function identifierCheck<T>(convert: (given: string) => T, rule: string, foreign: RegExp): Check<T> {
   return (value) => {
     try {
       return convert(text(value));
@@ -167,20 +167,20 @@ function identifier<T>(convert: (given: string) => T, rule: string, foreign: Reg
 }
 
 const NAME_RULE = 'must be 1 to 64 characters of A-Z a-z 0-9 . _ -';
-const NOT_IN_NAME = /[^\w.-]/u;
-const NOT_HEX = /[^\da-f]/u;
-const peerName: Check<string> = identifier(toPeerId, NAME_RULE, NOT_IN_NAME);
-export const peerId: Check<string> = (value) => peerName(text(value));
-export const networkId: Check<string> = identifier(toNetworkId, NAME_RULE, NOT_IN_NAME);
-export const groupId: Check<GroupId> = identifier(
+const INVALID_NAME_CHAR = /[^\w.-]/u;
+const NON_HEX_CHAR = /[^\da-f]/u;
+const checkPeerName: Check<string> = identifierCheck(toPeerId, NAME_RULE, INVALID_NAME_CHAR);
+export const peerId: Check<string> = (value) => checkPeerName(text(value));
+export const networkId: Check<string> = identifierCheck(toNetworkId, NAME_RULE, INVALID_NAME_CHAR);
+export const groupId: Check<GroupId> = identifierCheck(
   toGroupId,
   'must be 64 hex digits, like "group" in /status',
-  NOT_HEX,
+  NON_HEX_CHAR,
 );
-export const clusterId: Check<string> = identifier(
+export const clusterId: Check<string> = identifierCheck(
   toClusterId,
   'must be 32 hex digits, like "cluster" in /status',
-  NOT_HEX,
+  NON_HEX_CHAR,
 );
 
 /** Accepts one of `words`, in any case. */
@@ -245,7 +245,7 @@ function withoutScheme(given: string, schemes: Schemes): string {
 }
 
 /** Rejects port 0, which cannot be dialled. */
-function dialable(check: Check<string>): Check<string> {
+function nonZeroPortCheck(check: Check<string>): Check<string> {
   return (value) => {
     const place = check(value);
     if (splitAddress(place).port === 0)
@@ -268,10 +268,10 @@ function addressListCheck(check: Check<string>): Check<readonly string[]> {
 export const redisAddress = addressCheck(REDIS_SCHEMES);
 export const httpAddress = addressCheck(HTTP_SCHEMES);
 /** Accepts the address of a node's peer port. */
-export const dialAddress = dialable(addressCheck(PEER_SCHEMES));
+export const dialAddress = nonZeroPortCheck(addressCheck(PEER_SCHEMES));
 export const addresses = addressListCheck(dialAddress);
-export const redisAddresses = addressListCheck(dialable(redisAddress));
-export const httpAddresses = addressListCheck(dialable(httpAddress));
+export const redisAddresses = addressListCheck(nonZeroPortCheck(redisAddress));
+export const httpAddresses = addressListCheck(nonZeroPortCheck(httpAddress));
 
 /** Accepts an address at which peers can dial this node. Wildcard addresses are rejected. */
 export const ownAddress: Check<string> = (value) => {
@@ -293,11 +293,11 @@ export function joinPeers(earlier: string, later: string): string {
 
 /** Accepts `n1=host:port,n2=host:port`, or an object that maps ids to addresses. */
 export const peers: Check<Readonly<Record<string, string>>> = (value) => {
-  const pairs = typeof value === 'string' ? splitPeers(value) : objectPeers(value);
+  const pairs = typeof value === 'string' ? splitPeers(value) : peerEntries(value);
   if (pairs.length === 0) throw new RangeError('must list at least one node, as in n1=127.0.0.1:9001');
   const places = new Map<string, string>();
   for (const [id, place] of pairs) {
-    const name = withErrorPrefix(() => peerName(id), `the id ${JSON.stringify(id)}`);
+    const name = withErrorPrefix(() => checkPeerName(id), `the id ${JSON.stringify(id)}`);
     if (places.has(name)) throw new RangeError(`lists ${name} twice`);
     const where = listItem(place, () => withErrorPrefix(() => dialAddress(place), `the address of ${name}`));
     const other = [...places].find(([, taken]) => taken === where);
@@ -327,8 +327,8 @@ const TIME_WORDS = new Map(Object.entries({ ...TIME_UNITS, min: TIME_UNITS.m, se
 /** Accepts a size such as `2G`, `512Mi` or `1.5 GB`, and returns bytes. All units are powers of 1024. */
 export function size(min: number, max: number, bareUnit: 'B' | 'MiB' = 'B'): Check<number> {
   const bare = bareUnit === 'B' ? 'bytes' : bareUnit;
-  const rule = `must be a size from ${inUnits(min, BYTE_UNITS)} to ${inUnits(max, BYTE_UNITS)}; the units are K, M, G and T, and a bare number is ${bare}`;
-  return quantity(min, max, BYTE_UNITS[bareUnit], rule, (given) => {
+  const rule = `must be a size from ${formatInUnits(min, BYTE_UNITS)} to ${formatInUnits(max, BYTE_UNITS)}; the units are K, M, G and T, and a bare number is ${bare}`;
+  return quantityCheck(min, max, BYTE_UNITS[bareUnit], rule, (given) => {
     const match = /^(\d+(?:\.\d+)?) ?(?:([kmgt])i?b?|b)$/.exec(given);
     return match === null ? Number.NaN : Number(match[1]) * 1024 ** ' kmgt'.indexOf(match[2] ?? ' ');
   });
@@ -337,8 +337,8 @@ export function size(min: number, max: number, bareUnit: 'B' | 'MiB' = 'B'): Che
 /** Accepts a duration such as `500ms`, `10s` or `1h30m`, and returns milliseconds. */
 export function duration(minMs: number, maxMs: number, bareUnit: 'ms' | 's' = 'ms'): Check<number> {
   const bare = bareUnit === 'ms' ? 'milliseconds' : 'seconds';
-  const rule = `must be a duration from ${inUnits(minMs, TIME_UNITS)} to ${inUnits(maxMs, TIME_UNITS)}; the units are ms, s, m, h and d, and a bare number is ${bare}`;
-  return quantity(minMs, maxMs, TIME_UNITS[bareUnit], rule, (given) => {
+  const rule = `must be a duration from ${formatInUnits(minMs, TIME_UNITS)} to ${formatInUnits(maxMs, TIME_UNITS)}; the units are ms, s, m, h and d, and a bare number is ${bare}`;
+  return quantityCheck(minMs, maxMs, TIME_UNITS[bareUnit], rule, (given) => {
     const parts = [...given.matchAll(/(\d+(?:\.\d+)?) ?([a-z]+)/gy)];
     if (parts.map(([part]) => part).join('') !== given) return Number.NaN;
     return parts.reduce(
@@ -354,7 +354,7 @@ export function pauseDuration(value: unknown): number {
 }
 
 /** Accepts a whole number of `bareUnit`, or a text that `parse` converts. `parse` returns NaN for an invalid text. */
-function quantity(
+function quantityCheck(
   min: number,
   max: number,
   bareUnit: number,
@@ -384,7 +384,7 @@ const QUANTITY_MISTAKES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Formats an amount in the largest unit that divides it. */
-function inUnits(amount: number, units: Readonly<Record<string, number>>): string {
+function formatInUnits(amount: number, units: Readonly<Record<string, number>>): string {
   const [unit, factor] = Object.entries(units).find(([, each]) => amount % each === 0) ?? ['', 1];
   return amount === 0 ? '0' : `${amount / factor}${unit}`;
 }
@@ -428,7 +428,7 @@ function splitPeers(value: string): [string, string][] {
   });
 }
 
-function objectPeers(value: unknown): [string, string][] {
+function peerEntries(value: unknown): [string, string][] {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new RangeError(
       'must be a comma-separated list of ID=HOST:PORT, or an object that maps ids to addresses',

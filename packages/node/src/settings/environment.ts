@@ -6,9 +6,9 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const VARIABLES = SETTING_ROWS.flatMap(([, setting]) => variableOf(setting) ?? []);
 const PASSWORD_VARIABLES = [SETTINGS.password, SETTINGS.passwordFile].flatMap((row) => variableOf(row) ?? []);
 /** Kubernetes and Docker set these for every service whose name starts with `smalti`. */
-const PLATFORM_VARIABLE = /_SERVICE_(HOST|PORT)|_PORT(_\d+_(TCP|UDP|SCTP).*)?$/;
+const PLATFORM_NAME_PATTERN = /_SERVICE_(HOST|PORT)|_PORT(_\d+_(TCP|UDP|SCTP).*)?$/;
 /** Matches the variable names that other servers use for their password. */
-const PASSWORD_WORDS = /^SMALTI.*(PASS|PWD|_PW$|_AUTH$)/;
+const PASSWORD_NAME_PATTERN = /^SMALTI.*(PASS|PWD|_PW$|_AUTH$)/;
 /** A variable name within this edit distance of a known name is reported as a misspelling. */
 const MAX_TYPOS = 2;
 const PREFIX = 'SMALTI';
@@ -46,11 +46,13 @@ export function checkEnvironment(environment: Environment, hasPassword: boolean)
 }
 
 function intendedVariable(name: string): string | undefined {
-  if (!mayHavePrefix(name) || PLATFORM_VARIABLE.test(name)) return undefined;
+  if (!mayHavePrefix(name) || PLATFORM_NAME_PATTERN.test(name)) return undefined;
   // A short name is close to many others: SMALTI_CI is not a misspelling of SMALTI_ID.
-  const near = VARIABLES.find((known) => isWithin(name, known, known.length > 13 ? MAX_TYPOS : 1));
+  const near = VARIABLES.find((known) =>
+    isWithinEditDistance(name, known, known.length > 13 ? MAX_TYPOS : 1),
+  );
   if (near !== undefined) return near;
-  if (PASSWORD_WORDS.test(name)) return PASSWORD_VARIABLES[name.endsWith('FILE') ? 1 : 0];
+  if (PASSWORD_NAME_PATTERN.test(name)) return PASSWORD_VARIABLES[name.endsWith('FILE') ? 1 : 0];
   return name === 'SMALTI_ADMIN_TOKEN'
     ? SETTINGS.adminToken.variable
     : VARIABLES.find((known) => known === `${name}_FILE` && known.includes('TLS'));
@@ -117,11 +119,13 @@ function mayHavePrefix(name: string): boolean {
 }
 
 /** Returns true if at most `typos` insertions, deletions, replacements or swaps turn `a` into `b`. */
-function isWithin(a: string, b: string, typos: number): boolean {
+function isWithinEditDistance(a: string, b: string, typos: number): boolean {
   if (a === b) return true;
   if (typos === 0) return false;
   let at = 0;
   while (a[at] === b[at]) at++;
   const skips = [[1, 0], [0, 1], [1, 1], ...(a[at] === b[at + 1] && a[at + 1] === b[at] ? [[2, 2]] : [])];
-  return skips.some(([inA = 0, inB = 0]) => isWithin(a.slice(at + inA), b.slice(at + inB), typos - 1));
+  return skips.some(([inA = 0, inB = 0]) =>
+    isWithinEditDistance(a.slice(at + inA), b.slice(at + inB), typos - 1),
+  );
 }

@@ -33,14 +33,14 @@ export function readNamedFile(flag: string, file: string, advice: string): Uint8
   }
 }
 
-export const IS_DIRECTORY =
+export const IS_DIRECTORY_TEXT =
   'it is a directory, which Docker creates if the source of a mounted file is missing';
 
 /** Describes a failure to read a file. @param advice applies unless the error has a more specific cause. */
 export function whyUnreadable(error: unknown, advice: string): string {
   const { code, message } = error as NodeJS.ErrnoException;
   const causes: Readonly<Record<string, string>> = {
-    EISDIR: IS_DIRECTORY,
+    EISDIR: IS_DIRECTORY_TEXT,
     EACCES: `user ${process.getuid?.() ?? 'of this process'} lacks the permission: check the owner and the mode of the file and of its directories`,
   };
   return `cannot be read (${code ?? message}); ${causes[code ?? ''] ?? advice}`;

@@ -1,8 +1,8 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
-import { IS_DIRECTORY, whyUnreadable } from './flag-values.ts';
+import { IS_DIRECTORY_TEXT, whyUnreadable } from './flag-values.ts';
 import {
   describeWrapping,
-  GENERATE_SECRET,
+  NEW_SECRET_ADVICE,
   secretLines,
   secretWarnings,
   withUnescaped,
@@ -42,14 +42,14 @@ export function readKeyFile(file: string): GroupKeys {
       throw new UsageError(
         '--key-file',
         file,
-        `is not a file: ${stat.isDirectory() ? IS_DIRECTORY : 'it is a pipe or a device'}`,
+        `is not a file: ${stat.isDirectory() ? IS_DIRECTORY_TEXT : 'it is a pipe or a device'}`,
       );
     if (stat.size > MAX_FILE_BYTES) throw new UsageError('--key-file', file, 'is larger than 64 KiB');
     exposed = isExposed(stat);
     content = readFileSync(file, 'latin1');
   } catch (error) {
     if (error instanceof UsageError) throw error;
-    throw new UsageError('--key-file', file, whyUnreadable(error, GENERATE_SECRET));
+    throw new UsageError('--key-file', file, whyUnreadable(error, NEW_SECRET_ADVICE));
   }
   // Never re-encode the bytes, because a group may have been bootstrapped with them.
   const bytes = Buffer.from(content, 'latin1');
@@ -63,7 +63,7 @@ export function readKeyFile(file: string): GroupKeys {
   for (const text of texts) {
     if (text.length < MIN_KEY_BYTES || text.length > MAX_KEY_BYTES) {
       if (encoding !== 'utf-8')
-        throw new UsageError('--key-file', file, `is ${ENCODING_NAMES[encoding]}: ${SAVE}`);
+        throw new UsageError('--key-file', file, `is ${ENCODING_NAMES[encoding]}: ${ENCODING_ADVICE}`);
       const rule = `must have ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES} bytes, but has ${text.length}`;
       throw new UsageError(
         '--key-file',
@@ -74,7 +74,7 @@ export function readKeyFile(file: string): GroupKeys {
   }
   if (new Set(texts).size < texts.length)
     throw new UsageError('--key-file', file, 'contains a duplicate key');
-  const doubt = keyWarning(texts, encoding) ?? misreadLines(content);
+  const doubt = keyWarning(texts, encoding) ?? misreadLinesWarning(content);
   const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(latin1Bytes);
   return { keys, comments: comments.map(latin1Bytes), exposed, doubt };
 }
@@ -100,7 +100,9 @@ export function parseKeyOption(key: string | Uint8Array): GroupKeys {
   const lines = isKeyFile ? withUnescaped(secrets).map(latin1Bytes) : [];
   // The unsplit value is also accepted as a key, because existing groups were bootstrapped with it.
   const keys = lines.some((line) => Buffer.compare(line, whole) === 0) ? lines : [...lines, whole];
-  const doubt = isKeyFile ? (commentAsKey(secrets) ?? misreadLines(text)) : unsplitLines(text);
+  const doubt = isKeyFile
+    ? (commentKeyWarning(secrets) ?? misreadLinesWarning(text))
+    : unsplitLinesWarning(text);
   return { keys: keys.slice(0, MAX_KEYS), comments: comments.map(latin1Bytes), exposed: false, doubt };
 }
 
@@ -108,19 +110,19 @@ function latin1Bytes(line: string): Uint8Array {
   return Buffer.from(line, 'latin1');
 }
 
-function misreadLines(text: string): string | null {
+function misreadLinesWarning(text: string): string | null {
   const doubts = secretWarnings(text, 'key');
   if (doubts.length === 0) return null;
   return `the group key: ${doubts.join('; ')}. To change the key of an existing group, rotate it as docs/operating/security.md describes`;
 }
 
 /** Binary keys and PEM keys are meant to be used whole. */
-function unsplitLines(text: string): string | null {
+function unsplitLinesWarning(text: string): string | null {
   if (!/^[\t\r\n -~]*$/.test(text) || !text.trim().includes('\n') || text.includes('-----BEGIN')) return null;
   return `all lines of the group key together are used as one key, because one has fewer than ${MIN_KEY_BYTES} bytes, or there are more than ${MAX_KEYS}`;
 }
 
-function commentAsKey(keys: readonly string[]): string | null {
+function commentKeyWarning(keys: readonly string[]): string | null {
   if (!keys.some((key) => /^#.*\s/.test(key))) return null;
   return 'the group key looks like a comment, and is used because there is no other line; rotate it as docs/operating/security.md describes';
 }
@@ -146,7 +148,7 @@ const ENCODING_NAMES: Readonly<Record<Exclude<TextEncoding, 'utf-8'>, string>> =
   'utf-16le': 'text in UTF-16',
   'utf-16be': 'text in UTF-16',
 };
-const SAVE = 'save it as plain ASCII, or UTF-8 without a byte order mark';
+const ENCODING_ADVICE = 'save it as plain ASCII, or UTF-8 without a byte order mark';
 
 function keyWarning(texts: readonly string[], encoding: TextEncoding): string | null {
   if (texts.some((text) => text.startsWith('-----BEGIN')))
@@ -155,13 +157,13 @@ function keyWarning(texts: readonly string[], encoding: TextEncoding): string | 
       'Rotate to a random key, as docs/operating/security.md describes'
     );
   const isPlain = texts.every((text) => /^[ -~]+$/.test(text));
-  if (isPlain) return commentAsKey(texts);
+  if (isPlain) return commentKeyWarning(texts);
   const other = texts.some((text) => text.includes('\r'))
     ? 'has CR line endings, which do not separate keys'
     : 'has non-ASCII characters';
   const what = encoding === 'utf-8' ? other : `is ${ENCODING_NAMES[encoding]}`;
   return (
     `the key file ${what}, and every byte is part of the key: the same text saved differently is a different ` +
-    `key. Copy this exact file to all members; for a new group, ${SAVE}`
+    `key. Copy this exact file to all members; for a new group, ${ENCODING_ADVICE}`
   );
 }

@@ -10,12 +10,12 @@ import {
 } from '../machine/node-machine.ts';
 import { UsageError } from './usage-error.ts';
 
-const RULE =
+const MACHINE_RULE_TEXT =
   'must be the result of defineMachine, a function that returns a new StateMachine, or { signature, version, oldestVersion, open }';
 
 /** A node replays its log into the state machine, so an instance that is used again would apply commands twice. */
 const usedMachines = new WeakSet<object>();
-const declarations = new WeakMap<MachineFactory, Promise<DeclaredMachine>>();
+const declarationCache = new WeakMap<MachineFactory, Promise<DeclaredMachine>>();
 
 /** The name, signature and versions of a state machine, for a command that does not run it. */
 export interface DeclaredMachine extends Pick<MachineOpener, 'signature' | 'version' | 'oldestVersion'> {
@@ -28,9 +28,9 @@ export function checkMachineSetting(value: unknown): MachineFactory | MachineOpe
     return value as MachineFactory;
   const opener: Partial<MachineOpener> = Object(value);
   if (typeof value !== 'object' || typeof opener.open !== 'function' || 'apply' in opener)
-    throw new RangeError(`${RULE}; for a class or an instance, pass () => new MyMachine()`);
+    throw new RangeError(`${MACHINE_RULE_TEXT}; for a class or an instance, pass () => new MyMachine()`);
   if (typeof opener.signature !== 'string' || opener.signature === '')
-    throw new RangeError(`${RULE}: its signature is missing`);
+    throw new RangeError(`${MACHINE_RULE_TEXT}: its signature is missing`);
   if (isKeyspace(opener as MachineOpener))
     throw new RangeError(`has the signature of the built-in keyspace: choose another, or omit the setting`);
   versionsOf(opener);
@@ -42,8 +42,8 @@ export function createMachine(create: MachineFactory): AnyStateMachine {
   const machine = create();
   const flaw = findFlaw(machine);
   if (flaw === null) return markUsed(machine);
-  void discard(machine);
-  throw new UsageError('machine', create, `${RULE}: ${flaw}`);
+  void closeRefusedMachine(machine);
+  throw new UsageError('machine', create, `${MACHINE_RULE_TEXT}: ${flaw}`);
 }
 
 /** Records that a node runs this state machine, so that no other node accepts it. */
@@ -74,7 +74,7 @@ export async function openMachine(opener: MachineOpener, context: MachineContext
     const text = `${method} returned a machine with ${found}, but the option machine declares ${declared}: make them equal`;
     throw new PluginMismatch('PLUGIN_MISMATCH', text);
   } catch (error) {
-    await discard(machine);
+    await closeRefusedMachine(machine);
     throw error;
   }
 }
@@ -85,13 +85,13 @@ export function declaredMachine(
 ): Promise<DeclaredMachine> {
   if (typeof setting === 'object') return Promise.resolve(declarationOf(setting, setting.signature));
   const create = setting ?? newKeyspace;
-  const declaration = declarations.get(create) ?? inspect(create);
-  declarations.set(create, declaration);
+  const declaration = declarationCache.get(create) ?? inspectMachine(create);
+  declarationCache.set(create, declaration);
   return declaration;
 }
 
 /** Closes a refused machine, unless a node runs it. The reason for the refusal matters more than an error of `close`. */
-async function discard(machine: AnyStateMachine): Promise<void> {
+async function closeRefusedMachine(machine: AnyStateMachine): Promise<void> {
   if (usedMachines.has(machine) || typeof machine?.close !== 'function') return;
   await CheckedMachine.of(machine)
     .close()
@@ -102,7 +102,7 @@ function newKeyspace(): AnyStateMachine {
   return new KvMachine();
 }
 
-async function inspect(create: MachineFactory): Promise<DeclaredMachine> {
+async function inspectMachine(create: MachineFactory): Promise<DeclaredMachine> {
   const machine = createMachine(create);
   try {
     checkDescriptor(machine.descriptor, 'state-machine');

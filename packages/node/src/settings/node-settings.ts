@@ -14,9 +14,9 @@ import type { AllSettings, MemberSettings, ProcessSettings } from './settings.ts
 import { SettingsSource } from './settings-source.ts';
 import { UsageError } from './usage-error.ts';
 
-const TICKET_CLAIMS = ['ticketIssuer', 'ticketAudience', 'ticketClientId'] as const;
-const AUTOPILOT = ['maxVoters', 'promoteAfterMs', 'replaceAfterMs', 'forgetAfterMs'] as const;
-const ARCHIVE = ['archiveEveryMs', 'archiveGenerations', 'archiveDays'] as const;
+const TICKET_CLAIM_SETTINGS = ['ticketIssuer', 'ticketAudience', 'ticketClientId'] as const;
+const AUTOPILOT_SETTINGS = ['maxVoters', 'promoteAfterMs', 'replaceAfterMs', 'forgetAfterMs'] as const;
+const ARCHIVE_SETTINGS = ['archiveEveryMs', 'archiveGenerations', 'archiveDays'] as const;
 
 /**
  * Returns the settings of `smalti node`.
@@ -77,9 +77,9 @@ export function commonSettings(source: SettingsSource) {
   } = source.values();
   const settings = {
     ...plain,
-    autopilot: pick({ maxVoters, promoteAfterMs, replaceAfterMs, forgetAfterMs }, () => true),
-    limits: pick(limits, (name) => !(name in SERVER_LIMITS)),
-    servers: pick(limits, (name) => name in SERVER_LIMITS),
+    autopilot: pickDefined({ maxVoters, promoteAfterMs, replaceAfterMs, forgetAfterMs }, () => true),
+    limits: pickDefined(limits, (name) => !(name in SERVER_LIMITS)),
+    servers: pickDefined(limits, (name) => name in SERVER_LIMITS),
     checkpoints:
       checkpointBytes === undefined ? checkpoints : { ...checkpoints, everyBytes: checkpointBytes },
     passwords:
@@ -117,7 +117,7 @@ export function hostId(): string {
     .slice(0, 64);
 }
 
-const conflictWith = (kind: string) => `cannot be given with plugins.${kind}; give only one of them`;
+const pluginConflictText = (kind: string) => `cannot be given with plugins.${kind}; give only one of them`;
 
 function checkDiscovery(source: SettingsSource): void {
   const { discover, plugins, autoInit, bootstrap, peers, peerAddresses } = source.values();
@@ -126,7 +126,7 @@ function checkDiscovery(source: SettingsSource): void {
     return;
   }
   if (discover !== undefined && plugins.discovery !== undefined)
-    throw source.error('discover', discover, conflictWith('discovery'));
+    throw source.error('discover', discover, pluginConflictText('discovery'));
   const rule =
     'cannot be given with discovery, which finds the peers: remove this setting, and run smalti init once to create the cluster';
   if (bootstrap) throw source.error('bootstrap', undefined, rule);
@@ -141,8 +141,9 @@ function checkTickets(source: SettingsSource): void {
   const keyed = keySources.find((name) => values[name] !== undefined) ?? null;
   const hasPlugin = plugins.ticketValidator !== undefined;
   const needsKey = `needs ${settingName(source, 'ticketKeyFile')}`;
-  if (keyed !== null && hasPlugin) throw source.error(keyed, undefined, conflictWith('ticketValidator'));
-  for (const name of TICKET_CLAIMS)
+  if (keyed !== null && hasPlugin)
+    throw source.error(keyed, undefined, pluginConflictText('ticketValidator'));
+  for (const name of TICKET_CLAIM_SETTINGS)
     if (keyed === null && values[name] !== undefined) throw source.error(name, undefined, needsKey);
   if (values.ticketClientId !== undefined && values.ticketIssuer === undefined)
     throw source.error('ticketClientId', undefined, `needs ${settingName(source, 'ticketIssuer')}`);
@@ -158,10 +159,10 @@ function checkTickets(source: SettingsSource): void {
  * @throws UsageError that names the missing setting.
  */
 export function requireTicketClaims(
-  settings: Pick<AllSettings, 'origin' | (typeof TICKET_CLAIMS)[number]>,
+  settings: Pick<AllSettings, 'origin' | (typeof TICKET_CLAIM_SETTINGS)[number]>,
   where: string,
 ): void {
-  const [issuer, audience, clientId] = TICKET_CLAIMS.map((name) => settingName(settings, name));
+  const [issuer, audience, clientId] = TICKET_CLAIM_SETTINGS.map((name) => settingName(settings, name));
   if (settings.ticketIssuer && (settings.ticketAudience || settings.ticketClientId)) return;
   const rule = `needs ${settings.ticketIssuer ? `${audience} or ${clientId}` : issuer}, because an identity provider also signs tokens for other applications`;
   throw new UsageError(where, undefined, rule);
@@ -170,8 +171,8 @@ export function requireTicketClaims(
 function checkArchive(source: SettingsSource): void {
   const values = source.values();
   const [hasLocation, hasPlugin] = [values.archive !== undefined, values.plugins.archive !== undefined];
-  if (hasLocation && hasPlugin) throw source.error('archive', undefined, conflictWith('archive'));
-  const tuned = ARCHIVE.find((key) => values[key] !== undefined);
+  if (hasLocation && hasPlugin) throw source.error('archive', undefined, pluginConflictText('archive'));
+  const tuned = ARCHIVE_SETTINGS.find((key) => values[key] !== undefined);
   if (tuned !== undefined && !hasLocation && !hasPlugin) {
     throw source.error(tuned, undefined, `needs ${settingName(source, 'archive')}`);
   }
@@ -201,7 +202,7 @@ function checkMembership(settings: ProcessSettings, source: SettingsSource): voi
     const rule = 'cannot be given with --bootstrap: the first node of a group must vote';
     throw source.error('preference', preference, rule);
   }
-  const tuned = AUTOPILOT.find((key) => autopilot[key] !== undefined);
+  const tuned = AUTOPILOT_SETTINGS.find((key) => autopilot[key] !== undefined);
   if (policy === 'none' && tuned !== undefined) {
     throw source.error('policy', policy, `makes ${source.where(tuned)} ineffective; give only one of them`);
   }
@@ -232,7 +233,7 @@ function checkTiming(timing: MemberSettings['timing'], source: SettingsSource): 
 }
 
 /** Returns the fields that are defined and that `keeps` selects. */
-function pick<T extends object>(
+function pickDefined<T extends object>(
   values: T,
   keeps: (name: string) => boolean,
 ): { [Field in keyof T]?: number } {

@@ -12,8 +12,8 @@ const MAX_PASSWORDS = 8;
  * The maximum password length in UTF-8 bytes. Such a password fits in an HTTP header, and in a command from a Redis client that is not
  * yet authenticated.
  */
-const MAX_BYTES = 4_096;
-const ADVICE = 'put a password in it, on a line of its own';
+const MAX_PASSWORD_BYTES = 4_096;
+const PASSWORD_FILE_ADVICE = 'put a password in it, on a line of its own';
 
 /**
  * Returns the passwords in `texts`, one per line. Comment lines are detected separately in each text, so an element of an array may start with `#`.
@@ -26,7 +26,8 @@ export function parsePasswords(
   texts: string | readonly string[],
 ): readonly string[] {
   const passwords = [texts].flat().flatMap((text) => secretLines(text.split(/[\r\n]/)).secrets);
-  if (passwords.length === 0) throw new UsageError(where, file, `contains no password: ${ADVICE}`);
+  if (passwords.length === 0)
+    throw new UsageError(where, file, `contains no password: ${PASSWORD_FILE_ADVICE}`);
   if (passwords.length > MAX_PASSWORDS) {
     const rule = `contains more than ${MAX_PASSWORDS} passwords: each line counts as one`;
     throw new UsageError(where, file, rule);
@@ -41,7 +42,7 @@ export function parsePasswords(
 /** Returns why a password is unusable or probably unintended; null if it is fine. */
 function findProblem(password: string): string | null {
   const bytes = Buffer.byteLength(password);
-  if (bytes > MAX_BYTES) return `must have at most ${MAX_BYTES} bytes, but has ${bytes}`;
+  if (bytes > MAX_PASSWORD_BYTES) return `must have at most ${MAX_PASSWORD_BYTES} bytes, but has ${bytes}`;
   if (password.includes('\ufffd')) return 'is not valid UTF-8: save the file as UTF-8';
   if (/\p{Cc}/u.test(password)) return 'contains a control character: use printable characters only';
   return null;
@@ -76,5 +77,5 @@ export function passwordsOfEnvironment(
  */
 export function clientPassword(file: string | null): string | null {
   if (file === null) return passwordsOfEnvironment()[0] ?? null;
-  return decodePasswords(file, readNamedFile('--password-file', file, ADVICE))[0] ?? null;
+  return decodePasswords(file, readNamedFile('--password-file', file, PASSWORD_FILE_ADVICE))[0] ?? null;
 }

@@ -58,18 +58,18 @@ const valueType = <T>(check: checks.Check<T>, placeholder: string, ts = 'string'
   placeholder,
   ts,
 });
-const address = (check: checks.Check<string>) => valueType(check, 'host:port');
-const duration = (maxMs: number) => valueType(checks.duration(1, maxMs), 'ms', 'number | string');
-const bytes = (min: number) => checks.size(min, 2 ** 40);
-const count = (max: number) => checks.wholeNumber(1, max);
-const toggle = { check: checks.flag, ts: 'boolean' };
-const file = valueType(checks.path, 'file');
-const addressList = {
+const addressType = (check: checks.Check<string>) => valueType(check, 'host:port');
+const durationType = (maxMs: number) => valueType(checks.duration(1, maxMs), 'ms', 'number | string');
+const sizeCheck = (min: number) => checks.size(min, 2 ** 40);
+const countCheck = (max: number) => checks.wholeNumber(1, max);
+const booleanType = { check: checks.flag, ts: 'boolean' };
+const fileType = valueType(checks.path, 'file');
+const addressListType = {
   ...valueType(checks.addresses, 'list', 'readonly string[]'),
   combine: checks.joinLists,
 };
 
-function section<Fields extends Record<string, checks.Check<number>>>(name: string, fields: Fields) {
+function sectionType<Fields extends Record<string, checks.Check<number>>>(name: string, fields: Fields) {
   const check = checks.object as checks.Check<{ [Field in keyof Fields]?: number }>;
   return { check, fields, ts: `Section<'${name}'>` };
 }
@@ -107,12 +107,12 @@ export interface ServerLimits {
 
 /** The fields of `limits` that bound the Redis and HTTP servers. The others bound the group. */
 export const SERVER_LIMITS = {
-  maxRespConnections: count(1_000_000),
-  maxOutstanding: count(1_000_000),
-  maxOutstandingBytes: bytes(KIB),
-  maxHttpConnections: count(1_000_000),
-  maxClientBytes: bytes(KIB),
-  ticketSharePercent: count(100),
+  maxRespConnections: countCheck(1_000_000),
+  maxOutstanding: countCheck(1_000_000),
+  maxOutstandingBytes: sizeCheck(KIB),
+  maxHttpConnections: countCheck(1_000_000),
+  maxClientBytes: sizeCheck(KIB),
+  ticketSharePercent: countCheck(100),
 } satisfies Record<keyof ServerLimits, unknown>;
 
 export const SETTINGS = {
@@ -138,7 +138,7 @@ export const SETTINGS = {
     flag: 'listen',
     option: 'listen',
     required: true,
-    type: address(checks.dialAddress),
+    type: addressType(checks.dialAddress),
     help: 'The address on which this node accepts connections from its peers.',
     optionHelp:
       'The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port.',
@@ -146,8 +146,8 @@ export const SETTINGS = {
   advertise: {
     flag: 'advertise',
     option: 'advertise',
-    type: address(checks.dialAddress),
-    optionType: address(checks.ownAddress),
+    type: addressType(checks.dialAddress),
+    optionType: addressType(checks.ownAddress),
     default: null,
     help: 'The address that peers dial, if it differs from the listen address, as with the published port of a container.',
   },
@@ -159,7 +159,7 @@ export const SETTINGS = {
   },
   peerAddresses: {
     option: 'peers',
-    type: addressList,
+    type: addressListType,
     default: [],
     help:
       'The addresses of the other processes of a new group, exactly as they appear in their `listen` or `advertise`. Processes that ' +
@@ -168,7 +168,7 @@ export const SETTINGS = {
   join: {
     flag: 'join',
     option: 'join',
-    type: addressList,
+    type: addressListType,
     default: [],
     help: 'Join the group that has a member at one of these addresses.',
   },
@@ -183,7 +183,7 @@ export const SETTINGS = {
   autoInit: {
     flag: 'auto-init',
     option: 'autoInit',
-    type: toggle,
+    type: booleanType,
     help:
       'With discovery, create a cluster without smalti init. For development only: if all members are missing from discovery, new ' +
       'nodes create a second, empty cluster.',
@@ -197,20 +197,20 @@ export const SETTINGS = {
   ephemeral: {
     flag: 'ephemeral',
     option: 'ephemeral',
-    type: toggle,
+    type: booleanType,
     help:
       'The data directory does not outlive this process. The node leaves the group when it stops, is replaced and removed soon after ' +
       'a crash, and is ready only when it is safe to stop the next node.',
   },
   bootstrap: {
     flag: 'bootstrap',
-    type: toggle,
+    type: booleanType,
     default: false,
     help: 'Create a new cluster; ignored if one exists. Nodes with identical --peers do this automatically.',
   },
   keyFile: {
     flag: 'key-file',
-    type: file,
+    type: fileType,
     help: 'The file with the group key: a line of 16 bytes or more, the same for all members.',
   },
   key: {
@@ -263,19 +263,19 @@ export const SETTINGS = {
   },
   promoteAfterMs: {
     flag: 'promote-after',
-    type: duration(DAY_MS),
+    type: durationType(DAY_MS),
     defaultText: '2000',
     help: 'How long a learner must keep up before it becomes a voter, such as 2s.',
   },
   replaceAfterMs: {
     flag: 'replace-after',
-    type: duration(DAY_MS),
+    type: durationType(DAY_MS),
     defaultText: '60000',
     help: 'How long a voter must be unreachable or stalled before a learner replaces it, such as 1m.',
   },
   forgetAfterMs: {
     flag: 'forget-after',
-    type: duration(365 * DAY_MS),
+    type: durationType(365 * DAY_MS),
     defaultText: '3600000',
     help: 'How long an observer must be unreachable before it is removed, such as 1h.',
   },
@@ -283,7 +283,7 @@ export const SETTINGS = {
     flag: 'resp',
     option: 'redis',
     server: true,
-    type: address(checks.redisAddress),
+    type: addressType(checks.redisAddress),
     default: null,
     help: 'Serve Redis clients at this address.',
   },
@@ -291,7 +291,7 @@ export const SETTINGS = {
     flag: 'http',
     option: 'http',
     server: true,
-    type: address(checks.httpAddress),
+    type: addressType(checks.httpAddress),
     default: null,
     help: 'Serve the HTTP API and the dashboard at this address.',
   },
@@ -307,7 +307,7 @@ export const SETTINGS = {
     flag: 'password-file',
     option: 'passwordFile',
     server: true,
-    type: file,
+    type: fileType,
     default: null,
     help: 'A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes.',
   },
@@ -315,7 +315,7 @@ export const SETTINGS = {
     flag: 'protected-mode',
     option: 'protectedMode',
     server: true,
-    type: toggle,
+    type: booleanType,
     default: false,
     help: 'Without a password, serve only clients on this machine.',
   },
@@ -339,7 +339,7 @@ export const SETTINGS = {
     flag: 'ticket-key-file',
     option: 'ticketKeyFile',
     server: true,
-    type: file,
+    type: fileType,
     help: 'A file with the keys that verify tickets: secrets on one line each, or public keys in PEM or JWK format. It is reloaded when it changes.',
   },
   ticketJwksUrl: {
@@ -373,7 +373,7 @@ export const SETTINGS = {
   requireJoinTicket: {
     flag: 'require-join-ticket',
     option: 'requireJoinTicket',
-    type: toggle,
+    type: booleanType,
     help: 'Add a process to the group only if its ticket has a join grant for its node id. The leader checks this, so set it on all nodes.',
   },
   joinTicket: {
@@ -393,7 +393,7 @@ export const SETTINGS = {
   },
   adminTokenFile: {
     flag: 'admin-token-file',
-    type: file,
+    type: fileType,
     default: null,
     help: 'A file with the token for membership changes and backups over HTTP. It takes precedence over SMALTI_TOKEN.',
   },
@@ -402,7 +402,7 @@ export const SETTINGS = {
     option: 'tls.certFile',
     required: true,
     server: true,
-    type: file,
+    type: fileType,
     default: null,
     help: 'The certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes.',
   },
@@ -411,7 +411,7 @@ export const SETTINGS = {
     option: 'tls.keyFile',
     required: true,
     server: true,
-    type: file,
+    type: fileType,
     default: null,
     help: 'The private key of the certificate, without a passphrase.',
   },
@@ -419,7 +419,7 @@ export const SETTINGS = {
     flag: 'tls-optional',
     option: 'tls.optional',
     server: true,
-    type: toggle,
+    type: booleanType,
     default: false,
     help: 'Also accept clients without TLS.',
   },
@@ -458,7 +458,7 @@ export const SETTINGS = {
   },
   checkpointBytes: {
     flag: 'checkpoint-bytes',
-    type: valueType(bytes(4 * KIB), 'bytes'),
+    type: valueType(sizeCheck(4 * KIB), 'bytes'),
     defaultText: '67108864',
     help: 'Take a checkpoint after this many bytes of log, such as 64M.',
   },
@@ -473,14 +473,14 @@ export const SETTINGS = {
   archiveEveryMs: {
     flag: 'archive-every',
     option: 'archiveEveryMs',
-    type: duration(7 * DAY_MS),
+    type: durationType(7 * DAY_MS),
     defaultText: '900000',
     help: 'Take a checkpoint for the archive at least this often while the state changes, such as 15m.',
   },
   archiveGenerations: {
     flag: 'archive-generations',
     option: 'archiveGenerations',
-    type: valueType(count(1_000), 'count', 'number'),
+    type: valueType(countCheck(1_000), 'count', 'number'),
     defaultText: '2',
     help: 'How many of the newest generations the archive keeps. Each is a full copy with its increments. If this is set to 1 or 2, the other generations of the last 24 hours are not kept.',
   },
@@ -494,14 +494,14 @@ export const SETTINGS = {
   scriptTimeLimitMs: {
     flag: 'script-time-limit',
     option: 'scriptTimeLimitMs',
-    type: duration(4_000),
+    type: durationType(4_000),
     defaultText: '2000, or a quarter of electionMinMs if that is more',
     help: 'How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile.',
   },
   requireCheckedInput: {
     flag: 'require-checked-input',
     option: 'requireCheckedInput',
-    type: toggle,
+    type: booleanType,
     help: "Refuse a client's call of a defined machine if this node cannot check it with its schema, as with some calls of clients up to release 0.5.0. By default such a call passes with a warning.",
   },
   clientQueryTimeoutMs: {
@@ -514,7 +514,7 @@ export const SETTINGS = {
   timing: {
     fileKey: 'timing',
     option: 'timing',
-    type: section('timing', {
+    type: sectionType('timing', {
       heartbeatMs: checks.duration(1, 3_600_000),
       electionMinMs: checks.duration(1, 3_600_000),
       electionMaxMs: checks.duration(1, 3_600_000),
@@ -526,15 +526,15 @@ export const SETTINGS = {
   limits: {
     fileKey: 'limits',
     option: 'limits',
-    type: section('limits', {
+    type: sectionType('limits', {
       maxCommandBytes: checks.size(KIB, MAX_PAYLOAD_BYTES - KIB),
-      maxPendingBytes: bytes(KIB),
-      maxPending: count(100_000_000),
-      maxHandleBytes: bytes(KIB),
-      maxHandlePending: count(100_000_000),
+      maxPendingBytes: sizeCheck(KIB),
+      maxPending: countCheck(100_000_000),
+      maxHandleBytes: sizeCheck(KIB),
+      maxHandlePending: countCheck(100_000_000),
       maxAppendBytes: checks.size(KIB, 8 * MIB),
-      maxInflightBytes: bytes(KIB),
-      windowBytes: bytes(KIB),
+      maxInflightBytes: sizeCheck(KIB),
+      windowBytes: sizeCheck(KIB),
       ...SERVER_LIMITS,
     }),
     default: {},
@@ -543,14 +543,14 @@ export const SETTINGS = {
   checkpoints: {
     fileKey: 'checkpoints',
     option: 'checkpoints',
-    type: section('checkpoints', {
-      everyBytes: bytes(4 * KIB),
-      everyEntries: count(1_000_000_000),
+    type: sectionType('checkpoints', {
+      everyBytes: sizeCheck(4 * KIB),
+      everyEntries: countCheck(1_000_000_000),
       everyMs: checks.duration(1, 30 * DAY_MS),
       fullEveryMs: checks.duration(1, 3_650 * DAY_MS),
-      keepBytes: bytes(0),
-      backgroundPercent: count(100),
-      cutBytesPerSecond: bytes(64 * KIB),
+      keepBytes: sizeCheck(0),
+      backgroundPercent: countCheck(100),
+      cutBytesPerSecond: sizeCheck(64 * KIB),
       abandonMs: checks.duration(1, 30 * DAY_MS),
     }),
     default: {},
@@ -560,7 +560,7 @@ export const SETTINGS = {
     fileKey: 'paging',
     option: 'paging',
     type: {
-      ...section('paging', { cacheBytes: bytes(0), overlayBytes: bytes(4 * KIB) }),
+      ...sectionType('paging', { cacheBytes: sizeCheck(0), overlayBytes: sizeCheck(4 * KIB) }),
       check: checks.switchedSection as checks.Check<PagingOptions | null>,
       ts: "boolean | Section<'paging'>",
     },
@@ -620,7 +620,7 @@ export const SETTINGS = {
   },
   config: {
     flag: 'config',
-    type: file,
+    type: fileType,
     help: 'A JSON file or a JavaScript module with the names of these flags as keys, and with timing, limits, checkpoints and plugins. Flags and variables override it.',
   },
 } as const satisfies Record<string, Setting>;
@@ -628,18 +628,18 @@ export const SETTINGS = {
 export type SettingKey = keyof typeof SETTINGS;
 
 type Row<Key extends SettingKey> = (typeof SETTINGS)[Key];
-type Parsed<Key extends SettingKey> = ReturnType<Row<Key>['type']['check']>;
+type ParsedValue<Key extends SettingKey> = ReturnType<Row<Key>['type']['check']>;
 
 /** The validated value of each setting. A setting that was not given has its default, or else is undefined. */
 export type SettingValues = {
   readonly [Key in SettingKey]:
-    | Parsed<Key>
+    | ParsedValue<Key>
     | (Row<Key> extends { default: infer Default } ? Extract<Default, null> : undefined);
 };
 
 /** A section of settings, such as `timing`, in the form that a program passes. Sizes and durations may be strings with a unit. */
 export type Section<Key extends SettingKey> = {
-  readonly [Field in keyof Parsed<Key>]?: number | string | undefined;
+  readonly [Field in keyof ParsedValue<Key>]?: number | string | undefined;
 };
 
 export const SETTING_ROWS = Object.entries(SETTINGS) as readonly (readonly [SettingKey, Setting])[];

@@ -5,9 +5,9 @@
 import { findShellTypo } from './typing-hints.ts';
 
 /** Key files are read as bytes, so a byte order mark and the zero bytes of UTF-16 may precede the `#`. */
-const COMMENT = /^(?:ï»¿|ÿþ|þÿ)?[\s\0]*#/;
+const COMMENT_PATTERN = /^(?:ï»¿|ÿþ|þÿ)?[\s\0]*#/;
 
-export const GENERATE_SECRET =
+export const NEW_SECRET_ADVICE =
   'generate one with: node -p "crypto.randomBytes(32).toString(\'hex\')" > FILE, and copy it to all members';
 
 export interface SecretLines {
@@ -18,9 +18,9 @@ export interface SecretLines {
 /** Separates secrets from comments. Lines are trimmed, and empty ones are dropped. */
 export function secretLines(lines: readonly string[]): SecretLines {
   const all = lines.map((line) => line.trim()).filter((line) => line !== '');
-  const secrets = all.filter((line) => !COMMENT.test(line));
+  const secrets = all.filter((line) => !COMMENT_PATTERN.test(line));
   if (secrets.length === 0) return { secrets: all, comments: [] };
-  return { secrets, comments: all.filter((line) => COMMENT.test(line)) };
+  return { secrets, comments: all.filter((line) => COMMENT_PATTERN.test(line)) };
 }
 
 /**
@@ -32,7 +32,7 @@ export function withUnescaped(secrets: readonly string[]): readonly string[] {
 }
 
 /** The lines of other file formats. Each pattern is specific enough that a generated secret practically never matches it. */
-const FOREIGN_LINES: readonly (readonly [RegExp, string])[] = [
+const OTHER_FORMAT_PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/^-----BEGIN/, 'it starts a PEM block, and is public knowledge'],
   [/^(?:\/\/|;|--)\s/, 'it looks like a comment: start a comment with #'],
   [/^(?:[[{]|---|\[[a-z]+\])$|^[[{]\s*".*[\]}]$/, 'it looks like JSON, YAML or INI: write only the secret'],
@@ -58,7 +58,7 @@ export function secretWarnings(text: string, kind: 'password' | 'key'): string[]
           ]
         : [];
     const bare = kind === 'password' ? line.replace(/^(["'])(.*)\1$/, '$2') : line;
-    const slip = FOREIGN_LINES.find(([pattern]) => pattern.test(bare))?.[1] ?? findShellTypo(bare);
+    const slip = OTHER_FORMAT_PATTERNS.find(([pattern]) => pattern.test(bare))?.[1] ?? findShellTypo(bare);
     return slip === null ? [] : [`all of ${name} is used as a secret, although ${slip}`];
   });
   return [describeWrapping(lines) ?? [], doubts].flat();

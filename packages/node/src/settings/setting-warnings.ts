@@ -5,7 +5,7 @@ import type { SettingsSource } from './settings-source.ts';
 import { durationWarning, findShellTypo } from './typing-hints.ts';
 
 /** Each pair is a secret, and the file that replaces it. An operator may expect a node to accept both. */
-const REPLACED_BY_FILE = [
+const SECRET_AND_FILE_SETTINGS = [
   ['password', 'passwordFile'],
   ['ticketKey', 'ticketKeyFile'],
   ['adminToken', 'adminTokenFile'],
@@ -28,7 +28,7 @@ export function settingWarnings(source: SettingsSource, adminToken: string | nul
         ? (warningForDuration(source, key, setting) ?? warningForText(source, key, setting) ?? [])
         : [],
     ),
-    ...REPLACED_BY_FILE.filter((pair) => pair.every(isGiven) && !repeatsToken(pair[0])).map(
+    ...SECRET_AND_FILE_SETTINGS.filter((pair) => pair.every(isGiven) && !repeatsToken(pair[0])).map(
       ([key, file]) =>
         `${source.where(key)} is ignored, because ${source.where(file)} is set: the node accepts only the content of that file`,
     ),

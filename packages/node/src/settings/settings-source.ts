@@ -29,22 +29,22 @@ interface RawValue {
 /** Reads and checks the settings of the schema, either from a command or from the options of a program. */
 export class SettingsSource implements SettingsOrigin {
   readonly origin: 'flags' | 'options';
-  readonly #find: (setting: Setting) => RawValue | undefined;
+  readonly #findRawValue: (setting: Setting) => RawValue | undefined;
   /** Each setting is checked once, because a check can create a plugin. */
   readonly #values = new Map<SettingKey, unknown>();
 
   private constructor(origin: 'flags' | 'options', find: (setting: Setting) => RawValue | undefined) {
     this.origin = origin;
-    this.#find = find;
+    this.#findRawValue = find;
   }
 
   /** Flags override environment variables, which override the config file. @throws UsageError if that file is invalid. */
   static fromCommand(flags: Flags, environment: Environment): SettingsSource {
-    const find = (setting: Setting) => inFlags(flags, setting) ?? inEnvironment(environment, setting);
+    const find = (setting: Setting) => findInFlags(flags, setting) ?? findInEnvironment(environment, setting);
     const named = find(SETTINGS.config);
     if (named === undefined) return new SettingsSource('flags', find);
     const file = checked(named.where(), named.value, SETTINGS.config.type.check);
-    const inFile = configFile(file, (flags[CONFIG_MODULE] as Flags | undefined) ?? readConfig(file));
+    const inFile = configFileLookup(file, (flags[CONFIG_MODULE] as Flags | undefined) ?? readConfig(file));
     return new SettingsSource('flags', (setting) => find(setting) ?? inFile(setting));
   }
 
@@ -63,24 +63,24 @@ export class SettingsSource implements SettingsOrigin {
       const fields = paths.filter(([name]) => name === parent).map(([, each]) => each);
       checkOptions(parent, nested as object, nameSet(fields));
     }
-    return new SettingsSource('options', (setting) => inOptions(options, setting));
+    return new SettingsSource('options', (setting) => findInOptions(options, setting));
   }
 
   /** Names the place where a setting, or one of its fields, was given. */
   where(key: SettingKey, field?: string): string {
-    return this.#find(SETTINGS[key])?.where(field) ?? settingName(this, key);
+    return this.#findRawValue(SETTINGS[key])?.where(field) ?? settingName(this, key);
   }
 
   /** Returns the value as it was given, unchecked. */
   raw(key: SettingKey): unknown {
-    return this.#find(SETTINGS[key])?.value;
+    return this.#findRawValue(SETTINGS[key])?.value;
   }
 
   /** @throws UsageError. */
   get<Key extends SettingKey>(key: Key): SettingValues[Key] {
     if (!this.#values.has(key)) {
       const setting: Setting = SETTINGS[key];
-      const given = this.#find(setting);
+      const given = this.#findRawValue(setting);
       const type = (this.origin === 'options' ? setting.optionType : undefined) ?? setting.type;
       this.#values.set(key, given === undefined ? setting.default : this.#parse(given, type, setting));
     }
@@ -110,7 +110,7 @@ export class SettingsSource implements SettingsOrigin {
     if (this.origin === 'options') checkOptions(where(), parsed as object, nameSet(Object.keys(fields)));
     const entries = Object.entries(parsed as object).flatMap(([field, each]: [string, unknown]) => {
       const checkField = Object.hasOwn(fields, field) ? fields[field] : undefined;
-      if (checkField === undefined) throw unknownKey(where(field), field, Object.keys(fields));
+      if (checkField === undefined) throw unknownKeyError(where(field), field, Object.keys(fields));
       return each === undefined || (this.origin === 'options' && isUnset(each))
         ? []
         : [[field, checked(where(field), each, checkField)]];
@@ -119,22 +119,22 @@ export class SettingsSource implements SettingsOrigin {
   }
 }
 
-function inFlags(flags: Flags, { flag }: Setting): RawValue | undefined {
+function findInFlags(flags: Flags, { flag }: Setting): RawValue | undefined {
   const value = flag === undefined ? undefined : flags[flag];
   return value === undefined ? undefined : { value, where: () => `--${flag}` };
 }
 
 /** An empty variable counts as unset. `checkEnvironment` reports it. */
-function inEnvironment(environment: Environment, setting: Setting): RawValue | undefined {
+function findInEnvironment(environment: Environment, setting: Setting): RawValue | undefined {
   const variable = variableOf(setting);
   if (variable === undefined || !environment[variable]) return undefined;
   return { value: environment[variable], where: () => variable };
 }
 
-function configFile(file: string, config: Flags): (setting: Setting) => RawValue | undefined {
+function configFileLookup(file: string, config: Flags): (setting: Setting) => RawValue | undefined {
   const known = SETTING_ROWS.flatMap(([, setting]) => fileKeyOf(setting) ?? []);
   for (const key of Object.keys(config)) {
-    if (!known.includes(key)) throw unknownKey(`"${key}" in ${file}`, key, known);
+    if (!known.includes(key)) throw unknownKeyError(`"${key}" in ${file}`, key, known);
   }
   return (setting) => {
     const key = fileKeyOf(setting);
@@ -143,7 +143,7 @@ function configFile(file: string, config: Flags): (setting: Setting) => RawValue
   };
 }
 
-function inOptions(options: object, { option, type, default: byDefault }: Setting): RawValue | undefined {
+function findInOptions(options: object, { option, type, default: byDefault }: Setting): RawValue | undefined {
   if (option === undefined) return undefined;
   const value = option
     .split('.')
@@ -168,7 +168,7 @@ function nameSet(names: readonly (string | undefined)[]): Record<string, true> {
 }
 
 /** Suggests `key-file` for `keyFile` and `key_file`. */
-function unknownKey(where: string, key: string, known: readonly string[]): UsageError {
+function unknownKeyError(where: string, key: string, known: readonly string[]): UsageError {
   const letters = (word: string): string => word.replaceAll(/[^A-Za-z0-9]/g, '').toLowerCase();
   const meant = known.find((word) => letters(word) === letters(key));
   const advice = meant === undefined ? '' : `write it as "${meant}"; `;

@@ -16,13 +16,13 @@ interface CallResult {
 export class CommandTracer implements KvTracer {
   readonly #tracer: OpenTelemetryTracer;
   readonly #api: OpenTelemetryApi | null;
-  readonly #node: string;
+  readonly #nodeId: string;
 
   /** @param api the OpenTelemetry API, which is needed to link spans to a remote parent. */
   constructor(tracer: OpenTelemetryTracer, api: OpenTelemetryApi | null, node: string) {
     this.#tracer = tracer;
     this.#api = api;
-    this.#node = node;
+    this.#nodeId = node;
   }
 
   ofProgram<Answer extends CallResult>(operation: string, work: () => Promise<Answer>): Promise<Answer> {
@@ -58,7 +58,7 @@ export class CommandTracer implements KvTracer {
     const attributes = {
       'db.system.name': 'smalti',
       'db.operation.name': operation,
-      'smalti.node': this.#node,
+      'smalti.node': this.#nodeId,
     };
     const span = ignoringFailure(() =>
       this.#tracer.startSpan(`smalti ${operation}`, { kind, attributes }, context),
@@ -93,12 +93,12 @@ interface TraceParent {
   readonly traceFlags: number;
 }
 
-const TRACEPARENT = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
+const TRACEPARENT_PATTERN = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
 
 /** Parses a `traceparent` header. Returns null if it is missing or invalid. */
 function parseTraceParent(header: string | undefined): TraceParent | null {
   const [, version, traceId = '', spanId = '', flags = '', more] =
-    TRACEPARENT.exec(header?.trim() ?? '') ?? [];
+    TRACEPARENT_PATTERN.exec(header?.trim() ?? '') ?? [];
   if (version === undefined || version === 'ff' || (version === '00' && more !== undefined)) return null;
   if (/^0+$/.test(traceId) || /^0+$/.test(spanId)) return null;
   return { traceId, spanId, traceFlags: Number.parseInt(flags, 16) };

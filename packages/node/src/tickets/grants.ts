@@ -49,19 +49,19 @@ function isPattern(pattern: unknown): boolean {
 }
 
 /** Matches names in their stored form, which is UTF-8 with one character for each byte. */
-export class Patterns {
-  readonly #names = new Set<string>();
+export class NameMatcher {
+  readonly #exactNames = new Set<string>();
   readonly #prefixes: string[] = [];
 
   constructor(patterns: readonly string[]) {
     for (const pattern of patterns) {
       const stored = Buffer.from(pattern).toString('latin1');
       if (stored.endsWith('*')) this.#prefixes.push(stored.slice(0, -1));
-      else this.#names.add(stored);
+      else this.#exactNames.add(stored);
     }
   }
 
   match(name: string): boolean {
-    return this.#names.has(name) || this.#prefixes.some((prefix) => name.startsWith(prefix));
+    return this.#exactNames.has(name) || this.#prefixes.some((prefix) => name.startsWith(prefix));
   }
 }

@@ -15,7 +15,7 @@ const CLOCK_TOLERANCE_SECONDS = 30;
 /** In milliseconds, every date since 2001 reaches this number. In seconds, no date before the year 33658 does. */
 const MIN_DATE_IN_MS = 1e12;
 /** The values of the header `typ` for a plain JWT and for an access token (RFC 9068). Other types, such as logout tokens, are no tickets. */
-const TICKET_TYPE = /^(?:application\/)?(?:at\+)?jwt$/i;
+const TICKET_TYPE_PATTERN = /^(?:application\/)?(?:at\+)?jwt$/i;
 
 type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -52,7 +52,7 @@ export class JwtValidator implements TicketValidator {
   }
 
   async validate(ticket: string, now: number): Promise<TicketClaims> {
-    const { header, payload } = await decode(ticket);
+    const { header, payload } = await decodeUnverified(ticket);
     // The claims are checked first, so that a ticket which no key could make valid causes no request, and is denied during an outage too.
     const claims = this.#parseClaims(header, payload, now);
     const verify = (keys: readonly TicketKey[]): Promise<boolean> => isSignedBy(keys, ticket, now);
@@ -62,14 +62,16 @@ export class JwtValidator implements TicketValidator {
         ? isPublicKeyAlgorithm(String(header.alg)) && (await keySet.verifies(header.kid, verify))
         : await verify(this.#keys);
     if (isSigned) return claims;
-    throw this.#deniedFor("the ticket's signature matches none of the node's ticket keys", payload);
+    throw this.#denialError("the ticket's signature matches none of the node's ticket keys", payload);
   }
 
   /** Beside a JWKS URL, a provider's token with a wrong issuer is checked as a ticket of the key file. The error must then name the issuer. */
-  #deniedFor(reason: string, { iss }: JsonObject): Error {
+  #denialError(reason: string, { iss }: JsonObject): Error {
     const { issuer } = this.#options;
     return denied(
-      issuer === undefined || iss == null || iss === issuer ? reason : `${reason}, and ${wrongIssuer(iss)}`,
+      issuer === undefined || iss == null || iss === issuer
+        ? reason
+        : `${reason}, and ${wrongIssuerText(iss)}`,
     );
   }
 
@@ -87,7 +89,7 @@ export class JwtValidator implements TicketValidator {
       const advice =
         clientId !== undefined && use === 'id' ? '; send the access token, not the ID token' : '';
       const reason = `the ticket's audience differs from the ticket audience of the node: it is ${formatValue(aud)}${advice}`;
-      throw this.#deniedFor(reason, payload);
+      throw this.#denialError(reason, payload);
     }
   }
 
@@ -101,9 +103,9 @@ export class JwtValidator implements TicketValidator {
     if (exp * 1_000 <= now) throw ticketExpired();
     if (iss != null && typeof iss !== 'string') throw invalid('its claim iss must be a string');
     const hasOtherIssuers = issuer === undefined || (keySet !== undefined && this.#keys.length > 0);
-    if (iss !== issuer && !hasOtherIssuers) throw denied(wrongIssuer(iss));
+    if (iss !== issuer && !hasOtherIssuers) throw denied(wrongIssuerText(iss));
     this.#checkAudience(payload);
-    if (issuer !== undefined && iss === issuer && !(typeof typ === 'string' && TICKET_TYPE.test(typ)))
+    if (issuer !== undefined && iss === issuer && !(typeof typ === 'string' && TICKET_TYPE_PATTERN.test(typ)))
       throw invalid(`its type must be JWT or at+jwt, but is ${formatValue(typ)}`);
     if (grants === undefined) throw invalid(`it lacks the claim ${GRANTS_CLAIM}, which holds the grants`);
     const named = typeof iss === 'string' ? { issuer: iss } : {};
@@ -120,12 +122,12 @@ function parseGrants(claim: unknown): TicketGrants {
   }
 }
 
-function wrongIssuer(iss: unknown): string {
+function wrongIssuerText(iss: unknown): string {
   return `the ticket's issuer differs from the ticket issuer of the node: it is ${formatValue(iss)}`;
 }
 
 /** Returns the parts of a ticket without verifying them. @throws SmaltiError `DENIED` */
-async function decode(ticket: string): Promise<{ header: JsonObject; payload: JsonObject }> {
+async function decodeUnverified(ticket: string): Promise<{ header: JsonObject; payload: JsonObject }> {
   const { decodeJwt } = await import('jose/jwt/decode');
   const { decodeProtectedHeader } = await import('jose/decode/protected_header');
   let parts: { header: JsonObject; payload: JsonObject };

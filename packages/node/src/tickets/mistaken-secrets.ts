@@ -4,9 +4,9 @@
  */
 import { ECDH } from 'node:crypto';
 
-const AS_KEY = 'give a public key in PEM format, with its BEGIN and END lines, or as a JWK';
-const AS_URL = 'give the URL of a key set with --ticket-jwks-url, or the option ticketJwksUrl';
-const AS_SECRET = 'generate a secret with openssl rand -hex 32';
+const PUBLIC_KEY_ADVICE = 'give a public key in PEM format, with its BEGIN and END lines, or as a JWK';
+const JWKS_URL_ADVICE = 'give the URL of a key set with --ticket-jwks-url, or the option ticketJwksUrl';
+const SECRET_ADVICE = 'generate a secret with openssl rand -hex 32';
 
 /** The formats of keys. Binary formats are matched after decoding as UTF-8, which replaces most bytes above 127 by U+FFFD. */
 const KEY_FORMATS: readonly RegExp[] = [
@@ -21,14 +21,14 @@ const KEY_FORMATS: readonly RegExp[] = [
 ];
 
 const OTHER_FORMATS: readonly (readonly [pattern: RegExp, description: string])[] = [
-  [/^[a-z][a-z\d+]+:\\?\/\\?\//i, `a URL: ${AS_URL}`],
-  [/^(?:[a-z\d-]+\.)+[a-z]{2,}(?::\d+)?\/[\w./-]*$/, `a URL: ${AS_URL}`],
+  [/^[a-z][a-z\d+]+:\\?\/\\?\//i, `a URL: ${JWKS_URL_ADVICE}`],
+  [/^(?:[a-z\d-]+\.)+[a-z]{2,}(?::\d+)?\/[\w./-]*$/, `a URL: ${JWKS_URL_ADVICE}`],
   [
     /^(?:\.{1,2}|~|[A-Z]:)[\\/][\w./\\-]+$|^(?=.*[._-])(?:\/[\w.-]+)+$|^(?:\/[a-z\d]+)+$|^[\w.-]+[\\/][\w./\\-]+\.(?:pem|key|pub|crt|cer|der|json|jwks?|txt)$/,
     'the name of a file: give the content of the file, or name the file with --ticket-key-file',
   ],
-  [/^eyJ[\w-]+\.eyJ/, `a ticket or another JSON Web Token: ${AS_SECRET}`],
-  [/^pk_(?:test|live)_|^SHA256:[\w+/]{43}=?$/, `a publishable key or a fingerprint: ${AS_SECRET}`],
+  [/^eyJ[\w-]+\.eyJ/, `a ticket or another JSON Web Token: ${SECRET_ADVICE}`],
+  [/^pk_(?:test|live)_|^SHA256:[\w+/]{43}=?$/, `a publishable key or a fingerprint: ${SECRET_ADVICE}`],
   [/^\$(?:\{\w+\}|[A-Z_]+)$|^%[A-Z_]+%$|^\{\{[\w.]+\}\}$/, 'a variable that was not replaced by its value'],
 ];
 
@@ -38,7 +38,7 @@ const CURVES = ['prime256v1', 'secp384r1', 'secp521r1', 'secp256k1'];
 export function describeNonSecret(text: string): string | null {
   const unquoted = withoutQuotes(text).replaceAll(/%(?:2B|2F|3A|3D|0A)/gi, decodeURIComponent);
   for (const form of new Set([text, unquoted, withoutQuotes(unquoted.replace(/^[\w.-]+["']?[=:]/, ''))])) {
-    if (isKey(form)) return `a key or a certificate in an unsupported encoding: ${AS_KEY}`;
+    if (isKey(form)) return `a key or a certificate in an unsupported encoding: ${PUBLIC_KEY_ADVICE}`;
     const other = OTHER_FORMATS.find(([pattern]) => pattern.test(form));
     if (other !== undefined) return other[1];
   }

@@ -12,7 +12,7 @@ const MAX_STALE_MS = 24 * 3_600_000;
 /** The time limit of a request, including its body. */
 const TIMEOUT_MS = 5_000;
 const MAX_BODY_BYTES = 256 * 1024;
-const MAX_MEMBERS = 100;
+const MAX_KEY_SET_SIZE = 100;
 
 export interface RemoteKeySetDeps {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
@@ -31,7 +31,7 @@ export class RemoteKeySet {
   #fetchedAt = Number.NEGATIVE_INFINITY;
   #isFailing = false;
   /** The request in flight. Its promise resolves with true if it has replaced the keys. */
-  #request: { readonly done: Promise<boolean>; readonly abort: AbortController } | null = null;
+  #pendingRequest: { readonly done: Promise<boolean>; readonly abort: AbortController } | null = null;
   /** The last request that an unknown key id has caused. */
   #lastOnDemandFetch: { readonly id: unknown; readonly at: number; readonly done: Promise<boolean> } | null =
     null;
@@ -67,7 +67,7 @@ export class RemoteKeySet {
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#request?.abort.abort();
+    this.#pendingRequest?.abort.abort();
   }
 
   /**
@@ -78,9 +78,10 @@ export class RemoteKeySet {
     const now = this.#deps.clock.now();
     if (this.#lastOnDemandFetch !== null && now - this.#lastOnDemandFetch.at >= COOLDOWN_MS)
       this.#lastOnDemandFetch = null;
-    if (this.#request === null) this.#lastOnDemandFetch ??= { id, at: now, done: this.#refresh() };
+    if (this.#pendingRequest === null) this.#lastOnDemandFetch ??= { id, at: now, done: this.#refresh() };
     const isForId = this.#lastOnDemandFetch !== null && this.#lastOnDemandFetch.id === id;
-    if (!(await (isForId ? this.#lastOnDemandFetch : this.#request)?.done)) throw new KeysUnavailable();
+    if (!(await (isForId ? this.#lastOnDemandFetch : this.#pendingRequest)?.done))
+      throw new KeysUnavailable();
     return isForId;
   }
 
@@ -94,19 +95,19 @@ export class RemoteKeySet {
     );
     const done = this.#download(abort.signal)
       .then(
-        (keys) => this.#replace(keys),
+        (keys) => this.#replaceKeys(keys),
         (error: Error) => this.#reportFailure(error),
       )
       .then(() => {
         // Aborting releases the connection of a response whose body was not read.
         abort.abort();
-        this.#request = null;
+        this.#pendingRequest = null;
         this.#timer?.cancel();
         if (this.#isClosed) return false;
         this.#timer = clock.setTimer(this.#isFailing ? RETRY_MS : REFRESH_MS, () => void this.#refresh());
         return !this.#isFailing;
       });
-    this.#request = { done, abort };
+    this.#pendingRequest = { done, abort };
     return done;
   }
 
@@ -130,11 +131,11 @@ export class RemoteKeySet {
       throw new Error(
         "the response is not a JWK set: use the jwks_uri of the provider's OpenID configuration",
       );
-    if (keys.length > MAX_MEMBERS) throw new Error(`the set has more than ${MAX_MEMBERS} keys`);
+    if (keys.length > MAX_KEY_SET_SIZE) throw new Error(`the set has more than ${MAX_KEY_SET_SIZE} keys`);
     return publishedKeysIn(keys);
   }
 
-  #replace(keys: readonly TicketKey[]): void {
+  #replaceKeys(keys: readonly TicketKey[]): void {
     const { clock, logger } = this.#deps;
     const isNews = this.#isFailing || this.#fetchedAt === Number.NEGATIVE_INFINITY;
     const fields = { url: this.#shownUrl, keys: keys.length };

@@ -54,7 +54,7 @@ export function isPublicKeyAlgorithm(algorithm: string): boolean {
 /** @throws RangeError that states the violated rule. The message never shows a key. */
 export function verificationKeysIn(texts: string | readonly string[], warn?: Warn): readonly TicketKey[] {
   const keys = [texts].flat().flatMap((text) => parseKeys(text, 'public', warn));
-  if (keys.length === 0) throw noKey([texts].flat().join('\n'));
+  if (keys.length === 0) throw noKeyError([texts].flat().join('\n'));
   if (keys.length > MAX_KEYS) throw new RangeError(`contains more than ${MAX_KEYS} keys`);
   return keys;
 }
@@ -62,11 +62,11 @@ export function verificationKeysIn(texts: string | readonly string[], warn?: War
 /** Returns the first key in `text`. That key must be a shared secret or a private key. @throws RangeError that states the violated rule. */
 export function signingKeyIn(text: string, warn?: Warn): TicketKey {
   const [key] = parseKeys(text, 'private', warn);
-  if (key === undefined) throw noKey(text);
+  if (key === undefined) throw noKeyError(text);
   return key;
 }
 
-function noKey(text: string): RangeError {
+function noKeyError(text: string): RangeError {
   if (!text.includes('-----BEGIN')) return new RangeError('contains no key');
   const isComment = !/^[^#\n]*-----BEGIN/m.test(text);
   return new RangeError(
@@ -200,16 +200,16 @@ function parseSecrets(text: string, warn?: Warn): TicketKey[] {
   const keys = secrets.map((line) => {
     const [name, bytes] = [`line ${lines.indexOf(line) + 1}`, Buffer.byteLength(line)];
     // A line with spaces is a comment, or a public key in another format.
-    if (/\s/.test(line)) throw invalidSecret(`${name} contains a space`);
+    if (/\s/.test(line)) throw invalidSecretError(`${name} contains a space`);
     if (bytes < MIN_SECRET_BYTES)
-      throw invalidSecret(describeWrapping(lines) ?? `${name} has ${bytes} bytes`);
+      throw invalidSecretError(describeWrapping(lines) ?? `${name} has ${bytes} bytes`);
     return withAlgorithms(createSecretKey(line, 'utf8'));
   });
   if (warn !== undefined) for (const doubt of secretWarnings(text, 'key')) warn(doubt);
   return keys;
 }
 
-function invalidSecret(cause: string): RangeError {
+function invalidSecretError(cause: string): RangeError {
   return new RangeError(
     `must contain secrets of ${MIN_SECRET_BYTES} bytes or more without spaces, or keys in PEM or JWK format, but ${cause}; generate a secret with openssl rand -hex 32`,
   );
@@ -218,7 +218,7 @@ function invalidSecret(cause: string): RangeError {
 function withAlgorithms(key: KeyObject): TicketKey {
   if (key.type === 'secret') {
     if ((key.symmetricKeySize ?? 0) < MIN_SECRET_BYTES)
-      throw invalidSecret(`a secret has ${key.symmetricKeySize} bytes`);
+      throw invalidSecretError(`a secret has ${key.symmetricKeySize} bytes`);
     return { key, algorithms: SECRET_ALGORITHMS };
   }
   const { namedCurve, modulusLength = MIN_RSA_BITS, publicExponent } = key.asymmetricKeyDetails ?? {};

@@ -6,13 +6,13 @@ import {
   TRANSACTION_LOCK_PREFIX,
   touchesOf,
 } from '@smalti/keyspace';
-import { checkGrants, type PatternGrant, Patterns } from './grants.ts';
+import { checkGrants, NameMatcher, type PatternGrant } from './grants.ts';
 
 /** The maximum length of a ticket. It must fit in a client's hello message, and in the headers of an HTTP request. */
 export const MAX_TICKET_LENGTH = 8_192;
 
 /** Maps each right to the grants that include it. A right without a row is denied. */
-const GRANTED_BY: { readonly [Needed in Right | 'join']?: readonly PatternGrant[] } = {
+const GRANTS_BY_RIGHT: { readonly [Needed in Right | 'join']?: readonly PatternGrant[] } = {
   read: ['read', 'write'],
   write: ['write'],
   lock: ['lock'],
@@ -37,7 +37,7 @@ export class Ticket {
   /** True unless the ticket grants `all`. Its holder then gets only a share of a node's resources. */
   readonly isLimited: boolean;
   readonly #grants: TicketClaims['grants'];
-  readonly #patterns = new Map<string, Patterns>();
+  readonly #matchers = new Map<string, NameMatcher>();
 
   /** @throws RangeError if the grants are invalid. */
   constructor({ issuer = '', subject, expiresAt, grants }: TicketClaims) {
@@ -100,16 +100,16 @@ export class Ticket {
     if (this.#grants.all === true && right !== 'join') return;
     // The locks of transactions belong to their keys, so not even the pattern `*` matches them.
     const isInternal = right === 'lock' && name.startsWith(TRANSACTION_LOCK_PREFIX);
-    if (!isInternal && this.#patternsOf(right).match(name)) return;
+    if (!isInternal && this.#matcherFor(right).match(name)) return;
     const shown = JSON.stringify(Buffer.from(name.slice(0, 200), 'latin1').toString());
-    throw denied(`the ticket does not grant ${GRANTED_BY[right]?.join(' or ') ?? right} on ${shown}`);
+    throw denied(`the ticket does not grant ${GRANTS_BY_RIGHT[right]?.join(' or ') ?? right} on ${shown}`);
   }
 
-  #patternsOf(right: Right | 'join'): Patterns {
+  #matcherFor(right: Right | 'join'): NameMatcher {
     const patterns =
-      this.#patterns.get(right) ??
-      new Patterns((GRANTED_BY[right] ?? []).flatMap((grant) => this.#grants[grant] ?? []));
-    this.#patterns.set(right, patterns);
+      this.#matchers.get(right) ??
+      new NameMatcher((GRANTS_BY_RIGHT[right] ?? []).flatMap((grant) => this.#grants[grant] ?? []));
+    this.#matchers.set(right, patterns);
     return patterns;
   }
 }

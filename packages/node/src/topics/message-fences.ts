@@ -21,16 +21,16 @@ export interface MessageFencesDeps {
  */
 export class MessageFences {
   readonly #deps: MessageFencesDeps;
-  readonly #sent = new WeakMap<TopicPeer, number>();
-  readonly #held = new Fifo<{
+  readonly #lastSentFence = new WeakMap<TopicPeer, number>();
+  readonly #heldMessages = new Fifo<{
     readonly fence: number;
     readonly topic: string;
     readonly payload: string | null;
     readonly id: TopicMessageId | undefined;
   }>();
   /** The newest fence that has arrived, and the newest that no longer holds messages back. */
-  #newest = 0;
-  #passed = 0;
+  #newestFence = 0;
+  #passedFence = 0;
 
   constructor(deps: MessageFencesDeps) {
     this.#deps = deps;
@@ -44,8 +44,8 @@ export class MessageFences {
     id?: TopicMessageId,
     index = this.#deps.lastMessageIndex(),
   ): void {
-    if (index > /* mark: fence-sent */ (this.#sent.get(peer) ?? 0)) {
-      this.#sent.set(peer, index);
+    if (index > /* mark: fence-sent */ (this.#lastSentFence.get(peer) ?? 0)) {
+      this.#lastSentFence.set(peer, index);
       peer.send(FENCE_TOPIC, Buffer.from(String(index)));
     }
     peer.send(topic, payload, id);
@@ -54,18 +54,18 @@ export class MessageFences {
   /** Delivers or holds a peer's message. */
   receive(topic: string, payload: string | null, id?: TopicMessageId): void {
     if (topic === FENCE_TOPIC) this.#raiseFence(Number(payload));
-    else if (this.#newest <= this.#passed) this.#deps.deliver(topic, payload, id);
-    else this.#held.add({ fence: this.#newest, topic, payload, id });
+    else if (this.#newestFence <= this.#passedFence) this.#deps.deliver(topic, payload, id);
+    else this.#heldMessages.add({ fence: this.#newestFence, topic, payload, id });
   }
 
   /** Must be called when an entry's messages have been delivered, and before those of a later entry are. */
   applied(index = this.#deps.lastMessageIndex()): void {
-    if (this.#newest > this.#passed) this.#releaseThrough(index);
+    if (this.#newestFence > this.#passedFence) this.#releaseThrough(index);
   }
 
   #raiseFence(index: number): void {
-    if (!(index > this.#newest && index > this.#deps.lastMessageIndex())) return;
-    this.#newest = index;
+    if (!(index > this.#newestFence && index > this.#deps.lastMessageIndex())) return;
+    this.#newestFence = index;
     const pass = (): void => this.#releaseThrough(index);
     this.#deps
       .when()
@@ -74,9 +74,13 @@ export class MessageFences {
   }
 
   #releaseThrough(index: number): void {
-    this.#passed = Math.max(this.#passed, index);
-    for (let next = this.#held.at(0); next !== undefined && next.fence <= index; next = this.#held.at(0)) {
-      this.#held.shift();
+    this.#passedFence = Math.max(this.#passedFence, index);
+    for (
+      let next = this.#heldMessages.at(0);
+      next !== undefined && next.fence <= index;
+      next = this.#heldMessages.at(0)
+    ) {
+      this.#heldMessages.shift();
       this.#deps.deliver(next.topic, next.payload, next.id);
     }
   }

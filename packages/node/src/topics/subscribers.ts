@@ -26,7 +26,7 @@ export interface Subscriber {
 /** Matching channels against patterns takes at most this many steps at a time, which is about a quarter of a second. */
 const MAX_MATCH_STEPS = 25_000_000;
 /** The memory that a subscribed name takes on every member, in addition to its characters. */
-const NAME_BYTES = 128;
+const NAME_OVERHEAD_BYTES = 128;
 
 const NO_SUBSCRIBERS: ReadonlySet<Subscriber> = new Set();
 
@@ -34,7 +34,7 @@ const NO_SUBSCRIBERS: ReadonlySet<Subscriber> = new Set();
 export class Subscribers {
   /** The estimated memory of the names that have subscribers. */
   bytes = 0;
-  readonly #budget = sharedMatchBudget();
+  readonly #matchBudget = sharedMatchBudget();
   readonly #tables: Record<SubscriptionKind, Map<string, Set<Subscriber>>> = {
     channel: new Map(),
     shard: new Map(),
@@ -56,7 +56,7 @@ export class Subscribers {
 
   add(kind: SubscriptionKind, name: string, subscriber: Subscriber): void {
     const table = this.#tables[kind];
-    if (!table.has(name)) this.bytes += NAME_BYTES + name.length;
+    if (!table.has(name)) this.bytes += NAME_OVERHEAD_BYTES + name.length;
     table.set(name, (table.get(name) ?? new Set<Subscriber>()).add(subscriber));
   }
 
@@ -64,7 +64,7 @@ export class Subscribers {
     const subscribers = this.#tables[kind].get(name);
     if (!subscribers?.delete(subscriber) || subscribers.size > 0) return;
     this.#tables[kind].delete(name);
-    this.bytes -= NAME_BYTES + name.length;
+    this.bytes -= NAME_OVERHEAD_BYTES + name.length;
   }
 
   /**
@@ -83,7 +83,7 @@ export class Subscribers {
     };
     deliverTo(this.of(kind, channel), null);
     if (kind === 'shard' || this.#tables.pattern.size === 0) return count;
-    const budget = this.#budget();
+    const budget = this.#matchBudget();
     for (const [pattern, subscribers] of this.#tables.pattern) {
       if (budget.steps < 0) break;
       const matches = matchesChannel(pattern, channel, budget);

@@ -19,7 +19,7 @@ import {
 } from './subscribers.ts';
 
 /** The machine version from which every member supports pub/sub. */
-const TOPICS_SINCE = 4;
+const TOPICS_MIN_VERSION = 4;
 /** A new group reaches the newest machine version within moments. The first calls wait this long for it. */
 const VERSION_WAIT_MS = 2_000;
 /** How long a subscription waits for the other members. The transport closes the connection to a dead member before this timeout. */
@@ -74,9 +74,9 @@ export class TopicBroker {
         id,
       ),
   });
-  readonly #peerBudget = sharedMatchBudget();
+  readonly #peerMatchBudget = sharedMatchBudget();
   /** Whether a peer has a subscription that keyspace notifications can match. An entry is dropped when its subscriptions change. */
-  readonly #wantsNotifications = new WeakMap<TopicPeer, boolean>();
+  readonly #keyspaceInterestByPeer = new WeakMap<TopicPeer, boolean>();
   #topics: GroupTopics | undefined;
   #isReady = false;
   /** The id of the last message that this node has published. */
@@ -85,7 +85,7 @@ export class TopicBroker {
   /** The subscribed names that keyspace notifications can match. While this set is empty, the state machine generates no notifications. */
   readonly #keyspaceNames = new Set<string>();
   /** Which events the state machine delivers to this broker: none, published messages, or those and keyspace notifications. */
-  #followed: 'nothing' | 'messages' | 'all' = 'nothing';
+  #followedEvents: 'nothing' | 'messages' | 'all' = 'nothing';
 
   constructor(deps: BrokerDeps) {
     this.#deps = deps;
@@ -93,7 +93,7 @@ export class TopicBroker {
 
   /** True once this node has caught up after its start, and every member supports pub/sub. No subscription may be added before then. */
   get isReady(): boolean {
-    return this.#isReady || (this.#deps.online === true && this.#begin());
+    return this.#isReady || (this.#deps.online === true && this.#tryStart());
   }
 
   /**
@@ -105,8 +105,8 @@ export class TopicBroker {
     await /* mark: broker-read-barrier */ this.#deps.group?.query(READ_BARRIER, 'strong');
     this.#versionWait ??= this.#awaitVersion();
     await this.#versionWait;
-    if (this.#begin()) return;
-    throw needsUpgrade();
+    if (this.#tryStart()) return;
+    throw upgradeNeededError();
   }
 
   /** True once the messages of scripts and transactions go through the log. */
@@ -119,8 +119,8 @@ export class TopicBroker {
     const { machine, notifyKeyspaceEvents = '' } = this.#deps;
     if (!isKeyspace(machine) || !/[KE]/.test(machine.eventFlags ?? notifyKeyspaceEvents)) return false;
     return this.#peers.some((peer) => {
-      const wants = this.#wantsNotifications.get(peer) ?? subscribesToKeyspace(peer);
-      this.#wantsNotifications.set(peer, wants);
+      const wants = this.#keyspaceInterestByPeer.get(peer) ?? subscribesToKeyspace(peer);
+      this.#keyspaceInterestByPeer.set(peer, wants);
       return wants;
     });
   }
@@ -137,7 +137,7 @@ export class TopicBroker {
    * whenSubscribed} has called back.
    */
   subscribe(kind: SubscriptionKind, name: string, subscriber: Subscriber): SmaltiError | null {
-    const refusal = this.#refuseSize(name, '');
+    const refusal = this.#findSizeError(name, '');
     if (refusal !== null) return refusal;
     if (this.#subscribers.bytes >= MAX_SUBSCRIBED_BYTES && this.#subscribers.of(kind, name).size === 0) {
       const text = `the channels and patterns of this node's subscribers exceed ${MAX_SUBSCRIBED_BYTES} bytes: unsubscribe from some, or use a pattern`;
@@ -194,14 +194,14 @@ export class TopicBroker {
    * Call it once this node is ready, or after a command has returned its result, which also proves that the node has caught up.
    */
   publish(kind: ChannelKind, channel: string, payload: string): number | SmaltiError {
-    const refusal = this.#begin() ? this.#refuseSize(channel, payload) : needsUpgrade();
+    const refusal = this.#tryStart() ? this.#findSizeError(channel, payload) : upgradeNeededError();
     if (refusal !== null) return refusal;
-    const budget = this.#peerBudget();
+    const budget = this.#peerMatchBudget();
     const id = this.#nextId();
     let bytes: Uint8Array | undefined;
     let receivers = 0;
     for (const peer of this.#peers) {
-      const count = receiversAt(peer, kind, channel, budget);
+      const count = countReceiversAt(peer, kind, channel, budget);
       receivers += count;
       if (count === 0 && !peer.wantsAll && budget.steps >= 0) continue;
       bytes ??= Buffer.from(payload, 'latin1');
@@ -243,18 +243,18 @@ export class TopicBroker {
 
   /** Returns true if {@link publish} would send a message to another member. */
   reachesPeers(kind: ChannelKind, channel: string): boolean {
-    const budget = this.#peerBudget();
-    return this.#peers.some((peer) => peer.wantsAll || receiversAt(peer, kind, channel, budget) > 0);
+    const budget = this.#peerMatchBudget();
+    return this.#peers.some((peer) => peer.wantsAll || countReceiversAt(peer, kind, channel, budget) > 0);
   }
 
   /** Returns the number that {@link publish} would return. This node must have caught up, as for that method. */
   receiversOf(kind: ChannelKind, channel: string): number {
-    this.#begin();
+    this.#tryStart();
     const budget = matchBudget();
     let count = this.#subscribers.of(kind, channel).size;
     for (const pattern of kind === 'shard' ? [] : this.#subscribers.names('pattern'))
       if (matchesChannel(pattern, channel, budget)) count += this.#subscribers.of('pattern', pattern).size;
-    return this.#peers.reduce((sum, peer) => sum + receiversAt(peer, kind, channel, budget), count);
+    return this.#peers.reduce((sum, peer) => sum + countReceiversAt(peer, kind, channel, budget), count);
   }
 
   /** Returns the number of a channel's subscribers on all connected members, excluding pattern subscribers. */
@@ -308,7 +308,7 @@ export class TopicBroker {
   async #awaitVersion(): Promise<void> {
     const { group } = this.#deps;
     const end = (group?.time ?? 0) + VERSION_WAIT_MS;
-    while (group?.time != null && group.time < end && !this.#begin()) {
+    while (group?.time != null && group.time < end && !this.#tryStart()) {
       const next = group.when.reaches('applied', group.status().applied.index + 1, {
         timeoutMs: end - group.time,
       });
@@ -323,9 +323,9 @@ export class TopicBroker {
   }
 
   /** Starts to receive messages if the group's version allows it. The node must have caught up. */
-  #begin(): boolean {
+  #tryStart(): boolean {
     if (this.#isReady) return true;
-    if (gatewayOf(this.#deps).version < /* mark: topics-machine-version */ TOPICS_SINCE) return false;
+    if (gatewayOf(this.#deps).version < /* mark: topics-machine-version */ TOPICS_MIN_VERSION) return false;
     this.#isReady = true;
     this.#topics = this.#deps.group?.topics;
     this.#topics?.listen({
@@ -336,7 +336,7 @@ export class TopicBroker {
         else for (const topic of topics) this.#fences.receive(topic, null);
       },
       announced: (peer) => {
-        this.#wantsNotifications.delete(peer);
+        this.#keyspaceInterestByPeer.delete(peer);
         this.remoteWaiters.changed(peer);
       },
     });
@@ -357,8 +357,8 @@ export class TopicBroker {
     const { machine, notifyKeyspaceEvents: defaultFlags = '' } = this.#deps;
     const wanted =
       this.#keyspaceNames.size > 0 ? 'all' : this.#subscribers.bytes > 0 ? 'messages' : 'nothing';
-    if (!isKeyspace(machine) || wanted === this.#followed) return;
-    this.#followed = wanted;
+    if (!isKeyspace(machine) || wanted === this.#followedEvents) return;
+    this.#followedEvents = wanted;
     const sink: NotificationSink = {
       defaultFlags,
       wantsOnlyMessages: wanted === 'messages',
@@ -373,16 +373,18 @@ export class TopicBroker {
     machine.notifyTo(wanted === 'nothing' ? null : sink);
   }
 
-  #refuseSize(name: string, payload: string): SmaltiError | null {
+  #findSizeError(name: string, payload: string): SmaltiError | null {
     const carried = (this.#topics?.maxMessageBytes ?? Number.POSITIVE_INFINITY) - 2 * (name.length + 1);
     const limit = Math.min(MAX_PAYLOAD_BYTES, carried);
-    return refuseName(name) ?? (payload.length > limit ? tooLarge('a message', payload.length, limit) : null);
+    return (
+      refuseName(name) ?? (payload.length > limit ? tooLargeError('a message', payload.length, limit) : null)
+    );
   }
 }
 
 /** Returns the error for a channel or pattern that is too long; otherwise null. */
 export function refuseName({ length }: string): SmaltiError | null {
-  return length > MAX_NAME_BYTES ? tooLarge('a channel or pattern', length, MAX_NAME_BYTES) : null;
+  return length > MAX_NAME_BYTES ? tooLargeError('a channel or pattern', length, MAX_NAME_BYTES) : null;
 }
 
 /** Returns false if a subscription cannot receive keyspace notifications. */
@@ -397,17 +399,17 @@ function subscribesToKeyspace({ topics, patterns, wantsAll }: TopicPeer): boolea
   return wantsAll || [...patterns.keys()].some((pattern) => mayMatchKeyspace('pattern', pattern));
 }
 
-function needsUpgrade(): SmaltiError {
-  const text = `publish and subscribe need version ${TOPICS_SINCE} of the state machine: upgrade all members first; see machineVersion in the status`;
+function upgradeNeededError(): SmaltiError {
+  const text = `publish and subscribe need version ${TOPICS_MIN_VERSION} of the state machine: upgrade all members first; see machineVersion in the status`;
   return new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
 }
 
-function tooLarge(what: string, bytes: number, limit: number): SmaltiError {
+function tooLargeError(what: string, bytes: number, limit: number): SmaltiError {
   const text = `${what} has ${bytes} bytes, but at most ${limit} are allowed`;
   return new SmaltiError('COMMAND_TOO_LARGE', text, { outcome: 'not-applied' });
 }
 
-function receiversAt(peer: TopicPeer, kind: ChannelKind, channel: string, budget: GlobBudget): number {
+function countReceiversAt(peer: TopicPeer, kind: ChannelKind, channel: string, budget: GlobBudget): number {
   let count = peer.topics.get(PREFIXES[kind] + channel) ?? 0;
   if (kind === 'shard') return count;
   for (const [pattern, subscribers] of peer.patterns) {

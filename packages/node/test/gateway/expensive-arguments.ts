@@ -4,12 +4,12 @@ type Operation = KvPlainCommand | KvQuery;
 type Arguments = { readonly [Each in Operation as Each['op']]: readonly Omit<Each, 'op'>[] };
 
 /** The name of both the key and the queue that hold most of the data. */
-export const BIG = 'big';
+export const BIG_KEY = 'big';
 
 const MIB = 1024 * 1024;
 const MAX = 2 ** 32 - 1;
 const BATCH = { name: 'b'.repeat(256), run: 0 };
-const TERMS = { attempts: 1, leaseMs: 1, maxLostLeases: 1 };
+const JOB_TERMS = { attempts: 1, leaseMs: 1, maxLostLeases: 1 };
 
 export function memberName(index: number): string {
   return `member:${index}`;
@@ -24,7 +24,7 @@ export function times<T>(count: number, make: (index: number) => T): T[] {
  * must be added
  * here. Each call builds the arguments of only one operation, because the arguments share the small heap with the node.
  *
- * @param size the number of members at {@link BIG}.
+ * @param size the number of members at {@link BIG_KEY}.
  * @param length the number of elements in a long list of arguments.
  */
 export function expensiveArguments(
@@ -32,7 +32,7 @@ export function expensiveArguments(
   seed: number,
   length: number,
 ): { readonly [Op in keyof Arguments]: () => Arguments[Op] } {
-  const [key, name, to] = [BIG, BIG, 'copy'];
+  const [key, name, to] = [BIG_KEY, BIG_KEY, 'copy'];
   const long = () => 'v'.repeat(MIB);
   const existing = () => times(length, memberName);
   const fresh = () => times(length, (index) => `new:${index}`);
@@ -41,7 +41,7 @@ export function expensiveArguments(
     {
       name,
       delay: 0,
-      terms: TERMS,
+      terms: JOB_TERMS,
       extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
       dedupUntil: 'finished',
       dedupMs: null,
@@ -84,7 +84,7 @@ export function expensiveArguments(
       id: memberName(index),
       spec: '\0'.repeat(1_024),
       skipAfterMs: null,
-      terms: TERMS,
+      terms: JOB_TERMS,
       extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
       payload,
     }));
@@ -266,12 +266,12 @@ export function expensiveArguments(
     abandon: () => [{ name, holder: 'holder', process: 'process' }],
     lockturn: () => [{ name, permits: MAX, process: null, since: null }],
     put: () => [{ name, delay: 0, payloads: fresh() }],
-    putjobs: () => [{ name, delay: 0, terms: TERMS, payloads: fresh() }],
+    putjobs: () => [{ name, delay: 0, terms: JOB_TERMS, payloads: fresh() }],
     take: () => [MAX, 1].map((attempts) => ({ name, lease: 1, attempts, count: MAX })),
     takejobs: () =>
       [MAX, 1].map((maxLostLeases) => ({
         name,
-        terms: { ...TERMS, attempts: MAX, maxLostLeases },
+        terms: { ...JOB_TERMS, attempts: MAX, maxLostLeases },
         count: MAX,
         suspect: true,
       })),
@@ -283,7 +283,7 @@ export function expensiveArguments(
       [times(length, () => 'key'), fresh()].map((keys) => ({
         name,
         delay: 0,
-        terms: TERMS,
+        terms: JOB_TERMS,
         extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
         dedupUntil: 'finished',
         dedupMs: null,
@@ -295,7 +295,7 @@ export function expensiveArguments(
       {
         name,
         delay: 0,
-        terms: TERMS,
+        terms: JOB_TERMS,
         extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
         dedupUntil: 'finished',
         dedupMs: null,

@@ -14,7 +14,7 @@ import {
 import { gatewayOf } from '../../src/gateway/gateway.ts';
 import { guardedGroup } from '../../src/gateway/guarded-group.ts';
 import { openMember } from '../../src/index.ts';
-import { BIG, expensiveArguments, memberName, times } from './expensive-arguments.ts';
+import { BIG_KEY, expensiveArguments, memberName, times } from './expensive-arguments.ts';
 
 export type DataType = keyof typeof FILLERS;
 
@@ -37,34 +37,34 @@ export interface Report {
   readonly slowest: { readonly op: string; readonly ms: number };
 }
 
-const BATCH = 1_000;
-const names = (from: number) => times(BATCH, (index) => memberName(from + index));
+const BATCH_SIZE = 1_000;
+const batchNames = (from: number) => times(BATCH_SIZE, (index) => memberName(from + index));
 const FILLERS = {
-  strings: (from) => ({ op: 'mset', items: names(from).map((key) => [key, 'v'.repeat(300)]) }),
-  string: () => ({ op: 'append', key: BIG, value: 'v'.repeat(300 * BATCH) }),
+  strings: (from) => ({ op: 'mset', items: batchNames(from).map((key) => [key, 'v'.repeat(300)]) }),
+  string: () => ({ op: 'append', key: BIG_KEY, value: 'v'.repeat(300 * BATCH_SIZE) }),
   // Values of this size are outside the heap until an `append` copies them into it.
-  blobs: (from) => ({ op: 'mset', items: [[memberName(from / BATCH), 'v'.repeat(1_500_000)]] }),
+  blobs: (from) => ({ op: 'mset', items: [[memberName(from / BATCH_SIZE), 'v'.repeat(1_500_000)]] }),
   hash: (from) => ({
     op: 'hset',
-    key: BIG,
+    key: BIG_KEY,
     when: 'always',
     expiry: 'never',
-    items: names(from).map((field) => [field, 'value']),
+    items: batchNames(from).map((field) => [field, 'value']),
   }),
   list: () => ({
     op: 'push',
-    key: BIG,
+    key: BIG_KEY,
     side: 'right',
     when: 'always',
-    values: times(BATCH, () => 'element'),
+    values: times(BATCH_SIZE, () => 'element'),
   }),
-  set: (from) => ({ op: 'sadd', key: BIG, members: names(from) }),
+  set: (from) => ({ op: 'sadd', key: BIG_KEY, members: batchNames(from) }),
   zset: (from) => ({
     op: 'zadd',
-    key: BIG,
+    key: BIG_KEY,
     when: { nx: false, xx: false, gt: false, lt: false },
     options: { changed: false, keep: false },
-    items: names(from).map((member, index) => [
+    items: batchNames(from).map((member, index) => [
       ((from + index) * 7_919 + plan.seed) % 1_000_003,
       member,
       null,
@@ -74,12 +74,12 @@ const FILLERS = {
     op: 'transaction',
     conditions: [],
     steps: [
-      { op: 'xgroupadd', key: BIG, group: 'group', id: 0n, read: null, create: true },
-      ...times(BATCH, (index) => {
+      { op: 'xgroupadd', key: BIG_KEY, group: 'group', id: 0n, read: null, create: true },
+      ...times(BATCH_SIZE, (index) => {
         const id = BigInt(from + index + 1) << 64n;
         return {
           op: 'xadd',
-          key: BIG,
+          key: BIG_KEY,
           generate: 'no',
           id,
           create: true,
@@ -89,14 +89,14 @@ const FILLERS = {
       }),
     ],
   }),
-  jobs: () => ({ op: 'put', name: BIG, delay: 0, payloads: times(8, () => 'v'.repeat(30_000)) }),
+  jobs: () => ({ op: 'put', name: BIG_KEY, delay: 0, payloads: times(8, () => 'v'.repeat(30_000)) }),
 } satisfies Record<string, (from: number) => KvCommand>;
 
 const plan = JSON.parse(process.argv[2] ?? '') as Plan;
 const { data, listen } = plan;
-const limit = plan.type === 'blobs' ? { maxMemoryBytes: 100_000_000 } : {};
+const memoryOption = plan.type === 'blobs' ? { maxMemoryBytes: 100_000_000 } : {};
 const member = await openMember({
-  ...limit,
+  ...memoryOption,
   data,
   listen,
   key: 'the key of the full node',
@@ -106,7 +106,7 @@ const { machine } = member;
 const group = guardedGroup(member.group, gatewayOf(member));
 let slowest = { op: '', ms: 0 };
 let refused = 0;
-let filled = 0;
+let filledCount = 0;
 
 async function send(command: KvCommand): Promise<KvResult | null> {
   try {
@@ -134,9 +134,9 @@ function usedShare(): number {
 async function fill(): Promise<void> {
   for (let rounds = 0; rounds < 3 || (rounds < 10 && usedShare() < plan.share - 0.05); rounds++) {
     while (usedShare() < plan.share) {
-      const result = await send(FILLERS[plan.type](filled));
+      const result = await send(FILLERS[plan.type](filledCount));
       if (result === null || result.kind === 'error') break;
-      filled += BATCH;
+      filledCount += BATCH_SIZE;
     }
     globalThis.gc?.();
     await send({ op: 'persist', key: 'absent' });
@@ -160,8 +160,8 @@ function measureEntries(): void {
  * Yields each operation with each of its argument lists. The flags say whether it is a command, and whether it can be a transaction
  * step.
  */
-function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean }> {
-  const table: Record<string, () => readonly object[]> = expensiveArguments(filled, plan.seed, 20_000);
+function* operationCases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean }> {
+  const table: Record<string, () => readonly object[]> = expensiveArguments(filledCount, plan.seed, 20_000);
   for (const { op, number, step } of operations) {
     const all = table[op]?.();
     if (all === undefined)
@@ -182,7 +182,7 @@ async function sendAndUndo(step: KvStep, count: number): Promise<void> {
 }
 
 /** Long arguments are repeated less often, because the sender shares the heap with the node. */
-function repeats(step: KvStep, max: number): number {
+function repeatCount(step: KvStep, max: number): number {
   return Math.max(
     1,
     Math.min(
@@ -195,18 +195,18 @@ function repeats(step: KvStep, max: number): number {
 }
 
 /** These operations empty the node, so they are sent after the restart. */
-const DELETING = ['del', 'expire', 'expireat', 'flushall', 'flushdbs', 'getdel'];
+const DELETING_OPS = ['del', 'expire', 'expireat', 'flushall', 'flushdbs', 'getdel'];
 
 function report(filledShare: number): void {
-  const figures: Report = { keys: machine.size, members: membersAtBig(), filledShare, refused, slowest };
+  const figures: Report = { keys: machine.size, members: bigKeySize(), filledShare, refused, slowest };
   process.send?.(figures);
 }
 
-function membersAtBig(): number {
+function bigKeySize(): number {
   const sizes = (['hash', 'list', 'set', 'zset'] as const).map((type) =>
-    machine.query({ op: 'size', key: BIG, type }),
+    machine.query({ op: 'size', key: BIG_KEY, type }),
   );
-  sizes.push(machine.query({ op: 'xlen', key: BIG }));
+  sizes.push(machine.query({ op: 'xlen', key: BIG_KEY }));
   return sizes.reduce((sum, size) => sum + (size.kind === 'integer' ? Number(size.value) : 0), 0);
 }
 
@@ -216,7 +216,7 @@ while (member.group.status().machineVersion.inForce < machine.version)
 if (plan.isRestart) {
   await send({ op: 'persist', key: 'absent' });
   report(usedShare());
-  for (const { step } of cases()) if (DELETING.includes(step.op)) await send(step as KvCommand);
+  for (const { step } of operationCases()) if (DELETING_OPS.includes(step.op)) await send(step as KvCommand);
   report(usedShare());
 } else {
   await fill();
@@ -224,13 +224,13 @@ if (plan.isRestart) {
   measureEntries();
   const appends = times(100, (index) => ({ op: 'append', key: memberName(index), value: 'v' }) as const);
   await Promise.all(appends.map(send));
-  for (const { step, isStep } of cases()) {
-    if (isStep) await sendAndUndo(step, repeats(step, 200));
+  for (const { step, isStep } of operationCases()) {
+    if (isStep) await sendAndUndo(step, repeatCount(step, 200));
   }
-  for (const { step, isCommand } of cases()) {
-    if (!isCommand || DELETING.includes(step.op)) continue;
+  for (const { step, isCommand } of operationCases()) {
+    if (!isCommand || DELETING_OPS.includes(step.op)) continue;
     const before = machine.memory;
-    await Promise.all(times(repeats(step, 10), () => send(step as KvCommand)));
+    await Promise.all(times(repeatCount(step, 10), () => send(step as KvCommand)));
     if (machine.memory < 0.9 * before) await fill();
   }
   await fill();

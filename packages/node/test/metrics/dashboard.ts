@@ -15,7 +15,7 @@ interface Panel {
 
 const rate = (metric: string, by: string): string => `sum by (${by}) (rate(${metric}[$__rate_interval]))`;
 /** Every node reports the same queues, so their series must not be added up. */
-const ofQueues = (metric: string): string => `max by (queue) (${metric})`;
+const queueQuery = (metric: string): string => `max by (queue) (${metric})`;
 const quantile = (share: number, histogram: string): string =>
   `histogram_quantile(${share}, ${rate(`${histogram}_bucket`, 'le, node')})`;
 
@@ -159,13 +159,13 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Waiting jobs',
       description: 'Jobs that are due and that no worker has taken.',
       unit: 'short',
-      queries: [[ofQueues('smalti_queue_jobs{state="waiting"}'), '{{queue}}']],
+      queries: [[queueQuery('smalti_queue_jobs{state="waiting"}'), '{{queue}}']],
     },
     {
       title: 'Oldest waiting job',
       description: 'It grows while the workers of a queue are missing or too slow.',
       unit: 's',
-      queries: [[ofQueues('smalti_queue_wait_seconds'), '{{queue}}']],
+      queries: [[queueQuery('smalti_queue_wait_seconds'), '{{queue}}']],
     },
     {
       title: 'Job throughput',
@@ -182,13 +182,13 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Dead jobs',
       description: 'Jobs that stay in the dead-letter queue until they are retried or deleted.',
       unit: 'short',
-      queries: [[ofQueues('smalti_queue_jobs{state="dead"}'), '{{queue}}']],
+      queries: [[queueQuery('smalti_queue_jobs{state="dead"}'), '{{queue}}']],
     },
     {
       title: 'Memory of queues',
       description: 'The estimated memory of each queue.',
       unit: 'bytes',
-      queries: [[ofQueues('smalti_queue_memory_bytes'), '{{queue}}']],
+      queries: [[queueQuery('smalti_queue_memory_bytes'), '{{queue}}']],
     },
     {
       title: 'Locks',
@@ -233,9 +233,9 @@ export const expressions: readonly string[] = Object.values(ROWS)
   .flat()
   .flatMap(({ queries }) => queries.map(([expression]) => expression));
 
-const SOURCE = { type: 'prometheus', uid: '$source' };
-const HEIGHT = 8;
-const WIDTH = 8;
+const DATA_SOURCE = { type: 'prometheus', uid: '$source' };
+const PANEL_HEIGHT = 8;
+const PANEL_WIDTH = 8;
 
 /** Returns the dashboard in Grafana's import format. */
 export function dashboard(): string {
@@ -253,12 +253,12 @@ export function dashboard(): string {
     y += 1;
     let x = 0;
     for (const panel of row) {
-      const { width: w = WIDTH } = panel;
-      if (x + w > 24) [x, y] = [0, y + HEIGHT];
-      panels.push({ id: panels.length + 1, ...renderPanel(panel), gridPos: { x, y, w, h: HEIGHT } });
+      const { width: w = PANEL_WIDTH } = panel;
+      if (x + w > 24) [x, y] = [0, y + PANEL_HEIGHT];
+      panels.push({ id: panels.length + 1, ...renderPanel(panel), gridPos: { x, y, w, h: PANEL_HEIGHT } });
       x += w;
     }
-    y += HEIGHT;
+    y += PANEL_HEIGHT;
   }
   const whole = {
     uid: 'smalti',
@@ -275,7 +275,7 @@ export function dashboard(): string {
           name: 'job',
           label: 'Job',
           type: 'query',
-          datasource: SOURCE,
+          datasource: DATA_SOURCE,
           query: { query: 'label_values(smalti_node_info, job)', refId: 'jobs' },
           definition: 'label_values(smalti_node_info, job)',
           refresh: 2,
@@ -292,7 +292,7 @@ function renderPanel({ title, description, unit, queries, stat }: Panel): Record
     type: stat === undefined ? 'timeseries' : 'stat',
     title,
     description: description,
-    datasource: SOURCE,
+    datasource: DATA_SOURCE,
     fieldConfig: { defaults: { unit, min: 0 }, overrides: [] },
     options:
       stat === undefined
@@ -300,7 +300,7 @@ function renderPanel({ title, description, unit, queries, stat }: Panel): Record
         : { textMode: stat === 'names' ? 'name' : 'value', reduceOptions: { calcs: ['lastNotNull'] } },
     targets: queries.map(([expression, legendFormat], at) => ({
       refId: String.fromCharCode(65 + at),
-      datasource: SOURCE,
+      datasource: DATA_SOURCE,
       expr: filterByJob(expression),
       legendFormat,
     })),

@@ -1,6 +1,6 @@
 import type { GroupStatus } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
-import { awaitedPeers } from '../../src/runtime/readiness.ts';
+import { describeAwaitedPeers } from '../../src/runtime/readiness.ts';
 
 const why = 'waiting for n2, n3 to bootstrap the cluster';
 
@@ -15,9 +15,9 @@ function refusal(code: string, claimed: string | null = null): object {
 
 describe('an uninitialized node reports ready', () => {
   it('after waiting five seconds for peers that do not answer', () => {
-    expect(awaitedPeers(status(), 4_999)).toBeNull();
-    expect(awaitedPeers(status(), 5_000)).toBe(why);
-    expect(awaitedPeers(status({ refusals: [refusal('LINK_LOST')] }), 5_000)).toBe(why);
+    expect(describeAwaitedPeers(status(), 4_999)).toBeNull();
+    expect(describeAwaitedPeers(status(), 5_000)).toBe(why);
+    expect(describeAwaitedPeers(status({ refusals: [refusal('LINK_LOST')] }), 5_000)).toBe(why);
   });
 
   it.each([
@@ -27,11 +27,11 @@ describe('an uninitialized node reports ready', () => {
     ['a member has refused it', { refusals: [refusal('WRONG_CLUSTER', 'n2')] }],
     ['the others have another key', { refusals: [refusal('UNKNOWN_GROUP'), refusal('LINK_LOST')] }],
   ])('unless %s', (_, changes) => {
-    expect(awaitedPeers(status(changes), 60_000)).toBeNull();
+    expect(describeAwaitedPeers(status(changes), 60_000)).toBeNull();
   });
 
   it('also if it was refused by a peer that has since connected', () => {
     const refusals = [refusal('UNKNOWN_GROUP', 'n2')];
-    expect(awaitedPeers(status({ refusals, bonds: [{ id: 'n2', address: '' }] }), 5_000)).toBe(why);
+    expect(describeAwaitedPeers(status({ refusals, bonds: [{ id: 'n2', address: '' }] }), 5_000)).toBe(why);
   });
 });

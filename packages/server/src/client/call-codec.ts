@@ -26,7 +26,7 @@ const MAX_REASON_LENGTH = 300;
 const FEED_TYPES: ReadonlySet<unknown> = new Set(['string', 'hash', 'list', 'set', 'zset']);
 
 /** These errors describe a fault of this node and not of the call. The client repeats the call on another connection. */
-const NODE_FAULTS: ReadonlySet<string> = new Set([
+const NODE_FAULT_CODES: ReadonlySet<string> = new Set([
   'GROUP_CLOSED',
   'STOPPED',
   'REMOVED',
@@ -39,7 +39,7 @@ const NODE_FAULTS: ReadonlySet<string> = new Set([
 ]);
 
 export function isNodeFault(error: SmaltiError): boolean {
-  return NODE_FAULTS.has(error.code) && !isOverLimit(error);
+  return NODE_FAULT_CODES.has(error.code) && !isOverLimit(error);
 }
 
 /** Converts an error of a call. The query of a custom state machine may throw anything. */
@@ -55,14 +55,14 @@ export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown 
     if (!usesKeyspace(service)) return checkedMachineOf(service).commands.decode(new Uint8Array(bytes));
     const command = decodePlain(bytes) as KvCommand;
     if (command.limits !== undefined) throw new RangeError('a client may not set the limits of a command');
-    return normalized(kvCommands, command);
+    return normalize(kvCommands, command);
   });
 }
 
 export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
   return decodeOrThrow('query', () =>
     usesKeyspace(service)
-      ? normalized(kvQueries, decodePlain(bytes) as KvQuery)
+      ? normalize(kvQueries, decodePlain(bytes) as KvQuery)
       : checkedMachineOf(service).queries.decode(new Uint8Array(bytes)),
   );
 }
@@ -71,21 +71,21 @@ export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
 export function decodeConditions(bytes: Uint8Array): KvTransaction {
   return decodeOrThrow('list of conditions', () => {
     const given = { op: 'transaction', conditions: decodePlain(bytes), steps: [BARRIER] } as KvCommand;
-    return normalized(kvCommands, given) as KvTransaction;
+    return normalize(kvCommands, given) as KvTransaction;
   });
 }
 
-export function decodeObserved(service: NodeService, bytes: Uint8Array): KvQuery {
+export function decodeObservedQuery(service: NodeService, bytes: Uint8Array): KvQuery {
   decodeOrThrow('subscription', () => checkSubscriptionSize(bytes));
   return decodeQuery(service, bytes) as KvQuery;
 }
 
-export function decodeSubject(bytes: Uint8Array): FeedSubject {
+export function decodeFeedSubject(bytes: Uint8Array): FeedSubject {
   return decodeOrThrow('subscription', () => {
     checkSubscriptionSize(bytes);
     const { key, type, content } = decodePlain(bytes) as FeedSubject;
     if (typeof key !== 'string' || !FEED_TYPES.has(type)) throw new RangeError('it names no collection');
-    return { key, type, content: normalized(kvQueries, content) };
+    return { key, type, content: normalize(kvQueries, content) };
   });
 }
 
@@ -107,7 +107,7 @@ export function encodeKvResult(result: KvResult): Uint8Array {
 }
 
 /** The codec validates every field, and drops unknown ones. */
-function normalized<T>(codec: Codec<T>, value: T): T {
+function normalize<T>(codec: Codec<T>, value: T): T {
   return codec.decode(codec.encode(value));
 }
 

@@ -15,7 +15,7 @@ import type { ClientViews } from './client-views.ts';
 import { LimitedQueries } from './limited-queries.ts';
 import type { QueryOutcome } from './query-limiter.ts';
 
-const SECRET_BYTES = 32;
+const SESSION_SECRET_BYTES = 32;
 /**
  * A new group reaches the newest state machine version within moments. So a command that needs a newer version than the active one waits
  * up to this long.
@@ -26,8 +26,8 @@ const MAX_READS_IN_FLIGHT = 256;
 /** A client has three lanes of calls, each with its own limit. */
 const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
 /** The query of a read barrier on a custom machine. */
-const NO_QUERY = new GuardedQuery(() => null);
-const READ_ONLY = 'the ticket grants no writes, locks or jobs';
+const BARRIER_QUERY = new GuardedQuery(() => null);
+const READ_ONLY_TEXT = 'the ticket grants no writes, locks or jobs';
 /** The errors of `Group.outcome` that the replicated client session table decides. They are therefore the same on every node. */
 const SESSION_ERRORS: ReadonlySet<string> = new Set([
   'REJECTED',
@@ -37,7 +37,7 @@ const SESSION_ERRORS: ReadonlySet<string> = new Set([
   'ENCODING',
 ]);
 
-interface Waiting {
+interface WaitingCall {
   readonly bytes: number;
   /** Returns false if the call has to wait. */
   readonly start: () => boolean;
@@ -68,20 +68,20 @@ export class ClientCalls {
   readonly #window: SendWindow<unknown>;
   readonly #gateway: Gateway<unknown>;
   readonly #handle: GroupHandle<unknown, unknown, unknown>;
-  readonly #ordered = new Fifo<Waiting>();
-  readonly #weakReads = new Fifo<Waiting>();
+  readonly #orderedCalls = new Fifo<WaitingCall>();
+  readonly #weakReads = new Fifo<WaitingCall>();
   readonly #inFlight = { writes: 0, fills: 0, reads: 0, renewals: 0 };
   /** Null if queries have no time limit. */
   readonly #limitedQueries: LimitedQueries | null;
   #session: ClientSessionId | null = null;
   /** The client session that this connection has opened. No other connection may close it. */
   #ownSession: ClientSessionId | null = null;
-  #openTimer: Timer | null = null;
+  #sessionOpenTimer: Timer | null = null;
   /** True while the rate limit on new client sessions delays the opening of this connection's session. */
   #isOpeningDelayed = false;
-  #poll: Timer | null = null;
-  /** The number of calls that have joined `#ordered` since the last {@link pump}. */
-  #arrived = 0;
+  #pollTimer: Timer | null = null;
+  /** The number of calls that have joined `#orderedCalls` since the last {@link pump}. */
+  #newCallCount = 0;
   #isStopped = false;
 
   constructor(context: ClientContext, outbox: Outbox, rights: ClientRights, views: ClientViews) {
@@ -107,33 +107,34 @@ export class ClientCalls {
 
   /** True if a query is in flight, or may be among the calls that wait. */
   get hasQueries(): boolean {
-    return this.#inFlight.reads + this.#ordered.size + this.#weakReads.size > 0;
+    return this.#inFlight.reads + this.#orderedCalls.size + this.#weakReads.size > 0;
   }
 
   openSession(id: number): void {
     const { group, clock, random } = this.#context;
-    if (this.#openTimer !== null) throw protocolError('a session is already being opened');
+    if (this.#sessionOpenTimer !== null) throw protocolError('a session is already being opened');
     if (!this.#rights.mayWrite) {
-      this.#outbox.fail(id, new SmaltiError('DENIED', READ_ONLY));
+      this.#outbox.fail(id, new SmaltiError('DENIED', READ_ONLY_TEXT));
       return;
     }
-    const secret = random.bytes(SECRET_BYTES);
+    const secret = random.bytes(SESSION_SECRET_BYTES);
     const open = async (): Promise<void> => {
       this.#session = await group.openSession({ id: this.#deriveSessionId(secret) });
       this.#ownSession = this.#session;
-      this.#openTimer = null;
+      this.#sessionOpenTimer = null;
       this.#outbox.send({ id, answer: { results: [secret] } });
     };
     this.#tenant.charge(HANDSHAKE_MS);
     this.#isOpeningDelayed = true;
-    this.#openTimer = clock.setTimer(this.#tenant.takeSession(1), () => {
+    this.#sessionOpenTimer = clock.setTimer(this.#tenant.takeSession(1), () => {
       this.#isOpeningDelayed = false;
       open().catch((error: unknown) => this.#outbox.end(toCallError(error)));
     });
   }
 
   resumeSession(secret: Uint8Array): void {
-    if (secret.length !== SECRET_BYTES) throw protocolError(`a session secret has ${secret.length} bytes`);
+    if (secret.length !== SESSION_SECRET_BYTES)
+      throw protocolError(`a session secret has ${secret.length} bytes`);
     this.#session = this.#deriveSessionId(secret);
   }
 
@@ -144,7 +145,7 @@ export class ClientCalls {
   goodbye(): void {
     const { writes, fills } = this.#inFlight;
     const session = this.#ownSession;
-    if (session === null || writes + fills + this.#ordered.size > 0) return;
+    if (session === null || writes + fills + this.#orderedCalls.size > 0) return;
     this.#ownSession = null;
     this.#session = null;
     this.#context.group.closeSession?.(session);
@@ -153,7 +154,7 @@ export class ClientCalls {
 
   write(id: number, write: Write): void {
     if (write.sequence === 0) {
-      this.#renew(id, write.command);
+      this.#renewLease(id, write.command);
       return;
     }
     if (this.#session === null) throw protocolError('a write has a sequence number, but no client session');
@@ -166,12 +167,12 @@ export class ClientCalls {
     let accepted: Accepted | undefined;
     // A write that waits is offered many times, but decoded and checked once. The ticket may change meanwhile.
     const accept = (): Accepted => {
-      if (accepted === undefined) accepted = this.#accept(write);
+      if (accepted === undefined) accepted = this.#acceptCommand(write);
       else this.#rights.authorized('commands', accepted.command);
       return accepted;
     };
     this.#add(
-      this.#ordered,
+      this.#orderedCalls,
       write.command.length + (write.given?.length ?? 0),
       () => this.#submit(id, as, write, accept, arrivedAt),
       write,
@@ -182,17 +183,19 @@ export class ClientCalls {
     read.query = new Uint8Array(read.query);
     if (read.given != null) read.given = new Uint8Array(read.given);
     this.#context.queryLimiter?.connections.add(this.#outbox);
-    this.#add(read.weak ? this.#weakReads : this.#ordered, bytesOf(read), () => this.#startQuery(id, read));
+    this.#add(read.weak ? this.#weakReads : this.#orderedCalls, bytesOf(read), () =>
+      this.#startQuery(id, read),
+    );
   }
 
   /** Starts a call in arrival order, once the earlier writes have settled. `start` returns false if the call has to wait. */
   afterWrites(bytes: number, start: () => boolean): void {
-    this.#add(this.#ordered, bytes, () => this.#inFlight.writes + this.#inFlight.fills === 0 && start());
+    this.#add(this.#orderedCalls, bytes, () => this.#inFlight.writes + this.#inFlight.fills === 0 && start());
   }
 
   /** Starts the waiting calls for which there is capacity. */
   pump(): void {
-    for (const line of [this.#ordered, this.#weakReads]) {
+    for (const line of [this.#orderedCalls, this.#weakReads]) {
       for (
         let call = line.at(0);
         call !== undefined && this.#mayStart && this.#tenant.timed(call.start);
@@ -202,29 +205,29 @@ export class ClientCalls {
         this.waitingBytes -= call.bytes;
       }
     }
-    this.#copyWaiting();
+    this.#copyWaitingCommands();
     if (
       this.#isStopped ||
-      (this.#ordered.size + this.#weakReads.size === 0 && !this.#limitedQueries?.mayLackTime)
+      (this.#orderedCalls.size + this.#weakReads.size === 0 && !this.#limitedQueries?.mayLackTime)
     )
       return;
     // The group's capacity and the active machine version change without notice.
-    this.#poll ??= this.#tenant.whenReady(() => {
-      this.#poll = null;
+    this.#pollTimer ??= this.#tenant.whenReady(() => {
+      this.#pollTimer = null;
       this.#limitedQueries?.runCharged();
       this.pump();
     });
   }
 
   /** Copies the commands of new writes that have to wait, because a view would keep its whole frame in memory. */
-  #copyWaiting(): void {
-    const { size } = this.#ordered;
-    for (let at = Math.max(0, size - this.#arrived); at < size; at++) {
-      const write = this.#ordered.at(at)?.write;
+  #copyWaitingCommands(): void {
+    const { size } = this.#orderedCalls;
+    for (let at = Math.max(0, size - this.#newCallCount); at < size; at++) {
+      const write = this.#orderedCalls.at(at)?.write;
       if (write !== undefined) write.command = new Uint8Array(write.command);
       if (write?.given != null) write.given = new Uint8Array(write.given);
     }
-    this.#arrived = 0;
+    this.#newCallCount = 0;
   }
 
   get #mayStart(): boolean {
@@ -244,8 +247,8 @@ export class ClientCalls {
     this.#isStopped = true;
     this.#context.queryLimiter?.connections.delete(this.#outbox);
     this.#limitedQueries?.stop();
-    this.#openTimer?.cancel();
-    this.#poll?.cancel();
+    this.#sessionOpenTimer?.cancel();
+    this.#pollTimer?.cancel();
     if (this.#isOpeningDelayed) this.#tenant.takeSession(-1);
     this.#isOpeningDelayed = false;
     void this.#handle.close();
@@ -262,12 +265,12 @@ export class ClientCalls {
     return toClientSessionId(hash.update(secret).digest('hex').slice(0, 32));
   }
 
-  #add(line: Fifo<Waiting>, bytes: number, start: () => boolean, write?: Write): void {
+  #add(line: Fifo<WaitingCall>, bytes: number, start: () => boolean, write?: Write): void {
     const { writes, fills, reads } = this.#inFlight;
-    if (this.#ordered.size + this.#weakReads.size + writes + fills + reads >= MAX_PENDING_CALLS)
+    if (this.#orderedCalls.size + this.#weakReads.size + writes + fills + reads >= MAX_PENDING_CALLS)
       throw protocolError(`more than ${MAX_PENDING_CALLS} calls are in flight`);
     line.add({ bytes, start, write });
-    if (line === this.#ordered) this.#arrived++;
+    if (line === this.#orderedCalls) this.#newCallCount++;
     this.waitingBytes += bytes;
   }
 
@@ -277,7 +280,7 @@ export class ClientCalls {
     // Using up the write's sequence number takes a log entry, which a read-only ticket must not cause. So force the client to abandon
     // its session, which it opened with an earlier ticket.
     if (!this.#rights.mayWrite) {
-      this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY, { outcome: 'unknown' }));
+      this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY_TEXT, { outcome: 'unknown' }));
       return true;
     }
     if (this.#handle.hasRoom?.(write.command.length) === false || !tenant.hasCapacity('callBytes'))
@@ -309,7 +312,7 @@ export class ClientCalls {
       verdict.command,
       (error, executed) => {
         this.#countInFlight('writes', -1, bytes);
-        this.#window.settled(verdict, bytes, now, this.#ordered.size > 0);
+        this.#window.settled(verdict, bytes, now, this.#orderedCalls.size > 0);
         // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends the write and notices
         // that the write overtook those reads.
         if (executed !== null && this.#isStopped) return;
@@ -321,7 +324,7 @@ export class ClientCalls {
     return true;
   }
 
-  #accept(write: Write): Accepted {
+  #acceptCommand(write: Write): Accepted {
     const { service, inputChecker } = this.#context;
     const sent = this.#rights.authorized('commands', decodeCommand(service, write.command));
     const command = inputChecker === null ? sent : inputChecker.checked('command', sent, write.given);
@@ -363,7 +366,7 @@ export class ClientCalls {
     return true;
   }
 
-  #renew(id: number, bytes: Uint8Array): void {
+  #renewLease(id: number, bytes: Uint8Array): void {
     const { service, renewals, limitedRenewals } = this.#context;
     const tenant = this.#tenant;
     const command = decodeCommand(service, bytes);
@@ -422,9 +425,9 @@ export class ClientCalls {
     this.#countInFlight('reads', 1);
     if (this.#limitedQueries !== null) {
       const passed = this.#limitedQueries.add(query, read, (outcome) =>
-        this.#endLimited(id, reservedMs, outcome),
+        this.#finishLimitedQuery(id, reservedMs, outcome),
       );
-      this.#handle.ask(NO_QUERY, passed, { consistency });
+      this.#handle.ask(BARRIER_QUERY, passed, { consistency });
       return true;
     }
     this.#handle.ask(
@@ -446,7 +449,7 @@ export class ClientCalls {
   }
 
   /** A ticket that overruns its time keeps its connection here, because the client would only take its queries to the next node. */
-  #endLimited(id: number, reservedMs: number, outcome: QueryOutcome): void {
+  #finishLimitedQuery(id: number, reservedMs: number, outcome: QueryOutcome): void {
     this.#countInFlight('reads', -1);
     this.#tenant.charge(-reservedMs);
     if (this.#isStopped) return;

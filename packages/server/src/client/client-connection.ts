@@ -26,13 +26,13 @@ import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
 
 /** If this node lags behind the log position that a new client has seen, the node has this long to catch up. */
-const CATCH_UP_MS = 1_000;
+const CATCH_UP_WAIT_MS = 1_000;
 /** Reads and change feeds pause while this many bytes are unsent. */
 const CONGESTED_BYTES = 1024 * 1024;
 /** The connection ends if the answers to calls in flight exceed this many bytes. */
 const MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 /** The size of a reply besides its payload. */
-const REPLY_BYTES = 32;
+const REPLY_OVERHEAD_BYTES = 32;
 /**
  * While queries block the event loop, a waiting client gets a frame at this interval, because it may leave after 1.5 s of silence. Over TLS
  * only the first frame leaves before the loop runs again, so that frame comes late enough to cover the default limit of a query.
@@ -40,7 +40,7 @@ const REPLY_BYTES = 32;
 const KEEP_ALIVE_MS = 800;
 
 /** The memory of a request that waits, besides its payload. */
-const REQUEST_BYTES = 256;
+const REQUEST_OVERHEAD_BYTES = 256;
 const MAX_DEFERRED = 16_384;
 
 /** The socket of a client. */
@@ -61,28 +61,28 @@ export interface ClientPort {
 /** The node's side of one client connection. It does no I/O of its own, and sends its replies in one frame per event loop turn. */
 export class ClientConnection implements Outbox {
   readonly #context: ClientContext;
-  readonly #port: ClientPort;
+  readonly #socket: ClientPort;
   readonly #rights: ClientRights;
   readonly #views: ClientViews;
   readonly #calls: ClientCalls;
   readonly #topics: ClientTopics;
   readonly #tenant: Tenant;
   /** The frames that wait because the ticket's subject has used up its time. */
-  readonly #frames = new Fifo<Uint8Array>();
+  readonly #waitingFrames = new Fifo<Uint8Array>();
   /** The requests for the node's own state that wait for time. They keep their order, because they refer to each other. */
-  readonly #deferred = new Fifo<{ readonly request: Request; readonly applied: number }>();
-  /** The memory of `#frames` and `#deferred`. */
+  readonly #deferredRequests = new Fifo<{ readonly request: Request; readonly applied: number }>();
+  /** The memory of `#waitingFrames` and `#deferredRequests`. */
   #inputBytes = 0;
-  #continuation: Timer | null = null;
+  #resumeTimer: Timer | null = null;
   #isPaused = false;
   #state: 'new' | 'greeting' | 'open' | 'ending' | 'closed' = 'new';
   #endReason: SmaltiError | null = null;
   #replies: OutgoingReply[] = [];
   #replyBytes = 0;
   #isFlushDue = false;
-  #isRenewing = false;
+  #isRenewingTicket = false;
   /** The last frame, without the parts that a keep-alive frame must not repeat. */
-  #emptyFrame: OutgoingFrame = {};
+  #keepAliveFrame: OutgoingFrame = {};
   #sentAt = 0;
   #receivedAt = 0;
   #owesPong = false;
@@ -91,7 +91,7 @@ export class ClientConnection implements Outbox {
 
   constructor(context: ClientContext, port: ClientPort) {
     this.#context = context;
-    this.#port = port;
+    this.#socket = port;
     this.#rights = new ClientRights(context, this);
     this.#tenant = this.#rights.tenant;
     this.#views = new ClientViews(context, this, this.#rights);
@@ -124,20 +124,20 @@ export class ClientConnection implements Outbox {
 
   receive(frame: Uint8Array): void {
     if (this.hasEnded) return;
-    this.#frames.add(frame);
+    this.#waitingFrames.add(frame);
     this.#inputBytes += frame.length;
     this.#serveInput();
   }
 
   /** Reads the frames and serves the deferred requests for which the ticket's subject has time. The socket is paused while frames wait. */
   #serveInput(): void {
-    const [tenant, frames] = [this.#tenant, this.#frames];
+    const [tenant, frames] = [this.#tenant, this.#waitingFrames];
     this.#rights.checkExpiry();
     try {
       while (!this.hasEnded && frames.size > 0 && tenant.mayReadFrame((frames.at(0) as Uint8Array).length))
-        this.#read(frames.shift() as Uint8Array);
+        this.#readFrame(frames.shift() as Uint8Array);
       while (!this.hasEnded && tenant.hasTime) {
-        const deferred = this.#deferred.shift();
+        const deferred = this.#deferredRequests.shift();
         if (deferred === undefined) break;
         tenant.timed(() => this.#serveDeferred(deferred.request, deferred.applied));
       }
@@ -147,16 +147,16 @@ export class ClientConnection implements Outbox {
       );
     }
     if (this.hasEnded) return;
-    this.#pause(frames.size > 0);
-    if (frames.size + this.#deferred.size > 0) this.#continueLater();
+    this.#setPaused(frames.size > 0);
+    if (frames.size + this.#deferredRequests.size > 0) this.#continueLater();
   }
 
-  #pause(isPaused: boolean): void {
-    if (isPaused !== this.#isPaused) this.#port.pause?.(isPaused);
+  #setPaused(isPaused: boolean): void {
+    if (isPaused !== this.#isPaused) this.#socket.pause?.(isPaused);
     this.#isPaused = isPaused;
   }
 
-  #read(frame: Uint8Array): void {
+  #readFrame(frame: Uint8Array): void {
     const serve = (request: Request): boolean => {
       this.#serve(request);
       return !this.hasEnded;
@@ -172,8 +172,8 @@ export class ClientConnection implements Outbox {
 
   /** The work continues at once when its turn comes, so that its time is charged before the next connection gets a turn. */
   #continueLater(): void {
-    this.#continuation ??= this.#tenant.whenReady(() => {
-      this.#continuation = null;
+    this.#resumeTimer ??= this.#tenant.whenReady(() => {
+      this.#resumeTimer = null;
       this.#serveInput();
       if (!this.hasEnded) this.#flush(true);
     });
@@ -186,7 +186,7 @@ export class ClientConnection implements Outbox {
     }
     this.#tenant.charge(transferMs(bytes));
     this.#replies.push(reply);
-    this.#replyBytes += bytes + REPLY_BYTES;
+    this.#replyBytes += bytes + REPLY_OVERHEAD_BYTES;
     this.wake();
   }
 
@@ -197,7 +197,7 @@ export class ClientConnection implements Outbox {
   wake(): void {
     if (this.#isFlushDue || this.#state === 'closed') return;
     this.#isFlushDue = true;
-    this.#port.defer(() => this.#flush(false));
+    this.#socket.defer(() => this.#flush(false));
   }
 
   keepAlive(now: number): void {
@@ -206,7 +206,7 @@ export class ClientConnection implements Outbox {
     const waitsSince = this.#owesPong ? this.#sentAt : Math.max(this.#sentAt, this.#receivedAt);
     if (now - waitsSince < KEEP_ALIVE_MS) return;
     this.#sentAt = now;
-    this.#port.send(encodeNodeFrame(this.#emptyFrame), () => {});
+    this.#socket.send(encodeNodeFrame(this.#keepAliveFrame), () => {});
   }
 
   end(reason: SmaltiError): void {
@@ -224,16 +224,16 @@ export class ClientConnection implements Outbox {
   }
 
   get #unsentBytes(): number {
-    return this.#replyBytes + this.#port.unsentBytes;
+    return this.#replyBytes + this.#socket.unsentBytes;
   }
 
-  get #applied(): number {
+  get #appliedIndex(): number {
     return this.#context.group.status().applied.index;
   }
 
   #release(): void {
-    this.#pause(false);
-    this.#continuation?.cancel();
+    this.#setPaused(false);
+    this.#resumeTimer?.cancel();
     this.#rights.close();
     this.#calls.stop();
     this.#views.close();
@@ -247,17 +247,17 @@ export class ClientConnection implements Outbox {
     else if (!this.isOpen) throw protocolError('a client must send a hello, and wait for the welcome');
     else if (request.write != null) calls.write(id, request.write);
     else if (request.read != null) calls.read(id, request.read);
-    else if (request.ping != null) this.#pong();
+    else if (request.ping != null) this.#schedulePong();
     else if (request.openSession != null) calls.openSession(id);
     else if (request.resumeSession != null) calls.resumeSession(request.resumeSession);
     else if (request.goodbye != null) calls.goodbye();
-    else if (request.renew != null) void this.#renew(id, request.renew);
+    else if (request.renew != null) void this.#renewTicket(id, request.renew);
     else if (request.publish != null) this.#publish(id, request.publish);
-    else if (!this.#tenant.isLimited && this.#deferred.size === 0) this.#serveLocally(request);
+    else if (!this.#tenant.isLimited && this.#deferredRequests.size === 0) this.#serveLocally(request);
     else this.#defer(request);
   }
 
-  #pong(): void {
+  #schedulePong(): void {
     this.#owesPong = true;
     this.wake();
   }
@@ -268,9 +268,9 @@ export class ClientConnection implements Outbox {
     if (request.observe != null) request.observe = new Uint8Array(request.observe);
     if (request.subscribe != null) request.subscribe = new Uint8Array(request.subscribe);
     if (request.follow != null) request.follow.subject = new Uint8Array(request.follow.subject);
-    this.#deferred.add({ request, applied: this.#applied });
+    this.#deferredRequests.add({ request, applied: this.#appliedIndex });
     this.#inputBytes += requestBytes(request);
-    if (this.#deferred.size > MAX_DEFERRED)
+    if (this.#deferredRequests.size > MAX_DEFERRED)
       throw overloaded(`more than ${MAX_DEFERRED} requests are waiting`);
   }
 
@@ -279,7 +279,7 @@ export class ClientConnection implements Outbox {
     const { follow } = request;
     this.#inputBytes -= requestBytes(request);
     // A feed that starts "now" must include the client's later writes, which have not waited.
-    if (follow != null && follow.index == null && applied < this.#applied)
+    if (follow != null && follow.index == null && applied < this.#appliedIndex)
       Object.assign(follow, { index: applied, ordinal: END_OF_ENTRY });
     this.#serveLocally(request);
   }
@@ -317,16 +317,18 @@ export class ClientConnection implements Outbox {
   }
 
   async #admit(hello: Hello): Promise<void> {
-    await this.#rights.authenticate(hello, this.#port.remoteAddress);
+    await this.#rights.authenticate(hello, this.#socket.remoteAddress);
     if (this.hasEnded) return;
     this.#isAuthenticated = true;
     this.#checkCluster(hello);
-    await this.#context.group.when.reaches('applied', hello.seen, { timeoutMs: CATCH_UP_MS }).catch(() => {
-      throw this.#whyBehind(hello.seen);
-    });
+    await this.#context.group.when
+      .reaches('applied', hello.seen, { timeoutMs: CATCH_UP_WAIT_MS })
+      .catch(() => {
+        throw this.#whyBehind(hello.seen);
+      });
     if (this.hasEnded) return;
     this.#state = 'open';
-    this.#welcome();
+    this.#sendWelcome();
   }
 
   /** Explains to an authenticated client why this node has not applied the index that the client has seen. */
@@ -341,7 +343,7 @@ export class ClientConnection implements Outbox {
     return new SmaltiError('OFFLINE', text + why);
   }
 
-  #welcome(): void {
+  #sendWelcome(): void {
     const { group, maxCommandBytes } = this.#context;
     const { cluster } = group.status();
     const { expiresInMs } = this.#rights;
@@ -349,22 +351,22 @@ export class ClientConnection implements Outbox {
   }
 
   /** A failed renewal leaves the old ticket in effect. */
-  async #renew(id: number, ticket: string): Promise<void> {
-    if (this.#isRenewing) {
+  async #renewTicket(id: number, ticket: string): Promise<void> {
+    if (this.#isRenewingTicket) {
       this.fail(id, new SmaltiError('OVERLOADED', 'another ticket is being validated', { retryable: true }));
       return;
     }
-    this.#isRenewing = true;
+    this.#isRenewingTicket = true;
     try {
       await this.#rights.renew(ticket);
       this.#views.reauthorize();
       this.#topics.reauthorize();
-      this.#welcome();
+      this.#sendWelcome();
       this.send({ id, answer: {} });
     } catch (error) {
       this.fail(id, toCallError(error));
     }
-    this.#isRenewing = false;
+    this.#isRenewingTicket = false;
   }
 
   /** Throws unless the client expects this cluster and its state machine. */
@@ -418,17 +420,17 @@ export class ClientConnection implements Outbox {
       machineVersion: status.machineVersion.inForce,
       diverged: status.checkpoints?.diverged != null,
     };
-    this.#emptyFrame = { ...frame, replies: null, caughtUp: null, time: 0 };
+    this.#keepAliveFrame = { ...frame, replies: null, caughtUp: null, time: 0 };
     this.#sentAt = this.#context.clock.now();
     this.#owesPong = false;
     this.#tenant.timed(() =>
-      this.#port.send(encodeNodeFrame(this.#isAuthenticated ? frame : { replies }), () => {
+      this.#socket.send(encodeNodeFrame(this.#isAuthenticated ? frame : { replies }), () => {
         if (isHeldUp) this.wake();
       }),
     );
     if (reason === null) return;
     this.#state = 'closed';
-    this.#port.close();
+    this.#socket.close();
   }
 }
 
@@ -437,5 +439,5 @@ function hasHealthyPeer({ id, members }: GroupStatus): boolean {
 }
 
 function requestBytes({ holds, observe, subscribe, follow }: Request): number {
-  return REQUEST_BYTES + ((holds ?? observe ?? subscribe ?? follow?.subject)?.length ?? 0);
+  return REQUEST_OVERHEAD_BYTES + ((holds ?? observe ?? subscribe ?? follow?.subject)?.length ?? 0);
 }

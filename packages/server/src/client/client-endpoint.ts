@@ -30,7 +30,7 @@ const PING_MS = 15_000;
 /** A socket is destroyed when this many pings in a row have had no answer. */
 const MAX_UNANSWERED_PINGS = 9;
 /** While a client's frame arrives slowly, the node sends a frame at this interval, because the client's ping is stuck behind its frame. */
-const PROGRESS_MS = 250;
+const PROGRESS_FRAME_EVERY_MS = 250;
 
 /** A connection's socket, and the memory that it held when it was last measured. */
 interface Client {
@@ -112,10 +112,10 @@ export class ClientEndpoint {
       },
       send: (frame, written) => {
         socket.send(frame, () => {
-          this.#measure(connection);
+          this.#updateMemoryUse(connection);
           written();
         });
-        this.#measure(connection);
+        this.#updateMemoryUse(connection);
         if (connection.isOpen) clearTimeout(deadline);
       },
       pause: (isPaused) => (isPaused ? socket.pause() : socket.resume()),
@@ -134,13 +134,13 @@ export class ClientEndpoint {
       if (!isWelcomed) helloBytes += chunk.length;
       if (helloBytes > MAX_HELLO_BYTES) socket.terminate();
       client.partialBytes += chunk.length;
-      this.#measure(connection);
+      this.#updateMemoryUse(connection);
     });
     keepAlive(socket, raw, () => connection.isOpen && connection.wake());
     socket.on('message', (frame: Buffer) => {
       client.partialBytes = 0;
       connection.receive(frame);
-      this.#measure(connection);
+      this.#updateMemoryUse(connection);
     });
     socket.on('error', () => socket.terminate());
     socket.on('close', () => {
@@ -154,17 +154,18 @@ export class ClientEndpoint {
    * Updates the recorded memory use of a connection. If the total is over the limit, connections are dropped, and their clients
    * resend their calls.
    */
-  #measure(connection: ClientConnection): void {
+  #updateMemoryUse(connection: ClientConnection): void {
     const client = this.#clients.get(connection);
     if (client === undefined) return;
     const bytes = connection.heldBytes + client.partialBytes;
     this.#heldBytes += bytes - client.bytes;
     client.bytes = bytes;
-    if (this.#heldBytes > processHeap.limit * HEAP_SHARE) this.#drop(this.#largest() ?? connection);
+    if (this.#heldBytes > processHeap.limit * HEAP_SHARE)
+      this.#drop(this.#pickConnectionToDrop() ?? connection);
   }
 
   /** Returns the largest connection of the subject that holds the most, unless ticket holders hold only a small part of the memory. */
-  #largest(): ClientConnection | undefined {
+  #pickConnectionToDrop(): ClientConnection | undefined {
     const totals = new Map<string | null, number>();
     for (const [{ subject }, { bytes }] of this.#clients)
       totals.set(subject, (totals.get(subject) ?? 0) + bytes);
@@ -203,7 +204,7 @@ export function keepAlive(socket: WebSocket, raw: Socket, progressed: () => void
     const now = performance.now();
     unanswered = 0;
     reportedAt ??= now;
-    if (now - reportedAt < PROGRESS_MS) return;
+    if (now - reportedAt < PROGRESS_FRAME_EVERY_MS) return;
     reportedAt = now;
     progressed();
   });

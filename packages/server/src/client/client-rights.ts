@@ -17,8 +17,8 @@ export class ClientRights {
   readonly #outbox: Outbox;
   /** Null for a client that may do anything. */
   #ticket: Ticket | null = null;
-  #expiry: Timer | null = null;
-  #isCounted = false;
+  #expiryTimer: Timer | null = null;
+  #isConnectionCounted = false;
   #isClosed = false;
 
   constructor(context: ClientContext, outbox: Outbox) {
@@ -50,7 +50,7 @@ export class ClientRights {
   /** @throws SmaltiError `DENIED`, `OVERLOADED`, or `OFFLINE` if the validator has failed. */
   async authenticate({ password, ticket }: Hello, remoteAddress: string | undefined): Promise<void> {
     const { access } = this.#context;
-    if (ticket !== '') return this.#adoptTicket(await this.#validate(ticket));
+    if (ticket !== '') return this.#adoptTicket(await this.#validateTicket(ticket));
     if (access.keepsOut(remoteAddress)) {
       const text = 'this node runs in protected mode without a password, so it serves only local clients';
       throw new SmaltiError('DENIED', text);
@@ -71,7 +71,7 @@ export class ClientRights {
    */
   async renew(text: string): Promise<void> {
     if (this.#ticket === null) throw new SmaltiError('DENIED', 'this client did not connect with a ticket');
-    const ticket = await this.#validate(text);
+    const ticket = await this.#validateTicket(text);
     if (ticket.principal !== this.principal)
       throw new SmaltiError('DENIED', 'the new ticket has another subject or issuer: connect again with it');
     this.#adoptTicket(ticket);
@@ -125,12 +125,12 @@ export class ClientRights {
 
   close(): void {
     this.#isClosed = true;
-    this.#expiry?.cancel();
-    if (this.#isCounted) this.tenant.add('connections', -1);
+    this.#expiryTimer?.cancel();
+    if (this.#isConnectionCounted) this.tenant.add('connections', -1);
     this.tenant.leave();
   }
 
-  #validate(text: string): Promise<Ticket> {
+  #validateTicket(text: string): Promise<Ticket> {
     const { access, clock } = this.#context;
     this.tenant.charge(HANDSHAKE_MS);
     return Ticket.validate(access.tickets, text, clock.wallNow());
@@ -140,8 +140,8 @@ export class ClientRights {
     if (this.#isClosed) return;
     this.#ticket = ticket;
     this.tenant.assign(ticket);
-    this.#isCounted ||= this.tenant.claim('connections');
-    if (!this.#isCounted)
+    this.#isConnectionCounted ||= this.tenant.claim('connections');
+    if (!this.#isConnectionCounted)
       throw overloaded(
         "the ticket's subject has too many connections to this node: close those that are unused",
       );
@@ -149,11 +149,11 @@ export class ClientRights {
   }
 
   #watchExpiry(): void {
-    this.#expiry?.cancel();
+    this.#expiryTimer?.cancel();
     this.checkExpiry();
     if (this.#isClosed) return;
     const delayMs = Math.min(Math.max(1, this.expiresInMs), MAX_EXPIRY_CHECK_MS);
-    this.#expiry = this.#context.clock.setTimer(delayMs, () => this.#watchExpiry());
+    this.#expiryTimer = this.#context.clock.setTimer(delayMs, () => this.#watchExpiry());
   }
 }
 

@@ -15,7 +15,7 @@ const MAX_ECHO_BYTES = 1024 * 1024;
 /** A ticket holder's message is refused once it has waited this long for a member that is falling behind. */
 const MAX_BACKLOG_WAIT_MS = 1_000;
 /** The memory of a queued message besides its payload. */
-const MESSAGE_BYTES = 64;
+const MESSAGE_OVERHEAD_BYTES = 64;
 
 interface Subscription {
   readonly name: string;
@@ -37,7 +37,7 @@ export class ClientTopics {
     readonly messageId: TopicMessageId | undefined;
   }>();
   /** The subscriptions whose newest item in the queue is a null payload, which marks missing messages. */
-  readonly #lagging = new Set<number>();
+  readonly #laggingIds = new Set<number>();
   /**
    * The bytes that the client's own messages have added to the queue. Any message that leaves the queue reduces this count, even another
    * publisher's, so other publishers cannot block this client.
@@ -60,7 +60,7 @@ export class ClientTopics {
     return () => {
       try {
         this.#rights.authorizeTopic('write', name);
-        if (this.#echoBytes >= MAX_ECHO_BYTES || !this.#isReady()) return false;
+        if (this.#echoBytes >= MAX_ECHO_BYTES || !this.#ensureReady()) return false;
         const { tenant } = this.#rights;
         // A link whose queue overflows drops everybody's messages.
         if (tenant.isLimited && this.#broker.hasBacklog) {
@@ -84,10 +84,10 @@ export class ClientTopics {
     const name = latin1Of(topic, 0);
     this.cancel(id);
     if (this.#subscriptions.size >= MAX_SUBSCRIPTIONS) this.#outbox.fail(id, tooManySubscriptions());
-    else if (this.#isAllowed(id, name)) this.#add(id, name);
+    else if (this.#checkAllowed(id, name)) this.#addSubscription(id, name);
   }
 
-  #add(id: number, name: string): void {
+  #addSubscription(id: number, name: string): void {
     try {
       const release = this.#rights.claimSubscription(name.length);
       const unfollow = this.#follow(id, name);
@@ -112,10 +112,10 @@ export class ClientTopics {
       const next = this.#queue.shift();
       if (next === undefined) return;
       const { id, payload, messageId } = next;
-      const bytes = MESSAGE_BYTES + (payload?.length ?? 0);
+      const bytes = MESSAGE_OVERHEAD_BYTES + (payload?.length ?? 0);
       this.queuedBytes -= bytes;
       this.#echoBytes = Math.max(0, this.#echoBytes - bytes);
-      if (payload === null) this.#lagging.delete(id);
+      if (payload === null) this.#laggingIds.delete(id);
       if (!this.#subscriptions.has(id)) continue;
       if (payload === null) this.#outbox.send({ id, lagged: true });
       else this.#outbox.send({ id, message: Buffer.from(payload, 'latin1'), ...messageId }, payload.length);
@@ -124,7 +124,7 @@ export class ClientTopics {
 
   /** Ends the subscriptions that a renewed ticket does not allow. */
   reauthorize(): void {
-    for (const [id, { name }] of this.#subscriptions) if (!this.#isAllowed(id, name)) this.cancel(id);
+    for (const [id, { name }] of this.#subscriptions) if (!this.#checkAllowed(id, name)) this.cancel(id);
   }
 
   close(): void {
@@ -134,11 +134,11 @@ export class ClientTopics {
   #follow(id: number, name: string): () => void {
     const enqueue = (given: string | null, messageId?: TopicMessageId): void => {
       const payload = this.queuedBytes < MAX_QUEUED_BYTES ? given : null;
-      if (payload !== null) this.#lagging.delete(id);
-      else if (this.#lagging.has(id)) return;
-      else this.#lagging.add(id);
+      if (payload !== null) this.#laggingIds.delete(id);
+      else if (this.#laggingIds.has(id)) return;
+      else this.#laggingIds.add(id);
       this.#queue.add({ id, payload, messageId });
-      this.queuedBytes += MESSAGE_BYTES + (payload?.length ?? 0);
+      this.queuedBytes += MESSAGE_OVERHEAD_BYTES + (payload?.length ?? 0);
       this.#outbox.wake();
     };
     return this.#broker.follow(name, {
@@ -155,7 +155,7 @@ export class ClientTopics {
   }
 
   /** Fails the subscription unless the ticket allows it. */
-  #isAllowed(id: number, name: string): boolean {
+  #checkAllowed(id: number, name: string): boolean {
     try {
       this.#rights.authorizeTopic('read', name);
       return true;
@@ -166,7 +166,7 @@ export class ClientTopics {
   }
 
   /** Returns true if the node is ready for topics, and otherwise starts to wait for that. @throws SmaltiError once for each failed wait. */
-  #isReady(): boolean {
+  #ensureReady(): boolean {
     if (this.#broker.isReady) return true;
     const readiness = this.#readiness;
     if (readiness === 'waiting') return false;

@@ -34,8 +34,8 @@ import type { Tenant } from '../shares/tenant.ts';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import {
   decodeConditions,
-  decodeObserved,
-  decodeSubject,
+  decodeFeedSubject,
+  decodeObservedQuery,
   encodeKvResult,
   toCallError,
 } from './call-codec.ts';
@@ -56,20 +56,20 @@ interface Subscription {
   /** Sends the pending replies. Returns true for a change feed that has sent all its changes. */
   readonly poll?: () => boolean;
   grant?(credit: number): void;
-  readonly pages?: Pages;
+  readonly pages?: PagedResult;
   close(): void;
   /** Returns the subscription to the ticket holder's share. */
   release?: () => void;
 }
 
 /** The result of a query, encoded part by part from one snapshot. */
-class Pages {
+class PagedResult {
   readonly index: number;
   /** Null if the result needs no snapshot. */
   readonly source: KvStream['source'] | null;
   /** Null once the result is closed. */
   #pages: Iterator<KvResult> | null;
-  readonly #releases: (() => void)[] = [];
+  readonly #cleanups: (() => void)[] = [];
 
   constructor(result: ReturnType<KvMachine['read']>, index: number) {
     this.index = index;
@@ -79,12 +79,12 @@ class Pages {
   }
 
   onClose(release: () => void): void {
-    this.#releases.push(release);
+    this.#cleanups.push(release);
   }
 
   close(): void {
     this.#pages = null;
-    for (const release of this.#releases.splice(0)) release();
+    for (const release of this.#cleanups.splice(0)) release();
   }
 
   /** @throws SmaltiError `OVERLOADED` if the node has closed the result before its end. */
@@ -117,7 +117,7 @@ export class ClientViews {
   readonly #tenant: Tenant;
   readonly #subscriptions = new Map<number, Subscription>();
   /** The subscriptions that wait for time or for a snapshot, in the order in which they are polled. */
-  readonly #due = new Set<number>();
+  readonly #dueIds = new Set<number>();
 
   constructor(context: ClientContext, outbox: Outbox, rights: ClientRights) {
     this.#context = context;
@@ -128,7 +128,7 @@ export class ClientViews {
 
   /** True if the last {@link poll} has left work for which the ticket holder's share has no capacity now. */
   get isWaiting(): boolean {
-    return this.#due.size > 0;
+    return this.#dueIds.size > 0;
   }
 
   /**
@@ -142,16 +142,16 @@ export class ClientViews {
 
   /** Answers a query together with its conditions, or with its first pages. */
   answerQuery(id: number, query: KvQuery, { conditions, paged }: Read): void {
-    this.#guard(id, () => {
+    this.#runOrFail(id, () => {
       const machine = this.#machine;
       const { index, term } = this.#context.group.status().applied;
       const taken = conditions ? encodePlain(conditionsOn(query, machine)) : null;
-      const pages = new Pages(paged ? this.#read(query) : this.#query(query), index);
+      const pages = new PagedResult(paged ? this.#read(query) : this.#query(query), index);
       const { part, bytes } = pages.next();
       if (!paged) part.more = false;
       if (!part.more) pages.close();
       else if (this.#pinSnapshot(pages, () => pages.close()))
-        this.#add(id, 0, { reads: [query], pages, close: () => pages.close() });
+        this.#addSubscription(id, 0, { reads: [query], pages, close: () => pages.close() });
       else
         throw overloaded(
           "the ticket's subject has too many unfinished reads of large collections: finish or leave their loops",
@@ -162,7 +162,7 @@ export class ClientViews {
   }
 
   nextPages(id: number, readId: number): void {
-    this.#guard(id, () => {
+    this.#runOrFail(id, () => {
       const pages = this.#subscriptions.get(readId)?.pages;
       if (pages === undefined) throw new SmaltiError('LINK_LOST', 'the paged read has ended; read again');
       const { part, bytes } = pages.next();
@@ -172,20 +172,23 @@ export class ClientViews {
   }
 
   holds(id: number, bytes: Uint8Array): void {
-    this.#guard(id, () => {
+    this.#runOrFail(id, () => {
       const machine = this.#machine;
       const { conditions } = this.#rights.authorized('queries', decodeConditions(bytes));
       const verdicts = Uint8Array.from(conditions, (each) =>
         Number(/* mark: condition-holds */ machine.holds(each)),
       );
-      this.#outbox.send({ id, answer: { results: [verdicts], index: this.#applied() } }, verdicts.length);
+      this.#outbox.send(
+        { id, answer: { results: [verdicts], index: this.#appliedIndex() } },
+        verdicts.length,
+      );
     });
   }
 
   reach(id: number, index: number): void {
-    this.#guard(id, () => {
+    this.#runOrFail(id, () => {
       const cancelled = new AbortController();
-      this.#add(id, 0, { reads: [], close: () => cancelled.abort() });
+      this.#addSubscription(id, 0, { reads: [], close: () => cancelled.abort() });
       // The wait fails only if it is cancelled, or if the group ends. The end of the group also closes the connection.
       this.#context.group.when.reaches('applied', index, { signal: cancelled.signal }).then(
         () => this.#outbox.send({ id, answer: { index } }),
@@ -195,9 +198,9 @@ export class ClientViews {
   }
 
   observe(id: number, bytes: Uint8Array): void {
-    this.#guard(id, () => {
+    this.#runOrFail(id, () => {
       const machine = this.#machine;
-      const query = decodeObserved(this.#context.service, bytes);
+      const query = decodeObservedQuery(this.#context.service, bytes);
       const keys = observedKeys(query);
       if (keys.length === 0) throw new SmaltiError('BAD_OPTION', `the query ${query.op} cannot be observed`);
       let isDue = /* mark: first-state-is-due */ true;
@@ -211,7 +214,7 @@ export class ClientViews {
         const mayWork = this.#rights.allows({ ...query, dead: 1 });
         unfollows.push(workerCountsOf(machine).add(query.name, mayWork ? workersIn(query) : 0));
       }
-      this.#add(id, bytes.length, {
+      this.#addSubscription(id, bytes.length, {
         reads: [query],
         poll: () => {
           if (!isDue || this.#outbox.isCongested) return false;
@@ -229,7 +232,7 @@ export class ClientViews {
   }
 
   follow(id: number, follow: Follow): void {
-    this.#guard(id, () => this.#add(id, follow.subject.length, this.#openFeed(id, follow)));
+    this.#runOrFail(id, () => this.#addSubscription(id, follow.subject.length, this.#openFeed(id, follow)));
   }
 
   grant(id: number, credit: number): void {
@@ -240,7 +243,7 @@ export class ClientViews {
   cancel(id: number): void {
     const subscription = this.#subscriptions.get(id);
     this.#subscriptions.delete(id);
-    this.#due.delete(id);
+    this.#dueIds.delete(id);
     subscription?.close();
     subscription?.release?.();
   }
@@ -256,12 +259,12 @@ export class ClientViews {
     const tenant = this.#tenant;
     this.hasMore = false;
     // The subscriptions that were left over stay first, so that none starves.
-    if (!isContinued) for (const id of this.#subscriptions.keys()) this.#due.add(id);
-    for (const id of [...this.#due]) {
+    if (!isContinued) for (const id of this.#subscriptions.keys()) this.#dueIds.add(id);
+    for (const id of [...this.#dueIds]) {
       if (!tenant.hasTime) break;
-      this.#due.delete(id);
+      this.#dueIds.delete(id);
       const poll = this.#subscriptions.get(id)?.poll;
-      this.#guard(id, () => {
+      this.#runOrFail(id, () => {
         if (poll !== undefined && tenant.timed(poll)) caughtUp.push(id);
       });
     }
@@ -271,7 +274,7 @@ export class ClientViews {
   /** Ends the subscriptions that a renewed ticket does not allow. */
   reauthorize(): void {
     for (const [id, subscription] of this.#subscriptions)
-      this.#guard(id, () => this.#authorize(subscription));
+      this.#runOrFail(id, () => this.#authorize(subscription));
   }
 
   close(): void {
@@ -290,7 +293,9 @@ export class ClientViews {
   #query(query: KvQuery): KvResult {
     const result = this.#machine.query(query);
     if ((query.op === 'getjobs' || query.op === 'findjob') && !query.values && this.#tenant.isLimited)
-      this.#tenant.delay(unknownIds('ids' in query ? query.ids : [query.dedupKey], result) * UNKNOWN_JOB_MS);
+      this.#tenant.delay(
+        countUnknownJobs('ids' in query ? query.ids : [query.dedupKey], result) * UNKNOWN_JOB_MS,
+      );
     return result;
   }
 
@@ -301,7 +306,7 @@ export class ClientViews {
     return this.#query(query);
   }
 
-  #applied(): number {
+  #appliedIndex(): number {
     return this.#context.group.status().applied.index;
   }
 
@@ -309,11 +314,11 @@ export class ClientViews {
     const machine = this.#machine;
     const outbox = this.#outbox;
     const { group, clock } = this.#context;
-    const subject = decodeSubject(follow.subject);
+    const subject = decodeFeedSubject(follow.subject);
     const feed = new LocalFeed(
       {
         changes: machine.changes,
-        applied: () => this.#applied(),
+        applied: () => this.#appliedIndex(),
         query: (query, consistency, options) => group.query(query, consistency, options) as Promise<Placed>,
         peek: (query) => machine.query(query),
         clock,
@@ -323,7 +328,7 @@ export class ClientViews {
     feed.changed(() => outbox.wake());
     const { contentOnly } = follow;
     let { credit } = follow;
-    let content: Pages | null = null;
+    let content: PagedResult | null = null;
     /** True while the transfer of the content waits for the ticket holder's share. */
     let needsContent = false;
     const poll = (): boolean => {
@@ -341,11 +346,11 @@ export class ClientViews {
         const change: ReturnType<typeof feed.next> = needsContent ? 'content' : feed.next();
         if (change === null) return !feed.isWaiting;
         if (change === 'content' || contentOnly) {
-          const pages = new Pages(this.#read(subject.content), this.#applied());
+          const pages = new PagedResult(this.#read(subject.content), this.#appliedIndex());
           // A feed cannot start its content again, but the client does so on its next connection.
           needsContent = !this.#pinSnapshot(pages, () => outbox.end(tooOldError()));
           if (needsContent) {
-            this.#due.add(id);
+            this.#dueIds.add(id);
             return false;
           }
           content = pages;
@@ -381,7 +386,7 @@ export class ClientViews {
    * Counts a snapshot until it is closed, or closes it and returns false if the ticket holder may not keep it.
    * @param end is called if the snapshot keeps too much old data.
    */
-  #pinSnapshot(pages: Pages, end: () => void): boolean {
+  #pinSnapshot(pages: PagedResult, end: () => void): boolean {
     const [tenant, { service }] = [this.#tenant, this.#context];
     if (pages.source === null || !usesKeyspace(service)) return true;
     // Old versions of the state count as used memory, so a ticket holder may keep only one while memory is short.
@@ -396,7 +401,7 @@ export class ClientViews {
   }
 
   /** @param bytes the size of the request that the subscription keeps. */
-  #add(id: number, bytes: number, subscription: Subscription): void {
+  #addSubscription(id: number, bytes: number, subscription: Subscription): void {
     this.cancel(id);
     this.#subscriptions.set(id, subscription);
     subscription.release = this.#rights.claimSubscription(bytes);
@@ -410,7 +415,7 @@ export class ClientViews {
   }
 
   /** Runs a step of a request. If it throws, only that request fails, unless the group has ended. */
-  #guard(id: number, step: () => void): void {
+  #runOrFail(id: number, step: () => void): void {
     try {
       step();
     } catch (thrown) {
@@ -439,7 +444,7 @@ function latin1Bytes(text: string | null): Uint8Array | null {
 }
 
 /** Returns how many of the ids or deduplication keys that a query has looked up name no job. */
-function unknownIds(ids: readonly string[], result: KvResult): number {
+function countUnknownJobs(ids: readonly string[], result: KvResult): number {
   const page = result.kind === 'results' ? result.results[0] : undefined;
   if (page?.kind !== 'value' || page.value === null) return 0;
   const { jobs, next } = JSON.parse(page.value) as JobPage;

@@ -2,7 +2,7 @@ import { type Logger, SmaltiError } from '@smalti/core';
 import { type DefinedCall, type InputVerdict, inputCheckOf } from '@smalti/core/internal';
 import { checkedMachineOf, type NodeService } from '@smalti/node/internal';
 
-const SETTING = 'requireCheckedInput (--require-checked-input)';
+const SETTING_NAME = 'requireCheckedInput (--require-checked-input)';
 const ADVICE =
   'upgrade a client of release 0.5.0 or older, and pass plain data of at most half of maxCommandBytes';
 
@@ -10,7 +10,7 @@ const ADVICE =
 export class InputChecker {
   readonly #service: NodeService;
   readonly #logger: Logger;
-  readonly #warned = new Set<string>();
+  readonly #loggedWarnings = new Set<string>();
 
   constructor(service: NodeService, logger: Logger) {
     this.#service = service;
@@ -42,12 +42,12 @@ export class InputChecker {
     if (this.#service.requireCheckedInput !== true) {
       // The issues are left out, because they may quote the input.
       this.#warnOnce(
-        `a call of ${subject} passed unchecked, because ${why}: ${ADVICE}. Set ${SETTING} to refuse such calls`,
+        `a call of ${subject} passed unchecked, because ${why}: ${ADVICE}. Set ${SETTING_NAME} to refuse such calls`,
       );
       return call;
     }
     if (rejection !== null) this.#logException(subject, rejection);
-    const text = `${rejection?.message ?? `cannot check the input for ${subject}`}. The node has ${SETTING}, ${why}. If the input is valid, ${ADVICE}`;
+    const text = `${rejection?.message ?? `cannot check the input for ${subject}`}. The node has ${SETTING_NAME}, ${why}. If the input is valid, ${ADVICE}`;
     throw new SmaltiError('BAD_OPTION', text, {
       outcome: kind === 'command' ? 'not-applied' : 'none',
       details: rejection?.details ?? {},
@@ -60,8 +60,8 @@ export class InputChecker {
   }
 
   #warnOnce(text: string, fields: Record<string, unknown> = {}): void {
-    if (this.#warned.has(text)) return;
-    this.#warned.add(text);
+    if (this.#loggedWarnings.has(text)) return;
+    this.#loggedWarnings.add(text);
     this.#logger.warn(text, fields);
   }
 }

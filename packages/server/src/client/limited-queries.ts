@@ -9,7 +9,7 @@ const SLOW_QUERY_MS = 250;
 const QUERY_PAUSE_MS = 50;
 
 /** The ordered reads between two writes of a connection. */
-interface ReadRun {
+interface ConsecutiveReads {
   /** The number of read barriers in flight. */
   barriers: number;
   precedesWrite: boolean;
@@ -26,11 +26,11 @@ export class LimitedQueries {
   readonly #tenant: Tenant;
   readonly #clock: Pick<Clock, 'setTimer'>;
   /** The due queries that must not see a later write. */
-  readonly #ordered = new Set<DueQuery>();
+  readonly #orderedQueries = new Set<DueQuery>();
   /** The due queries whose time counts towards a ticket's share: those that may need no leader. */
-  readonly #charged = new Set<DueQuery>();
-  #run: ReadRun = { barriers: 0, precedesWrite: false };
-  #pause: Timer | null = null;
+  readonly #chargedQueries = new Set<DueQuery>();
+  #currentReads: ConsecutiveReads = { barriers: 0, precedesWrite: false };
+  #pauseTimer: Timer | null = null;
   #isStopped = false;
 
   constructor(limiter: QueryLimiter, outbox: Outbox, tenant: Tenant, clock: Pick<Clock, 'setTimer'>) {
@@ -42,43 +42,43 @@ export class LimitedQueries {
 
   /** True if queries may be waiting for the ticket's share of time. The caller must then call {@link runCharged} when there is time. */
   get mayLackTime(): boolean {
-    return this.#tenant.isLimited && this.#pause === null && this.#charged.size > 0;
+    return this.#tenant.isLimited && this.#pauseTimer === null && this.#chargedQueries.size > 0;
   }
 
   runCharged(): void {
-    if (this.mayLackTime) this.#limiter.runDue(this.#charged);
+    if (this.mayLackTime) this.#limiter.runDue(this.#chargedQueries);
   }
 
   /** True if a write has to wait, because a query must not see it. */
   get holdWrites(): boolean {
-    return this.#ordered.size > 0;
+    return this.#orderedQueries.size > 0;
   }
 
   /** Must be called when the connection submits a write. */
   writeFollows(): void {
-    this.#run.precedesWrite = true;
-    this.#run = { barriers: 0, precedesWrite: false };
+    this.#currentReads.precedesWrite = true;
+    this.#currentReads = { barriers: 0, precedesWrite: false };
   }
 
   /** Returns the callback for the query's read barrier. `done` is called once. */
   add(query: unknown, { weak, maxAgeMs }: Read, done: (outcome: QueryOutcome) => void) {
-    const run = weak ? null : this.#run;
+    const run = weak ? null : this.#currentReads;
     const isCharged = weak || maxAgeMs != null;
     if (run !== null) run.barriers++;
     const enqueue = (index: number): void => {
       const due: DueQuery = {
         query,
         index,
-        mayRun: () => this.#pause === null && (!isCharged || this.#tenant.hasTime),
+        mayRun: () => this.#pauseTimer === null && (!isCharged || this.#tenant.hasTime),
         settle: (outcome, ms) => {
-          this.#ordered.delete(due);
-          if (this.#charged.delete(due)) this.#tenant.spend(ms);
+          this.#orderedQueries.delete(due);
+          if (this.#chargedQueries.delete(due)) this.#tenant.spend(ms);
           if (ms >= SLOW_QUERY_MS) this.#startPause();
           done(outcome);
         },
       };
-      if (!weak) this.#ordered.add(due);
-      if (isCharged) this.#charged.add(due);
+      if (!weak) this.#orderedQueries.add(due);
+      if (isCharged) this.#chargedQueries.add(due);
       this.#limiter.add(due);
       this.#outbox.wake();
     };
@@ -87,21 +87,22 @@ export class LimitedQueries {
       else enqueue(barrier.at.index);
       // A checkpoint has replaced the state, which may therefore contain the write.
       if (run?.precedesWrite === true && error instanceof SmaltiError && error.code === 'OVERTAKEN')
-        this.#limiter.fail([...this.#ordered], error);
-      if (run !== null && --run.barriers === 0 && run.precedesWrite) this.#limiter.runNow([...this.#ordered]);
+        this.#limiter.fail([...this.#orderedQueries], error);
+      if (run !== null && --run.barriers === 0 && run.precedesWrite)
+        this.#limiter.runNow([...this.#orderedQueries]);
     };
   }
 
   /** Drops the queries that have not run. */
   stop(): void {
     this.#isStopped = true;
-    this.#pause?.cancel();
-    this.#limiter.fail([...this.#ordered, ...this.#charged], null);
+    this.#pauseTimer?.cancel();
+    this.#limiter.fail([...this.#orderedQueries, ...this.#chargedQueries], null);
   }
 
   #startPause(): void {
-    this.#pause ??= this.#clock.setTimer(QUERY_PAUSE_MS, () => {
-      this.#pause = null;
+    this.#pauseTimer ??= this.#clock.setTimer(QUERY_PAUSE_MS, () => {
+      this.#pauseTimer = null;
       this.#outbox.wake();
     });
   }

@@ -18,7 +18,7 @@ const WATCHDOG_GRACE_MS = 100;
 const ROUND_MS = 10;
 /** The connections may send a keep-alive frame each time that queries have run for this long. */
 const KEEP_ALIVE_POLL_MS = 50;
-const REASON = 'query-limit';
+const OVER_LIMIT_REASON = 'query-limit';
 
 /** The encoded result of a query and the position of the state that it read, or its error. */
 export type QueryOutcome = { readonly bytes: Uint8Array; readonly at: Cursor } | { readonly error: unknown };
@@ -41,7 +41,7 @@ interface Attempt {
   ms: number;
 }
 
-type Ask = (query: unknown) => unknown;
+type RunQuery = (query: unknown) => unknown;
 
 export interface QueryLimiterDeps {
   readonly group: Pick<Group<unknown, unknown, unknown>, 'query' | 'status'>;
@@ -54,7 +54,7 @@ export interface QueryLimiterDeps {
 
 /** Returns true for the error of a query that ran too long. Unlike other timeouts, it must not send the client to another node. */
 export function isOverLimit({ details }: SmaltiError): boolean {
-  return details.reason === REASON;
+  return details.reason === OVER_LIMIT_REASON;
 }
 
 /**
@@ -67,10 +67,10 @@ export class QueryLimiter {
   readonly #deps: QueryLimiterDeps;
   readonly #machine: AnyCheckedMachine;
   readonly #limitMs: number;
-  readonly #isDefined: boolean;
+  readonly #isDefinedMachine: boolean;
   readonly #watchdog: Watchdog | undefined;
-  readonly #due = new Set<DueQuery>();
-  readonly #warned = new Set<string>();
+  readonly #dueQueries = new Set<DueQuery>();
+  readonly #loggedWarnings = new Set<string>();
   /** How long queries have run since the connections were last polled. */
   #unpolledMs = 0;
 
@@ -85,19 +85,19 @@ export class QueryLimiter {
     this.#deps = deps;
     this.#machine = checkedMachineOf(deps.service);
     const { inner } = this.#machine;
-    this.#isDefined = inputCheckOf(inner.queries) !== undefined;
-    this.#limitMs = givenMs ?? (this.#isDefined ? DEFAULT_QUERY_LIMIT_MS : 0);
+    this.#isDefinedMachine = inputCheckOf(inner.queries) !== undefined;
+    this.#limitMs = givenMs ?? (this.#isDefinedMachine ? DEFAULT_QUERY_LIMIT_MS : 0);
     // Hand-written code, even a wrapper of a defined machine, may be terminated with half an index or an open transaction.
     const mayTerminate = givenMs !== undefined || diagnosticsOf(inner) !== undefined;
     this.#watchdog = mayTerminate ? deps.watchdog : undefined;
   }
 
   add(due: DueQuery): void {
-    this.#due.add(due);
+    this.#dueQueries.add(due);
   }
 
   /** Runs due queries, by default those of all connections, except those that have to wait. */
-  runDue(queries: ReadonlySet<DueQuery> = this.#due): void {
+  runDue(queries: ReadonlySet<DueQuery> = this.#dueQueries): void {
     if (queries.size > 0) this.#run([...queries], (due) => due.mayRun());
   }
 
@@ -108,7 +108,7 @@ export class QueryLimiter {
 
   /** Fails those of the queries that are still due. */
   fail(queries: readonly DueQuery[], error: unknown): void {
-    for (const due of queries) if (this.#due.delete(due)) due.settle({ error }, 0);
+    for (const due of queries) if (this.#dueQueries.delete(due)) due.settle({ error }, 0);
   }
 
   #run(queries: readonly DueQuery[], mayRun: (due: DueQuery) => boolean): void {
@@ -117,7 +117,7 @@ export class QueryLimiter {
     const rounds = new GuardedQuery((ask) => {
       while (rest.length > 0) {
         this.#runRound(rest, ask);
-        rest = rest.filter((due) => this.#due.has(due) && mayRun(due));
+        rest = rest.filter((due) => this.#dueQueries.has(due) && mayRun(due));
       }
       return null;
     });
@@ -126,7 +126,7 @@ export class QueryLimiter {
   }
 
   /** Runs the first queries. They are settled outside the watchdog, whose termination would leave a connection half updated. */
-  #runRound(queries: readonly DueQuery[], ask: Ask): void {
+  #runRound(queries: readonly DueQuery[], ask: RunQuery): void {
     const { clock, group } = this.#deps;
     const at = group.status().applied;
     const attempts: Attempt[] = [];
@@ -150,11 +150,11 @@ export class QueryLimiter {
     // A handler may have caught the error of a damaged chunk.
     this.#machine.checkReads();
     for (const { due, outcome, ms } of attempts)
-      if (this.#due.delete(due)) due.settle(outcome ?? { error: this.#reportOverrun(due.query) }, ms);
+      if (this.#dueQueries.delete(due)) due.settle(outcome ?? { error: this.#reportOverrun(due.query) }, ms);
   }
 
   /** Returns null if the query has run out of time, even if its handler has caught that error. */
-  #runQuery({ query, index }: DueQuery, ask: Ask, at: Cursor, startedAt: number): QueryOutcome | null {
+  #runQuery({ query, index }: DueQuery, ask: RunQuery, at: Cursor, startedAt: number): QueryOutcome | null {
     if (at.index < index) {
       const text = `a repair has taken this node's state back to entry ${at.index}: try another node`;
       return { error: new SmaltiError('OFFLINE', text, { retryable: true }) };
@@ -171,8 +171,10 @@ export class QueryLimiter {
       this.#pollConnections(now);
     };
     try {
-      const result = ask(this.#isDefined ? { ...(query as DefinedCall), [BEFORE_READ]: beforeRead } : query);
-      return hasExpired ? null : { bytes: this.#encode(result), at };
+      const result = ask(
+        this.#isDefinedMachine ? { ...(query as DefinedCall), [BEFORE_READ]: beforeRead } : query,
+      );
+      return hasExpired ? null : { bytes: this.#encodeResult(result), at };
     } catch (error) {
       return hasExpired ? null : { error };
     } finally {
@@ -181,7 +183,7 @@ export class QueryLimiter {
   }
 
   /** Returns a copy, because the next query may reuse the result or its bytes. */
-  #encode(result: unknown): Uint8Array {
+  #encodeResult(result: unknown): Uint8Array {
     try {
       return new Uint8Array(this.#machine.results.encode(result));
     } catch (error) {
@@ -194,8 +196,8 @@ export class QueryLimiter {
 
   #reportOverrun(query: unknown): SmaltiError {
     const error = this.#overrunError(query);
-    if (!this.#warned.has(error.message)) this.#deps.logger.warn(error.message);
-    this.#warned.add(error.message);
+    if (!this.#loggedWarnings.has(error.message)) this.#deps.logger.warn(error.message);
+    this.#loggedWarnings.add(error.message);
     return error;
   }
 
@@ -206,14 +208,14 @@ export class QueryLimiter {
   }
 
   #overrunError(query: unknown): SmaltiError {
-    const [name, how] = this.#isDefined
+    const [name, how] = this.#isDefinedMachine
       ? [` ${(query as DefinedCall).name}`, ' (scan takes a limit)']
       : ['', ''];
     const text = `a client's query${name} timed out after running for ${this.#limitMs} ms: read less at once${how}, run it on a member, or raise clientQueryTimeoutMs (--client-query-timeout)`;
     return new SmaltiError('TIMEOUT', text, {
       outcome: 'none',
       retryable: false,
-      details: { reason: REASON },
+      details: { reason: OVER_LIMIT_REASON },
     });
   }
 }

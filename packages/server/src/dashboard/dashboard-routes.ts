@@ -16,7 +16,7 @@ import { HttpError, notReady } from '../http-requests/http-error.ts';
 import { binaryParameter } from '../http-requests/parameters.ts';
 import { computeEtag } from '../http-requests/preconditions.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
-import { dashboardNeedsHtml, noSuchPath } from '../http-routes/route-catalogue.ts';
+import { htmlRequiredError, noSuchPath } from '../http-routes/route-catalogue.ts';
 import { keyContent } from './key-content.ts';
 import { keyPage } from './key-pages.ts';
 import { sendFile } from './static-files.ts';
@@ -29,7 +29,7 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
 
   app.get('/', (context) => {
     // Clients other than browsers get the list of routes.
-    if (!(context.req.header('accept') ?? '').includes('text/html')) throw dashboardNeedsHtml();
+    if (!(context.req.header('accept') ?? '').includes('text/html')) throw htmlRequiredError();
     return sendFile(context, 'index.html');
   });
 
@@ -38,7 +38,7 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
   app.get('/page/cluster', async (context) => {
     const view = service.overview?.look() ?? null;
     if (view === null) throw notReady();
-    return json(context, await view);
+    return sendJson(context, await view);
   });
 
   app.get('/page/token', (context) => {
@@ -52,7 +52,7 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
     const demo = requireDemoMode(context, service, token);
     const { node, fault } = context.req.param();
     if (!FAULTS.includes(fault)) throw noSuchPath();
-    refuseLastNode(demo, node, fault as DemoFault);
+    refuseStoppingLastNode(demo, node, fault as DemoFault);
     return respondThenRun(context, () => demo.strike(node, fault as DemoFault));
   });
 
@@ -80,7 +80,7 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
       after: binaryParameter(context, 'after'),
       type: isKeyType(type) ? type : null,
     };
-    return json(context, JSON.stringify(keyPage(service.machine, timeOf(service), question)));
+    return sendJson(context, JSON.stringify(keyPage(service.machine, timeOf(service), question)));
   });
 
   app.get('/page/key', async (context) => {
@@ -91,11 +91,11 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
     if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
     const { value, size } = content;
     const etag = value?.length === size ? await computeEtag(value) : undefined;
-    return json(context, JSON.stringify({ ...content, etag }));
+    return sendJson(context, JSON.stringify({ ...content, etag }));
   });
 }
 
-function json(context: Context<HttpEnv>, text: string): Response {
+function sendJson(context: Context<HttpEnv>, text: string): Response {
   context.header('cache-control', 'no-store');
   context.header('content-type', 'application/json');
   return context.body(text);
@@ -110,7 +110,7 @@ function requireDemoMode(context: Context<HttpEnv>, service: NodeService, token:
 }
 
 /** Refuses to stop the last running node, because no dashboard would be left to heal the others. */
-function refuseLastNode(demo: KvDemoMode, node: string, fault: DemoFault): void {
+function refuseStoppingLastNode(demo: KvDemoMode, node: string, fault: DemoFault): void {
   const nodes = demo.view?.nodes ?? [];
   if (!nodes.some(({ id }) => id === node)) {
     throw new HttpError(404, 'NOT_FOUND', `smalti start is not running a node ${node}`, 'not-applied');

@@ -12,8 +12,8 @@ import { MAX_NAME_BYTES, summarizeKey } from './key-pages.ts';
 /** The number of entries per page. */
 const ENTRIES_PER_PAGE = 50;
 /** The number of bytes shown of a string value. The next constant is the number shown of each value in a collection. */
-const STRING_BYTES = 64 * 1024;
-const VALUE_BYTES = 1_024;
+const MAX_STRING_BYTES = 64 * 1024;
+const MAX_VALUE_BYTES = 1_024;
 
 type Entries = Pick<KeyContent, 'entries' | 'next'>;
 
@@ -33,7 +33,7 @@ export function keyContent(
   if (summary.type !== 'string') {
     return { ...summary, value: null, ...readEntries(machine, key, summary.type, summary.size, from) };
   }
-  const found = machine.query({ op: 'getrange', key, from: 0, to: STRING_BYTES - 1 });
+  const found = machine.query({ op: 'getrange', key, from: 0, to: MAX_STRING_BYTES - 1 });
   return { ...summary, value: found.kind === 'value' ? found.value : null, entries: [], next: null };
 }
 
@@ -48,19 +48,19 @@ function readEntries(
   if (type === 'stream') return streamEntries(machine, key, from);
   if (type === 'hash' || type === 'set') return namedEntries(machine, key, type, from);
   const place = /^\d{1,15}$/.test(from ?? '') ? Number(from) : 0;
-  const entries = type === 'list' ? elements(machine, key, place) : scores(machine, key, place);
+  const entries = type === 'list' ? listEntries(machine, key, place) : sortedSetEntries(machine, key, place);
   const end = place + entries.length;
   return { entries, next: end < size ? String(end) : null };
 }
 
 function namedEntries(machine: KvMachine, key: string, type: 'hash' | 'set', after: string | null): Entries {
   const names = queryValues(machine, { op: 'members', key, type, after, count: ENTRIES_PER_PAGE + 1 });
-  const shown = withinBytes(names.slice(0, ENTRIES_PER_PAGE).map((name) => entry(name ?? '', null))).map(
+  const shown = limitNameBytes(names.slice(0, ENTRIES_PER_PAGE).map((name) => toEntry(name ?? '', null))).map(
     ({ name }) => name,
   );
   const next = names.length > shown.length ? (shown.at(-1) ?? null) : null;
   const values = type === 'set' ? [] : queryValues(machine, { op: 'hget', key, fields: shown });
-  return { entries: shown.map((name, at) => entry(name, values[at] ?? null)), next };
+  return { entries: shown.map((name, at) => toEntry(name, values[at] ?? null)), next };
 }
 
 /** Shows the newest entries first, each with its fields as `name=value`. */
@@ -78,17 +78,17 @@ function streamEntries(machine: KvMachine, key: string, before: string | null): 
   });
   const entries = tokens.slice(0, ENTRIES_PER_PAGE).map((token) => {
     const { id, fields } = decodeStreamEntry(token ?? '');
-    return entry(id, fields.map((each, at) => (at === 0 ? '' : at % 2 === 1 ? '=' : ' ') + each).join(''));
+    return toEntry(id, fields.map((each, at) => (at === 0 ? '' : at % 2 === 1 ? '=' : ' ') + each).join(''));
   });
   return { entries, next: tokens.length > ENTRIES_PER_PAGE ? (entries.at(-1)?.name ?? null) : null };
 }
 
-function elements(machine: KvMachine, key: string, from: number): EntryView[] {
+function listEntries(machine: KvMachine, key: string, from: number): EntryView[] {
   const values = queryValues(machine, { op: 'lrange', key, from, to: from + ENTRIES_PER_PAGE - 1 });
-  return values.map((value, at) => entry(String(from + at), value ?? ''));
+  return values.map((value, at) => toEntry(String(from + at), value ?? ''));
 }
 
-function scores(machine: KvMachine, key: string, offset: number): EntryView[] {
+function sortedSetEntries(machine: KvMachine, key: string, offset: number): EntryView[] {
   const range = { by: 'rank', from: 0, to: -1 } as const;
   const pages = queryPages(machine, {
     op: 'zrange',
@@ -99,9 +99,9 @@ function scores(machine: KvMachine, key: string, offset: number): EntryView[] {
     count: ENTRIES_PER_PAGE,
   });
   const members = pages.flatMap((page) => (page.kind === 'scored' ? page.members : []));
-  return withinBytes(
+  return limitNameBytes(
     members.flatMap((each) =>
-      each === null ? [] : [{ ...entry(each.member, each.value), score: String(each.score) }],
+      each === null ? [] : [{ ...toEntry(each.member, each.value), score: String(each.score) }],
     ),
   );
 }
@@ -120,7 +120,7 @@ function queryValues(machine: KvMachine, query: KvQuery): readonly (string | nul
 }
 
 /** Ends the page at the entry that brings the total size of the names to `MAX_NAME_BYTES`. */
-function withinBytes(entries: readonly EntryView[]): EntryView[] {
+function limitNameBytes(entries: readonly EntryView[]): EntryView[] {
   let bytes = 0;
   return entries.filter(({ name }) => {
     const fits = bytes < MAX_NAME_BYTES;
@@ -129,6 +129,6 @@ function withinBytes(entries: readonly EntryView[]): EntryView[] {
   });
 }
 
-function entry(name: string, value: string | null): EntryView {
-  return { name, value: value?.slice(0, VALUE_BYTES) ?? null, bytes: value?.length ?? 0, score: null };
+function toEntry(name: string, value: string | null): EntryView {
+  return { name, value: value?.slice(0, MAX_VALUE_BYTES) ?? null, bytes: value?.length ?? 0, score: null };
 }

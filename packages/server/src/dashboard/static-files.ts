@@ -30,7 +30,7 @@ const SECURITY_POLICY = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-const files = new Map<string, StaticFile>();
+const fileCache = new Map<string, StaticFile>();
 
 /** Responds with a file of the dashboard. */
 export async function sendFile(context: Context<HttpEnv>, name: string): Promise<Response> {
@@ -48,13 +48,13 @@ export async function sendFile(context: Context<HttpEnv>, name: string): Promise
 
 /** Returns a file of the dashboard, or null if there is none. The files are loaded on the first request. */
 async function loadFile(name: string): Promise<StaticFile | null> {
-  const known = files.get(name);
+  const known = fileCache.get(name);
   if (known !== undefined) return known;
   const text = (await import('#dashboard-files')).FILES.get(name);
   const type = CONTENT_TYPES.get(name.slice(name.lastIndexOf('.') + 1));
   if (text === undefined || type === undefined) return null;
   const bytes = new TextEncoder().encode(text);
   const file = { type, bytes, tag: `"${createHash('sha256').update(bytes).digest('hex').slice(0, 16)}"` };
-  files.set(name, file);
+  fileCache.set(name, file);
   return file;
 }

@@ -15,7 +15,7 @@ export function checkToken(context: Context<HttpEnv>, token: string | null): voi
   }
   if (hasToken(context, token)) return;
   context.header('www-authenticate', 'Bearer');
-  const why = tokenIn(context) === null ? 'is missing' : 'is wrong';
+  const why = bearerTokenOf(context) === null ? 'is missing' : 'is wrong';
   throw new HttpError(
     401,
     'UNAUTHORIZED',
@@ -26,16 +26,16 @@ export function checkToken(context: Context<HttpEnv>, token: string | null): voi
 
 /** Returns true if the request carries the admin token. */
 export function hasToken(context: Context<HttpEnv>, token: string | null): boolean {
-  const given = tokenIn(context);
-  return given !== null && isToken(given, token);
+  const given = bearerTokenOf(context);
+  return given !== null && isAdminToken(given, token);
 }
 
-function tokenIn(context: Context<HttpEnv>): string | null {
+function bearerTokenOf(context: Context<HttpEnv>): string | null {
   return /^Bearer +(\S+)$/i.exec(context.req.header('authorization') ?? '')?.[1] ?? null;
 }
 
 /** Returns true if `given` is the admin token, and always false if the node has none. */
-export function isToken(given: string, token: string | null): boolean {
+export function isAdminToken(given: string, token: string | null): boolean {
   return token !== null && areSameSecret(digestOfSecret(given), digestOfSecret(token));
 }
 

@@ -23,7 +23,7 @@ export function handleOf(context: Context<HttpEnv>, group: KvGroup): KvHandle {
 }
 
 /** Waits for the log to be open. @throws HttpError `NOT_READY` if that takes too long. */
-export async function openGroup(service: KvService): Promise<KvGroup> {
+export async function awaitGroup(service: KvService): Promise<KvGroup> {
   if (service.group === null) await service.opened();
   const { group } = service;
   if (group === null) throw notReady('not-applied');
@@ -32,5 +32,5 @@ export async function openGroup(service: KvService): Promise<KvGroup> {
 
 /** Throws unless this node may serve weak reads. The caller then reads the local state. */
 export async function checkWeakRead(context: Context<HttpEnv>, service: KvService): Promise<void> {
-  await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
+  await handleOf(context, await awaitGroup(service)).query({ op: 'dbsize' }, 'weak');
 }

@@ -126,11 +126,11 @@ export function sendError(context: Context, error: HttpError): Response {
  * @throws HttpError 405.
  */
 export function refuseHead(context: Context): void {
-  if (context.req.method === 'HEAD') throw onlyGet(context, 'GET');
+  if (context.req.method === 'HEAD') throw onlyGetError(context, 'GET');
 }
 
 /** Returns the error for any other method on a path that supports only GET, and sets the `allow` header. */
-export function onlyGet(context: Context, allow = 'GET, HEAD'): HttpError {
+export function onlyGetError(context: Context, allow = 'GET, HEAD'): HttpError {
   context.header('allow', allow);
   return new HttpError(405, 'METHOD_NOT_ALLOWED', `${context.req.path} supports only GET`);
 }

@@ -55,7 +55,7 @@ function parseTags(context: Context<HttpEnv>, header: 'if-match' | 'if-none-matc
 }
 
 /** Returns the header whose condition is false, or null. The order and the comparisons are those of RFC 9110, section 13. */
-export function failedHeader(
+export function failedPrecondition(
   { ifMatch, ifNoneMatch }: Preconditions,
   { exists, etag }: Resource,
 ): 'if-match' | 'if-none-match' | null {
@@ -73,7 +73,7 @@ export function failedHeader(
 export function isNotModified(context: Context<HttpEnv>, etag: string): boolean {
   context.header('etag', etag);
   const preconditions = parsePreconditions(context);
-  const failed = preconditions === null ? null : failedHeader(preconditions, { exists: true, etag });
+  const failed = preconditions === null ? null : failedPrecondition(preconditions, { exists: true, etag });
   if (failed === 'if-match') throw preconditionFailed('none');
   return failed !== null;
 }

@@ -12,28 +12,28 @@ const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
  */
 export async function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<Buffer> {
   const announced = Number(context.req.header('content-length') ?? 0);
-  if (announced > MAX_DISCARDED_BYTES) throw tooLargeToDrain(context, maxBytes);
+  if (announced > MAX_DISCARDED_BYTES) throw tooLargeToDrainError(context, maxBytes);
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   // A web stream is iterable on every supported Node.js, although its type does not declare that.
   const body = context.req.raw.body as AsyncIterable<Uint8Array> | null;
   for await (const chunk of body ?? []) {
     bytes += chunk.length;
-    if (bytes > MAX_DISCARDED_BYTES) throw tooLargeToDrain(context, maxBytes);
+    if (bytes > MAX_DISCARDED_BYTES) throw tooLargeToDrainError(context, maxBytes);
     if (bytes > maxBytes) chunks.length = 0;
     else chunks.push(chunk);
   }
-  if (bytes > maxBytes) throw tooLarge(maxBytes);
+  if (bytes > maxBytes) throw tooLargeError(maxBytes);
   return Buffer.concat(chunks, bytes);
 }
 
-function tooLargeToDrain(context: Context<HttpEnv>, maxBytes: number): HttpError {
+function tooLargeToDrainError(context: Context<HttpEnv>, maxBytes: number): HttpError {
   // Close the connection instead of reading the rest of the body.
   context.header('connection', 'close');
-  return tooLarge(maxBytes);
+  return tooLargeError(maxBytes);
 }
 
-function tooLarge(maxBytes: number): HttpError {
+function tooLargeError(maxBytes: number): HttpError {
   return new HttpError(
     413,
     'BODY_TOO_LARGE',

@@ -12,7 +12,7 @@ import {
 import { HttpError, toHttpError } from '../http-requests/http-error.ts';
 import {
   computeEtag,
-  failedHeader,
+  failedPrecondition,
   type Preconditions,
   preconditionFailed,
   type Resource,
@@ -65,7 +65,8 @@ export async function writeIf(
     const current = deps.machine.conditionOn(key);
     const resource = await toResource(current);
     // RFC 9110, section 13.2.1: preconditions are ignored if the request would get 404 without them.
-    const passes = (write.op === 'del' && !resource.exists) || failedHeader(preconditions, resource) === null;
+    const passes =
+      (write.op === 'del' && !resource.exists) || failedPrecondition(preconditions, resource) === null;
     if (!passes && !deps.isNumbered) throw preconditionFailed('not-applied');
     const conditions = passes
       ? await awaitBeforeWrite(unchangedConditions(current, deps))

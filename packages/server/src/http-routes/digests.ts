@@ -31,11 +31,11 @@ export class Digests {
   readonly #service: NodeService;
   readonly #cache = new Map<number, Digest>();
   readonly #pending = new Map<number, PendingDigest>();
-  #latest: Promise<Digest | null> | null = null;
-  #newest: Digest | null = null;
+  #digestInProgress: Promise<Digest | null> | null = null;
+  #newestDigest: Digest | null = null;
   /** The earliest start time for the next digest that was requested without an index. */
   #nextStartAt = 0;
-  #work: Promise<unknown> = Promise.resolve();
+  #workQueue: Promise<unknown> = Promise.resolve();
 
   constructor(service: NodeService) {
     this.#service = service;
@@ -46,10 +46,10 @@ export class Digests {
    * result may be for a slightly older state, which its `index` identifies.
    */
   latest(): Promise<Digest | null> {
-    this.#latest ??= this.#digestCurrentState().finally(() => {
-      this.#latest = null;
+    this.#digestInProgress ??= this.#digestCurrentState().finally(() => {
+      this.#digestInProgress = null;
     });
-    return this.#latest;
+    return this.#digestInProgress;
   }
 
   /**
@@ -68,11 +68,11 @@ export class Digests {
       );
     }
     const until = performance.now() + timeoutMs;
-    const pending = this.#pendingAt(index);
+    const pending = this.#getOrCreatePending(index);
     pending.callers += 1;
     try {
       // The first caller starts the computation for all callers. After that, the state machine may move past the index.
-      const begin = () => ({ work: this.#begin(index) });
+      const begin = () => ({ work: this.#startDigest(index) });
       const work = pending.work ?? (await group.at(index, begin, { timeoutMs })).work;
       return await withTimeout(
         work,
@@ -94,9 +94,9 @@ export class Digests {
       const index = group.status().applied.index;
       const known = this.#cache.get(index);
       if (known !== undefined) return known;
-      if (this.#newest !== null && performance.now() < this.#nextStartAt) return this.#newest;
+      if (this.#newestDigest !== null && performance.now() < this.#nextStartAt) return this.#newestDigest;
       try {
-        return await group.at(index, () => this.#begin(index));
+        return await group.at(index, () => this.#startDigest(index));
       } catch (error) {
         if (!(error instanceof SmaltiError)) throw error;
         // Another entry was applied in between, so retry at the new index.
@@ -105,7 +105,7 @@ export class Digests {
     }
   }
 
-  #pendingAt(index: number): PendingDigest {
+  #getOrCreatePending(index: number): PendingDigest {
     const pending = this.#pending.get(index) ?? { callers: 0, work: null };
     this.#pending.set(index, pending);
     return pending;
@@ -116,12 +116,12 @@ export class Digests {
   }
 
   /** Takes a snapshot of the state and queues the computation of its digest. The state machine must be at exactly `index`. */
-  #begin(index: number): Promise<Digest> {
-    const pending = this.#pendingAt(index);
+  #startDigest(index: number): Promise<Digest> {
+    const pending = this.#getOrCreatePending(index);
     if (pending.work !== null) return pending.work;
     const capture = takeSnapshot(this.#service);
     pending.work = this.#enqueue(async () => ({ index, sha256: await capture.digest() }))
-      .then((digest) => this.#remember(digest))
+      .then((digest) => this.#addToCache(digest))
       .finally(() => {
         capture.release();
         pending.work = null;
@@ -132,7 +132,7 @@ export class Digests {
 
   /** Runs computations one at a time, because concurrent ones would only block the event loop longer. */
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#work.then(async () => {
+    const result = this.#workQueue.then(async () => {
       const began = performance.now();
       try {
         return await work();
@@ -141,13 +141,13 @@ export class Digests {
         this.#nextStartAt = ended + (TIME_SHARE_DIVISOR - 1) * (ended - began);
       }
     });
-    this.#work = result.catch(() => {});
+    this.#workQueue = result.catch(() => {});
     return result;
   }
 
-  #remember(digest: Digest): Digest {
+  #addToCache(digest: Digest): Digest {
     this.#cache.set(digest.index, digest);
-    if (this.#newest === null || digest.index > this.#newest.index) this.#newest = digest;
+    if (this.#newestDigest === null || digest.index > this.#newestDigest.index) this.#newestDigest = digest;
     for (const oldest of this.#cache.keys()) {
       if (this.#cache.size <= MAX_CACHED_DIGESTS) break;
       this.#cache.delete(oldest);

@@ -5,7 +5,7 @@ import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 import type { CommandOptions, Consistency } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { handleOf, openGroup } from '../http-requests/group-handles.ts';
+import { awaitGroup, handleOf } from '../http-requests/group-handles.ts';
 import { badRequest, HttpError } from '../http-requests/http-error.ts';
 import { invalidParameter, wholeNumber } from '../http-requests/parameters.ts';
 import { computeEtag, isNotModified, parsePreconditions } from '../http-requests/preconditions.ts';
@@ -14,7 +14,7 @@ import { readBody } from '../http-requests/read-body.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
 import { noSuchPath } from './route-catalogue.ts';
 
-export const KEY_PATH = '/kv/';
+export const KEY_PATH_PREFIX = '/kv/';
 /** A longer value is sent in pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
 const MAX_AGE_MS = 86_400_000;
@@ -23,34 +23,34 @@ const MAX_AGE_MS = 86_400_000;
 export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
-  app.use(`${KEY_PATH}*`, (context, next) => {
+  app.use(`${KEY_PATH_PREFIX}*`, (context, next) => {
     // The pattern also matches the path without its trailing slash.
-    return context.req.path.startsWith(KEY_PATH) ? next() : Promise.reject(noSuchPath());
+    return context.req.path.startsWith(KEY_PATH_PREFIX) ? next() : Promise.reject(noSuchPath());
   });
 
-  app.get(`${KEY_PATH}*`, async (context) => {
+  app.get(`${KEY_PATH_PREFIX}*`, async (context) => {
     const key = parseKey(context);
     const { signal } = context.req.raw;
     const consistency = parseConsistency(context);
-    const handle = handleOf(context, await openGroup(service));
-    const answer = await traced(context, service, 'get', () =>
+    const handle = handleOf(context, await awaitGroup(service));
+    const answer = await withTracing(context, service, 'get', () =>
       handle.query({ op: 'get', key }, consistency, { signal }),
     );
     const { result, at, ageMs } = answer;
     setPositionHeaders(context, at);
     if (ageMs !== null) context.header('smalti-age-ms', String(ageMs));
     if (result.kind === 'error') throw wrongType();
-    if (result.kind !== 'value') throw unexpected(result);
+    if (result.kind !== 'value') throw unexpectedResult(result);
     if (result.value === null) throw notFound();
     if (isNotModified(context, await computeEtag(result.value))) return context.body(null, 304);
     context.header('content-type', 'application/octet-stream');
     // A HEAD response has no body from which to derive the length.
     context.header('content-length', String(result.value.length));
-    if (result.value.length > PIECE_BYTES) return context.body(inPieces(result.value));
+    if (result.value.length > PIECE_BYTES) return context.body(streamInPieces(result.value));
     return context.body(Buffer.from(result.value, 'latin1'));
   });
 
-  app.put(`${KEY_PATH}*`, async (context) => {
+  app.put(`${KEY_PATH_PREFIX}*`, async (context) => {
     const key = parseKey(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
     // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole value.
@@ -63,20 +63,20 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     return context.body(null, 204);
   });
 
-  app.delete(`${KEY_PATH}*`, async (context) => {
+  app.delete(`${KEY_PATH_PREFIX}*`, async (context) => {
     const key = parseKey(context);
     const result = await write(context, service, key, { op: 'del', keys: [key] });
     if (result.kind === 'integer' && result.value === 0) throw notFound();
     return context.body(null, 204);
   });
 
-  app.all(`${KEY_PATH}*`, (context) => {
+  app.all(`${KEY_PATH_PREFIX}*`, (context) => {
     context.header('allow', 'GET, HEAD, PUT, DELETE');
     throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a key supports GET, PUT and DELETE');
   });
 
   app.post('/sessions', async (context) => {
-    const session = await (await openGroup(service)).openSession();
+    const session = await (await awaitGroup(service)).openSession();
     return context.json({ session }, 201);
   });
   app.all('/sessions', (context) => {
@@ -87,7 +87,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
 }
 
 /** Copies a piece of the value only when the socket can take it, so that many readers of a long value need little memory. */
-function inPieces(value: string): ReadableStream<Uint8Array> {
+function streamInPieces(value: string): ReadableStream<Uint8Array> {
   let at = 0;
   return new ReadableStream({
     async pull(controller) {
@@ -108,9 +108,11 @@ async function write(
   command: KeyWrite,
 ): Promise<KvResult> {
   const [preconditions, number] = [parsePreconditions(context), parseSequence(context)];
-  const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
+  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), gatewayOf(service));
   const execute = async (sent: KvCommand): Promise<KvResult> => {
-    const { result, at } = await traced(context, service, command.op, () => handle.execute(sent, number));
+    const { result, at } = await withTracing(context, service, command.op, () =>
+      handle.execute(sent, number),
+    );
     setPositionHeaders(context, at);
     return result;
   };
@@ -125,7 +127,7 @@ async function write(
   });
 }
 
-function traced<Answer extends { readonly at: Cursor }>(
+function withTracing<Answer extends { readonly at: Cursor }>(
   context: Context<HttpEnv>,
   { tracer = null }: KvService,
   operation: string,
@@ -157,7 +159,7 @@ function setPositionHeaders(context: Context<HttpEnv>, at: Cursor): void {
 }
 
 export function parseKey(context: Context<HttpEnv>): string {
-  return decodeKey(context.req.path.slice(KEY_PATH.length));
+  return decodeKey(context.req.path.slice(KEY_PATH_PREFIX.length));
 }
 
 /**
@@ -192,6 +194,6 @@ function wrongType(): HttpError {
   return new HttpError(409, 'WRONG_TYPE', 'the key holds a collection: read it over the Redis protocol');
 }
 
-function unexpected(result: KvResult): Error {
+function unexpectedResult(result: KvResult): Error {
   return new Error(`unexpected result from the state machine: ${result.kind}`);
 }

@@ -8,12 +8,12 @@ import { notFoundText, parseJobIds, parseName, parseState } from '../http-reques
 import { binaryParameter, wholeNumber } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
-  attentionPage,
   batchPage,
   jobPage,
   lockPage,
   type Page,
   type PageSource,
+  problemQueuePage,
   queuePage,
   queueView,
   schedulePage,
@@ -80,7 +80,7 @@ export function listingRoutes(service: KvService, access: Access, token: string 
   };
 
   list('/queues', QUEUE_LIMITATIONS, (context, from) => queuePage(from, binaryParameter(context, 'after')));
-  list('/queues/attention', [], (context, from) => attentionPage(from, binaryParameter(context, 'after')));
+  list('/queues/attention', [], (context, from) => problemQueuePage(from, binaryParameter(context, 'after')));
   list('/jobs', QUEUE_LIMITATIONS, (context, from) => {
     const name = parseName(context, 'queue');
     const [id] = parseJobIds(context, 1) ?? [];
@@ -93,8 +93,8 @@ export function listingRoutes(service: KvService, access: Access, token: string 
   });
   list('/batches', [[5, 'batches need version 6']], (context, from) => {
     const name = binaryParameter(context, 'batch');
-    if (name !== null) return singleBatchPage(from, { name, run: parseRun(context, 'run') ?? 0 });
-    return batchPage(from, parseRun(context, 'after'), parseLimit(context, 'batches'));
+    if (name !== null) return singleBatchPage(from, { name, run: parseBatchRun(context, 'run') ?? 0 });
+    return batchPage(from, parseBatchRun(context, 'after'), parseLimit(context, 'batches'));
   });
   list(
     '/schedules',
@@ -118,7 +118,7 @@ export function listingRoutes(service: KvService, access: Access, token: string 
   return app;
 }
 
-function parseRun(context: Context<HttpEnv>, name: string): number | null {
+function parseBatchRun(context: Context<HttpEnv>, name: string): number | null {
   const text = context.req.query(name);
   return text === undefined ? null : wholeNumber(name, text, Number.MAX_SAFE_INTEGER, 'the run of a batch');
 }

@@ -4,12 +4,12 @@ import type { GroupEvent } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { stream } from 'hono/streaming';
 import { checkToken } from '../http-requests/admin-token.ts';
-import { HttpError, notReady, onlyGet, refuseHead } from '../http-requests/http-error.ts';
+import { HttpError, notReady, onlyGetError, refuseHead } from '../http-requests/http-error.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 
 /** The content type of Prometheus's text format. */
-const PROMETHEUS_TEXT = 'text/plain; version=0.0.4; charset=utf-8';
-const SSE = 'text/event-stream';
+const PROMETHEUS_MIME_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+const SSE_MIME_TYPE = 'text/event-stream';
 
 /** `/metrics`, `/audit` and `/events`. */
 export function monitoringRoutes(service: NodeService, token: string | null): Hono<HttpEnv> {
@@ -21,7 +21,7 @@ export function monitoringRoutes(service: NodeService, token: string | null): Ho
     if (metrics === null) throw new HttpError(404, 'NOT_FOUND', 'this node does not collect metrics');
     const text = await metrics.text();
     context.header('cache-control', 'no-store');
-    context.header('content-type', PROMETHEUS_TEXT);
+    context.header('content-type', PROMETHEUS_MIME_TYPE);
     return context.body(text);
   });
 
@@ -37,14 +37,15 @@ export function monitoringRoutes(service: NodeService, token: string | null): Ho
     refuseHead(context);
     const { group } = service;
     if (group === null) throw notReady();
-    const asStream = (context.req.header('accept') ?? '').includes(SSE);
-    context.header('content-type', asStream ? SSE : 'application/x-ndjson');
+    const asStream = (context.req.header('accept') ?? '').includes(SSE_MIME_TYPE);
+    context.header('content-type', asStream ? SSE_MIME_TYPE : 'application/x-ndjson');
     context.header('cache-control', 'no-store');
     return streamEvents(context, group, asStream);
   });
 
-  for (const path of ['/metrics', '/audit']) app.all(path, (context) => Promise.reject(onlyGet(context)));
-  app.all('/events', (context) => Promise.reject(onlyGet(context, 'GET')));
+  for (const path of ['/metrics', '/audit'])
+    app.all(path, (context) => Promise.reject(onlyGetError(context)));
+  app.all('/events', (context) => Promise.reject(onlyGetError(context, 'GET')));
   return app;
 }
 

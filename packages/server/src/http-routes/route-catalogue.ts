@@ -156,7 +156,7 @@ export function noSuchPath(): HttpError {
 }
 
 /** Returns the error for a request to `/` that does not accept HTML. */
-export function dashboardNeedsHtml(): HttpError {
+export function htmlRequiredError(): HttpError {
   const text = `the dashboard is served only to requests that accept text/html; the paths for programs are ${PATHS}`;
   return new HttpError(404, 'NOT_FOUND', text);
 }

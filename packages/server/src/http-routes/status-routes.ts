@@ -10,7 +10,7 @@ import {
 } from '@smalti/node/internal';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { HttpError, notReady, onlyGet } from '../http-requests/http-error.ts';
+import { HttpError, notReady, onlyGetError } from '../http-requests/http-error.ts';
 import { parseTimeout, wholeNumber } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { type Digest, Digests } from './digests.ts';
@@ -27,7 +27,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   app.on(['GET', 'OPTIONS'], '/healthz', (context) => context.json({ status: 'alive' }));
 
   const readiness = (context: Context<HttpEnv>): Response => {
-    if (service.group === null) throw notOpen(service);
+    if (service.group === null) throw notOpenError(service);
     const why = service.awaitedPeers;
     if (why) return context.json({ status: 'waiting', why });
     if (service.fileLoss)
@@ -43,7 +43,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
 
   app.get('/status', async (context) => {
     const { group } = service;
-    if (group === null) throw notOpen(service);
+    if (group === null) throw notOpenError(service);
     // The peers are asked first, so that the digest is as recent as the rest of the status.
     const backups = context.req.query('backups') === 'true' ? { backups: await askForBackups(service) } : {};
     const wanted = context.req.query('digest');
@@ -61,11 +61,11 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   });
 
   for (const path of ['/healthz', '/readyz', '/status'])
-    app.all(path, (context) => Promise.reject(onlyGet(context)));
+    app.all(path, (context) => Promise.reject(onlyGetError(context)));
   return app;
 }
 
-function notOpen({ waitsForDirectory }: NodeService): HttpError {
+function notOpenError({ waitsForDirectory }: NodeService): HttpError {
   if (!waitsForDirectory) return notReady();
   return new HttpError(
     503,

@@ -40,7 +40,7 @@ const KEYSPACE_PATHS = [
   ...ADMIN_KEYSPACE_PATHS,
 ];
 
-function noKeyspace({ machine }: NodeService): HttpError {
+function noKeyspaceError({ machine }: NodeService): HttpError {
   const text = `this route needs the built-in keyspace, but this node runs the state machine ${machine.descriptor.name}`;
   return new HttpError(404, 'NOT_FOUND', text, 'not-applied', null, 'no-keyspace');
 }
@@ -61,7 +61,7 @@ export function createApp(
     app.route('/', kvRoutes(service, maxValueBytes));
     app.route('/', listingRoutes(service, access, adminToken));
   } else {
-    for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspace(service)));
+    for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspaceError(service)));
   }
   app.route('/', statusRoutes(service));
   app.route('/', monitoringRoutes(service, adminToken));

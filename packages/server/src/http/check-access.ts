@@ -1,15 +1,15 @@
 import type { SmaltiError } from '@smalti/core';
 import { type Access, Ticket } from '@smalti/node/internal';
 import type { Context, MiddlewareHandler } from 'hono';
-import { isToken } from '../http-requests/admin-token.ts';
+import { isAdminToken } from '../http-requests/admin-token.ts';
 import { HttpError } from '../http-requests/http-error.ts';
 import type { HttpEnv } from '../http-requests/raw-path.ts';
-import { KEY_PATH, parseKey } from '../http-routes/kv-routes.ts';
+import { KEY_PATH_PREFIX, parseKey } from '../http-routes/kv-routes.ts';
 
 /** The health checks of orchestrators and load balancers need no password, and expose no data. */
 const HEALTH_PATHS: ReadonlySet<string> = new Set(['/healthz', '/readyz']);
 /** The only user is `default`. Some clients send an empty name. */
-const USERS: ReadonlySet<string> = new Set(['default', '']);
+const ACCEPTED_USER_NAMES: ReadonlySet<string> = new Set(['default', '']);
 const BEARER = /^Bearer /i;
 
 /**
@@ -24,7 +24,7 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
     if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return await next();
     const authorization = context.req.header('authorization') ?? '';
     const given = passwordIn(authorization);
-    if (given !== null && (access.isPassword(given) || isToken(given, adminToken))) return await next();
+    if (given !== null && (access.isPassword(given) || isAdminToken(given, adminToken))) return await next();
     if (!access.needsPassword) throw protectedModeError();
     let why = given === null ? 'is missing' : 'is wrong';
     if (given !== null && access.tickets !== null && BEARER.test(authorization)) {
@@ -39,7 +39,7 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
       if (ticket.code !== 'DENIED') throw ticket;
       why += `, or ${ticket.message.replace(/:.*/s, '')}`;
     }
-    context.header('www-authenticate', challengeTo(authorization));
+    context.header('www-authenticate', authChallengeFor(authorization));
     throw new HttpError(
       401,
       'UNAUTHORIZED',
@@ -55,8 +55,8 @@ function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
   const { method, path } = context.req;
   // A ticket holder may not use client sessions: with the id of another client's session, the ticket holder could read that client's
   // replies.
-  if (!path.startsWith(KEY_PATH) || context.req.header('smalti-session') !== undefined) {
-    const text = `a ticket allows only requests for ${KEY_PATH}{key} without a client session: send a password instead`;
+  if (!path.startsWith(KEY_PATH_PREFIX) || context.req.header('smalti-session') !== undefined) {
+    const text = `a ticket allows only requests for ${KEY_PATH_PREFIX}{key} without a client session: send a password instead`;
     throw new HttpError(403, 'DENIED', text, 'not-applied');
   }
   ticket.require(method === 'GET' || method === 'HEAD' ? 'read' : 'write', parseKey(context));
@@ -66,7 +66,7 @@ function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
  * Returns a single `WWW-Authenticate` challenge, because Chromium shows no password prompt if the header has two. After a wrong bearer
  * token the dashboard shows its own error, so the browser must not prompt.
  */
-function challengeTo(authorization: string): string {
+function authChallengeFor(authorization: string): string {
   return BEARER.test(authorization) ? 'Bearer' : 'Basic realm="smalti", charset="UTF-8"';
 }
 
@@ -77,7 +77,7 @@ function passwordIn(header: string): string | null {
   if (scheme.toLowerCase() === 'bearer') return text;
   const pair = Buffer.from(text, 'base64').toString('latin1');
   const colon = pair.indexOf(':');
-  return colon >= 0 && USERS.has(pair.slice(0, colon)) ? pair.slice(colon + 1) : '';
+  return colon >= 0 && ACCEPTED_USER_NAMES.has(pair.slice(0, colon)) ? pair.slice(colon + 1) : '';
 }
 
 function protectedModeError(): HttpError {

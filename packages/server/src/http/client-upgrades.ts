@@ -33,7 +33,7 @@ export class ClientUpgrades {
   readonly #access: Access;
   readonly #shares: Shares;
   readonly #maxCommandBytes: number;
-  readonly #origins: ReadonlySet<string>;
+  readonly #allowedOrigins: ReadonlySet<string>;
   #endpoint: ClientEndpoint | null = null;
   #isDraining = false;
 
@@ -49,7 +49,7 @@ export class ClientUpgrades {
     this.#access = access;
     this.#shares = shares;
     this.#maxCommandBytes = limits.maxValueBytes;
-    this.#origins = new Set(limits.allowedOrigins);
+    this.#allowedOrigins = new Set(limits.allowedOrigins);
   }
 
   accept(request: IncomingMessage, socket: Socket, head: Buffer): void {
@@ -78,7 +78,7 @@ export class ClientUpgrades {
   async #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> {
     // Browsers let any page open a WebSocket to any host. Other clients send no origin.
     const { origin } = request.headers;
-    if (origin !== undefined && !this.#origins.has(origin.toLowerCase())) {
+    if (origin !== undefined && !this.#allowedOrigins.has(origin.toLowerCase())) {
       const text = `pages from ${origin} may not connect: add the origin to --allowed-origins`;
       throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
     }

@@ -10,9 +10,9 @@ import { rawErrorResponse } from './raw-response.ts';
  * limit, but are counted separately, so that they cannot use up the connections that health probes need.
  */
 export class ConnectionLimit {
-  readonly #refused = new WeakSet<Socket>();
+  readonly #refusedSockets = new WeakSet<Socket>();
   readonly #maxConnections: number;
-  #clients = 0;
+  #clientCount = 0;
   /** The numbers of open connections, of all connections so far, and of those that were refused. */
   open = 0;
   accepted = 0;
@@ -26,10 +26,10 @@ export class ConnectionLimit {
       socket.once('close', () => {
         this.open -= 1;
       });
-      if (this.open - this.#clients <= maxConnections && !reserve.isTouchedBy(socket, 'http')) return;
+      if (this.open - this.#clientCount <= maxConnections && !reserve.isTouchedBy(socket, 'http')) return;
       this.refused += 1;
-      this.#refused.add(socket);
-      refuseConnection(socket, tooMany(), reserve.isTouchedBy(socket, 'nobody'));
+      this.#refusedSockets.add(socket);
+      refuseConnection(socket, overLimitResponse(), reserve.isTouchedBy(socket, 'nobody'));
     });
   }
 
@@ -40,25 +40,25 @@ export class ConnectionLimit {
    */
   admitClient(socket: Socket, evictUnserved: () => boolean): boolean {
     if (this.hasRefused(socket)) return false;
-    if (this.#clients >= this.#maxConnections && !evictUnserved()) {
+    if (this.#clientCount >= this.#maxConnections && !evictUnserved()) {
       this.refused += 1;
-      refuseConnection(socket, tooMany(), false);
+      refuseConnection(socket, overLimitResponse(), false);
       return false;
     }
-    this.#clients += 1;
+    this.#clientCount += 1;
     socket.once('close', () => {
-      this.#clients -= 1;
+      this.#clientCount -= 1;
     });
     return true;
   }
 
   /** Returns true if the connection was refused, so its requests must be ignored. */
   hasRefused(socket: Socket): boolean {
-    return this.#refused.has(socket);
+    return this.#refusedSockets.has(socket);
   }
 }
 
-function tooMany(): string {
+function overLimitResponse(): string {
   const message = 'too many connections: close some, or try another node';
   return rawErrorResponse(new HttpError(503, 'OVERLOADED', message, 'not-applied'));
 }

@@ -35,7 +35,7 @@ export function enforceShare(
     if (known !== undefined) return tenant;
     if (socket.destroyed || !tenant.claim('httpConnections')) {
       tenant.leave();
-      throw overloaded(context, 'has too many connections to this node: close those that are unused');
+      throw overloadedError(context, 'has too many connections to this node: close those that are unused');
     }
     tenants.set(socket, tenant);
     socket.once('close', close);
@@ -61,7 +61,7 @@ export function enforceShare(
     const waitEnd = shares.clock.now() + MAX_WAIT_MS;
     while (!(tenant.hasTime && tenant.hasCapacity('bodyBytes'))) {
       if (shares.clock.now() >= waitEnd)
-        throw overloaded(context, 'sends too many requests: try again later');
+        throw overloadedError(context, 'sends too many requests: try again later');
       const timers: Timer[] = [];
       await new Promise<void>((resolve) => {
         timers.push(tenant.whenReady(resolve), shares.clock.setTimer(waitEnd - shares.clock.now(), resolve));
@@ -79,7 +79,7 @@ export function enforceShare(
   };
 }
 
-function overloaded(context: Context<HttpEnv>, text: string): HttpError {
+function overloadedError(context: Context<HttpEnv>, text: string): HttpError {
   context.header('connection', 'close');
   return new HttpError(503, 'OVERLOADED', `the ticket's subject ${text}`, 'not-applied');
 }

@@ -20,7 +20,7 @@ import { createApp } from './app.ts';
 import { ClientUpgrades, UpgradableRequest } from './client-upgrades.ts';
 import { ConnectionLimit } from './connection-limit.ts';
 import { rawErrorResponse } from './raw-response.ts';
-import { malformed, refuseMalformed } from './refuse-malformed.ts';
+import { badTargetResponse, refuseMalformed } from './refuse-malformed.ts';
 import { serializeRequests } from './request-queue.ts';
 
 /** The limits of the HTTP server. */
@@ -57,12 +57,12 @@ const DRAIN_GRACE_MS = 100;
 /** The HTTP server of a node: keys and values, health and status, the admin API and the dashboard. */
 export class HttpServer {
   readonly #server: Server;
-  readonly #responses = new ResponseDrain();
-  #closed: Promise<void> | null = null;
+  readonly #responseDrain = new ResponseDrain();
+  #closePromise: Promise<void> | null = null;
   readonly #tlsAcceptor: TlsAcceptor | null;
-  readonly #connections: ConnectionLimit;
-  readonly #clients: ClientUpgrades;
-  #requests = 0;
+  readonly #connectionLimit: ConnectionLimit;
+  readonly #clientUpgrades: ClientUpgrades;
+  #requestCount = 0;
 
   constructor(
     service: NodeService,
@@ -77,7 +77,10 @@ export class HttpServer {
       ticketSharePercent: served.ticketSharePercent,
     });
     const app = createApp(service, logger, served, access, shares);
-    const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false, errorHandler: malformed });
+    const listener = getRequestListener(app.fetch, {
+      overrideGlobalObjects: false,
+      errorHandler: badTargetResponse,
+    });
     const options = {
       IncomingMessage: UpgradableRequest,
       maxHeaderSize: MAX_HEADER_BYTES,
@@ -89,30 +92,30 @@ export class HttpServer {
       requireHostHeader: false,
     };
     const serve = serializeRequests((request, response) => {
-      if (this.#responses.register(response)) void listener(request, response);
+      if (this.#responseDrain.register(response)) void listener(request, response);
     });
     this.#server = createServer(options, (request, response) => {
       if (connectionLimit.hasRefused(request.socket)) return;
-      this.#requests++;
+      this.#requestCount++;
       // HTTP/1.0, which health checks use, needs no Host header. The listener needs one to build a URL.
       if (request.httpVersion === '1.0') request.headers.host ??= 'localhost';
       serve(request, response);
     });
     const connectionLimit = new ConnectionLimit(this.#server, maxConnections, new DescriptorReserve(logger));
-    this.#connections = connectionLimit;
-    this.#clients = new ClientUpgrades(service, logger, access, shares, served);
+    this.#connectionLimit = connectionLimit;
+    this.#clientUpgrades = new ClientUpgrades(service, logger, access, shares, served);
     this.#server.on('upgrade', (request, socket: Socket, head) => {
-      if (connectionLimit.admitClient(socket, () => this.#clients.evictUnserved()))
-        this.#clients.accept(request, socket, head);
+      if (connectionLimit.admitClient(socket, () => this.#clientUpgrades.evictUnserved()))
+        this.#clientUpgrades.accept(request, socket, head);
     });
     refuseMalformed(this.#server);
     this.#tlsAcceptor =
-      tls === null ? null : secureServer(this.#server, tls, (socket) => connectionLimit.hasRefused(socket));
+      tls === null ? null : addTls(this.#server, tls, (socket) => connectionLimit.hasRefused(socket));
   }
 
   get counts(): ServerCounts {
-    const { open: connections, accepted, refused } = this.#connections;
-    return { connections, accepted, refused, requests: this.#requests };
+    const { open: connections, accepted, refused } = this.#connectionLimit;
+    return { connections, accepted, refused, requests: this.#requestCount };
   }
 
   /** The local address on which the server listens. */
@@ -130,21 +133,22 @@ export class HttpServer {
    * closes idle connections. Resolves when all have closed, or after `maxMs`.
    */
   async drain(maxMs: number): Promise<void> {
-    this.#responses.beginDrain();
-    this.#clients.drain();
+    this.#responseDrain.beginDrain();
+    this.#clientUpgrades.drain();
     let late: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, maxMs);
     });
     // Closing an idle connection can race with a request, whose client would then not know the outcome.
-    if (this.#closed === null && (await this.#isConnected())) await pause(Math.min(DRAIN_GRACE_MS, maxMs));
-    this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    if (this.#closePromise === null && (await this.#hasConnections()))
+      await pause(Math.min(DRAIN_GRACE_MS, maxMs));
+    this.#closePromise ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#tlsAcceptor?.close();
-    await Promise.race([this.#closed, over]);
+    await Promise.race([this.#closePromise, over]);
     clearTimeout(late);
   }
 
-  #isConnected(): Promise<boolean> {
+  #hasConnections(): Promise<boolean> {
     return new Promise((resolve) => this.#server.getConnections((_, count) => resolve(count > 0)));
   }
 
@@ -152,9 +156,9 @@ export class HttpServer {
   async close(graceMs = 1_000): Promise<void> {
     await this.drain(graceMs);
     this.#server.closeAllConnections();
-    this.#clients.close();
+    this.#clientUpgrades.close();
     this.#tlsAcceptor?.destroy();
-    await this.#closed;
+    await this.#closePromise;
   }
 }
 
@@ -163,14 +167,14 @@ export class HttpServer {
  *
  * @param isRefused returns true for a connection that has already been refused.
  */
-function secureServer(server: Server, tls: NodeTls, isRefused: (socket: Socket) => boolean): TlsAcceptor {
+function addTls(server: Server, tls: NodeTls, isRefused: (socket: Socket) => boolean): TlsAcceptor {
   // The first listener is Node's own HTTP handler. It must get the decrypted socket instead of the raw one.
   const [speak] = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
   if (speak === undefined) throw new Error('this server is not listening');
   server.off('connection', speak);
   const acceptor = new TlsAcceptor(tls, {
     serve: (socket) => speak.call(server, socket),
-    refusal: needsTls(),
+    refusal: tlsRequiredResponse(),
   });
   server.on('connection', (socket: Socket) => {
     if (!isRefused(socket)) acceptor.accept(socket);
@@ -178,7 +182,7 @@ function secureServer(server: Server, tls: NodeTls, isRefused: (socket: Socket) 
   return acceptor;
 }
 
-function needsTls(): string {
+function tlsRequiredResponse(): string {
   const message =
     'this port accepts only TLS connections: use an https:// URL, or pass --tls or --tls-ca-file to smalti';
   return rawErrorResponse(new HttpError(400, 'TLS_REQUIRED', message, 'not-applied'));
@@ -190,7 +194,7 @@ function needsTls(): string {
  */
 class ResponseDrain {
   readonly #inFlight = new Set<ServerResponse>();
-  readonly #ending = new WeakSet<Socket>();
+  readonly #closingSockets = new WeakSet<Socket>();
   #isDraining = false;
 
   /**
@@ -198,22 +202,22 @@ class ResponseDrain {
    * run.
    */
   register(response: ServerResponse): boolean {
-    if (this.#ending.has(response.req.socket)) return false;
+    if (this.#closingSockets.has(response.req.socket)) return false;
     this.#inFlight.add(response);
     response.once('close', () => this.#inFlight.delete(response));
-    if (this.#isDraining) this.#isLast(response);
+    if (this.#isDraining) this.#closeAfter(response);
     return true;
   }
 
   /** Makes each response from now on the last of its connection. */
   beginDrain(): void {
     this.#isDraining = true;
-    for (const response of this.#inFlight) this.#isLast(response);
+    for (const response of this.#inFlight) this.#closeAfter(response);
   }
 
-  #isLast(response: ServerResponse): void {
+  #closeAfter(response: ServerResponse): void {
     if (response.headersSent) return;
     response.shouldKeepAlive = false;
-    this.#ending.add(response.req.socket);
+    this.#closingSockets.add(response.req.socket);
   }
 }

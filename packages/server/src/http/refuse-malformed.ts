@@ -28,7 +28,7 @@ export function refuseMalformed(server: Server): void {
 }
 
 /** Returns the response to a request whose headers were parsed, but whose target is invalid. */
-export function malformed(error: unknown): Response {
+export function badTargetResponse(error: unknown): Response {
   const why = error instanceof Error ? error.message : String(error);
   const refusal = new HttpError(400, 'BAD_REQUEST', `malformed request: ${why}`);
   return Response.json(errorBody(refusal), { status: refusal.status });

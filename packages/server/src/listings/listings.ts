@@ -29,8 +29,8 @@ import { scheduleFacts } from './schedule-summary.ts';
 /* Each function reads one page of the local state, with work that does not depend on the number of jobs or keys. Names and cursors are latin1. */
 
 /** How many bytes of a job's data are shown: in a list, and when a single job is requested. */
-const LISTED_DATA_BYTES = 2_048;
-const SINGLE_DATA_BYTES = 1024 * 1024;
+const LIST_EXCERPT_BYTES = 2_048;
+const DETAIL_EXCERPT_BYTES = 1024 * 1024;
 const ATTENTION_QUEUES_PER_PAGE = 10;
 
 export type Page<Whole extends Listing> = Omit<Whole, 'node' | 'time' | 'notices'>;
@@ -56,7 +56,7 @@ export async function queuePage(from: PageSource, after: string | null): Promise
 }
 
 /** Returns the queues that have dead jobs or are paused. The first page of the dashboard polls this, so the members are not asked for workers. */
-export function attentionPage({ machine, leadMs }: PageSource, after: string | null): Page<QueueListing> {
+export function problemQueuePage({ machine, leadMs }: PageSource, after: string | null): Page<QueueListing> {
   const { names, next } = machine.queuesNeedingAttention(after, ATTENTION_QUEUES_PER_PAGE);
   return {
     queues: names.map((name) => queueSummary(queueView(machine, name), leadMs, null)),
@@ -101,7 +101,7 @@ export function storedSchedulePage(
     return {
       ...facts,
       paused: record.isPaused === true,
-      data: toExcerpt(payloads[at] ?? '', only === null ? LISTED_DATA_BYTES : SINGLE_DATA_BYTES),
+      data: toExcerpt(payloads[at] ?? '', only === null ? LIST_EXCERPT_BYTES : DETAIL_EXCERPT_BYTES),
     };
   });
   return {
@@ -159,13 +159,13 @@ export function jobPage(
       ? found
       : storedJobs(machine, { op: 'listjobs', name, state, after: found.next, count: 1 });
   const isLast = rest.next === null && (rest === found || rest.jobs.length === 0);
-  return jobListing(from, name, { ...found, next: isLast ? null : found.next }, LISTED_DATA_BYTES);
+  return jobListing(from, name, { ...found, next: isLast ? null : found.next }, LIST_EXCERPT_BYTES);
 }
 
 /** Returns a page with one job, or with none if the id is unknown. */
 export function singleJobPage(from: PageSource, name: string, id: string): Promise<Page<JobListing>> {
   const found = storedJobs(from.machine, { op: 'getjobs', name, ids: [id], values: true });
-  return jobListing(from, name, found, SINGLE_DATA_BYTES);
+  return jobListing(from, name, found, DETAIL_EXCERPT_BYTES);
 }
 
 export function storedJobs(

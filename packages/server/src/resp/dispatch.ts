@@ -1,8 +1,8 @@
 import { feedMonitors } from './commands/monitor.ts';
 import { refuseWhileSubscribed } from './commands/pubsub.ts';
-import { notePurpose } from './commands/sentinel.ts';
+import { trackSentinelUse } from './commands/sentinel.ts';
 import { TABLE } from './commands/table.ts';
-import { abortTransaction, queue } from './commands/transactions.ts';
+import { abortTransaction, queueCommand } from './commands/transactions.ts';
 import { type Call, type ClientCall, word } from './context/command.ts';
 import { findRefusal, NO_AUTH } from './execution/refusals.ts';
 import { unsupportedCommand } from './execution/unsupported.ts';
@@ -32,10 +32,10 @@ export function runCommand(call: ClientCall): string | null {
   const refusal = findRefusal(call, command) ?? refuseWhileSubscribed(call, name);
   if (refusal !== null) return refuseCommand(call, refusal);
   call.accepted = true;
-  notePurpose(connection, name);
+  trackSentinelUse(connection, name);
   if (connection.server.monitors.size > 0) feedMonitors(call, command);
   const queued = connection.transaction.open && command.inTransaction !== 'now';
-  return queued ? queue(call, command) : command.run(call);
+  return queued ? queueCommand(call, command) : command.run(call);
 }
 
 /** Refuses a request with `reply` without running it. An open transaction is aborted. */

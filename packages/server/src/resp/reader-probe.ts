@@ -15,23 +15,23 @@ export class ReaderProbe {
   isRunning = false;
   readonly #socket: Socket;
   #hasPassed = false;
-  #undos: (() => void)[] = [];
+  #undoCallbacks: (() => void)[] = [];
 
   constructor(socket: Socket) {
     this.#socket = socket;
     socket.once('close', () => {
-      for (const undo of this.#undos.splice(0).reverse()) undo();
+      for (const undo of this.#undoCallbacks.splice(0).reverse()) undo();
     });
   }
 
   /** True if the next reply must be sent with {@link run}. */
   get isNeeded(): boolean {
-    return this.#undos.length > 0;
+    return this.#undoCallbacks.length > 0;
   }
 
   /** Calls `undo` if the connection closes before the client has passed the probe. The function that was added last is called first. */
   unlessReading(undo: () => void): void {
-    if (!this.#hasPassed) this.#undos.push(undo);
+    if (!this.#hasPassed) this.#undoCallbacks.push(undo);
   }
 
   /** Sends the first bytes of `text`, and passes the rest to `proceed` if the client still reads. */
@@ -42,7 +42,7 @@ export class ReaderProbe {
       const error = await new Promise((resolve) => this.#socket.write(byte, 'latin1', resolve));
       if (error != null || this.#socket.destroyed) return;
     }
-    [this.isRunning, this.#hasPassed, this.#undos] = [false, true, []];
+    [this.isRunning, this.#hasPassed, this.#undoCallbacks] = [false, true, []];
     proceed(text.slice(PROBE_BYTES));
   }
 }

@@ -2,7 +2,7 @@ import type { ClientCall, RespCommand, StopReason } from './context/command.ts';
 import type { ConnectionState } from './context/connection-state.ts';
 import { endsWhenRefused } from './execution/refusals.ts';
 import { isFailure, nullArray, type Reply, type StreamedReply } from './protocol/reply.ts';
-import { WORD_OVERHEAD } from './protocol/resp-parser.ts';
+import { WORD_OVERHEAD_BYTES } from './protocol/resp-parser.ts';
 
 /**
  * Once this many bytes are waiting, reads stream their replies. A pipeline then cannot make the server encode much more than this in one
@@ -10,7 +10,7 @@ import { WORD_OVERHEAD } from './protocol/resp-parser.ts';
  */
 const MAX_BACKLOG_BYTES = 512 * 1024;
 /** The nominal size charged for each streamed reply that waits. This charge bounds the number of snapshots that a connection holds. */
-const STREAM_BYTES = 64 * 1024;
+const STREAM_CHARGE_BYTES = 64 * 1024;
 /** A longer reply is not counted as an error, because inspecting it would copy the values that it shares with the state. */
 const MAX_INSPECTED_BYTES = 1_024;
 /** The memory that a queued message takes besides its bytes. */
@@ -35,13 +35,13 @@ export class ReplyQueue {
   /** The bytes, or declared weights, of unanswered requests, plus the bytes of unsent replies. */
   #bytes = 0;
   #heldBytes = 0;
-  #unanswered = 0;
+  #unansweredCount = 0;
   #pushedBytes = 0;
   /** The streamed replies that have not finished, each with the function that stops watching its snapshot. */
   readonly #streams = new Map<StreamedReply, () => void>();
-  #closed = false;
+  #isClosed = false;
   /** The blocking request that holds back later ones, and the function that stops it. */
-  #waiting: { readonly slot: ReplySlot; readonly stop: (reason: StopReason) => void } | null = null;
+  #blockedRequest: { readonly slot: ReplySlot; readonly stop: (reason: StopReason) => void } | null = null;
 
   constructor(owner: ReplyQueueOwner) {
     this.#owner = owner;
@@ -57,7 +57,7 @@ export class ReplyQueue {
 
   /** The number of unanswered requests. */
   get unanswered(): number {
-    return this.#unanswered;
+    return this.#unansweredCount;
   }
 
   /**
@@ -85,17 +85,17 @@ export class ReplyQueue {
 
   /** True while a request is blocked. */
   get isBlocked(): boolean {
-    return this.#waiting !== null;
+    return this.#blockedRequest !== null;
   }
 
   /** Makes the blocked request reply now. */
   stop(reason: StopReason): void {
-    this.#waiting?.stop(reason);
+    this.#blockedRequest?.stop(reason);
   }
 
   /** Makes the blocked request reply now. It replies with `error`, or as if it had timed out if `error` is null. */
   unblock(error: string | null): void {
-    if (this.#waiting !== null) this.#waiting.slot.timeoutError = error;
+    if (this.#blockedRequest !== null) this.#blockedRequest.slot.timeoutError = error;
     this.stop('unblocked');
   }
 
@@ -117,7 +117,7 @@ export class ReplyQueue {
   add(words: readonly string[]): ClientCall {
     let bytes = 0;
     for (const each of words) bytes += each.length;
-    const held = bytes + WORD_OVERHEAD * words.length;
+    const held = bytes + WORD_OVERHEAD_BYTES * words.length;
     const slot = new ReplySlot(this, words, bytes, held);
     const { state } = this.#owner;
     slot.muted = state.replyMode !== 'on';
@@ -126,7 +126,7 @@ export class ReplyQueue {
     this.#heldBytes += held;
     if (this.#slots.length === 0) this.#slots = [slot];
     else this.#slots.push(slot);
-    this.#unanswered++;
+    this.#unansweredCount++;
     return slot;
   }
 
@@ -136,18 +136,18 @@ export class ReplyQueue {
     if (slot?.stream == null) return '';
     const next = slot.stream.pieces.next();
     if (next.done !== true) return next.value;
-    this.#release(slot.stream);
+    this.#releaseStream(slot.stream);
     slot.stream = null;
     return '';
   }
 
   /** Releases all streamed replies, including those that are supplied later. */
   close(): void {
-    this.#closed = true;
-    for (const stream of this.#streams.keys()) this.#release(stream);
+    this.#isClosed = true;
+    for (const stream of this.#streams.keys()) this.#releaseStream(stream);
   }
 
-  #release(stream: StreamedReply): void {
+  #releaseStream(stream: StreamedReply): void {
     this.#streams.get(stream)?.();
     this.#streams.delete(stream);
     stream.release();
@@ -186,16 +186,16 @@ export class ReplyQueue {
 
   /** Called by a {@link ReplySlot} when its request blocks. */
   hold(slot: ReplySlot, stop: (reason: StopReason) => void): void {
-    this.#waiting = { slot, stop };
+    this.#blockedRequest = { slot, stop };
   }
 
   /** Called by a {@link ReplySlot} when its reply is ready. */
   onReplyReady(slot: ReplySlot): void {
-    if (this.#waiting?.slot === slot) this.#waiting = null;
+    if (this.#blockedRequest?.slot === slot) this.#blockedRequest = null;
     this.#heldBytes -= slot.held;
-    this.#unanswered--;
+    this.#unansweredCount--;
     if (slot.stream !== null) this.#streams.set(slot.stream, this.#owner.watchSnapshot(slot.stream));
-    if (this.#closed) this.close();
+    if (this.#isClosed) this.close();
     if (slot.stream !== null || this.#slots[this.#head] === slot) this.#owner.replied();
   }
 }
@@ -264,11 +264,11 @@ class ReplySlot implements ClientCall {
     }
     // Check the command before the reply, because inspecting a long reply flattens its string.
     if (this.#closesIfRefused() && isFailure(text)) this.hangUp();
-    this.#record(text);
+    this.#recordStats(text);
     if (this.muted) stream?.release();
     this.text = this.muted ? '' : text;
     this.stream = this.muted ? null : stream;
-    this.#resize(this.stream === null ? this.text.length : Math.max(this.bytes, STREAM_BYTES));
+    this.#resize(this.stream === null ? this.text.length : Math.max(this.bytes, STREAM_CHARGE_BYTES));
     this.words = [];
     this.#queue.onReplyReady(this);
   }
@@ -282,7 +282,7 @@ class ReplySlot implements ClientCall {
   }
 
   /** Adds the answered request to the statistics and the slow log. */
-  #record(text: string): void {
+  #recordStats(text: string): void {
     const { command, connection } = this;
     const { stats, slowLog } = connection.server;
     const failed = text.length <= MAX_INSPECTED_BYTES && isFailure(text);

@@ -8,7 +8,7 @@ import type { ClientCall } from './context/command.ts';
 import { type ConnectionState, joinAddress } from './context/connection-state.ts';
 import { refuseCommand, runCommand } from './dispatch.ts';
 import { scheduleStep } from './execution/time-slices.ts';
-import { LOADING } from './execution/writes.ts';
+import { LOADING_ERROR } from './execution/writes.ts';
 import type { RespLimits } from './protocol/limits.ts';
 import { failure, type StreamedReply } from './protocol/reply.ts';
 import { PRE_AUTH_LIMITS, ProtocolError, RespParser } from './protocol/resp-parser.ts';
@@ -44,7 +44,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   readonly #socket: Socket;
   readonly #limits: RespLimits;
   readonly #flusher: TurnFlusher;
-  readonly #memory: ClientMemory;
+  readonly #clientMemory: ClientMemory;
   readonly #logger: Logger;
   #stallTimer: NodeJS.Timeout | undefined;
   /** The memory use last reported to `ClientMemory`. */
@@ -52,7 +52,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   readonly #parser: RespParser;
   readonly #replies = new ReplyQueue(this);
   /** Null until a pop is answered after the client has ended its input. */
-  #probe: ReaderProbe | null = null;
+  #readerProbe: ReaderProbe | null = null;
   /** True while the socket's write buffer is full. */
   #isSocketFull = false;
   #readAheadTimer: NodeJS.Timeout | undefined;
@@ -60,21 +60,21 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   #isFlushDue = false;
   /** True if the connection should close as soon as a reply is sent and no request remains in flight. */
   #isDraining = false;
-  #answered = false;
+  #hasRepliedInDrain = false;
   /** True if only the requests of a transaction that has begun are still started. */
   #closesAfterTransaction = false;
   /** A request that waits for the log to open. Later requests wait behind it. */
   #deferredCall: ClientCall | null = null;
-  #opening = false;
+  #isAwaitingLog = false;
   /** A request that changes the protocol version. It waits until the earlier replies are encoded, and later requests wait behind it. */
   #protocolSwitch: ClientCall | null = null;
   /** The number of calls of {@link pause} that have not been resumed. */
-  #pauses = 0;
+  #pauseCount = 0;
   /** True if no more requests are read. The connection closes once all replies are sent. */
-  #closing = false;
+  #isClosing = false;
   #inputEnded = false;
-  #ended = false;
-  #reading = false;
+  #hasEnded = false;
+  #isReading = false;
 
   constructor(
     socket: Socket,
@@ -85,7 +85,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     logger: Logger,
   ) {
     this.#logger = logger;
-    this.#memory = memory;
+    this.#clientMemory = memory;
     this.state = createState(this);
     this.#socket = socket;
     this.#limits = limits;
@@ -94,12 +94,12 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     socket.setNoDelay(true);
     socket.setKeepAlive(true, 60_000);
     socket.on('data', (chunk: Buffer) => {
-      if (this.#closing) return;
+      if (this.#isClosing) return;
       this.bytesRead += chunk.length;
       this.receivedAt = performance.now();
       this.state.batcher.onData();
       this.#parser.push(chunk, this.#readsAhead);
-      this.#read();
+      this.#runRequests();
     });
     socket.on('drain', () => {
       this.#isSocketFull = false;
@@ -159,7 +159,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   /** Stops reading, and closes the connection once the requests in flight are answered. */
   close(): void {
-    this.#closing = true;
+    this.#isClosing = true;
     this.#replies.stop('unblocked');
     this.replied();
   }
@@ -176,13 +176,13 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   hangUp(): void {
-    this.#closing = true;
+    this.#isClosing = true;
   }
 
   pause(): () => void {
-    this.#pauses += 1;
+    this.#pauseCount += 1;
     return () => {
-      this.#pauses -= 1;
+      this.#pauseCount -= 1;
       this.replied();
     };
   }
@@ -194,13 +194,13 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   unlessReading(undo: () => void): void {
     if (this.#socket.destroyed) undo();
     else {
-      this.#probe ??= new ReaderProbe(this.#socket);
-      this.#probe.unlessReading(undo);
+      this.#readerProbe ??= new ReaderProbe(this.#socket);
+      this.#readerProbe.unlessReading(undo);
     }
   }
 
   push(message: string): void {
-    if (this.#closing || this.#socket.destroyed) return;
+    if (this.#isClosing || this.#socket.destroyed) return;
     this.#replies.push(message, this.#protocolSwitch !== null);
     if (this.#replies.pushedBytes <= MAX_PUSHED_BYTES) {
       this.#reportMemory(this.held);
@@ -247,27 +247,27 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** Sends as many ready replies as the socket accepts, and then continues reading. */
   flush(): void {
     this.#isFlushDue = false;
-    if (this.#ended || this.#socket.destroyed) return;
+    if (this.#hasEnded || this.#socket.destroyed) return;
     while (!this.#isSocketFull && !this.#isProbing) {
       const text = this.#replies.take(WRITE_BYTES);
       if (text === '') break;
-      if (this.#probe?.isNeeded) void this.#probe.run(text, (rest) => this.#endProbe(rest));
+      if (this.#readerProbe?.isNeeded) void this.#readerProbe.run(text, (rest) => this.#endProbe(rest));
       else this.#write(text);
     }
     if (this.#replies.hasStreams) this.#continueStreams();
-    this.#read();
+    this.#runRequests();
     // A command that blocks after the client has left would take an item that nobody receives.
     if (this.#inputEnded) this.#replies.stop('inputEnded');
     // Unless the connection is stalled, all complete requests have been started.
     const last =
-      this.#closing ||
+      this.#isClosing ||
       this.#isPastTransaction() ||
-      ((this.#inputEnded || this.#isQuiet()) && !this.#stalled());
+      ((this.#inputEnded || this.#isDrainedAndIdle()) && !this.#isStalled());
     if (last && this.#replies.length === 0 && !this.#isProbing) this.#end();
   }
 
   get #isProbing(): boolean {
-    return this.#probe?.isRunning === true;
+    return this.#readerProbe?.isRunning === true;
   }
 
   #endProbe(rest: string): void {
@@ -276,7 +276,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   #write(text: string): void {
-    this.#answered = this.#isDraining;
+    this.#hasRepliedInDrain = this.#isDraining;
     this.bytesWritten += text.length;
     this.#isSocketFull = !this.#socket.write(text, 'latin1');
     if (this.#isSocketFull) this.#readAheadTimer ??= setTimeout(() => this.#readAhead(), READ_AHEAD_AFTER_MS);
@@ -317,7 +317,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   #readAhead(): void {
     this.#readsAhead = this.state.authenticated;
-    this.#read();
+    this.#runRequests();
   }
 
   #clearTimers(): void {
@@ -329,43 +329,44 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   /** Starts the buffered requests, up to the limits. */
-  #read(): void {
+  #runRequests(): void {
     // Guard against reentry: a request can be answered while it is being started.
-    if (this.#reading) return;
-    this.#reading = true;
+    if (this.#isReading) return;
+    this.#isReading = true;
     const { batcher } = this.state;
     batcher.begin();
     try {
       const switching = this.#protocolSwitch;
       if (switching !== null && this.#replies.unanswered === 1) {
         this.#protocolSwitch = null;
-        this.#start(switching, false);
+        this.#startCall(switching, false);
       }
-      while (!this.#closing && !this.#stalled() && !this.#waits()) {
+      while (!this.#isClosing && !this.#isStalled() && !this.#isBlocked()) {
         const early = this.#deferredCall;
         const call = early ?? this.#nextCall();
         if (call === null) break;
         this.#deferredCall = null;
         if (this.#replies.unanswered > 1 && changesProtocol(call)) this.#protocolSwitch = call;
-        else this.#start(call, early !== null);
+        else this.#startCall(call, early !== null);
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      this.#closing = true;
+      this.#isClosing = true;
       this.#replies.add([]).reply(failure(`ERR Protocol error: ${error.message}`));
     } finally {
-      this.#reading = false;
+      this.#isReading = false;
       batcher.end(this.#parser.isBetweenRequests && this.#replies.unanswered === batcher.size);
     }
-    if ((this.#stalled() || this.#hasEnough()) && !this.#closing && !this.#readsAhead) this.#socket.pause();
+    if ((this.#isStalled() || this.#isInputFull()) && !this.#isClosing && !this.#readsAhead)
+      this.#socket.pause();
     else if (this.#socket.isPaused()) this.#socket.resume();
     this.#reportMemory(this.held);
   }
 
-  #start(call: ClientCall, hasAwaitedGroup: boolean): void {
+  #startCall(call: ClientCall, hasAwaitedGroup: boolean): void {
     const { refusal } = this.#parser;
     const reply = refusal === null ? runCommand(call) : refuseCommand(call, failure(`ERR ${refusal}`));
-    if (reply === LOADING && !hasAwaitedGroup) this.#awaitGroup(call);
+    if (reply === LOADING_ERROR && !hasAwaitedGroup) this.#awaitGroup(call);
     else if (reply !== null) call.reply(reply);
   }
 
@@ -373,7 +374,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     const by = held - this.#reportedBytes;
     if (by === 0) return;
     this.#reportedBytes = held;
-    this.#memory.changed(by);
+    this.#clientMemory.changed(by);
   }
 
   #nextCall(): ClientCall | null {
@@ -388,20 +389,20 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** Defers a request that has had no effect yet. It is retried once the log is open, or the wait has timed out. */
   #awaitGroup(call: ClientCall): void {
     this.#deferredCall = call;
-    this.#opening = true;
+    this.#isAwaitingLog = true;
     void this.state.service.opened().then(() => {
-      this.#opening = false;
+      this.#isAwaitingLog = false;
       this.replied();
     });
   }
 
   /** Returns true if a reply was sent since {@link leave}, and the client is not in the middle of a request or transaction. */
-  #isQuiet(): boolean {
-    return this.#answered && this.#parser.isBetweenRequests && !this.state.transaction.hasBegun;
+  #isDrainedAndIdle(): boolean {
+    return this.#hasRepliedInDrain && this.#parser.isBetweenRequests && !this.state.transaction.hasBegun;
   }
 
   /** While a request blocks or is in a write batch shared with other clients, later requests are buffered but not started. */
-  #waits(): boolean {
+  #isBlocked(): boolean {
     return (
       this.#replies.isBlocked ||
       this.state.batcher.isShared ||
@@ -409,25 +410,25 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     );
   }
 
-  #hasEnough(): boolean {
-    return this.#waits() && this.#parser.held >= this.#limits.maxOutstandingBytes;
+  #isInputFull(): boolean {
+    return this.#isBlocked() && this.#parser.held >= this.#limits.maxOutstandingBytes;
   }
 
-  #stalled(): boolean {
+  #isStalled(): boolean {
     return (
       this.#isSocketFull ||
-      this.#opening ||
+      this.#isAwaitingLog ||
       this.#protocolSwitch !== null ||
-      this.#pauses > 0 ||
+      this.#pauseCount > 0 ||
       this.#replies.length >= this.#limits.maxOutstanding ||
       this.#replies.bytes >= this.#limits.maxOutstandingBytes
     );
   }
 
   #end(): void {
-    this.#ended = true;
+    this.#hasEnded = true;
     // Later requests could not be answered, so they must not run.
-    this.#closing = true;
+    this.#isClosing = true;
     this.#socket.end();
     this.#socket.resume();
     const timer = setTimeout(() => this.#socket.destroy(), CLOSE_TIMEOUT_MS);

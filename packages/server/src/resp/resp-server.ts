@@ -42,7 +42,7 @@ const PROTECTED_MODE_REPLY = failure(
     'who can reach it',
 );
 
-const NEEDS_TLS = failure(
+const TLS_REQUIRED_REPLY = failure(
   'ERR this port accepts only TLS connections: use a rediss:// URL, or redis-cli --tls',
 );
 
@@ -67,15 +67,15 @@ export class RespServer implements ServerState {
   readonly #service: KvService;
   readonly #logger: Logger;
   readonly #limits: RespLimits;
-  readonly #reserve: DescriptorReserve;
+  readonly #descriptorReserve: DescriptorReserve;
   readonly #server: Server;
   readonly #tlsAcceptor: TlsAcceptor | null;
   readonly #flusher = new TurnFlusher();
   readonly #connections = new Set<RespConnection>();
-  readonly #memory: ClientMemory;
-  #closed: Promise<void> | null = null;
+  readonly #clientMemory: ClientMemory;
+  #closePromise: Promise<void> | null = null;
   #totalConnections = 0;
-  #refused = 0;
+  #refusedCount = 0;
   /** The id of the newest served connection, as `CLIENT ID` returns it. */
   #lastId = 0;
   /** The totals of the closed connections. */
@@ -103,11 +103,11 @@ export class RespServer implements ServerState {
     );
     this.waitQueues = new WaitQueues(service, this.broker.remoteWaiters);
     this.writeBatcher = new WriteBatcher(service, this.#limits);
-    this.#reserve = new DescriptorReserve(logger);
-    this.#memory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);
+    this.#descriptorReserve = new DescriptorReserve(logger);
+    this.#clientMemory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
     const serve = (socket: Socket): void => this.serve(socket);
-    this.#tlsAcceptor = tls === null ? null : new TlsAcceptor(tls, { serve, refusal: NEEDS_TLS });
+    this.#tlsAcceptor = tls === null ? null : new TlsAcceptor(tls, { serve, refusal: TLS_REQUIRED_REPLY });
   }
 
   get connections(): number {
@@ -148,7 +148,7 @@ export class RespServer implements ServerState {
   }
 
   get totalCommands(): number {
-    return this.#total('commands');
+    return this.#sumCounter('commands');
   }
 
   get traffic(): Traffic {
@@ -177,14 +177,14 @@ export class RespServer implements ServerState {
   get #allTraffic(): Traffic {
     return {
       accepted: this.#totalConnections,
-      refused: this.#refused,
-      commands: this.#total('commands'),
-      bytesRead: this.#total('bytesRead'),
-      bytesWritten: this.#total('bytesWritten'),
+      refused: this.#refusedCount,
+      commands: this.#sumCounter('commands'),
+      bytesRead: this.#sumCounter('bytesRead'),
+      bytesWritten: this.#sumCounter('bytesWritten'),
     };
   }
 
-  #total(name: (typeof TRAFFIC_COUNTERS)[number]): number {
+  #sumCounter(name: (typeof TRAFFIC_COUNTERS)[number]): number {
     let total = this.#closedTotals[name];
     for (const each of this.#connections) total += each[name];
     return total;
@@ -205,14 +205,14 @@ export class RespServer implements ServerState {
    * have closed, or after `maxMs`.
    */
   async drain(maxMs: number): Promise<void> {
-    this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    this.#closePromise ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const each of this.#connections) each.leave();
-    const busy = setTimeout(() => this.#hangUp(), Math.min(DRAIN_GRACE_MS, maxMs));
+    const busy = setTimeout(() => this.#closeConnections(), Math.min(DRAIN_GRACE_MS, maxMs));
     let late: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, maxMs);
     });
-    await Promise.race([this.#closed, over]);
+    await Promise.race([this.#closePromise, over]);
     clearTimeout(busy);
     clearTimeout(late);
   }
@@ -222,7 +222,7 @@ export class RespServer implements ServerState {
     await this.drain(graceMs);
     for (const each of this.#connections) each.destroy();
     this.#tlsAcceptor?.destroy();
-    await this.#closed;
+    await this.#closePromise;
     this.writeBatcher.close();
     this.sentinel.close();
   }
@@ -240,7 +240,7 @@ export class RespServer implements ServerState {
     return leaving;
   }
 
-  #hangUp(): void {
+  #closeConnections(): void {
     for (const each of this.#connections) each.close();
     this.#tlsAcceptor?.close();
   }
@@ -248,9 +248,9 @@ export class RespServer implements ServerState {
   #accept(socket: Socket): void {
     this.#totalConnections++;
     const open = this.#tlsAcceptor?.size ?? this.#connections.size;
-    if (open >= this.#limits.maxConnections || this.#reserve.isTouchedBy(socket, 'redis')) {
-      this.#refused++;
-      const atOnce = this.#reserve.isTouchedBy(socket, 'refused redis');
+    if (open >= this.#limits.maxConnections || this.#descriptorReserve.isTouchedBy(socket, 'redis')) {
+      this.#refusedCount++;
+      const atOnce = this.#descriptorReserve.isTouchedBy(socket, 'refused redis');
       refuseConnection(socket, failure('ERR max number of clients reached'), atOnce);
       return;
     }
@@ -261,7 +261,7 @@ export class RespServer implements ServerState {
   /** Serves an accepted connection. */
   serve(socket: Socket): void {
     if (this.access.keepsOut(socket.remoteAddress)) {
-      this.#refused++;
+      this.#refusedCount++;
       refuseConnection(socket, PROTECTED_MODE_REPLY, false);
       return;
     }
@@ -270,7 +270,7 @@ export class RespServer implements ServerState {
       (link) => new ConnectionState(++this.#lastId, socket, link, this.#service, this),
       this.#limits,
       this.#flusher,
-      this.#memory,
+      this.#clientMemory,
       this.#logger,
     );
     const { state } = connection;
@@ -278,7 +278,7 @@ export class RespServer implements ServerState {
     this.clients.set(state.id, state);
     this.sentinel.accepted();
     // The connection was still in its TLS handshake when the server began to stop.
-    if (this.#closed !== null) connection.leave();
+    if (this.#closePromise !== null) connection.leave();
     socket.once('close', () => {
       this.#connections.delete(connection);
       this.clients.delete(state.id);

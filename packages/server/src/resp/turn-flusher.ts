@@ -12,21 +12,21 @@ const MAX_EAGER_CONNECTIONS = 4;
  * their replies are flushed in a microtask.
  */
 export class TurnFlusher {
-  #scheduled: Flushable[] = [];
-  readonly #flushFew = (): void => {
-    if (this.#scheduled.length <= MAX_EAGER_CONNECTIONS) this.#flush();
+  #dueConnections: Flushable[] = [];
+  readonly #flushIfFew = (): void => {
+    if (this.#dueConnections.length <= MAX_EAGER_CONNECTIONS) this.#flush();
   };
 
   /** Schedules a flush. A connection calls this at most once between flushes. */
   schedule(each: Flushable): void {
-    if (this.#scheduled.push(each) > 1) return;
-    queueMicrotask(this.#flushFew);
+    if (this.#dueConnections.push(each) > 1) return;
+    queueMicrotask(this.#flushIfFew);
     setImmediate(() => this.#flush());
   }
 
   #flush(): void {
-    const marked = this.#scheduled;
-    this.#scheduled = [];
+    const marked = this.#dueConnections;
+    this.#dueConnections = [];
     for (const each of marked) each.flush();
   }
 }

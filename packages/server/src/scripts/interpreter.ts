@@ -4,7 +4,7 @@ import { ScriptOverLimit } from '@smalti/keyspace';
 import type { Protocol } from '../resp/protocol/reply.ts';
 import { LUA_BINARY, PAUSABLE_LUA_BINARY } from './generated/lua-binary.ts';
 import { PRELUDE } from './prelude.ts';
-import { HEAD_BYTES, replyBytes, Tag, writeReply, writeWord } from './reply-bytes.ts';
+import { encodedReplySize, HEAD_BYTES, Tag, writeReply, writeWord } from './reply-bytes.ts';
 
 /**
  * The interpreter calls its host each time a script has used this much fuel (a measure of executed instructions). Using this much fuel
@@ -36,7 +36,7 @@ export interface LuaHost {
 }
 
 /** The exports of lua-redis-wasm. A function that returns a pointer and a length stores them at `result`. */
-interface Exports {
+interface WasmExports {
   readonly memory: { readonly buffer: ArrayBuffer };
   readonly fuel: { value: number };
   readonly __indirect_function_table: { get(index: number): (a: number, b: number) => void };
@@ -77,7 +77,7 @@ declare const WebAssembly: {
   Module: (new (
     bytes: Uint8Array,
   ) => object) & { imports(module: object): { module: string; name: string }[] };
-  Instance: new (module: object, imports: object) => { readonly exports: Exports };
+  Instance: new (module: object, imports: object) => { readonly exports: WasmExports };
 };
 
 /** Unwinds the WebAssembly stack for a Lua error, as `longjmp` does. It is not an `Error`, because a stack trace would be slow. */
@@ -92,12 +92,12 @@ const IDLE_HOST: LuaHost = { call: () => '_\r\n', setProtocol() {}, log() {}, us
  * a method has thrown, the instance must not be used again.
  */
 export class Interpreter {
-  readonly #wasm: Exports;
+  readonly #wasm: WasmExports;
   readonly #memory: Buffer;
   /** Receives the results of `eval_with_args`. */
-  readonly #result: number;
+  readonly #resultPointer: number;
   readonly #isSliceOver: (() => boolean) | null;
-  readonly #frames: number = 0;
+  readonly #pausedStackPointer: number = 0;
   #host = IDLE_HOST;
   /**
    * A script pauses by returning from all WebAssembly functions (`unwinding`), and continues by calling them again (`rewinding`). That is
@@ -115,7 +115,7 @@ export class Interpreter {
       compiledModules.get(binary) ??
       new WebAssembly.Module(brotliDecompressSync(Buffer.from(binary, 'base64')));
     compiledModules.set(binary, compiledModule);
-    const imports = this.#imports();
+    const imports = this.#createImports();
     for (const { name } of WebAssembly.Module.imports(compiledModule)) {
       imports[name] ??= () => {
         throw new Error(`the interpreter called ${name}`);
@@ -127,11 +127,11 @@ export class Interpreter {
     this.#memory = Buffer.from(wasm.memory.buffer);
     wasm.__wasm_call_ctors();
     wasm._emscripten_stack_restore((this.#allocate(STACK_BYTES) + STACK_BYTES) & ~15);
-    this.#result = this.#allocate(8);
+    this.#resultPointer = this.#allocate(8);
     if (isSliceOver !== null) {
-      this.#frames = this.#allocate(PAUSED_STACK_BYTES);
-      const end = this.#memory.writeUInt32LE(this.#frames + 8, this.#frames);
-      this.#memory.writeUInt32LE(this.#frames + PAUSED_STACK_BYTES, end);
+      this.#pausedStackPointer = this.#allocate(PAUSED_STACK_BYTES);
+      const end = this.#memory.writeUInt32LE(this.#pausedStackPointer + 8, this.#pausedStackPointer);
+      this.#memory.writeUInt32LE(this.#pausedStackPointer + PAUSED_STACK_BYTES, end);
     }
     // Redis 7.0 has no `os` and no `print`. The module's own instruction limit is lifted, because `pcall` can catch the error that it
     // raises.
@@ -159,11 +159,11 @@ export class Interpreter {
   ): Generator<void, string> {
     const call = this.#prepare(`return __redis__run'${sha}'`, keys, args, host);
     this.#state = 'running';
-    while (this.#enter(call) === 'unwinding') {
+    while (this.#enterWasm(call) === 'unwinding') {
       this.#wasm.asyncify_stop_unwind();
       yield;
       this.#state = 'rewinding';
-      this.#wasm.asyncify_start_rewind(this.#frames);
+      this.#wasm.asyncify_start_rewind(this.#pausedStackPointer);
     }
     this.#state = 'unpausable';
     return this.#finish(call) ?? '';
@@ -171,7 +171,7 @@ export class Interpreter {
 
   #evaluate(code: string, keys: readonly string[], args: readonly string[], host: LuaHost): string | null {
     const call = this.#prepare(code, keys, args, host);
-    this.#enter(call);
+    this.#enterWasm(call);
     return this.#finish(call);
   }
 
@@ -189,16 +189,20 @@ export class Interpreter {
   }
 
   /** Starts or continues a call, and returns the state in which the module has returned. */
-  #enter({ start, codeBytes, wordBytes, keys }: PreparedCall): string {
-    this.#wasm.eval_with_args(this.#result, start, codeBytes, start + codeBytes, wordBytes, keys);
+  #enterWasm({ start, codeBytes, wordBytes, keys }: PreparedCall): string {
+    this.#wasm.eval_with_args(this.#resultPointer, start, codeBytes, start + codeBytes, wordBytes, keys);
     return this.#state;
   }
 
   #finish({ start }: PreparedCall): string | null {
     const [wasm, memory] = [this.#wasm, this.#memory];
-    const reply = memory.readUInt32LE(this.#result);
+    const reply = memory.readUInt32LE(this.#resultPointer);
     const tag = memory[reply];
-    const text = memory.toString('latin1', reply + HEAD_BYTES, reply + memory.readUInt32LE(this.#result + 4));
+    const text = memory.toString(
+      'latin1',
+      reply + HEAD_BYTES,
+      reply + memory.readUInt32LE(this.#resultPointer + 4),
+    );
     wasm.free_mem(start);
     wasm.free_mem(reply);
     this.#host = IDLE_HOST;
@@ -208,12 +212,13 @@ export class Interpreter {
 
   #allocate(bytes: number): number {
     const pointer = this.#withoutPause(() => this.#wasm.alloc(bytes));
-    if (pointer === 0) throw this.#outOfMemory();
+    if (pointer === 0) throw this.#outOfMemoryError();
     return pointer;
   }
 
-  #outOfMemory(): ScriptOverLimit {
-    const mib = (this.#memory.length - STACK_BYTES - (this.#frames && PAUSED_STACK_BYTES)) / 2 ** 20;
+  #outOfMemoryError(): ScriptOverLimit {
+    const mib =
+      (this.#memory.length - STACK_BYTES - (this.#pausedStackPointer && PAUSED_STACK_BYTES)) / 2 ** 20;
     return new ScriptOverLimit(
       'memory',
       `it needs more than ${mib} MiB of Lua memory. Process less data in one call`,
@@ -232,7 +237,7 @@ export class Interpreter {
     wasm.fuel.value = FUEL_PER_SLICE;
     if (this.#state !== 'running' || !this.#isSliceOver?.()) return;
     this.#state = 'unwinding';
-    wasm.asyncify_start_unwind(this.#frames);
+    wasm.asyncify_start_unwind(this.#pausedStackPointer);
   }
 
   /** Every protected call of Lua passes through here. Only Lua's own errors are caught. */
@@ -282,7 +287,7 @@ export class Interpreter {
     return words;
   }
 
-  #imports(): Record<string, (...args: never[]) => void> {
+  #createImports(): Record<string, (...args: never[]) => void> {
     return {
       // Run the prelude now: when the module asks for its constants, the Lua globals are still writable.
       host_redis_props: (result: number) => {
@@ -292,7 +297,7 @@ export class Interpreter {
       },
       host_redis_pcall: (result: number, words: number, bytes: number) => {
         const reply = this.#host.call(this.#wordsAt(words, bytes));
-        writeReply(reply, this.#memory, this.#allocateResult(result, replyBytes(reply)));
+        writeReply(reply, this.#memory, this.#allocateResult(result, encodedReplySize(reply)));
         // A command uses no fuel, however long it takes.
         if (this.#isSliceOver?.()) this.#wasm.fuel.value = -1;
       },
@@ -311,7 +316,7 @@ export class Interpreter {
         this.#refuel();
       },
       emscripten_resize_heap: () => {
-        throw this.#outOfMemory();
+        throw this.#outOfMemoryError();
       },
       _emscripten_throw_longjmp: () => {
         throw LONG_JUMP;

@@ -27,7 +27,7 @@ const MAX_LOG_MESSAGES = 100;
 const MAX_LOG_LENGTH = 1024;
 
 const LOG_LEVELS = ['debug', 'debug', 'info', 'warn'] as const;
-const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys'];
+const SHEBANG_FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys'];
 
 /** Runs Lua scripts as Redis 7.0 does. */
 export class LuaEngine implements ScriptEngine {
@@ -38,7 +38,7 @@ export class LuaEngine implements ScriptEngine {
    * The shebang flags of each compiled script; null if it has no shebang. The replicated script cache, not this map, decides whether a
    * script exists.
    */
-  readonly #compiled = new Map<string, readonly string[] | null>();
+  readonly #compiledScripts = new Map<string, readonly string[] | null>();
   #compiledBytes = 0;
 
   /** @param isSliceOver is given for the engine of a slow command: see {@link pausable}. */
@@ -59,15 +59,15 @@ export class LuaEngine implements ScriptEngine {
 
   compile(script: Script, host: ScriptHost): string | null {
     const { sha, source } = script;
-    if (this.#compiled.has(sha)) return null;
+    if (this.#compiledScripts.has(sha)) return null;
     const shebang = parseShebang(source);
     if (typeof shebang === 'string') return failure(shebang);
-    if (this.#compiledBytes > MAX_COMPILED_BYTES) this.#discard();
+    if (this.#compiledBytes > MAX_COMPILED_BYTES) this.#discardInterpreter();
     const problem = this.#withInterpreter((lua) =>
       lua.compile(sha, shebang.code, this.#createHost(script, host, true)),
     );
     if (problem !== null) return failure(`ERR Error compiling script (new function): ${problem}`);
-    this.#compiled.set(sha, shebang.flags);
+    this.#compiledScripts.set(sha, shebang.flags);
     this.#compiledBytes += source.length + COMPILED_OVERHEAD_BYTES;
     return null;
   }
@@ -96,7 +96,7 @@ export class LuaEngine implements ScriptEngine {
 
   /** Returns the host of a script that may run, or else the error reply. */
   #admit(script: Script, host: ScriptHost): LuaHost | string {
-    const flags = this.#compiled.get(script.sha) ?? null;
+    const flags = this.#compiledScripts.get(script.sha) ?? null;
     const noWrites = flags?.includes('no-writes') ?? false;
     if (flags !== null && !noWrites) {
       if (script.readOnly) return failure('ERR Can not execute a script with write flag using *_ro command.');
@@ -111,7 +111,7 @@ export class LuaEngine implements ScriptEngine {
       this.#interpreter ??= new Interpreter(this.#isSliceOver);
       return work(this.#interpreter);
     } catch (error) {
-      this.#discard();
+      this.#discardInterpreter();
       if (error instanceof ScriptAborted) throw error;
       const reason = String(error)
         .slice(0, MAX_LOG_LENGTH)
@@ -120,9 +120,9 @@ export class LuaEngine implements ScriptEngine {
     }
   }
 
-  #discard(): void {
+  #discardInterpreter(): void {
     this.#interpreter = null;
-    this.#compiled.clear();
+    this.#compiledScripts.clear();
     this.#compiledBytes = 0;
   }
 
@@ -174,7 +174,7 @@ function parseShebang(source: string): { code: string; flags: readonly string[] 
   const flags = options.flatMap((option) =>
     option === 'flags=' ? [] : option.slice('flags='.length).split(','),
   );
-  const unknownFlag = flags.find((flag) => !FLAGS.includes(flag));
+  const unknownFlag = flags.find((flag) => !SHEBANG_FLAGS.includes(flag));
   if (unknownFlag !== undefined) return `ERR Unexpected flag in script shebang: ${unknownFlag}`;
   return { code: source.slice(end), flags };
 }

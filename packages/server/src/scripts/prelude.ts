@@ -1,4 +1,4 @@
-import { CALL_AGAIN } from '../resp/execution/scan-index.ts';
+import { CALL_AGAIN_ERROR } from '../resp/execution/scan-index.ts';
 
 /**
  * The Lua code that runs once in each interpreter, before its globals become read-only. It provides the `redis` table of Redis 7.0, keeps
@@ -105,7 +105,7 @@ local function command(...)
   repeat
     reply = hostcall(...)
     if reply == nil then reply = convertAndCall(...) end
-  until type(reply) ~= 'table' or reply.err ~= '${CALL_AGAIN}'
+  until type(reply) ~= 'table' or reply.err ~= '${CALL_AGAIN_ERROR}'
   if resp == 3 then return withNil(reply) end
   return reply
 end
@@ -117,7 +117,7 @@ function redis.call(...)
   local reply = hostcall(...)
   if reply == nil then reply = convertAndCall(...) end
   if type(reply) == 'table' and reply.err then
-    if reply.err == '${CALL_AGAIN}' then reply = command(...) end
+    if reply.err == '${CALL_AGAIN_ERROR}' then reply = command(...) end
     if type(reply) == 'table' and reply.err then error(reply) end
   end
   if resp == 3 then return withNil(reply) end

@@ -23,10 +23,10 @@ const NUMBER_BYTES = 8;
 /** A double holds every integer with this many digits. */
 const MAX_EXACT_DIGITS = 15;
 /** Strings up to this length are copied in a loop, which is faster than calling native code. */
-const MAX_LOOPED_LENGTH = 32;
+const MAX_LOOP_COPY_LENGTH = 32;
 
 /** Returns the bytes that {@link writeReply} needs for a well-formed RESP reply. */
-export function replyBytes(reply: string): number {
+export function encodedReplySize(reply: string): number {
   let bytes = 0;
   for (let at = 0; at < reply.length; ) {
     const [type, start, end] = [reply[at], at + 1, lineEnd(reply, at)];
@@ -112,7 +112,7 @@ function writeUint32(memory: Buffer, to: number, value: number): number {
 
 function writeText(memory: Buffer, to: number, text: string, start: number, end: number): number {
   const length = end - start;
-  if (length > MAX_LOOPED_LENGTH) memory.write(text.slice(start, end), to, 'latin1');
+  if (length > MAX_LOOP_COPY_LENGTH) memory.write(text.slice(start, end), to, 'latin1');
   else for (let i = 0; i < length; i++) memory[to + i] = text.charCodeAt(start + i);
   return to + length;
 }

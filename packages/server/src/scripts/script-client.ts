@@ -2,13 +2,13 @@ import type { KvStep, ScriptHost } from '@smalti/keyspace';
 import { TABLE } from '../resp/commands/table.ts';
 import { type Call, fitsArity, type Render, type RespCommand } from '../resp/context/command.ts';
 import type { ConnectionState } from '../resp/context/connection-state.ts';
-import { CALL_AGAIN } from '../resp/execution/scan-index.ts';
+import { CALL_AGAIN_ERROR } from '../resp/execution/scan-index.ts';
 import { unsupportedCommand } from '../resp/execution/unsupported.ts';
 import { defaultRenderer } from '../resp/execution/writes.ts';
 import { DEFAULT_RESP_LIMITS } from '../resp/protocol/limits.ts';
 import { failure, type Protocol, type StreamedReply } from '../resp/protocol/reply.ts';
 
-const NOT_ALLOWED = failure('ERR This Redis command is not allowed from script');
+const NOT_ALLOWED_ERROR = failure('ERR This Redis command is not allowed from script');
 
 /**
  * The time limit is not checked during this many initial calls, so that a pause of the process cannot stop a short script. The work
@@ -33,7 +33,7 @@ const KEYLESS_COMMANDS: ReadonlySet<string> = new Set([
 ]);
 
 /** The commands that scripts may call, by their names in lower and in upper case. Only other spellings need converting. */
-const ALLOWED: ReadonlyMap<string, RespCommand> = new Map(
+const ALLOWED_COMMANDS: ReadonlyMap<string, RespCommand> = new Map(
   [...TABLE]
     .filter(([, command]) => isAllowed(command))
     .flatMap(
@@ -59,9 +59,9 @@ export class ScriptClient {
   readonly #host: ScriptHost;
   readonly #readOnly: boolean;
   readonly #connection: ScriptConnection;
-  #calls = 0;
+  #callCount = 0;
   /** The streamed reply that the next call continues, and its text so far. */
-  #unfinished: { readonly reply: StreamedReply; text: string } | null = null;
+  #unfinishedReply: { readonly reply: StreamedReply; text: string } | null = null;
 
   constructor(host: ScriptHost, db: number, readOnly: boolean) {
     const { machine } = host;
@@ -83,19 +83,19 @@ export class ScriptClient {
 
   /** Returns the reply to a command. @throws ScriptAborted */
   call(words: readonly string[]): string {
-    if (++this.#calls > UNTIMED_CALLS) this.#host.checkTime();
-    if (this.#unfinished !== null) return this.#continueReply(this.#unfinished);
+    if (++this.#callCount > UNTIMED_CALLS) this.#host.checkTime();
+    if (this.#unfinishedReply !== null) return this.#continueReply(this.#unfinishedReply);
     const name = words[0];
     if (name === undefined)
       return failure('ERR Please specify at least one argument for this redis lib call');
-    const allowed = ALLOWED.get(name);
+    const allowed = ALLOWED_COMMANDS.get(name);
     const command = allowed ?? TABLE.get(name.toLowerCase());
     if (command === undefined)
       return failure(unsupportedCommand(name) ?? 'ERR Unknown Redis command called from script');
     const { arity, flags } = command;
     if (!fitsArity(arity, words))
       return failure('ERR Wrong number of args calling Redis command from script');
-    if (allowed === undefined && !isAllowed(command)) return NOT_ALLOWED;
+    if (allowed === undefined && !isAllowed(command)) return NOT_ALLOWED_ERROR;
     if (this.#readOnly && (flags.includes('write') || flags.includes('may_replicate')))
       return failure('ERR Write commands are not allowed from read-only scripts.');
     if (command.group === 'stream' && flags.includes('blocking') && asksToBlock(words))
@@ -105,7 +105,7 @@ export class ScriptClient {
 
   #run(command: RespCommand, words: readonly string[]): string {
     const host = this.#host;
-    let later = NOT_ALLOWED;
+    let later = NOT_ALLOWED_ERROR;
     const call: Call = {
       words,
       connection: this.#connection as unknown as ConnectionState,
@@ -125,8 +125,8 @@ export class ScriptClient {
 
   #beginReply(reply: StreamedReply): string {
     this.#host.atClose?.(() => reply.release());
-    this.#unfinished = { reply, text: '' };
-    return this.#continueReply(this.#unfinished);
+    this.#unfinishedReply = { reply, text: '' };
+    return this.#continueReply(this.#unfinishedReply);
   }
 
   #continueReply(unfinished: { readonly reply: StreamedReply; text: string }): string {
@@ -136,12 +136,12 @@ export class ScriptClient {
       unfinished.text += value;
       const isTooLong = unfinished.text.length > this.#connection.server.maxReplyBytes;
       if (!done && !isTooLong) continue;
-      this.#unfinished = null;
+      this.#unfinishedReply = null;
       reply.release();
       return isTooLong ? failure('ERR the reply is too long for a script') : unfinished.text;
     }
     this.#host.checkTime();
-    return failure(CALL_AGAIN);
+    return failure(CALL_AGAIN_ERROR);
   }
 }
 

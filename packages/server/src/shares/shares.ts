@@ -49,7 +49,7 @@ export interface ShareLimits {
 }
 
 /** A token bucket that may go into debt. Each token takes `intervalMs` to come back. */
-class Bucket {
+class TokenBucket {
   readonly #intervalMs: number;
   /** The time at which the bucket will be full again. */
   #fullAt = Number.NEGATIVE_INFINITY;
@@ -84,10 +84,10 @@ export interface Evictable {
 export class Account {
   readonly limits: Readonly<Record<Resource, number>>;
   readonly used = mapResources(() => 0);
-  readonly time: Bucket;
+  readonly time: TokenBucket;
   /** The small frames that are read although the time is used up. */
-  readonly smallFrames = new Bucket(SMALL_FRAME_INTERVAL_MS);
-  readonly sessions: Bucket;
+  readonly smallFrames = new TokenBucket(SMALL_FRAME_INTERVAL_MS);
+  readonly sessions: TokenBucket;
   readonly sessionBurst: number;
   readonly tenants = new Set<Evictable>();
   readonly waiting = new Set<() => void>();
@@ -99,9 +99,9 @@ export class Account {
     sessionIntervalMs: number,
   ) {
     this.limits = limits;
-    this.time = new Bucket(1 / timeFraction);
+    this.time = new TokenBucket(1 / timeFraction);
     this.sessionBurst = sessionBurst;
-    this.sessions = new Bucket(sessionIntervalMs);
+    this.sessions = new TokenBucket(sessionIntervalMs);
   }
 
   isIdle(now: number): boolean {
@@ -128,11 +128,11 @@ export class Shares {
   /** The time that ticket holders have used since the event loop last ran a timer. */
   turnMs = 0;
   /** The new client sessions of callers without a share. */
-  readonly #otherSessions = new Bucket(SESSION_INTERVAL_MS);
-  readonly #fraction: number;
-  readonly #subjects = new Map<string, Account>();
-  readonly #waiting = new Set<Account>();
-  #poll: Timer | null = null;
+  readonly #otherSessionsBucket = new TokenBucket(SESSION_INTERVAL_MS);
+  readonly #subjectFraction: number;
+  readonly #accounts = new Map<string, Account>();
+  readonly #waitingAccounts = new Set<Account>();
+  #pollTimer: Timer | null = null;
   #sweptAt = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -140,7 +140,7 @@ export class Shares {
     { maxConnections = 10_000, ticketSharePercent = 50 }: ShareLimits = {},
   ) {
     this.clock = clock;
-    this.#fraction = ticketSharePercent / 100;
+    this.#subjectFraction = ticketSharePercent / 100;
     const limits = mapResources((each) =>
       Math.max(1, Math.floor(POOL_LIMITS[each] * (POOL_LIMITS[each] < 1 ? maxConnections : 1))),
     );
@@ -151,24 +151,24 @@ export class Shares {
     const now = this.clock.now();
     if (now >= this.#sweptAt + SWEEP_MS) {
       this.#sweptAt = now;
-      for (const [name, account] of this.#subjects) if (account.isIdle(now)) this.#subjects.delete(name);
+      for (const [name, account] of this.#accounts) if (account.isIdle(now)) this.#accounts.delete(name);
     }
-    const fraction = this.#fraction;
+    const fraction = this.#subjectFraction;
     const account =
-      this.#subjects.get(principal) ??
+      this.#accounts.get(principal) ??
       new Account(
         mapResources((each) => Math.ceil(this.pool.limits[each] * fraction)),
         POOL_TIME_FRACTION * fraction,
         SUBJECT_SESSION_BURST * fraction,
         SUBJECT_SESSION_INTERVAL_MS / fraction,
       );
-    this.#subjects.set(principal, account);
+    this.#accounts.set(principal, account);
     return account;
   }
 
   /** Returns the subject that uses the most of a resource. */
   largest(resource: Resource): Account | undefined {
-    return largestOf(this.#subjects.values(), ({ used }) => used[resource]);
+    return largestOf(this.#accounts.values(), ({ used }) => used[resource]);
   }
 
   hasTime({ time }: Account): boolean {
@@ -182,7 +182,7 @@ export class Shares {
     const now = this.clock.now();
     const buckets =
       account === null
-        ? [{ sessions: this.#otherSessions, sessionBurst: SESSION_BURST }]
+        ? [{ sessions: this.#otherSessionsBucket, sessionBurst: SESSION_BURST }]
         : [account, this.pool];
     for (const { sessions } of buckets) sessions.take(now, count);
     return Math.max(...buckets.map(({ sessions, sessionBurst }) => sessions.waitMs(now, sessionBurst)));
@@ -200,22 +200,23 @@ export class Shares {
 
   wait(account: Account, wake: () => void): Timer {
     account.waiting.add(wake);
-    this.#waiting.add(account);
-    this.#poll ??= this.clock.setTimer(POLL_MS, () => this.#wakeWaiting());
+    this.#waitingAccounts.add(account);
+    this.#pollTimer ??= this.clock.setTimer(POLL_MS, () => this.#wakeWaiting());
     return { cancel: () => void account.waiting.delete(wake) };
   }
 
   /** The subjects that have used the least time go first. A caller that waits again goes to the end of its subject's queue. */
   #wakeWaiting(): void {
     const now = this.clock.now();
-    for (const account of [...this.#waiting].sort((a, b) => a.time.used(now) - b.time.used(now))) {
+    for (const account of [...this.#waitingAccounts].sort((a, b) => a.time.used(now) - b.time.used(now))) {
       for (const wake of [...account.waiting]) {
         if (!this.hasTime(account)) break;
         if (account.waiting.delete(wake)) wake();
       }
-      if (account.waiting.size === 0) this.#waiting.delete(account);
+      if (account.waiting.size === 0) this.#waitingAccounts.delete(account);
     }
-    this.#poll = this.#waiting.size === 0 ? null : this.clock.setTimer(POLL_MS, () => this.#wakeWaiting());
+    this.#pollTimer =
+      this.#waitingAccounts.size === 0 ? null : this.clock.setTimer(POLL_MS, () => this.#wakeWaiting());
   }
 }
 

@@ -39,8 +39,8 @@ export class UnfinishedReads {
   readonly #machine: Pick<KvMachine, 'reportReplacedTo'>;
   readonly #limit: () => number;
   /** The subjects of each database, by their keys. */
-  readonly #databases = new Map<number, Map<string | null, Subject>>();
-  #unchecked = 0;
+  readonly #subjectsByDb = new Map<number, Map<string | null, Subject>>();
+  #uncheckedBytes = 0;
 
   /** @param limit returns the bytes that the reads may keep. */
   constructor(machine: Pick<KvMachine, 'reportReplacedTo'>, limit: () => number) {
@@ -50,8 +50,8 @@ export class UnfinishedReads {
 
   /** Registers a read that has just begun, and returns the function to call when it has ended. */
   add({ db, key, bytes }: KvStream['source'], reader: Reader): () => void {
-    if (this.#databases.size === 0) this.#machine.reportReplacedTo(this.#onReplaced);
-    const subjects = this.#databases.get(db) ?? new Map<string | null, Subject>();
+    if (this.#subjectsByDb.size === 0) this.#machine.reportReplacedTo(this.#onReplaced);
+    const subjects = this.#subjectsByDb.get(db) ?? new Map<string | null, Subject>();
     const subject = subjects.get(key) ?? { replaced: 0, reads: new Set() };
     const read: Read = {
       reader,
@@ -60,31 +60,31 @@ export class UnfinishedReads {
       remove: () => {
         if (!subject.reads.delete(read) || subject.reads.size > 0) return;
         subjects.delete(key);
-        if (subjects.size === 0) this.#databases.delete(db);
-        if (this.#databases.size === 0) this.#machine.reportReplacedTo(null);
+        if (subjects.size === 0) this.#subjectsByDb.delete(db);
+        if (this.#subjectsByDb.size === 0) this.#machine.reportReplacedTo(null);
       },
     };
     subject.reads.add(read);
-    this.#databases.set(db, subjects.set(key, subject));
+    this.#subjectsByDb.set(db, subjects.set(key, subject));
     return read.remove;
   }
 
   readonly #onReplaced = (db: number, key: string | null, bytes: number): void => {
-    const subjects = this.#databases.get(db);
+    const subjects = this.#subjectsByDb.get(db);
     if (subjects === undefined) return;
-    const wasDue = this.#unchecked >= CHECK_EVERY_BYTES;
+    const wasDue = this.#uncheckedBytes >= CHECK_EVERY_BYTES;
     for (const subject of key === null ? subjects.values() : [subjects.get(key), subjects.get(null)]) {
       if (subject === undefined) continue;
       subject.replaced += bytes;
-      this.#unchecked += bytes;
+      this.#uncheckedBytes += bytes;
     }
-    if (!wasDue && this.#unchecked >= CHECK_EVERY_BYTES) queueMicrotask(() => this.#check());
+    if (!wasDue && this.#uncheckedBytes >= CHECK_EVERY_BYTES) queueMicrotask(() => this.#enforceLimit());
   };
 
   /** Ends the reads of the client that keeps the most, those with the most old data first, until the rest are within the limit. */
-  #check(): void {
-    this.#unchecked = 0;
-    const subjects = [...this.#databases.values()].flatMap((each) => [...each.values()]);
+  #enforceLimit(): void {
+    this.#uncheckedBytes = 0;
+    const subjects = [...this.#subjectsByDb.values()].flatMap((each) => [...each.values()]);
     const limit = this.#limit();
     while (sum(subjects, retainedBy) > limit) {
       const stale = subjects.flatMap(({ reads }) => [...reads]).filter((read) => read.retained() > 0);

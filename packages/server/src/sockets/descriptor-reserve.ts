@@ -60,11 +60,11 @@ function descriptorOf(socket: Socket): number {
   return (socket as { readonly _handle?: { readonly fd?: number } | null })._handle?.fd ?? -1;
 }
 
-let limit: number | null = null;
+let cachedLimit: number | null = null;
 
 function descriptorLimit(): number {
-  limit ??= readLimit(process.report);
-  return limit;
+  cachedLimit ??= readLimit(process.report);
+  return cachedLimit;
 }
 
 function readLimit(report: NodeJS.ProcessReport & { excludeNetwork?: boolean }): number {

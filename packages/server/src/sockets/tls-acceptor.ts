@@ -4,7 +4,7 @@ import type { NodeTls } from '@smalti/node/internal';
 import { refuseConnection } from './refuse-connection.ts';
 
 /** The first byte of a TLS handshake. */
-const HANDSHAKE = 0x16;
+const HANDSHAKE_FIRST_BYTE = 0x16;
 /** The timeout for a client's first byte, and then for its handshake, in milliseconds. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
@@ -53,7 +53,7 @@ export class TlsAcceptor {
       if (first !== null) {
         socket.unshift(first);
         settle();
-        if (first[0] === HANDSHAKE) this.#tlsServer.emit('connection', socket);
+        if (first[0] === HANDSHAKE_FIRST_BYTE) this.#tlsServer.emit('connection', socket);
         else this.#acceptPlaintext(socket);
       } else if (socket.readableEnded) socket.destroy();
     };

@@ -19,8 +19,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import {
   decodeCommand,
   decodeConditions,
+  decodeFeedSubject,
   decodeQuery,
-  decodeSubject,
   encodeKvResult,
 } from '../../src/client/call-codec.ts';
 import { isQuery, machineWith, type Operation, randomOperations, run, TYPES } from './random-operations.ts';
@@ -151,7 +151,7 @@ it('a transaction, its conditions and a subscription with a wrong type or size a
   const decoders: [unknown, (bytes: Uint8Array) => Operation][] = [
     [transaction, (bytes) => decodeCommand(service, bytes) as Operation],
     [CONDITIONS, decodeConditions],
-    [{ key: 'k0', type: 'hash', content: get }, (bytes) => decodeSubject(bytes).content],
+    [{ key: 'k0', type: 'hash', content: get }, (bytes) => decodeFeedSubject(bytes).content],
   ];
   for (const [sample, decode] of decoders) {
     const accepted = [...variantsOf(sample)].map(strictly(decode)).filter((each) => each !== null);

@@ -20,11 +20,11 @@ export const isQuery = ({ op }: Operation): boolean =>
   operations.some((row) => row.op === op && isQueryOpcode(row.number));
 
 /** The id of a stream entry has 128 bits, and the client protocol carries only 64. */
-function narrowed(value: unknown): unknown {
+function narrowTo64Bits(value: unknown): unknown {
   if (typeof value === 'bigint') return BigInt.asIntN(64, value);
-  if (Array.isArray(value)) return value.map(narrowed);
+  if (Array.isArray(value)) return value.map(narrowTo64Bits);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, narrowed(part)]));
+  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, narrowTo64Bits(part)]));
 }
 
 /**
@@ -45,7 +45,8 @@ export function randomOperations(row: Row, count: number, names = NAMES): Operat
     field: name,
     rest: name,
   } as unknown as Parameters<Row['fields'][string]['read']>[0];
-  const fields = () => Object.entries(row.fields).map(([key, field]) => [key, narrowed(field.read(reader))]);
+  const fields = () =>
+    Object.entries(row.fields).map(([key, field]) => [key, narrowTo64Bits(field.read(reader))]);
   const codec = isQueryOpcode(row.number) ? kvQueries : kvCommands;
   const found: Operation[] = [];
   for (let attempt = 0; found.length < count; attempt++) {

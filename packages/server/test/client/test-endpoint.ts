@@ -15,24 +15,24 @@ import { ClientConnection, type ClientContext, Shares } from '../../src/internal
 import { isQuery, type Operation } from './random-operations.ts';
 
 export const PASSWORD = 'a password';
-export const TICKET_MS = 60_000;
+export const TICKET_TTL_MS = 60_000;
 export const MAX_COMMAND_BYTES = 64 * 1024;
 
 /** A real group of one, in memory, which the tests of a file share. */
-export let member: Awaited<ReturnType<typeof open>>;
-const open = () => openMember({ logger: silentLogger });
+export let member: Awaited<ReturnType<typeof openSilentMember>>;
+const openSilentMember = () => openMember({ logger: silentLogger });
 
 /** Opens {@link member} for the calling test file. Several files may share this module. */
 export function useMember(): void {
   beforeAll(async () => {
-    member = await open();
+    member = await openSilentMember();
     return () => member.close();
   });
 }
 
 /** Returns a ticket for {@link testEndpoint}, whose tickets are plain JSON. */
 export function ticketFor(grants: TicketGrants, claims: Partial<TicketClaims> = {}): string {
-  return JSON.stringify({ subject: 'ada', expiresAt: TICKET_MS, grants, ...claims });
+  return JSON.stringify({ subject: 'ada', expiresAt: TICKET_TTL_MS, grants, ...claims });
 }
 
 /** Returns an endpoint without sockets. The test sets its wall clock, which starts at 0. */
@@ -86,7 +86,7 @@ export class RawClient {
   frames = 0;
   sequence = 0;
   #lastId = 100;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiters: (() => void)[] = [];
 
   constructor(endpoint = testEndpoint()) {
     const client = this;
@@ -105,7 +105,7 @@ export class RawClient {
         this.diverged = diverged;
         this.health = { online, stalled };
         this.caughtUp = caughtUp;
-        for (const wake of this.#waiting.splice(0)) wake();
+        for (const wake of this.#waiters.splice(0)) wake();
         setImmediate(written);
       },
       pause: (isPaused) => {
@@ -137,7 +137,7 @@ export class RawClient {
     for (;;) {
       const found = this.replies.find((reply) => matches(reply) || reply.closing != null);
       if (found !== undefined) return found;
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      await new Promise<void>((resolve) => this.#waiters.push(resolve));
     }
   }
 

@@ -10,7 +10,7 @@ import {
   outcomeOf,
   RawClient,
   set,
-  TICKET_MS,
+  TICKET_TTL_MS,
   testEndpoint,
   ticketFor,
   useMember,
@@ -177,7 +177,7 @@ describe('at the expiry of its ticket', () => {
       [1, 2].map(() => RawClient.connect(ticketFor({ read: ['*'] }), endpoint)),
     )) as [RawClient, RawClient];
     await watcher.ask(follow('expiring'));
-    endpoint.wallMs = TICKET_MS;
+    endpoint.wallMs = TICKET_TTL_MS;
     expect(outcomeOf(await caller.call({ op: 'get', key: 'a' }))).toBe('closing DENIED');
     await write('expiring');
     expect(outcomeOf(await watcher.next(({ change }) => change != null))).toBe('closing DENIED');
@@ -189,9 +189,9 @@ describe('at the expiry of its ticket', () => {
     const [kept, lost, observed] = await Promise.all(
       [follow('kept'), follow('lost'), observeQueue].map((each) => client.ask(each)),
     );
-    const renew = ticketFor({ read: ['kept'] }, { expiresAt: 2 * TICKET_MS });
+    const renew = ticketFor({ read: ['kept'] }, { expiresAt: 2 * TICKET_TTL_MS });
     expect(outcomeOf(await client.ask({ renew }))).toBe('ok');
-    endpoint.wallMs = TICKET_MS;
+    endpoint.wallMs = TICKET_TTL_MS;
     await write('lost');
     await write('kept');
     expect((await client.next(({ change }) => change != null)).id).toBe(kept?.id);

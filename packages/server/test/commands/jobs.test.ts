@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type Actions, runAdmin, runProgram } from '@smalti/cli/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ADMIN_TOKEN, stored, WorkFixture } from '../support/work-fixture.ts';
+import { ADMIN_TOKEN, toStored, WorkFixture } from '../support/work-fixture.ts';
 
 let work: WorkFixture;
 
@@ -63,11 +63,11 @@ describe('the commands on queues, schedules and locks', () => {
 
   it("escape the control characters of users' texts, also in JSON, and keep other Unicode", async () => {
     const text = 'ü \x1b[2J\x9b\r\u202e';
-    work.putDead(stored(text), stored(text), stored(text), { stack: `${text}\n    at f` });
-    work.schedule(stored(text), '\x1b', 1_000);
-    work.storeSchedules(stored(text), [stored(text)], stored(text));
-    work.putLinked('rows', { batch: stored(text) });
-    work.lock(stored(text), 'p', stored(text));
+    work.putDead(toStored(text), toStored(text), toStored(text), { stack: `${text}\n    at f` });
+    work.schedule(toStored(text), '\x1b', 1_000);
+    work.storeSchedules(toStored(text), [toStored(text)], toStored(text));
+    work.putLinked('rows', { batch: toStored(text) });
+    work.lock(toStored(text), 'p', toStored(text));
     const [job] = JSON.parse((await smalti('jobs', text, '--state', 'dead', '--json')).out).jobs;
     expect(job).toMatchObject({ data: { text }, reason: text });
     const commands = [

@@ -2,17 +2,17 @@ import { BACKUPS_FAIL } from '@smalti/node/internal';
 import type { BackupReport, ClusterView, DemoNode, MemberView, NodeReport } from '@smalti/node/view';
 import { describe, expect, it } from 'vitest';
 import {
-  createDraft,
   decodeText,
   formatJson,
   formatName,
   hexDump,
   percentEncode,
+  toEditableText,
   toLatin1,
 } from '../../src/dashboard/browser/bytes.ts';
-import { bytes, duration, milliseconds, syncItems } from '../../src/dashboard/browser/format.ts';
+import { bytes, duration, formatSyncAmount, milliseconds } from '../../src/dashboard/browser/format.ts';
 import { summarizeHealth } from '../../src/dashboard/browser/health.ts';
-import { describeLatency, mergeEvents, Rates } from '../../src/dashboard/browser/history.ts';
+import { describeLatency, mergeEvents, WriteRates } from '../../src/dashboard/browser/history.ts';
 import { otherDashboards } from '../../src/dashboard/browser/other-dashboards.ts';
 
 const report = (id: string, more: Partial<NodeReport> = {}): NodeReport =>
@@ -135,7 +135,7 @@ describe('the dashboard’s summary of a cluster', () => {
   });
 
   it('counts the writes that share entries, but not those that a node replays', () => {
-    const rates = new Rates(3);
+    const rates = new WriteRates(3);
     const see = (time: number, n1: Partial<NodeReport>, n2: Partial<NodeReport>) =>
       rates.addSample(
         createView([member('n1', { upMs: time, ...n1 }), member('n2', { upMs: time, ...n2 })], { time }),
@@ -149,12 +149,12 @@ describe('the dashboard’s summary of a cluster', () => {
   });
 
   it('names the unit of a catch-up', () => {
-    expect(syncItems(1, 'log-replay')).toBe('1 log entry');
-    expect(syncItems(8, 'snapshot-sync')).toBe('8 chunks or log entries');
+    expect(formatSyncAmount(1, 'log-replay')).toBe('1 log entry');
+    expect(formatSyncAmount(8, 'snapshot-sync')).toBe('8 chunks or log entries');
   });
 
   it('counts entries per second if no node counts writes, whichever node leads', () => {
-    const rates = new Rates(2);
+    const rates = new WriteRates(2);
     const see = (time: number, applied: number) =>
       rates.addSample(createView([member('n1', { applied })], { time }));
     see(0, 100);
@@ -244,14 +244,14 @@ describe('user data in the dashboard', () => {
   it.each(['a\r\nb\r\n', 'a\rb', 'a\nb', 'a\r\nb\nc\r', '\ufeffa\r\n\u21b5\nb'])(
     'edits %j without changing other bytes',
     (value) => {
-      const draft = createDraft(decodeText(toLatin1(value)) ?? '');
+      const draft = toEditableText(decodeText(toLatin1(value)) ?? '');
       expect(draft.text).not.toContain('\r');
       expect(draft.restore(draft.text.replace('b', 'B!'))).toBe(value.replace('b', 'B!'));
     },
   );
 
   it('gives a new line the line end of the others', () => {
-    expect(createDraft('a\r\nb').restore('a\nb\nc')).toBe('a\r\nb\r\nc');
+    expect(toEditableText('a\r\nb').restore('a\nb\nc')).toBe('a\r\nb\r\nc');
   });
 });
 

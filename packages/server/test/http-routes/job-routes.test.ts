@@ -10,7 +10,7 @@ import type {
   StoredScheduleListing,
 } from '@smalti/node/view';
 import { describe, expect, it } from 'vitest';
-import { ADMIN_TOKEN, stored, WorkFixture } from '../support/work-fixture.ts';
+import { ADMIN_TOKEN, toStored, WorkFixture } from '../support/work-fixture.ts';
 
 const LISTINGS = [
   '/queues',
@@ -84,7 +84,7 @@ describe('the listings', () => {
 
   it.each(['queues', 'locks'] as const)('page through %s with any names', async (kind) => {
     await using work = await new WorkFixture().listen();
-    const names = ['', '..', ...numbered(197), stored('a &?%+ü'), '\xff'];
+    const names = ['', '..', ...numbered(197), toStored('a &?%+ü'), '\xff'];
     for (const name of names) kind === 'queues' ? work.put(name, ['x']) : work.lock(name, 'p');
     const pages: string[][] = [];
     for (let query: string | null = ''; query !== null; ) {
@@ -107,7 +107,7 @@ describe('the listings', () => {
 
   it('truncate data between characters, encode binary data, and show more of a single job', async () => {
     await using work = await new WorkFixture().listen();
-    work.put('mails', [stored('€'.repeat(1_000)), '\xff\0']);
+    work.put('mails', [toStored('€'.repeat(1_000)), '\xff\0']);
     const [long, binary] = (await fetchJobs(work, '')).jobs;
     expect(long?.data).toEqual({ text: '€'.repeat(682), encoding: 'utf8', bytes: 3_000, truncated: true });
     expect(binary?.data).toEqual({ text: '/wA=', encoding: 'base64', bytes: 2, truncated: false });
@@ -205,7 +205,7 @@ describe('the listings', () => {
     work.group.machine.setCalendarLead(7_200_000, { time: work.group.time, version: 5 });
     work.put('mails', ['a']);
     const lease = work.take('mails', 3);
-    work.apply({ op: 'failjob', ...lease, delay: 0, reason: stored('über quota') });
+    work.apply({ op: 'failjob', ...lease, delay: 0, reason: toStored('über quota') });
     const limits = { queueConcurrency: 3, keyRate: [2, 1_000], keepDead: [0, 0] } as const;
     work.apply({ op: 'setlimits', name: 'mails', pauseMs: 60_000, ...limits });
     expect(await fetchJobs(work, '')).toMatchObject({
@@ -270,7 +270,7 @@ describe('the listings', () => {
 
   it('page through stored schedules, and find one by its id', async () => {
     await using work = await new WorkFixture().listen();
-    work.storeSchedules('mails', [...numbered(20), stored('ü/?')], 'data');
+    work.storeSchedules('mails', [...numbered(20), toStored('ü/?')], 'data');
     const read = (query: string) =>
       get<StoredScheduleListing>(work, `/stored-schedules?queue=mails&${query}`);
     const first = await read('');
@@ -478,7 +478,7 @@ it.each(['jobs', 'stored-schedules'])('/%s has a notice if its queue does not ex
 
 it('/batches lists the runs of a name, newest first, and finds each', async () => {
   await using work = await new WorkFixture().listen();
-  const name = stored('ü/1');
+  const name = toStored('ü/1');
   work.putLinked('rows', { batch: name });
   work.apply({ op: 'cancelbatch', batch: { name, run: 0 }, before: null, running: false });
   work.putLinked('rows', { batch: name });

@@ -1,6 +1,6 @@
 import { findBacklog, NodeMetrics, workerCountsOf } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
-import { stored, WorkFixture } from '../support/work-fixture.ts';
+import { toStored, WorkFixture } from '../support/work-fixture.ts';
 
 async function series(work: WorkFixture): Promise<string[]> {
   const lines = (await new NodeMetrics(work.service).text()).split('\n');
@@ -74,7 +74,7 @@ describe('the metrics', () => {
 
   it('give different queues different labels', async () => {
     const work = new WorkFixture();
-    for (const name of ['%ff', '(other)', 'a\n', stored('ü "'), '\xfe', '\xff']) work.put(name, ['x']);
+    for (const name of ['%ff', '(other)', 'a\n', toStored('ü "'), '\xfe', '\xff']) work.put(name, ['x']);
     const labels = (await series(work)).flatMap(
       (line) => /^queue_paused\{queue="(.*)"/.exec(line)?.[1] ?? [],
     );

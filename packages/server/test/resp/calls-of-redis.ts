@@ -3,7 +3,7 @@
  * arguments.
  */
 
-export const stringCalls = lines(`
+export const stringCalls = splitLines(`
   SET s abc
   INCRBYFLOAT s 1
   INCRBYFLOAT f inf
@@ -85,7 +85,7 @@ export const stringCalls = lines(`
   MGET m1 m2 m3
 `);
 
-export const hashCalls = lines(`
+export const hashCalls = splitLines(`
   HSET h f x
   HSET h f y g 2
   HSET h f
@@ -164,7 +164,7 @@ export const hashCalls = lines(`
   HRANDFIELD s 1
 `);
 
-export const generalCalls = lines(`
+export const generalCalls = splitLines(`
   SET from abc EX 100
   COPY from to
   COPY from to
@@ -215,7 +215,7 @@ export const generalCalls = lines(`
   DBSIZE
 `);
 
-export const listCalls = lines(`
+export const listCalls = splitLines(`
   LPUSH l a b c
   RPUSH l d e
   LRANGE l 0 -1
@@ -343,7 +343,7 @@ export const listCalls = lines(`
   TYPE l
 `);
 
-export const setCalls = lines(`
+export const setCalls = splitLines(`
   SADD st 1 2 3 3
   SADD st 3 4
   SCARD st
@@ -451,7 +451,7 @@ export const setCalls = lines(`
   TYPE other
 `);
 
-export const sortedSetCalls = lines(`
+export const sortedSetCalls = splitLines(`
   ZADD z 1 a 2 b 2 c
   ZADD z 1
   ZADD z nx xx 1 a
@@ -665,7 +665,7 @@ export const sortedSetCalls = lines(`
 `);
 
 /** Blocking calls time out after 10 milliseconds. */
-export const blockingCalls = lines(`
+export const blockingCalls = splitLines(`
   BLPOP none -1
   BLPOP none a
   BLPOP none
@@ -711,7 +711,7 @@ export const blockingCalls = lines(`
 `);
 
 /** A typical call of each commonly used command that Smalti supports. */
-export const commonCalls = lines(`
+export const commonCalls = splitLines(`
   GET s
   SET s v EX 100
   SETEX s 100 v
@@ -803,7 +803,7 @@ export const commonCalls = lines(`
 `);
 
 /** Arguments that Redis checks only if the key exists, unusual numbers, and commands that inspect the server. */
-export const edgeCalls = lines(`
+export const edgeCalls = splitLines(`
   GETEX none EX 0
   GETEX none EX x
   LINDEX none x
@@ -837,40 +837,40 @@ export const edgeCalls = lines(`
   COMMAND INFO nosuch
 `);
 
-const many = Array.from({ length: 5_000 }, (_, at) => `m${at}`);
-const half = many.filter((_, at) => at % 2 === 0);
+const manyMembers = Array.from({ length: 5_000 }, (_, at) => `m${at}`);
+const evenMembers = manyMembers.filter((_, at) => at % 2 === 0);
 
 /** Reads whose replies are streamed. */
-export const largeCalls = lines(`
-  HSET h ${many.map((name, at) => `${name} v${at}`).join(' ')}
-  RPUSH l ${many.map((_, at) => at % 2).join(' ')} last
-  SADD s ${many.join(' ')}
-  SADD half ${half.join(' ')}
-  ZADD z ${many.map((name, at) => `${(at * 37) % 101} ${name}`).join(' ')}
-  MSET ${half.map((name) => `${name} ${name}`).join(' ')}
+export const largeCalls = splitLines(`
+  HSET h ${manyMembers.map((name, at) => `${name} v${at}`).join(' ')}
+  RPUSH l ${manyMembers.map((_, at) => at % 2).join(' ')} last
+  SADD s ${manyMembers.join(' ')}
+  SADD half ${evenMembers.join(' ')}
+  ZADD z ${manyMembers.map((name, at) => `${(at * 37) % 101} ${name}`).join(' ')}
+  MSET ${evenMembers.map((name) => `${name} ${name}`).join(' ')}
   HGETALL h
   HKEYS h
   HVALS h
-  HMGET h ${many.join(' ')} none
+  HMGET h ${manyMembers.join(' ')} none
   LRANGE l 1 -2
   LPOS l last
   LPOS l none
   LPOS l 1 COUNT 0 RANK -2
   SMEMBERS s
-  SMISMEMBER half ${many.join(' ')}
+  SMISMEMBER half ${manyMembers.join(' ')}
   SUNION s half
   SINTER s half
   SDIFF s half
   SINTERCARD 2 s half
   ZRANGE z 0 -1 WITHSCORES
   ZRANGE z +inf (3 BYSCORE REV LIMIT 5 4500
-  ZMSCORE z ${many.join(' ')} none
+  ZMSCORE z ${manyMembers.join(' ')} none
   ZUNION 2 z half WEIGHTS -1 0.5 WITHSCORES
   ZINTER 2 z s AGGREGATE MIN
   ZDIFF 2 z half WITHSCORES
   ZINTERCARD 2 z half LIMIT 2400
-  MGET ${many.join(' ')}
-  EXISTS ${many.join(' ')} h
+  MGET ${manyMembers.join(' ')}
+  EXISTS ${manyMembers.join(' ')} h
   KEYS m*
   SADD one a
   HSET field f v
@@ -881,6 +881,6 @@ export const largeCalls = lines(`
   ZRANDMEMBER member -5000 WITHSCORES
 `);
 
-export function lines(text: string): readonly string[] {
+export function splitLines(text: string): readonly string[] {
   return text.trim().split(/\n\s*/);
 }

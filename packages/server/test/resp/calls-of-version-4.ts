@@ -1,8 +1,8 @@
-import { lines } from './calls-of-redis.ts';
+import { splitLines } from './calls-of-redis.ts';
 
 /* Calls of the commands that need state machine version 4, in the same format as `calls-of-redis.ts`. */
 
-export const databaseCalls = lines(`
+export const databaseCalls = splitLines(`
   SET k zero
   SELECT 1
   GET k
@@ -84,9 +84,9 @@ export const databaseCalls = lines(`
   CONFIG GET databases
 `);
 
-const MAX_HALF = '18446744073709551615';
+const MAX_UINT64 = '18446744073709551615';
 
-export const streamCalls = lines(`
+export const streamCalls = splitLines(`
   XADD s 0-0 f v
   XADD s 0 f v
   XADD s 0-* f v
@@ -97,7 +97,7 @@ export const streamCalls = lines(`
   XADD s 1-2-3 f v
   XADD s 1-2-* f v
   XADD s 18446744073709551616 f v
-  XADD s 5-${MAX_HALF} f ${'v'.repeat(300)} '' ''
+  XADD s 5-${MAX_UINT64} f ${'v'.repeat(300)} '' ''
   XADD s 4-* f v
   XADD s MAXLEN -1 * f v
   XADD s MAXLEN x * f v
@@ -107,12 +107,12 @@ export const streamCalls = lines(`
   XADD s MAXLEN ~ 1 LIMIT -1 * f v
   XADD s NOMKSTREAM MAXLEN 1
   XADD none NOMKSTREAM * f v
-  XADD far 99999999999999-${MAX_HALF} f v
+  XADD far 99999999999999-${MAX_UINT64} f v
   XADD far * f v
-  XADD far ${MAX_HALF}-${MAX_HALF} f v
+  XADD far ${MAX_UINT64}-${MAX_UINT64} f v
   XADD far * f v
-  XREAD STREAMS far ${MAX_HALF}-${MAX_HALF}
-  XRANGE far (${MAX_HALF}-${MAX_HALF} +
+  XREAD STREAMS far ${MAX_UINT64}-${MAX_UINT64}
+  XRANGE far (${MAX_UINT64}-${MAX_UINT64} +
   XRANGE s - (0-0
   XRANGE s (- +
   XRANGE s - + COUNT
@@ -203,7 +203,7 @@ export const streamCalls = lines(`
   XTRIM long MAXLEN ~ 0
 `);
 
-export const bitCalls = lines(`
+export const bitCalls = splitLines(`
   SETBIT b -1 1
   SETBIT b 4294967296 1
   SETBIT b #1 1
@@ -259,7 +259,7 @@ export const bitCalls = lines(`
   MEMORY USAGE long x
 `);
 
-export const sortCalls = lines(`
+export const sortCalls = splitLines(`
   RPUSH l 3 10 -2.5 1e1 2 inf ''
   SADD s 3 10 2
   ZADD z 1 10 2 3 3 2
@@ -308,7 +308,7 @@ export const sortCalls = lines(`
 `);
 
 /** The calls about the server whose replies do not depend on ports, times or ids. */
-export const inspectionCalls = lines(`
+export const inspectionCalls = splitLines(`
   COMMAND GETKEYS GET k
   COMMAND GETKEYS MSET a 1 b 2
   COMMAND GETKEYS BLPOP a b 0

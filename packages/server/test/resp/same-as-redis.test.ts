@@ -5,10 +5,10 @@ import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';
-import { readReplies, sorted } from '../support/replies.ts';
+import { readReplies, sortItems } from '../support/replies.ts';
 import * as calls from './calls-of-redis.ts';
 import * as callsOfVersion4 from './calls-of-version-4.ts';
-import { FURTHER_TYPES, randomCalls } from './random-calls.ts';
+import { randomCalls, UNMIXED_TYPES } from './random-calls.ts';
 
 /** Every exported list of calls with its name, so that a new list runs without being registered. */
 const LISTS = Object.entries({ ...calls, ...callsOfVersion4 }).flatMap(([name, lines]) =>
@@ -67,7 +67,7 @@ async function answers(at: number, protocol: 2 | 3, lines: readonly string[]): P
     const [name = ''] = line.split(' ');
     const width = UNORDERED[name.toUpperCase()];
     const reply = withoutTimes(line, replies[index] ?? 'nothing');
-    return `${line} => ${width !== undefined && reply.startsWith('*') ? sorted(reply, width) : reply}`;
+    return `${line} => ${width !== undefined && reply.startsWith('*') ? sortItems(reply, width) : reply}`;
   });
 }
 
@@ -79,7 +79,7 @@ async function compare(lines: readonly string[]): Promise<void> {
 
 describe('replies match those of Redis', needs('redisServer'), () => {
   it.for(LISTS)('for $name', ({ lines }) => compare(lines));
-  it.for(FURTHER_TYPES)('for random commands of the type %s', async (type) => {
+  it.for(UNMIXED_TYPES)('for random commands of the type %s', async (type) => {
     for (const seed of [1, 2, 3]) await compare(randomCalls(seed, 1_000, [type]));
   });
   it.for([1, 2, 3, 4, 5])('for random commands: seed %i', (seed) => compare(randomCalls(seed, 1_000)));

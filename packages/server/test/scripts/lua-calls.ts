@@ -6,6 +6,7 @@ import {
   type Code,
   count,
   either,
+  intIn,
   key,
   list,
   lua,
@@ -16,7 +17,6 @@ import {
   quoted,
   scalar,
   several,
-  small,
   text,
   value,
 } from './lua-values.ts';
@@ -36,29 +36,29 @@ const block =
   (...bodies: Code[]): Generator =>
   (name) =>
     either(...bodies).map((body) => `(function() ${body.replace(/\bF\(/g, `${name}(`)} end)()`);
-const each = (library: string, names: string, generator: Generator): Generators =>
+const forFunctions = (library: string, names: string, generator: Generator): Generators =>
   Object.fromEntries(names.split(' ').map((name) => [`${library}.${name}`, generator]));
 
 const numeric = either(number, number, number, numeral);
-const position = either(small(-8, 8), number);
+const position = either(intIn(-8, 8), number);
 const array = list(scalar);
 const table = either(array, lua`{${several(lua`[${key}] = ${scalar}`, 6)}}`);
-const problem = either(scalar, 'nil', lua`{err = ${either(scalar, 'nil')}, 1}`);
-const body = either(
+const errorValue = either(scalar, 'nil', lua`{err = ${either(scalar, 'nil')}, 1}`);
+const functionLiteral = either(
   'function(...) return ... end',
   'function() return missing end',
   "function() redis.call('incr') end",
-  lua`function() error(${problem}) end`,
+  lua`function() error(${errorValue}) end`,
 );
 const source = either(lua`'return ' .. ${numeral}`, text, "'return ...'", "'x = 1'");
 
-const base: Generators = {
+const baseCalls: Generators = {
   assert: call(value, scalar),
   collectgarbage: block(
-    lua`return type(F(${args(quoted(oneWord('count step collect restart nothing')), small(0, 9))}))`,
+    lua`return type(F(${args(quoted(oneWord('count step collect restart nothing')), intIn(0, 9))}))`,
     lua`local option = ${quoted(oneWord('setpause setstepmul'))} return F(option, F(option, ${count}))`,
   ),
-  error: call(problem, oneWord('nil 0 1 2 1.5 -1 2^32 2^32+1 2^53 1/0')),
+  error: call(errorValue, oneWord('nil 0 1 2 1.5 -1 2^32 2^32+1 2^53 1/0')),
   gcinfo: block(lua`return F(${args(scalar)}) % 1`),
   getmetatable: block(
     lua`return type(F(${value}))`,
@@ -71,29 +71,29 @@ const base: Generators = {
   loadstring: block(lua`local f, e = F(${args(source, text)}) return e or f(1)`),
   next: call(table, either('nil', key)),
   pairs: block(lua`local seen = {} for k in F(${args(table)}) do seen[#seen + 1] = k end return seen`),
-  pcall: block(lua`return all(F(${either(body, scalar)}, ${value}))`),
+  pcall: block(lua`return all(F(${either(functionLiteral, scalar)}, ${value}))`),
   rawequal: call(scalar, scalar),
   rawget: call(table, key),
   rawset: call(either(table, 'redis'), either(key, number), scalar),
   select: call(either(position, "'#'"), scalar, scalar, scalar),
   setmetatable: block(lua`return F(${args(either(table, '_G'), lua`{__index = ${table}}`)})[${key}]`),
   tonumber: (name) =>
-    either(call(numeric)(name), call(numeral, either(small(1, 37), '16', '2', count))(name)),
+    either(call(numeric)(name), call(numeral, either(intIn(1, 37), '16', '2', count))(name)),
   tostring: call(either(number, number, value, 'cjson.null')),
   type: call(value),
   unpack: call(array, count, count),
-  xpcall: call(body, either('function(e) return e end', 'type')),
+  xpcall: call(functionLiteral, either('function(e) return e end', 'type')),
 };
 
-const thread = lua`coroutine.create(${body})`;
-const coroutine: Generators = {
-  'coroutine.create': call(body),
+const thread = lua`coroutine.create(${functionLiteral})`;
+const coroutineCalls: Generators = {
+  'coroutine.create': call(functionLiteral),
   'coroutine.resume': call(thread, value, value),
   'coroutine.running': block(lua`return F(${args(scalar)}), coroutine.wrap(function() return F() end)()`),
   'coroutine.status': block(
     lua`local c = ${thread} return F(c), coroutine.resume(c), F(${args(either('c'))})`,
   ),
-  'coroutine.wrap': block(lua`return all(F(${args(body)})(${value}))`),
+  'coroutine.wrap': block(lua`return all(F(${args(functionLiteral)})(${value}))`),
   'coroutine.yield': block(
     lua`local f = coroutine.wrap(function(...) return F(...) end) return f(${value}), f(${value})`,
     lua`F(${value})`,
@@ -109,30 +109,31 @@ const pattern = quoted(
     '',
   ),
 );
-const modifiers = lua`%${several(fc.constantFrom(...'-+ #0'), 2, '')}${either('', '', small(1, 30))}${either('', '', '.', lua`.${small(0, 25)}`)}`;
-const conversion = (letters: string): Code => lua`${either('%', modifiers)}${fc.constantFrom(...letters)}`;
+const modifiers = lua`%${several(fc.constantFrom(...'-+ #0'), 2, '')}${either('', '', intIn(1, 30))}${either('', '', '.', lua`.${intIn(0, 25)}`)}`;
+const formatSpecifier = (letters: string): Code =>
+  lua`${either('%', modifiers)}${fc.constantFrom(...letters)}`;
 
-const string: Generators = {
-  ...each('string', 'len lower upper reverse', call(either(text, number))),
-  ...each('string', 'byte sub', call(either(text, number), position, position)),
-  ...each(
+const stringCalls: Generators = {
+  ...forFunctions('string', 'len lower upper reverse', call(either(text, number))),
+  ...forFunctions('string', 'byte sub', call(either(text, number), position, position)),
+  ...forFunctions(
     'string',
     'gmatch gfind',
     block(
       lua`local seen = {} for a, b in F(${args(text, pattern)}) do seen[#seen + 1] = {a, b} end return seen`,
     ),
   ),
-  'string.char': call(either(small(0, 255), number), small(0, 255)),
+  'string.char': call(either(intIn(0, 255), number), intIn(0, 255)),
   // The rest of the bytecode depends on the size of a pointer.
-  'string.dump': block(lua`return F(${args(body)}):sub(1, 8)`),
+  'string.dump': block(lua`return F(${args(functionLiteral)}):sub(1, 8)`),
   'string.find': call(text, pattern, position, boolean),
   'string.format': (name) =>
     either(
-      call(quoted(conversion('ddiouxXc')), numeric)(name),
-      call(quoted(conversion('eEfgG')), numeric)(name),
-      call(quoted(conversion('sq')), either(text, number))(name),
+      call(quoted(formatSpecifier('ddiouxXc')), numeric)(name),
+      call(quoted(formatSpecifier('eEfgG')), numeric)(name),
+      call(quoted(formatSpecifier('sq')), either(text, number))(name),
       call(
-        quoted(several(either(conversion('dxsfz'), '%%', ':', '%100d', '%ld'), 3, '')),
+        quoted(several(either(formatSpecifier('dxsfz'), '%%', ':', '%100d', '%ld'), 3, '')),
         number,
         number,
         number,
@@ -149,14 +150,14 @@ const string: Generators = {
   'string.rep': call(either(text, number), count),
 };
 
-const changing = (...parameters: Code[]): Code =>
+const mutateTable = (...parameters: Code[]): Code =>
   lua`local t = ${array} return all(F(${args(either('t'), ...parameters)})), t`;
-const tables: Generators = {
-  ...each('table', 'getn maxn setn', call(table)),
-  ...each('table', 'foreach foreachi', call(table, either(body, 'function() end'))),
+const tableCalls: Generators = {
+  ...forFunctions('table', 'getn maxn setn', call(table)),
+  ...forFunctions('table', 'foreach foreachi', call(table, either(functionLiteral, 'function() end'))),
   'table.concat': call(list(either(number, text)), either(text, number), count, count),
-  'table.insert': block(changing(count, scalar)),
-  'table.remove': block(changing(position)),
+  'table.insert': block(mutateTable(count, scalar)),
+  'table.remove': block(mutateTable(position)),
   'table.sort': block(
     lua`local t = ${either(list(number), list(text), array)} F(${args(either('t'), either('nil', 'function(a, b) return a > b end'))}) return t`,
   ),
@@ -164,21 +165,21 @@ const tables: Generators = {
 
 /** At most one of two arguments is bad, because the C compiler decides which is checked first. */
 const operand = either(numeric, numeric, numeric, oneWord('nil {}'));
-const math: Generators = {
-  ...each(
+const mathCalls: Generators = {
+  ...forFunctions(
     'math',
     'abs acos asin atan ceil cos cosh deg exp floor frexp log log10 modf rad sin sinh sqrt tan tanh',
     call(numeric),
   ),
-  ...each(
+  ...forFunctions(
     'math',
     'atan2 fmod mod ldexp pow',
     block(lua`return F(${number}, ${operand})`, lua`return F(${operand}, ${number})`),
   ),
-  ...each('math', 'max min', call(numeric, numeric, numeric)),
+  ...forFunctions('math', 'max min', call(numeric, numeric, numeric)),
   'math.random': block(
     lua`math.randomseed(${number}) return F(), F(${several(numeric, 3)}), F(1000)`,
-    lua`math.randomseed(1) for i = 1, ${small(1, 500)} do F() end return F()`,
+    lua`math.randomseed(1) for i = 1, ${intIn(1, 500)} do F() end return F()`,
   ),
   'math.randomseed': block(lua`return all(F(${args(numeric)})), math.random(), math.random(1e9)`),
 };
@@ -186,20 +187,20 @@ const math: Generators = {
 /** The results of these functions may differ in their last bits, because redis-server uses another C library. */
 export const APPROXIMATE = /^math\.(a?(cos|sin|tan)[h2]?|exp|log|log10|pow)$|^operator \^$/;
 
-const bit: Generators = {
-  ...each('bit', 'tobit bnot bswap', call(numeric)),
-  ...each('bit', 'band bor bxor', call(numeric, numeric, numeric)),
-  ...each('bit', 'lshift rshift arshift rol ror', call(numeric, numeric)),
-  'bit.tohex': call(numeric, either(small(-10, 10), '2^32 + 2')),
+const bitCalls: Generators = {
+  ...forFunctions('bit', 'tobit bnot bswap', call(numeric)),
+  ...forFunctions('bit', 'band bor bxor', call(numeric, numeric, numeric)),
+  ...forFunctions('bit', 'lshift rshift arshift rol ror', call(numeric, numeric)),
+  'bit.tohex': call(numeric, either(intIn(-10, 10), '2^32 + 2')),
 };
 
 const layoutOption = either(oneWord('< > < > ! ! !1 !2 !4 !8 !16 x'), ' ');
 const numberOption = either(
   oneWord('b B h H l L l L T i I f d'),
-  lua`${oneWord('i I')}${either(small(0, 9), '16', '32')}`,
+  lua`${oneWord('i I')}${either(intIn(0, 9), '16', '32')}`,
 );
 const textOption = oneWord('s c c2 c0');
-const layout = quoted(
+const structFormat = quoted(
   several(
     either(
       layoutOption,
@@ -215,7 +216,7 @@ const layout = quoted(
   ),
 );
 /** A format, and values that fit it. */
-const record = fc
+const formatWithValues = fc
   .array(
     fc.oneof(
       fc.tuple(layoutOption, either('')),
@@ -234,19 +235,19 @@ const record = fc
     values: fields.map(([, values]) => values).join(''),
   }));
 
-const struct: Generators = {
+const structCalls: Generators = {
   'struct.pack': (name) =>
     either(
-      record.map(({ format, values }) => `${name}(${format}${values})`),
-      call(layout, numeric, scalar, numeric, scalar)(name),
+      formatWithValues.map(({ format, values }) => `${name}(${format}${values})`),
+      call(structFormat, numeric, scalar, numeric, scalar)(name),
     ),
-  'struct.size': call(layout),
+  'struct.size': call(structFormat),
   'struct.unpack': (name) =>
     either(
-      record.map(({ format, values }) => `${name}(${format}, struct.pack(${format}${values}))`),
-      call(layout, quoted(bytes(48, 24)), either('nil', small(-1, 20)))(name),
-      lua`struct.unpack(${layout}, ${quoted(bytes(24, 16))}, ${position})`,
-      lua`struct.unpack('dLc0', struct.pack('dLc0', ${number}, ${either(small(0, 5), number)}, ${text}))`,
+      formatWithValues.map(({ format, values }) => `${name}(${format}, struct.pack(${format}${values}))`),
+      call(structFormat, quoted(bytes(48, 24)), either('nil', intIn(-1, 20)))(name),
+      lua`struct.unpack(${structFormat}, ${quoted(bytes(24, 16))}, ${position})`,
+      lua`struct.unpack('dLc0', struct.pack('dLc0', ${number}, ${either(intIn(0, 5), number)}, ${text}))`,
     ),
 };
 
@@ -264,22 +265,22 @@ const json = either(
   lua`'{"a":[' .. ${numeral} .. ']}'`,
   lua`cjson.encode(${value})`,
 );
-const setting = either(boolean, quoted(oneWord('on off null')), small(0, 15), number);
+const cjsonSetting = either(boolean, quoted(oneWord('on off null')), intIn(0, 15), number);
 // Some settings make cjson write every missing element of a sparse array, so the keys are small.
-const convert = lua`all(pcall(codec.encode, ${nested(either(text, small(1, 14)))})), all(pcall(codec.decode, ${json}))`;
+const convert = lua`all(pcall(codec.encode, ${nested(either(text, intIn(1, 14)))})), all(pcall(codec.decode, ${json}))`;
 const configure = (...parameters: Code[]): Generator =>
   block(lua`local codec = cjson return all(F(${args(...parameters)})), all(F()), ${convert}`);
 
-const cjson: Generators = {
-  ...each(
+const cjsonCalls: Generators = {
+  ...forFunctions(
     'cjson',
     'decode_invalid_numbers decode_max_depth encode_invalid_numbers encode_keep_buffer encode_max_depth encode_number_precision',
-    configure(setting),
+    configure(cjsonSetting),
   ),
-  'cjson.encode_sparse_array': configure(setting, position, position),
+  'cjson.encode_sparse_array': configure(cjsonSetting, position, position),
   'cjson.decode': call(json),
   'cjson.encode': call(value),
-  'cjson.new': block(lua`local codec = F() codec.encode_number_precision(${small(1, 14)}) return ${convert}`),
+  'cjson.new': block(lua`local codec = F() codec.encode_number_precision(${intIn(1, 14)}) return ${convert}`),
 };
 
 const packed = either(
@@ -287,7 +288,7 @@ const packed = either(
   quoted(lua`${fc.constantFrom(...'\xca\xcb\xcc\xcd\xce\xcf\xcf\xd0\xd1\xd2\xd3\xd3')}${bytes(8, 8)}`),
   quoted(lua`${fc.constantFrom(...'\x81\x92\xa2\xc1\xc4\xd4\xd9\xda\xdb\xdc\xdd\xde\xdf')}${bytes(8)}`),
 );
-const offset = either('0', small(-1, 3), small(0, 20));
+const offset = either('0', intIn(-1, 3), intIn(0, 20));
 /** The error for an offset beyond 32 bits quotes a different number, so only the fact of an error is compared. */
 const withOffsets =
   (...offsets: Code[]): Generator =>
@@ -298,7 +299,7 @@ const withOffsets =
         (list) => `(function(ok, ...) return ok and all(...) end)(pcall(${name}${list && ', '}${list}))`,
       ),
     );
-const cmsgpack: Generators = {
+const cmsgpackCalls: Generators = {
   'cmsgpack.pack': call(value, number),
   'cmsgpack.unpack': call(packed),
   'cmsgpack.unpack_limit': withOffsets(offset, offset),
@@ -306,7 +307,7 @@ const cmsgpack: Generators = {
 };
 
 const word = either(number, number, text);
-const level = either(small(0, 3), oneWord('2.5 3.5 -0.5'), numeric);
+const logLevel = either(intIn(0, 3), oneWord('2.5 3.5 -0.5'), numeric);
 /** Commands that bring back their arguments, and every type of reply. */
 const commands = block(
   lua`return all(F(${args(either("'echo'"), word)}))`,
@@ -318,33 +319,33 @@ const commands = block(
     lua`F('rpush', 'k', ${several(word, 4, ', ', 1)}), F('lrange', 'k', ${position}, ${position})`,
     // The addition turns -0 into 0, because Redis keeps that sign only in large sorted sets.
     lua`F('zadd', 'k', ${number} + 0, 'm'), (function(s) return tonumber(s) or s end)(F('zscore', 'k', 'm'))`,
-  ].map((calls) => lua`redis.setresp(${small(2, 3)}) redis.call('del', 'k') return all(${calls})`),
+  ].map((calls) => lua`redis.setresp(${intIn(2, 3)}) redis.call('del', 'k') return all(${calls})`),
 );
 
-const redis: Generators = {
-  ...each('redis', 'call pcall', commands),
-  ...each('redis', 'breakpoint debug replicate_commands', call(scalar)),
-  ...each('redis', 'error_reply status_reply sha1hex', (name) =>
+const redisCalls: Generators = {
+  ...forFunctions('redis', 'call pcall', commands),
+  ...forFunctions('redis', 'breakpoint debug replicate_commands', call(scalar)),
+  ...forFunctions('redis', 'error_reply status_reply sha1hex', (name) =>
     either(call(word)(name), call(text)(name), call(text, text)(name)),
   ),
   'redis.acl_check_cmd': call(either("'get'", "'SET'", word), word),
-  'redis.log': call(level, scalar, value),
-  'redis.set_repl': call(level),
-  'redis.setresp': block(lua`return all(F(${args(level)})), redis.call('get', 'none')`),
+  'redis.log': call(logLevel, scalar, value),
+  'redis.set_repl': call(logLevel),
+  'redis.setresp': block(lua`return all(F(${args(logLevel)})), redis.call('get', 'none')`),
 };
 
 /** Has a generator for every function that a script can reach. */
 export const FUNCTIONS: Generators = {
-  ...base,
-  ...coroutine,
-  ...string,
-  ...tables,
-  ...math,
-  ...bit,
-  ...struct,
-  ...cjson,
-  ...cmsgpack,
-  ...redis,
+  ...baseCalls,
+  ...coroutineCalls,
+  ...stringCalls,
+  ...tableCalls,
+  ...mathCalls,
+  ...bitCalls,
+  ...structCalls,
+  ...cjsonCalls,
+  ...cmsgpackCalls,
+  ...redisCalls,
 };
 
 /** Generators for the language itself, which converts between numbers and strings. */
@@ -376,8 +377,8 @@ function reply(depth: number): Code {
 }
 
 /** Whole scripts that end in a reply or an error. An error that is a table needs an `err`, or redis-server 7.0 crashes. */
-export const ENDINGS: Code = either(
-  lua`redis.setresp(${small(2, 3)}) return ${reply(2)}`,
+export const WHOLE_SCRIPTS: Code = either(
+  lua`redis.setresp(${intIn(2, 3)}) return ${reply(2)}`,
   lua`return {${several(reply(0), 8)}}`,
   lua`error(${either(scalar, lua`{err = ${word}}`)})`,
 );

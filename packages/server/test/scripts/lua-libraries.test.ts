@@ -13,7 +13,7 @@ import { type Member, openMember } from '../../src/index.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';
 import { readReplies } from '../support/replies.ts';
-import { APPROXIMATE, ENDINGS, FUNCTIONS, OPERATORS } from './lua-calls.ts';
+import { APPROXIMATE, FUNCTIONS, OPERATORS, WHOLE_SCRIPTS } from './lua-calls.ts';
 import type { Code } from './lua-values.ts';
 
 const CALLS_PER_SCRIPT = 100;
@@ -146,7 +146,7 @@ describe.runIf(process.arch === 'x64')(
 
     it.for([2, 3])('replies and errors in RESP%i', async (protocol) => {
       for (let round = 0; round < ROUNDS; round++) {
-        const scripts = sample(ENDINGS, `RESP${protocol}`, round);
+        const scripts = sample(WHOLE_SCRIPTS, `RESP${protocol}`, round);
         await compare(scripts, (at) => evaluate(at, scripts, protocol));
       }
     });

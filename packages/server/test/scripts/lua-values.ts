@@ -60,7 +60,7 @@ function literal(value: number): string {
 const asInt = (value: number): number => (Math.abs(value) < 2 ** 63 ? value | 0 : 0);
 
 export const number: Code = numbers.map(literal);
-export const small = (min: number, max: number): Code => between(min, max).map(String);
+export const intIn = (min: number, max: number): Code => between(min, max).map(String);
 /**
  * A number of any size whose lower 32 bits are small. Other counts would make redis-server allocate gigabytes, loop for minutes or
  * overflow a buffer.
@@ -103,7 +103,7 @@ export const list = (item: Code): Code => lua`{${several(item, 6)}}`;
 /** Keys whose order in a table does not depend on addresses. */
 export const key: Code = either(
   text,
-  small(1, 14),
+  intIn(1, 14),
   number.filter((code) => code !== '(0/0)'),
 );
 
@@ -117,12 +117,12 @@ export function nested(keys: Code, depth = 2): Code {
 
 export const value: Code = nested(key);
 
-const mistakes = either('nil', 'true', '{}', "'x'", "'2'", "' 0x3 '", "''", '2', '1.5', 'type');
+const wrongArguments = either('nil', 'true', '{}', "'x'", "'2'", "' 0x3 '", "''", '2', '1.5', 'type');
 
 /** Generates a list of arguments. Now and then an argument has the wrong type, or the list ends early. */
 export function args(...parameters: Code[]): Code {
   const sloppy = parameters.map((arbitrary) =>
-    fc.oneof({ weight: 15, arbitrary }, { weight: 1, arbitrary: mistakes }),
+    fc.oneof({ weight: 15, arbitrary }, { weight: 1, arbitrary: wrongArguments }),
   );
   const length = between(0, 5 * parameters.length);
   return fc.tuple(fc.tuple(...sloppy), length).map(([all, kept]) => all.slice(0, kept).join(', '));

@@ -7,14 +7,14 @@ type Calls = readonly (readonly string[])[];
 export const sha1Hex = (source: string): string => createHash('sha1').update(source, 'latin1').digest('hex');
 
 /** Makes an EVAL of each line, with one key and two arguments. */
-function scripts(text: string): Calls {
+function evalLines(text: string): Calls {
   const lines = text.trim().split('\n');
   return lines.map((line) => ['EVAL', line.trim(), '1', 'k', 'a\0\xff', '42']);
 }
 
 const words = (text: string): Calls => text.split(';').map((line) => line.trim().split(' '));
 
-const conversions = scripts(String.raw`
+const conversionCalls = evalLines(String.raw`
   return
   return nil, 1
   return 1, 2
@@ -42,7 +42,7 @@ const conversions = scripts(String.raw`
   return false
 `);
 
-const commands = [
+const commandCalls = [
   ...words('SET s text; HSET h f 1; SADD set a; ZADD z 1.5 a; RPUSH l a b'),
   ...[2, 3].flatMap((resp) =>
     [
@@ -65,9 +65,11 @@ const commands = [
       `'hscan', 'h', 0`,
       `'ttl', 's'`,
       `'dbsize'`,
-    ].flatMap((call) => scripts(`redis.setresp(${resp}) local r = redis.call(${call}) return {type(r), r}`)),
+    ].flatMap((call) =>
+      evalLines(`redis.setresp(${resp}) local r = redis.call(${call}) return {type(r), r}`),
+    ),
   ),
-  ...scripts(`
+  ...evalLines(`
     redis.call('rpush', 'numbers', 0, -1, 0.1, 1e15, 7000000000000001, 1e20, 2^31, 1/0) return redis.call('lrange', 'numbers', 0, -1)
     local zero = 0 redis.call('rpush', 'wide', zero, -zero, 1024, 1025, 2^31 + 0.5, 3e9 + 7, 9007198999999999, 2^53 - 1, 2^53, -2^40) return redis.call('lrange', 'wide', 0, -1)
     local zero, texts = 0, {} for i, n in ipairs({0, -zero, 9, 10, -1, -10, 0.5, -2^31, 2^32, 2^53 - 1, 1 - 2^53, 2^53, -2^53, 1e17, 2^63, -2^63, 1/0, -1/0}) do texts[i] = {redis.call('echo', n), redis.pcall('EcHo', n)} end return texts
@@ -93,11 +95,11 @@ const commands = [
     return {redis.call('setbit', 'bits', 7, 1), redis.call('sort', 'l', 'alpha', 'desc')}
   `),
   ...words('SCARD big; EXISTS elsewhere; SELECT 3'),
-  ...scripts(`return redis.call('get', 'elsewhere')`),
+  ...evalLines(`return redis.call('get', 'elsewhere')`),
 ];
 
-const errors = [
-  ...scripts(`
+const errorCalls = [
+  ...evalLines(`
     return (
     error('boom')
     error({err = 'MINE boom'})
@@ -142,7 +144,7 @@ const errors = [
   ...words('EVAL return; EVAL return x; EVAL return -1; EVAL return 2 a; EVALSHA short 0'),
 ];
 
-const redisTable = scripts(`
+const redisTable = evalLines(`
   return {redis.sha1hex(''), redis.sha1hex(ARGV[1]), redis.sha1hex(5)}
   redis.sha1hex()
   return redis.status_reply('GOOD')
@@ -161,7 +163,7 @@ const redisTable = scripts(`
   redis.acl_check_cmd('nothing')
 `);
 
-const libraries = scripts(String.raw`
+const libraryCalls = evalLines(String.raw`
   return string.format('%d %i %5d|%-16d|%016d|%+d %.15d %d%%', 1700000000000, -2^53, -7, 2^40, -2^40, 2^33, 2^33, '1700000000000')
   return string.format('%x %X %#x %o %u %x %s %5.2f %q', 2^40 + 255, 2^52 + 171, 2^32, 2^35, 2^40, -1, 2^40, -1.5, 'a\n')
   return {tostring(1700000000000), 1e15 .. '', tostring(2^53), tonumber('0x1ffffffff'), tonumber('1e3'), tonumber('ffffffffff', 16)}
@@ -195,7 +197,7 @@ const shebangs: Calls = [
 const [LOADED, EVALUATED] = ["return redis.call('incr', KEYS[1])", 'return ARGV[1]'];
 const [loaded, evaluated] = [sha1Hex(LOADED), sha1Hex(EVALUATED)];
 
-const cache: Calls = [
+const cacheCalls: Calls = [
   ...words(`SCRIPT FLUSH; EVALSHA ${loaded} 1 k`),
   ['SCRIPT', 'LOAD', LOADED],
   ['SCRIPT', 'LOAD', 'return ('],
@@ -218,8 +220,8 @@ const transactions: Calls = [
   ...Array.from({ length: 100 }, () => words(`EVALSHA ${loaded} 1 k; INCRBY k 10; GET k`)).flat(),
 ];
 
-const publishing: Calls = [
-  ...scripts(`
+const publishCalls: Calls = [
+  ...evalLines(`
     return {redis.call('publish', 'channel', ARGV[1]), redis.call('spublish', 'channel', 1.5)}
     return redis.pcall('publish', 'channel')
     return redis.pcall('subscribe', 'channel')
@@ -231,13 +233,13 @@ const publishing: Calls = [
 ];
 
 export const SCRIPT_CALLS = {
-  conversions,
-  commands,
-  errors,
+  conversions: conversionCalls,
+  commands: commandCalls,
+  errors: errorCalls,
   redisTable,
-  libraries,
+  libraries: libraryCalls,
   shebangs,
-  cache,
+  cache: cacheCalls,
   transactions,
-  publishing,
+  publishing: publishCalls,
 };

@@ -127,7 +127,7 @@ export class FakeGroup implements KvGroup {
   }
 
   submit(command: KvCommand, done: Done<Executed<KvResult>>, { as, through }: CommandOptions = {}): void {
-    this.#later(() => {
+    this.#defer(() => {
       const error = this.failures.shift();
       if (error !== undefined) return done(error, null);
       if (as !== undefined) this.numbers.push(`${as.session} ${as.sequence} ${through}`);
@@ -141,7 +141,7 @@ export class FakeGroup implements KvGroup {
   }
 
   ask(query: KvQuery, done: Done<Answer<KvResult>>): void {
-    this.#later(() => {
+    this.#defer(() => {
       const error = this.failures.shift();
       if (error !== undefined) return done(error, null);
       done(null, { result: this.machine.query(query), at: cursor(2, this.applied), ageMs: 0 });
@@ -149,7 +149,7 @@ export class FakeGroup implements KvGroup {
   }
 
   execute(command: KvCommand, options?: CommandOptions): Promise<Executed<KvResult>> {
-    return promised((done) => this.submit(command, done, options));
+    return toPromise((done) => this.submit(command, done, options));
   }
 
   /** Additional fields of the status. */
@@ -176,7 +176,7 @@ export class FakeGroup implements KvGroup {
       if (error !== undefined) return Promise.reject(error);
       return Promise.resolve({ result: this.machine.query(query), at: cursor(2, this.applied), ageMs });
     }
-    return promised((done) => this.ask(query, done));
+    return toPromise((done) => this.ask(query, done));
   }
 
   /** The events to emit. Null ends the stream. */
@@ -281,7 +281,7 @@ export class FakeGroup implements KvGroup {
     return this.close();
   }
 
-  #later(work: () => void): void {
+  #defer(work: () => void): void {
     this.#queue.push(work);
     setImmediate(() => {
       if (!this.held) this.release();
@@ -317,7 +317,7 @@ export function archiveStatus(changes: Partial<ArchiveStatus> = {}): ArchiveStat
   return { location: 's3://b/p', ...unknown, ...counts, ...changes };
 }
 
-function promised<T>(start: (done: Done<T>) => void): Promise<T> {
+function toPromise<T>(start: (done: Done<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     start((error, value) => (value === null ? reject(error ?? new Error('no value')) : resolve(value)));
   });

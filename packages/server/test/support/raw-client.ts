@@ -6,7 +6,7 @@ import { readReplies } from './replies.ts';
 export class RawClient {
   readonly socket: Socket;
   received = '';
-  #waiting: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
   closed = false;
 
   constructor(port: number) {
@@ -32,7 +32,7 @@ export class RawClient {
 
   /** Waits until `bytes` bytes have arrived or the server has closed the connection, and returns the data. */
   async take(bytes: number): Promise<string> {
-    while (this.received.length < bytes && !this.closed) await this.#change();
+    while (this.received.length < bytes && !this.closed) await this.#waitForChange();
     const text = this.received.slice(0, bytes);
     this.received = this.received.slice(bytes);
     return text;
@@ -46,7 +46,7 @@ export class RawClient {
 
   /** Returns everything received until the server closes the connection. */
   async rest(): Promise<string> {
-    while (!this.closed) await this.#change();
+    while (!this.closed) await this.#waitForChange();
     return this.received;
   }
 
@@ -64,12 +64,12 @@ export class RawClient {
     return readReplies(text).slice(0, -1);
   }
 
-  #change(): Promise<void> {
-    return new Promise((resolve) => this.#waiting.push(resolve));
+  #waitForChange(): Promise<void> {
+    return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
   #wake(): void {
-    for (const wake of this.#waiting.splice(0)) wake();
+    for (const wake of this.#waiters.splice(0)) wake();
   }
 }
 

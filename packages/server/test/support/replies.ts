@@ -7,45 +7,45 @@ export function readReplies(text: string): string[] {
 }
 
 /** Sorts a reply's items in groups of `width`. RESP2 needs this, because it does not mark unordered replies. */
-export function sorted(reply: string, width: 1 | 2): string {
+export function sortItems(reply: string, width: 1 | 2): string {
   const [head = '', ...items] = reply.split('\n');
-  return [head, ...grouped(items, width)].join('\n');
+  return [head, ...groupItems(items, width)].join('\n');
 }
 
 class Reader {
   readonly #text: string;
-  #at = 0;
+  #offset = 0;
 
   constructor(text: string) {
     this.#text = text;
   }
 
   get done(): boolean {
-    return this.#at >= this.#text.length;
+    return this.#offset >= this.#text.length;
   }
 
   /** Reads one reply, including the items of an aggregate. */
   next(): string {
-    const end = this.#text.indexOf('\r\n', this.#at);
-    const line = this.#text.slice(this.#at, end);
-    this.#at = end + 2;
+    const end = this.#text.indexOf('\r\n', this.#offset);
+    const line = this.#text.slice(this.#offset, end);
+    this.#offset = end + 2;
     const [kind, length] = [line.charAt(0), Number(line.slice(1))];
     if ('+-:,_#('.includes(kind) || length < 0) return line;
     if (kind === '$' || kind === '=') {
-      const bytes = this.#text.slice(this.#at, this.#at + length);
-      this.#at += length + 2;
+      const bytes = this.#text.slice(this.#offset, this.#offset + length);
+      this.#offset += length + 2;
       return JSON.stringify(bytes);
     }
     const items = Array.from({ length: kind === '%' ? 2 * length : length }, () => {
       return this.next().replaceAll('\n', ' ');
     });
-    return [line, ...(kind === '*' || kind === '>' ? items : grouped(items, kind === '%' ? 2 : 1))].join(
+    return [line, ...(kind === '*' || kind === '>' ? items : groupItems(items, kind === '%' ? 2 : 1))].join(
       '\n',
     );
   }
 }
 
-function grouped(items: readonly string[], width: number): readonly string[] {
+function groupItems(items: readonly string[], width: number): readonly string[] {
   const groups: string[] = [];
   for (let at = 0; at < items.length; at += width) groups.push(items.slice(at, at + width).join('\n'));
   return groups.sort();

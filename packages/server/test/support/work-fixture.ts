@@ -6,10 +6,10 @@ import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from './fake-group.ts';
 
 export const ADMIN_TOKEN = 'the-token-of-the-operator';
-const TERMS = { attempts: 1, leaseMs: 30_000, maxLostLeases: 1 };
+const JOB_TERMS = { attempts: 1, leaseMs: 30_000, maxLostLeases: 1 };
 
 /** Returns the stored form of a text. */
-export function stored(text: string): string {
+export function toStored(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
@@ -55,7 +55,7 @@ export class WorkFixture {
       op: 'putlinked',
       name,
       delay: 0,
-      terms: TERMS,
+      terms: JOB_TERMS,
       extras: NO_EXTRAS,
       payloads: ['{}'],
       keys: [],
@@ -78,8 +78,8 @@ export class WorkFixture {
   take(name: string, attempts = 1) {
     const result = this.apply(
       this.group.machineVersion.inForce < 4
-        ? { op: 'take', name, lease: TERMS.leaseMs, attempts, count: 1 }
-        : { op: 'takejobs', name, terms: { ...TERMS, attempts }, count: 1, suspect: false },
+        ? { op: 'take', name, lease: JOB_TERMS.leaseMs, attempts, count: 1 }
+        : { op: 'takejobs', name, terms: { ...JOB_TERMS, attempts }, count: 1, suspect: false },
     );
     const [job] = decodeTakenJobs(result).jobs;
     if (job === undefined) throw new Error(`queue ${name} has no job to take`);
@@ -91,7 +91,7 @@ export class WorkFixture {
     this.put(name, [payload]);
     const lease = this.take(name);
     if (error === undefined) this.apply({ op: 'settle', ...lease, how: 'dead', delay: 0, reason });
-    else this.apply({ op: 'bury', ...lease, reason, error: stored(JSON.stringify(error)) });
+    else this.apply({ op: 'bury', ...lease, reason, error: toStored(JSON.stringify(error)) });
   }
 
   complete(name: string): void {
@@ -112,7 +112,7 @@ export class WorkFixture {
 
   storeSchedules(name: string, ids: readonly string[], payload = '{}'): void {
     const spec = JSON.stringify({ expression: '0 3 * * *', timeZone: 'UTC' });
-    const setting = { spec, skipAfterMs: null, terms: TERMS, extras: NO_EXTRAS, payload };
+    const setting = { spec, skipAfterMs: null, terms: JOB_TERMS, extras: NO_EXTRAS, payload };
     this.apply({ op: 'setschedules', name, schedules: ids.map((id) => ({ id, ...setting })) });
   }
 

@@ -43,12 +43,12 @@ export const BUGS: readonly Bug[] = [
     'sweep-before-upload': {
       what: 'A generation counts for retention before it is complete',
       file: UPLOADER,
-      find: 'const stored = await this.#store(',
+      find: 'const stored = await this.#storeCheckpoint(',
       replace: `const planned = { ...generation, index: root.anchor.index, time: root.time, root: manifest.root };
-      const early = await this.#list(root, upload);
+      const early = await this.#listHistory(root, upload);
       early.history.listing.generations.push({ ...generation, checkpoints: [planned] });
       await this.#sweep(early, planned, upload);
-      const stored = await this.#store(`,
+      const stored = await this.#storeCheckpoint(`,
     },
     'packs-deleted-first': {
       what: 'A generation loses its packs before its manifests',

@@ -1,4 +1,4 @@
-import type { CommandShape, Value } from './command-shape.ts';
+import type { CommandShape, ValueKind } from './command-shape.ts';
 
 /*
  * File names are left to the shell (`default`, `dirnames`), which knows how to quote names with spaces. The bash of macOS has no
@@ -35,7 +35,7 @@ function flagValueCases(commands: readonly CommandShape[]): string {
   for (const { name: command, flags } of commands) {
     for (const { name, value } of flags) {
       if (value === null) continue;
-      const then = stepFor(value);
+      const then = formatCompletion(value);
       places.set(then, [...(places.get(then) ?? []), `${command}:${name}`]);
     }
   }
@@ -45,10 +45,10 @@ function flagValueCases(commands: readonly CommandShape[]): string {
 function wordsOfCommand({ name, flags, words }: CommandShape): string {
   const all = `words='${flags.map((flag) => flag.name).join(' ')}'`;
   if (words === null || words.kind === 'unknown') return `      ${name}:*) ${all} ;;\n`;
-  return `      ${name}:-*) ${all} ;;\n      ${name}:*) ${stepFor(words)} ;;\n`;
+  return `      ${name}:-*) ${all} ;;\n      ${name}:*) ${formatCompletion(words)} ;;\n`;
 }
 
-function stepFor(value: Value): string {
+function formatCompletion(value: ValueKind): string {
   if (value.kind === 'words') return `words='${value.words.join(' ')}'`;
   if (value.kind === 'unknown') return 'return';
   return `compopt -o ${value.kind === 'file' ? 'default' : 'dirnames'} 2>/dev/null; return`;

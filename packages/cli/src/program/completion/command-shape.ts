@@ -2,7 +2,7 @@ import { LOG_LEVELS } from '@smalti/node/internal';
 import type { Argument, Command, Option } from 'commander';
 
 /** The kind of value that follows a flag or a command. */
-export type Value =
+export type ValueKind =
   | { readonly kind: 'file' | 'directory' | 'unknown' }
   | { readonly kind: 'words'; readonly words: readonly string[] };
 
@@ -11,7 +11,7 @@ export interface FlagShape {
   readonly name: string;
   readonly text: string;
   /** Null for a flag that takes no value. */
-  readonly value: Value | null;
+  readonly value: ValueKind | null;
 }
 
 export interface CommandShape {
@@ -19,7 +19,7 @@ export interface CommandShape {
   readonly text: string;
   readonly flags: readonly FlagShape[];
   /** The kind of the command's positional arguments; null if the command takes none. */
-  readonly words: Value | null;
+  readonly words: ValueKind | null;
 }
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
@@ -49,12 +49,12 @@ function describeFlag(option: Option): FlagShape {
   return { name: `--${option.name()}`, text: option.description, value };
 }
 
-function describeArgument([argument]: readonly Argument[]): Value | null {
+function describeArgument([argument]: readonly Argument[]): ValueKind | null {
   return argument === undefined ? null : valueKindFor(argument.name(), argument.name());
 }
 
 /** @param takes the value's placeholder in the help. */
-function valueKindFor(name: string, takes: string): Value {
+function valueKindFor(name: string, takes: string): ValueKind {
   const words = CHOICES[name];
   if (words !== undefined) return { kind: 'words', words };
   if (takes === 'dir' || takes === 'directory') return { kind: 'directory' };

@@ -1,7 +1,7 @@
-import type { CommandShape, FlagShape, Value } from './command-shape.ts';
+import type { CommandShape, FlagShape, ValueKind } from './command-shape.ts';
 
 export function zshScript(commands: readonly CommandShape[]): string {
-  const described = commands.map(({ name, text }) => `        ${quoted(`${name}:${text}`)}\n`);
+  const described = commands.map(({ name, text }) => `        ${quote(`${name}:${text}`)}\n`);
   return `#compdef smalti
 # zsh completion for smalti. To load it, after compinit: source <(smalti completion zsh)
 _smalti() {
@@ -27,22 +27,22 @@ if [[ $funcstack[1] == _smalti ]]; then _smalti "$@"; else compdef _smalti smalt
 
 function formatSpecs({ name, flags, words }: CommandShape): string {
   const specs = flags.map(formatSpec);
-  if (words !== null) specs.push(quoted(`*:${formatAction(words)}`));
+  if (words !== null) specs.push(quote(`*:${formatAction(words)}`));
   return `        ${name})\n          _arguments \\\n            ${specs.join(' \\\n            ')}\n          ;;\n`;
 }
 
 function formatSpec({ name, text, value }: FlagShape): string {
   const explained = `[${text.replaceAll(/[\\[\]:]/g, '\\$&')}]`;
-  return quoted(value === null ? `${name}${explained}` : `${name}=${explained}:${formatAction(value)}`);
+  return quote(value === null ? `${name}${explained}` : `${name}=${explained}:${formatAction(value)}`);
 }
 
 /** Returns zsh's `message:action` pair, which names a value and says how to complete it. */
-function formatAction(value: Value): string {
+function formatAction(value: ValueKind): string {
   if (value.kind === 'words') return `word:(${value.words.join(' ')})`;
   if (value.kind === 'unknown') return ' : ';
   return value.kind === 'file' ? 'file:_files' : 'directory:_files -/';
 }
 
-function quoted(text: string): string {
+function quote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,6 +1,6 @@
 import type { ClusterView, DemoFault, MemberView } from '@smalti/node/view';
 import { type DialogSpec, openDialog } from './confirm-dialog.ts';
-import type { Condition } from './health.ts';
+import type { NodeCondition } from './health.ts';
 import { fetchJson, type RequestOptions } from './requests.ts';
 
 /** An action and the label of its button. */
@@ -32,7 +32,7 @@ const FAULTS: readonly (readonly [fault: DemoFault, label: string, text: string]
 export function nodeActions(
   view: ClusterView,
   member: MemberView,
-  condition: Condition,
+  condition: NodeCondition,
   left: () => void,
 ): Action[] {
   const actions: Action[] = [];
@@ -95,7 +95,7 @@ function transferDialog(id: string): DialogSpec {
     title: `Make ${id} the leader?`,
     text: 'Leadership is transferred. Commands that arrive during the transfer wait briefly.',
     confirmLabel: 'Transfer',
-    act: () => change(`admin/transfer?to=${encodeURIComponent(id)}`, { method: 'POST' }),
+    act: () => sendChange(`admin/transfer?to=${encodeURIComponent(id)}`, { method: 'POST' }),
   };
 }
 
@@ -104,7 +104,7 @@ function removeDialog(id: string): DialogSpec {
     title: `Remove ${id}?`,
     text: 'The node leaves the group and shuts down. To come back, it must join with an empty directory.',
     confirmLabel: `Remove ${id}`,
-    act: () => change(`admin/members/${encodeURIComponent(id)}`, { method: 'DELETE' }),
+    act: () => sendChange(`admin/members/${encodeURIComponent(id)}`, { method: 'DELETE' }),
   };
 }
 
@@ -122,7 +122,7 @@ function addDialog({ strangers }: ClusterView): DialogSpec {
     ],
     act: ([id = '', address = '', incarnation = '']) => {
       const given = Object.entries({ id, address, incarnation }).filter(([, value]) => value !== '');
-      return change('admin/members', { method: 'POST', body: JSON.stringify(Object.fromEntries(given)) });
+      return sendChange('admin/members', { method: 'POST', body: JSON.stringify(Object.fromEntries(given)) });
     },
   };
 }
@@ -131,9 +131,10 @@ const CHECKPOINT_DIALOG: DialogSpec = {
   title: 'Take a checkpoint?',
   text: 'The nodes write a snapshot of the whole state now, and agree on its hash. Older log entries can then be compacted.',
   confirmLabel: 'Take checkpoint',
-  act: () => change('admin/checkpoint?timeout=60000', { method: 'POST', timeoutMs: CHECKPOINT_TIMEOUT_MS }),
+  act: () =>
+    sendChange('admin/checkpoint?timeout=60000', { method: 'POST', timeoutMs: CHECKPOINT_TIMEOUT_MS }),
 };
 
-async function change(path: string, asked: RequestOptions): Promise<void> {
+async function sendChange(path: string, asked: RequestOptions): Promise<void> {
   await fetchJson(path, { timeoutMs: CHANGE_TIMEOUT_MS, ...asked });
 }

@@ -16,19 +16,20 @@ export function decodeText(latin1: string): string | null {
  * Matches characters that are invisible or look like a space. Also matches spaces that HTML would collapse, and spaces at the start or
  * end of the text.
  */
-const INVISIBLE = /[\\\p{C}\p{Default_Ignorable_Code_Point}\u2800]|[^\P{Z} ]|^ | $|(?<= ) /gu;
+const INVISIBLE_CHARACTERS = /[\\\p{C}\p{Default_Ignorable_Code_Point}\u2800]|[^\P{Z} ]|^ | $|(?<= ) /gu;
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
-const EMPTY = '(empty)';
+const EMPTY_LABEL = '(empty)';
 
 /** Returns a key or an entry on one line, with escapes where different bytes would otherwise look the same. */
 export function formatName(latin1: string): string {
-  if (latin1 === '') return EMPTY;
-  if (latin1 === EMPTY) return `\\x28${EMPTY.slice(1)}`;
+  if (latin1 === '') return EMPTY_LABEL;
+  if (latin1 === EMPTY_LABEL) return `\\x28${EMPTY_LABEL.slice(1)}`;
   const text = decodeText(latin1);
-  if (text === null) return latin1.replaceAll(/[^!-~]|\\/g, (each) => ESCAPES[each] ?? `\\x${hex(each)}`);
-  const visible = text.replaceAll(INVISIBLE, escaped);
+  if (text === null)
+    return latin1.replaceAll(/[^!-~]|\\/g, (each) => ESCAPES[each] ?? `\\x${toHexByte(each)}`);
+  const visible = text.replaceAll(INVISIBLE_CHARACTERS, escapeCharacter);
   // An accent can be part of its letter or a separate character, and both look the same. So escape text that is not normalized.
-  return text === text.normalize() ? visible : visible.replaceAll(/[^ -~]/gu, escaped);
+  return text === text.normalize() ? visible : visible.replaceAll(/[^ -~]/gu, escapeCharacter);
 }
 
 /** Applies {@link formatName} to the name of a queue, a schedule or a lock. */
@@ -38,13 +39,13 @@ export function shownName({ encodedName }: { readonly encodedName: string }): st
   );
 }
 
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
   const code = character.codePointAt(0) ?? 0;
-  return ESCAPES[character] ?? (code < 0x80 ? `\\x${hex(character)}` : `\\u{${code.toString(16)}}`);
+  return ESCAPES[character] ?? (code < 0x80 ? `\\x${toHexByte(character)}` : `\\u{${code.toString(16)}}`);
 }
 
 /** A text prepared for a `textarea`, which turns every line end into `\n`. */
-export interface Draft {
+export interface EditableText {
   readonly text: string;
   /** The character that stands for a carriage return in a text with mixed line ends, or null. */
   readonly marker: string | null;
@@ -52,7 +53,7 @@ export interface Draft {
   restore(edited: string): string;
 }
 
-export function createDraft(text: string): Draft {
+export function toEditableText(text: string): EditableText {
   const [ending = '\n', ...others] = new Set(text.match(/\r\n|\r|\n/g));
   if (others.length === 0) {
     return {
@@ -78,7 +79,7 @@ export function toLatin1(text: string): string {
 
 /** Percent-encodes the bytes for a path or a query parameter. */
 export function percentEncode(latin1: string): string {
-  return latin1.replaceAll(/[^A-Za-z0-9_~-]/g, (each) => `%${hex(each)}`);
+  return latin1.replaceAll(/[^A-Za-z0-9_~-]/g, (each) => `%${toHexByte(each)}`);
 }
 
 /** Formats the bytes like `hexdump -C`. */
@@ -86,7 +87,7 @@ export function hexDump(latin1: string): string {
   const lines = latin1.match(/[\s\S]{1,16}/g) ?? [];
   return lines
     .map((line, at) => {
-      const codes = Array.from(line, hex).join(' ');
+      const codes = Array.from(line, toHexByte).join(' ');
       return `${(at * 16).toString(16).padStart(6, '0')}  ${codes.padEnd(47)}  ${line.replaceAll(/[^ -~]/g, '.')}`;
     })
     .join('\n');
@@ -122,6 +123,6 @@ export function formatJson(text: string): string | null {
   return result;
 }
 
-function hex(character: string): string {
+function toHexByte(character: string): string {
   return character.charCodeAt(0).toString(16).padStart(2, '0');
 }

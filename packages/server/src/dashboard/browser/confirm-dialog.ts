@@ -20,9 +20,9 @@ export interface Field {
 }
 
 const dialog = byId<HTMLDialogElement>('question');
-const problem = byId('question-problem');
+const errorElement = byId('question-problem');
 const confirmButton = byId<HTMLButtonElement>('question-do');
-let open: DialogSpec | null = null;
+let currentSpec: DialogSpec | null = null;
 
 byId('question-cancel').addEventListener('click', () => dialog.close());
 dialog.addEventListener('submit', (event) => {
@@ -31,10 +31,10 @@ dialog.addEventListener('submit', (event) => {
 });
 
 export function openDialog(asked: DialogSpec): void {
-  open = asked;
+  currentSpec = asked;
   setText(byId('question-title'), asked.title);
   setText(byId('question-text'), asked.text);
-  setText(problem, '');
+  setText(errorElement, '');
   setText(confirmButton, asked.confirmLabel);
   byId('question-fields').replaceChildren(...(asked.fields ?? []).map(renderField));
   dialog.showModal();
@@ -42,13 +42,13 @@ export function openDialog(asked: DialogSpec): void {
 
 async function submitDialog(): Promise<void> {
   const inputs = [...dialog.querySelectorAll<HTMLInputElement | HTMLTextAreaElement>('input, textarea')];
-  setText(problem, '');
+  setText(errorElement, '');
   confirmButton.disabled = true;
   try {
-    await open?.act(inputs.map(({ value }) => value));
+    await currentSpec?.act(inputs.map(({ value }) => value));
     dialog.close();
   } catch (error) {
-    setText(problem, (error as Error).message);
+    setText(errorElement, (error as Error).message);
   } finally {
     confirmButton.disabled = false;
   }

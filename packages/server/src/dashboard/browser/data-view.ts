@@ -1,12 +1,12 @@
 import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import {
-  createDraft,
   decodeText,
   formatJson,
   formatName,
   hexDump,
   percentEncode,
+  toEditableText,
   toLatin1,
 } from './bytes.ts';
 import { openDialog } from './confirm-dialog.ts';
@@ -15,37 +15,37 @@ import { bytes, count, duration } from './format.ts';
 import { showActions } from './node-row.ts';
 import { fetchJson, knownToken } from './requests.ts';
 
-const search = byId<HTMLFormElement>('search');
+const searchForm = byId<HTMLFormElement>('search');
 const keys = byId('keys');
-const moreKeys = byId<HTMLButtonElement>('more-keys');
-const moreEntries = byId<HTMLButtonElement>('more-entries');
+const moreKeysButton = byId<HTMLButtonElement>('more-keys');
+const moreEntriesButton = byId<HTMLButtonElement>('more-entries');
 /** The cursors for loading the next page of keys and the next page of entries. */
-let next: { keys: string | null; entries: string | null } = { keys: null, entries: null };
+let nextCursors: { keys: string | null; entries: string | null } = { keys: null, entries: null };
 let shownKey: string | null = null;
 
-search.addEventListener('submit', (event) => {
+searchForm.addEventListener('submit', (event) => {
   event.preventDefault();
   void showKeys();
 });
-moreKeys.addEventListener('click', () => void addKeys(next.keys));
-moreEntries.addEventListener('click', () => {
-  if (shownKey !== null) void addEntries(shownKey, next.entries);
+moreKeysButton.addEventListener('click', () => void loadMoreKeys(nextCursors.keys));
+moreEntriesButton.addEventListener('click', () => {
+  if (shownKey !== null) void loadMoreEntries(shownKey, nextCursors.entries);
 });
 
 /** Reloads the key list from the start, with the current search fields. */
 export async function showKeys(): Promise<void> {
   keys.replaceChildren();
-  await addKeys(null);
+  await loadMoreKeys(null);
 }
 
-async function addKeys(after: string | null): Promise<void> {
-  const fields = new FormData(search);
+async function loadMoreKeys(after: string | null): Promise<void> {
+  const fields = new FormData(searchForm);
   const prefix = percentEncode(toLatin1(String(fields.get('prefix') ?? '')));
   const rest = after === null ? '' : `&after=${percentEncode(after)}`;
   const found = await fetchJson<KeyPage>(`page/keys?prefix=${prefix}&type=${fields.get('type')}${rest}`);
   keys.append(...found.keys.map(renderKey));
-  next = { ...next, keys: found.next };
-  moreKeys.hidden = found.next === null;
+  nextCursors = { ...nextCursors, keys: found.next };
+  moreKeysButton.hidden = found.next === null;
   const none =
     keys.children.length === 0 ? (found.next === null ? ' No key matches.' : ' No key matches so far.') : '';
   setText(
@@ -70,13 +70,13 @@ async function showContent(key: string): Promise<void> {
   showActions(byId('content-actions'), [], '');
   byId('content').hidden = false;
   setText(byId('content-title'), formatName(key));
-  const content = await addEntries(key, null);
+  const content = await loadMoreEntries(key, null);
   if (shownKey !== key) return;
   byId('content-title').focus();
   showActions(byId('content-actions'), knownToken() === null ? [] : keyActions(content), formatName(key));
 }
 
-async function addEntries(key: string, from: string | null): Promise<KeyContent> {
+async function loadMoreEntries(key: string, from: string | null): Promise<KeyContent> {
   const rest = from === null ? '' : `&from=${percentEncode(from)}`;
   const content = await fetchJson<KeyContent>(`page/key?key=${percentEncode(key)}${rest}`);
   // Another key was opened while this key was loading.
@@ -84,8 +84,8 @@ async function addEntries(key: string, from: string | null): Promise<KeyContent>
   const { type, value, entries, expiresMs } = content;
   const expiry = expiresMs === null ? 'never expires' : `expires in ${duration(expiresMs)}`;
   setText(byId('content-facts'), `${typeLabel(type)}, ${formatSize(content)}, ${expiry}`);
-  next = { ...next, entries: content.next };
-  moreEntries.hidden = content.next === null;
+  nextCursors = { ...nextCursors, entries: content.next };
+  moreEntriesButton.hidden = content.next === null;
   const place = byId('content-value');
   if (value !== null) place.replaceChildren(renderValue(value, content.size));
   else if (from === null) place.replaceChildren(renderTable(content));
@@ -162,7 +162,7 @@ function keyActions({ key, type, value, size, expiresMs, etag }: KeyContent): Ac
       await showKeys();
     },
   };
-  const draft = createDraft(text ?? '');
+  const draft = toEditableText(text ?? '');
   const write = {
     title: `Change ${name}?`,
     text: [

@@ -42,7 +42,7 @@ export function pluralize(number: number, noun: string): string {
 }
 
 /** Formats the amount that a sync strategy has fetched. A strategy with checkpoints reports one sum of their chunks and the later entries. */
-export function syncItems(number: number, strategy: string): string {
+export function formatSyncAmount(number: number, strategy: string): string {
   const [chunks, entries] = number === 1 ? ['chunk', 'log entry'] : ['chunks', 'log entries'];
   return `${count(number)} ${strategy === 'log-replay' ? entries : `${chunks} or ${entries}`}`;
 }
@@ -54,7 +54,7 @@ export function perSecond(rate: number | null): string {
 }
 
 /** Formats a time relative to `now`: `in 5 min`, `5 min ago`. */
-export function relative(time: number, now: number): string {
+export function relativeTime(time: number, now: number): string {
   return time > now ? `in ${duration(time - now)}` : `${duration(now - time)} ago`;
 }
 

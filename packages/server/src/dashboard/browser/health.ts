@@ -2,7 +2,7 @@ import type { BackupReport, ClusterView, DemoNode, MemberView } from '@smalti/no
 import { count, duration, list } from './format.ts';
 
 /** The state of one node, as the dashboard labels it. */
-export type Condition =
+export type NodeCondition =
   | 'leader'
   | 'follower'
   | 'catching up'
@@ -22,14 +22,14 @@ export interface Summary {
   readonly more: string;
 }
 
-const FAULT_CONDITIONS: Readonly<Record<DemoNode['state'], Condition | null>> = {
+const FAULT_CONDITIONS: Readonly<Record<DemoNode['state'], NodeCondition | null>> = {
   runs: null,
   ended: 'killed',
   paused: 'paused',
   'cut-off': 'cut off',
 };
 
-export function conditionOf(view: ClusterView, { id, role, preference, report }: MemberView): Condition {
+export function conditionOf(view: ClusterView, { id, role, preference, report }: MemberView): NodeCondition {
   const struck = view.rehearsal?.nodes.find((node) => node.id === id);
   const why = struck === undefined ? null : FAULT_CONDITIONS[struck.state];
   if (why !== null) return why;
@@ -44,7 +44,7 @@ export function conditionOf(view: ClusterView, { id, role, preference, report }:
 
 export function summarizeHealth(view: ClusterView): Summary {
   const conditions = view.members.map((member) => [member, conditionOf(view, member)] as const);
-  const are = (...wanted: readonly Condition[]): string[] =>
+  const are = (...wanted: readonly NodeCondition[]): string[] =>
     conditions.filter(([, condition]) => wanted.includes(condition)).map(([{ id }]) => id);
   const [own] = conditions.filter(([{ id }]) => id === view.by);
   if (own?.[1] === 'blank') return uninitializedSummary(view);
@@ -57,7 +57,7 @@ export function summarizeHealth(view: ClusterView): Summary {
   const missing = are('offline', 'unreachable', 'killed', 'paused', 'cut off');
   const stalled = are('stalled');
   if (stalled.length > 0) return stallSummary(view, stalled, missing);
-  if (leader === undefined) return leaderless(view, missing);
+  if (leader === undefined) return leaderlessSummary(view, missing);
   const [{ id, report }] = leader;
   const since = report?.ledMs == null ? '' : ` for ${duration(report.ledMs)}`;
   const away = are('away');
@@ -124,7 +124,7 @@ function stallSummary(
   return { isWell: false, title: `${are(stalled)} stalled${rest}`, more: causes.join(' ') };
 }
 
-function leaderless({ members }: ClusterView, missing: readonly string[]): Summary {
+function leaderlessSummary({ members }: ClusterView, missing: readonly string[]): Summary {
   const voters = members.filter(({ role }) => role === 'voter');
   const there = voters.filter(({ id }) => !missing.includes(id)).length;
   const needed = Math.floor(voters.length / 2) + 1;

@@ -5,7 +5,7 @@ import { milliseconds } from './format.ts';
 const DEDUP_WINDOW_MS = 5_000;
 const MAX_EVENTS = 30;
 /** Nodes keep their latency samples for about as long as the page takes to measure this many rates. */
-const RECENT_RATES = 10;
+const RECENT_RATE_COUNT = 10;
 
 /** Merges the events of all nodes, newest first, without duplicates. */
 export function mergeEvents({ members }: ClusterView): EventReport[] {
@@ -27,12 +27,12 @@ interface Sample {
 }
 
 /** The number of writes per second, for each sample of the cluster view. */
-export class Rates {
+export class WriteRates {
   /** The newest rate of log entries. Many writes can share one entry. */
   entriesPerSecond = 0;
   readonly #maxSamples: number;
   readonly #rates: number[] = [];
-  #last: Sample | null = null;
+  #lastSample: Sample | null = null;
 
   /** @param maxSamples the number of samples to keep. */
   constructor(maxSamples: number) {
@@ -49,11 +49,11 @@ export class Rates {
   }
 
   addSample({ time, members }: ClusterView): void {
-    const last = this.#last;
+    const last = this.#lastSample;
     if (last !== null && time <= last.time) return;
     const reports = members.flatMap(({ report }) => report ?? []);
     const applied = Math.max(last?.applied ?? 0, ...reports.map((report) => report.applied));
-    this.#last = { time, applied, reports };
+    this.#lastSample = { time, applied, reports };
     if (last === null) return;
     this.entriesPerSecond = ((applied - last.applied) * 1_000) / (time - last.time);
     this.#rates.push(this.entriesPerSecond * writesPerEntry(last.reports, reports));
@@ -86,6 +86,6 @@ export function describeLatency({ members }: ClusterView, rates: readonly number
     .sort((a, b) => b.looked - a.looked);
   if (busiest !== undefined)
     return `Latency: median ${milliseconds(busiest.halfMs)} ms, 99th percentile ${milliseconds(busiest.mostMs)} ms.`;
-  const isIdle = rates.length > 0 && rates.slice(-RECENT_RATES).every((rate) => rate === 0);
+  const isIdle = rates.length > 0 && rates.slice(-RECENT_RATE_COUNT).every((rate) => rate === 0);
   return isIdle ? 'No recent writes.' : 'Latency: not measured yet.';
 }

@@ -2,22 +2,27 @@ import type { Excerpt, JobSummary, NamedBatch } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { formatJson, shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
-import { bytes, dateTime, pluralize, relative } from './format.ts';
+import { bytes, dateTime, pluralize, relativeTime } from './format.ts';
 import { showActions } from './node-row.ts';
 
 /** One job in a list: a summary line that expands to show the job's data, its error and its actions. */
 export class JobItem {
-  readonly #id = make('span', { class: 'key' });
-  readonly #time = make('span', { class: 'quiet' });
-  readonly #gist = make('span', { class: 'gist' });
-  readonly #facts = make('p', { class: 'quiet' });
-  readonly #texts = make('div');
-  readonly #actions = make('p', { class: 'actions' });
+  readonly #idLabel = make('span', { class: 'key' });
+  readonly #timeLabel = make('span', { class: 'quiet' });
+  readonly #previewLabel = make('span', { class: 'gist' });
+  readonly #factsLine = make('p', { class: 'quiet' });
+  readonly #textBlocks = make('div');
+  readonly #actionBar = make('p', { class: 'actions' });
   readonly #details = make(
     'details',
     {},
-    make('summary', {}, this.#id, this.#time, this.#gist),
-    make('div', { class: 'job' }, make('div', { class: 'heading' }, this.#facts, this.#actions), this.#texts),
+    make('summary', {}, this.#idLabel, this.#timeLabel, this.#previewLabel),
+    make(
+      'div',
+      { class: 'job' },
+      make('div', { class: 'heading' }, this.#factsLine, this.#actionBar),
+      this.#textBlocks,
+    ),
   );
   readonly element = make('li', { class: 'item' }, this.#details);
   readonly #link: string | null;
@@ -30,22 +35,22 @@ export class JobItem {
   }
 
   show(job: JobSummary, now: number, actions: readonly Action[]): void {
-    setText(this.#id, job.id);
-    setText(this.#time, formatTime(job, now));
-    setText(this.#gist, job.reason ?? (job.data ?? job.result)?.text ?? '');
-    this.#gist.classList.toggle('problem', job.reason !== null);
-    setText(this.#facts, describeJob(job).join(' · '));
-    showActions(this.#actions, actions, `job ${job.id}`);
+    setText(this.#idLabel, job.id);
+    setText(this.#timeLabel, formatJobTiming(job, now));
+    setText(this.#previewLabel, job.reason ?? (job.data ?? job.result)?.text ?? '');
+    this.#previewLabel.classList.toggle('problem', job.reason !== null);
+    setText(this.#factsLine, describeJob(job).join(' · '));
+    showActions(this.#actionBar, actions, `job ${job.id}`);
     const { state, batch, after, reason, stack, errors, data, progress, result } = job;
     const wait = after && state === 'dead' ? 'After a retry, it waits for the batch' : 'Waits for the batch';
     const texts = JSON.stringify([wait, batch, after, reason, stack, errors, data, progress, result]);
     if (texts === this.#shownTexts) return;
     this.#shownTexts = texts;
-    this.#texts.replaceChildren(
+    this.#textBlocks.replaceChildren(
       ...batchLine('Member of the batch', batch),
       ...batchLine(wait, after),
-      ...block('Error', formatError(job)),
-      ...block('Earlier errors', formatEarlierErrors(job)),
+      ...titledBlock('Error', formatError(job)),
+      ...titledBlock('Earlier errors', formatEarlierErrors(job)),
       ...excerptBlock('Data', data, this.#link),
       ...excerptBlock('Progress', progress, this.#link),
       ...excerptBlock('Result', result, this.#link),
@@ -58,10 +63,10 @@ export function excerptBlock(title: string, excerpt: Excerpt | null, link: strin
   if (excerpt === null) return [];
   const { text, encoding, truncated, bytes: size } = excerpt;
   const heading = encoding === 'base64' ? `${title}, in Base64` : title;
-  if (!truncated) return block(heading, (encoding === 'utf8' ? formatJson(text) : null) ?? text);
+  if (!truncated) return titledBlock(heading, (encoding === 'utf8' ? formatJson(text) : null) ?? text);
   const more = link === null ? '' : make('a', { href: link }, 'Show more');
   return [
-    ...block(heading, `${text}…`),
+    ...titledBlock(heading, `${text}…`),
     make('p', { class: 'quiet' }, `Only the beginning is shown; the full size is ${bytes(size)}. `, more),
   ];
 }
@@ -72,7 +77,7 @@ function batchLine(text: string, batch?: NamedBatch | null): Element[] {
   return [make('p', {}, `${text} `, link)];
 }
 
-function block(title: string, text: string | null): Element[] {
+function titledBlock(title: string, text: string | null): Element[] {
   return text === null ? [] : [make('h3', {}, title), make('pre', { tabindex: '0' }, text)];
 }
 
@@ -92,15 +97,15 @@ function formatEarlierErrors({ errors = [] }: JobSummary): string | null {
   );
 }
 
-function formatTime(
+function formatJobTiming(
   { state, createdAt, dueAt, endedAt, cancelling, after }: JobSummary,
   now: number,
 ): string {
   if (cancelling) return 'being cancelled';
   if (after && state === 'delayed') return 'waits for a batch';
-  if (dueAt !== null) return `due ${relative(dueAt, now)}`;
-  if (endedAt !== null) return `${state === 'dead' ? 'failed' : state} ${relative(endedAt, now)}`;
-  return `added ${relative(Math.min(createdAt, now), now)}`;
+  if (dueAt !== null) return `due ${relativeTime(dueAt, now)}`;
+  if (endedAt !== null) return `${state === 'dead' ? 'failed' : state} ${relativeTime(endedAt, now)}`;
+  return `added ${relativeTime(Math.min(createdAt, now), now)}`;
 }
 
 function describeJob({

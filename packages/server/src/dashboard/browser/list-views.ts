@@ -11,7 +11,7 @@ import type {
 } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
 import { byId, setText } from './dom.ts';
-import { bytes, count, dateTime, duration, perSecond, pluralize, relative } from './format.ts';
+import { bytes, count, dateTime, duration, perSecond, pluralize, relativeTime } from './format.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
 import { Pager } from './pager.ts';
 import { formatPause, formatWorkers, queueLink } from './queue-facts.ts';
@@ -21,9 +21,12 @@ import { currentRate, sampleThroughput } from './throughput.ts';
 const EMPTY_CELL: Cell = { text: '–', tone: 'quiet' };
 
 /** The calendar time of the listing that is being shown. */
-let now = 0;
+let listingTime = 0;
 
-function jobCount(title: string, state: 'waiting' | 'running' | 'delayed' | 'dead'): Column<QueueSummary> {
+function jobCountColumn(
+  title: string,
+  state: 'waiting' | 'running' | 'delayed' | 'dead',
+): Column<QueueSummary> {
   return { title, isNumeric: true, cell: (queue) => jobCountCell(queue, state) };
 }
 
@@ -41,7 +44,7 @@ function workersCell(queue: QueueSummary): Cell {
   return { text: formatWorkers(queue), tone: isStalled ? 'bad' : queue.workers ? undefined : 'quiet' };
 }
 
-function throughput(title: string, outcome: 'completed' | 'failed'): Column<QueueSummary> {
+function throughputColumn(title: string, outcome: 'completed' | 'failed'): Column<QueueSummary> {
   const cell = (queue: QueueSummary): Cell => {
     const rate = currentRate(queue, outcome);
     return { text: perSecond(rate), tone: !rate ? 'quiet' : outcome === 'failed' ? 'bad' : undefined };
@@ -49,50 +52,50 @@ function throughput(title: string, outcome: 'completed' | 'failed'): Column<Queu
   return { title, isNumeric: true, cell };
 }
 
-function waitSince(since: number | null): Cell {
-  return since === null ? EMPTY_CELL : { text: duration(Math.max(0, now - since)) };
+function waitTimeCell(since: number | null): Cell {
+  return since === null ? EMPTY_CELL : { text: duration(Math.max(0, listingTime - since)) };
 }
 
-function occurrence(at: number | null): Cell {
-  return at === null ? EMPTY_CELL : { text: relative(at, now), detail: dateTime(at) };
+function occurrenceCell(at: number | null): Cell {
+  return at === null ? EMPTY_CELL : { text: relativeTime(at, listingTime), detail: dateTime(at) };
 }
 
-const queues = new LiveTable<QueueSummary>(byId('queues-view'), [
+const queueTable = new LiveTable<QueueSummary>(byId('queues-view'), [
   {
     title: 'Queue',
     cell: (queue) => ({
       text: shownName(queue),
       href: queueLink(queue),
-      detail: formatPause(queue, now),
+      detail: formatPause(queue, listingTime),
     }),
   },
-  jobCount('Waiting', 'waiting'),
-  jobCount('Running', 'running'),
-  jobCount('Delayed', 'delayed'),
-  jobCount('Dead', 'dead'),
+  jobCountColumn('Waiting', 'waiting'),
+  jobCountColumn('Running', 'running'),
+  jobCountColumn('Delayed', 'delayed'),
+  jobCountColumn('Dead', 'dead'),
   { title: 'Workers', isNumeric: true, cell: workersCell },
-  { title: 'Longest wait', isNumeric: true, cell: ({ oldestWaitingAt }) => waitSince(oldestWaitingAt) },
-  throughput('Completed/s', 'completed'),
-  throughput('Failed/s', 'failed'),
+  { title: 'Longest wait', isNumeric: true, cell: ({ oldestWaitingAt }) => waitTimeCell(oldestWaitingAt) },
+  throughputColumn('Completed/s', 'completed'),
+  throughputColumn('Failed/s', 'failed'),
   { title: 'Memory', isNumeric: true, cell: (queue) => ({ text: bytes(queue.bytes) }) },
 ]);
 
-const attention = new LiveTable<QueueSummary>(byId('attention'), [
+const attentionTable = new LiveTable<QueueSummary>(byId('attention'), [
   {
     title: 'Queue',
     cell: (queue) => ({
       text: shownName(queue),
       href: queueLink(queue, queue.dead > 0 ? 'dead' : 'waiting'),
-      detail: formatPause(queue, now),
+      detail: formatPause(queue, listingTime),
     }),
   },
-  jobCount('Dead', 'dead'),
-  jobCount('Waiting', 'waiting'),
+  jobCountColumn('Dead', 'dead'),
+  jobCountColumn('Waiting', 'waiting'),
 ]);
 
-const batches = new LiveTable<BatchSummary>(byId('batches-view'), [
+const batchTable = new LiveTable<BatchSummary>(byId('batches-view'), [
   { title: 'Batch', cell: (batch) => ({ text: shownName(batch) }) },
-  { title: 'Started', cell: ({ createdAt }) => occurrence(Math.min(createdAt, now)) },
+  { title: 'Started', cell: ({ createdAt }) => occurrenceCell(Math.min(createdAt, listingTime)) },
   {
     title: 'Progress',
     cell: ({ completed, failed, unfinished, hasEnded, isCancelled }) => ({
@@ -100,24 +103,28 @@ const batches = new LiveTable<BatchSummary>(byId('batches-view'), [
       detail: isCancelled ? 'cancelled' : hasEnded ? 'ended' : 'open',
     }),
   },
-  batchCount('Unfinished', 'unfinished'),
-  batchCount('Failed', 'failed', 'bad'),
-  batchCount('Held jobs', 'held'),
+  batchCountColumn('Unfinished', 'unfinished'),
+  batchCountColumn('Failed', 'failed', 'bad'),
+  batchCountColumn('Held jobs', 'held'),
   { title: 'Memory', isNumeric: true, cell: (batch) => ({ text: bytes(batch.bytes) }) },
 ]);
 
-function batchCount(title: string, of: 'unfinished' | 'failed' | 'held', tone?: 'bad'): Column<BatchSummary> {
+function batchCountColumn(
+  title: string,
+  of: 'unfinished' | 'failed' | 'held',
+  tone?: 'bad',
+): Column<BatchSummary> {
   const cell = (batch: BatchSummary): Cell => ({ text: count(batch[of]), tone: batch[of] ? tone : 'quiet' });
   return { title, isNumeric: true, cell };
 }
 
-const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
+const scheduleTable = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
   {
     title: 'Schedule',
     cell: (each) => ({
       text: shownName(each),
       href: queueLink(each.queue),
-      detail: formatPause(each.queue, now),
+      detail: formatPause(each.queue, listingTime),
     }),
   },
   { title: 'Expression', cell: ({ expression, timeZone }) => ({ text: expression, detail: timeZone }) },
@@ -125,16 +132,16 @@ const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
     title: 'Next',
     cell: ({ nextAt, overdue }) =>
       overdue
-        ? { ...occurrence(nextAt), detail: 'overdue: no process runs it', tone: 'bad' }
-        : occurrence(nextAt),
+        ? { ...occurrenceCell(nextAt), detail: 'overdue: no process runs it', tone: 'bad' }
+        : occurrenceCell(nextAt),
   },
-  { title: 'Last', cell: ({ lastAt }) => occurrence(lastAt) },
+  { title: 'Last', cell: ({ lastAt }) => occurrenceCell(lastAt) },
   { title: 'Last run', cell: ({ runs }) => (runs?.[0] === undefined ? EMPTY_CELL : outcomeCell(runs[0])) },
   { title: 'Running', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'running') },
   { title: 'Dead', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'dead') },
 ]);
 
-const locks = new LiveTable<LockSummary>(byId('locks-view'), [
+const lockTable = new LiveTable<LockSummary>(byId('locks-view'), [
   { title: 'Lock', cell: (lock) => ({ text: shownName(lock) }) },
   { title: 'Holders', cell: holdersCell },
   {
@@ -142,13 +149,13 @@ const locks = new LiveTable<LockSummary>(byId('locks-view'), [
     isNumeric: true,
     cell: ({ waiterCount }) => ({ text: count(waiterCount), tone: waiterCount === 0 ? 'quiet' : undefined }),
   },
-  { title: 'Longest wait', isNumeric: true, cell: ({ waitingSince }) => waitSince(waitingSince) },
+  { title: 'Longest wait', isNumeric: true, cell: ({ waitingSince }) => waitTimeCell(waitingSince) },
 ]);
 
 function holdersCell({ holders, holderCount }: LockSummary): Cell {
   if (holderCount === 0) return EMPTY_CELL;
   const lines = holders.map(({ note, token, expiresAt }) => {
-    const lease = `token ${token}, expires ${relative(expiresAt, now)}`;
+    const lease = `token ${token}, expires ${relativeTime(expiresAt, listingTime)}`;
     return holderCount === 1 || note === '' ? lease : `${note}: ${lease}`;
   });
   if (holderCount > holders.length) lines.push(`and ${count(holderCount - holders.length)} more`);
@@ -157,9 +164,9 @@ function holdersCell({ holders, holderCount }: LockSummary): Cell {
 }
 
 export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) => {
-  now = page.time;
-  sampleThroughput(page.queues, now);
-  queues.show(page.queues);
+  listingTime = page.time;
+  sampleThroughput(page.queues, listingTime);
+  queueTable.show(page.queues);
   const sum = (state: 'waiting' | 'running' | 'dead'): string =>
     `${count(page.queues.reduce((total, queue) => total + queue[state], 0))} ${state}`;
   setText(
@@ -171,22 +178,22 @@ export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) =
 });
 
 export const attentionPager: Pager<QueueListing> = new Pager('attention', (page) => {
-  now = page.time;
-  attention.show(page.queues);
+  listingTime = page.time;
+  attentionTable.show(page.queues);
   byId('attention').hidden = page.queues.length === 0 && !attentionPager.isPaged;
   setText(byId('attention-state'), page.queues.length > 0 ? '' : 'This page has no such queue.');
 });
 
 /** Shows why the queues on the first page are unknown, because an absent list would mean that there are none. */
 export function showAttentionFailure(error: Error): void {
-  attention.show([]);
+  attentionTable.show([]);
   byId('attention').hidden = false;
   setText(byId('attention-state'), `The queues are unknown. ${error.message}`);
 }
 
 export const batchPager = new Pager<BatchListing>('batches-view', (page) => {
-  now = page.time;
-  batches.show(page.batches);
+  listingTime = page.time;
+  batchTable.show(page.batches);
   setText(
     byId('batches-state'),
     page.batches.length === 0
@@ -196,8 +203,8 @@ export const batchPager = new Pager<BatchListing>('batches-view', (page) => {
 });
 
 export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page) => {
-  now = page.time;
-  schedules.show(page.schedules);
+  listingTime = page.time;
+  scheduleTable.show(page.schedules);
   setText(
     byId('schedules-state'),
     page.schedules.length === 0
@@ -207,8 +214,8 @@ export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page)
 });
 
 export const lockPager = new Pager<LockListing>('locks-view', (page) => {
-  now = page.time;
-  locks.show(page.locks);
+  listingTime = page.time;
+  lockTable.show(page.locks);
   setText(
     byId('locks-state'),
     page.locks.length === 0

@@ -26,7 +26,9 @@ export class LiveTable<Row extends { readonly encodedName: string; readonly run?
   /** @param columns the first one holds the row headers. */
   constructor(place: HTMLElement, columns: readonly Column<Row>[]) {
     this.#columns = columns;
-    const head = columns.map((column) => make('th', { scope: 'col', class: classOf(column) }, column.title));
+    const head = columns.map((column) =>
+      make('th', { scope: 'col', class: cssClassOf(column) }, column.title),
+    );
     this.#table = make(
       'table',
       { class: 'live', hidden: '' },
@@ -55,13 +57,13 @@ export class LiveTable<Row extends { readonly encodedName: string; readonly run?
     const cells = this.#columns.map((column, at) =>
       at === 0
         ? make('th', { scope: 'row' })
-        : make('td', { class: classOf(column), 'data-title': column.title }),
+        : make('td', { class: cssClassOf(column), 'data-title': column.title }),
     );
     return make('tr', {}, ...cells);
   }
 }
 
-function classOf({ isNumeric }: { readonly isNumeric?: boolean }): string {
+function cssClassOf({ isNumeric }: { readonly isNumeric?: boolean }): string {
   return isNumeric ? 'number' : '';
 }
 

@@ -8,7 +8,7 @@ import { NodeRow, showActions } from './node-row.ts';
 import { type DashboardLink, otherDashboards } from './other-dashboards.ts';
 import { showBackups, showCheckpoints, showEvents, showPlugins, showRoundTrips } from './panels.ts';
 import { fetchJson, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
-import { type Route, route } from './router.ts';
+import { type Route, showCurrentRoute } from './router.ts';
 import { showTraffic } from './traffic.ts';
 
 const POLL_INTERVAL_MS = 1_000;
@@ -18,14 +18,14 @@ const MAX_FAILED_POLLS = 2;
 /** How long an error notice stays visible. */
 const NOTICE_MS = 8_000;
 
-const rows = new Map<string, NodeRow>();
+const nodeRows = new Map<string, NodeRow>();
 let view: ClusterView | null = null;
-let rate = 0;
+let entriesPerSecond = 0;
 let isLoadingQueues = false;
 /** The cluster page is polled first, whatever the URL is, because the first cluster view shows whether the other pages exist. */
-let page: Route = { name: 'cluster' };
+let currentRoute: Route = { name: 'cluster' };
 
-function show(seen: ClusterView): void {
+function showCluster(seen: ClusterView): void {
   const isFirst = view === null;
   view = seen;
   const { title, more, isWell } = summarizeHealth(seen);
@@ -34,13 +34,13 @@ function show(seen: ClusterView): void {
   byId('state').dataset.tone = isWell ? 'good' : 'bad';
   document.title = `${title} – Smalti`;
   showBackups(seen);
-  rate = showTraffic(seen);
+  entriesPerSecond = showTraffic(seen);
   showNodes(seen);
   showEvents(seen);
   showRoundTrips(seen);
   showCheckpoints(seen);
   showPlugins(seen);
-  showOrigin(seen);
+  showServingNode(seen);
   // Only the built-in keyspace, and not a custom state machine, has keys, queues and locks.
   byId('views').hidden = seen.machine !== undefined;
   if (isFirst) navigate();
@@ -49,12 +49,12 @@ function show(seen: ClusterView): void {
 function showNodes(seen: ClusterView): void {
   const shown = seen.members.map((member) => {
     const key = `${member.id}@${member.incarnation}`;
-    const row = rows.get(key) ?? new NodeRow();
-    rows.set(key, row);
-    row.show(seen, member, rate, () => switchDashboard(seen));
+    const row = nodeRows.get(key) ?? new NodeRow();
+    nodeRows.set(key, row);
+    row.show(seen, member, entriesPerSecond, () => switchDashboard(seen));
     return row;
   });
-  for (const [key, row] of rows) if (!shown.includes(row)) rows.delete(key);
+  for (const [key, row] of nodeRows) if (!shown.includes(row)) nodeRows.delete(key);
   setChildren(
     byId('nodes'),
     shown.map(({ element }) => element),
@@ -66,7 +66,7 @@ function showNodes(seen: ClusterView): void {
 }
 
 /** Shows which node serves this view, with links to the other dashboards. */
-function showOrigin(seen: ClusterView): void {
+function showServingNode(seen: ClusterView): void {
   const version = seen.members.find(({ id }) => id === seen.by)?.report?.version ?? '';
   const words = `As seen by ${seen.by}. Smalti ${version}${seen.cluster === null ? '' : `, cluster ${seen.cluster.slice(0, 8)}`}`;
   const machine =
@@ -98,7 +98,7 @@ function switchDashboard(seen: ClusterView): void {
 
 /** Waits until the tab is visible and shows a page that polls, so that a hidden tab does not poll. */
 async function untilVisible(): Promise<void> {
-  while (document.hidden || (page.name !== 'cluster' && page.poll === undefined)) {
+  while (document.hidden || (currentRoute.name !== 'cluster' && currentRoute.poll === undefined)) {
     const listening = new AbortController();
     await new Promise((resolve) => {
       document.addEventListener('visibilitychange', resolve, { signal: listening.signal });
@@ -110,36 +110,37 @@ async function untilVisible(): Promise<void> {
 
 async function pollCluster(): Promise<void> {
   const seen = await fetchJson<ClusterView>('page/cluster', { token: false });
-  show(seen);
+  showCluster(seen);
   // The queues must not hold up the next poll.
-  if (seen.machine === undefined && seen.cluster !== null && page.name === 'cluster') void pollAttention();
+  if (seen.machine === undefined && seen.cluster !== null && currentRoute.name === 'cluster')
+    void pollProblemQueues();
 }
 
-async function pollAttention(): Promise<void> {
+async function pollProblemQueues(): Promise<void> {
   if (isLoadingQueues) return;
   isLoadingQueues = true;
   await attentionPager.load('queues/attention?').catch(showAttentionFailure);
   isLoadingQueues = false;
 }
 
-async function watch(): Promise<never> {
+async function pollForever(): Promise<never> {
   for (let failures = 0; ; ) {
     if (view !== null) await untilVisible();
     const next = new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     try {
-      await (page.poll ?? pollCluster)();
-      if (failures >= MAX_FAILED_POLLS) notice();
+      await (currentRoute.poll ?? pollCluster)();
+      if (failures >= MAX_FAILED_POLLS) showNotice();
       failures = 0;
     } catch (error) {
       const links = view === null ? [] : linksTo(view, otherDashboards(view, location));
       if (++failures >= MAX_FAILED_POLLS)
-        notice(`${(error as Error).message} The data shown may be out of date. `, ...links);
+        showNotice(`${(error as Error).message} The data shown may be out of date. `, ...links);
     }
     await next;
   }
 }
 
-function notice(...words: readonly (Node | string)[]): void {
+function showNotice(...words: readonly (Node | string)[]): void {
   const place = byId('notice');
   place.hidden = words.length === 0;
   if (
@@ -151,9 +152,9 @@ function notice(...words: readonly (Node | string)[]): void {
 
 function navigate(): void {
   if (view === null) return;
-  page = route(view.machine === undefined);
+  currentRoute = showCurrentRoute(view.machine === undefined);
   // The cluster page has the cluster's health as its title. The other pages do not poll the health, so they use their own name.
-  if (page.name !== 'cluster')
+  if (currentRoute.name !== 'cluster')
     document.title = `${byId('views').querySelector('[aria-current]')?.textContent} – Smalti`;
   refresh();
 }
@@ -161,10 +162,10 @@ function navigate(): void {
 /** Updates the page without waiting for the next poll. A failure is ignored, because the next poll reports it. */
 function refresh(): void {
   if (view !== null) showNodes(view);
-  page.poll?.().catch(() => {});
+  currentRoute.poll?.().catch(() => {});
 }
 
-function unlock(): void {
+function askForAdminToken(): void {
   openDialog({
     title: 'Unlock changes?',
     text: 'Enter the admin token to change the group and its data from this dashboard. smalti start stores it in .smalti/admin.token.',
@@ -184,15 +185,15 @@ function unlock(): void {
 }
 
 byId('lock').addEventListener('click', () => {
-  if (knownToken() === null) return unlock();
+  if (knownToken() === null) return askForAdminToken();
   keepToken(null);
   refresh();
 });
 addEventListener('hashchange', navigate);
 // Shows the errors of buttons that have no dialog.
 addEventListener('unhandledrejection', ({ reason }) => {
-  notice((reason as Error).message);
-  setTimeout(() => notice(), NOTICE_MS);
+  showNotice((reason as Error).message);
+  setTimeout(() => showNotice(), NOTICE_MS);
 });
 takeTokenFromAddress();
-void watch();
+void pollForever();

@@ -1,8 +1,8 @@
 import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
 import { type Action, nodeActions } from './actions.ts';
 import { button, make, setChildren, setText } from './dom.ts';
-import { bytes, count, duration, list, milliseconds, syncItems } from './format.ts';
-import { type Condition, conditionOf } from './health.ts';
+import { bytes, count, duration, formatSyncAmount, list, milliseconds } from './format.ts';
+import { conditionOf, type NodeCondition } from './health.ts';
 import { knownToken } from './requests.ts';
 
 /** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
@@ -14,12 +14,12 @@ const MAX_PIXELS_PER_SECOND = 90;
 
 /** A line of text with a resource's usage, and a bar that shows the share in use. */
 class Gauge {
-  readonly #filled = make('span');
+  readonly #barFill = make('span');
   readonly #text = make('span');
   readonly element: HTMLElement;
 
   constructor(title: string) {
-    const bar = make('span', { class: 'bar', 'aria-hidden': 'true' }, this.#filled);
+    const bar = make('span', { class: 'bar', 'aria-hidden': 'true' }, this.#barFill);
     this.element = make('p', { class: 'gauge' }, make('span', {}, title), bar, this.#text);
   }
 
@@ -27,26 +27,31 @@ class Gauge {
     this.element.hidden = use == null;
     const [share, text] = use ?? [0, ''];
     this.element.classList.toggle('problem', share >= ALARM_SHARE);
-    this.#filled.style.width = `${Math.min(100, Math.ceil(share * 100))}%`;
+    this.#barFill.style.width = `${Math.min(100, Math.ceil(share * 100))}%`;
     setText(this.#text, text);
   }
 }
 
 /** The row of one node, with its name, log position and actions. */
 export class NodeRow {
-  readonly #name = make('h3');
-  readonly #does = make('span', { class: 'does' });
-  readonly #laid = make('span', { class: 'laid' });
-  readonly #strip = make('span', { class: 'strip', 'aria-hidden': 'true' }, this.#laid);
-  readonly #position = make('span', { class: 'position' });
-  readonly #facts = make('p', { class: 'facts quiet' });
-  readonly #bar = make('progress', { max: '1' });
-  readonly #progress = make('p');
-  readonly #catchUp = make('div', { class: 'catch-up', hidden: '' }, this.#bar, this.#progress);
-  readonly #trouble = make('p', { class: 'problem', hidden: '' });
-  readonly #actions = make('p', { class: 'actions' });
-  readonly #memory = new Gauge('Memory');
-  readonly #disk = new Gauge('Disk');
+  readonly #nameHeading = make('h3');
+  readonly #conditionLabel = make('span', { class: 'does' });
+  readonly #logFill = make('span', { class: 'laid' });
+  readonly #logStrip = make('span', { class: 'strip', 'aria-hidden': 'true' }, this.#logFill);
+  readonly #positionLabel = make('span', { class: 'position' });
+  readonly #factsLine = make('p', { class: 'facts quiet' });
+  readonly #catchUpBar = make('progress', { max: '1' });
+  readonly #progressLine = make('p');
+  readonly #catchUpPanel = make(
+    'div',
+    { class: 'catch-up', hidden: '' },
+    this.#catchUpBar,
+    this.#progressLine,
+  );
+  readonly #troubleLine = make('p', { class: 'problem', hidden: '' });
+  readonly #actionBar = make('p', { class: 'actions' });
+  readonly #memoryGauge = new Gauge('Memory');
+  readonly #diskGauge = new Gauge('Disk');
   readonly element = make(
     'li',
     {},
@@ -57,23 +62,23 @@ export class NodeRow {
         'div',
         { class: 'who' },
         make('span', { class: 'tile', 'aria-hidden': 'true' }),
-        this.#name,
-        this.#does,
+        this.#nameHeading,
+        this.#conditionLabel,
       ),
-      this.#memory.element,
-      this.#disk.element,
+      this.#memoryGauge.element,
+      this.#diskGauge.element,
     ),
     make(
       'div',
       {},
-      make('div', { class: 'log' }, this.#strip, this.#position),
-      make('div', { class: 'below' }, this.#facts, this.#actions),
-      this.#catchUp,
-      this.#trouble,
+      make('div', { class: 'log' }, this.#logStrip, this.#positionLabel),
+      make('div', { class: 'below' }, this.#factsLine, this.#actionBar),
+      this.#catchUpPanel,
+      this.#troubleLine,
     ),
   );
-  #moved = 0;
-  #end: number | null = null;
+  #scrolledPixels = 0;
+  #lastLogEnd: number | null = null;
 
   /**
    * Updates the row.
@@ -85,45 +90,47 @@ export class NodeRow {
     const condition = conditionOf(view, member);
     const { id, role, report } = member;
     this.element.dataset.condition = condition;
-    setText(this.#name, id);
-    setText(this.#does, role === 'learner' ? `${condition}, does not vote` : condition);
+    setText(this.#nameHeading, id);
+    setText(this.#conditionLabel, role === 'learner' ? `${condition}, does not vote` : condition);
     const end = logEndOf(view, member);
     const newest = Math.max(...view.members.map(({ report }) => report?.committed ?? 0));
     const lacks = end === null || newest - end <= Math.max(MAX_HIDDEN_LAG_ENTRIES, rate) ? 0 : newest - end;
     this.#showLog(end, lacks);
     const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
-    setText(this.#facts, [...behind, ...describeNode(view, member, condition)].join(' · '));
+    setText(this.#factsLine, [...behind, ...describeNode(view, member, condition)].join(' · '));
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
     const { memory, disk } = report ?? {};
-    this.#memory.show(
+    this.#memoryGauge.show(
       memory && [memory.used / memory.limit, `${bytes(memory.used)} of ${bytes(memory.limit)}`],
     );
-    this.#disk.show(disk && [1 - disk.free / disk.total, `${bytes(disk.used)}, ${bytes(disk.free)} free`]);
-    this.#trouble.hidden = report?.trouble == null;
-    setText(this.#trouble, report?.trouble ?? '');
-    showActions(this.#actions, knownToken() === null ? [] : nodeActions(view, member, condition, left), id);
+    this.#diskGauge.show(
+      disk && [1 - disk.free / disk.total, `${bytes(disk.used)}, ${bytes(disk.free)} free`],
+    );
+    this.#troubleLine.hidden = report?.trouble == null;
+    setText(this.#troubleLine, report?.trouble ?? '');
+    showActions(this.#actionBar, knownToken() === null ? [] : nodeActions(view, member, condition, left), id);
   }
 
   #showLog(end: number | null, lacks: number): void {
     // The scale is logarithmic, so that a lag of a hundred entries is visible and one of ten million fits.
     const gap = lacks === 0 ? 0 : Math.min(0.8, Math.log10(lacks) / 9);
-    this.#laid.style.width = `${Math.round((1 - gap) * 1_000) / 10}%`;
-    const grown = this.#end === null || end === null ? 0 : Math.max(0, end - this.#end);
-    this.#end = end;
-    this.#moved += Math.min(MAX_PIXELS_PER_SECOND, Math.round(12 * Math.log2(1 + grown)));
-    this.#laid.style.backgroundPositionX = `${-this.#moved}px`;
-    setText(this.#position, end === null ? '' : `entry ${count(end)}`);
+    this.#logFill.style.width = `${Math.round((1 - gap) * 1_000) / 10}%`;
+    const grown = this.#lastLogEnd === null || end === null ? 0 : Math.max(0, end - this.#lastLogEnd);
+    this.#lastLogEnd = end;
+    this.#scrolledPixels += Math.min(MAX_PIXELS_PER_SECOND, Math.round(12 * Math.log2(1 + grown)));
+    this.#logFill.style.backgroundPositionX = `${-this.#scrolledPixels}px`;
+    setText(this.#positionLabel, end === null ? '' : `entry ${count(end)}`);
   }
 
   #showCatchUp(id: string, session: CatchUpReport | null): void {
-    this.#catchUp.hidden = session === null;
+    this.#catchUpPanel.hidden = session === null;
     if (session === null) return;
     const { bytesDone, bytesTotal, outcome } = session;
-    this.#bar.setAttribute('aria-label', `${id} is catching up`);
-    if (outcome === 'done') this.#bar.value = 1;
-    else if (bytesTotal === null || bytesTotal === 0) this.#bar.removeAttribute('value');
-    else this.#bar.value = Math.min(1, bytesDone / bytesTotal);
-    setText(this.#progress, formatProgress(session));
+    this.#catchUpBar.setAttribute('aria-label', `${id} is catching up`);
+    if (outcome === 'done') this.#catchUpBar.value = 1;
+    else if (bytesTotal === null || bytesTotal === 0) this.#catchUpBar.removeAttribute('value');
+    else this.#catchUpBar.value = Math.min(1, bytesDone / bytesTotal);
+    setText(this.#progressLine, formatProgress(session));
   }
 }
 
@@ -154,7 +161,7 @@ function logEndOf({ members }: ClusterView, { id, incarnation, report }: MemberV
 function describeNode(
   view: ClusterView,
   { id, incarnation, report }: MemberView,
-  condition: Condition,
+  condition: NodeCondition,
 ): string[] {
   if (report === null) {
     const known = view.members.flatMap((member) => member.report?.followers ?? []);
@@ -176,7 +183,7 @@ function describeNode(
 function formatProgress(session: CatchUpReport): string {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, leftMs, tookMs, outcome } = session;
   const from = Object.entries(sources).map(
-    ([peer, items]) => `${syncItems(items, session.strategy)} from ${peer}`,
+    ([peer, items]) => `${formatSyncAmount(items, session.strategy)} from ${peer}`,
   );
   const had = from.length === 0 ? '' : `: ${list(from)}`;
   if (outcome === 'done') return `caught up in ${duration(tookMs)}${had}`;

@@ -5,27 +5,27 @@ import { fetchJson } from './requests.ts';
 /** Loads the current page of a listing, and provides the buttons for the previous and the next page. */
 export class Pager<Page extends Listing> {
   readonly #view: HTMLElement;
-  readonly #show: (page: Page) => void;
-  readonly #previous = button('Previous', () => this.#goToPage(this.#cursors.slice(0, -1)));
-  readonly #next = button('Next', () => this.#goToPage([...this.#cursors, this.#nextCursor ?? '']));
-  readonly #number = make('span', { class: 'quiet' });
+  readonly #showPage: (page: Page) => void;
+  readonly #previousButton = button('Previous', () => this.#goToPage(this.#cursors.slice(0, -1)));
+  readonly #nextButton = button('Next', () => this.#goToPage([...this.#cursors, this.#nextCursor ?? '']));
+  readonly #pageLabel = make('span', { class: 'quiet' });
   readonly #element = make(
     'p',
     { class: 'actions pager', hidden: '' },
-    this.#previous,
-    this.#number,
-    this.#next,
+    this.#previousButton,
+    this.#pageLabel,
+    this.#nextButton,
   );
   #path = '';
   /** The cursors that lead to the current page. */
   #cursors: readonly string[] = [];
   #nextCursor: string | null = null;
-  #requests = 0;
+  #lastRequestId = 0;
 
   /** @param viewId the id of an element in `index.html`. The element must have a `.notices` child, and receives the buttons. */
   constructor(viewId: string, show: (page: Page) => void) {
     this.#view = byId(viewId);
-    this.#show = show;
+    this.#showPage = show;
     this.#view.append(this.#element);
   }
 
@@ -42,23 +42,23 @@ export class Pager<Page extends Listing> {
     if (path !== this.#path) this.#cursors = [];
     this.#path = path;
     const after = this.#cursors.at(-1);
-    const request = ++this.#requests;
+    const request = ++this.#lastRequestId;
     const page = await fetchJson<Page>(after === undefined ? path : `${path}after=${after}`);
     // A later request supersedes this one.
-    if (request !== this.#requests) return;
+    if (request !== this.#lastRequestId) return;
     this.#nextCursor = page.next;
-    this.#previous.disabled = after === undefined;
-    this.#next.disabled = page.next === null;
+    this.#previousButton.disabled = after === undefined;
+    this.#nextButton.disabled = page.next === null;
     this.#element.hidden = !this.isPaged;
-    setText(this.#number, `Page ${this.#cursors.length + 1}`);
+    setText(this.#pageLabel, `Page ${this.#cursors.length + 1}`);
     setText(this.#view.querySelector('.notices') as Element, page.notices.join(' '));
-    this.#show(page);
+    this.#showPage(page);
   }
 
   #goToPage(cursors: readonly string[]): void {
     this.#cursors = cursors;
     // A second click before the page has arrived must not add the same cursor again.
-    this.#next.disabled = true;
+    this.#nextButton.disabled = true;
     void this.load().then(() => scrollTo(0, 0));
   }
 }

@@ -43,12 +43,12 @@ export function showBackups({ backups = null }: ClusterView): void {
   byId('backups').hidden = backups === null;
   if (backups === null) return;
   const { state, reason, warnings } = backups;
-  setText(byId('backup-age'), backupAgeIn(backups));
+  setText(byId('backup-age'), describeBackupAge(backups));
   const failure = reason === null ? [] : [`${state === 'failing' ? 'Error' : 'Reason'}: ${reason}`];
   setText(byId('backup-problems'), [...failure, ...warnings.map((text) => `Warning: ${text}`)].join('\n'));
 }
 
-function backupAgeIn({ state, location, ageMs }: BackupReport): string {
+function describeBackupAge({ state, location, ageMs }: BackupReport): string {
   if (state === 'unknown') return `The age of the last backup in ${location} is unknown.`;
   return ageMs === null
     ? `No backup is known in ${location}.`
@@ -71,7 +71,7 @@ export function showPlugins({ members }: ClusterView): void {
   setText(byId('plugins'), items.join('\n'));
 }
 
-const lines = new Map<string, HTMLElement>();
+const eventLines = new Map<string, HTMLElement>();
 
 export function showEvents(view: ClusterView): void {
   const events = mergeEvents(view);
@@ -80,16 +80,16 @@ export function showEvents(view: ClusterView): void {
     const at = new Date(time);
     const clock = at.toLocaleTimeString('en-GB');
     const line =
-      lines.get(name) ??
+      eventLines.get(name) ??
       make(
         'li',
         { 'data-tone': tone },
         make('time', { datetime: at.toISOString() }, clock),
         make('span', {}, text),
       );
-    lines.set(name, line);
+    eventLines.set(name, line);
     return line;
   });
-  for (const [name, line] of lines) if (!shown.includes(line)) lines.delete(name);
+  for (const [name, line] of eventLines) if (!shown.includes(line)) eventLines.delete(name);
   setChildren(byId('events'), shown);
 }

@@ -14,7 +14,7 @@ import { fetchJson, knownToken } from './requests.ts';
 
 /** A bulk action on jobs stops after this long, and the dialog offers to continue. */
 const CHANGE_TIMEOUT_MS = 30_000;
-const SLACK_MS = 5_000;
+const TIMEOUT_MARGIN_MS = 5_000;
 
 /** Builds the actions on a queue, its jobs and its schedules. No actions are offered until the user has unlocked changes. */
 export class QueueActions {
@@ -32,8 +32,8 @@ export class QueueActions {
     const name = shownName(this.#queue);
     const drained = 'All waiting and delayed jobs are deleted permanently. Running and dead jobs stay.';
     return [
-      ...(paused ? [{ label: 'Resume', act: () => void this.#change('queues/resume') }] : []),
-      ...(paused && pausedUntil == null ? [] : [this.#pause()]),
+      ...(paused ? [{ label: 'Resume', act: () => void this.#sendChange('queues/resume') }] : []),
+      ...(paused && pausedUntil == null ? [] : [this.#pauseAction()]),
       ...(waiting + delayed === 0
         ? []
         : [this.#confirmed('Drain', `Drain ${name}?`, drained, 'queues/drain')]),
@@ -42,7 +42,7 @@ export class QueueActions {
         title: `Delete the queue ${name}?`,
         text: 'All its jobs, results, limits and schedules are deleted permanently. Running jobs lose their leases. Programs that still use the queue create it again.',
         act: async () => {
-          await this.#change('queues/delete');
+          await this.#sendChange('queues/delete');
           location.hash = '#queues';
         },
       }),
@@ -50,17 +50,19 @@ export class QueueActions {
   }
 
   ofAll(state: JobState, size: number): Action[] {
-    return size === 0 ? [] : this.#ofJobs(state, pluralize(size, `${state} job`), `&state=${state}`, true);
+    return size === 0
+      ? []
+      : this.#jobActions(state, pluralize(size, `${state} job`), `&state=${state}`, true);
   }
 
   ofJob({ id, state, cancelling, after }: JobSummary): Action[] {
     // A job that waits for a batch cannot be run early, so it has the actions of a waiting job.
     const actsAs = after && state === 'delayed' ? 'waiting' : state;
-    return cancelling ? [] : this.#ofJobs(actsAs, `job ${id}`, `&id=${id}`, false);
+    return cancelling ? [] : this.#jobActions(actsAs, `job ${id}`, `&id=${id}`, false);
   }
 
   ofDeclaredSchedule(schedule: Named): Action[] {
-    return knownToken() === null ? [] : [this.#runNow(schedule, 'schedules')];
+    return knownToken() === null ? [] : [this.#runNowAction(schedule, 'schedules')];
   }
 
   ofStoredSchedule(schedule: StoredScheduleSummary): Action[] {
@@ -68,13 +70,13 @@ export class QueueActions {
     const title = `Delete the schedule ${shownName(schedule)}?`;
     const text = 'The schedule is deleted permanently, including its data. The jobs that it has added stay.';
     return [
-      this.#runNow(schedule, 'stored-schedules'),
-      this.#pauseOrResume(schedule),
+      this.#runNowAction(schedule, 'stored-schedules'),
+      this.#toggleScheduleAction(schedule),
       this.#confirmed('Delete', title, text, 'stored-schedules/delete', `&schedule=${schedule.encodedName}`),
     ];
   }
 
-  #pauseOrResume(schedule: StoredScheduleSummary): Action {
+  #toggleScheduleAction(schedule: StoredScheduleSummary): Action {
     const label = schedule.paused ? 'Resume' : 'Pause';
     const title = `${label} the schedule ${shownName(schedule)}?`;
     const text = 'A paused schedule adds no jobs, and does not make up for them when it is resumed.';
@@ -82,34 +84,34 @@ export class QueueActions {
     return this.#confirmed(label, title, text, path, `&schedule=${schedule.encodedName}`);
   }
 
-  #runNow(schedule: Named, kind: string): Action {
+  #runNowAction(schedule: Named, kind: string): Action {
     const text = 'A job is added now. The next occurrence stays as it is.';
     const title = `Run ${shownName(schedule)} now?`;
     return this.#confirmed('Run now', title, text, `${kind}/run`, `&schedule=${schedule.encodedName}`);
   }
 
-  #pause(): Action {
+  #pauseAction(): Action {
     return dialogAction({
       confirmLabel: 'Pause',
       title: `Pause ${shownName(this.#queue)}?`,
       text: 'Workers take no more jobs for the duration, or until you resume the queue. Running jobs finish, and new jobs are still accepted.',
       fields: [{ label: 'Duration (optional)', kind: 'line', hint: 'such as 15m or 2h', isOptional: true }],
       act: async ([given = '']) => {
-        if (given.trim() === '') await this.#change('queues/pause');
-        else if ((await this.#change('queues/pause-for', `&for=${encodeURIComponent(given)}`)) === 0)
+        if (given.trim() === '') await this.#sendChange('queues/pause');
+        else if ((await this.#sendChange('queues/pause-for', `&for=${encodeURIComponent(given)}`)) === 0)
           throw new Error('The queue is already paused for longer. Resume it first to shorten the pause.');
       },
     });
   }
 
-  #ofJobs(state: JobState, subject: string, selection: string, isAll: boolean): Action[] {
+  #jobActions(state: JobState, subject: string, selection: string, isAll: boolean): Action[] {
     if (knownToken() === null || state === 'completed' || state === 'cancelled') return [];
     const [all, they] = isAll ? [' all', 'The jobs are'] : ['', 'The job is'];
     if (state === 'running') {
       const text = `${they} not run again. A handler's signal aborts, but a handler that ignores it goes on, and may still complete its job.`;
       // The dialog's own button is named Cancel.
       const confirmLabel = isAll ? 'Cancel the jobs' : 'Cancel the job';
-      const act = async (): Promise<void> => void (await this.#change('jobs/cancel', selection));
+      const act = async (): Promise<void> => void (await this.#sendChange('jobs/cancel', selection));
       return [dialogAction({ title: `Cancel ${subject}?`, text, confirmLabel, act }, `Cancel${all}`)];
     }
     const deleted = `${they} deleted permanently, including the data.`;
@@ -120,7 +122,7 @@ export class QueueActions {
     const moved = 'The jobs are moved to the waiting jobs, except those that must wait for a batch.';
     const retry = isAll
       ? this.#confirmed(label, title, moved, 'jobs/retry', selection)
-      : { label, act: () => void this.#change('jobs/retry', selection) };
+      : { label, act: () => void this.#sendChange('jobs/retry', selection) };
     return [retry, remove];
   }
 
@@ -129,16 +131,16 @@ export class QueueActions {
       title,
       text,
       confirmLabel,
-      act: async () => void (await this.#change(path, selection)),
+      act: async () => void (await this.#sendChange(path, selection)),
     });
   }
 
   /** Returns the number of jobs or settings that have changed. */
-  async #change(path: string, selection = ''): Promise<number> {
+  async #sendChange(path: string, selection = ''): Promise<number> {
     const url = `admin/${path}?queue=${this.#queue.encodedName}${selection}&timeout=${CHANGE_TIMEOUT_MS}`;
     const { changed, done } = await fetchJson<JobsChanged>(url, {
       method: 'POST',
-      timeoutMs: CHANGE_TIMEOUT_MS + SLACK_MS,
+      timeoutMs: CHANGE_TIMEOUT_MS + TIMEOUT_MARGIN_MS,
     });
     // A failed reload must not invite the user to repeat a change that was made. The next poll reports it.
     await this.#reload().catch(() => {});

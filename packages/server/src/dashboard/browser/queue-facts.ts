@@ -1,6 +1,6 @@
 /** The address of a queue's page, and the texts that describe a queue on several pages. */
 import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/view';
-import { bytes, count, dateTime, duration, exactDuration, pluralize, relative } from './format.ts';
+import { bytes, count, dateTime, duration, exactDuration, pluralize, relativeTime } from './format.ts';
 
 /** Returns the address of a queue's page. @param selection a state, or the id of a job. */
 export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, selection = 'waiting'): string {
@@ -10,7 +10,9 @@ export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, se
 /** Returns an empty string for a queue that is not paused. */
 export function formatPause({ paused, pausedUntil }: QueueSummary, now: number): string {
   if (!paused) return '';
-  return pausedUntil == null ? 'paused' : `paused, resumes ${relative(Math.max(pausedUntil, now + 1), now)}`;
+  return pausedUntil == null
+    ? 'paused'
+    : `paused, resumes ${relativeTime(Math.max(pausedUntil, now + 1), now)}`;
 }
 
 export function formatWorkers({ workers, mayHaveMoreWorkers }: QueueSummary): string {

@@ -20,16 +20,16 @@ const STATES = [
   'completed',
   'cancelled',
 ] as const satisfies JobState[];
-const JOB_ID = /^\d{1,16}-\d{1,10}$/;
+const JOB_ID_PATTERN = /^\d{1,16}-\d{1,10}$/;
 
 const tabs = new Map(STATES.map((state) => [state, make('a')]));
 byId('job-states').append(...tabs.values());
-const pager = new Pager<JobListing>('queue-view', show);
+const pager = new Pager<JobListing>('queue-view', showQueue);
 /** The encoded name of the queue, and the selection: either the job state that is listed, or the id of the single job that is shown. */
 let target = { name: '', selection: '' };
-let items = new Map<string, JobItem>();
-const declared = new ScheduleItem(null);
-byId('declared-schedule').append(declared.element);
+let jobItems = new Map<string, JobItem>();
+const scheduleItem = new ScheduleItem(null);
+byId('declared-schedule').append(scheduleItem.element);
 
 byId('find-job').addEventListener('submit', (event) => {
   event.preventDefault();
@@ -40,11 +40,11 @@ byId('find-job').addEventListener('submit', (event) => {
 
 /** Loads the page for the queue name and the selection in the URL. */
 export async function loadQueue(name: string, given: string): Promise<void> {
-  const isJob = JOB_ID.test(given);
+  const isJob = JOB_ID_PATTERN.test(given);
   const selection = isJob ? given : (STATES.find((state) => state === given) ?? 'waiting');
   if (name !== target.name || selection !== target.selection) {
     // The buttons of the previous page must not act while the new page loads.
-    items.clear();
+    jobItems.clear();
     byId('jobs').replaceChildren();
     byId('queue-schedule').hidden = true;
     for (const id of ['queue-actions', 'jobs-actions']) showActions(byId(id), [], '');
@@ -53,7 +53,7 @@ export async function loadQueue(name: string, given: string): Promise<void> {
   await pager.load(`jobs?queue=${name}&${isJob ? 'id' : 'state'}=${selection}&`);
 }
 
-function show({ queue, jobs, schedule, time, next }: JobListing): void {
+function showQueue({ queue, jobs, schedule, time, next }: JobListing): void {
   const state = STATES.find((each) => each === target.selection);
   const actions = new QueueActions(queue, () => pager.load());
   setText(byId('queue-title'), shownName(queue));
@@ -65,10 +65,10 @@ function show({ queue, jobs, schedule, time, next }: JobListing): void {
   stored.href = `#schedules/${queue.encodedName}`;
   setText(stored, pluralize(queue.schedules ?? 0, 'stored schedule'));
   byId('queue-schedule').hidden = schedule == null;
-  if (schedule != null) declared.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
+  if (schedule != null) scheduleItem.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
   showThroughput(queue, time);
   for (const [each, tab] of tabs) {
-    const size = sizeOf(queue, each);
+    const size = jobCountIn(queue, each);
     setText(tab, `${each.charAt(0).toUpperCase()}${each.slice(1)}${size === null ? '' : ` ${count(size)}`}`);
     tab.href = queueLink(queue, each);
     tab.ariaCurrent = each === state ? 'page' : null;
@@ -76,25 +76,25 @@ function show({ queue, jobs, schedule, time, next }: JobListing): void {
   }
   showActions(
     byId('jobs-actions'),
-    state === undefined ? [] : actions.ofAll(state, sizeOf(queue, state) ?? 0),
+    state === undefined ? [] : actions.ofAll(state, jobCountIn(queue, state) ?? 0),
     '',
   );
-  items = new Map(
+  jobItems = new Map(
     jobs.map((job) => {
-      const item = items.get(job.id) ?? new JobItem(state === undefined ? null : queueLink(queue, job.id));
+      const item = jobItems.get(job.id) ?? new JobItem(state === undefined ? null : queueLink(queue, job.id));
       item.show(job, time, actions.ofJob(job));
       return [job.id, item];
     }),
   );
   setChildren(
     byId('jobs'),
-    [...items.values()].map(({ element }) => element),
+    [...jobItems.values()].map(({ element }) => element),
   );
   setText(byId('no-jobs'), jobs.length > 0 ? '' : whyEmpty(state, next));
 }
 
 /** Returns null for the states whose jobs are not counted. */
-function sizeOf(queue: QueueSummary, state: JobState): number | null {
+function jobCountIn(queue: QueueSummary, state: JobState): number | null {
   return state === 'completed' || state === 'cancelled' ? null : queue[state];
 }
 

@@ -54,11 +54,12 @@ export async function fetchJson<Answer>(path: string, asked: RequestOptions = {}
   const text = await response.text();
   if (response.status === 412)
     throw new Error('The value has changed since it was loaded. Open the key again.');
-  if (!response.ok) throw new Error(messageIn(text) ?? `The node responded with status ${response.status}.`);
+  if (!response.ok)
+    throw new Error(parseErrorMessage(text) ?? `The node responded with status ${response.status}.`);
   return (text === '' ? null : JSON.parse(text)) as Answer;
 }
 
-function messageIn(text: string): string | null {
+function parseErrorMessage(text: string): string | null {
   try {
     const { message } = JSON.parse(text) as { readonly message?: unknown };
     return typeof message === 'string' ? `${message.charAt(0).toUpperCase()}${message.slice(1)}.` : null;

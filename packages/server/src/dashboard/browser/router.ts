@@ -13,7 +13,7 @@ export interface Route {
 }
 
 /** Shows the page that the URL selects, and returns it. A node with a custom state machine has only the cluster page. */
-export function route(hasKeyspace: boolean): Route {
+export function showCurrentRoute(hasKeyspace: boolean): Route {
   const [section = '', ...rest] = hasKeyspace ? location.hash.slice(1).split('/') : [];
   const found = resolveRoute(section, rest);
   for (const main of document.querySelectorAll('main')) main.hidden = main !== byId(`${found.name}-view`);

@@ -2,7 +2,7 @@ import type { Excerpt, QueueSummary, RunSummary, ScheduleFacts } from '@smalti/n
 import type { Action } from './actions.ts';
 import { shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
-import { count, dateTime, relative } from './format.ts';
+import { count, dateTime, relativeTime } from './format.ts';
 import { excerptBlock } from './job-item.ts';
 import { type Cell, LiveTable } from './live-table.ts';
 import { showActions } from './node-row.ts';
@@ -18,30 +18,30 @@ const SKIP_REASONS: Readonly<Record<string, string>> = {
 
 /** One declared or stored schedule: a summary line that expands to show its recent runs, its data and its actions. */
 export class ScheduleItem {
-  readonly #name = make('span', { class: 'key' });
-  readonly #next = make('span', { class: 'quiet' });
-  readonly #gist = make('span', { class: 'gist' });
-  readonly #facts = make('p', { class: 'quiet' });
-  readonly #actions = make('p', { class: 'actions' });
+  readonly #nameLabel = make('span', { class: 'key' });
+  readonly #nextRunLabel = make('span', { class: 'quiet' });
+  readonly #previewLabel = make('span', { class: 'gist' });
+  readonly #factsLine = make('p', { class: 'quiet' });
+  readonly #actionBar = make('p', { class: 'actions' });
   readonly #runsTitle = make('h3');
-  readonly #runsPlace = make('div', {}, this.#runsTitle);
-  readonly #runs = new LiveTable<RunRow>(this.#runsPlace, [
+  readonly #runsPanel = make('div', {}, this.#runsTitle);
+  readonly #runsTable = new LiveTable<RunRow>(this.#runsPanel, [
     { title: 'Scheduled', cell: ({ scheduledAt }) => ({ text: dateTime(scheduledAt) }) },
     { title: 'Outcome', cell: outcomeCell },
     { title: 'Ended', cell: ({ endedAt }) => ({ text: dateTime(endedAt) }) },
     { title: 'Job', cell: jobCell },
   ]);
-  readonly #data = make('div');
+  readonly #dataPanel = make('div');
   readonly #details = make(
     'details',
     {},
-    make('summary', {}, this.#name, this.#next, this.#gist),
+    make('summary', {}, this.#nameLabel, this.#nextRunLabel, this.#previewLabel),
     make(
       'div',
       { class: 'job' },
-      make('div', { class: 'heading' }, this.#facts, this.#actions),
-      this.#runsPlace,
-      this.#data,
+      make('div', { class: 'heading' }, this.#factsLine, this.#actionBar),
+      this.#runsPanel,
+      this.#dataPanel,
     ),
   );
   readonly element = make('li', { class: 'item' }, this.#details);
@@ -63,18 +63,21 @@ export class ScheduleItem {
     const { expression, timeZone, overlap, nextAt, overdue, runs = [], data = null } = schedule;
     const outcome = runs[0]?.outcome;
     const idle = schedule.paused ? 'paused' : 'no further run';
-    setText(this.#name, shownName(schedule));
-    setText(this.#next, nextAt === null ? idle : `${overdue ? 'overdue:' : 'next'} ${relative(nextAt, now)}`);
-    setText(this.#gist, `${expression}${outcome === undefined ? '' : ` · last run ${outcome}`}`);
-    this.#gist.classList.toggle('problem', overdue || outcome === 'dead');
+    setText(this.#nameLabel, shownName(schedule));
+    setText(
+      this.#nextRunLabel,
+      nextAt === null ? idle : `${overdue ? 'overdue:' : 'next'} ${relativeTime(nextAt, now)}`,
+    );
+    setText(this.#previewLabel, `${expression}${outcome === undefined ? '' : ` · last run ${outcome}`}`);
+    this.#previewLabel.classList.toggle('problem', overdue || outcome === 'dead');
     const next = nextAt === null ? [] : [`next ${dateTime(nextAt)}`];
-    setText(this.#facts, [expression, timeZone, `overlap: ${overlap}`, ...next].join(' · '));
-    showActions(this.#actions, actions, `schedule ${shownName(schedule)}`);
+    setText(this.#factsLine, [expression, timeZone, `overlap: ${overlap}`, ...next].join(' · '));
+    showActions(this.#actionBar, actions, `schedule ${shownName(schedule)}`);
     setText(this.#runsTitle, runs.length === 0 ? 'No run has ended yet' : 'Recent runs');
-    this.#runs.show(runs.map((run, at) => ({ ...run, encodedName: String(at), queue })));
+    this.#runsTable.show(runs.map((run, at) => ({ ...run, encodedName: String(at), queue })));
     if (JSON.stringify(data) === this.#shownData) return;
     this.#shownData = JSON.stringify(data);
-    this.#data.replaceChildren(...excerptBlock('Data', data, this.#link));
+    this.#dataPanel.replaceChildren(...excerptBlock('Data', data, this.#link));
   }
 }
 

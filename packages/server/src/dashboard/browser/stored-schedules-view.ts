@@ -8,10 +8,10 @@ import { QueueActions } from './queue-actions.ts';
 import { queueLink } from './queue-facts.ts';
 import { ScheduleItem } from './schedule-item.ts';
 
-const pager = new Pager<StoredScheduleListing>('stored-view', show);
+const pager = new Pager<StoredScheduleListing>('stored-view', showSchedules);
 /** The encoded name of the queue, and the encoded id of the single schedule that is shown, which is empty for the list. */
 let target = { name: '', id: '' };
-let items = new Map<string, ScheduleItem>();
+let scheduleItems = new Map<string, ScheduleItem>();
 
 byId('find-schedule').addEventListener('submit', (event) => {
   event.preventDefault();
@@ -24,14 +24,14 @@ byId('find-schedule').addEventListener('submit', (event) => {
 export async function loadStoredSchedules(name: string, id: string): Promise<void> {
   if (name !== target.name || id !== target.id) {
     // The buttons of the previous page must not act while the new page loads.
-    items.clear();
+    scheduleItems.clear();
     byId('stored-schedules').replaceChildren();
   }
   target = { name, id };
   await pager.load(`stored-schedules?queue=${name}&${id === '' ? '' : `schedule=${id}&`}`);
 }
 
-function show({ queue, schedules, time }: StoredScheduleListing): void {
+function showSchedules({ queue, schedules, time }: StoredScheduleListing): void {
   const actions = new QueueActions(queue, () => pager.load());
   const title = byId<HTMLAnchorElement>('stored-queue');
   setText(title, shownName(queue));
@@ -40,17 +40,17 @@ function show({ queue, schedules, time }: StoredScheduleListing): void {
     byId('stored-state'),
     `The queue has ${pluralize(queue.schedules ?? 0, 'stored schedule')}. Times are in this browser's time zone.`,
   );
-  items = new Map(
+  scheduleItems = new Map(
     schedules.map((schedule) => {
       const link = target.id === '' ? `#schedules/${queue.encodedName}/${schedule.encodedName}` : null;
-      const item = items.get(schedule.encodedName) ?? new ScheduleItem(link);
+      const item = scheduleItems.get(schedule.encodedName) ?? new ScheduleItem(link);
       item.show(schedule, queue, time, actions.ofStoredSchedule(schedule));
       return [schedule.encodedName, item];
     }),
   );
   setChildren(
     byId('stored-schedules'),
-    [...items.values()].map(({ element }) => element),
+    [...scheduleItems.values()].map(({ element }) => element),
   );
   const none =
     target.id === '' ? 'There are no stored schedules on this page.' : 'No stored schedule has this id.';

@@ -15,7 +15,7 @@ const QUORUM_WAIT_MS = 5_000;
 /** How long a backup may make no progress, while its checkpoint is taken or while the checkpoint is read. */
 const STALL_MS = 60_000;
 /** The maximum number of concurrent backups from one node. Each costs disk I/O and memory. */
-const MAX_BACKUPS = 2;
+const MAX_CONCURRENT_BACKUPS = 2;
 
 /** The number of backups in progress on each node, keyed by the node's checkpoints object. */
 const activeBackups = new WeakMap<KvCheckpoints, number>();
@@ -43,7 +43,7 @@ async function sendBackup(
   const timeoutMs = parseTimeout(context, MAX_CHECKPOINT_MS, STALL_MS);
   const quorumWaitMs = fresh === true ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
   const quorumTimeoutMs = parseTimeout(context, MAX_CHECKPOINT_MS, quorumWaitMs, 'quorumTimeout');
-  if (checkpoints === null) throw noCheckpoints(service);
+  if (checkpoints === null) throw noCheckpointsError(service);
   const { signal } = context.req.raw;
   const newest = (): Manifest | undefined => checkpoints.store.manifests().findLast(({ agreed }) => agreed);
   let stale = fresh === false;
@@ -62,7 +62,7 @@ async function sendBackup(
   }
   const ageMs = stale ? await ageOf(manifest, checkpoints, service) : null;
   const before = activeBackups.get(checkpoints) ?? 0;
-  if (before >= MAX_BACKUPS) {
+  if (before >= MAX_CONCURRENT_BACKUPS) {
     throw new HttpError(
       503,
       'OVERLOADED',
@@ -109,13 +109,13 @@ export async function takeCheckpoint(
   service: NodeService,
 ): Promise<{ readonly marker: number; readonly bytes: number } | null> {
   const { checkpoints } = service;
-  if (checkpoints === null) throw noCheckpoints(service);
+  if (checkpoints === null) throw noCheckpointsError(service);
   await checkpoints.take({ timeoutMs: parseTimeout(context, MAX_CHECKPOINT_MS) });
   const newest = checkpoints.store.manifests().findLast(({ agreed }) => agreed);
   return newest === undefined ? null : { marker: newest.anchor.index, bytes: newest.bytes };
 }
 
-function noCheckpoints(service: NodeService): HttpError {
+function noCheckpointsError(service: NodeService): HttpError {
   if (service.group === null) return notReady();
   if (!isSnapshotStateMachine(service.machine)) {
     const text = `the state machine ${service.machine.descriptor.name} has no snapshots, which checkpoints and backups need: implement SnapshotStateMachine, or use defineMachine`;

@@ -8,12 +8,12 @@ import { parseFlag, parseTimeout, wholeNumber } from '../../http-requests/parame
 import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
 import { takeCheckpoint } from './backup-route.ts';
-import { readNewMember, readSkip } from './request-bodies.ts';
+import { readNewMember, readSkipRequest } from './request-bodies.ts';
 
 /** The maximum number of nodes in one membership change. */
 const MAX_NODES = 256;
 /** How long the response to `init` may wait for the archive's listing. The cluster itself never waits for it. */
-const ARCHIVE_CHECK_MS = 3_000;
+const ARCHIVE_LIST_TIMEOUT_MS = 3_000;
 
 /** The admin routes that work with any state machine. */
 export const CLUSTER_ROUTES: readonly AdminRoute[] = [
@@ -35,7 +35,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     async handle(context, service) {
       const group = requireGroup(service);
       const member = await readNewMember(context, group.status());
-      return change(context, group, [{ type: 'add', member }]);
+      return changeMembers(context, group, [{ type: 'add', member }]);
     },
   },
   {
@@ -50,7 +50,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
       // Removing a non-member succeeds, but the response mentions it because the name may be a typo.
       const strangers = nodes.filter((node) => !members.some((member) => matchesName(member, node)));
       try {
-        await change(
+        await changeMembers(
           context,
           group,
           nodes.map((node) => ({ type: 'remove', node })),
@@ -98,7 +98,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
       const created = group.status().cluster === null;
       const timeoutMs = parseTimeout(context);
       const checked = created
-        ? service.earlierBackups?.warningWithin(Math.min(ARCHIVE_CHECK_MS, timeoutMs))
+        ? service.earlierBackups?.warningWithin(Math.min(ARCHIVE_LIST_TIMEOUT_MS, timeoutMs))
         : null;
       await group.members.init({ timeoutMs, by: describeCaller(context) });
       const warning = await checked;
@@ -125,7 +125,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     answer: 'Makes all nodes skip the command in that entry. The body is `{"reason"}`.',
     async handle(context, service) {
       const group = requireGroup(service);
-      const { index, reason } = await readSkip(context);
+      const { index, reason } = await readSkipRequest(context);
       const options = { reason, timeoutMs: parseTimeout(context), by: describeCaller(context) };
       const { entry, at, by } = await group.skip(index, options);
       return context.json({
@@ -151,10 +151,10 @@ function changeRoles(
   type: 'promote' | 'demote',
 ): Promise<Response> {
   const changes = parseNodes(context).map((node) => ({ type, node }));
-  return change(context, group, changes);
+  return changeMembers(context, group, changes);
 }
 
-async function change(
+async function changeMembers(
   context: Context<HttpEnv>,
   group: AnyGroup,
   changes: readonly MemberChange[],

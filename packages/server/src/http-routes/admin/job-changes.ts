@@ -28,7 +28,7 @@ export class JobChanges {
   changed = 0;
   readonly #machine: KvMachine;
   readonly #execute: (command: KvCommand) => Promise<KvResult>;
-  readonly #name: string;
+  readonly #queueName: string;
   readonly #action: JobAction;
 
   constructor(
@@ -39,18 +39,18 @@ export class JobChanges {
   ) {
     this.#machine = machine;
     this.#execute = execute;
-    this.#name = name;
+    this.#queueName = name;
     this.#action = action;
   }
 
   /** Changes these jobs, and skips those that do not exist or are in another state. */
   async byId(ids: readonly string[]): Promise<JobsChanged> {
-    const name = this.#name;
+    const name = this.#queueName;
     const states: readonly string[] = STATES_OF_ACTION[this.#action];
     const jobs = ids.flatMap(
       (id) => storedJobs(this.#machine, { op: 'getjobs', name, ids: [id], values: false }).jobs,
     );
-    await this.#change(jobs.filter(({ state }) => states.includes(state)));
+    await this.#applyAction(jobs.filter(({ state }) => states.includes(state)));
     return { changed: this.changed, done: true };
   }
 
@@ -59,14 +59,14 @@ export class JobChanges {
    * keep adding jobs.
    */
   async byState(state: ChangeableState, shouldStop: () => boolean): Promise<JobsChanged> {
-    const name = this.#name;
+    const name = this.#queueName;
     const total = queueView(this.#machine, name)[state];
     for (let after: string | null = ''; after !== null && this.changed < total; ) {
       if (after !== '' && shouldStop()) return { changed: this.changed, done: false };
       const count = Math.min(JOBS_PER_ENTRY, total - this.changed);
       const { jobs, next } = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
       // A long series of empty pages must not block the event loop.
-      await (jobs.length === 0 ? setImmediate() : this.#change(jobs));
+      await (jobs.length === 0 ? setImmediate() : this.#applyAction(jobs));
       after = next;
     }
     return { changed: this.changed, done: true };
@@ -75,19 +75,19 @@ export class JobChanges {
   /** Cancels the waiting and delayed jobs, newest first, so that it comes to an end although producers keep adding jobs. */
   async drain(shouldStop: () => boolean): Promise<JobsChanged> {
     for (let before: string | null = null; ; ) {
-      const result = await this.#count({ op: 'drainjobs', name: this.#name, before });
+      const result = await this.#executeAndCount({ op: 'drainjobs', name: this.#queueName, before });
       const next: KvResult | undefined = result.kind === 'results' ? result.results[1] : undefined;
       before = next?.kind === 'value' ? next.value : null;
       if (before === null || shouldStop()) return { changed: this.changed, done: before === null };
     }
   }
 
-  async #change(jobs: readonly JobView[]): Promise<void> {
-    const [name, isRetry] = [this.#name, this.#action === 'retry'];
+  async #applyAction(jobs: readonly JobView[]): Promise<void> {
+    const [name, isRetry] = [this.#queueName, this.#action === 'retry'];
     // Jobs in the dead-letter queue have their own operation, which also works at state machine version 3.
     const dead = jobs.filter(({ state }) => state === 'dead').map(({ id }) => id);
     if (dead.length > 0)
-      await this.#count({ op: 'deadjobs', name, ids: dead, how: isRetry ? 'revive' : 'remove' });
+      await this.#executeAndCount({ op: 'deadjobs', name, ids: dead, how: isRetry ? 'revive' : 'remove' });
     const steps = jobs
       .filter(({ state }) => state !== 'dead')
       .map(({ id }) =>
@@ -95,10 +95,10 @@ export class JobChanges {
           ? cancelCommand(name, id)
           : ({ op: 'changejob', name, id, how: isRetry ? 'retry' : 'cancel' } as const),
       );
-    if (steps.length > 0) await this.#count({ op: 'transaction', conditions: [], steps });
+    if (steps.length > 0) await this.#executeAndCount({ op: 'transaction', conditions: [], steps });
   }
 
-  async #count(command: KvCommand): Promise<KvResult> {
+  async #executeAndCount(command: KvCommand): Promise<KvResult> {
     const result = await this.#execute(command);
     for (const each of result.kind === 'results' ? result.results : [result])
       if (each.kind === 'integer') this.changed += Number(each.value);

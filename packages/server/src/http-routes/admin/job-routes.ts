@@ -12,7 +12,7 @@ import {
 import type { JobsChanged } from '@smalti/node/view';
 import type { Context } from 'hono';
 import { describeCaller } from '../../http-requests/admin-token.ts';
-import { handleOf, openGroup } from '../../http-requests/group-handles.ts';
+import { awaitGroup, handleOf } from '../../http-requests/group-handles.ts';
 import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
 import {
   notFoundText,
@@ -40,11 +40,11 @@ interface Change {
   run(): Promise<JobsChanged>;
 }
 
-const ROWS: readonly JobRoute[] = [
+const ROUTE_DEFINITIONS: readonly JobRoute[] = [
   {
     path: '/admin/queues/pause',
     answer: 'Stops workers from taking the jobs of `?queue=NAME`.',
-    prepare: (context, service) => setPaused(context, service, 'pause'),
+    prepare: (context, service) => planQueuePause(context, service, 'pause'),
   },
   // A node of release 0.3.0 would ignore a parameter of `pause`, and pause the queue until it is resumed. So this is a route of its own.
   {
@@ -63,7 +63,7 @@ const ROWS: readonly JobRoute[] = [
   {
     path: '/admin/queues/resume',
     answer: 'Lets workers take the jobs of `?queue=NAME` again.',
-    prepare: (context, service) => setPaused(context, service, 'resume'),
+    prepare: (context, service) => planQueuePause(context, service, 'resume'),
   },
   {
     path: '/admin/queues/drain',
@@ -76,7 +76,7 @@ const ROWS: readonly JobRoute[] = [
         stopCondition(context),
       ];
       return {
-        detail: () => `drain queue ${percentEncoded(name)} (${jobCount(changes.changed)})`,
+        detail: () => `drain queue ${percentEncoded(name)} (${formatJobCount(changes.changed)})`,
         run() {
           checkQueueExists(service, name);
           return changes.drain(shouldStop);
@@ -99,57 +99,59 @@ const ROWS: readonly JobRoute[] = [
     path: '/admin/jobs/retry',
     answer:
       'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. A job that waits for a batch is skipped. `changed` counts them, and `done` is false if the timeout came first.',
-    prepare: (context, service) => changeJobs(context, service, 'retry'),
+    prepare: (context, service) => planJobChange(context, service, 'retry'),
   },
   {
     path: '/admin/jobs/delete',
     answer: 'Deletes dead, delayed or waiting jobs, which are selected and counted in the same way.',
-    prepare: (context, service) => changeJobs(context, service, 'delete'),
+    prepare: (context, service) => planJobChange(context, service, 'delete'),
   },
   {
     path: '/admin/jobs/cancel',
     answer: 'Cancels running, delayed or waiting jobs, which are selected and counted in the same way.',
-    prepare: (context, service) => changeJobs(context, service, 'cancel'),
+    prepare: (context, service) => planJobChange(context, service, 'cancel'),
   },
   {
     path: '/admin/schedules/run',
     answer: 'Adds a job for `?schedule=NAME` now, and returns its `id`.',
-    prepare: (context, service) => runSchedule(context, service, declaredSchedule(context)),
+    prepare: (context, service) => planScheduleRun(context, service, declaredSchedule(context)),
   },
   {
     path: '/admin/schedules/delete',
     answer: 'Deletes `?schedule=NAME`, but not the jobs that it has enqueued.',
-    prepare: (context, service) => deleteSchedule(context, service, declaredSchedule(context)),
+    prepare: (context, service) => planScheduleDelete(context, service, declaredSchedule(context)),
   },
   {
     path: '/admin/stored-schedules/run',
     answer: 'Adds a job for the stored schedule `?queue=NAME&schedule=ID` now, and returns its `id`.',
-    prepare: (context, service) => runSchedule(context, service, storedSchedule(context)),
+    prepare: (context, service) => planScheduleRun(context, service, storedSchedule(context)),
   },
   {
     path: '/admin/stored-schedules/pause',
     answer: 'Stops the stored schedule `?queue=NAME&schedule=ID` from adding jobs.',
-    prepare: (context, service) => setSchedulePaused(context, service, true),
+    prepare: (context, service) => planSchedulePause(context, service, true),
   },
   {
     path: '/admin/stored-schedules/resume',
     answer: 'Continues the stored schedule `?queue=NAME&schedule=ID`, without making up for the pause.',
-    prepare: (context, service) => setSchedulePaused(context, service, false),
+    prepare: (context, service) => planSchedulePause(context, service, false),
   },
   {
     path: '/admin/stored-schedules/delete',
     answer: 'Deletes the stored schedule `?queue=NAME&schedule=ID`, but not the jobs that it has enqueued.',
-    prepare: (context, service) => deleteSchedule(context, service, storedSchedule(context)),
+    prepare: (context, service) => planScheduleDelete(context, service, storedSchedule(context)),
   },
 ];
 
 /** The admin routes that need the built-in keyspace. */
-export const JOB_ROUTES: readonly AdminRoute<KvService>[] = ROWS.map(({ path, answer, prepare }) => ({
-  method: 'POST',
-  path,
-  answer,
-  handle: (context, service) => runAudited(context, service, prepare(context, service)),
-}));
+export const JOB_ROUTES: readonly AdminRoute<KvService>[] = ROUTE_DEFINITIONS.map(
+  ({ path, answer, prepare }) => ({
+    method: 'POST',
+    path,
+    answer,
+    handle: (context, service) => runAudited(context, service, prepare(context, service)),
+  }),
+);
 
 async function runAudited(context: Context<HttpEnv>, service: KvService, change: Change): Promise<Response> {
   const timeoutMs = parseTimeout(context);
@@ -157,7 +159,7 @@ async function runAudited(context: Context<HttpEnv>, service: KvService, change:
     service.recordOrder?.({ order: 'jobs', detail: change.detail(), by: describeCaller(context), outcome });
   try {
     // Do a linearizable read first, because the change selects its jobs from the local state.
-    await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
+    await handleOf(context, await awaitGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
     const answer = await change.run();
     record(answer.done ? 'done' : 'TIMEOUT the request ended before it had reached all jobs');
     return context.json(answer);
@@ -168,7 +170,7 @@ async function runAudited(context: Context<HttpEnv>, service: KvService, change:
   }
 }
 
-function setPaused(context: Context<HttpEnv>, service: KvService, action: 'pause' | 'resume'): Change {
+function planQueuePause(context: Context<HttpEnv>, service: KvService, action: 'pause' | 'resume'): Change {
   const name = parseName(context, 'queue');
   const unchanged = { events: null, keyConcurrency: null, rate: null };
   return {
@@ -188,7 +190,7 @@ async function changeQueue(
   return { changed: countIn(result.kind === 'results' ? result.results[0] : result), done: true };
 }
 
-function changeJobs(context: Context<HttpEnv>, service: KvService, action: JobAction): Change {
+function planJobChange(context: Context<HttpEnv>, service: KvService, action: JobAction): Change {
   const [name, ids] = [parseName(context, 'queue'), parseJobIds(context)];
   const state = parseState(context, STATES_OF_ACTION[action]);
   if ((ids === null) === (state === null))
@@ -196,7 +198,8 @@ function changeJobs(context: Context<HttpEnv>, service: KvService, action: JobAc
   const [changes, shouldStop] = [createJobChanges(context, service, name, action), stopCondition(context)];
   const selection = state ?? ids?.map(formatJobId).join(', ');
   return {
-    detail: () => `${action} ${jobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
+    detail: () =>
+      `${action} ${formatJobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
     run() {
       checkQueueExists(service, name);
       // The selection may be empty, and the request must not look like a success at a version that cannot cancel.
@@ -215,7 +218,7 @@ function createJobChanges(
   return new JobChanges(service.machine, (command) => execute(context, service, command), name, action);
 }
 
-function runSchedule(context: Context<HttpEnv>, service: KvService, schedule: NamedSchedule): Change {
+function planScheduleRun(context: Context<HttpEnv>, service: KvService, schedule: NamedSchedule): Change {
   const { description, name, id, absence } = schedule;
   return {
     detail: () => `run ${description}`,
@@ -231,7 +234,7 @@ function runSchedule(context: Context<HttpEnv>, service: KvService, schedule: Na
   };
 }
 
-function setSchedulePaused(context: Context<HttpEnv>, service: KvService, paused: boolean): Change {
+function planSchedulePause(context: Context<HttpEnv>, service: KvService, paused: boolean): Change {
   const { description, name, id, absence } = storedSchedule(context);
   return {
     detail: () => `${paused ? 'pause' : 'resume'} ${description}`,
@@ -243,7 +246,7 @@ function setSchedulePaused(context: Context<HttpEnv>, service: KvService, paused
   };
 }
 
-function deleteSchedule(context: Context<HttpEnv>, service: KvService, schedule: NamedSchedule): Change {
+function planScheduleDelete(context: Context<HttpEnv>, service: KvService, schedule: NamedSchedule): Change {
   return {
     detail: () => `delete ${schedule.description}`,
     async run() {
@@ -305,7 +308,7 @@ function checkVersion(service: KvService, command: KvCommand): void {
 
 async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {
   checkVersion(service, command);
-  const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
+  const handle = guardedHandle(handleOf(context, await awaitGroup(service)), gatewayOf(service));
   const { result } = await handle.execute(command, { timeoutMs: parseTimeout(context) });
   if (result.kind === 'error') throw new HttpError(409, 'REJECTED', result.message, 'not-applied');
   return result;
@@ -327,7 +330,7 @@ function notFound(kind: 'queue' | 'schedule', name: string, command = `smalti ${
   );
 }
 
-function jobCount(count: number): string {
+function formatJobCount(count: number): string {
   return `${count} ${count === 1 ? 'job' : 'jobs'}`;
 }
 

@@ -11,7 +11,7 @@ import { readBody } from '../../http-requests/read-body.ts';
 const MAX_MEMBER_BODY_BYTES = 4_096;
 /** The maximum size of the body of a skip. It fits the longest skip reason with every byte escaped. */
 const MAX_SKIP_BODY_BYTES = 6 * MAX_SKIP_REASON_BYTES + 64;
-const FIELDS = ['id', 'incarnation', 'address', 'preference'];
+const MEMBER_FIELDS = ['id', 'incarnation', 'address', 'preference'];
 const PREFERENCES = ['normal', 'reluctant', 'observer'] as const;
 
 type MemberFields = Readonly<Record<string, string | undefined>>;
@@ -66,9 +66,9 @@ function parseMember(text: string): MemberFields {
     throw badRequest('the body must be a JSON object, such as {"id": "n4"}');
   }
   for (const [name, each] of Object.entries(value)) {
-    if (!FIELDS.includes(name))
+    if (!MEMBER_FIELDS.includes(name))
       throw badRequest(
-        `unknown field ${JSON.stringify(name.slice(0, 40))}; expected one of ${FIELDS.join(', ')}`,
+        `unknown field ${JSON.stringify(name.slice(0, 40))}; expected one of ${MEMBER_FIELDS.join(', ')}`,
       );
     if (typeof each !== 'string') throw badRequest(`${name} must be a string`);
   }
@@ -76,7 +76,7 @@ function parseMember(text: string): MemberFields {
 }
 
 /** Reads the index from the path and the reason from the JSON body. @throws HttpError `BAD_REQUEST`. */
-export async function readSkip(context: Context<HttpEnv>): Promise<{ index: number; reason: string }> {
+export async function readSkipRequest(context: Context<HttpEnv>): Promise<{ index: number; reason: string }> {
   const index = wholeNumber('index', context.req.param('index') ?? '', Number.MAX_SAFE_INTEGER, 'an index');
   return { index, reason: parseReason(decodeText(await readBody(context, MAX_SKIP_BODY_BYTES))) };
 }

@@ -45,15 +45,15 @@ function listRoutes(): string {
   const groups = new Map<string, string[]>();
   for (const path of new Set(ADMIN_ROUTES.map((route) => route.path))) {
     const methods = ADMIN_ROUTES.filter((route) => route.path === path).map((route) => route.method);
-    const start = `${enumerate(methods, ' and ')} ${parentOf(path)}`;
+    const start = `${joinList(methods, ' and ')} ${parentOf(path)}`;
     groups.set(start, [...(groups.get(start) ?? []), path.slice(parentOf(path).length)]);
   }
   const deleteLast = (a: string, b: string): number => Number(a === '/delete') - Number(b === '/delete');
-  const texts = [...groups].map(([start, actions]) => start + enumerate(actions.sort(deleteLast), ' and '));
-  return enumerate(texts, ', or ');
+  const texts = [...groups].map(([start, actions]) => start + joinList(actions.sort(deleteLast), ' and '));
+  return joinList(texts, ', or ');
 }
 
-function enumerate(items: readonly string[], lastSeparator: string): string {
+function joinList(items: readonly string[], lastSeparator: string): string {
   return items.length < 2 ? items.join('') : items.slice(0, -1).join(', ') + lastSeparator + items.at(-1);
 }
 

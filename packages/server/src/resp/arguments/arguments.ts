@@ -3,7 +3,7 @@ import type { Call } from '../context/command.ts';
 import { failure } from '../protocol/reply.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 
-export const SYNTAX = failure('ERR syntax error');
+export const SYNTAX_ERROR = failure('ERR syntax error');
 
 /** Ends the parsing of a command with an error reply. It is not an `Error`, because it needs no stack trace. */
 class Rejection {
@@ -14,13 +14,13 @@ class Rejection {
   }
 }
 
-/** Aborts the command that {@link parsing} is running. The reply is `message`, or a syntax error by default. */
+/** Aborts the command that {@link withArgs} is running. The reply is `message`, or a syntax error by default. */
 export function reject(message?: string): never {
-  throw new Rejection(message === undefined ? SYNTAX : failure(message));
+  throw new Rejection(message === undefined ? SYNTAX_ERROR : failure(message));
 }
 
 /** Returns the `run` function of a command. The given function reads its arguments in order, and calls {@link reject} for an invalid one. */
-export function parsing(run: (call: Call, args: Arguments) => string | null): (call: Call) => string | null {
+export function withArgs(run: (call: Call, args: Arguments) => string | null): (call: Call) => string | null {
   return (call) => {
     try {
       return run(call, new Arguments(call.words));
@@ -38,7 +38,7 @@ export function toInteger(text: string, problem?: string): KvInteger {
 }
 
 /** Limits a count to the range from 0 to 2^32 - 1. */
-export function toCount(value: KvInteger): number {
+export function clampCount(value: KvInteger): number {
   return Math.min(Math.max(0, Number(value)), 2 ** 32 - 1);
 }
 

@@ -20,7 +20,7 @@ export function toMilliseconds(time: KvInteger, unit: Unit): KvInteger | null {
 }
 
 /** Parses a positive TTL to milliseconds, or returns an error reply. */
-export function parseLifetime(text: string, unit: Unit, command: string): KvInteger | string {
+export function parseTtl(text: string, unit: Unit, command: string): KvInteger | string {
   const amount = parseInteger(text);
   if (amount === null) return NOT_AN_INTEGER;
   return (amount > 0 ? toMilliseconds(amount, unit) : null) ?? invalidExpiry(command);

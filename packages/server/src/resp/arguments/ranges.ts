@@ -1,15 +1,15 @@
 import { type KvInteger, type KvQuery, parseInteger } from '@smalti/keyspace';
 import { failure } from '../protocol/reply.ts';
-import { SYNTAX } from './arguments.ts';
+import { SYNTAX_ERROR } from './arguments.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { parseScore } from './scores.ts';
 
 const BAD_SCORE_BOUND = failure('ERR min or max is not a float');
 const BAD_LEX_BOUND = failure('ERR min or max not valid string range item');
-const LIMIT_OF_RANKS = failure(
+const LIMIT_BY_RANK_ERROR = failure(
   'ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX',
 );
-const SCORES_OF_MEMBERS = failure('ERR syntax error, WITHSCORES not supported in combination with BYLEX');
+const SCORES_BY_LEX_ERROR = failure('ERR syntax error, WITHSCORES not supported in combination with BYLEX');
 const MAX_NATURAL = 2 ** 32 - 1;
 
 export type Range = Extract<KvQuery, { op: 'zrange' }>['range'];
@@ -47,12 +47,12 @@ export function parseRangeOptions(words: readonly string[], command: RangeComman
     } else if (command.direction === null && option === 'rev') direction = 'down';
     else if (command.by === null && option === 'byscore') by = 'score';
     else if (command.by === null && option === 'bylex') by = 'lex';
-    else return SYNTAX;
+    else return SYNTAX_ERROR;
   }
   by ??= 'rank';
   // `LIMIT 0 -1` counts as no limit.
-  if (by === 'rank' && limit !== null && !(limit[0] === 0 && limit[1] === -1)) return LIMIT_OF_RANKS;
-  if (scores && by === 'lex') return SCORES_OF_MEMBERS;
+  if (by === 'rank' && limit !== null && !(limit[0] === 0 && limit[1] === -1)) return LIMIT_BY_RANK_ERROR;
+  if (scores && by === 'lex') return SCORES_BY_LEX_ERROR;
   const down = direction === 'down' && by !== 'rank';
   const [min, max] = [words[down ? 3 : 2] ?? '', words[down ? 2 : 3] ?? ''];
   const range = parseRange(by, min, max);

@@ -1,6 +1,6 @@
 import { MAX_HASH, parseInteger } from '@smalti/keyspace';
 import { bulk, failure } from '../protocol/reply.ts';
-import { SYNTAX } from './arguments.ts';
+import { SYNTAX_ERROR } from './arguments.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 
 export const INVALID_CURSOR = failure('ERR invalid cursor');
@@ -27,12 +27,12 @@ export function parseScanOptions(words: readonly string[]): ScanOptions | string
   let type: string | null = null;
   for (let at = 2; at < words.length; at += 2) {
     const value = words[at + 1];
-    if (value === undefined) return SYNTAX;
+    if (value === undefined) return SYNTAX_ERROR;
     switch (words[at]?.toLowerCase()) {
       case 'count': {
         const number = parseInteger(value);
         if (number === null) return NOT_AN_INTEGER;
-        if (number < 1) return SYNTAX;
+        if (number < 1) return SYNTAX_ERROR;
         count = Math.min(Number(number), MAX_COUNT);
         break;
       }
@@ -43,7 +43,7 @@ export function parseScanOptions(words: readonly string[]): ScanOptions | string
         type = value.toLowerCase();
         break;
       default:
-        return SYNTAX;
+        return SYNTAX_ERROR;
     }
   }
   return { from, count, pattern, type };

@@ -1,6 +1,6 @@
 import type { KvInteger, KvSetIf } from '@smalti/keyspace';
-import { SYNTAX } from './arguments.ts';
-import { parseLifetime, type Unit } from './integers.ts';
+import { SYNTAX_ERROR } from './arguments.ts';
+import { parseTtl, type Unit } from './integers.ts';
 
 /** The expiry options, with their unit and whether their time is relative or absolute. */
 const EXPIRY_OPTIONS: Readonly<Record<string, { readonly unit: Unit; readonly from: 'in' | 'at' }>> = {
@@ -25,16 +25,16 @@ export interface SetOptions extends Expiry {
 }
 
 /** Parses the expiry options of a command. Different expiry options cannot be combined. */
-export class ExpiryOptions {
-  readonly #without: string;
+export class ExpiryParser {
+  readonly #valuelessOption: string;
   readonly #command: string;
   #option: string | null = null;
-  #text = '';
+  #timeArgument = '';
 
   /** @param without the command's expiry option that takes no time. */
   constructor(command: string, without: 'keepttl' | 'persist') {
     this.#command = command;
-    this.#without = without;
+    this.#valuelessOption = without;
   }
 
   /** Consumes the option at index `at` and returns its number of words, or 0 if it is no expiry option or conflicts with another. */
@@ -42,13 +42,13 @@ export class ExpiryOptions {
     const option = (words[at] ?? '').toLowerCase();
     const next = words[at + 1];
     if (this.#option !== null && this.#option !== option) return 0;
-    if (option === this.#without) {
+    if (option === this.#valuelessOption) {
       this.#option = option;
       return 1;
     }
     if (!Object.hasOwn(EXPIRY_OPTIONS, option) || next === undefined) return 0;
     // If an option is repeated, the last one wins.
-    [this.#option, this.#text] = [option, next];
+    [this.#option, this.#timeArgument] = [option, next];
     return 2;
   }
 
@@ -57,7 +57,7 @@ export class ExpiryOptions {
     if (this.#option === null) return { expiry: otherwise, at: null };
     const time = EXPIRY_OPTIONS[this.#option];
     if (time === undefined) return { expiry: otherwise === 'keep' ? 'never' : 'keep', at: null };
-    const amount = parseLifetime(this.#text, time.unit, this.#command);
+    const amount = parseTtl(this.#timeArgument, time.unit, this.#command);
     if (typeof amount === 'string') return amount;
     return time.from === 'in' ? { expiry: amount, at: null } : { expiry: 'never', at: amount };
   }
@@ -70,7 +70,7 @@ export function parseSetOptions(words: readonly string[]): SetOptions | string {
   if (words.length <= 3) return NO_OPTIONS;
   let when: KvSetIf = 'always';
   let get = false;
-  const expires = new ExpiryOptions('set', 'keepttl');
+  const expires = new ExpiryParser('set', 'keepttl');
   for (let at = 3; at < words.length; at++) {
     const option = (words[at] ?? '').toLowerCase();
     if (option === 'nx' && when !== 'xx') when = 'nx';
@@ -78,7 +78,7 @@ export function parseSetOptions(words: readonly string[]): SetOptions | string {
     else if (option === 'get') get = true;
     else {
       const taken = expires.take(words, at);
-      if (taken === 0) return SYNTAX;
+      if (taken === 0) return SYNTAX_ERROR;
       at += taken - 1;
     }
   }

@@ -1,11 +1,11 @@
 import { MAX_SEQUENCE, MAX_STREAM_ID, type StreamId, streamId } from '@smalti/keyspace';
 import { reject } from './arguments.ts';
 
-const ID = /^\s*\+?(\d{1,100})(?:-\s*\+?(\d{1,100}))?$/;
+const ID_PATTERN = /^\s*\+?(\d{1,100})(?:-\s*\+?(\d{1,100}))?$/;
 
 /** Parses `ms-sequence` or `ms`. Returns null if the text is neither. */
 export function parseId(text: string, missingSequence = 0n): StreamId | null {
-  const [, first, second] = (text.length < 128 && ID.exec(text)) || [];
+  const [, first, second] = (text.length < 128 && ID_PATTERN.exec(text)) || [];
   if (first === undefined) return null;
   const [milliseconds, sequence] = [BigInt(first), second === undefined ? missingSequence : BigInt(second)];
   return milliseconds > MAX_SEQUENCE || sequence > MAX_SEQUENCE ? null : streamId(milliseconds, sequence);

@@ -5,11 +5,11 @@ import type { LastSent, WriteBatcher } from './write-batcher.ts';
 /** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
 const MAX_BATCH_BYTES = 64 * 1024;
 /** The state machine version that added transactions. */
-const TRANSACTIONS_SINCE = 2;
+const TRANSACTIONS_MIN_VERSION = 2;
 /** The maximum encoding overhead of an argument and of a transaction step in the log. */
-const WORD_BYTES = 8;
-const STEP_BYTES = 16;
-const LIMITS_BYTES = 32;
+const WORD_FRAMING_BYTES = 8;
+const STEP_OVERHEAD_BYTES = 16;
+const LIMITS_OVERHEAD_BYTES = 32;
 
 /** A client counts as non-pipelining once it has waited for its replies this many times in a row. */
 const MIN_UNPIPELINED_WAITS = 16;
@@ -37,7 +37,7 @@ export class ConnectionBatcher {
   #isShared = false;
   readonly #lastShared: LastSent = { window: null };
   /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
-  #toWait = MIN_UNPIPELINED_WAITS;
+  #waitsUntilSharing = MIN_UNPIPELINED_WAITS;
 
   constructor(server: Server, send: (command: KvCommand, answered: OnResult) => void) {
     this.#server = server;
@@ -64,22 +64,22 @@ export class ConnectionBatcher {
   end(isAll: boolean): void {
     this.#isCollecting = false;
     if (this.size === 0) return;
-    if (!isAll) this.#toWait = MIN_UNPIPELINED_WAITS;
-    else if (this.#toWait > 0) this.#toWait--;
+    if (!isAll) this.#waitsUntilSharing = MIN_UNPIPELINED_WAITS;
+    else if (this.#waitsUntilSharing > 0) this.#waitsUntilSharing--;
     else if (this.#addToSharedBatch()) return;
     this.flush();
   }
 
   /** Records that data has arrived. If a batch shared with other clients is still in flight, the client is pipelining. */
   onData(): void {
-    if (this.#isShared) this.#toWait = MIN_UNPIPELINED_WAITS;
+    if (this.#isShared) this.#waitsUntilSharing = MIN_UNPIPELINED_WAITS;
   }
 
   /** Adds a command to the batch, or returns false if it must be sent alone. `words` holds the command's name and arguments. */
   tryAdd(command: KvCommand, words: readonly string[], answered: OnResult): boolean {
     if (!this.#isCollecting || !isBatchable(command)) return false;
-    let bytes = STEP_BYTES + (command.limits === undefined ? 0 : LIMITS_BYTES);
-    for (const word of words) bytes += WORD_BYTES + word.length;
+    let bytes = STEP_OVERHEAD_BYTES + (command.limits === undefined ? 0 : LIMITS_OVERHEAD_BYTES);
+    for (const word of words) bytes += WORD_FRAMING_BYTES + word.length;
     if (this.#batch.bytes + bytes > this.#maxBytes) this.flush();
     if (bytes > this.#maxBytes) return false;
     this.#batch.add(command, bytes, answered);
@@ -98,7 +98,7 @@ export class ConnectionBatcher {
   }
 
   #sendAlone(batch: Batch): void {
-    const isOne = batch.size === 1 || this.#server.machineVersion >= TRANSACTIONS_SINCE;
+    const isOne = batch.size === 1 || this.#server.machineVersion >= TRANSACTIONS_MIN_VERSION;
     for (const each of isOne ? [batch] : batch.each) {
       this.#send(each.command, (error, result) => each.settle(error, result));
     }
@@ -108,7 +108,11 @@ export class ConnectionBatcher {
   #addToSharedBatch(): boolean {
     const { machineVersion, connections, writeBatcher } = this.#server;
     // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.
-    if (machineVersion < TRANSACTIONS_SINCE || connections < 2 || !writeBatcher.canTake(this.#batch.bytes))
+    if (
+      machineVersion < TRANSACTIONS_MIN_VERSION ||
+      connections < 2 ||
+      !writeBatcher.canTake(this.#batch.bytes)
+    )
       return false;
     this.#isShared = true;
     writeBatcher.add(this.#takeBatch(), this.#lastShared, (refused) => {

@@ -39,7 +39,7 @@ const SEND_INTERVAL_MS = 2;
 const MIN_WAIT_MS = 0.3;
 
 /** The length of a time window, in milliseconds. A client is active during the window of its last request and the next one. */
-const WINDOW_MS = 8;
+const ACTIVITY_WINDOW_MS = 8;
 
 /**
  * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go to the
@@ -54,19 +54,19 @@ export class WriteBatcher {
   #batches: ClientBatch[] = [];
   #bytes = 0;
   /** The number and bytes of batches in flight. */
-  #calls = 0;
-  #callBytes = 0;
+  #batchesInFlight = 0;
+  #bytesInFlight = 0;
   /** The number of connections with commands in the batches in flight. */
   #clientsInFlight = 0;
   /** The timer that ends the wait for more commands, and its deadline. */
   #gatherTimer: Timer | null = null;
-  #gathersUntil = 0;
+  #gatherDeadline = 0;
   /** True if a check is scheduled for the end of this event loop turn, to decide whether to send the batch. */
   #isCheckScheduled = false;
   /** The time when the end-of-turn check was scheduled, and the time of the last send or result. */
-  #now = 0;
+  #checkScheduledAt = 0;
   #lastSentAt = 0;
-  readonly #clients = new ActiveClients();
+  readonly #activeClients = new ActiveClients();
 
   constructor(
     service: Pick<KvService, 'group' | 'scheduler'>,
@@ -88,14 +88,17 @@ export class WriteBatcher {
     this.#handle ??= this.#service.group?.handle() ?? null;
     if (this.#handle === null) return false;
     // Leave capacity for two calls, because the new commands may not fit into the pending batch.
-    return this.#calls + 2 <= maxOutstanding && this.#callBytes + this.#bytes + bytes <= maxOutstandingBytes;
+    return (
+      this.#batchesInFlight + 2 <= maxOutstanding &&
+      this.#bytesInFlight + this.#bytes + bytes <= maxOutstandingBytes
+    );
   }
 
   /** Adds a client's commands. Call it right after {@link canTake} has returned true. */
   add(batch: Batch, client: LastSent, onSettled: OnSettled): void {
     if (this.#bytes + batch.bytes > Math.min(MAX_BATCH_BYTES, this.#limits.maxBulkBytes)) this.#flush();
     this.#scheduleCheck();
-    this.#clients.markActive(client);
+    this.#activeClients.markActive(client);
     this.#batches.push({ batch, onSettled });
     this.#bytes += batch.bytes;
   }
@@ -109,8 +112,8 @@ export class WriteBatcher {
   #scheduleCheck(): void {
     if (this.#isCheckScheduled) return;
     this.#isCheckScheduled = true;
-    this.#now = this.#clock.now();
-    this.#clients.advanceTo(this.#now);
+    this.#checkScheduledAt = this.#clock.now();
+    this.#activeClients.advanceTo(this.#checkScheduledAt);
     this.#scheduler.endOfTurn(() => {
       this.#isCheckScheduled = false;
       this.#flushOrWait();
@@ -119,22 +122,22 @@ export class WriteBatcher {
 
   #flushOrWait(): void {
     if (this.#batches.length === 0) return;
-    const until = this.#gatherUntil();
-    const waitMs = until - this.#now;
+    const until = this.#computeDeadline();
+    const waitMs = until - this.#checkScheduledAt;
     if (waitMs < MIN_WAIT_MS) {
       this.#flush();
-    } else if (this.#gatherTimer === null || until < this.#gathersUntil) {
+    } else if (this.#gatherTimer === null || until < this.#gatherDeadline) {
       this.#gatherTimer?.cancel();
-      this.#gathersUntil = until;
+      this.#gatherDeadline = until;
       this.#gatherTimer = this.#clock.setTimer(waitMs, () => this.#flush());
     }
   }
 
   /** Returns the time until which the batch waits, which is in the past if it should be sent now. */
-  #gatherUntil(): number {
+  #computeDeadline(): number {
     if (this.#clientsInFlight >= MIN_WAITING_CLIENTS)
-      return this.#gatherTimer === null ? this.#now + GATHER_MS : this.#gathersUntil;
-    const others = this.#clients.count - this.#clientsInFlight - this.#batches.length;
+      return this.#gatherTimer === null ? this.#checkScheduledAt + GATHER_MS : this.#gatherDeadline;
+    const others = this.#activeClients.count - this.#clientsInFlight - this.#batches.length;
     return others >= (this.#gatherTimer === null ? MIN_OTHER_CLIENTS : 1)
       ? this.#lastSentAt + SEND_INTERVAL_MS
       : 0;
@@ -147,19 +150,19 @@ export class WriteBatcher {
     if (batches.length === 0) return;
     this.#batches = [];
     this.#bytes = 0;
-    this.#calls += 1;
-    this.#callBytes += bytes;
+    this.#batchesInFlight += 1;
+    this.#bytesInFlight += bytes;
     this.#clientsInFlight += batches.length;
     this.#lastSentAt = this.#clock.now();
     const all = new Batch();
     for (const { batch } of batches) all.addAll(batch);
     this.#handle?.submit(all.command, (error, executed) => {
-      this.#calls -= 1;
-      this.#callBytes -= bytes;
+      this.#batchesInFlight -= 1;
+      this.#bytesInFlight -= bytes;
       this.#clientsInFlight -= batches.length;
       this.#lastSentAt = this.#clock.now();
       if (this.#gatherTimer !== null) this.#scheduleCheck();
-      const isRefused = batches.length > 1 && isUnreadable(error);
+      const isRefused = batches.length > 1 && isEncodingError(error);
       for (const { batch, onSettled } of batches) onSettled(isRefused ? batch : null);
       if (!isRefused) all.settle(error, executed === null ? null : executed.result);
     });
@@ -167,7 +170,7 @@ export class WriteBatcher {
 }
 
 /** Returns true if a command was not applied because it could not be encoded or decoded. */
-function isUnreadable(error: unknown): boolean {
+function isEncodingError(error: unknown): boolean {
   return error instanceof SmaltiError && error.code === 'ENCODING' && error.outcome === 'not-applied';
 }
 
@@ -178,28 +181,28 @@ export interface LastSent {
 
 /** Counts the clients that have sent a request recently, and are likely to send another soon. */
 class ActiveClients {
-  #window = 0;
+  #windowNumber = 0;
   /** The numbers of clients whose last request was in the current window, and in the previous one. */
-  #now = 0;
+  #currentCount = 0;
   #previousCount = 0;
 
   get count(): number {
-    return this.#now + this.#previousCount;
+    return this.#currentCount + this.#previousCount;
   }
 
   /** Advances to `now`, in milliseconds. One call per turn of the event loop is enough. */
   advanceTo(now: number): void {
-    const window = Math.floor(now / WINDOW_MS);
-    if (window === this.#window) return;
-    this.#previousCount = window === this.#window + 1 ? this.#now : 0;
-    this.#now = 0;
-    this.#window = window;
+    const window = Math.floor(now / ACTIVITY_WINDOW_MS);
+    if (window === this.#windowNumber) return;
+    this.#previousCount = window === this.#windowNumber + 1 ? this.#currentCount : 0;
+    this.#currentCount = 0;
+    this.#windowNumber = window;
   }
 
   markActive(client: LastSent): void {
-    if (client.window === this.#window) return;
-    if (client.window === this.#window - 1) this.#previousCount--;
-    this.#now++;
-    client.window = this.#window;
+    if (client.window === this.#windowNumber) return;
+    if (client.window === this.#windowNumber - 1) this.#previousCount--;
+    this.#currentCount++;
+    client.window = this.#windowNumber;
   }
 }

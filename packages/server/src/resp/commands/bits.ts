@@ -1,23 +1,23 @@
 import { type BitAction, type BitField, parseInteger } from '@smalti/keyspace';
-import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import { type Arguments, reject, withArgs } from '../arguments/arguments.ts';
 import type { Call, RespCommand } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { shapeRenderer, submit } from '../execution/writes.ts';
 import { NESTED, ONLY_ELEMENT } from '../protocol/shapes.ts';
 
-const bitmaps = { group: 'bitmap', since: 4, keys: [1, 1, 1] } as const;
-const WRITES_WHOLE = 'The value has at most 64 MiB, and a write copies it.';
+const bitmapSpec = { group: 'bitmap', since: 4, keys: [1, 1, 1] } as const;
+const WRITE_COPIES_NOTE = 'The value has at most 64 MiB, and a write copies it.';
 
 /** The commands that treat a string as an array of bits. */
 export const bitCommands: readonly RespCommand[] = [
   {
-    ...bitmaps,
+    ...bitmapSpec,
     name: 'setbit',
     arity: 4,
     flags: ['write', 'denyoom'],
     summary: 'Sets a bit, and returns its old value.',
-    differs: WRITES_WHOLE,
-    run: parsing((call, args) => {
+    differs: WRITE_COPIES_NOTE,
+    run: withArgs((call, args) => {
       const [key, offset, bit] = [args.next(), toOffset(args.next()), args.next()];
       if (bit !== '0' && bit !== '1') reject('ERR bit is not an integer or out of range');
       const actions: BitAction[] = [['set', [false, 1, offset], Number(bit), 'wrap']];
@@ -25,12 +25,12 @@ export const bitCommands: readonly RespCommand[] = [
     }),
   },
   {
-    ...bitmaps,
+    ...bitmapSpec,
     name: 'getbit',
     arity: 3,
     flags: ['readonly', 'fast'],
     summary: 'Returns a bit.',
-    run: parsing((call, args) =>
+    run: withArgs((call, args) =>
       askList(
         call,
         { op: 'bitget', key: args.next(), bitFields: [[false, 1, toOffset(args.next())]] },
@@ -39,37 +39,37 @@ export const bitCommands: readonly RespCommand[] = [
     ),
   },
   {
-    ...bitmaps,
+    ...bitmapSpec,
     name: 'bitcount',
     arity: -2,
     flags: ['readonly'],
     summary: 'Counts the bits that are set.',
-    run: parsing((call, args) => {
+    run: withArgs((call, args) => {
       const key = args.next();
       if (args.left === 1) reject();
       return askList(call, { op: 'bitcount', key, ...parseRange(args) }, NESTED);
     }),
   },
   {
-    ...bitmaps,
+    ...bitmapSpec,
     name: 'bitpos',
     arity: -3,
     flags: ['readonly'],
     summary: 'Finds the first bit that is set, or that is clear.',
-    run: parsing((call, args) => {
+    run: withArgs((call, args) => {
       const [key, bit] = [args.next(), args.integer()];
       if (bit !== 0 && bit !== 1) reject('ERR The bit argument must be 1 or 0.');
       return askList(call, { op: 'bitpos', key, bit: bit === 1, ...parseRange(args) }, NESTED);
     }),
   },
   {
-    ...bitmaps,
+    ...bitmapSpec,
     name: 'bitop',
     arity: -4,
     flags: ['write', 'denyoom'],
     keys: [2, -1, 1],
     summary: 'Combines strings bit by bit, and stores the result.',
-    run: parsing((call, args) => {
+    run: withArgs((call, args) => {
       const how = args.oneOf(['and', 'or', 'xor', 'not']) ?? reject();
       const [to, keys] = [args.next(), args.rest()];
       if (how === 'not' && keys.length > 1) reject('ERR BITOP NOT must be called with a single source key.');
@@ -77,21 +77,21 @@ export const bitCommands: readonly RespCommand[] = [
     }),
   },
   {
-    ...bitmaps,
+    ...bitmapSpec,
     name: 'bitfield',
     arity: -2,
     flags: ['write', 'denyoom'],
     summary: 'Reads, sets and increments integers of any width within a string.',
-    differs: WRITES_WHOLE,
-    run: parsing((call, args) => bitfield(call, args, true)),
+    differs: WRITE_COPIES_NOTE,
+    run: withArgs((call, args) => bitfield(call, args, true)),
   },
   {
-    ...bitmaps,
+    ...bitmapSpec,
     name: 'bitfield_ro',
     arity: -2,
     flags: ['readonly', 'fast'],
     summary: 'Reads integers of any width within a string.',
-    run: parsing((call, args) => bitfield(call, args, false)),
+    run: withArgs((call, args) => bitfield(call, args, false)),
   },
 ];
 

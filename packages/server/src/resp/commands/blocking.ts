@@ -1,24 +1,24 @@
 import type { KvResult } from '@smalti/keyspace';
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { parseScore } from '../arguments/scores.ts';
 import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { type BlockingPop, popOrBlock } from '../execution/blocking-pop.ts';
 import type { Refill } from '../execution/undo-pop.ts';
 import { array, bulk, double, failure, nil, nullArray } from '../protocol/reply.ts';
-import { parseSide, type Side, takenWithKey } from './lists.ts';
-import { membersWithKey } from './sorted-sets.ts';
+import { keyAndElementsRenderer, parseSide, type Side } from './lists.ts';
+import { keyAndMembersRenderer } from './sorted-sets.ts';
 
-const lists = { group: 'list', since: 3 } as const;
-const sortedSets = { group: 'sorted-set', since: 3 } as const;
+const listSpec = { group: 'list', since: 3 } as const;
+const sortedSetSpec = { group: 'sorted-set', since: 3 } as const;
 const blockingFlags = ['write', 'blocking'];
 /** Timeouts in milliseconds are signed 64-bit integers. */
-const MAX_MS = 2 ** 63;
+const MAX_TIMEOUT_MS = 2 ** 63;
 
 /** The blocking commands. */
 export const blockingCommands: readonly RespCommand[] = [
   {
-    ...lists,
+    ...listSpec,
     name: 'blpop',
     arity: -3,
     flags: blockingFlags,
@@ -29,7 +29,7 @@ export const blockingCommands: readonly RespCommand[] = [
     run: (call) => popElement(call, 'left'),
   },
   {
-    ...lists,
+    ...listSpec,
     name: 'brpop',
     arity: -3,
     flags: blockingFlags,
@@ -38,7 +38,7 @@ export const blockingCommands: readonly RespCommand[] = [
     run: (call) => popElement(call, 'right'),
   },
   {
-    ...lists,
+    ...listSpec,
     name: 'blmpop',
     arity: -5,
     flags: blockingFlags,
@@ -50,11 +50,11 @@ export const blockingCommands: readonly RespCommand[] = [
       const asked = parseMultiKeyPop(call.words, 2, ['left', 'right']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
-      return popOrBlock(call, listPop(keys, side, count, takenWithKey(call)), timeout);
+      return popOrBlock(call, listPop(keys, side, count, keyAndElementsRenderer(call)), timeout);
     },
   },
   {
-    ...lists,
+    ...listSpec,
     name: 'blmove',
     arity: 6,
     flags: [...blockingFlags, 'denyoom'],
@@ -62,11 +62,11 @@ export const blockingCommands: readonly RespCommand[] = [
     summary: 'Moves an element from one list to another, blocking until there is one.',
     run(call) {
       const [from, side] = [parseSide(word(call, 3)), parseSide(word(call, 4))];
-      return from === null || side === null ? SYNTAX : move(call, from, side, word(call, 5));
+      return from === null || side === null ? SYNTAX_ERROR : move(call, from, side, word(call, 5));
     },
   },
   {
-    ...lists,
+    ...listSpec,
     name: 'brpoplpush',
     arity: 4,
     flags: [...blockingFlags, 'denyoom'],
@@ -75,7 +75,7 @@ export const blockingCommands: readonly RespCommand[] = [
     run: (call) => move(call, 'right', 'left', word(call, 3)),
   },
   {
-    ...sortedSets,
+    ...sortedSetSpec,
     name: 'bzpopmin',
     arity: -3,
     flags: [...blockingFlags, 'fast'],
@@ -84,7 +84,7 @@ export const blockingCommands: readonly RespCommand[] = [
     run: (call) => popMember(call, 'min'),
   },
   {
-    ...sortedSets,
+    ...sortedSetSpec,
     name: 'bzpopmax',
     arity: -3,
     flags: [...blockingFlags, 'fast'],
@@ -93,7 +93,7 @@ export const blockingCommands: readonly RespCommand[] = [
     run: (call) => popMember(call, 'max'),
   },
   {
-    ...sortedSets,
+    ...sortedSetSpec,
     name: 'bzmpop',
     arity: -5,
     flags: blockingFlags,
@@ -105,7 +105,7 @@ export const blockingCommands: readonly RespCommand[] = [
       const asked = parseMultiKeyPop(call.words, 2, ['min', 'max']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
-      return popOrBlock(call, sortedSetPop(keys, side, count, membersWithKey(call)), timeout);
+      return popOrBlock(call, sortedSetPop(keys, side, count, keyAndMembersRenderer(call)), timeout);
     },
   },
 ];
@@ -114,7 +114,7 @@ export const blockingCommands: readonly RespCommand[] = [
 function parseTimeout(text: string): number | string {
   const seconds = parseScore(text);
   if (seconds === null) return failure('ERR timeout is not a float or out of range');
-  if (seconds * 1_000 >= MAX_MS) return failure('ERR timeout is out of range');
+  if (seconds * 1_000 >= MAX_TIMEOUT_MS) return failure('ERR timeout is out of range');
   return seconds < 0 ? failure('ERR timeout is negative') : Math.ceil(seconds * 1_000);
 }
 

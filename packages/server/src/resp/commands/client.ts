@@ -1,11 +1,11 @@
-import { type Arguments, parsing, reject, SYNTAX, toInteger } from '../arguments/arguments.ts';
+import { type Arguments, reject, SYNTAX_ERROR, toInteger, withArgs } from '../arguments/arguments.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
 import { type Subcommand, subcommands } from '../execution/subcommands.ts';
 import { bulk, failure, integer, nil, OK, verbatim } from '../protocol/reply.ts';
 
 /** The only user. */
-export const USER = 'default';
+export const DEFAULT_USER = 'default';
 export const BAD_NAME = 'ERR Client names cannot contain spaces, newlines or special characters.';
 
 const CLIENT_TYPES = ['normal', 'pubsub', 'master', 'replica', 'slave'];
@@ -14,21 +14,21 @@ const UNBLOCKED = failure('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 type Filter = (client: ConnectionState) => boolean;
 
 /** Eviction does not exist here, so the flags that exempt a client from eviction have no effect. */
-const evictionFlag = {
+const noEvictionSubcommand = {
   arity: 3,
   help: '(ON|OFF): Has no effect, because nothing is evicted.',
-  run: (call: Call) => (/^(?:on|off)$/i.test(word(call, 2)) ? OK : SYNTAX),
+  run: (call: Call) => (/^(?:on|off)$/i.test(word(call, 2)) ? OK : SYNTAX_ERROR),
 };
 
 /** `CLIENT REPLY`. The reply queue drops the replies. Published messages and the confirmations of subscriptions are always sent. */
-const clientReply: Subcommand = {
+const replySubcommand: Subcommand = {
   arity: 3,
   help: '(ON|OFF|SKIP): Send replies, send none, or omit the reply to the next command.',
   run(call) {
     const { connection } = call;
     const mode = word(call, 2).toLowerCase();
     if (connection.transaction.open) return failure('ERR CLIENT REPLY is not allowed inside a transaction');
-    if (mode !== 'on' && mode !== 'off' && mode !== 'skip') return SYNTAX;
+    if (mode !== 'on' && mode !== 'off' && mode !== 'skip') return SYNTAX_ERROR;
     if (mode !== 'skip' || connection.replyMode !== 'off') connection.replyMode = mode;
     if (mode !== 'on') return '';
     call.unmute?.();
@@ -60,35 +60,35 @@ export const clientCommand: RespCommand = {
     info: {
       arity: 2,
       help: 'Describe this connection.',
-      run: ({ connection }) => verbatim(describe(connection), connection.protocol),
+      run: ({ connection }) => verbatim(describeClient(connection), connection.protocol),
     },
     list: {
       arity: -2,
       help: "[TYPE <type> | ID <id> ...]: Describe this node's connections.",
-      run: parsing(list),
+      run: withArgs(listClients),
     },
     kill: {
       arity: -3,
       help: '<ip:port> | (ID|ADDR|LADDR|TYPE|USER|SKIPME) <value> ...: Close the matching connections of this node.',
-      run: parsing(kill),
+      run: withArgs(killClients),
     },
     unblock: {
       arity: -3,
       help: '<id> [TIMEOUT|ERROR]: End the blocking command of a connection.',
-      run: parsing(unblock),
+      run: withArgs(unblock),
     },
-    reply: clientReply,
-    'no-evict': evictionFlag,
-    'no-touch': evictionFlag,
+    reply: replySubcommand,
+    'no-evict': noEvictionSubcommand,
+    'no-touch': noEvictionSubcommand,
   }),
 };
 
-export function isName(text: string): boolean {
+export function isValidName(text: string): boolean {
   return /^[!-~]*$/.test(text) && text.length <= 1_024;
 }
 
 function setName(call: Call): string {
-  if (!isName(word(call, 2))) return failure(BAD_NAME);
+  if (!isValidName(word(call, 2))) return failure(BAD_NAME);
   call.connection.name = word(call, 2);
   return OK;
 }
@@ -97,13 +97,14 @@ function setInfo(call: Call): string {
   const [name, value] = [word(call, 2).toLowerCase(), word(call, 3)];
   if (name !== 'lib-name' && name !== 'lib-ver')
     return failure(`ERR Unrecognized option '${word(call, 2).slice(0, 128)}'`);
-  if (!isName(value)) return failure(`ERR ${name} cannot contain spaces, newlines or special characters.`);
+  if (!isValidName(value))
+    return failure(`ERR ${name} cannot contain spaces, newlines or special characters.`);
   call.connection[name === 'lib-name' ? 'libraryName' : 'libraryVersion'] = value;
   return OK;
 }
 
 /** Returns a line of `CLIENT LIST`. Clients parse it strictly, so the fields about Redis's own buffers are included, with the value 0. */
-function describe(client: ConnectionState): string {
+function describeClient(client: ConnectionState): string {
   const { link, transaction, subscriptions } = client;
   const secondsSince = (time: number): number => Math.floor((performance.now() - time) / 1_000);
   const fields = {
@@ -132,7 +133,7 @@ function describe(client: ConnectionState): string {
     'tot-mem': link.held,
     events: 'r',
     cmd: client.lastCommand,
-    user: USER,
+    user: DEFAULT_USER,
     redir: -1,
     resp: client.protocol,
     'lib-name': client.libraryName,
@@ -160,7 +161,7 @@ function typeFilter(given: string): Filter {
   return ({ isSubscribed }) => type === (isSubscribed ? 'pubsub' : 'normal');
 }
 
-function list({ connection }: Call, args: Arguments): string {
+function listClients({ connection }: Call, args: Arguments): string {
   const { clients } = connection.server;
   args.next();
   let found = [...clients.values()];
@@ -168,10 +169,10 @@ function list({ connection }: Call, args: Arguments): string {
   else if (args.option('id', 1))
     found = args.rest().flatMap((id) => clients.get(Number(toInteger(id, 'ERR Invalid client ID'))) ?? []);
   else if (args.left > 0) reject();
-  return verbatim(found.map(describe).join(''), connection.protocol);
+  return verbatim(found.map(describeClient).join(''), connection.protocol);
 }
 
-function kill(call: Call, args: Arguments): string {
+function killClients(call: Call, args: Arguments): string {
   const { connection } = call;
   args.next();
   // The old form, `CLIENT KILL address`, replies differently, and can close the caller's own connection.
@@ -207,7 +208,7 @@ function killFilter(name: string, value: string): Filter {
     case 'type':
       return typeFilter(value);
     case 'user':
-      return value === USER ? () => true : reject(`ERR No such user '${value.slice(0, 128)}'`);
+      return value === DEFAULT_USER ? () => true : reject(`ERR No such user '${value.slice(0, 128)}'`);
     default:
       return reject();
   }

@@ -1,5 +1,5 @@
 import { type KvQuery, parseInteger } from '@smalti/keyspace';
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { parseRangeOptions } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
@@ -9,10 +9,10 @@ import { submit } from '../execution/writes.ts';
 import { failure } from '../protocol/reply.ts';
 import { ARRAY, COUNT, PAIRED_SCORES } from '../protocol/shapes.ts';
 
-const group = { group: 'sorted-set', since: 3 } as const;
+const sortedSetSpec = { group: 'sorted-set', since: 3 } as const;
 const noKeys = [0, 0, 0] as const;
 
-type Combined = Pick<Extract<KvQuery, { op: 'zcombine' }>, 'how' | 'keys' | 'weights' | 'aggregate'>;
+type CombineArguments = Pick<Extract<KvQuery, { op: 'zcombine' }>, 'how' | 'keys' | 'weights' | 'aggregate'>;
 
 /** The options after the keys, other than `WEIGHTS` and `AGGREGATE`. */
 interface TrailingOptions {
@@ -21,18 +21,18 @@ interface TrailingOptions {
 }
 
 /** The trailing option that a command accepts. */
-type Ending = 'scores' | 'limit' | 'nothing';
+type TrailingOptionKind = 'scores' | 'limit' | 'nothing';
 
 /** Commands that build a sorted set from several others, or from a range of one. */
 export const combinedScoreCommands: readonly RespCommand[] = [
-  readCommand('zunion', 'union', 'Returns the union of sorted sets.'),
-  readCommand('zinter', 'inter', 'Returns the intersection of sorted sets.'),
-  readCommand('zdiff', 'diff', 'Returns the difference between the first sorted set and the others.'),
-  storeCommand('zunionstore', 'union', 'Stores the union of sorted sets.'),
-  storeCommand('zinterstore', 'inter', 'Stores the intersection of sorted sets.'),
-  storeCommand('zdiffstore', 'diff', 'Stores the difference between the first sorted set and the others.'),
+  defineRead('zunion', 'union', 'Returns the union of sorted sets.'),
+  defineRead('zinter', 'inter', 'Returns the intersection of sorted sets.'),
+  defineRead('zdiff', 'diff', 'Returns the difference between the first sorted set and the others.'),
+  defineStore('zunionstore', 'union', 'Stores the union of sorted sets.'),
+  defineStore('zinterstore', 'inter', 'Stores the intersection of sorted sets.'),
+  defineStore('zdiffstore', 'diff', 'Stores the difference between the first sorted set and the others.'),
   {
-    ...group,
+    ...sortedSetSpec,
     name: 'zintercard',
     arity: -3,
     flags: ['readonly'],
@@ -46,7 +46,7 @@ export const combinedScoreCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...group,
+    ...sortedSetSpec,
     name: 'zrangestore',
     arity: -5,
     flags: ['write', 'denyoom'],
@@ -56,15 +56,15 @@ export const combinedScoreCommands: readonly RespCommand[] = [
       const asked = parseRangeOptions(call.words.slice(1), { by: null, direction: null });
       if (typeof asked === 'string') return asked;
       const { scores, ...page } = asked;
-      if (scores) return SYNTAX;
+      if (scores) return SYNTAX_ERROR;
       return submit(call, { op: 'zstorerange', to: word(call, 1), key: word(call, 2), ...page });
     },
   },
 ];
 
-function readCommand(name: string, how: Combined['how'], summary: string): RespCommand {
+function defineRead(name: string, how: CombineArguments['how'], summary: string): RespCommand {
   return {
-    ...group,
+    ...sortedSetSpec,
     name,
     arity: -3,
     flags: ['readonly'],
@@ -79,9 +79,9 @@ function readCommand(name: string, how: Combined['how'], summary: string): RespC
   };
 }
 
-function storeCommand(name: string, how: Combined['how'], summary: string): RespCommand {
+function defineStore(name: string, how: CombineArguments['how'], summary: string): RespCommand {
   return {
-    ...group,
+    ...sortedSetSpec,
     name,
     arity: -4,
     flags: ['write', 'denyoom'],
@@ -103,17 +103,17 @@ function storeCommand(name: string, how: Combined['how'], summary: string): Resp
 function parseCombined(
   call: Call,
   from: number,
-  how: Combined['how'],
-  ending: Ending,
-): (Combined & TrailingOptions) | string {
+  how: CombineArguments['how'],
+  ending: TrailingOptionKind,
+): (CombineArguments & TrailingOptions) | string {
   const number = parseInteger(word(call, from));
   if (number === null) return NOT_AN_INTEGER;
   const name = word(call, 0).toLowerCase();
   if (number < 1) return failure(`ERR at least 1 input key is needed for '${name}' command`);
-  if (number > call.words.length - from - 1) return SYNTAX;
+  if (number > call.words.length - from - 1) return SYNTAX_ERROR;
   const first = from + 1 + Number(number);
   const keys = call.words.slice(from + 1, first);
-  let [weights, aggregate]: [number[], Combined['aggregate']] = [[], 'sum'];
+  let [weights, aggregate]: [number[], CombineArguments['aggregate']] = [[], 'sum'];
   let [scores, limit] = [false, 0];
   for (let at = first; at < call.words.length; at++) {
     const option = word(call, at).toLowerCase();
@@ -127,7 +127,7 @@ function parseCombined(
       const named = (['sum', 'min', 'max'] as const).find(
         (each) => each === word(call, at + 1).toLowerCase(),
       );
-      if (named === undefined) return SYNTAX;
+      if (named === undefined) return SYNTAX_ERROR;
       aggregate = named;
       at++;
     } else if (ending === 'scores' && option === 'withscores') {
@@ -137,7 +137,7 @@ function parseCombined(
       if (typeof parsed === 'string') return parsed;
       limit = parsed;
       at++;
-    } else return SYNTAX;
+    } else return SYNTAX_ERROR;
   }
   return { how, keys, weights, aggregate, scores, limit };
 }

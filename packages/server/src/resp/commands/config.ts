@@ -1,7 +1,7 @@
 import { type KvPlainCommand, normalizeEventFlags } from '@smalti/keyspace';
 import { matchesGlob } from '@smalti/node/internal';
-import { SYNTAX } from '../arguments/arguments.ts';
-import { ALL_BYTES, type Call, type RespCommand, word } from '../context/command.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
+import { type Call, OVER_LIMIT_BYTES, type RespCommand, word } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
 import { MAX_SLOW_LOG_LENGTH } from '../context/slow-log.ts';
 import { subcommands } from '../execution/subcommands.ts';
@@ -20,27 +20,27 @@ interface Parameter {
   replicate?(value: string): KvPlainCommand | string;
 }
 
-const IMMUTABLE = "can't set immutable config";
+const IMMUTABLE_ERROR = "can't set immutable config";
 
-const fixed = (value: string | number): Parameter => ({ get: () => value });
+const fixedParameter = (value: string | number): Parameter => ({ get: () => value });
 
 /** The Redis settings that describe this node. For example, every write is on disk before it is acknowledged. */
 const PARAMETERS: ReadonlyMap<string, Parameter> = new Map(
   Object.entries<Parameter>({
-    appendfsync: fixed('always'),
-    appendonly: fixed('yes'),
+    appendfsync: fixedParameter('always'),
+    appendonly: fixedParameter('yes'),
     bind: { get: ({ service: { node } }) => node.resp.slice(0, node.resp.lastIndexOf(':')) },
-    databases: fixed(16),
+    databases: fixedParameter(16),
     maxclients: { get: ({ server }) => server.maxConnections },
     maxmemory: {
       get: ({ service }) => service.memory?.use.limit ?? 0,
       parse(text, { service: { memory } }) {
         const bytes = parseMemory(text);
         if (bytes === null) return 'argument must be a memory value';
-        return memory?.setLimit === undefined ? IMMUTABLE : () => memory.setLimit?.(bytes || null);
+        return memory?.setLimit === undefined ? IMMUTABLE_ERROR : () => memory.setLimit?.(bytes || null);
       },
     },
-    'maxmemory-policy': fixed('noeviction'),
+    'maxmemory-policy': fixedParameter('noeviction'),
     'notify-keyspace-events': {
       get: ({ service }) => service.machine.eventFlags ?? service.notifyKeyspaceEvents ?? '',
       replicate(value) {
@@ -51,10 +51,10 @@ const PARAMETERS: ReadonlyMap<string, Parameter> = new Map(
       },
     },
     port: { get: ({ service: { node } }) => node.resp.slice(node.resp.lastIndexOf(':') + 1) },
-    save: fixed(''),
+    save: fixedParameter(''),
     'slowlog-log-slower-than': slowLogParameter('thresholdUs', -1, Number.MAX_SAFE_INTEGER),
     'slowlog-max-len': slowLogParameter('maxLength', 0, MAX_SLOW_LOG_LENGTH),
-    timeout: fixed(0),
+    timeout: fixedParameter(0),
   }),
 );
 
@@ -71,8 +71,8 @@ export const configCommand: RespCommand = {
   isStep: (words) => words[1]?.toLowerCase() === 'set' && words.some(isReplicated),
   hasSubcommands: true,
   run: subcommands({
-    get: { arity: -3, help: '<pattern> ...: Return the matching settings.', run: get },
-    set: { arity: -4, help: '<name> <value> ...: Change settings.', run: set },
+    get: { arity: -3, help: '<pattern> ...: Return the matching settings.', run: getConfig },
+    set: { arity: -4, help: '<name> <value> ...: Change settings.', run: setConfig },
     resetstat: {
       arity: 2,
       help: 'Reset the statistics that INFO reports.',
@@ -109,7 +109,7 @@ function parseMemory(text: string): number | null {
   return Number.isSafeInteger(bytes) ? bytes : null;
 }
 
-function get({ words, connection }: Call): string {
+function getConfig({ words, connection }: Call): string {
   const patterns = words.slice(2).map((pattern) => pattern.toLowerCase());
   const found = [...PARAMETERS].filter(([name]) => patterns.some((pattern) => matchesGlob(pattern, name)));
   return map(
@@ -119,9 +119,9 @@ function get({ words, connection }: Call): string {
 }
 
 /** Changes all of the settings, or none. A setting that cannot be changed still accepts its current value. */
-function set(call: Call): string | null {
+function setConfig(call: Call): string | null {
   const { words, connection } = call;
-  if (words.length % 2 === 1) return SYNTAX;
+  if (words.length % 2 === 1) return SYNTAX_ERROR;
   const changes: (() => void)[] = [];
   let replicated: KvPlainCommand | null = null;
   for (let at = 2; at < words.length; at += 2) {
@@ -131,7 +131,7 @@ function set(call: Call): string | null {
       return failure(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`);
     // A replicated setting is never skipped as unchanged, because this node's copy of it may be stale.
     if (parameter.replicate === undefined && String(parameter.get(connection)) === value) continue;
-    const change = parameter.replicate?.(value) ?? parameter.parse?.(value, connection) ?? IMMUTABLE;
+    const change = parameter.replicate?.(value) ?? parameter.parse?.(value, connection) ?? IMMUTABLE_ERROR;
     if (typeof change === 'string')
       return failure(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${change}`);
     if (typeof change === 'function') changes.push(change);
@@ -143,6 +143,6 @@ function set(call: Call): string | null {
   };
   if (replicated === null) return finish();
   // Hold later requests back, because a later CONFIG GET reads this node's state.
-  call.weigh(ALL_BYTES);
+  call.weigh(OVER_LIMIT_BYTES);
   return submit(call, replicated, (result, plain) => (result.kind === 'error' ? plain(result) : finish()));
 }

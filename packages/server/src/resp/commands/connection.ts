@@ -1,10 +1,10 @@
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { REDIS_VERSION } from '../execution/info-text.ts';
 import { array, bulk, failure, integer, map, OK, type Protocol, simple } from '../protocol/reply.ts';
-import { BAD_NAME, isName, USER } from './client.ts';
+import { BAD_NAME, DEFAULT_USER, isValidName } from './client.ts';
 
-const NO_PASSWORD =
+const NO_PASSWORD_ERROR =
   'ERR AUTH <password> called without any password configured for the default user. ' +
   'Are you sure your configuration is correct?';
 
@@ -14,12 +14,12 @@ const HELLO_NEEDS_AUTH = failure(
     'option can be used to authenticate the client and select the RESP protocol version at the same time',
 );
 
-const keyless = { keys: [0, 0, 0], group: 'connection' } as const;
+const keylessSpec = { keys: [0, 0, 0], group: 'connection' } as const;
 
 /** Commands about the connection itself. */
 export const connectionCommands: readonly RespCommand[] = [
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'ping',
     arity: -1,
     flags: ['fast'],
@@ -31,7 +31,7 @@ export const connectionCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'echo',
     arity: 2,
     flags: ['fast'],
@@ -39,7 +39,7 @@ export const connectionCommands: readonly RespCommand[] = [
     run: (call) => bulk(word(call, 1)),
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'hello',
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
@@ -48,22 +48,22 @@ export const connectionCommands: readonly RespCommand[] = [
     run: hello,
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'auth',
     arity: -2,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
     summary: 'Authenticates the connection.',
     differs: 'There is one user, `default`.',
     run(call) {
-      if (call.words.length > 3) return SYNTAX;
+      if (call.words.length > 3) return SYNTAX_ERROR;
       const isNamed = call.words.length === 3;
-      if (!isNamed && !call.connection.server.access.needsPassword) return failure(NO_PASSWORD);
-      const user = isNamed ? word(call, 1) : USER;
-      return refusalOfPassword(call, user, call.words.at(-1) ?? '') ?? OK;
+      if (!isNamed && !call.connection.server.access.needsPassword) return failure(NO_PASSWORD_ERROR);
+      const user = isNamed ? word(call, 1) : DEFAULT_USER;
+      return authenticateOrRefuse(call, user, call.words.at(-1) ?? '') ?? OK;
     },
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'readonly',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
@@ -72,7 +72,7 @@ export const connectionCommands: readonly RespCommand[] = [
     run: (call) => setReadonly(call, true),
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'readwrite',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
@@ -81,7 +81,7 @@ export const connectionCommands: readonly RespCommand[] = [
     run: (call) => setReadonly(call, false),
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'quit',
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
@@ -93,7 +93,7 @@ export const connectionCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'reset',
     arity: 1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
@@ -126,11 +126,11 @@ function setReadonly({ connection }: Call, on: boolean): string {
  *
  * As in Redis, any password is accepted if none is required, so clients can be configured before the nodes.
  */
-function refusalOfPassword({ connection }: Call, user: string, password: string): string | null {
+function authenticateOrRefuse({ connection }: Call, user: string, password: string): string | null {
   const { access } = connection.server;
   // The password is always compared first, so that the timing reveals nothing.
   const isRight = access.isPassword(password) || !access.needsPassword;
-  if (!isRight || user !== USER) return WRONG_PASSWORD;
+  if (!isRight || user !== DEFAULT_USER) return WRONG_PASSWORD;
   connection.authenticated = true;
   return null;
 }
@@ -160,10 +160,10 @@ function hello(call: Call): string {
       return failure(`ERR Syntax error in HELLO option '${word(call, at).slice(0, 128)}'`);
     }
     name = word(call, at + 1);
-    if (!isName(name)) return failure(BAD_NAME);
+    if (!isValidName(name)) return failure(BAD_NAME);
     at += 2;
   }
-  const refusal = login === null ? null : refusalOfPassword(call, ...login);
+  const refusal = login === null ? null : authenticateOrRefuse(call, ...login);
   if (refusal !== null) return refusal;
   if (!connection.authenticated) return HELLO_NEEDS_AUTH;
   connection.protocol = protocol;

@@ -1,20 +1,20 @@
 import { isDatabase, parseInteger } from '@smalti/keyspace';
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
-import { ALL_BYTES, type Call, type RespCommand, word } from '../context/command.ts';
+import { type Call, OVER_LIMIT_BYTES, type RespCommand, word } from '../context/command.ts';
 import { readMachine } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, OK } from '../protocol/reply.ts';
 
 /** The state machine version that added databases 1 to 15. */
-const DATABASES_SINCE = 4;
+const DATABASES_MIN_VERSION = 4;
 
-export const SAME_KEY = failure('ERR source and destination objects are the same');
+export const SAME_KEY_ERROR = failure('ERR source and destination objects are the same');
 const NO_SUCH_DATABASE = failure('ERR DB index is out of range');
 const NOT_AN_INT32 = failure('ERR value is out of range, value must between -2147483648 and 2147483647');
 
-const flushing = { arity: -1, flags: ['write'], keys: [0, 0, 0], group: 'server' } as const;
+const flushSpec = { arity: -1, flags: ['write'], keys: [0, 0, 0], group: 'server' } as const;
 
 /** The commands that select, empty and exchange databases. */
 export const databaseCommands: readonly RespCommand[] = [
@@ -37,12 +37,12 @@ export const databaseCommands: readonly RespCommand[] = [
     keys: [1, 1, 1],
     group: 'generic',
     summary: 'Moves a key to another database.',
-    since: DATABASES_SINCE,
+    since: DATABASES_MIN_VERSION,
     run(call) {
       const target = parseDatabase(word(call, 2));
       if (typeof target === 'string') return target;
       return target === call.connection.db
-        ? SAME_KEY
+        ? SAME_KEY_ERROR
         : submit(call, { op: 'move', key: word(call, 1), target });
     },
   },
@@ -53,7 +53,7 @@ export const databaseCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     group: 'server',
     summary: 'Exchanges the keys of two databases.',
-    since: DATABASES_SINCE,
+    since: DATABASES_MIN_VERSION,
     run(call) {
       const [first, second] = [parseDatabase(word(call, 1)), parseDatabase(word(call, 2))];
       if (typeof first === 'string' && first !== NO_SUCH_DATABASE)
@@ -65,16 +65,16 @@ export const databaseCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...flushing,
+    ...flushSpec,
     name: 'flushall',
     summary: 'Deletes all keys of all databases.',
     run: flushAll,
   },
   {
-    ...flushing,
+    ...flushSpec,
     name: 'flushdb',
     summary: 'Deletes all keys of the selected database.',
-    run: (call) => (isFlushMode(call) ? submit(call, { op: 'flushall' }) : SYNTAX),
+    run: (call) => (hasValidFlushMode(call) ? submit(call, { op: 'flushall' }) : SYNTAX_ERROR),
   },
 ];
 
@@ -91,7 +91,7 @@ function select(call: Call): string | null {
   const db = parseDatabase(word(call, 1));
   if (typeof db === 'string') return db;
   const choose = (): string => {
-    const refusal = db === 0 ? null : refuseVersion(call, `SELECT ${db}`, DATABASES_SINCE);
+    const refusal = db === 0 ? null : refuseVersion(call, `SELECT ${db}`, DATABASES_MIN_VERSION);
     // Between MULTI and EXEC, the command is only checked.
     if (refusal === null && !connection.transaction.open) connection.db = db;
     return refusal ?? OK;
@@ -100,10 +100,10 @@ function select(call: Call): string | null {
 }
 
 function flushAll(call: Call): string | null {
-  if (!isFlushMode(call)) return SYNTAX;
+  if (!hasValidFlushMode(call)) return SYNTAX_ERROR;
   const { server } = call.connection;
   return withCurrentVersion(call, () =>
-    submit(call, { op: server.machineVersion >= DATABASES_SINCE ? 'flushdbs' : 'flushall' }),
+    submit(call, { op: server.machineVersion >= DATABASES_MIN_VERSION ? 'flushdbs' : 'flushall' }),
   );
 }
 
@@ -112,11 +112,12 @@ function flushAll(call: Call): string | null {
  * machine version, so the check needs a read barrier.
  */
 function withCurrentVersion(call: Call, run: () => string | null): string | null {
-  if (call.connection.server.machineVersion >= DATABASES_SINCE || call.collect !== undefined) return run();
-  call.weigh(ALL_BYTES);
+  if (call.connection.server.machineVersion >= DATABASES_MIN_VERSION || call.collect !== undefined)
+    return run();
+  call.weigh(OVER_LIMIT_BYTES);
   return readMachine(call, run);
 }
 
-function isFlushMode({ words: [, mode = 'sync', ...more] }: Call): boolean {
+function hasValidFlushMode({ words: [, mode = 'sync', ...more] }: Call): boolean {
   return more.length === 0 && /^a?sync$/i.test(mode);
 }

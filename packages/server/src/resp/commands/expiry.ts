@@ -12,90 +12,90 @@ import { ask } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 
-const oneKey = { keys: [1, 1, 1], group: 'generic' } as const;
-const write = ['write', 'fast'];
-const read = ['readonly', 'fast'];
+const oneKeySpec = { keys: [1, 1, 1], group: 'generic' } as const;
+const writeFlags = ['write', 'fast'];
+const readFlags = ['readonly', 'fast'];
 
-const KEY_IS_ABSENT = integer(-2);
-const NEVER_EXPIRES = integer(-1);
+const NO_KEY_REPLY = integer(-2);
+const NO_EXPIRY_REPLY = integer(-1);
 const NX_CONFLICT = failure('ERR NX and XX, GT or LT options at the same time are not compatible');
-const GT_AND_LT = failure('ERR GT and LT options at the same time are not compatible');
+const GT_AND_LT_ERROR = failure('ERR GT and LT options at the same time are not compatible');
 
 /** Commands for key expiry. */
 export const expiryCommands: readonly RespCommand[] = [
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'expire',
     arity: -3,
-    flags: write,
+    flags: writeFlags,
     summary: "Sets a key's time to live in seconds.",
     run: (call) => expire(call, 'seconds'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'pexpire',
     arity: -3,
-    flags: write,
+    flags: writeFlags,
     summary: "Sets a key's time to live in milliseconds.",
     run: (call) => expire(call, 'milliseconds'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'expireat',
     arity: -3,
-    flags: write,
+    flags: writeFlags,
     summary: "Sets a key's expiry as a Unix time in seconds.",
     since: 2,
     run: (call) => expire(call, 'seconds', 'at'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'pexpireat',
     arity: -3,
-    flags: write,
+    flags: writeFlags,
     summary: "Sets a key's expiry as a Unix time in milliseconds.",
     since: 2,
     run: (call) => expire(call, 'milliseconds', 'at'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'persist',
     arity: 2,
-    flags: write,
+    flags: writeFlags,
     summary: "Removes a key's expiry.",
     run: (call) => submit(call, { op: 'persist', key: word(call, 1) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'ttl',
     arity: 2,
-    flags: read,
+    flags: readFlags,
     summary: "Returns a key's time to live in seconds.",
     differs: 'Counts down by the clock of the node that serves the command.',
     run: (call) => timeToLive(call, 'seconds'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'pttl',
     arity: 2,
-    flags: read,
+    flags: readFlags,
     summary: "Returns a key's time to live in milliseconds.",
     differs: 'As with `TTL`.',
     run: (call) => timeToLive(call, 'milliseconds'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'expiretime',
     arity: 2,
-    flags: read,
+    flags: readFlags,
     summary: "Returns a key's expiry as a Unix time in seconds.",
     run: (call) => expireTime(call, 'seconds'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'pexpiretime',
     arity: 2,
-    flags: read,
+    flags: readFlags,
     summary: "Returns a key's expiry as a Unix time in milliseconds.",
     run: (call) => expireTime(call, 'milliseconds'),
   },
@@ -128,7 +128,7 @@ function parseConditions(
     given.add(option);
   }
   if (given.has('nx') && given.size > 1) return { problem: NX_CONFLICT };
-  if (given.has('gt') && given.has('lt')) return { problem: GT_AND_LT };
+  if (given.has('gt') && given.has('lt')) return { problem: GT_AND_LT_ERROR };
   if (given.has('nx')) return { when: 'nx' };
   if (given.has('gt')) return { when: given.has('xx') ? 'xx-gt' : 'gt' };
   if (given.has('lt')) return { when: given.has('xx') ? 'xx-lt' : 'lt' };
@@ -140,7 +140,7 @@ function parseConditions(
  * from the TTL.
  */
 function timeToLive(call: Call, unit: Unit): string | null {
-  return askExpiry(call, (at, time) => {
+  return queryExpiry(call, (at, time) => {
     const now = Math.max(time, timeOf(call.connection.service));
     const rest = typeof at === 'number' ? Math.max(0, at - now) : at - BigInt(Math.floor(now));
     return inUnits(rest, unit);
@@ -148,18 +148,18 @@ function timeToLive(call: Call, unit: Unit): string | null {
 }
 
 function expireTime(call: Call, unit: Unit): string | null {
-  return askExpiry(call, (at) => {
+  return queryExpiry(call, (at) => {
     const { leadMs } = call.connection.service.machine;
     return inUnits(typeof at === 'number' ? at - leadMs : at - BigInt(leadMs), unit);
   });
 }
 
 /** @param count computes the reply from the key's expiry time and the group time of the result. */
-function askExpiry(call: Call, count: (at: KvInteger, time: number) => KvInteger): string | null {
+function queryExpiry(call: Call, count: (at: KvInteger, time: number) => KvInteger): string | null {
   return ask(call, { op: 'expiry', key: word(call, 1) }, (result, plain) => {
-    if (result.kind === 'value') return KEY_IS_ABSENT;
+    if (result.kind === 'value') return NO_KEY_REPLY;
     if (result.kind !== 'expiry') return plain(result);
-    return result.at === null ? NEVER_EXPIRES : integer(count(result.at, result.time));
+    return result.at === null ? NO_EXPIRY_REPLY : integer(count(result.at, result.time));
   });
 }
 

@@ -1,12 +1,12 @@
 import { timeOf } from '@smalti/node/internal';
-import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import { type Arguments, reject, withArgs } from '../arguments/arguments.ts';
 import { expiryRenderer, type Unit } from '../arguments/integers.ts';
 import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { array, integer } from '../protocol/reply.ts';
 
-const oneKey = { keys: [1, 1, 1], group: 'hash', since: 6 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'hash', since: 6 } as const;
 const UNITS = [
   { unit: 'seconds', prefix: 'h' },
   { unit: 'milliseconds', prefix: 'hp' },
@@ -17,47 +17,47 @@ const MS_PER_UNIT: Readonly<Record<Unit, number>> = { seconds: 1_000, millisecon
 export const fieldExpiryCommands: readonly RespCommand[] = [
   ...UNITS.flatMap(({ unit, prefix }): RespCommand[] => [
     {
-      ...oneKey,
+      ...oneKeySpec,
       name: `${prefix}expire`,
       arity: -6,
       flags: ['write', 'fast'],
       summary: `Sets the time to live of fields in ${unit}.`,
       differs:
         'As in Redis 7.4, except that invalid arguments are reported before a wrong type, and that no `hexpired` event follows.',
-      run: parsing((call, args) => expire(call, args, unit, 'in')),
+      run: withArgs((call, args) => expire(call, args, unit, 'in')),
     },
     {
-      ...oneKey,
+      ...oneKeySpec,
       name: `${prefix}expireat`,
       arity: -6,
       flags: ['write', 'fast'],
       summary: `Sets the expiry of fields as a Unix time in ${unit}.`,
-      run: parsing((call, args) => expire(call, args, unit, 'at')),
+      run: withArgs((call, args) => expire(call, args, unit, 'at')),
     },
     {
-      ...oneKey,
+      ...oneKeySpec,
       name: `${prefix}ttl`,
       arity: -5,
       flags: ['readonly', 'fast'],
       summary: `Returns the time to live of fields in ${unit}.`,
-      run: parsing((call, args) => askExpiries(call, args, unit, 'in')),
+      run: withArgs((call, args) => queryExpiries(call, args, unit, 'in')),
     },
     {
-      ...oneKey,
+      ...oneKeySpec,
       name: `${prefix}expiretime`,
       arity: -5,
       flags: ['readonly', 'fast'],
       summary: `Returns the expiry of fields as a Unix time in ${unit}.`,
-      run: parsing((call, args) => askExpiries(call, args, unit, 'at')),
+      run: withArgs((call, args) => queryExpiries(call, args, unit, 'at')),
     },
   ]),
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hpersist',
     arity: -5,
     flags: ['write', 'fast'],
     summary: 'Removes the expiry of fields.',
-    run: parsing((call, args) => {
+    run: withArgs((call, args) => {
       const [key, fields] = [args.next(), parseFields(args)];
       return submit(
         call,
@@ -96,7 +96,7 @@ function codesRenderer(call: Call): Render {
 }
 
 /** Counts from the same times as `TTL` and `EXPIRETIME`. Unlike those, Redis rounds the seconds of fields up. */
-function askExpiries(call: Call, args: Arguments, unit: Unit, from: 'in' | 'at'): string | null {
+function queryExpiries(call: Call, args: Arguments, unit: Unit, from: 'in' | 'at'): string | null {
   const { service } = call.connection;
   return ask(call, { op: 'hexpiry', key: args.next(), fields: parseFields(args) }, (result, plain) => {
     if (result.kind !== 'values') return plain(result);

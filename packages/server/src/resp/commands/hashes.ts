@@ -3,24 +3,24 @@ import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { decimalIncrement } from '../arguments/scores.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList, readMachine } from '../execution/reads.ts';
-import { onlyValue, submit } from '../execution/writes.ts';
+import { renderFirstValue, submit } from '../execution/writes.ts';
 import { failure, integer, OK } from '../protocol/reply.ts';
 import { MAP } from '../protocol/shapes.ts';
 
-const oneKey = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
 
 /** Commands that read and change fields of hashes. */
 export const hashCommands: readonly RespCommand[] = [
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hget',
     arity: 3,
     flags: ['readonly', 'fast'],
     summary: 'Returns the value of a field.',
-    run: (call) => ask(call, { op: 'hget', key: word(call, 1), fields: [word(call, 2)] }, onlyValue),
+    run: (call) => ask(call, { op: 'hget', key: word(call, 1), fields: [word(call, 2)] }, renderFirstValue),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hset',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
@@ -28,7 +28,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: setFields,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hmset',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
@@ -36,18 +36,18 @@ export const hashCommands: readonly RespCommand[] = [
     run: setFields,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hsetnx',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
     summary: 'Sets the value of a field if it does not exist.',
     run(call) {
-      const items = pairs(call, 2);
+      const items = argumentPairs(call, 2);
       return submit(call, { op: 'hset', key: word(call, 1), when: 'nx', expiry: 'never', items });
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hmget',
     arity: -3,
     flags: ['readonly', 'fast'],
@@ -55,7 +55,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hget', key: word(call, 1), fields: call.words.slice(2) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hexists',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -67,7 +67,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hstrlen',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -79,7 +79,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hlen',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -87,7 +87,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'hash' }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hdel',
     arity: -3,
     flags: ['write', 'fast'],
@@ -95,7 +95,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'hdel', key: word(call, 1), fields: call.words.slice(2) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hincrby',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
@@ -107,7 +107,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hincrbyfloat',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
@@ -119,7 +119,7 @@ export const hashCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hgetall',
     arity: 2,
     flags: ['readonly'],
@@ -128,7 +128,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'both' }, MAP),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hkeys',
     arity: 2,
     flags: ['readonly'],
@@ -136,7 +136,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'fields' }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hvals',
     arity: 2,
     flags: ['readonly'],
@@ -144,7 +144,7 @@ export const hashCommands: readonly RespCommand[] = [
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'values' }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'smalti.fieldttls',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -159,7 +159,7 @@ export const hashCommands: readonly RespCommand[] = [
 function setFields(call: Call): string | null {
   const name = word(call, 0).toLowerCase();
   if (call.words.length % 2 !== 0) return failure(wrongArity(name));
-  const items = pairs(call, 2);
+  const items = argumentPairs(call, 2);
   return submit(
     call,
     { op: 'hset', key: word(call, 1), when: 'always', expiry: 'never', items },
@@ -168,7 +168,7 @@ function setFields(call: Call): string | null {
 }
 
 /** Returns the arguments from index `from` as pairs. */
-function pairs({ words }: Call, from: number): readonly (readonly [string, string])[] {
+function argumentPairs({ words }: Call, from: number): readonly (readonly [string, string])[] {
   const found: [string, string][] = [];
   for (let at = from; at < words.length; at += 2) found.push([words[at] ?? '', words[at + 1] ?? '']);
   return found;

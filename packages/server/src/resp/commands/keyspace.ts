@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { isKeyType, type KvMachine, MAX_DIRECT_STEPS, redisEncodingOf } from '@smalti/keyspace';
-import { type Arguments, parsing, reject, SYNTAX } from '../arguments/arguments.ts';
-import { isEveryKey, matchesKey } from '../arguments/glob.ts';
+import { type Arguments, reject, SYNTAX_ERROR, withArgs } from '../arguments/arguments.ts';
+import { matchesEveryKey, matchesKey } from '../arguments/glob.ts';
 import { encodeCursor, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { ask, readMachine, streamedList } from '../execution/reads.ts';
@@ -10,13 +10,13 @@ import { withScanIndex } from '../execution/scan-index.ts';
 import { submit } from '../execution/writes.ts';
 import { array, bulk, failure, nil, type Reply, simple } from '../protocol/reply.ts';
 import { ARRAY, COUNT } from '../protocol/shapes.ts';
-import { parseDatabase, SAME_KEY } from './databases.ts';
+import { parseDatabase, SAME_KEY_ERROR } from './databases.ts';
 
 const noKeys = [0, 0, 0] as const;
 
 /** The approximate maximum size of a page of keys, and the assumed size of one key. */
 const PAGE_BYTES = 1024 * 1024;
-const KEY_BYTES = 1024;
+const ASSUMED_KEY_BYTES = 1024;
 
 /** A page of `SCAN` with more keys is filtered and sent in time slices. */
 const MAX_DIRECT_PAGE_KEYS = 1_024;
@@ -51,7 +51,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, -1, 1],
     group: 'generic',
     summary: 'Counts how many of the given keys exist.',
-    run: exists,
+    run: runExists,
   },
   {
     name: 'type',
@@ -60,7 +60,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, 1, 1],
     group: 'generic',
     summary: 'Returns the type of a key.',
-    run: type,
+    run: runType,
   },
   {
     name: 'object',
@@ -73,7 +73,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     differs: 'Supports only `ENCODING`, which returns one fixed encoding for each type.',
     since: 3,
     hasSubcommands: true,
-    run: object,
+    run: runObject,
   },
   {
     name: 'memory',
@@ -85,7 +85,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     differs: 'Supports only `USAGE`, which returns the same estimate on every node and ignores `SAMPLES`.',
     since: 4,
     hasSubcommands: true,
-    run: parsing(memoryUsage),
+    run: withArgs(memoryUsage),
   },
   {
     name: 'touch',
@@ -94,7 +94,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, -1, 1],
     group: 'generic',
     summary: 'Counts how many of the given keys exist, like EXISTS.',
-    run: exists,
+    run: runExists,
   },
   {
     name: 'rename',
@@ -136,7 +136,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     differs:
       'Scans a snapshot of all keys, which takes a few tenths of a second per million. Use `SCAN` for large databases. In a script or a transaction, it can exceed the [limits](redis-scripts.md#differences-in-scripts).',
     inTransaction: 'script',
-    run: keys,
+    run: runKeys,
   },
   {
     name: 'scan',
@@ -176,7 +176,7 @@ function remove(call: Call): string | null {
   return submit(call, { op: 'del', keys: call.words.slice(1) });
 }
 
-function exists(call: Call): string | null {
+function runExists(call: Call): string | null {
   const keys = call.words.slice(1);
   if (keys.length <= MAX_DIRECT_STEPS || call.collect !== undefined) return ask(call, { op: 'exists', keys });
   const { protocol } = call.connection;
@@ -189,7 +189,7 @@ function exists(call: Call): string | null {
   );
 }
 
-function type(call: Call): string | null {
+function runType(call: Call): string | null {
   const key = word(call, 1);
   // Before state machine version 3, all values are strings and the `type` query does not exist.
   if (call.connection.server.machineVersion < 3) {
@@ -202,7 +202,7 @@ function type(call: Call): string | null {
   });
 }
 
-function object(call: Call): string | null {
+function runObject(call: Call): string | null {
   if (word(call, 1).toLowerCase() !== 'encoding') return failure(unknownSubcommand(call));
   if (call.words.length !== 3) return failure(wrongArity('object|encoding'));
   return ask(call, { op: 'type', key: word(call, 2) }, (result, plain) => {
@@ -233,14 +233,14 @@ function copy(call: Call): string | null {
     const option = options[at]?.toLowerCase();
     if (option === 'replace') when = 'always';
     else if (option === 'db' && at + 1 < options.length) target = parseDatabase(options[++at] ?? '');
-    else return SYNTAX;
+    else return SYNTAX_ERROR;
     if (typeof target === 'string') return target;
   }
-  if (target === db) return key === to ? SAME_KEY : submit(call, { op: 'copy', key, to, when });
+  if (target === db) return key === to ? SAME_KEY_ERROR : submit(call, { op: 'copy', key, to, when });
   return refuseVersion(call, 'COPY with DB', 4) ?? submit(call, { op: 'copyto', key, to, target, when });
 }
 
-function keys(call: Call): string | null {
+function runKeys(call: Call): string | null {
   const pattern = word(call, 1);
   const { protocol, server } = call.connection;
   // While a snapshot of all keys exists, writes must copy what they change. So a pipeline holds only one such snapshot at a time.
@@ -254,10 +254,10 @@ function keys(call: Call): string | null {
 function scan(call: Call): string | null {
   const options = parseScanOptions(call.words);
   if (typeof options === 'string') return options;
-  call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
+  call.weigh(Math.min(options.count * ASSUMED_KEY_BYTES, PAGE_BYTES));
   return readMachine(call, (machine, db) => {
     const grow = (maxItems: number): boolean => machine.prepareScan(maxItems, db);
-    return withScanIndex(call, grow, () => page(call, options, db));
+    return withScanIndex(call, grow, () => scanPage(call, options, db));
   });
 }
 
@@ -269,7 +269,7 @@ function randomKey(call: Call): string | null {
   });
 }
 
-function page({ connection }: Call, { from, count, pattern, type }: ScanOptions, db: number): Reply {
+function scanPage({ connection }: Call, { from, count, pattern, type }: ScanOptions, db: number): Reply {
   const { machine } = connection.service;
   const { keys: all, next } = machine.scan(from, count, db);
   if (all.length > MAX_DIRECT_PAGE_KEYS) {
@@ -277,7 +277,7 @@ function page({ connection }: Call, { from, count, pattern, type }: ScanOptions,
     const shape = { ...ARRAY, head: (length: number) => pageHead(next, length) };
     return streamedList(stream, shape, connection.protocol);
   }
-  const every = isEveryKey(pattern);
+  const every = matchesEveryKey(pattern);
   const found = all.filter((key) => (every || matchesKey(pattern, key)) && hasType(machine, key, type, db));
   return array([bulk(encodeCursor(next)), array(found.map(bulk))]);
 }

@@ -1,15 +1,15 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { type Call, type Render, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
-import { onlyValue, submit } from '../execution/writes.ts';
+import { renderFirstValue, submit } from '../execution/writes.ts';
 import { array, bulk, failure, integer, nil, nullArray } from '../protocol/reply.ts';
 import { arrayOf, firstOf, type Item } from '../protocol/shapes.ts';
 
-const oneKey = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
-const twoKeys = { keys: [1, 2, 1], group: 'list', since: 3 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
+const twoKeysSpec = { keys: [1, 2, 1], group: 'list', since: 3 } as const;
 const growFlags = ['write', 'denyoom'];
 
 export type Side = 'left' | 'right';
@@ -17,7 +17,7 @@ export type Side = 'left' | 'right';
 /** Commands that read and change lists. */
 export const listCommands: readonly RespCommand[] = [
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lpush',
     arity: -3,
     flags: [...growFlags, 'fast'],
@@ -25,7 +25,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => push(call, 'left', 'always'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'rpush',
     arity: -3,
     flags: [...growFlags, 'fast'],
@@ -33,7 +33,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => push(call, 'right', 'always'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lpushx',
     arity: -3,
     flags: [...growFlags, 'fast'],
@@ -41,7 +41,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => push(call, 'left', 'xx'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'rpushx',
     arity: -3,
     flags: [...growFlags, 'fast'],
@@ -49,7 +49,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => push(call, 'right', 'xx'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lpop',
     arity: -2,
     flags: ['write', 'fast'],
@@ -57,7 +57,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => pop(call, 'left'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'rpop',
     arity: -2,
     flags: ['write', 'fast'],
@@ -76,22 +76,22 @@ export const listCommands: readonly RespCommand[] = [
       const asked = parseMultiKeyPop(call.words, 1, ['left', 'right']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
-      return submit(call, { op: 'pop', keys, side, count }, takenWithKey(call));
+      return submit(call, { op: 'pop', keys, side, count }, keyAndElementsRenderer(call));
     },
   },
   {
-    ...twoKeys,
+    ...twoKeysSpec,
     name: 'lmove',
     arity: 5,
     flags: growFlags,
     summary: 'Pops an element from one list, and pushes it to another.',
     run(call) {
       const [from, side] = [parseSide(word(call, 3)), parseSide(word(call, 4))];
-      return from === null || side === null ? SYNTAX : move(call, from, side);
+      return from === null || side === null ? SYNTAX_ERROR : move(call, from, side);
     },
   },
   {
-    ...twoKeys,
+    ...twoKeysSpec,
     name: 'rpoplpush',
     arity: 3,
     flags: growFlags,
@@ -99,7 +99,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => move(call, 'right', 'left'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lrange',
     arity: 4,
     flags: ['readonly'],
@@ -111,7 +111,7 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lindex',
     arity: 3,
     flags: ['readonly'],
@@ -125,11 +125,11 @@ export const listCommands: readonly RespCommand[] = [
           return result.value === 0 ? nil(call.connection.protocol) : NOT_AN_INTEGER;
         });
       }
-      return ask(call, { op: 'lrange', key: word(call, 1), from: index, to: index }, onlyValue);
+      return ask(call, { op: 'lrange', key: word(call, 1), from: index, to: index }, renderFirstValue);
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'llen',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -137,7 +137,7 @@ export const listCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'list' }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lpos',
     arity: -3,
     flags: ['readonly'],
@@ -145,7 +145,7 @@ export const listCommands: readonly RespCommand[] = [
     run: lpos,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lset',
     arity: 4,
     flags: growFlags,
@@ -157,20 +157,20 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'linsert',
     arity: 5,
     flags: growFlags,
     summary: 'Inserts an element before or after another.',
     run(call) {
       const where = word(call, 2).toLowerCase();
-      if (where !== 'before' && where !== 'after') return SYNTAX;
+      if (where !== 'before' && where !== 'after') return SYNTAX_ERROR;
       const [, key = '', , pivot = '', value = ''] = call.words;
       return submit(call, { op: 'linsert', key, where, pivot, value });
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'lrem',
     arity: 4,
     flags: ['write'],
@@ -182,7 +182,7 @@ export const listCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'ltrim',
     arity: 4,
     flags: ['write'],
@@ -214,7 +214,7 @@ function pop(call: Call, side: Side): string | null {
 }
 
 /** Renders the key and an array of the popped elements. */
-export function takenWithKey({ connection }: Call): Render {
+export function keyAndElementsRenderer({ connection }: Call): Render {
   return (result, plain) => {
     if (result.kind === 'value') return nullArray(connection.protocol);
     if (result.kind !== 'values') return plain(result);
@@ -232,7 +232,7 @@ export function parseSide(text: string): Side | null {
   return side === 'left' || side === 'right' ? side : null;
 }
 
-const RANK_IS_ZERO = failure(
+const ZERO_RANK_ERROR = failure(
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list",
 );
 
@@ -241,17 +241,17 @@ function lpos(call: Call): string | null {
   const options = { rank: 1 as KvInteger, count: null as number | null, most: 0 };
   for (let at = 3; at < call.words.length; at += 2) {
     const [name, text] = [word(call, at).toLowerCase(), call.words[at + 1]];
-    if (text === undefined) return SYNTAX;
+    if (text === undefined) return SYNTAX_ERROR;
     if (name === 'rank') {
       const rank = parseInteger(text);
       if (rank === null) return NOT_AN_INTEGER;
-      if (rank === 0) return RANK_IS_ZERO;
+      if (rank === 0) return ZERO_RANK_ERROR;
       options.rank = rank;
     } else if (name === 'count' || name === 'maxlen') {
       const number = toNatural(text, `ERR ${name.toUpperCase()} can't be negative`);
       if (typeof number === 'string') return number;
       options[name === 'count' ? 'count' : 'most'] = number;
-    } else return SYNTAX;
+    } else return SYNTAX_ERROR;
   }
   const { rank, count, most } = options;
   const query = {
@@ -262,9 +262,9 @@ function lpos(call: Call): string | null {
     count: count ?? 1,
     most,
   } as const;
-  return askList(call, query, count === null ? firstOf(asIndex) : arrayOf(asIndex));
+  return askList(call, query, count === null ? firstOf(encodeIndex) : arrayOf(encodeIndex));
 }
 
-function asIndex(item: Item): string {
+function encodeIndex(item: Item): string {
   return integer(Number(item));
 }

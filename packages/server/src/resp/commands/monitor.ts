@@ -18,7 +18,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\b': '\\b',
 };
 
-const keyless = {
+const keylessSpec = {
   keys: [0, 0, 0],
   group: 'server',
   flags: ['admin', 'noscript', 'loading', 'stale'],
@@ -27,7 +27,7 @@ const keyless = {
 /** The commands that show what this node's clients send. */
 export const monitorCommands: readonly RespCommand[] = [
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'monitor',
     arity: 1,
     summary: "Streams the commands of this node's clients.",
@@ -39,7 +39,7 @@ export const monitorCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...keyless,
+    ...keylessSpec,
     name: 'slowlog',
     arity: -2,
     summary: 'Returns or clears the commands whose replies took long on this node.',
@@ -50,7 +50,7 @@ export const monitorCommands: readonly RespCommand[] = [
       get: {
         arity: -2,
         help: '[<count>]: Return the newest entries: 10 by default, all for -1.',
-        run: getSlow,
+        run: getSlowLog,
       },
       len: {
         arity: 2,
@@ -93,7 +93,7 @@ function quote(words: readonly string[]): string {
   return text;
 }
 
-function getSlow({ words, connection }: Call): string {
+function getSlowLog({ words, connection }: Call): string {
   const [, , given = String(DEFAULT_SLOW_COUNT), ...more] = words;
   if (more.length > 0)
     return failure(
@@ -101,10 +101,10 @@ function getSlow({ words, connection }: Call): string {
     );
   if (!/^(?:-1|\d{1,18})$/.test(given)) return failure('ERR count should be greater than or equal to -1');
   const { entries } = connection.server.slowLog;
-  return array(entries.slice(0, given === '-1' ? undefined : Number(given)).map(encodeSlow));
+  return array(entries.slice(0, given === '-1' ? undefined : Number(given)).map(encodeSlowLogEntry));
 }
 
-function encodeSlow({ id, time, ms, words, address, clientName }: SlowCommand): string {
+function encodeSlowLogEntry({ id, time, ms, words, address, clientName }: SlowCommand): string {
   return array([
     integer(id),
     integer(Math.floor(time / 1_000)),

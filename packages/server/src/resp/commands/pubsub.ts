@@ -6,13 +6,13 @@ import {
   refuseName,
   type SubscriptionKind,
 } from '@smalti/node/internal';
-import { ALL_BYTES, type Call, type RespCommand, word } from '../context/command.ts';
+import { type Call, OVER_LIMIT_BYTES, type RespCommand, word } from '../context/command.ts';
 import { subcommands } from '../execution/subcommands.ts';
-import { LOADING, submit } from '../execution/writes.ts';
+import { LOADING_ERROR, submit } from '../execution/writes.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { array, bulk, failure, integer, nil, push } from '../protocol/reply.ts';
 
-const KINDS = [
+const SUBSCRIPTION_KINDS = [
   { kind: 'channel', prefix: '', subject: 'channels' },
   { kind: 'pattern', prefix: 'p', subject: 'the channels that match patterns' },
   { kind: 'shard', prefix: 's', subject: 'sharded channels' },
@@ -21,20 +21,20 @@ const KINDS = [
 /** A larger `PUBLISH` goes through the log only in a script or transaction. */
 const MAX_LOGGED_BYTES = 64 * 1024;
 
-const common = { keys: [0, 0, 0], group: 'pubsub' } as const;
-const subscribing = {
-  ...common,
+const commonSpec = { keys: [0, 0, 0], group: 'pubsub' } as const;
+const subscribeSpec = {
+  ...commonSpec,
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
   inTransaction: 'after',
 } as const;
-const publishing = {
-  ...common,
+const publishSpec = {
+  ...commonSpec,
   arity: 3,
   flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate'],
   differs: 'See [publish and subscribe](redis-messages.md#publish-and-subscribe).',
 } as const;
 
-const inspect = subcommands({
+const runPubsubSubcommand = subcommands({
   channels: {
     arity: -2,
     help: '[<pattern>]: Return the channels that have subscribers.',
@@ -64,9 +64,9 @@ const inspect = subcommands({
 
 /** The commands of publish and subscribe. Only the messages of scripts and transactions, and those right behind them, go through the log. */
 export const pubsubCommands: readonly RespCommand[] = [
-  ...KINDS.flatMap(({ kind, prefix, subject }): RespCommand[] => [
+  ...SUBSCRIPTION_KINDS.flatMap(({ kind, prefix, subject }): RespCommand[] => [
     {
-      ...subscribing,
+      ...subscribeSpec,
       name: `${prefix}subscribe`,
       arity: -2,
       summary: `Subscribes to ${subject}.`,
@@ -74,27 +74,28 @@ export const pubsubCommands: readonly RespCommand[] = [
         whenCaughtUp(call, () => whenReady(call, () => subscribe(call, kind, `${prefix}subscribe`))),
     },
     {
-      ...subscribing,
+      ...subscribeSpec,
       name: `${prefix}unsubscribe`,
       arity: -1,
       summary: `Unsubscribes from ${subject}.`,
-      run: (call) => afterWrites(call, ALL_BYTES, () => unsubscribe(call, kind, `${prefix}unsubscribe`)),
+      run: (call) =>
+        afterWrites(call, OVER_LIMIT_BYTES, () => unsubscribe(call, kind, `${prefix}unsubscribe`)),
     },
   ]),
   {
-    ...publishing,
+    ...publishSpec,
     name: 'publish',
     summary: 'Sends a message to the subscribers of a channel.',
     run: (call) => publish(call, 'channel'),
   },
   {
-    ...publishing,
+    ...publishSpec,
     name: 'spublish',
     summary: 'Sends a message to the subscribers of a sharded channel.',
     run: (call) => publish(call, 'shard'),
   },
   {
-    ...common,
+    ...commonSpec,
     name: 'pubsub',
     arity: -2,
     flags: ['pubsub', 'noscript', 'loading', 'stale'],
@@ -102,7 +103,8 @@ export const pubsubCommands: readonly RespCommand[] = [
     differs: 'It covers all connected nodes.',
     inTransaction: 'after',
     hasSubcommands: true,
-    run: (call) => (call.isDryRun ? inspect(call) : whenReady(call, () => inspect(call))),
+    run: (call) =>
+      call.isDryRun ? runPubsubSubcommand(call) : whenReady(call, () => runPubsubSubcommand(call)),
   },
 ];
 
@@ -116,7 +118,7 @@ export function refuseWhileSubscribed({ connection }: Call, name: string): strin
 
 /**
  * Runs a command once the connection's earlier writes have settled, so that a subscriber who reads a key finds what the publisher wrote.
- * @param weight the size in bytes that is charged to the request while it waits. `ALL_BYTES` holds later requests back.
+ * @param weight the size in bytes that is charged to the request while it waits. `OVER_LIMIT_BYTES` holds later requests back.
  */
 function afterWrites(call: Call, weight: number | null, run: () => string | null): null {
   const { batcher, weakReads } = call.connection;
@@ -130,12 +132,16 @@ function afterWrites(call: Call, weight: number | null, run: () => string | null
 }
 
 /** Like {@link afterWrites}, and first waits until this node knows whether all members support publish/subscribe. */
-function whenReady(call: Call, run: () => string | null, weight: number | null = ALL_BYTES): string | null {
+function whenReady(
+  call: Call,
+  run: () => string | null,
+  weight: number | null = OVER_LIMIT_BYTES,
+): string | null {
   const { connection } = call;
   const { broker } = connection.server;
-  if (!connection.isServed) return LOADING;
+  if (!connection.isServed) return LOADING_ERROR;
   if (broker.isReady) return afterWrites(call, weight, run);
-  call.weigh(ALL_BYTES);
+  call.weigh(OVER_LIMIT_BYTES);
   broker.ready().then(
     () => afterWrites(call, null, run),
     (error: unknown) => call.reply(errorReply(error)),

@@ -1,12 +1,12 @@
 import { type KvMachine, type KvQuery, type KvResult, type KvStream, MemberScans } from '@smalti/keyspace';
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { matchesKey } from '../arguments/glob.ts';
 import { INVALID_CURSOR, pageHead, parseScanOptions } from '../arguments/scan-options.ts';
 import type { Call, RespCommand } from '../context/command.ts';
 import { readMachine } from '../execution/reads.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
 import { defaultRenderer } from '../execution/writes.ts';
-import { bulk, double, failure, type Reply, sharing } from '../protocol/reply.ts';
+import { bulk, concatItems, double, failure, type Reply } from '../protocol/reply.ts';
 import { itemsOf } from '../protocol/shapes.ts';
 
 type Type = 'hash' | 'set' | 'zset';
@@ -15,9 +15,9 @@ type Type = 'hash' | 'set' | 'zset';
 const MAX_SINGLE_PAGE_MEMBERS = 128;
 /** The approximate maximum size of a page of members, and the assumed size of one member. */
 const PAGE_BYTES = 1024 * 1024;
-const MEMBER_BYTES = 1024;
+const ASSUMED_MEMBER_BYTES = 1024;
 
-const oneKey = {
+const oneKeySpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [1, 1, 1],
@@ -28,7 +28,7 @@ const oneKey = {
 /** Commands that iterate over the members of a collection. */
 export const scanCommands: readonly RespCommand[] = [
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'hscan',
     group: 'hash',
     summary: 'Iterates over the fields and values of a hash.',
@@ -36,7 +36,7 @@ export const scanCommands: readonly RespCommand[] = [
     run: (call) => scan(call, 'hash'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'sscan',
     group: 'set',
     summary: 'Iterates over the members of a set.',
@@ -44,7 +44,7 @@ export const scanCommands: readonly RespCommand[] = [
     run: (call) => scan(call, 'set'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zscan',
     group: 'sorted-set',
     summary: 'Iterates over the members and scores of a sorted set.',
@@ -58,14 +58,14 @@ function scan(call: Call, type: Type): string | null {
   const options = parseScanOptions(call.words.slice(1));
   if (options === INVALID_CURSOR) return options;
   const { count } = typeof options === 'string' ? { count: 1 } : options;
-  call.weigh(Math.min(count * MEMBER_BYTES, PAGE_BYTES));
+  call.weigh(Math.min(count * ASSUMED_MEMBER_BYTES, PAGE_BYTES));
   return readMachine(call, (machine, db) => {
     const size = machine.query({ op: 'size', key, type, db });
     if (size.kind !== 'integer') return defaultRenderer(call)(size);
     // Redis validates the options only if the key exists.
-    if (size.value === 0) return page(null, []);
+    if (size.value === 0) return encodePage(null, []);
     if (typeof options === 'string') return options;
-    if (options.type !== null) return SYNTAX;
+    if (options.type !== null) return SYNTAX_ERROR;
     const pageOf = (next: number | null, members: readonly string[]): Reply => {
       const asked = members.filter((member) => matchesKey(options.pattern, member));
       return pageReply(machine.read({ ...membersQuery(key, type, asked), db }), type, asked, next);
@@ -110,7 +110,7 @@ function membersQuery(key: string, type: Type, members: readonly string[]): KvQu
   return { op: type === 'set' ? 'shas' : 'zget', key, members };
 }
 
-function page(next: number | null, items: readonly string[]): string {
+function encodePage(next: number | null, items: readonly string[]): string {
   return pageHead(next, items.length) + items.join('');
 }
 
@@ -122,7 +122,7 @@ function pageReply(
   next: number | null,
 ): Reply {
   if (found.kind === 'error') return failure(found.message);
-  if (found.kind !== 'stream') return page(next, encodeEntries(found, type, members, 0));
+  if (found.kind !== 'stream') return encodePage(next, encodeEntries(found, type, members, 0));
   function* pieces(stream: KvStream): Generator<string, undefined> {
     // The header must count only the members that still exist, so encode those first. The encoded pieces share their values with the
     // state until they are written to the socket.
@@ -130,7 +130,7 @@ function pageReply(
     let [from, length] = [0, 0];
     for (const each of stream.pages()) {
       const items = encodeEntries(each, type, members, from);
-      parts.push(sharing('', items));
+      parts.push(concatItems('', items));
       from += itemsOf(each).length;
       length += items.length;
       yield '';
@@ -140,7 +140,7 @@ function pageReply(
   }
   return {
     pieces: pieces(found),
-    memory: members.length * MEMBER_BYTES,
+    memory: members.length * ASSUMED_MEMBER_BYTES,
     source: found.source,
     release: () => found.release(),
   };

@@ -2,7 +2,7 @@ import { parseInteger } from '@smalti/keyspace';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
-import { SCRIPTS_SINCE, sendScript, sha1Hex } from '../execution/script-calls.ts';
+import { SCRIPTS_MIN_VERSION, sendScript, sha1Hex } from '../execution/script-calls.ts';
 import { subcommands } from '../execution/subcommands.ts';
 import { submit } from '../execution/writes.ts';
 import { array, failure, integer } from '../protocol/reply.ts';
@@ -10,42 +10,42 @@ import { array, failure, integer } from '../protocol/reply.ts';
 const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
 
-const common = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_SINCE } as const;
-const evalFields = { ...common, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
+const commonSpec = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_MIN_VERSION } as const;
+const evalSpec = { ...commonSpec, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
 const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
 
 /** The commands of Lua scripts. The leader runs a script, and the log holds its effects: see `src/scripts`. */
 export const scriptCommands: readonly RespCommand[] = [
   {
-    ...evalFields,
+    ...evalSpec,
     name: 'eval',
     flags,
     summary: 'Runs a Lua script.',
     run: (call) => evaluate(call, 'write', 'source'),
   },
   {
-    ...evalFields,
+    ...evalSpec,
     name: 'evalsha',
     flags,
     summary: 'Runs a cached Lua script.',
     run: (call) => evaluate(call, 'write', 'sha'),
   },
   {
-    ...evalFields,
+    ...evalSpec,
     name: 'eval_ro',
     flags: ['readonly', ...flags],
     summary: 'Runs a Lua script that does not write.',
     run: (call) => evaluate(call, 'read', 'source'),
   },
   {
-    ...evalFields,
+    ...evalSpec,
     name: 'evalsha_ro',
     flags: ['readonly', ...flags],
     summary: 'Runs a cached Lua script that does not write.',
     run: (call) => evaluate(call, 'read', 'sha'),
   },
   {
-    ...common,
+    ...commonSpec,
     name: 'script',
     arity: -2,
     flags: ['noscript'],

@@ -77,7 +77,7 @@ export const sentinelCommand: RespCommand = {
  * Records a connection's command. StackExchange.Redis demands that `INFO` reports the mode `sentinel` on its connections to Sentinels, and
  * on no others. Both kinds arrive on one port, so the commands that a connection has sent decide.
  */
-export function notePurpose(connection: ConnectionState, name: string): void {
+export function trackSentinelUse(connection: ConnectionState, name: string): void {
   if (connection.purpose === 'data') return;
   if (!SENTINEL_COMMANDS.test(name)) connection.purpose = 'data';
   else if (name === 'sentinel') connection.purpose = 'sentinel';
@@ -118,7 +118,7 @@ function describeMaster(
     'num-other-sentinels': others,
     quorum,
   };
-  return describe(master, 'master', fields, protocol);
+  return describeNode(master, 'master', fields, protocol);
 }
 
 function describeOthers(
@@ -131,10 +131,10 @@ function describeOthers(
     role === 'slave'
       ? { 'master-link-status': 'ok', 'master-host': master.host, 'master-port': master.port }
       : {};
-  return array(nodes.map((node) => describe(node, role, fields, protocol)));
+  return array(nodes.map((node) => describeNode(node, role, fields, protocol)));
 }
 
-function describe(
+function describeNode(
   { host, port, incarnation }: SentinelNode,
   role: string,
   more: Readonly<Record<string, unknown>>,

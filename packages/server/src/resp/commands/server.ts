@@ -1,6 +1,6 @@
 import { calendarTimeOf, type KvService, timeOf } from '@smalti/node/internal';
 import type { MemberStatus } from '@smalti/raft';
-import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import { type Arguments, reject, withArgs } from '../arguments/arguments.ts';
 import { findKeys, hasKeys } from '../arguments/command-keys.ts';
 import { type Call, fitsArity, type RespCommand, word } from '../context/command.ts';
 import { infoText } from '../execution/info-text.ts';
@@ -18,10 +18,10 @@ import {
   verbatim,
 } from '../protocol/reply.ts';
 
-type Table = ReadonlyMap<string, RespCommand>;
+type CommandTable = ReadonlyMap<string, RespCommand>;
 
 /** Commands about the server. `table` returns all commands, including these. */
-export function serverCommands(table: () => Table): readonly RespCommand[] {
+export function serverCommands(table: () => CommandTable): readonly RespCommand[] {
   const plain = { keys: [0, 0, 0], group: 'server' } as const;
   return [
     {
@@ -61,7 +61,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       flags: ['noscript'],
       summary: 'Returns how many replicas have the earlier writes of this connection.',
       differs: 'Never waits: every write is on a majority before its reply. Returns that majority minus one.',
-      run: parsing(wait),
+      run: withArgs(runWait),
     },
     {
       ...plain,
@@ -72,7 +72,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
         'Returns whether this node, and how many replicas, have the earlier writes of this connection on disk.',
       differs:
         'Never waits, like `WAIT`: every write is also on the disk of this node before its reply. Ephemeral nodes do not count.',
-      run: parsing(waitForDisks),
+      run: withArgs(runWaitAof),
     },
     {
       ...plain,
@@ -97,12 +97,13 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       arity: 1,
       flags: ['loading', 'stale', 'fast'],
       summary: 'Returns the time, in seconds and microseconds.',
-      run: ({ connection, script }) => time(script?.microseconds?.() ?? nextMicroseconds(connection.service)),
+      run: ({ connection, script }) =>
+        encodeTime(script?.microseconds?.() ?? nextMicroseconds(connection.service)),
     },
   ];
 }
 
-function wait({ connection }: Call, args: Arguments): string {
+function runWait({ connection }: Call, args: Arguments): string {
   args.integer();
   if (args.integer() < 0) reject('ERR timeout is negative');
   return integer(othersInMajority(connection.service.group?.status().members ?? []));
@@ -114,7 +115,7 @@ function othersInMajority(members: readonly MemberStatus[]): number {
 }
 
 /** A node applies only the entries that are in its own log store, and replies are sent in order, so there is nothing to wait for. */
-function waitForDisks({ connection }: Call, args: Arguments): string {
+function runWaitAof({ connection }: Call, args: Arguments): string {
   const local = args.integer();
   if (local < 0 || local > 1) reject('ERR value is out of range, value must between 0 and 1');
   if (args.integer('ERR value is out of range, must be positive') < 0)
@@ -141,15 +142,15 @@ function nextMicroseconds(service: KvService): number {
   return unique - service.machine.leadMs * 1_000;
 }
 
-function time(microseconds: number): string {
+function encodeTime(microseconds: number): string {
   return array([bulk(String(Math.floor(microseconds / 1e6))), bulk(String(microseconds % 1e6))]);
 }
 
-function commandSubcommands(table: () => Table): (call: Call) => string | null {
+function commandSubcommands(table: () => CommandTable): (call: Call) => string | null {
   const namesIn = ({ words }: Call): readonly string[] =>
     words.length === 2 ? [...table().keys()] : words.slice(2).map((name) => name.toLowerCase());
   const describeAll = ({ connection }: Call, names: readonly string[]): string =>
-    array(names.map((name) => describe(table().get(name), connection.protocol)));
+    array(names.map((name) => encodeCommandInfo(table().get(name), connection.protocol)));
   const run = subcommands({
     count: { arity: 2, help: 'Return the number of commands.', run: () => integer(table().size) },
     list: {
@@ -169,7 +170,7 @@ function commandSubcommands(table: () => Table): (call: Call) => string | null {
         const { protocol } = call.connection;
         const found = [...new Set(namesIn(call))].flatMap((name) => table().get(name) ?? []);
         return map(
-          found.map((each) => [bulk(each.name), documentation(each, protocol)]),
+          found.map((each) => [bulk(each.name), encodeCommandDocs(each, protocol)]),
           protocol,
         );
       },
@@ -195,7 +196,7 @@ function getKeys(command: RespCommand | undefined, words: readonly string[]): st
 }
 
 /** Encodes an entry of `COMMAND INFO`: name, arity, flags, key positions, and four lists that are empty here. */
-function describe(each: RespCommand | undefined, protocol: Protocol): string {
+function encodeCommandInfo(each: RespCommand | undefined, protocol: Protocol): string {
   if (each === undefined) return nil(protocol);
   const [first, last, step] = each.keys;
   return array([
@@ -212,7 +213,7 @@ function describe(each: RespCommand | undefined, protocol: Protocol): string {
   ]);
 }
 
-function documentation(each: RespCommand, protocol: Protocol): string {
+function encodeCommandDocs(each: RespCommand, protocol: Protocol): string {
   return map(
     [
       [bulk('summary'), bulk(each.summary)],

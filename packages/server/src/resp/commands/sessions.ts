@@ -1,15 +1,15 @@
 import type { ClientSessionId } from '@smalti/core/client-session';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { findRefusal } from '../execution/refusals.ts';
-import { LOADING } from '../execution/writes.ts';
+import { LOADING_ERROR } from '../execution/writes.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, failure } from '../protocol/reply.ts';
 
-const keyless = { keys: [0, 0, 0], group: 'smalti', inTransaction: 'never' } as const;
+const keylessSpec = { keys: [0, 0, 0], group: 'smalti', inTransaction: 'never' } as const;
 /** The prefix of errors for a command that did not run and whose sequence number is still unused. */
 const NOEXEC = 'NOEXEC';
 const NOT_A_NUMBER = failure(`${NOEXEC} number and read must be integers from 0 to 2^53 - 1`);
-const NO_WRITE = failure(
+const NOT_A_WRITE_ERROR = failure(
   `${NOEXEC} only a write command can have a sequence number: send this command on its own`,
 );
 
@@ -17,15 +17,15 @@ const NO_WRITE = failure(
 export function sessionCommands(table: () => ReadonlyMap<string, RespCommand>): readonly RespCommand[] {
   return [
     {
-      ...keyless,
+      ...keylessSpec,
       name: 'smalti.session',
       arity: 1,
       flags: ['write', 'fast'],
       summary: 'Opens a client session, and returns its name.',
-      run: open,
+      run: runOpenSession,
     },
     {
-      ...keyless,
+      ...keylessSpec,
       name: 'smalti.exec',
       arity: -5,
       flags: ['write', 'denyoom'],
@@ -35,9 +35,9 @@ export function sessionCommands(table: () => ReadonlyMap<string, RespCommand>): 
   ];
 }
 
-function open(call: Call): string | null {
+function runOpenSession(call: Call): string | null {
   const { group } = call.connection.service;
-  if (group === null) return LOADING;
+  if (group === null) return LOADING_ERROR;
   group.openSession().then(
     (session) => call.reply(bulk(session)),
     (error: unknown) => call.reply(errorReply(error)),
@@ -62,7 +62,7 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
   const name = word(inner, 0).toLowerCase();
   const command = table.get(name);
   if (command === undefined || !command.flags.includes('write') || name.startsWith('smalti.'))
-    return NO_WRITE;
+    return NOT_A_WRITE_ERROR;
   const reply = findRefusal(inner, command) ?? command.run(inner);
   // An immediate error means that the command was invalid, and was not sent to the group.
   return reply?.startsWith('-ERR') ? `-${NOEXEC} ${reply.slice(1)}` : reply;

@@ -1,22 +1,22 @@
 import { parseInteger } from '@smalti/keyspace';
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
-import { onlyValue, shapeRenderer, submit } from '../execution/writes.ts';
+import { renderFirstValue, shapeRenderer, submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 import { arrayOf, COUNT, SET } from '../protocol/shapes.ts';
-import { seed } from './random-members.ts';
+import { randomSeed } from './random-members.ts';
 
-const oneKey = { keys: [1, 1, 1], group: 'set', since: 3 } as const;
-const manyKeys = { keys: [1, -1, 1], group: 'set', since: 3 } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'set', since: 3 } as const;
+const manyKeysSpec = { keys: [1, -1, 1], group: 'set', since: 3 } as const;
 
 type Combination = 'inter' | 'union' | 'diff';
 
 /** Commands that read and change sets. */
 export const setCommands: readonly RespCommand[] = [
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'sadd',
     arity: -3,
     flags: ['write', 'denyoom', 'fast'],
@@ -24,7 +24,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'sadd', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'srem',
     arity: -3,
     flags: ['write', 'fast'],
@@ -32,7 +32,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'srem', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'smove',
     arity: 4,
     flags: ['write', 'fast'],
@@ -42,7 +42,7 @@ export const setCommands: readonly RespCommand[] = [
       submit(call, { op: 'smove', key: word(call, 1), to: word(call, 2), member: word(call, 3) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'spop',
     arity: -2,
     flags: ['write', 'fast'],
@@ -50,15 +50,15 @@ export const setCommands: readonly RespCommand[] = [
     run: pop,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'srandmember',
     arity: -2,
     flags: ['readonly'],
     summary: 'Returns random members.',
-    run: random,
+    run: randomMembers,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'scard',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -66,7 +66,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'set' }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'sismember',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -78,16 +78,16 @@ export const setCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'smismember',
     arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Returns whether each of several values is a member.',
     run: (call) =>
-      askList(call, { op: 'shas', key: word(call, 1), members: call.words.slice(2) }, IS_MEMBER_ARRAY),
+      askList(call, { op: 'shas', key: word(call, 1), members: call.words.slice(2) }, IS_MEMBER_SHAPE),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'smembers',
     arity: 2,
     flags: ['readonly'],
@@ -96,7 +96,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => combine(call, 'union'),
   },
   {
-    ...manyKeys,
+    ...manyKeysSpec,
     name: 'sinter',
     arity: -2,
     flags: ['readonly'],
@@ -104,7 +104,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => combine(call, 'inter'),
   },
   {
-    ...manyKeys,
+    ...manyKeysSpec,
     name: 'sunion',
     arity: -2,
     flags: ['readonly'],
@@ -112,7 +112,7 @@ export const setCommands: readonly RespCommand[] = [
     run: (call) => combine(call, 'union'),
   },
   {
-    ...manyKeys,
+    ...manyKeysSpec,
     name: 'sdiff',
     arity: -2,
     flags: ['readonly'],
@@ -127,35 +127,35 @@ export const setCommands: readonly RespCommand[] = [
     group: 'set',
     summary: 'Counts the members in the intersection of sets.',
     since: 3,
-    run: countCommon,
+    run: countIntersection,
   },
   {
-    ...manyKeys,
+    ...manyKeysSpec,
     name: 'sinterstore',
     arity: -3,
     flags: ['write', 'denyoom'],
     summary: 'Stores the intersection of sets.',
-    run: (call) => store(call, 'inter'),
+    run: (call) => combineAndStore(call, 'inter'),
   },
   {
-    ...manyKeys,
+    ...manyKeysSpec,
     name: 'sunionstore',
     arity: -3,
     flags: ['write', 'denyoom'],
     summary: 'Stores the union of sets.',
-    run: (call) => store(call, 'union'),
+    run: (call) => combineAndStore(call, 'union'),
   },
   {
-    ...manyKeys,
+    ...manyKeysSpec,
     name: 'sdiffstore',
     arity: -3,
     flags: ['write', 'denyoom'],
     summary: 'Stores the difference between the first set and the others.',
-    run: (call) => store(call, 'diff'),
+    run: (call) => combineAndStore(call, 'diff'),
   },
 ];
 
-const IS_MEMBER_ARRAY = arrayOf(encodeIsMember);
+const IS_MEMBER_SHAPE = arrayOf(encodeIsMember);
 
 function encodeIsMember(member: unknown): string {
   return integer(member == null ? 0 : 1);
@@ -163,48 +163,50 @@ function encodeIsMember(member: unknown): string {
 
 function pop(call: Call): string | null {
   const [, key = '', number, ...more] = call.words;
-  if (more.length > 0) return SYNTAX;
+  if (more.length > 0) return SYNTAX_ERROR;
   const count = number === undefined ? null : toNatural(number);
   if (typeof count === 'string') return count;
   return submit(
     call,
-    { op: 'spop', key, seed: seed(), count },
-    count === null ? onlyValue : shapeRenderer(call, SET),
+    { op: 'spop', key, seed: randomSeed(), count },
+    count === null ? renderFirstValue : shapeRenderer(call, SET),
   );
 }
 
-function random(call: Call): string | null {
+function randomMembers(call: Call): string | null {
   const [, key = '', number, ...more] = call.words;
-  if (more.length > 0) return SYNTAX;
-  if (number === undefined) return ask(call, { op: 'srandom', key, seed: seed(), count: null }, onlyValue);
+  if (more.length > 0) return SYNTAX_ERROR;
+  if (number === undefined)
+    return ask(call, { op: 'srandom', key, seed: randomSeed(), count: null }, renderFirstValue);
   const count = parseInteger(number);
-  return count === null ? NOT_AN_INTEGER : askList(call, { op: 'srandom', key, seed: seed(), count });
+  return count === null ? NOT_AN_INTEGER : askList(call, { op: 'srandom', key, seed: randomSeed(), count });
 }
 
 function combine(call: Call, how: Combination): string | null {
   return askList(call, { op: 'scombine', how, keys: call.words.slice(1), limit: 0 }, SET);
 }
 
-function store(call: Call, how: Combination): string | null {
+function combineAndStore(call: Call, how: Combination): string | null {
   return submit(call, { op: 'sstore', to: word(call, 1), how, keys: call.words.slice(2) });
 }
 
 /** `SINTERCARD numkeys key [key …] [LIMIT limit]` */
-function countCommon(call: Call): string | null {
-  const number = toNatural(word(call, 1), NO_KEYS);
+function countIntersection(call: Call): string | null {
+  const number = toNatural(word(call, 1), NO_KEYS_ERROR);
   if (typeof number === 'string') return number;
-  if (number === 0) return failure(NO_KEYS);
+  if (number === 0) return failure(NO_KEYS_ERROR);
   if (number > call.words.length - 2) {
     return failure("ERR Number of keys can't be greater than number of args");
   }
   const keys = call.words.slice(2, 2 + number);
   const [option, text, ...more] = call.words.slice(2 + number);
   const none = option === undefined;
-  if (!none && (option.toLowerCase() !== 'limit' || text === undefined || more.length > 0)) return SYNTAX;
+  if (!none && (option.toLowerCase() !== 'limit' || text === undefined || more.length > 0))
+    return SYNTAX_ERROR;
   const limit = none ? 0 : toNatural(text ?? '', "ERR LIMIT can't be negative");
   return typeof limit === 'string'
     ? limit
     : askList(call, { op: 'scombine', how: 'inter', keys, limit }, COUNT);
 }
 
-const NO_KEYS = 'ERR numkeys should be greater than 0';
+const NO_KEYS_ERROR = 'ERR numkeys should be greater than 0';

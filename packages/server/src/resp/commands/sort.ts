@@ -1,26 +1,26 @@
-import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
+import { type Arguments, clampCount, reject, withArgs } from '../arguments/arguments.ts';
 import type { Call, RespCommand } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { NESTED } from '../protocol/shapes.ts';
 
-const sorting = { group: 'generic', since: 4, arity: -2, keys: [1, 1, 1] } as const;
+const sortSpec = { group: 'generic', since: 4, arity: -2, keys: [1, 1, 1] } as const;
 
 export const sortCommands: readonly RespCommand[] = [
   {
-    ...sorting,
+    ...sortSpec,
     name: 'sort',
     flags: ['write', 'denyoom', 'movablekeys'],
     summary: 'Sorts the elements of a list, a set or a sorted set, and returns or stores them.',
     differs: '`ALPHA` compares bytes, whatever the locale.',
-    run: parsing((call, args) => sort(call, args, true)),
+    run: withArgs((call, args) => sort(call, args, true)),
   },
   {
-    ...sorting,
+    ...sortSpec,
     name: 'sort_ro',
     flags: ['readonly', 'movablekeys'],
     summary: 'Sorts as SORT does, without STORE.',
-    run: parsing((call, args) => sort(call, args, false)),
+    run: withArgs((call, args) => sort(call, args, false)),
   },
 ];
 
@@ -35,13 +35,13 @@ function sort(call: Call, args: Arguments, mayStore: boolean): string | null {
     if (args.option('asc')) descending = false;
     else if (args.option('desc')) descending = true;
     else if (args.option('alpha')) alpha = true;
-    else if (args.option('limit', 2)) [offset, limit] = [toCount(args.integer()), Number(args.integer())];
+    else if (args.option('limit', 2)) [offset, limit] = [clampCount(args.integer()), Number(args.integer())];
     else if (mayStore && args.option('store', 1)) to = args.next();
     else if (args.option('by', 1)) by = args.next();
     else if (args.option('get', 1)) get.push(args.next());
     else reject();
   }
-  const options = { key, by, get, offset, count: limit < 0 ? null : toCount(limit), descending, alpha };
+  const options = { key, by, get, offset, count: limit < 0 ? null : clampCount(limit), descending, alpha };
   if (to !== null) return submit(call, { op: 'sortstore', ...options, to });
   if (call.number !== undefined) reject('ERR SORT without STORE does not write, so it cannot have a number');
   return askList(call, { op: 'sort', ...options }, NESTED);

@@ -1,23 +1,23 @@
-import { SYNTAX } from '../arguments/arguments.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
 import { toNatural } from '../arguments/integers.ts';
 import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { parseRange, parseRangeOptions, type RangeCommand, type RangeKind } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
-import { NO_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
+import { NOT_A_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
 import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { shapeRenderer, submit } from '../execution/writes.ts';
 import { array, bulk, double, nullArray } from '../protocol/reply.ts';
 import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from '../protocol/shapes.ts';
 
-const oneKey = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
-const SCORES = arrayOf(scoreOrNil);
+const oneKeySpec = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
+const SCORES_SHAPE = arrayOf(scoreOrNil);
 const NO_CONDITIONS = { nx: false, xx: false, gt: false, lt: false };
 
 /** Commands that read and change sorted sets. */
 export const sortedSetCommands: readonly RespCommand[] = [
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zadd',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
@@ -28,14 +28,14 @@ export const sortedSetCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zincrby',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
     summary: 'Increments the score of a member.',
     run(call) {
       const delta = parseScore(word(call, 2));
-      if (delta === null) return NO_FLOAT;
+      if (delta === null) return NOT_A_FLOAT;
       return submit(call, {
         op: 'zincrby',
         key: word(call, 1),
@@ -46,7 +46,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zrem',
     arity: -3,
     flags: ['write', 'fast'],
@@ -54,7 +54,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'zrem', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zcard',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -62,7 +62,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'size', key: word(call, 1), type: 'zset' }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zscore',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -76,15 +76,16 @@ export const sortedSetCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zmscore',
     arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Returns the scores of members.',
-    run: (call) => askList(call, { op: 'zget', key: word(call, 1), members: call.words.slice(2) }, SCORES),
+    run: (call) =>
+      askList(call, { op: 'zget', key: word(call, 1), members: call.words.slice(2) }, SCORES_SHAPE),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zrank',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -92,7 +93,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => rank(call, 'up'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zrevrank',
     arity: 3,
     flags: ['readonly', 'fast'],
@@ -126,7 +127,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
   removeCommand('zremrangebyscore', 'Removes the members in a score range.', 'score'),
   removeCommand('zremrangebylex', 'Removes the members in a lexicographical range.', 'lex'),
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zpopmin',
     arity: -2,
     flags: ['write', 'fast'],
@@ -134,7 +135,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     run: (call) => pop(call, 'min'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'zpopmax',
     arity: -2,
     flags: ['write', 'fast'],
@@ -151,14 +152,16 @@ export const sortedSetCommands: readonly RespCommand[] = [
     since: 3,
     run(call) {
       const asked = parseMultiKeyPop(call.words, 1, ['min', 'max']);
-      return typeof asked === 'string' ? asked : submit(call, { op: 'zpop', ...asked }, membersWithKey(call));
+      return typeof asked === 'string'
+        ? asked
+        : submit(call, { op: 'zpop', ...asked }, keyAndMembersRenderer(call));
     },
   },
 ];
 
 function rangeCommand(name: string, summary: string, command: RangeCommand): RespCommand {
   return {
-    ...oneKey,
+    ...oneKeySpec,
     name,
     arity: -4,
     flags: ['readonly'],
@@ -175,7 +178,7 @@ function rangeCommand(name: string, summary: string, command: RangeCommand): Res
 
 function countCommand(name: string, summary: string, by: RangeKind): RespCommand {
   return {
-    ...oneKey,
+    ...oneKeySpec,
     name,
     arity: 4,
     flags: ['readonly', 'fast'],
@@ -189,7 +192,7 @@ function countCommand(name: string, summary: string, by: RangeKind): RespCommand
 
 function removeCommand(name: string, summary: string, by: RangeKind): RespCommand {
   return {
-    ...oneKey,
+    ...oneKeySpec,
     name,
     arity: 4,
     flags: ['write'],
@@ -207,7 +210,7 @@ function rank(call: Call, direction: 'up' | 'down'): string | null {
 
 function pop(call: Call, side: 'min' | 'max'): string | null {
   const [, key = '', number, ...more] = call.words;
-  if (more.length > 0) return SYNTAX;
+  if (more.length > 0) return SYNTAX_ERROR;
   const count = number === undefined ? 1 : toNatural(number);
   if (typeof count === 'string') return count;
   const shape = number === undefined ? FLAT_SCORES : PAIRED_SCORES;
@@ -215,7 +218,7 @@ function pop(call: Call, side: 'min' | 'max'): string | null {
 }
 
 /** Renders the key and an array of the popped members with their scores. */
-export function membersWithKey({ connection }: Call): Render {
+export function keyAndMembersRenderer({ connection }: Call): Render {
   return (result, plain) => {
     if (result.kind !== 'scored') return plain(result);
     if (result.key === null) return nullArray(connection.protocol);

@@ -1,17 +1,17 @@
 import type { KvInteger, StreamId } from '@smalti/keyspace';
 import { timeOf } from '@smalti/node/internal';
-import { type Arguments, parsing, reject, toCount, toInteger } from '../arguments/arguments.ts';
+import { type Arguments, clampCount, reject, toInteger, withArgs } from '../arguments/arguments.ts';
 import { parseId, toEnd, toId, toIdOrExtreme, toStart } from '../arguments/stream-ids.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { shapeRenderer, submit } from '../execution/writes.ts';
 import { array, simple } from '../protocol/reply.ts';
 import { NESTED } from '../protocol/shapes.ts';
-import { streams } from './streams.ts';
+import { streamSpec } from './streams.ts';
 
 /** The default numbers of entries of `XAUTOCLAIM` and of `XINFO STREAM … FULL`. */
-const AUTOCLAIM_COUNT = 100;
-const INFO_COUNT = 10;
+const DEFAULT_AUTOCLAIM_COUNT = 100;
+const DEFAULT_INFO_COUNT = 10;
 
 interface Subcommand {
   /** The number of words, including both names. A negative arity is a minimum. */
@@ -66,7 +66,7 @@ const INFO_SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
 /** The commands of consumer groups, except `XREADGROUP`. */
 export const streamGroupCommands: readonly RespCommand[] = [
   {
-    ...streams,
+    ...streamSpec,
     name: 'xgroup',
     arity: -2,
     flags: ['write', 'denyoom'],
@@ -74,15 +74,15 @@ export const streamGroupCommands: readonly RespCommand[] = [
     summary: 'Creates, moves and deletes consumer groups and consumers.',
     differs: 'The name of a group or a consumer has at most 1,024 bytes.',
     hasSubcommands: true,
-    run: parsing((call, args) => runSubcommand(call, args, GROUP_SUBCOMMANDS)),
+    run: withArgs((call, args) => runSubcommand(call, args, GROUP_SUBCOMMANDS)),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xack',
     arity: -4,
     flags: ['write', 'fast'],
     summary: 'Acknowledges pending entries.',
-    run: parsing((call, args) =>
+    run: withArgs((call, args) =>
       submit(call, {
         op: 'xack',
         key: args.next(),
@@ -92,32 +92,32 @@ export const streamGroupCommands: readonly RespCommand[] = [
     ),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xpending',
     arity: -3,
     flags: ['readonly'],
     summary: 'Returns the entries that were delivered and not acknowledged.',
-    run: parsing(pending),
+    run: withArgs(listPending),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xclaim',
     arity: -6,
     flags: ['write', 'fast'],
     summary: 'Transfers pending entries to another consumer.',
-    run: parsing(claim),
+    run: withArgs(claim),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xautoclaim',
     arity: -6,
     flags: ['write', 'fast'],
     summary: 'Transfers idle pending entries to another consumer, and returns a cursor.',
     differs: 'Claims at most 10,000 entries a call.',
-    run: parsing(autoClaim),
+    run: withArgs(autoClaim),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xinfo',
     arity: -2,
     flags: ['readonly'],
@@ -125,7 +125,7 @@ export const streamGroupCommands: readonly RespCommand[] = [
     summary: 'Describes a stream, its groups or their consumers.',
     differs: '`radix-tree-keys` and `radix-tree-nodes` are derived from the length.',
     hasSubcommands: true,
-    run: parsing((call, args) => runSubcommand(call, args, INFO_SUBCOMMANDS)),
+    run: withArgs((call, args) => runSubcommand(call, args, INFO_SUBCOMMANDS)),
   },
 ];
 
@@ -185,18 +185,18 @@ function describeStream(call: Call, args: Arguments): string | null {
   let full: number | null = null;
   if (args.option('full')) {
     const count = args.left === 2 && args.option('count') ? args.integer() : -1;
-    full = count < 0 ? INFO_COUNT : toCount(count);
+    full = count < 0 ? DEFAULT_INFO_COUNT : clampCount(count);
   }
   return args.left > 0 ? rejectOptions(call) : askList(call, { op: 'xinfo', key, full }, NESTED);
 }
 
 /** `XPENDING key group [[IDLE ms] start end count [consumer]]` */
-function pending(call: Call, args: Arguments): string | null {
+function listPending(call: Call, args: Arguments): string | null {
   const [key, group] = [args.next(), args.next()];
   if (args.left === 0) return askList(call, { op: 'xpending', key, group }, NESTED);
   if (args.left < 3 || args.left > 6) reject();
   const minIdleMs = args.option('idle') ? args.integer() : 0;
-  const [start, end, count] = [args.next(), args.next(), toCount(args.integer())];
+  const [start, end, count] = [args.next(), args.next(), clampCount(args.integer())];
   const range = { from: toStart(start), to: toEnd(end), count, consumer: args.peek() ?? null };
   return askList(call, { op: 'xpendingrange', key, group, ...range, minIdleMs, now: nowOf(call) }, NESTED);
 }
@@ -239,7 +239,7 @@ function autoClaim(call: Call, args: Arguments): string | null {
   const minIdleMs = args.integer('ERR Invalid min-idle-time argument for XAUTOCLAIM');
   const from = toStart(args.next());
   const invalidCount = 'ERR COUNT must be > 0';
-  let count: KvInteger = AUTOCLAIM_COUNT;
+  let count: KvInteger = DEFAULT_AUTOCLAIM_COUNT;
   let idsOnly = false;
   while (args.left > 0) {
     if (args.option('justid')) idsOnly = true;
@@ -248,7 +248,7 @@ function autoClaim(call: Call, args: Arguments): string | null {
   }
   return submit(
     call,
-    { op: 'xautoclaim', ...names, minIdleMs, idsOnly, from, count: toCount(count) },
+    { op: 'xautoclaim', ...names, minIdleMs, idsOnly, from, count: clampCount(count) },
     shapeRenderer(call, NESTED),
   );
 }

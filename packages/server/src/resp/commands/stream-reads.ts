@@ -1,5 +1,5 @@
 import type { KvMachine, StreamId } from '@smalti/keyspace';
-import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
+import { type Arguments, clampCount, reject, withArgs } from '../arguments/arguments.ts';
 import { toId } from '../arguments/stream-ids.ts';
 import type { Call, RespCommand } from '../context/command.ts';
 import { type BlockingPop, MAX_TIMER_MS, popOrBlock } from '../execution/blocking-pop.ts';
@@ -7,24 +7,24 @@ import { askList, listReply, readMachine } from '../execution/reads.ts';
 import { shapeRenderer } from '../execution/writes.ts';
 import { failure, nullArray, type Reply } from '../protocol/reply.ts';
 import { NESTED } from '../protocol/shapes.ts';
-import { streams } from './streams.ts';
+import { streamSpec } from './streams.ts';
 
 /** A blocked `XREAD` without `COUNT` returns at most this many entries of each stream, as in Redis. */
 const WOKEN_COUNT = 1_000;
 
-const KEY_IS_GONE = failure('UNBLOCKED the stream key no longer exists');
-const GROUP_IS_GONE = failure('NOGROUP the consumer group this client was blocked on no longer exists');
+const KEY_GONE_ERROR = failure('UNBLOCKED the stream key no longer exists');
+const GROUP_GONE_ERROR = failure('NOGROUP the consumer group this client was blocked on no longer exists');
 
 /** The commands that read new entries, and can wait for them. */
 export const streamReadCommands: readonly RespCommand[] = [
   {
-    ...streams,
+    ...streamSpec,
     name: 'xread',
     arity: -4,
     flags: ['readonly', 'blocking', 'movablekeys'],
     keys: [0, 0, 0],
     summary: 'Returns the entries after given IDs, or waits for some.',
-    run: parsing((call, args) => {
+    run: withArgs((call, args) => {
       const read = parseRead(args, false);
       if (read.timeoutMs !== null && call.collect === undefined)
         return blockingRead(call, read, read.timeoutMs);
@@ -32,21 +32,21 @@ export const streamReadCommands: readonly RespCommand[] = [
     }),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xreadgroup',
     arity: -7,
     flags: ['write', 'blocking', 'movablekeys'],
     keys: [0, 0, 0],
     summary: 'Delivers entries to a consumer of a group, or waits for some.',
     differs: 'Delivers at most 20,000 entries a call, and fewer when memory is short.',
-    run: parsing((call, args) => {
+    run: withArgs((call, args) => {
       const read = parseRead(args, true);
       return popOrBlock(call, groupReadPop(call, read), read.timeoutMs);
     }),
   },
 ];
 
-interface Read {
+interface ReadArguments {
   /** Each key with the ID after which to read; null for `$` or `>`. */
   readonly streams: readonly (readonly [key: string, after: StreamId | null])[];
   readonly count: number;
@@ -57,7 +57,7 @@ interface Read {
   readonly noAck: boolean;
 }
 
-function parseRead(args: Arguments, inGroup: boolean): Read {
+function parseRead(args: Arguments, inGroup: boolean): ReadArguments {
   let timeoutMs: number | null = null;
   let names: readonly [string, string] | null = null;
   let [count, noAck] = [0, false];
@@ -70,7 +70,7 @@ function parseRead(args: Arguments, inGroup: boolean): Read {
       timeoutMs = Number(args.integer('ERR timeout is not an integer or out of range'));
       if (timeoutMs < 0) reject('ERR timeout is negative');
     } else if (args.option('count', 1)) {
-      count = toCount(args.integer());
+      count = clampCount(args.integer());
     } else if (args.option('group', 2)) {
       needsGroup('GROUP');
       names = [args.next(), args.next()];
@@ -120,7 +120,7 @@ function cursorAt(machine: KvMachine, db: number, key: string): Cursor | null {
  * Runs a blocking `XREAD`. `$` is resolved once, in a linearizable read. After that, this node's state only moves forward, so it is read
  * directly while the client waits. Nothing is written to the log, and a new entry wakes every reader of its key.
  */
-function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): string | null {
+function blockingRead(call: Call, { streams, count }: ReadArguments, timeoutMs: number): string | null {
   const nothing = nullArray(call.connection.protocol);
   let timer: NodeJS.Timeout | undefined;
   let unsubscribes: (() => void)[] | null = null;
@@ -162,7 +162,7 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
   return refusal;
 }
 
-function groupReadPop(call: Call, { streams, group, consumer, count, noAck }: Read): BlockingPop {
+function groupReadPop(call: Call, { streams, group, consumer, count, noAck }: ReadArguments): BlockingPop {
   const { db } = call.connection;
   return {
     command: { op: 'xreadgroup', group, consumer, streams, count, noAck },
@@ -173,7 +173,7 @@ function groupReadPop(call: Call, { streams, group, consumer, count, noAck }: Re
     explain(error) {
       if (!/^-(NOGROUP|WRONGTYPE)/.test(error)) return error;
       const { machine } = call.connection.service;
-      return streams.some(([key]) => cursorAt(machine, db, key) === null) ? KEY_IS_GONE : GROUP_IS_GONE;
+      return streams.some(([key]) => cursorAt(machine, db, key) === null) ? KEY_GONE_ERROR : GROUP_GONE_ERROR;
     },
   };
 }

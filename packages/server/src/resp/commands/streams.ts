@@ -1,5 +1,5 @@
 import { MAX_TRIMMED_BY_ADD, type StreamTrim } from '@smalti/keyspace';
-import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
+import { type Arguments, clampCount, reject, withArgs } from '../arguments/arguments.ts';
 import { toEnd, toId, toStart } from '../arguments/stream-ids.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
@@ -7,29 +7,29 @@ import { submit } from '../execution/writes.ts';
 import { NESTED } from '../protocol/shapes.ts';
 
 /** Trimming with `~` removes a multiple of this many entries, as Redis does with its default node size. */
-const TRIM_UNIT = 100;
+const TRIM_STEP_ENTRIES = 100;
 
-export const streams = { group: 'stream', since: 4, keys: [1, 1, 1] } as const;
+export const streamSpec = { group: 'stream', since: 4, keys: [1, 1, 1] } as const;
 
 /** The commands that add, remove and return the entries of a stream. */
 export const streamCommands: readonly RespCommand[] = [
   {
-    ...streams,
+    ...streamSpec,
     name: 'xadd',
     arity: -5,
     flags: ['write', 'denyoom', 'fast'],
     summary: 'Appends an entry to a stream, and returns its ID.',
     differs: 'Generated IDs come from calendar time.',
-    run: parsing(add),
+    run: withArgs(addEntry),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xtrim',
     arity: -4,
     flags: ['write'],
     summary: 'Removes the oldest entries.',
     differs: 'With `~`, it removes a multiple of 100 entries, or all of them.',
-    run: parsing((call, args) => {
+    run: withArgs((call, args) => {
       const key = args.next();
       const { trim } = parseTrim(args, false);
       if (trim === null) reject('ERR syntax error, XTRIM must be called with a trimming strategy');
@@ -37,25 +37,25 @@ export const streamCommands: readonly RespCommand[] = [
     }),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xdel',
     arity: -3,
     flags: ['write', 'fast'],
     summary: 'Deletes entries, and counts those that existed.',
-    run: parsing((call, args) =>
+    run: withArgs((call, args) =>
       submit(call, { op: 'xdel', key: args.next(), ids: args.rest().map((id) => toId(id)) }),
     ),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xsetid',
     arity: -3,
     flags: ['write', 'fast'],
     summary: 'Sets the last ID of a stream.',
-    run: parsing(setId),
+    run: withArgs(setId),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xlen',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -63,25 +63,25 @@ export const streamCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'xlen', key: word(call, 1) }),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xrange',
     arity: -4,
     flags: ['readonly'],
     summary: 'Returns the entries in a range of IDs.',
-    run: parsing((call, args) => range(call, args, false)),
+    run: withArgs((call, args) => readRange(call, args, false)),
   },
   {
-    ...streams,
+    ...streamSpec,
     name: 'xrevrange',
     arity: -4,
     flags: ['readonly'],
     summary: 'Returns the entries in a range of IDs, newest first.',
-    run: parsing((call, args) => range(call, args, true)),
+    run: withArgs((call, args) => readRange(call, args, true)),
   },
 ];
 
 /** `XADD key [NOMKSTREAM] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] id field value …` */
-function add(call: Call, args: Arguments): string | null {
+function addEntry(call: Call, args: Arguments): string | null {
   const key = args.next();
   const { trim, create } = parseTrim(args, true);
   const given = args.left > 0 ? args.next() : '*';
@@ -109,8 +109,8 @@ function parseTrim(
         reject('ERR syntax error, MAXLEN and MINID options at the same time are not compatible');
       by = strategy;
       isApproximate = !args.option('=', 1) && args.option('~', 1);
-      threshold = by === 'minid' ? toId(args.next()) : BigInt(notNegative(args, 'MAXLEN'));
-    } else if (args.option('limit', 1)) limit = toCount(notNegative(args, 'LIMIT'));
+      threshold = by === 'minid' ? toId(args.next()) : BigInt(parseNonNegative(args, 'MAXLEN'));
+    } else if (args.option('limit', 1)) limit = clampCount(parseNonNegative(args, 'LIMIT'));
     else if (!isAdd) reject();
     else if (args.option('nomkstream')) create = false;
     else break;
@@ -121,12 +121,14 @@ function parseTrim(
     reject('ERR syntax error, LIMIT cannot be used without the special ~ option');
   if (by === null) return { trim: null, create };
   return {
-    trim: isApproximate ? [by, threshold, TRIM_UNIT, limit ?? MAX_TRIMMED_BY_ADD] : [by, threshold, 1, 0],
+    trim: isApproximate
+      ? [by, threshold, TRIM_STEP_ENTRIES, limit ?? MAX_TRIMMED_BY_ADD]
+      : [by, threshold, 1, 0],
     create,
   };
 }
 
-function notNegative(args: Arguments, option: string): number | bigint {
+function parseNonNegative(args: Arguments, option: string): number | bigint {
   const value = args.integer();
   return value < 0 ? reject(`ERR The ${option} argument must be >= 0.`) : value;
 }
@@ -147,10 +149,10 @@ function setId(call: Call, args: Arguments): string | null {
   return submit(call, { op: 'xsetid', key, id, added, maxDeletedId });
 }
 
-function range(call: Call, args: Arguments, backwards: boolean): string | null {
+function readRange(call: Call, args: Arguments, backwards: boolean): string | null {
   const [key, first, second] = [args.next(), args.next(), args.next()];
   const [from, to] = [toStart(backwards ? second : first), toEnd(backwards ? first : second)];
   let count: number | null = null;
-  while (args.left > 0) count = args.option('count', 1) ? toCount(args.integer()) : reject();
+  while (args.left > 0) count = args.option('count', 1) ? clampCount(args.integer()) : reject();
   return askList(call, { op: 'xrange', key, from, to, backwards, count }, NESTED);
 }

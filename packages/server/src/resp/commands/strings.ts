@@ -1,22 +1,22 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
-import { SYNTAX } from '../arguments/arguments.ts';
-import { expiryRenderer, NOT_AN_INTEGER, parseLifetime, type Unit } from '../arguments/integers.ts';
+import { SYNTAX_ERROR } from '../arguments/arguments.ts';
+import { expiryRenderer, NOT_AN_INTEGER, parseTtl, type Unit } from '../arguments/integers.ts';
 import { decimalIncrement } from '../arguments/scores.ts';
-import { ExpiryOptions, parseSetOptions } from '../arguments/set-options.ts';
+import { ExpiryParser, parseSetOptions } from '../arguments/set-options.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 
-const oneKey = { keys: [1, 1, 1], group: 'string' } as const;
+const oneKeySpec = { keys: [1, 1, 1], group: 'string' } as const;
 const MIN_INT64 = -(2n ** 63n);
 const MAX_OFFSET = 2 ** 32 - 1;
 
 /** Commands that read and change strings. */
 export const stringCommands: readonly RespCommand[] = [
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'get',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -24,7 +24,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => ask(call, { op: 'get', key: word(call, 1) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'set',
     arity: -3,
     flags: ['write', 'denyoom'],
@@ -32,7 +32,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: set,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'setnx',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -44,7 +44,7 @@ export const stringCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'setex',
     arity: 4,
     flags: ['write', 'denyoom'],
@@ -52,7 +52,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => setWithTtl(call, 'seconds'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'psetex',
     arity: 4,
     flags: ['write', 'denyoom'],
@@ -60,7 +60,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => setWithTtl(call, 'milliseconds'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'getdel',
     arity: 2,
     flags: ['write', 'fast'],
@@ -69,7 +69,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'getdel', key: word(call, 1) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'getex',
     arity: -2,
     flags: ['write', 'fast'],
@@ -106,34 +106,34 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => setAll(call, 'msetnx'),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'incr',
     arity: 2,
     flags: ['write', 'denyoom', 'fast'],
     summary: 'Increments the integer value of a key by one.',
-    run: (call) => add(call, 1),
+    run: (call) => incrementBy(call, 1),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'decr',
     arity: 2,
     flags: ['write', 'denyoom', 'fast'],
     summary: 'Decrements the integer value of a key by one.',
-    run: (call) => add(call, -1),
+    run: (call) => incrementBy(call, -1),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'incrby',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
     summary: 'Increments the integer value of a key.',
     run(call) {
       const delta = parseInteger(word(call, 2));
-      return delta === null ? NOT_AN_INTEGER : add(call, delta);
+      return delta === null ? NOT_AN_INTEGER : incrementBy(call, delta);
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'decrby',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -142,11 +142,11 @@ export const stringCommands: readonly RespCommand[] = [
       const delta = parseInteger(word(call, 2));
       if (delta === null) return NOT_AN_INTEGER;
       // Negating the smallest 64-bit integer overflows.
-      return delta === MIN_INT64 ? failure('ERR decrement would overflow') : add(call, -delta);
+      return delta === MIN_INT64 ? failure('ERR decrement would overflow') : incrementBy(call, -delta);
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'incrbyfloat',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -158,7 +158,7 @@ export const stringCommands: readonly RespCommand[] = [
       submit(call, { op: 'incrbyfloat', key: word(call, 1), delta: decimalIncrement(word(call, 2)) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'getset',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -169,7 +169,7 @@ export const stringCommands: readonly RespCommand[] = [
     },
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'getrange',
     arity: 4,
     flags: ['readonly'],
@@ -178,7 +178,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: getRange,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'substr',
     arity: 4,
     flags: ['readonly'],
@@ -187,7 +187,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: getRange,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'setrange',
     arity: 4,
     flags: ['write', 'denyoom'],
@@ -197,7 +197,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: setRange,
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'append',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
@@ -206,7 +206,7 @@ export const stringCommands: readonly RespCommand[] = [
     run: (call) => submit(call, { op: 'append', key: word(call, 1), value: word(call, 2) }),
   },
   {
-    ...oneKey,
+    ...oneKeySpec,
     name: 'strlen',
     arity: 2,
     flags: ['readonly', 'fast'],
@@ -215,14 +215,14 @@ export const stringCommands: readonly RespCommand[] = [
   },
 ];
 
-const setReply = expiryRenderer('set');
+const renderSetResult = expiryRenderer('set');
 
 function set(call: Call): string | null {
   const options = parseSetOptions(call.words);
   if (typeof options === 'string') return options;
   const [, key = '', value = ''] = call.words;
   const { at, expiry, when, get } = options;
-  if (at === null) return submit(call, { op: 'set', key, value, when, expiry, get }, setReply);
+  if (at === null) return submit(call, { op: 'set', key, value, when, expiry, get }, renderSetResult);
   return (
     refuseVersion(call, 'SET with an expiry', 3) ??
     submit(call, { op: 'setat', key, value, when, at, get: get ? 'yes' : 'no' })
@@ -237,10 +237,10 @@ function setAll(call: Call, op: 'mset' | 'msetnx'): string | null {
 }
 
 function getAndExpire(call: Call): string | null {
-  const options = new ExpiryOptions('getex', 'persist');
+  const options = new ExpiryParser('getex', 'persist');
   for (let at = 2; at < call.words.length; ) {
     const taken = options.take(call.words, at);
-    if (taken === 0) return SYNTAX;
+    if (taken === 0) return SYNTAX_ERROR;
     at += taken;
   }
   const expiry = options.read('keep');
@@ -259,7 +259,7 @@ function getAndExpire(call: Call): string | null {
 /** `SETEX` and `PSETEX`: `key time value`. */
 function setWithTtl(call: Call, unit: Unit): string | null {
   const name = word(call, 0).toLowerCase();
-  const expiry = parseLifetime(word(call, 2), unit, name);
+  const expiry = parseTtl(word(call, 2), unit, name);
   if (typeof expiry === 'string') return expiry;
   const command = {
     op: 'set',
@@ -291,6 +291,6 @@ function setRange(call: Call): string | null {
   });
 }
 
-function add(call: Call, delta: KvInteger): string | null {
+function incrementBy(call: Call, delta: KvInteger): string | null {
   return submit(call, { op: 'incrby', key: word(call, 1), delta });
 }

@@ -5,7 +5,7 @@ import {
   READ_BARRIER,
   TOO_MUCH_WORK,
 } from '@smalti/keyspace';
-import { ALL_BYTES, type Call, type RespCommand } from '../context/command.ts';
+import { type Call, OVER_LIMIT_BYTES, type RespCommand } from '../context/command.ts';
 import { prepareQueued, refuseQueueing } from '../execution/queued-commands.ts';
 import { readMachine } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
@@ -13,21 +13,21 @@ import { errorReply } from '../protocol/error-reply.ts';
 import { failure, nullArray, OK, simple } from '../protocol/reply.ts';
 
 const QUEUED = simple('QUEUED');
-const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');
+const EXECABORT_REPLY = failure('EXECABORT Transaction discarded because of previous errors.');
 
 /** A transaction is refused at this share of `maxClientBytes`, because its connection would be closed at the whole. */
 const CLIENT_MEMORY_SHARE = 3 / 4;
 
 /** The first state machine version that has the `guard` command. */
-const GUARDS_SINCE = 4;
+const GUARDS_MIN_VERSION = 4;
 
-const common = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } as const;
+const commonSpec = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } as const;
 const flags = ['noscript', 'loading', 'stale', 'fast'];
 
 /** The transaction commands. A transaction is one command of the state machine. */
 export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand>): RespCommand[] => [
   {
-    ...common,
+    ...commonSpec,
     name: 'multi',
     arity: 1,
     flags,
@@ -42,7 +42,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     },
   },
   {
-    ...common,
+    ...commonSpec,
     name: 'exec',
     arity: 1,
     flags: ['noscript', 'loading', 'stale'],
@@ -50,7 +50,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     run: (call) => execute(call, table()),
   },
   {
-    ...common,
+    ...commonSpec,
     name: 'discard',
     arity: 1,
     flags,
@@ -62,7 +62,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     },
   },
   {
-    ...common,
+    ...commonSpec,
     name: 'watch',
     arity: -2,
     flags,
@@ -73,7 +73,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     run: watch,
   },
   {
-    ...common,
+    ...commonSpec,
     name: 'unwatch',
     arity: 1,
     flags,
@@ -87,7 +87,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
 ];
 
 /** Queues a command for `EXEC`. As in Redis, invalid arguments are reported only by `EXEC`. */
-export function queue(call: Call, command: RespCommand): string {
+export function queueCommand(call: Call, command: RespCommand): string {
   const { transaction, server } = call.connection;
   const refusal = refuseQueueing(call, command);
   if (refusal !== null) return abortTransaction(call, command.name, refusal);
@@ -112,10 +112,10 @@ export function abortTransaction({ connection }: Call, name: string, problem: st
 function watch(call: Call): string | null {
   const { transaction, server } = call.connection;
   if (transaction.open) return failure('ERR WATCH inside MULTI is not allowed');
-  call.weigh(ALL_BYTES);
+  call.weigh(OVER_LIMIT_BYTES);
   const keys = call.words.slice(1);
   return readMachine(call, (machine, db) => {
-    if (transaction.watch(machine, keys, server.machineVersion >= GUARDS_SINCE, db)) return OK;
+    if (transaction.watch(machine, keys, server.machineVersion >= GUARDS_MIN_VERSION, db)) return OK;
     return failure(
       `ERR the values of the watched keys exceed maxCommandBytes (${server.maxCommandBytes}): watch fewer ` +
         'keys, or a version key that changes with them',
@@ -130,7 +130,7 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
   if (!open) return failure('ERR EXEC without MULTI');
   const watched = spoiled ? null : transaction.takeWatch();
   connection.endTransaction();
-  if (spoiled) return ABORTED;
+  if (spoiled) return EXECABORT_REPLY;
   const { gateway } = connection.server;
   // The gateway would refuse the steps anyway, and building them could fill a small heap.
   if (commands.length > gateway.maxElements) {
@@ -140,18 +140,18 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
   }
   const { steps, holdsBack, finish } = prepareQueued(call, commands, table);
   if (steps.length === 0 && watched === null) {
-    if (holdsBack) call.weigh(ALL_BYTES);
+    if (holdsBack) call.weigh(OVER_LIMIT_BYTES);
     return finish([]);
   }
   const send = (conditions: readonly KvCondition[]): string | null => {
-    call.weigh(holdsBack ? ALL_BYTES : bytes);
+    call.weigh(holdsBack ? OVER_LIMIT_BYTES : bytes);
     return submit(call, { op: 'transaction', conditions, steps }, (result, plain) => {
       if (result.kind === 'results') return finish(result.results);
       return result.kind === 'value' ? nullArray(connection.protocol) : plain(result);
     });
   };
   const sendInTurn = (conditions: readonly KvCondition[]): string | null =>
-    bytes > connection.server.maxCommandBytes ? whenIdle(call, () => send(conditions)) : send(conditions);
+    bytes > connection.server.maxCommandBytes ? sendWhenIdle(call, () => send(conditions)) : send(conditions);
   if (watched === null) return sendInTurn([]);
   const { changed, guards } = watched;
   if (!changed && guards.length > 0 && connection.isServed) {
@@ -163,11 +163,11 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
 }
 
 /** Sends a large transaction once the connection's earlier commands are answered, because together they could exceed its handle's limit. */
-function whenIdle(call: Call, send: () => string | null): string | null {
+function sendWhenIdle(call: Call, send: () => string | null): string | null {
   const { connection } = call;
   const { handle } = connection;
   if (handle === null) return send();
-  call.weigh(ALL_BYTES);
+  call.weigh(OVER_LIMIT_BYTES);
   const letGo = connection.retainHandle();
   handle.ask(READ_BARRIER, (error) => {
     const reply = error === null ? send() : errorReply(error);
@@ -190,7 +190,7 @@ function sendUnlessChanged(
 ): void {
   const { connection } = call;
   // Later requests must not overtake the transaction.
-  call.weigh(ALL_BYTES);
+  call.weigh(OVER_LIMIT_BYTES);
   const letGo = connection.retainHandle();
   const finish = (reply: string | null): null => {
     watched.release();
@@ -220,6 +220,6 @@ function sendUnlessChanged(
     if (submit(guarding, guard, (result) => sendGuard([...results, result])) !== null) withoutGuards();
     return null;
   };
-  if (connection.server.machineVersion >= GUARDS_SINCE) sendGuard([]);
+  if (connection.server.machineVersion >= GUARDS_MIN_VERSION) sendGuard([]);
   else withoutGuards();
 }

@@ -20,9 +20,9 @@ export class CommandStats {
   readonly errors = new Map<string, number>();
   errorReplies = 0;
   /** The current period, and the numbers of calls in it and in the one before. */
-  #period = 0;
-  #current = 0;
-  #previous = 0;
+  #periodNumber = 0;
+  #currentCalls = 0;
+  #previousCalls = 0;
 
   /** Records a call that ran for `ms` and was answered at `now`. */
   recordCall(name: string, ms: number, failed: boolean, now: number): void {
@@ -30,8 +30,8 @@ export class CommandStats {
     counts.calls++;
     counts.ms += ms;
     if (failed) counts.failed++;
-    this.#advance(now);
-    this.#current++;
+    this.#advancePeriod(now);
+    this.#currentCalls++;
   }
 
   rejected(name: string): void {
@@ -48,8 +48,8 @@ export class CommandStats {
 
   /** Returns the number of calls in the last complete second. */
   rate(now: number): number {
-    this.#advance(now);
-    return this.#previous;
+    this.#advancePeriod(now);
+    return this.#previousCalls;
   }
 
   reset(): void {
@@ -67,11 +67,11 @@ export class CommandStats {
     return counts;
   }
 
-  #advance(now: number): void {
+  #advancePeriod(now: number): void {
     const period = Math.floor(now / RATE_PERIOD_MS);
-    if (period === this.#period) return;
-    this.#previous = period === this.#period + 1 ? this.#current : 0;
-    this.#current = 0;
-    this.#period = period;
+    if (period === this.#periodNumber) return;
+    this.#previousCalls = period === this.#periodNumber + 1 ? this.#currentCalls : 0;
+    this.#currentCalls = 0;
+    this.#periodNumber = period;
   }
 }

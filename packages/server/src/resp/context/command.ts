@@ -10,7 +10,7 @@ export type Render = (result: KvResult, plain: (result: KvResult) => string) => 
  * A request size (for `Call.weigh`) that exceeds any connection's limit. Later requests then wait until the request with this size is
  * answered.
  */
-export const ALL_BYTES = 2 ** 40;
+export const OVER_LIMIT_BYTES = 2 ** 40;
 
 /**
  * Why a blocking command must reply now. `inputEnded`: the client sends no more, and TCP does not show whether it still reads. `gone`: the

@@ -17,7 +17,7 @@ import { Transaction } from './transaction.ts';
 import type { WaitQueues } from './wait-queues.ts';
 
 /** `Transaction` limits the size of a transaction, by the active machine version. */
-const LARGE: CommandOptions = { large: true };
+const LARGE_COMMAND_OPTIONS: CommandOptions = { large: true };
 
 /** The state of a connection between commands. */
 export class ConnectionState {
@@ -68,8 +68,8 @@ export class ConnectionState {
   /** True once the client has given a password, or if none was required when it connected. */
   authenticated: boolean;
   #handle: KvHandle | null = null;
-  #retained = false;
-  #ended = false;
+  #isRetained = false;
+  #hasEnded = false;
 
   constructor(
     id: number,
@@ -100,7 +100,7 @@ export class ConnectionState {
 
   /** True once the connection has closed. */
   get hasEnded(): boolean {
-    return this.#ended;
+    return this.#hasEnded;
   }
 
   openSubscriptions(): Subscriptions {
@@ -130,7 +130,7 @@ export class ConnectionState {
         answered(error, executed === null ? null : executed.result);
         settled();
       },
-      number ?? (command.op === 'transaction' ? LARGE : undefined),
+      number ?? (command.op === 'transaction' ? LARGE_COMMAND_OPTIONS : undefined),
     );
   }
 
@@ -155,21 +155,21 @@ export class ConnectionState {
 
   /** Keeps the handle open until the returned function is called, for a request that sends a second command after its first. */
   retainHandle(): () => void {
-    this.#retained = true;
+    this.#isRetained = true;
     return () => {
-      this.#retained = false;
-      if (this.#ended) this.end();
+      this.#isRetained = false;
+      if (this.#hasEnded) this.end();
     };
   }
 
   /** Cleans up after the connection has closed. Commands in flight continue. */
   end(): void {
-    this.#ended = true;
+    this.#hasEnded = true;
     this.subscriptions?.clear();
     this.server.monitors.delete(this);
     this.server.sentinel.forget(this);
     this.transaction.release();
-    if (this.#retained) return;
+    if (this.#isRetained) return;
     // A failure to close does not matter once the group is gone.
     this.#handle?.close().catch(() => {});
     this.#handle = null;
@@ -181,34 +181,34 @@ export class ConnectionState {
  * synchronously when the last of those writes settles, so it sees none of the connection's later writes.
  */
 class WeakReads {
-  #writes = 0;
+  #lastWriteNumber = 0;
   /** Writes that have not settled, in their order. */
-  readonly #open = new Set<number>();
-  readonly #waiting: { readonly after: number; readonly run: () => void }[] = [];
+  readonly #pendingWrites = new Set<number>();
+  readonly #waiters: { readonly after: number; readonly run: () => void }[] = [];
 
   get hasOpenWrites(): boolean {
-    return this.#open.size > 0;
+    return this.#pendingWrites.size > 0;
   }
 
   /** Registers a write, and returns the function to call when it has settled. */
   write(): () => void {
-    const number = ++this.#writes;
-    this.#open.add(number);
+    const number = ++this.#lastWriteNumber;
+    this.#pendingWrites.add(number);
     return () => {
-      this.#open.delete(number);
-      this.#settled();
+      this.#pendingWrites.delete(number);
+      this.#runReadyWaiters();
     };
   }
 
   /** Runs a read once all earlier writes have settled, or immediately if they already have. */
   read(run: () => void): void {
-    if (this.#open.size === 0) run();
-    else this.#waiting.push({ after: this.#writes, run });
+    if (this.#pendingWrites.size === 0) run();
+    else this.#waiters.push({ after: this.#lastWriteNumber, run });
   }
 
-  #settled(): void {
-    const [oldest = Number.POSITIVE_INFINITY] = this.#open;
-    while ((this.#waiting[0]?.after ?? oldest) < oldest) this.#waiting.shift()?.run();
+  #runReadyWaiters(): void {
+    const [oldest = Number.POSITIVE_INFINITY] = this.#pendingWrites;
+    while ((this.#waiters[0]?.after ?? oldest) < oldest) this.#waiters.shift()?.run();
   }
 }
 

@@ -4,9 +4,9 @@ import type { TopologySource } from './sentinel-topology.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
 /** This many checks in a row must find a better node. An election passes sooner, and so does a peer's outdated report. */
-const MIN_CHECKS = 3;
+const CHECKS_TO_EVACUATE = 3;
 /** A transaction that is still unfinished after this many checks was abandoned, probably after a timeout. */
-const MAX_CHECKS = 33;
+const CHECKS_TO_CLOSE = 33;
 
 export interface EvacuationDeps {
   readonly service: KvService;
@@ -25,8 +25,8 @@ export interface EvacuationDeps {
 export class Evacuation {
   readonly #deps: EvacuationDeps;
   #timer: Timer | null = null;
-  #checks = 0;
-  #leaving: ReturnType<EvacuationDeps['evacuate']> = [];
+  #consecutiveChecks = 0;
+  #evacuatedConnections: ReturnType<EvacuationDeps['evacuate']> = [];
 
   constructor(deps: EvacuationDeps) {
     this.#deps = deps;
@@ -50,14 +50,18 @@ export class Evacuation {
     const status = service.group.status();
     const why = whyNotServing(service.online, status.stall);
     if (why === null) {
-      this.#checks = 0;
-      this.#leaving = [];
+      this.#consecutiveChecks = 0;
+      this.#evacuatedConnections = [];
       return;
     }
-    this.#checks = this.#checks >= MIN_CHECKS || source.hasAlternative(status) ? this.#checks + 1 : 0;
-    if (this.#checks === MIN_CHECKS) this.#leaving = evacuate(why);
-    if (this.#checks === MAX_CHECKS) for (const connection of this.#leaving) connection.close();
+    this.#consecutiveChecks =
+      this.#consecutiveChecks >= CHECKS_TO_EVACUATE || source.hasAlternative(status)
+        ? this.#consecutiveChecks + 1
+        : 0;
+    if (this.#consecutiveChecks === CHECKS_TO_EVACUATE) this.#evacuatedConnections = evacuate(why);
+    if (this.#consecutiveChecks === CHECKS_TO_CLOSE)
+      for (const connection of this.#evacuatedConnections) connection.close();
     // The next check uses these reports. The request fails only if the node is stopping.
-    if (this.#checks < MIN_CHECKS) source.refresh().catch(() => {});
+    if (this.#consecutiveChecks < CHECKS_TO_EVACUATE) source.refresh().catch(() => {});
   }
 }

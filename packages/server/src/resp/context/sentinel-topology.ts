@@ -61,12 +61,12 @@ export class TopologySource {
     const locate = (matches: (member: Member) => boolean): SentinelNode[] =>
       members.filter(matches).flatMap((member) => {
         const resp = member.id === id ? node.resp : this.#reports.get(member.id)?.resp;
-        const address = member.heard && resp ? reachableAt(resp, member.address, localHost) : null;
+        const address = member.heard && resp ? reachableAddress(resp, member.address, localHost) : null;
         return address === null ? [] : [{ id: member.id, incarnation: member.incarnation, ...address }];
       });
     const [self] = locate((member) => member.id === id);
     if (self === undefined || !isMajority(status, ({ heard }) => heard)) return null;
-    const serving = locate((member) => this.#serves(member, status));
+    const serving = locate((member) => this.#isServing(member, status));
     const master =
       serving.find((each) => each.id === leader) ??
       serving.find((each) => each.id === id) ??
@@ -90,14 +90,16 @@ export class TopologySource {
   /** Returns true if a peer with a Redis port can serve, or if a majority may be running behind a partition. */
   hasAlternative(status: GroupStatus): boolean {
     const isAlternative = (member: Member): boolean =>
-      member.id !== status.id && this.#serves(member, status) && Boolean(this.#reports.get(member.id)?.resp);
+      member.id !== status.id &&
+      this.#isServing(member, status) &&
+      Boolean(this.#reports.get(member.id)?.resp);
     return (
       status.members.some(isAlternative) ||
       isMajority(status, (member) => !member.heard && !isKnownDown(member, status))
     );
   }
 
-  #serves({ id, heard, stalled }: Member, status: GroupStatus): boolean {
+  #isServing({ id, heard, stalled }: Member, status: GroupStatus): boolean {
     if (id === status.id) return whyNotServing(this.#service.online, status.stall) === null;
     // The status is newer than a report, which may date from before the election or the end of a stall.
     return heard && stalled !== true && (id === status.leader || this.#reports.get(id)?.online === true);
@@ -130,7 +132,7 @@ function isKnownDown(member: Member, { refusals }: GroupStatus): boolean {
  * Returns the address of a member's Redis port, for a client that has reached this node at `localHost`. Returns null if that client
  * cannot reach the port.
  */
-function reachableAt(
+function reachableAddress(
   resp: string,
   peerAddress: string,
   localHost: string,

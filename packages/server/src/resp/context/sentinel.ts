@@ -31,15 +31,15 @@ interface NamedMaster {
 export class Sentinel {
   readonly #service: KvService;
   readonly #publish: (channel: string, message: string) => void;
-  readonly #source: TopologySource;
+  readonly #topologySource: TopologySource;
   readonly #evacuation: Evacuation;
   #hasNamedSelf = false;
-  readonly #named = new Map<string, NamedMaster>();
+  readonly #namedMasters = new Map<string, NamedMaster>();
   /** The names by which clients have asked for the master, least recently used first. */
   readonly #askedNames = new Set<string>();
   /** The master to which each connection was last directed, and the connection's name for it. */
-  readonly #directed = new Map<Client, { readonly name: string; node: SentinelNode }>();
-  #watching: AbortController | null = null;
+  readonly #masterByClient = new Map<Client, { readonly name: string; node: SentinelNode }>();
+  #watchController: AbortController | null = null;
 
   /**
    * @param publish delivers a message to this node's subscribers only.
@@ -52,10 +52,10 @@ export class Sentinel {
   ) {
     this.#service = service;
     this.#publish = publish;
-    this.#source = new TopologySource(service);
+    this.#topologySource = new TopologySource(service);
     this.#evacuation = new Evacuation({
       service,
-      source: this.#source,
+      source: this.#topologySource,
       clock: service.ports?.clock ?? processClock,
       wasNamed: () => this.#hasNamedSelf || service.overview?.wasNamedMaster === true,
       evacuate,
@@ -77,11 +77,11 @@ export class Sentinel {
    * @param name the client's name for the master, which the events repeat; null if it has given none.
    */
   async topology(name: string | null, link: Link): Promise<Topology | null> {
-    if (name !== null) this.#remember(name);
+    if (name !== null) this.#recordAskedName(name);
     const localHost = splitAddress(link.localAddress).host;
-    this.#watch();
-    await this.#source.refresh();
-    const topology = this.#source.at(localHost);
+    this.#watchGroupEvents();
+    await this.#topologySource.refresh();
+    const topology = this.#topologySource.at(localHost);
     if (topology !== null) this.#recordMaster(topology, localHost);
     return topology;
   }
@@ -94,19 +94,19 @@ export class Sentinel {
 
   /** Records the master that a connection has asked for. */
   directed(client: Client, name: string, node: SentinelNode): void {
-    if (!client.hasEnded) this.#directed.set(client, { name, node });
+    if (!client.hasEnded) this.#masterByClient.set(client, { name, node });
   }
 
   forget(client: Client): void {
-    this.#directed.delete(client);
+    this.#masterByClient.delete(client);
   }
 
   close(): void {
-    this.#watching?.abort();
+    this.#watchController?.abort();
     this.#evacuation.stop();
   }
 
-  #remember(name: string): void {
+  #recordAskedName(name: string): void {
     const asked = this.#askedNames;
     asked.delete(name);
     asked.add(name);
@@ -116,17 +116,17 @@ export class Sentinel {
 
   #recordMaster({ self, master }: Topology, localHost: string): void {
     const { group } = this.#service;
-    this.#named.set(master.id, { node: master, localHost });
+    this.#namedMasters.set(master.id, { node: master, localHost });
     if (master.id === self.id) this.#hasNamedSelf = true;
     else if (group !== null) notifyNamedMaster(group, master.id);
   }
 
   /** Starts to follow the group's events when the first Sentinel command arrives. */
-  #watch(): void {
+  #watchGroupEvents(): void {
     const { group } = this.#service;
-    if (this.#watching !== null || group === null) return;
-    this.#watching = new AbortController();
-    const { signal } = this.#watching;
+    if (this.#watchController !== null || group === null) return;
+    this.#watchController = new AbortController();
+    const { signal } = this.#watchController;
     const follow = async (): Promise<void> => {
       for await (const _ of group.events({ signal })) {
         this.#announceLostMasters();
@@ -143,10 +143,10 @@ export class Sentinel {
    */
   #redirectListeners(): void {
     const leader = this.#service.group?.status().leader;
-    for (const [{ subscriptions, link }, directed] of this.#directed) {
+    for (const [{ subscriptions, link }, directed] of this.#masterByClient) {
       const { name, node } = directed;
       if (node.id === leader || subscriptions?.names('channel').has(SWITCH_CHANNEL) !== true) continue;
-      const master = this.#source.at(splitAddress(link.localAddress).host)?.master;
+      const master = this.#topologySource.at(splitAddress(link.localAddress).host)?.master;
       if (master === undefined || master.id !== leader) continue;
       directed.node = master;
       const payload = `${name} ${node.host} ${node.port} ${master.host} ${master.port}`;
@@ -161,13 +161,13 @@ export class Sentinel {
   }
 
   #announceLostMasters(): void {
-    for (const [id, named] of this.#named) {
-      const topology = this.#source.at(named.localHost);
+    for (const [id, named] of this.#namedMasters) {
+      const topology = this.#topologySource.at(named.localHost);
       if (topology?.master.id === id || topology?.nodes.some((each) => each.id === id)) continue;
-      this.#named.delete(id);
+      this.#namedMasters.delete(id);
       const master = topology?.master;
       if (topology !== null) this.#recordMaster(topology, named.localHost);
-      for (const directed of this.#directed.values()) directed.node = master ?? directed.node;
+      for (const directed of this.#masterByClient.values()) directed.node = master ?? directed.node;
       for (const name of new Set([...this.names, ...this.#askedNames])) {
         const lost = `${name} ${named.node.host} ${named.node.port}`;
         this.#publish('+sdown', `master ${lost}`);

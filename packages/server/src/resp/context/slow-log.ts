@@ -32,13 +32,13 @@ export class SlowLog {
   }
 
   set maxLength(length: number) {
-    this.#entries = this.#newest(Math.min(length, this.#maxLength));
+    this.#entries = this.#newestEntries(Math.min(length, this.#maxLength));
     this.#maxLength = length;
   }
 
   /** The entries, newest first. */
   get entries(): readonly SlowCommand[] {
-    return this.#newest(this.#maxLength).reverse();
+    return this.#newestEntries(this.#maxLength).reverse();
   }
 
   /** Adds a command if it took at least the threshold. */
@@ -53,23 +53,23 @@ export class SlowLog {
       id: this.#nextId++,
       time: Date.now(),
       ms,
-      words: JSON.stringify(shorten(redact(name, words))),
+      words: JSON.stringify(truncateWords(redact(name, words))),
       address: client.address,
       clientName: client.name,
     });
-    if (this.#entries.length > 2 * this.#maxLength) this.#entries = this.#newest(this.#maxLength);
+    if (this.#entries.length > 2 * this.#maxLength) this.#entries = this.#newestEntries(this.#maxLength);
   }
 
   reset(): void {
     this.#entries = [];
   }
 
-  #newest(count: number): SlowCommand[] {
+  #newestEntries(count: number): SlowCommand[] {
     return this.#entries.slice(Math.max(0, this.#entries.length - count));
   }
 }
 
-function shorten(words: readonly string[]): readonly string[] {
+function truncateWords(words: readonly string[]): readonly string[] {
   const kept = words.slice(0, words.length > MAX_WORDS ? MAX_WORDS - 1 : MAX_WORDS).map((word) => {
     const excess = word.length - MAX_WORD_BYTES;
     return excess > 0 ? `${word.slice(0, MAX_WORD_BYTES)}... (${excess} more bytes)` : word;

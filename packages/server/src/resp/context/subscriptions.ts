@@ -1,12 +1,12 @@
 import type { SmaltiError } from '@smalti/core';
 import type { Subscriber, SubscriptionKind, TopicBroker, TopicDelivery } from '@smalti/node/internal';
 import { bulk, type Protocol, push } from '../protocol/reply.ts';
-import { WORD_OVERHEAD } from '../protocol/resp-parser.ts';
+import { WORD_OVERHEAD_BYTES } from '../protocol/resp-parser.ts';
 import type { ClientLink } from './client-link.ts';
 
-const MESSAGE = bulk('message');
-const PATTERN_MESSAGE = bulk('pmessage');
-const SHARD_MESSAGE = bulk('smessage');
+const MESSAGE_TAG = bulk('message');
+const PMESSAGE_TAG = bulk('pmessage');
+const SMESSAGE_TAG = bulk('smessage');
 
 /** The connection that receives the messages. */
 interface Receiver {
@@ -54,14 +54,14 @@ export class Subscriptions implements Subscriber {
     const refusal = this.#broker.subscribe(kind, name, this);
     if (refusal !== null) return refusal;
     this.#names[kind].add(name);
-    this.held += WORD_OVERHEAD + name.length;
+    this.held += WORD_OVERHEAD_BYTES + name.length;
     return null;
   }
 
   remove(kind: SubscriptionKind, name: string): void {
     if (!this.#names[kind].delete(name)) return;
     this.#broker.unsubscribe(kind, name, this);
-    this.held -= WORD_OVERHEAD + name.length;
+    this.held -= WORD_OVERHEAD_BYTES + name.length;
   }
 
   clear(): void {
@@ -71,7 +71,7 @@ export class Subscriptions implements Subscriber {
 
   message({ kind, pattern, channel, payload }: TopicDelivery): void {
     const head =
-      pattern !== null ? [PATTERN_MESSAGE, bulk(pattern)] : [kind === 'shard' ? SHARD_MESSAGE : MESSAGE];
+      pattern !== null ? [PMESSAGE_TAG, bulk(pattern)] : [kind === 'shard' ? SMESSAGE_TAG : MESSAGE_TAG];
     this.#connection.link.push(push([...head, bulk(channel), bulk(payload)], this.#connection.protocol));
   }
 

@@ -1,15 +1,15 @@
 import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace';
-import { WORD_OVERHEAD } from '../protocol/resp-parser.ts';
+import { WORD_OVERHEAD_BYTES } from '../protocol/resp-parser.ts';
 
 /** The overhead added for each argument, so that a request's computed size is an upper bound on its size in the log. */
-const WORD_BYTES = 8;
+const WORD_FRAMING_BYTES = 8;
 
 /** The size of a condition that checks a guard (a replicated change detector for a watched key), in bytes, excluding the guarded key. */
 const GUARD_BYTES = 24;
 /** Tracking a watched key takes about as much memory as this many command arguments. */
-const WATCHED_KEY_WORDS = 8;
+const WATCH_OVERHEAD_WORDS = 8;
 /** The same for a queued command, besides its arguments. */
-const COMMAND_WORDS = 2;
+const COMMAND_OVERHEAD_WORDS = 2;
 
 /** A command that waits for `EXEC`. */
 export interface QueuedCommand {
@@ -27,11 +27,11 @@ interface TransactionLimits {
 export class Transaction {
   readonly #limits: TransactionLimits;
   #watch: KeyWatch | null = null;
-  #released = false;
+  #isReleased = false;
   #queue: QueuedCommand[] = [];
   #bytes = 0;
-  #words = 0;
-  #open = false;
+  #wordCount = 0;
+  #isOpen = false;
   #isAborted = false;
 
   constructor(limits: TransactionLimits) {
@@ -40,12 +40,12 @@ export class Transaction {
 
   /** True between `MULTI` and `EXEC`. */
   get open(): boolean {
-    return this.#open;
+    return this.#isOpen;
   }
 
   /** True from `WATCH` or `MULTI` until the transaction ends. */
   get hasBegun(): boolean {
-    return this.#open || this.#watch !== null;
+    return this.#isOpen || this.#watch !== null;
   }
 
   /** True if a command was refused since `MULTI`, so that `EXEC` will abort. */
@@ -60,7 +60,7 @@ export class Transaction {
 
   /** The approximate memory held, in bytes. */
   get held(): number {
-    return this.#bytes + this.#words * WORD_OVERHEAD;
+    return this.#bytes + this.#wordCount * WORD_OVERHEAD_BYTES;
   }
 
   get commands(): readonly QueuedCommand[] {
@@ -68,7 +68,7 @@ export class Transaction {
   }
 
   begin(): void {
-    this.#open = true;
+    this.#isOpen = true;
   }
 
   /**
@@ -78,13 +78,13 @@ export class Transaction {
    */
   watch(machine: KvMachine, keys: readonly string[], guarded: boolean, db = 0): boolean {
     // The connection has closed while the WATCH waited.
-    if (this.#released) return true;
+    if (this.#isReleased) return true;
     this.#watch ??= machine.watch();
     for (const key of keys) {
       const condition = this.#watch.add(key, db);
       if (condition === null) continue;
       this.#bytes += guarded ? GUARD_BYTES + key.length : conditionBytes(condition);
-      this.#words += WATCHED_KEY_WORDS;
+      this.#wordCount += WATCH_OVERHEAD_WORDS;
       if (this.#bytes > this.#limits.maxCommandBytes) return false;
     }
     return true;
@@ -99,7 +99,7 @@ export class Transaction {
 
   /** Stops watching. */
   release(): void {
-    this.#released = true;
+    this.#isReleased = true;
     this.takeWatch()?.release();
   }
 
@@ -110,8 +110,8 @@ export class Transaction {
   add(name: string, words: readonly string[]): boolean {
     // A transaction that is already marked as failed never runs, and queueing its commands would use unbounded memory.
     if (this.#isAborted) return true;
-    for (const word of words) this.#bytes += WORD_BYTES + word.length;
-    this.#words += words.length + COMMAND_WORDS;
+    for (const word of words) this.#bytes += WORD_FRAMING_BYTES + word.length;
+    this.#wordCount += words.length + COMMAND_OVERHEAD_WORDS;
     if (this.#bytes > this.#limits.maxTransactionBytes) this.abort();
     // The parser's array has spare capacity, which would more than double the memory of a short command.
     else this.#queue.push({ name, words: words.slice() });
@@ -123,6 +123,6 @@ export class Transaction {
     this.#isAborted = true;
     this.#queue = [];
     this.takeWatch()?.release();
-    [this.#bytes, this.#words] = [0, 0];
+    [this.#bytes, this.#wordCount] = [0, 0];
   }
 }

@@ -60,26 +60,26 @@ interface Queue extends Omit<Want, 'count'> {
  */
 export class WaitQueues {
   readonly #deps: WaitQueuesDeps;
-  readonly #remote: RemoteWaiters;
+  readonly #remoteWaiters: RemoteWaiters;
   readonly #queues = new Map<string, Queue>();
   /** The queues in which a client may now get its turn. */
-  readonly #changed = new Set<Queue>();
+  readonly #changedQueues = new Set<Queue>();
   /** The queues whose items are left to other nodes, each with the timer that ends this. */
-  readonly #yielding = new Map<Queue, NodeJS.Timeout>();
-  #arrivals = 0;
+  readonly #yieldTimers = new Map<Queue, NodeJS.Timeout>();
+  #arrivalCount = 0;
   #isServeDue = false;
 
   constructor(deps: WaitQueuesDeps, remote: RemoteWaiters) {
     this.#deps = deps;
-    this.#remote = remote;
+    this.#remoteWaiters = remote;
     remote.onChange = () => {
-      for (const queue of this.#yielding.keys()) this.#markChanged(queue);
+      for (const queue of this.#yieldTimers.keys()) this.#markChanged(queue);
     };
   }
 
   /** False if no client waits for any key, as far as this node knows. */
   get mayHaveWaiters(): boolean {
-    return this.#queues.size > 0 || this.#remote.mayExist;
+    return this.#queues.size > 0 || this.#remoteWaiters.mayExist;
   }
 
   /** Returns true if a new command could take an item that an earlier client wants. */
@@ -90,9 +90,9 @@ export class WaitQueues {
     return wants.some((want) => {
       const name = nameOf(want);
       // Only a client in a queue is counted, and a pipeline of uncounted pops could take what is left for another node.
-      if (this.#remote.demandBefore(name, null) > 0) return true;
+      if (this.#remoteWaiters.demandBefore(name, null) > 0) return true;
       const demand = this.#localDemand(this.#queues.get(name), null);
-      return demand > 0 && demand >= (this.#itemsAt(want) ?? 0);
+      return demand > 0 && demand >= (this.#itemCountAt(want) ?? 0);
     });
   }
 
@@ -103,7 +103,7 @@ export class WaitQueues {
       const queue = this.#getOrCreateQueue(want);
       counts.set(queue, want.count + (counts.get(queue) ?? 0));
     }
-    const number = ++this.#arrivals;
+    const number = ++this.#arrivalCount;
     const position = {
       number,
       counts,
@@ -153,7 +153,7 @@ export class WaitQueues {
       queue.impatient.delete(position);
       if (queue.announced.delete(position)) this.#updateAnnouncement(queue, -count);
       if (queue.positions.size > 0) this.#markChanged(queue);
-      else this.#remove(queue);
+      else this.#removeQueue(queue);
     }
   }
 
@@ -165,7 +165,7 @@ export class WaitQueues {
   examine(position: Position): Record<'free' | 'reserved' | 'invalid', Set<string>> {
     const keys = { free: new Set<string>(), reserved: new Set<string>(), invalid: new Set<string>() };
     for (const queue of position.counts.keys()) {
-      const items = this.#itemsAt(queue);
+      const items = this.#itemCountAt(queue);
       if (items === null) keys.invalid.add(queue.key);
       else if (items > 0) keys[this.#hasTurn(queue, position, items) ? 'free' : 'reserved'].add(queue.key);
     }
@@ -191,28 +191,28 @@ export class WaitQueues {
     return queue;
   }
 
-  #remove(queue: Queue): void {
+  #removeQueue(queue: Queue): void {
     queue.unfollow?.();
     this.#setYielding(queue, false);
-    this.#changed.delete(queue);
+    this.#changedQueues.delete(queue);
     this.#queues.delete(queue.name);
   }
 
   /** Returns the number of items at a key, or null if it holds another type. */
-  #itemsAt({ db, key, type, group }: Omit<Want, 'count'>): number | null {
+  #itemCountAt({ db, key, type, group }: Omit<Want, 'count'>): number | null {
     const { machine } = this.#deps;
     if (type === 'stream') return machine.undelivered(key, group, db) ?? Number.MAX_SAFE_INTEGER;
     const size = machine.query({ op: 'size', db, key, type });
     return size.kind === 'integer' ? Number(size.value) : null;
   }
 
-  #hasTurn(queue: Queue, position: Position, items = this.#itemsAt(queue) ?? 0): boolean {
+  #hasTurn(queue: Queue, position: Position, items = this.#itemCountAt(queue) ?? 0): boolean {
     return items > 0 && this.#hasEnoughItems(items - this.#localDemand(queue, position), queue, position);
   }
 
   /** Returns true if a client may take from the items that this node's earlier clients leave. */
   #hasEnoughItems(items: number, queue: Queue, position: Position): boolean {
-    const remote = this.#remote.demandBefore(queue.name, position.since);
+    const remote = this.#remoteWaiters.demandBefore(queue.name, position.since);
     return items >= (remote === 0 ? 1 : remote + (position.counts.get(queue) ?? 0));
   }
 
@@ -231,7 +231,7 @@ export class WaitQueues {
   #markChanged(queue: Queue): void {
     // No client has ever been idle in a queue that is not followed.
     if (queue.unfollow === null) return;
-    this.#changed.add(queue);
+    this.#changedQueues.add(queue);
     if (this.#isServeDue) return;
     this.#isServeDue = true;
     queueMicrotask(() => {
@@ -242,17 +242,17 @@ export class WaitQueues {
 
   /** Calls the clients whose turn may have come, in order of arrival across all keys. */
   #serve(): void {
-    while (this.#changed.size > 0) {
-      const due = new Set([...this.#changed].flatMap((queue) => this.#dueIn(queue)));
-      this.#changed.clear();
+    while (this.#changedQueues.size > 0) {
+      const due = new Set([...this.#changedQueues].flatMap((queue) => this.#dueWaitersIn(queue)));
+      this.#changedQueues.clear();
       for (const position of [...due].sort((a, b) => a.number - b.number))
         if (position.isIdle) position.wake();
     }
   }
 
-  #dueIn(queue: Queue): Position[] {
+  #dueWaitersIn(queue: Queue): Position[] {
     const due = [...queue.impatient];
-    let [items, takers, isYielding] = [this.#itemsAt(queue) ?? 0, 0, false];
+    let [items, takers, isYielding] = [this.#itemCountAt(queue) ?? 0, 0, false];
     for (const position of queue.positions) {
       if (items <= 0 || ++takers > MAX_PARALLEL_TAKERS) break;
       if (position.isIdle && this.#hasEnoughItems(items, queue, position)) due.push(position);
@@ -264,16 +264,16 @@ export class WaitQueues {
   }
 
   #setYielding(queue: Queue, isYielding: boolean): void {
-    if (isYielding === this.#yielding.has(queue)) return;
-    clearTimeout(this.#yielding.get(queue));
-    this.#yielding.delete(queue);
+    if (isYielding === this.#yieldTimers.has(queue)) return;
+    clearTimeout(this.#yieldTimers.get(queue));
+    this.#yieldTimers.delete(queue);
     if (!isYielding) return;
     const end = (): void => {
-      this.#yielding.delete(queue);
-      this.#remote.ignore(queue.name);
+      this.#yieldTimers.delete(queue);
+      this.#remoteWaiters.ignore(queue.name);
       this.#markChanged(queue);
     };
-    this.#yielding.set(queue, setTimeout(end, MAX_YIELD_MS));
+    this.#yieldTimers.set(queue, setTimeout(end, MAX_YIELD_MS));
   }
 
   #announce(position: Position, since: number): void {
@@ -287,7 +287,7 @@ export class WaitQueues {
   #updateAnnouncement(queue: Queue, change: number): void {
     const [first] = queue.announced;
     queue.announcedDemand += change;
-    this.#remote.announce(queue.name, first?.since ?? 0, queue.announcedDemand);
+    this.#remoteWaiters.announce(queue.name, first?.since ?? 0, queue.announcedDemand);
   }
 }
 

@@ -3,9 +3,9 @@ import type { Call, Render, StopReason } from '../context/command.ts';
 import type { Position, WaitQueues } from '../context/wait-queues.ts';
 import { nullArray, type Protocol } from '../protocol/reply.ts';
 import { afterBarrier, afterMessages, withErrorReply } from './ordering.ts';
-import { isEmptyResult, readsPending, restrict, wantsOf } from './pop-demand.ts';
-import { type Popped, poppedBy, putBack, type Refill, withExpiries } from './undo-pop.ts';
-import { DISCARDED, inSelectedDb, LOADING, send, submit } from './writes.ts';
+import { isEmptyResult, readsPending, restrictToKeys, wantsOf } from './pop-demand.ts';
+import { type PopResult, putBack, type Refill, toPopResult, withExpiries } from './undo-pop.ts';
+import { EXECABORT_PREFIX, inSelectedDb, LOADING_ERROR, send, submit } from './writes.ts';
 
 /** A blocking command that pops from one of several keys. */
 export interface BlockingPop {
@@ -37,7 +37,7 @@ export const MAX_TIMER_MS = 2 ** 31 - 1;
 export function popOrBlock(call: Call, taking: BlockingPop, timeoutMs: number | null): string | null {
   const { command } = taking;
   if (timeoutMs !== null && call.collect === undefined && call.number === undefined && !readsPending(command))
-    return call.connection.isServed ? new Waiter(call, taking).start(timeoutMs) : LOADING;
+    return call.connection.isServed ? new Waiter(call, taking).start(timeoutMs) : LOADING_ERROR;
   return submit(call, command, (result, plain) => {
     return isEmptyResult(result) ? taking.nothing(call.connection.protocol) : taking.render(result, plain);
   });
@@ -55,10 +55,10 @@ class Waiter {
   /** True once the client has found nothing. */
   #isBlocked = false;
   /** True after the timeout or a disconnect. The result of the pop in flight is then final. */
-  #isOver = false;
+  #isWaitOver = false;
   readonly #receivedAt: number;
   /** The time on the monotonic clock from which the client cannot be expected to read its reply. */
-  #goneAt = Number.POSITIVE_INFINITY;
+  #clientGoneAt = Number.POSITIVE_INFINITY;
 
   constructor(call: Call, taking: BlockingPop) {
     this.#call = call;
@@ -68,7 +68,7 @@ class Waiter {
     this.#queues = call.connection.server.waitQueues;
     const wants = wantsOf(this.#command);
     this.#isContended = this.#queues.isContended(wants);
-    this.#position = this.#queues.join(wants, () => this.#attempt());
+    this.#position = this.#queues.join(wants, () => this.#tryPop());
   }
 
   start(timeoutMs: number): null {
@@ -91,10 +91,10 @@ class Waiter {
   }
 
   /** A key of another type is an error only at first. While the client is blocked, a key may temporarily hold another type. */
-  #attempt(): void {
+  #tryPop(): void {
     const { free, invalid } = this.#queues.examine(this.#position);
     const keys = this.#isBlocked ? free : new Set([...free, ...invalid]);
-    if (keys.size > 0 && !this.#call.connection.hasEnded) this.#send(restrict(this.#command, keys));
+    if (keys.size > 0 && !this.#call.connection.hasEnded) this.#send(restrictToKeys(this.#command, keys));
     else if (!this.#isBlocked) this.#block();
   }
 
@@ -102,25 +102,25 @@ class Waiter {
     this.#queues.take(this.#position);
     const call = withErrorReply(this.#call, (error) => this.#finish(error));
     const refusal = send(call, withExpiries(command), (answer, plain) => {
-      const popped = poppedBy(command, answer);
+      const popped = toPopResult(command, answer);
       const { result } = popped;
       if (isEmptyResult(result)) this.#block();
       else if (result.kind === 'error') this.#fail(plain(result));
       else this.#deliver(popped, plain);
       return null;
     });
-    if (refusal !== null) this.#finish(refusal.replace(DISCARDED, ''));
+    if (refusal !== null) this.#finish(refusal.replace(EXECABORT_PREFIX, ''));
   }
 
-  #deliver(popped: Popped, plain: (result: KvResult) => string): void {
+  #deliver(popped: PopResult, plain: (result: KvResult) => string): void {
     const { connection } = this.#call;
-    const refill = this.#goneAt === Number.POSITIVE_INFINITY ? null : this.#pop.putBack(popped.result);
+    const refill = this.#clientGoneAt === Number.POSITIVE_INFINITY ? null : this.#pop.putBack(popped.result);
     // A client that seems gone may still read, so it must learn of a change that cannot be undone.
     if (refill !== null) {
       // A later request may select another database.
       const command = inSelectedDb(this.#call, refill);
       const undo = (): void => putBack(connection, command, popped);
-      if (performance.now() >= this.#goneAt) {
+      if (performance.now() >= this.#clientGoneAt) {
         undo();
         this.#finish(this.#emptyReply);
         return;
@@ -132,7 +132,7 @@ class Waiter {
 
   #block(): void {
     this.#isBlocked = true;
-    if (this.#isOver) this.#finish(this.#emptyReply);
+    if (this.#isWaitOver) this.#finish(this.#emptyReply);
     else this.#queues.wait(this.#position, false);
   }
 
@@ -145,11 +145,11 @@ class Waiter {
 
   /** Ends the wait after a timeout or a disconnect. The client still gets its first attempt, and the result of a pop in flight. */
   #stop(reason: StopReason): void {
-    this.#isOver = true;
+    this.#isWaitOver = true;
     // As in Redis, a client that ends its input while it is blocked gets nothing.
-    if (reason === 'gone' || (reason === 'inputEnded' && this.#isBlocked)) this.#goneAt = 0;
+    if (reason === 'gone' || (reason === 'inputEnded' && this.#isBlocked)) this.#clientGoneAt = 0;
     else if (reason === 'inputEnded')
-      this.#goneAt = Math.min(this.#goneAt, this.#receivedAt + MAX_HALF_CLOSED_MS);
+      this.#clientGoneAt = Math.min(this.#clientGoneAt, this.#receivedAt + MAX_HALF_CLOSED_MS);
     if (this.#isBlocked && this.#position.isIdle) this.#finish(this.#emptyReply);
   }
 

@@ -3,7 +3,7 @@ import { type KvCommand, type KvStep, READ_BARRIER } from '@smalti/keyspace';
 import type { Call, Render } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
 import { errorReply } from '../protocol/error-reply.ts';
-import { emptyResultOf, isEmptyResult, readsPending, restrict, wantsOf } from './pop-demand.ts';
+import { emptyResultOf, isEmptyResult, readsPending, restrictToKeys, wantsOf } from './pop-demand.ts';
 
 /** Sends a command to the group at once. Returns an error reply if the command is refused. */
 export type Send = (call: Call, command: KvCommand, render: Render) => string | null;
@@ -19,7 +19,7 @@ interface Request {
 
 /** Returns false if the command can be sent at once, which is the usual case. */
 export function mustWait(connection: ConnectionState, command: KvCommand): boolean {
-  return followsMessages(connection, command) || meetsWaiters(connection, command);
+  return mayOvertakeMessages(connection, command) || competesWithWaiters(connection, command);
 }
 
 /** Sends a command for which {@link mustWait} is true, once it can overtake nothing. The connection's later requests wait until then. */
@@ -28,7 +28,7 @@ export function sendInTurn(request: Request): null {
   const { connection } = call;
   const resume = connection.link.pause();
   const proceed = (): void => {
-    if (meetsWaiters(connection, command)) takeInTurn(request, resume);
+    if (competesWithWaiters(connection, command)) takeInTurn(request, resume);
     else {
       sendUnchanged(request);
       resume();
@@ -53,18 +53,21 @@ export function mayPublish(command: KvCommand | KvStep): boolean {
 }
 
 /** Returns true if a message or a keyspace notification of the command could overtake the connection's earlier direct messages. */
-function followsMessages({ published, server: { broker } }: ConnectionState, command: KvCommand): boolean {
+function mayOvertakeMessages(
+  { published, server: { broker } }: ConnectionState,
+  command: KvCommand,
+): boolean {
   return published !== 'nothing' && ((mayPublish(command) && broker.logsMessages) || broker.notifiesPeers);
 }
 
-function meetsWaiters({ server: { waitQueues } }: ConnectionState, command: KvCommand): boolean {
+function competesWithWaiters({ server: { waitQueues } }: ConnectionState, command: KvCommand): boolean {
   const wants = wantsOf(command);
   return wants.length > 0 && waitQueues.isContended(wants);
 }
 
 /** The log could reach another node before a message that travels directly, so the message must arrive before the command is sent. */
 export function afterMessages(connection: ConnectionState, command: KvCommand, done: () => void): void {
-  if (!followsMessages(connection, command)) {
+  if (!mayOvertakeMessages(connection, command)) {
     done();
     return;
   }
@@ -110,7 +113,7 @@ function takeInTurn(request: Request, resume: () => void): void {
       finish(null);
     } else if (keys.size > 0 || readsPending(command)) {
       waitQueues.take(position);
-      const refusal = send(withErrorReply(call, finish), restrict(command, keys), settle);
+      const refusal = send(withErrorReply(call, finish), restrictToKeys(command, keys), settle);
       if (refusal !== null) finish(refusal);
     } else finish(render(emptyResultOf(command), plain));
   };

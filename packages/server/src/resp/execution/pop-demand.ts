@@ -3,21 +3,21 @@ import type { KvCommand, KvResult, KvStep } from '@smalti/keyspace';
 import type { Want } from '../context/wait-queues.ts';
 
 /** A command counts as wanting at most this many items, so that sums stay exact. */
-const MAX_WANTED = 2 ** 24;
+const MAX_WANTED_ITEMS = 2 ** 24;
 const NO_WANTS: readonly Want[] = [];
 
 /** Returns the items that a command, or the steps of a transaction, would take. */
 export function wantsOf(command: KvCommand | KvStep): readonly Want[] {
   switch (command.op) {
     case 'pop':
-      return wants(command, command.keys, 'list', command.count ?? 1);
+      return createWants(command, command.keys, 'list', command.count ?? 1);
     case 'lmove':
-      return wants(command, [command.key], 'list', 1);
+      return createWants(command, [command.key], 'list', 1);
     case 'zpop':
-      return wants(command, command.keys, 'zset', command.count);
+      return createWants(command, command.keys, 'zset', command.count);
     case 'xreadgroup': {
       const keys = command.streams.flatMap(([key, after]) => (after === null ? [key] : []));
-      return wants(command, keys, 'stream', command.count || MAX_WANTED, command.group);
+      return createWants(command, keys, 'stream', command.count || MAX_WANTED_ITEMS, command.group);
     }
     case 'transaction':
       return command.steps.flatMap(wantsOf);
@@ -26,7 +26,7 @@ export function wantsOf(command: KvCommand | KvStep): readonly Want[] {
   }
 }
 
-function wants(
+function createWants(
   { db = 0 }: { readonly db?: number },
   keys: readonly string[],
   type: Want['type'],
@@ -35,11 +35,11 @@ function wants(
 ): readonly Want[] {
   return count === 0
     ? NO_WANTS
-    : keys.map((key) => ({ db, key, type, group, count: Math.min(count, MAX_WANTED) }));
+    : keys.map((key) => ({ db, key, type, group, count: Math.min(count, MAX_WANTED_ITEMS) }));
 }
 
 /** Returns the command without the keys that are not in `allowed`. Reads of a consumer's pending entries stay. */
-export function restrict(command: KvCommand, allowed: ReadonlySet<string>): KvCommand {
+export function restrictToKeys(command: KvCommand, allowed: ReadonlySet<string>): KvCommand {
   if (command.op === 'pop' || command.op === 'zpop')
     return { ...command, keys: command.keys.filter((key) => allowed.has(key)) };
   if (command.op !== 'xreadgroup') return command;

@@ -3,14 +3,14 @@ import { type KvCommand, type KvResult, type KvStep, needsMemory, OUT_OF_MEMORY 
 import type { Call, Render, RespCommand } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
 import type { QueuedCommand } from '../context/transaction.ts';
-import { failure, isFailure, sharingArray } from '../protocol/reply.ts';
+import { failure, isFailure, zeroCopyArray } from '../protocol/reply.ts';
 import { endsWhenRefused, refuseVersion } from './refusals.ts';
-import { readOnLeader, SCRIPTS_SINCE } from './script-calls.ts';
+import { readOnLeader, SCRIPTS_MIN_VERSION } from './script-calls.ts';
 import { isUnsupportedSubcommand } from './unsupported.ts';
 import { defaultRenderer } from './writes.ts';
 
 /** The errors of a subcommand that Redis reports when it is queued. */
-const INVALID_SUBCOMMAND = /^-ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/;
+const SUBCOMMAND_ERROR_PATTERN = /^-ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/;
 const DRY_RUN = { isDryRun: true } as const;
 
 /** A queued command that waits for the transaction to be applied. */
@@ -20,7 +20,7 @@ interface Answer {
 }
 
 /** The queued commands of a transaction, as steps for the log. */
-export interface Prepared {
+export interface PreparedTransaction {
   readonly steps: readonly KvStep[];
   /** True if later requests must wait for the reply to `EXEC`, because a command may change the connection or the server. */
   readonly holdsBack: boolean;
@@ -33,7 +33,7 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
   const { name, inTransaction } = command;
   if (inTransaction === 'never') return failure(`ERR Command not allowed inside a transaction: '${name}'`);
   if (inTransaction === 'script')
-    return refuseVersion(call, `${name.toUpperCase()} inside a transaction`, SCRIPTS_SINCE);
+    return refuseVersion(call, `${name.toUpperCase()} inside a transaction`, SCRIPTS_MIN_VERSION);
   // A refusal must stop later commands from being queued. While the transaction is open, these commands change nothing.
   const checked = endsWhenRefused(call.words, true) ? command.run(call) : null;
   if (checked !== null && isFailure(checked)) return checked;
@@ -43,7 +43,7 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
   const steps: KvStep[] = [];
   const reply = command.run(Object.assign(new StepCall(call.connection, call.words, steps), DRY_RUN));
   // Redis runs a transaction that has one of its own subcommands, so such a command fails alone, at `EXEC`.
-  if (reply !== null && INVALID_SUBCOMMAND.test(reply))
+  if (reply !== null && SUBCOMMAND_ERROR_PATTERN.test(reply))
     return isUnsupportedSubcommand(call.words) ? null : reply;
   const [step] = steps;
   if (!isShort || !(step === undefined ? command.flags.includes('denyoom') : needsMemory(step as KvCommand)))
@@ -57,7 +57,7 @@ export function prepareQueued(
   call: Call,
   queued: readonly QueuedCommand[],
   table: ReadonlyMap<string, RespCommand>,
-): Prepared {
+): PreparedTransaction {
   const { connection } = call;
   const steps: KvStep[] = [];
   const { db, protocol, name } = connection;
@@ -65,15 +65,15 @@ export function prepareQueued(
   const answers = queued.map(({ name, words }) => {
     const command = table.get(name);
     invariant(command !== undefined, 'a queued command must be in the table');
-    holdsBack ||= runsAfter(command, words);
-    return prepare(connection, command, words, steps);
+    holdsBack ||= runsAfterCommit(command, words);
+    return prepareCommand(connection, command, words, steps);
   });
   Object.assign(connection, { db, protocol, name });
-  return { steps, holdsBack, finish: (results) => answerFrom(call, answers, results, []) };
+  return { steps, holdsBack, finish: (results) => collectReplies(call, answers, results, []) };
 }
 
 /** Adds the replies that `replies` still lacks, in order. Returns null if one has to be waited for. */
-function answerFrom(
+function collectReplies(
   call: Call,
   answers: readonly Answer[],
   results: readonly KvResult[],
@@ -82,7 +82,7 @@ function answerFrom(
   let isWaiting = false;
   const later = (reply: string): void => {
     replies.push(reply);
-    const whole = isWaiting ? answerFrom(call, answers, results, replies) : null;
+    const whole = isWaiting ? collectReplies(call, answers, results, replies) : null;
     if (whole !== null) call.reply(whole);
   };
   for (let at = replies.length; at < answers.length; at++) {
@@ -91,21 +91,21 @@ function answerFrom(
     isWaiting = replies.length === at;
     if (isWaiting) return null;
   }
-  return sharingArray(replies);
+  return zeroCopyArray(replies);
 }
 
-function runsAfter({ inTransaction, isStep }: RespCommand, words: readonly string[]): boolean {
+function runsAfterCommit({ inTransaction, isStep }: RespCommand, words: readonly string[]): boolean {
   return (inTransaction === 'after' || inTransaction === 'twice') && isStep?.(words) !== true;
 }
 
 /** Adds a queued command to `steps` if it needs the state machine. */
-function prepare(
+function prepareCommand(
   connection: ConnectionState,
   command: RespCommand,
   words: readonly string[],
   steps: KvStep[],
 ): Answer {
-  if (runsAfter(command, words) && command.inTransaction === 'after')
+  if (runsAfterCommit(command, words) && command.inTransaction === 'after')
     return runLater(connection, command, words);
   const call = new StepCall(connection, words, steps);
   const reply = command.inTransaction === 'script' ? readOnLeader(call) : command.run(call);
@@ -136,7 +136,7 @@ class StepCall implements Call, Answer {
   readonly connection: ConnectionState;
   readonly words: readonly string[];
   readonly #steps: KvStep[];
-  #at = 0;
+  #stepIndex = 0;
   #render: Render | null = null;
 
   constructor(connection: ConnectionState, words: readonly string[], steps: KvStep[]) {
@@ -146,12 +146,12 @@ class StepCall implements Call, Answer {
   }
 
   collect(step: KvStep, render: Render): void {
-    this.#at = this.#steps.push(step) - 1;
+    this.#stepIndex = this.#steps.push(step) - 1;
     this.#render = render;
   }
 
   answer(results: readonly KvResult[]): string {
-    const result = results[this.#at];
+    const result = results[this.#stepIndex];
     invariant(
       result !== undefined && this.#render !== null,
       'a transaction must have a result for each step',

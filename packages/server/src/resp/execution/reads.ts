@@ -11,7 +11,7 @@ import { errorReply } from '../protocol/error-reply.ts';
 import type { Protocol, Reply, StreamedReply } from '../protocol/reply.ts';
 import { ARRAY, itemsOf, NO_HEAD, nameOrNil, type Shape } from '../protocol/shapes.ts';
 import { withinTurn } from './time-slices.ts';
-import { defaultRenderer, inSelectedDb, LOADING, shapeRenderer } from './writes.ts';
+import { defaultRenderer, inSelectedDb, LOADING_ERROR, shapeRenderer } from './writes.ts';
 
 /** The size of the pieces of a streamed reply. A longer value is cut into pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
@@ -85,7 +85,7 @@ function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Repl
     return null;
   }
   const { handle } = connection;
-  if (handle === null) return LOADING;
+  if (handle === null) return LOADING_ERROR;
   if (!connection.readonly) {
     handle.ask(query, (error, found) => {
       const reply = found === null ? errorReply(error) : render(found.result);

@@ -1,12 +1,12 @@
 import { type Call, fitsArity, type RespCommand, wrongArity } from '../context/command.ts';
 import { failure } from '../protocol/reply.ts';
-import { LOADING } from './writes.ts';
+import { LOADING_ERROR } from './writes.ts';
 
 /** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
 
 /** The time that a new cluster gets to activate its machine version, before a refusal asks for an upgrade. */
-const ACTIVATION_MS = 5_000;
+const VERSION_ACTIVATION_MS = 5_000;
 
 /**
  * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine version is too old;
@@ -29,11 +29,11 @@ export function refuseVersion(
 ): string | null {
   if (connection.server.machineVersion >= since) return null;
   // A node that is still replaying its log reports an old version, so only an online node may blame the group.
-  if (connection.handle === null || !connection.service.online) return LOADING;
+  if (connection.handle === null || !connection.service.online) return LOADING_ERROR;
   // A new cluster is online at version 1 until every member has reported its newest version.
   if (
     connection.server.machineVersion === 1 &&
-    (connection.service.onlineMs ?? ACTIVATION_MS) < ACTIVATION_MS
+    (connection.service.onlineMs ?? VERSION_ACTIVATION_MS) < VERSION_ACTIVATION_MS
   )
     return failure(
       `LOADING ${what} needs version ${since} of the state machine, which is not active yet; try again in a moment`,

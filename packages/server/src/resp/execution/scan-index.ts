@@ -8,7 +8,7 @@ const STEP_SIZE = 1_024;
 const SCRIPT_STEP_SIZE = 16 * STEP_SIZE;
 
 /** This error makes `redis.call` and `redis.pcall` repeat the command, because a script can be paused only between two commands. */
-export const CALL_AGAIN = 'CALLAGAIN the command has not finished';
+export const CALL_AGAIN_ERROR = 'CALLAGAIN the command has not finished';
 
 /**
  * Builds a scan index, and then answers with `page`. If the index is still incomplete after a while, the page is empty and has the same
@@ -29,5 +29,5 @@ export function withScanIndex(
   }
   if (!script.hasSpareTime?.()) return page();
   script.checkTime();
-  return failure(CALL_AGAIN);
+  return failure(CALL_AGAIN_ERROR);
 }

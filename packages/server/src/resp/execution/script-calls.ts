@@ -4,17 +4,17 @@ import { bulk } from '../protocol/reply.ts';
 import { submit } from './writes.ts';
 
 /** The first state machine version that has scripts. */
-export const SCRIPTS_SINCE = 4;
-const CALL_SOURCE = 'return redis.pcall(unpack(ARGV))';
-const CALL_SHA = sha1Hex(CALL_SOURCE);
+export const SCRIPTS_MIN_VERSION = 4;
+const PCALL_SCRIPT = 'return redis.pcall(unpack(ARGV))';
+const PCALL_SCRIPT_SHA = sha1Hex(PCALL_SCRIPT);
 
 /** Sends a read as a script that calls it. The leader computes the reply, so the replicas need neither the time nor the same result. */
 export function readOnLeader(call: Call): string | null {
   return sendScript(call, {
     op: 'eval',
     mode: 'read',
-    sha: CALL_SHA,
-    source: CALL_SOURCE,
+    sha: PCALL_SCRIPT_SHA,
+    source: PCALL_SCRIPT,
     keys: [],
     args: call.words,
   });

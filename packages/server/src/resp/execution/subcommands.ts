@@ -13,7 +13,7 @@ export interface Subcommand {
 /** Returns the `run` function of a command that has subcommands. `table` lists them by lower-case name, and a `HELP` subcommand is added. */
 export function subcommands(table: Readonly<Record<string, Subcommand>>): (call: Call) => string | null {
   const byName = new Map(Object.entries(table));
-  byName.set('help', { arity: 2, help: 'Print this help.', run: (call) => help(word(call, 0), byName) });
+  byName.set('help', { arity: 2, help: 'Print this help.', run: (call) => helpReply(word(call, 0), byName) });
   return (call) => {
     const name = word(call, 1).toLowerCase();
     const found = byName.get(name);
@@ -23,7 +23,7 @@ export function subcommands(table: Readonly<Record<string, Subcommand>>): (call:
   };
 }
 
-function help(command: string, table: ReadonlyMap<string, Subcommand>): string {
+function helpReply(command: string, table: ReadonlyMap<string, Subcommand>): string {
   const lines = [...table].flatMap(([name, { help }]) => {
     const [, args = '', text = ''] = /^(?:([[<(].*?): )?(.*)$/.exec(help) ?? [];
     return [`${name.toUpperCase()} ${args}`.trimEnd(), `    ${text}`];

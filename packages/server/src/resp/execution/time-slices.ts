@@ -6,8 +6,8 @@ const MAX_DIRECT_MS = 8;
 const MAX_WAIT_MS = 1_000;
 
 /** The steps that wait, in order. There is one queue for the process, as there is one event loop. */
-const queue = new Set<() => void>();
-let scheduled = false;
+const waitingSteps = new Set<() => void>();
+let isScheduled = false;
 /** The time that {@link withinTurn} has measured in this event loop turn; null before its first call. */
 let directMs: number | null = null;
 
@@ -16,9 +16,9 @@ let directMs: number | null = null;
  * All steps share one time slice in each turn of the event loop, so many large reads delay other clients no more than one does.
  */
 export function scheduleStep(step: () => void): void {
-  queue.add(step);
-  if (scheduled) return;
-  scheduled = true;
+  waitingSteps.add(step);
+  if (isScheduled) return;
+  isScheduled = true;
   setImmediate(runSlice);
 }
 
@@ -26,14 +26,14 @@ function runSlice(): void {
   const end = performance.now() + SLICE_MS;
   try {
     // The iteration also reaches the steps that are added while it runs.
-    for (const step of queue) {
-      queue.delete(step);
+    for (const step of waitingSteps) {
+      waitingSteps.delete(step);
       step();
       if (performance.now() >= end) break;
     }
   } finally {
-    scheduled = queue.size > 0;
-    if (scheduled) setImmediate(runSlice);
+    isScheduled = waitingSteps.size > 0;
+    if (isScheduled) setImmediate(runSlice);
   }
 }
 

@@ -3,13 +3,13 @@ import type { KvCommand, KvPlainCommand, KvResult } from '@smalti/keyspace';
 import type { ConnectionState } from '../context/connection-state.ts';
 
 /** The machine version that added the operation `expirenew`. */
-const EXPIRE_NEW_SINCE = 6;
+const EXPIRE_NEW_MIN_VERSION = 6;
 
 /** A command that adds items to one key. */
 export type Refill = Extract<KvPlainCommand, { readonly op: 'push' | 'zadd' }>;
 
 /** The result of a pop, and the expiry that each of its keys had. */
-export interface Popped {
+export interface PopResult {
   readonly result: KvResult;
   readonly expiries: ReadonlyMap<string, KvResult | undefined>;
 }
@@ -23,7 +23,7 @@ export function withExpiries(command: KvCommand): KvCommand {
 }
 
 /** @param answer is the result of `withExpiries(command)`. */
-export function poppedBy(command: KvCommand, answer: KvResult): Popped {
+export function toPopResult(command: KvCommand, answer: KvResult): PopResult {
   if (answer.kind !== 'results' || (command.op !== 'pop' && command.op !== 'zpop'))
     return { result: answer, expiries: new Map() };
   const { results } = answer;
@@ -37,11 +37,11 @@ export function poppedBy(command: KvCommand, answer: KvResult): Popped {
  * Sends `refill`. If that creates the key again, the key also gets its expiry back. This function uses a group handle of its own, because
  * that of the connection is closed. It bypasses the memory check, because a refusal would lose the items.
  */
-export function putBack({ service, server }: ConnectionState, refill: Refill, { expiries }: Popped): void {
+export function putBack({ service, server }: ConnectionState, refill: Refill, { expiries }: PopResult): void {
   const handle = service.group?.handle();
   const { db = 0, key } = refill;
   const expiry = expiries.get(key);
-  const at = expiry?.kind === 'expiry' && server.machineVersion >= EXPIRE_NEW_SINCE ? expiry.at : null;
+  const at = expiry?.kind === 'expiry' && server.machineVersion >= EXPIRE_NEW_MIN_VERSION ? expiry.at : null;
   const size = refill.op === 'push' ? refill.values.length : refill.items.length;
   const command: KvCommand =
     at === null

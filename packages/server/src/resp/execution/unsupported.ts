@@ -9,7 +9,7 @@ const FEATURES: Readonly<Record<string, string>> = {
   "Redis's replication": 'replicaof slaveof sync psync replconf failover',
 };
 
-const BY_COMMAND: ReadonlyMap<string, string> = new Map(
+const FEATURE_BY_COMMAND: ReadonlyMap<string, string> = new Map(
   Object.entries(FEATURES).flatMap(([feature, names]) =>
     names.split(' ').map((name) => [name, feature] as const),
   ),
@@ -35,6 +35,6 @@ export function isUnsupportedSubcommand([name = '', subcommand = '']: readonly s
  * an unknown command, because clients look for that prefix when they probe a server.
  */
 export function unsupportedCommand(name: string): string | null {
-  const feature = BY_COMMAND.get(name.toLowerCase());
+  const feature = FEATURE_BY_COMMAND.get(name.toLowerCase());
   return feature === undefined ? null : `ERR unknown command '${name}': Smalti does not support ${feature}`;
 }

@@ -1,15 +1,15 @@
 import { type KvCommand, type KvQuery, type KvResult, OUT_OF_MEMORY, TOO_MUCH_WORK } from '@smalti/keyspace';
 import type { Gateway, Refusal } from '@smalti/node/internal';
 import type { OnResult } from '../batching/batch.ts';
-import { ALL_BYTES, type Call, type Render } from '../context/command.ts';
+import { type Call, OVER_LIMIT_BYTES, type Render } from '../context/command.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../protocol/reply.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from '../protocol/shapes.ts';
 import { mayPublish, mustWait, sendInTurn } from './ordering.ts';
 
-export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
+export const LOADING_ERROR = failure('LOADING this node is opening its log; try again in a moment');
 /** Precedes the reason for which a transaction is refused. */
-export const DISCARDED = 'EXECABORT Transaction discarded because of: ';
+export const EXECABORT_PREFIX = 'EXECABORT Transaction discarded because of: ';
 
 /** Returns the operation with the connection's selected database added, unless the operation already names a database. */
 export function inSelectedDb<Operation extends KvCommand | KvQuery>(
@@ -20,13 +20,13 @@ export function inSelectedDb<Operation extends KvCommand | KvQuery>(
 }
 
 /** Sends a command to the group. */
-export function submit(call: Call, given: KvCommand, render: Render = asItIs): null | string {
+export function submit(call: Call, given: KvCommand, render: Render = renderAsIs): null | string {
   const command = inSelectedDb(call, given);
   if (call.collect !== undefined && command.op !== 'transaction') {
     call.collect(command, render);
     return null;
   }
-  if (!call.connection.isServed) return LOADING;
+  if (!call.connection.isServed) return LOADING_ERROR;
   if (!mustWait(call.connection, command)) return send(call, command, render);
   return sendInTurn({ call, command, render, plain: defaultRenderer(call), send });
 }
@@ -40,7 +40,7 @@ export function send(call: Call, command: KvCommand, render: Render): null | str
   const verdict = gateway.admit(command);
   if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
   const leaveWindow = hasScript(command) ? scriptWindow.enter() : null;
-  if (leaveWindow !== null && scriptWindow.isFull) call.weigh(ALL_BYTES);
+  if (leaveWindow !== null && scriptWindow.isFull) call.weigh(OVER_LIMIT_BYTES);
   // A logged `PUBLISH` is not counted, so that a stream of them returns to the direct path.
   const writing = command.op === 'publish' ? 0 : 1;
   const publishing = mayPublish(command) ? writing : 0;
@@ -69,7 +69,7 @@ function hasScript(command: KvCommand): boolean {
 function refusalReply(gateway: Gateway, command: KvCommand, refusal: Refusal): string {
   if (refusal.refused === 'version') return errorReply(gateway.errorOf(refusal));
   gateway.count(refusal);
-  const aborted = command.op === 'transaction' ? DISCARDED : '';
+  const aborted = command.op === 'transaction' ? EXECABORT_PREFIX : '';
   return failure(aborted + (refusal.refused === 'memory' ? OUT_OF_MEMORY : TOO_MUCH_WORK).message);
 }
 
@@ -77,10 +77,10 @@ function answer(call: Call, reply: string | null): void {
   if (reply !== null) call.reply(reply);
 }
 
-const asItIs: Render = (result, plain) => plain(result);
+const renderAsIs: Render = (result, plain) => plain(result);
 
 /** Renders the first value of a query that returns a list. */
-export const onlyValue: Render = (result, plain) => {
+export const renderFirstValue: Render = (result, plain) => {
   return plain(result.kind === 'values' ? { kind: 'value', value: result.values[0] ?? null } : result);
 };
 

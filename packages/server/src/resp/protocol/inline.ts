@@ -1,5 +1,5 @@
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
-const BLANK = /[ \t\r\n\v\f\0]/;
+const WHITESPACE = /[ \t\r\n\v\f\0]/;
 
 /**
  * Splits an inline command at whitespace, as Redis does. Double quotes allow escapes such as `\n` and `\xHH`, and single quotes
@@ -9,10 +9,10 @@ export function splitInline(line: string): string[] | null {
   const words: string[] = [];
   let at = 0;
   for (;;) {
-    while (at < line.length && BLANK.test(line.charAt(at))) at++;
+    while (at < line.length && WHITESPACE.test(line.charAt(at))) at++;
     if (at >= line.length) return words;
     let word = '';
-    while (at < line.length && !BLANK.test(line.charAt(at))) {
+    while (at < line.length && !WHITESPACE.test(line.charAt(at))) {
       const quote = line.charAt(at);
       if (quote !== '"' && quote !== "'") {
         word += quote;
@@ -23,19 +23,19 @@ export function splitInline(line: string): string[] | null {
       if (quoted === null) return null;
       word += quoted.text;
       at = quoted.end;
-      if (at < line.length && !BLANK.test(line.charAt(at))) return null;
+      if (at < line.length && !WHITESPACE.test(line.charAt(at))) return null;
     }
     words.push(word);
   }
 }
 
-interface Quoted {
+interface QuotedWord {
   readonly text: string;
   /** The position after the closing quote. */
   readonly end: number;
 }
 
-function readDoubleQuoted(line: string, from: number): Quoted | null {
+function readDoubleQuoted(line: string, from: number): QuotedWord | null {
   let text = '';
   let at = from;
   while (at < line.length) {
@@ -59,7 +59,7 @@ function readDoubleQuoted(line: string, from: number): Quoted | null {
   return null;
 }
 
-function readSingleQuoted(line: string, from: number): Quoted | null {
+function readSingleQuoted(line: string, from: number): QuotedWord | null {
   let text = '';
   let at = from;
   while (at < line.length) {

@@ -24,14 +24,14 @@ export class ProtocolError extends Error {
 }
 
 /** The memory overhead of one argument, in bytes. */
-export const WORD_OVERHEAD = 32;
+export const WORD_OVERHEAD_BYTES = 32;
 
 /** The longest line: an inline command, or a number. */
 const MAX_LINE_BYTES = 64 * 1024;
 const MAX_NUMBER_BYTES = 32;
-const INITIAL_BYTES = 4 * 1024;
+const INITIAL_BUFFER_BYTES = 4 * 1024;
 /** A buffer larger than this is released once it is empty. */
-const KEEP_BYTES = 64 * 1024;
+const MAX_IDLE_BUFFER_BYTES = 64 * 1024;
 
 /** An oversized request is read and discarded up to this size, so that its connection can stay open. */
 const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
@@ -54,9 +54,9 @@ const NO_BYTES = Buffer.alloc(0);
 export class RespParser {
   /** The limits for the following requests. */
   limits: RequestLimits;
-  /** The unparsed bytes are from `#at` to `#end`. The buffer is a chunk from the socket, or the parser's own. */
+  /** The unparsed bytes are from `#offset` to `#end`. The buffer is a chunk from the socket, or the parser's own. */
   #buffer: Buffer = NO_BYTES;
-  #at = 0;
+  #offset = 0;
   #end = 0;
   #ownsBuffer = false;
   /** The position at which the search for a line end continues. */
@@ -83,7 +83,7 @@ export class RespParser {
 
   /** The number of bytes received but not yet parsed. */
   get buffered(): number {
-    return this.#end - this.#at;
+    return this.#end - this.#offset;
   }
 
   /** The memory held for incomplete requests, including the overhead of their arguments. */
@@ -119,7 +119,7 @@ export class RespParser {
   #append(chunk: Buffer): void {
     if (this.buffered === 0) {
       this.#buffer = chunk;
-      this.#at = 0;
+      this.#offset = 0;
       this.#end = chunk.length;
       this.#searchFrom = 0;
       this.#ownsBuffer = false;
@@ -149,8 +149,8 @@ export class RespParser {
     this.#limitError = null;
     for (;;) {
       if (this.#argumentsLeft === 0) {
-        if (this.#at === this.#end) return this.#releaseBuffer();
-        const inline = this.#buffer[this.#at] !== ASTERISK;
+        if (this.#offset === this.#end) return this.#releaseBuffer();
+        const inline = this.#buffer[this.#offset] !== ASTERISK;
         const request = inline ? this.#parseInline() : this.#parseHeader();
         if (request === null) return null;
         if (request.length > 0) return request;
@@ -165,7 +165,7 @@ export class RespParser {
   #parseInline(): string[] | null {
     // Reject TLS handshakes, so that their bytes cannot run as commands. A handshake can contain lines that an attacker chose, in a
     // session ticket from the attacker's server.
-    if (this.#buffer[this.#at] === TLS_HANDSHAKE) throw new ProtocolError('this port does not use TLS');
+    if (this.#buffer[this.#offset] === TLS_HANDSHAKE) throw new ProtocolError('this port does not use TLS');
     const line = this.#readLine();
     if (line === null) return null;
     const words = splitInline(line);
@@ -179,7 +179,7 @@ export class RespParser {
     if (count === null) return null;
     const maxArguments = this.limits === PRE_AUTH_LIMITS ? this.limits.maxArguments : MAX_DISCARDED_ARGUMENTS;
     if (Number.isNaN(count) || count > maxArguments) {
-      throw new ProtocolError(`${this.#refusal(count)} multibulk length`);
+      throw new ProtocolError(`${this.#lengthErrorWord(count)} multibulk length`);
     }
     // Redis skips arrays with a zero or negative length.
     this.#argumentsLeft = Math.max(0, count);
@@ -194,33 +194,33 @@ export class RespParser {
   #parseBulks(): string[] | null {
     while (this.#argumentsLeft > 0) {
       if (this.#bulkBytes < 0) {
-        if (this.#at === this.#end) return this.#releaseBuffer();
-        const first = this.#buffer[this.#at] ?? 0;
-        if (first !== DOLLAR) throw new ProtocolError(`expected '$', got '${printable(first)}'`);
+        if (this.#offset === this.#end) return this.#releaseBuffer();
+        const first = this.#buffer[this.#offset] ?? 0;
+        if (first !== DOLLAR) throw new ProtocolError(`expected '$', got '${formatByte(first)}'`);
         const length = this.#parseNumber('too big bulk count string');
         if (length === null) return null;
-        this.#bulkBytes = this.#checkedBulk(length);
+        this.#bulkBytes = this.#checkBulkLength(length);
         if (this.#limitError !== null) return this.#discardRest();
       }
       if (this.#isDiscarding) {
         const passed = Math.min(this.#bulkBytes, this.buffered);
         this.#bulkBytes -= passed;
-        this.#at += passed;
-        this.#searchFrom = this.#at;
-        if (this.#at === this.#end) return this.#releaseBuffer();
+        this.#offset += passed;
+        this.#searchFrom = this.#offset;
+        if (this.#offset === this.#end) return this.#releaseBuffer();
       }
-      const end = this.#at + this.#bulkBytes;
+      const end = this.#offset + this.#bulkBytes;
       if (end + 2 > this.#end) return null;
       // Redis skips these two bytes unchecked, but any other bytes here mean that the client's length was wrong.
       if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF) {
         throw new ProtocolError('expected CRLF after a bulk string');
       }
       if (!this.#isDiscarding) {
-        this.#arguments.push(this.#buffer.toString('latin1', this.#at, end));
-        this.#keptBytes += WORD_OVERHEAD + this.#bulkBytes;
+        this.#arguments.push(this.#buffer.toString('latin1', this.#offset, end));
+        this.#keptBytes += WORD_OVERHEAD_BYTES + this.#bulkBytes;
       }
-      this.#at = end + 2;
-      this.#searchFrom = this.#at;
+      this.#offset = end + 2;
+      this.#searchFrom = this.#offset;
       this.#bulkBytes = -1;
       this.#argumentsLeft--;
     }
@@ -238,22 +238,22 @@ export class RespParser {
     return request;
   }
 
-  #checkedBulk(length: number): number {
+  #checkBulkLength(length: number): number {
     const { maxBulkBytes } = this.limits;
     const isStranger = this.limits === PRE_AUTH_LIMITS;
     // The negated comparison also rejects NaN.
     if (!(length >= 0) || (length > maxBulkBytes && isStranger)) {
-      throw new ProtocolError(`${this.#refusal(length)} bulk length`);
+      throw new ProtocolError(`${this.#lengthErrorWord(length)} bulk length`);
     }
     this.#argumentBytes += length;
-    const beyond = this.#beyondLimits(length);
+    const beyond = this.#findLimitError(length);
     if (beyond === null) return length;
     if (isStranger || this.#argumentBytes > MAX_DISCARDED_BYTES) throw new ProtocolError(beyond);
     if (!this.#isDiscarding) this.#limitError = beyond;
     return length;
   }
 
-  #beyondLimits(length: number): string | null {
+  #findLimitError(length: number): string | null {
     const { maxArguments, maxBulkBytes, maxRequestBytes } = this.limits;
     const kept = this.#arguments.length;
     if (kept > 0 && kept + this.#argumentsLeft > maxArguments)
@@ -267,7 +267,7 @@ export class RespParser {
   /** Parses the number between the type byte and the line end. Returns NaN if it is invalid, or null if it is incomplete. */
   #parseNumber(tooLong: string): number | null {
     const buffer = this.#buffer;
-    const start = this.#at + 1;
+    const start = this.#offset + 1;
     const limit = Math.min(this.#end, start + MAX_NUMBER_BYTES);
     let at = start;
     while (at < limit && buffer[at] !== LF) at++;
@@ -275,39 +275,39 @@ export class RespParser {
       if (limit === this.#end) return null;
       throw new ProtocolError(tooLong);
     }
-    this.#at = at + 1;
-    this.#searchFrom = this.#at;
+    this.#offset = at + 1;
+    this.#searchFrom = this.#offset;
     return buffer[at - 1] === CR ? parseDigits(buffer, start, at - 1) : Number.NaN;
   }
 
   /** Returns the next line without its terminator, or null if it is incomplete. */
   #readLine(): string | null {
-    const from = Math.max(this.#searchFrom, this.#at);
+    const from = Math.max(this.#searchFrom, this.#offset);
     const found = this.#buffer.subarray(0, this.#end).indexOf(LF, from);
-    const length = (found < 0 ? this.#end : found) - this.#at;
+    const length = (found < 0 ? this.#end : found) - this.#offset;
     if (length > MAX_LINE_BYTES) throw new ProtocolError('too big inline request');
     if (found < 0) {
       this.#searchFrom = this.#end;
       return null;
     }
-    const end = found > this.#at && this.#buffer[found - 1] === CR ? found - 1 : found;
-    const line = this.#buffer.toString('latin1', this.#at, end);
-    this.#at = found + 1;
-    this.#searchFrom = this.#at;
+    const end = found > this.#offset && this.#buffer[found - 1] === CR ? found - 1 : found;
+    const line = this.#buffer.toString('latin1', this.#offset, end);
+    this.#offset = found + 1;
+    this.#searchFrom = this.#offset;
     return line;
   }
 
   /** Returns the word that Redis's error uses for an unacceptable length. */
-  #refusal(length: number): string {
+  #lengthErrorWord(length: number): string {
     return this.limits === PRE_AUTH_LIMITS && length > 0 ? 'unauthenticated' : 'invalid';
   }
 
   #releaseBuffer(): null {
-    if (this.#buffer.length > KEEP_BYTES || !this.#ownsBuffer) {
+    if (this.#buffer.length > MAX_IDLE_BUFFER_BYTES || !this.#ownsBuffer) {
       this.#buffer = NO_BYTES;
       this.#ownsBuffer = false;
     }
-    this.#at = 0;
+    this.#offset = 0;
     this.#end = 0;
     this.#searchFrom = 0;
     return null;
@@ -319,12 +319,14 @@ export class RespParser {
     if (this.#ownsBuffer && this.#end + more <= this.#buffer.length) return;
     const fits = this.#ownsBuffer && have + more <= this.#buffer.length / 2;
     // Avoid Node's buffer pool: a connection keeps this buffer, and would pin the whole pool slab.
-    const target = fits ? this.#buffer : Buffer.allocUnsafeSlow(Math.max(INITIAL_BYTES, 2 * (have + more)));
-    this.#buffer.copy(target, 0, this.#at, this.#end);
+    const target = fits
+      ? this.#buffer
+      : Buffer.allocUnsafeSlow(Math.max(INITIAL_BUFFER_BYTES, 2 * (have + more)));
+    this.#buffer.copy(target, 0, this.#offset, this.#end);
     this.#buffer = target;
     this.#ownsBuffer = true;
-    this.#searchFrom = Math.max(0, this.#searchFrom - this.#at);
-    this.#at = 0;
+    this.#searchFrom = Math.max(0, this.#searchFrom - this.#offset);
+    this.#offset = 0;
     this.#end = have;
   }
 }
@@ -344,6 +346,6 @@ function parseDigits(bytes: Buffer, from: number, to: number): number {
   return negative ? -value : value;
 }
 
-function printable(byte: number): string {
+function formatByte(byte: number): string {
   return byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`;
 }

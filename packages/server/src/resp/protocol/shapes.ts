@@ -1,5 +1,5 @@
 import { decodeStreamEntry, type KvPage, type KvScored, Tag } from '@smalti/keyspace';
-import { bulk, double, failure, integer, nil, nullArray, type Protocol, sharingArray } from './reply.ts';
+import { bulk, double, failure, integer, nil, nullArray, type Protocol, zeroCopyArray } from './reply.ts';
 
 /** An item of a result that is a list. */
 export type Item = string | KvScored | null;
@@ -124,7 +124,7 @@ function encodeToken(token: Item, protocol: Protocol): string {
       return `:${rest}\r\n`;
     case Tag.entry: {
       const { id, fields } = decodeStreamEntry(token);
-      return `*2\r\n${bulk(id)}${fields.length === 0 ? nullArray(protocol) : sharingArray(fields.map(bulk))}`;
+      return `*2\r\n${bulk(id)}${fields.length === 0 ? nullArray(protocol) : zeroCopyArray(fields.map(bulk))}`;
     }
     case Tag.noArray:
       return nullArray(protocol);

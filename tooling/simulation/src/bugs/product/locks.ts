@@ -87,7 +87,7 @@ export const LOCK_BUGS: readonly Bug[] = [
       },
       'renewals-queue': {
         what: 'Renewals wait behind a burst',
-        marks: { 'renewal-lane': 'this.#ordered.execute(command, options, true)' },
+        marks: { 'renewal-lane': 'this.#orderedQueue.execute(command, options, true)' },
         symptom: /(lost|expired) .*without a fault/,
       },
       'dead-waiter-stays': {
