@@ -453,7 +453,7 @@ describe('a hook of join', () => {
 
   it('has its effects logged if it is a correct preparer', async () => {
     const { results, logged } = await runWith({ preparer: preparerWith({}) });
-    expect([...results, ...logged]).toEqual(['said plain', 'said effects']);
+    expect([...results, ...logged]).toEqual(['stored plain', 'stored effects']);
   });
 
   it.each<[string, Mistake]>([
@@ -466,7 +466,7 @@ describe('a hook of join', () => {
     ['fork.prepare', () => () => 'effects'],
   ])('leaves commands unchanged, and is named, if %s is wrong (%#)', async (member, mistake) => {
     const { results, logged } = await runWith({ preparer: preparerWith({ [member]: mistake }) });
-    expect(results).toEqual(['said plain', 'said script']);
+    expect(results).toEqual(['stored plain', 'stored script']);
     expect(logged[0]).toContain(member);
   });
 
@@ -477,7 +477,7 @@ describe('a hook of join', () => {
       'fork.prepareSlowly': () => async function* () {},
     });
     const { results, logged } = await runWith({ preparer });
-    expect(results).toEqual(['said plain', 'said script']);
+    expect(results).toEqual(['stored plain', 'stored script']);
     expect(logged[0]).toContain('fork.prepareSlowly returned a promise');
   });
 });

@@ -411,7 +411,7 @@ describe('an entry that an install skips', () => {
     const own = world.requestInstall({ type: 'session' });
     world.install();
     await world.completeWrite();
-    expect(done.ended).toMatch(/^said /);
+    expect(done.ended).toMatch(/^stored /);
     expect(next.ended).toBeNull();
     expect(opened.ended).toBe('undefined');
     expect(fed.ended).toBe('UNKNOWN_OUTCOME unknown');
