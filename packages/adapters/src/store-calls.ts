@@ -10,7 +10,7 @@ export interface TimeoutOption {
 }
 
 /** The members through which a client, or a member of the group, reports whether it can reach a leader. */
-interface Reachability {
+interface ConnectionStatusSource {
   readonly connection?: { readonly state: string };
   onConnectionChange?(listener: () => void): unknown;
   readonly group?: { readonly when: { onlineChanges(): AsyncIterable<boolean> } };
@@ -28,7 +28,7 @@ const INTERRUPTED_READ_CODES: readonly unknown[] = ['OVERTAKEN', 'LINK_LOST'];
 class OutageTracker {
   #startedAt: number | null = null;
 
-  constructor(smalti: Reachability) {
+  constructor(smalti: ConnectionStatusSource) {
     if (smalti.onConnectionChange !== undefined) {
       const update = () => this.#setOnline(smalti.connection?.state === 'connected');
       smalti.onConnectionChange(update);
@@ -43,7 +43,7 @@ class OutageTracker {
     return this.#startedAt === null ? 0 : performance.now() - this.#startedAt;
   }
 
-  async #followOnlineChanges({ group }: Reachability): Promise<void> {
+  async #followOnlineChanges({ group }: ConnectionStatusSource): Promise<void> {
     for await (const isOnline of group?.when.onlineChanges() ?? []) this.#setOnline(isOnline);
   }
 

@@ -19,7 +19,7 @@ export interface Neighbour {
 }
 
 /** The places that a victim can have among other waiters. */
-export const NEIGHBOURS: Readonly<Record<string, readonly Neighbour[]>> = {
+export const WAITER_POSITIONS: Readonly<Record<string, readonly Neighbour[]>> = {
   alone: [],
   'behind a waiter of its process': [{ isLocal: true, afterMs: -1 }],
   'ahead of a waiter of its process': [{ isLocal: true, afterMs: 1 }],
@@ -33,7 +33,7 @@ export const NEIGHBOURS: Readonly<Record<string, readonly Neighbour[]>> = {
 };
 
 /** The places that differ for a call that waits only behind the calls of its own process. */
-export const LOCAL_NEIGHBOURS = Object.entries(NEIGHBOURS).filter(
+export const LOCAL_WAITER_POSITIONS = Object.entries(WAITER_POSITIONS).filter(
   ([, all]) => THOROUGH || all.length !== 1 || all[0]?.isLocal,
 );
 

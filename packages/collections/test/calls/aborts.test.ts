@@ -3,9 +3,9 @@ import {
   type Abortable,
   abortAtEachStep,
   type Limits,
-  NEIGHBOURS,
   type Neighbour,
   type Trial,
+  WAITER_POSITIONS,
 } from '@smalti/config/aborts';
 import { Leaks } from '@smalti/config/leaks';
 import { THOROUGH } from '@smalti/config/thorough';
@@ -345,7 +345,7 @@ async function run(scenario: Scenario, neighbours: readonly Neighbour[], trial: 
 }
 
 /** The second run of this file, on clients, has time only for the place with the most neighbours. */
-const PLACES = Object.entries(NEIGHBOURS).slice(backend.isClient && !THOROUGH ? -1 : 0);
+const PLACES = Object.entries(WAITER_POSITIONS).slice(backend.isClient && !THOROUGH ? -1 : 0);
 
 describe.each(Object.entries(SCENARIOS))('%s that ends at any step', (_, scenario) => {
   it.each(PLACES)('%s leaks nothing, and delays no other caller', (_, neighbours) =>

@@ -47,6 +47,6 @@ export function storesAt(operation: (Keyed | ManyKeyed) & { readonly to: string 
 }
 
 /** The operation needs `right` on the lock or queue in its field `name`. */
-export function needsRight(right: Right): (operation: { readonly name: string }) => OwnNames {
+export function declareRight(right: Right): (operation: { readonly name: string }) => OwnNames {
   return ({ name }) => [[right, name]];
 }

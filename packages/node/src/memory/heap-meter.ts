@@ -26,7 +26,7 @@ interface Rise {
  */
 export class HeapMeter {
   readonly #heap: Pick<Heap, 'used' | 'lasting'>;
-  readonly #state: { readonly memory: number };
+  readonly #machineState: { readonly memory: number };
   #liveBytes: number;
   /** The size of the state at the last measurement. */
   #measuredStateBytes: number;
@@ -38,20 +38,20 @@ export class HeapMeter {
   /** @param state provides an estimate of its own memory. */
   constructor(heap: Pick<Heap, 'used' | 'lasting'>, state: { readonly memory: number }) {
     this.#heap = heap;
-    this.#state = state;
+    this.#machineState = state;
     this.#liveBytes = heap.used;
     this.#measuredStateBytes = state.memory;
   }
 
   /** The estimated live heap, in bytes. */
   get needed(): number {
-    return Math.max(0, this.#liveBytes + this.#state.memory - this.#measuredStateBytes);
+    return Math.max(0, this.#liveBytes + this.#machineState.memory - this.#measuredStateBytes);
   }
 
   /** Like {@link needed}, without the rises that are too recent to count as lasting. */
   settled(now: number): number {
     const rise = this.#rises.find(({ at }) => now < at + LASTING_RISE_MS);
-    return rise === undefined ? this.needed : Math.max(0, rise.overhead + this.#state.memory);
+    return rise === undefined ? this.needed : Math.max(0, rise.overhead + this.#machineState.memory);
   }
 
   /** Call this after a full collection, when everything that survived is live. @param limit the limit of the heap, in bytes. */
@@ -59,7 +59,7 @@ export class HeapMeter {
     const { lasting } = this.#heap;
     const margin = Math.max(MIN_RISE_BYTES, (limit - this.needed) * MIN_RISE_SHARE);
     if (lasting > this.needed + margin) {
-      const overhead = this.needed - this.#state.memory;
+      const overhead = this.needed - this.#machineState.memory;
       this.#rises = this.#rises.filter(({ at }) => now < at + LASTING_RISE_MS);
       this.#rises.push({ at: now, overhead, goneAt: overhead + margin });
       this.#recheckCount = 0;
@@ -84,7 +84,7 @@ export class HeapMeter {
 
   #setEstimate(needed: number): void {
     this.#liveBytes = needed;
-    this.#measuredStateBytes = this.#state.memory;
+    this.#measuredStateBytes = this.#machineState.memory;
     this.#rises = this.#rises.filter(({ goneAt }) => needed - this.#measuredStateBytes > goneAt);
   }
 }

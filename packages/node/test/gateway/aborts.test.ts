@@ -2,7 +2,7 @@
 import {
   abortAtEachStep,
   type Limits,
-  LOCAL_NEIGHBOURS,
+  LOCAL_WAITER_POSITIONS,
   type Neighbour,
   type Trial,
 } from '@smalti/config/aborts';
@@ -202,7 +202,7 @@ async function run(
 
 describe.each(Object.entries(CALLS))('%s that ends at any step', (_, call) => {
   it.each(Object.entries(OBSTACLES))('behind %s leaks nothing, and delays nobody', async (_, obstacle) => {
-    for (const [, neighbours] of LOCAL_NEIGHBOURS)
+    for (const [, neighbours] of LOCAL_WAITER_POSITIONS)
       await abortAtEachStep({ timeoutGraceMs: POLL_MS }, (trial) => run(call, obstacle, neighbours, trial));
   });
 });

@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import {
   abortAtEachStep,
   type Limits,
-  LOCAL_NEIGHBOURS,
+  LOCAL_WAITER_POSITIONS,
   type Neighbour,
   type Trial,
 } from '@smalti/config/aborts';
@@ -166,7 +166,7 @@ async function run(command: Blocking, neighbours: readonly Neighbour[], trial: T
 }
 
 describe.each(COMMANDS)('$pop that ends at any step', (command) => {
-  it.each(LOCAL_NEIGHBOURS)('%s loses no item, and delays nobody', (_, neighbours) =>
+  it.each(LOCAL_WAITER_POSITIONS)('%s loses no item, and delays nobody', (_, neighbours) =>
     // The client gets the result of the pop in flight.
     abortAtEachStep({ graceMs: 3 }, (trial) => run(command, neighbours, trial)),
   );

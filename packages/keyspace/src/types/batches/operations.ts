@@ -2,7 +2,7 @@ import type { Database } from '../../operation/database.ts';
 import { boolean, natural, optional, position, text } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error } from '../../operation/result.ts';
-import { needsRight, type Touches, touchesAll } from '../../operation/touches.ts';
+import { declareRight, type Touches, touchesAll } from '../../operation/touches.ts';
 import { encodeExpiry } from '../../storage/entries/number-text.ts';
 import { cancelJob, lastIds } from '../jobs/control.ts';
 import { milliseconds } from '../jobs/fields.ts';
@@ -32,7 +32,7 @@ const openbatch = defineCommand({
   op: 'openbatch',
   number: 206,
   since: 7,
-  touches: needsRight('batch'),
+  touches: declareRight('batch'),
   grows: true,
   copiedBytes: () => RUN_OVERHEAD_BYTES,
   step: false,

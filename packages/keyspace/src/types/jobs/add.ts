@@ -4,7 +4,7 @@ import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvError, type KvResult, type KvScored, NO } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
-import { needsRight } from '../../operation/touches.ts';
+import { declareRight } from '../../operation/touches.ts';
 import type { Links } from '../batches/views.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { DECLARED_ID, DECLARED_KEY } from '../schedules/run-note.ts';
@@ -68,7 +68,7 @@ const put = defineCommand({
   op: 'put',
   number: 112,
   since: 3,
-  touches: needsRight('put'),
+  touches: declareRight('put'),
   grows: true,
   batches: false,
   fields: { name: text, delay: milliseconds, payloads: list(text) },
@@ -88,7 +88,7 @@ const putjobs = defineCommand({
   op: 'putjobs',
   number: 118,
   since: 4,
-  touches: needsRight('put'),
+  touches: declareRight('put'),
   grows: true,
   batches: false,
   fields: { name: text, delay: milliseconds, terms: jobTerms, payloads: list(text) },
@@ -213,7 +213,7 @@ const addjobs = defineCommand({
   op: 'addjobs',
   number: 212,
   since: 4,
-  touches: needsRight('put'),
+  touches: declareRight('put'),
   grows: true,
   batches: false,
   fields: additionFields,
@@ -236,7 +236,7 @@ const enqueue = defineCommand({
   op: 'enqueue',
   number: 233,
   since: 5,
-  touches: needsRight('put'),
+  touches: declareRight('put'),
   grows: true,
   copiedBytes: ({ trace, payloads }) =>
     trace === '' ? 0 : (trace.length + NOTES_OVERHEAD_BYTES) * payloads.length,

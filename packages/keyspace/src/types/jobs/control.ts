@@ -2,7 +2,7 @@ import { BYTES_PER_WORK, costAt, WRITE_WORK } from '../../operation/cost.ts';
 import { atLeast, boolean, list, natural, oneOf, optional, text, tuple } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
 import { type KvResult, NO, YES } from '../../operation/result.ts';
-import { needsRight } from '../../operation/touches.ts';
+import { declareRight } from '../../operation/touches.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { orphanLinks } from '../batches/batch-ticks.ts';
@@ -19,7 +19,7 @@ const deadjobs = defineCommand({
   op: 'deadjobs',
   number: 115,
   since: 3,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   batches: false,
   fields: { name: text, ids: list(text), how: oneOf(['remove', 'revive']) },
   events: null,
@@ -50,7 +50,7 @@ const changejob = defineCommand({
   op: 'changejob',
   number: 215,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   batches: false,
   fields: { name: text, id: text, how: oneOf(['cancel', 'retry']) },
   events: null,
@@ -81,7 +81,7 @@ const canceljob = defineCommand({
   op: 'canceljob',
   number: 243,
   since: 5,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   batches: false,
   fields: { name: text, by: oneOf(['id', 'dedupKey']), id: text, running: boolean },
   events: null,
@@ -109,7 +109,7 @@ const drainjobs = defineCommand({
   op: 'drainjobs',
   number: 244,
   since: 5,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   batches: false,
   fields: { name: text, before: optional(text) },
@@ -151,7 +151,7 @@ const deletequeue = defineCommand({
   op: 'deletequeue',
   number: 245,
   since: 5,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   batches: false,
   fields: { name: text },
@@ -180,7 +180,7 @@ const configure = defineCommand({
   op: 'configure',
   number: 216,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   reserve: () => 'draining',
   batches: false,
@@ -220,7 +220,7 @@ const setlimits = defineCommand({
   op: 'setlimits',
   number: 246,
   since: 5,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   reserve: () => 'draining',
   batches: false,

@@ -3,7 +3,7 @@ import { boolean, list, natural, oneOf, optional, position, text } from '../../o
 import { defineQuery } from '../../operation/operation.ts';
 import type { KvResult, KvScored } from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
-import { needsRight, type OwnNames, touchesAll } from '../../operation/touches.ts';
+import { declareRight, type OwnNames, touchesAll } from '../../operation/touches.ts';
 import { memberOfOrderKey, sortableScore } from '../../storage/entries/number-text.ts';
 import { scheduleWithRuns } from '../schedules/declared.ts';
 import { decodeScored } from '../sorted-sets/member.ts';
@@ -158,7 +158,7 @@ const cancelledjobs = defineQuery({
   op: 'cancelledjobs',
   number: 248,
   since: 5,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   fields: { name: text },
   run({ system }, { name }) {
@@ -209,7 +209,7 @@ const listjobs = defineQuery({
   op: 'listjobs',
   number: 221,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   fields: { name: text, state: oneOf(JOB_STATES), after: text, count: natural },
   run({ system, time }, { name, state, after, count }) {
@@ -229,7 +229,7 @@ const jobevents = defineQuery({
   op: 'jobevents',
   number: 222,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   fields: { name: text, after: position, count: natural },
   run({ system }, { name, after, count }) {
@@ -298,7 +298,7 @@ const queuestats = defineQuery({
   op: 'queuestats',
   number: 223,
   since: 4,
-  touches: needsRight('inspect'),
+  touches: declareRight('inspect'),
   step: false,
   fields: { name: text },
   run: ({ system }, { name }) => jsonResult(viewOfQueue(system, name)),

@@ -2,7 +2,7 @@ import type { Database } from '../../operation/database.ts';
 import { atLeast, oneOf, position, text } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvResult, NO, YES } from '../../operation/result.ts';
-import { needsRight } from '../../operation/touches.ts';
+import { declareRight } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { milliseconds } from './fields.ts';
 import {
@@ -47,7 +47,7 @@ const settle = defineCommand({
   op: 'settle',
   number: 114,
   since: 3,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   priority: () => 'completion',
   completesJob: ({ how }) => how === 'done',
   reserve: ({ how, reason }) => (how === 'dead' && reason !== '' ? 'limited' : null),
@@ -80,7 +80,7 @@ const finish = defineCommand({
   op: 'finish',
   number: 213,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   priority: () => 'completion',
   completesJob: () => true,
   grows: ({ result }) => result !== '',
@@ -103,7 +103,7 @@ const failjob = defineCommand({
   op: 'failjob',
   number: 242,
   since: 5,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   priority: () => 'completion',
   grows: true,
   step: false,
@@ -131,7 +131,7 @@ const bury = defineCommand({
   op: 'bury',
   number: 120,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   priority: () => 'completion',
   grows: true,
   step: false,
@@ -149,7 +149,7 @@ const progress = defineCommand({
   op: 'progress',
   number: 214,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   grows: true,
   step: false,
   batches: false,
@@ -166,7 +166,7 @@ const savestep = defineCommand({
   op: 'savestep',
   number: 253,
   since: 6,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   priority: () => 'completion',
   reserve: () => 'steps',
   step: false,

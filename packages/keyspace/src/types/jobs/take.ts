@@ -4,7 +4,7 @@ import { defineCommand } from '../../operation/operation.ts';
 import { type KvJob, type KvResult, type KvScored, NONE } from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { newToken } from '../../operation/system/token.ts';
-import { needsRight } from '../../operation/touches.ts';
+import { declareRight } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { jobTerms, milliseconds, TOO_MANY_IDS } from './fields.ts';
 import {
@@ -110,7 +110,7 @@ const take = defineCommand({
   op: 'take',
   number: 113,
   since: 3,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   shortens: true,
   step: false,
   // Each attempt can add to the queue's rate log and events, and one job can have any number of attempts.
@@ -145,7 +145,7 @@ const takejobs = defineCommand({
   op: 'takejobs',
   number: 119,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   shortens: true,
   reserve: () => 'draining',
@@ -170,7 +170,7 @@ const finishjobs = defineCommand({
   op: 'finishjobs',
   number: 226,
   since: 4,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   priority: () => 'completion',
   step: false,
   shortens: true,

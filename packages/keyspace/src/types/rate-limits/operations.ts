@@ -3,7 +3,7 @@ import { atLeast, natural, oneOf, optional, position, text } from '../../operati
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvResult } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import { needsRight } from '../../operation/touches.ts';
+import { declareRight } from '../../operation/touches.ts';
 import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../../storage/limits.ts';
@@ -50,7 +50,7 @@ const limit = defineCommand({
   op: 'limit',
   number: 210,
   since: 4,
-  touches: needsRight('limit'),
+  touches: declareRight('limit'),
   reserve: ({ how }) => (how === 'consume' ? 'counting' : null),
   step: false,
   batches: false,
@@ -90,7 +90,7 @@ const limitstate = defineQuery({
   op: 'limitstate',
   number: 211,
   since: 4,
-  touches: needsRight('limit'),
+  touches: declareRight('limit'),
   step: false,
   client: { hashFields: 'key' },
   fields: { name: text, key: text },

@@ -5,7 +5,7 @@ import { error, type KvResult, NO, YES } from '../../operation/result.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { decodeToken, encodeToken, newToken } from '../../operation/system/token.ts';
-import { needsRight } from '../../operation/touches.ts';
+import { declareRight } from '../../operation/touches.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
 import { milliseconds, NAME_TOO_LONG } from '../jobs/fields.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
@@ -306,7 +306,7 @@ const schedule = defineQuery({
   op: 'schedule',
   number: 225,
   since: 4,
-  touches: needsRight('inspect'),
+  touches: declareRight('inspect'),
   step: false,
   fields: { name: text },
   run: ({ system }, { name }) => viewResult(system, new StoredQueue(system, name)),

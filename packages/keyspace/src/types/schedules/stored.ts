@@ -14,7 +14,7 @@ import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvError, NO, NONE, YES } from '../../operation/result.ts';
 import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
-import { needsRight, touchesAll } from '../../operation/touches.ts';
+import { declareRight, touchesAll } from '../../operation/touches.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG, record } from '../jobs/fields.ts';
 import { MAX_JOB_KEY_BYTES, MAX_JOBS_PER_ENTRY, MAX_PRIORITY } from '../jobs/job-options.ts';
@@ -331,7 +331,7 @@ const storedschedules = defineQuery({
   op: 'storedschedules',
   number: 238,
   since: 5,
-  touches: needsRight('work'),
+  touches: declareRight('work'),
   step: false,
   fields: { name: text, from: text, count: natural },
   run({ system, time }, { name, from, count }) {
