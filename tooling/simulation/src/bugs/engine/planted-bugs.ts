@@ -231,7 +231,7 @@ export const BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...bugsFor(scenario('lease-scenarios.ts', 'slowAnswers'), /misses what was committed/, {
+  ...bugsFor(scenario('lease-scenarios.ts', 'runSlowAnswers'), /misses what was committed/, {
     'lease-outlasts-the-voters': {
       what: 'H9: A lease lasts for longer than voters wait',
       file: `${ENGINE_DIR}/reads/lease.ts`,
@@ -239,7 +239,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'core.lease = { since: since + 150,',
     },
   }),
-  ...bugsFor(scenario('lease-scenarios.ts', 'restartedVoter'), /misses what was committed/, {
+  ...bugsFor(scenario('lease-scenarios.ts', 'runRestartedVoter'), /misses what was committed/, {
     'restart-forgets-the-lease': {
       what: 'H9: A voter forgets a lease when it restarts',
       seed: 2,
