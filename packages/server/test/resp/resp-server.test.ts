@@ -323,6 +323,7 @@ describe('RespServer', () => {
   it('limits the requests in flight per client, and eventually runs all', async () => {
     group.held = true;
     client.send(request('INCR', 'n').repeat(1_000));
+    await expect.poll(() => server.totalCommands, { timeout: 60_000 }).toBeGreaterThanOrEqual(100);
     await new Promise((resolve) => setTimeout(resolve, 50));
     expect(server.totalCommands).toBe(100);
     group.release();
