@@ -11,7 +11,7 @@ const BATCH_BYTES = 16 * 1024 * 1024;
 const MAX_READ_BYTES = 2 * 1024 * 1024;
 
 /** Called with the bytes read so far and the checkpoint's size. */
-type ProgressCallback = (done: number, all: number) => void;
+type Progress = (done: number, all: number) => void;
 
 /** Reads one checkpoint from an archive, once, and verifies every chunk against the checkpoint's root hash. */
 export class CheckpointDownload {
@@ -55,12 +55,12 @@ export class CheckpointDownload {
   }
 
   /** Reads all chunks, and discards them. */
-  async verify(progress: ProgressCallback = () => {}): Promise<void> {
+  async verify(progress: Progress = () => {}): Promise<void> {
     for await (const _ of this.#readBatches(progress));
   }
 
   /** Copies the chunks below the root into the target's store, and then commits the target's checkpoint. */
-  restore(target: Target, progress: ProgressCallback = () => {}): Promise<void> {
+  restore(target: Target, progress: Progress = () => {}): Promise<void> {
     return fillTarget(target, this.#readBatches(progress));
   }
 
@@ -83,7 +83,7 @@ export class CheckpointDownload {
     }
   }
 
-  async *#readBatches(progress: ProgressCallback): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {
+  async *#readBatches(progress: Progress): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {
     const plan = this.#plan;
     while (!plan.done) {
       const names: ChunkName[] = [];

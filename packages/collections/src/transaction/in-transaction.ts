@@ -51,14 +51,14 @@ const UNSUPPORTED_MEMBERS = [
   'work',
 ] as const;
 
-type Unsupported = (typeof UNSUPPORTED_MEMBERS)[number];
+type Unfit = (typeof UNSUPPORTED_MEMBERS)[number];
 
 /**
  * A collection within a transaction. Reads work as usual. Writes return nothing, because they are applied at the end of the
  * transaction.
  */
 export type InTransaction<C> = {
-  readonly [Name in Exclude<keyof C, Unsupported>]: Name extends Write
+  readonly [Name in Exclude<keyof C, Unfit>]: Name extends Write
     ? C[Name] extends (...given: infer Given) => unknown
       ? (...given: Given) => void
       : never

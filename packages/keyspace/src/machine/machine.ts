@@ -79,7 +79,7 @@ export interface KvContext {
 }
 
 /** Runs a script on a fork (the leader's copy of the machine), and returns its effects. */
-type RunScript = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
+type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 
 /** The state machine of the key-value server. Keys and values are binary-safe, and commands have Redis semantics. */
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
@@ -273,7 +273,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * @param evaluate is given only on the leader's fork. Without it, a script is not run.
    * @throws RejectCommand if the command is newer than the active machine version.
    */
-  apply(command: KvCommand, context: KvContext, evaluate?: RunScript): KvResult {
+  apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
     const before = needsMemory(command) ? this.memory : null;
     const result = this.#apply(command, context, evaluate);
     if (before !== null && mayFree(command)) this.#gainedBytes += Math.max(0, this.memory - before);
@@ -287,12 +287,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     this.#notifier?.flush(this.#entryBudget.index > /* mark: last-repeated-entry */ this.#reappliedThrough);
   }
 
-  #apply(command: KvCommand, context: KvContext, evaluate?: RunScript): KvResult {
+  #apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
     if (command.op !== 'transaction' && evaluate === undefined)
       return this.#runStep(command, context.time, this.#beginCommand(command, context));
     const scripts = this.#applyInSteps(command, context, evaluate !== undefined);
     let next = scripts.next();
-    while (!next.done) next = scripts.next((evaluate as RunScript)(...next.value));
+    while (!next.done) next = scripts.next((evaluate as Evaluate)(...next.value));
     return next.value;
   }
 

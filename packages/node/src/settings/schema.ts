@@ -628,18 +628,18 @@ export const SETTINGS = {
 export type SettingKey = keyof typeof SETTINGS;
 
 type Row<Key extends SettingKey> = (typeof SETTINGS)[Key];
-type ParsedValue<Key extends SettingKey> = ReturnType<Row<Key>['type']['check']>;
+type Parsed<Key extends SettingKey> = ReturnType<Row<Key>['type']['check']>;
 
 /** The validated value of each setting. A setting that was not given has its default, or else is undefined. */
 export type SettingValues = {
   readonly [Key in SettingKey]:
-    | ParsedValue<Key>
+    | Parsed<Key>
     | (Row<Key> extends { default: infer Default } ? Extract<Default, null> : undefined);
 };
 
 /** A section of settings, such as `timing`, in the form that a program passes. Sizes and durations may be strings with a unit. */
 export type Section<Key extends SettingKey> = {
-  readonly [Field in keyof ParsedValue<Key>]?: number | string | undefined;
+  readonly [Field in keyof Parsed<Key>]?: number | string | undefined;
 };
 
 export const SETTING_ROWS = Object.entries(SETTINGS) as readonly (readonly [SettingKey, Setting])[];

@@ -51,7 +51,7 @@ const STORED_OPTIONS: OptionNames<StoredScheduleOptions> = {
 };
 
 /** The queue that stored schedules feed. */
-export interface TargetQueue<V> {
+export interface FedQueue<V> {
   readonly at: StoredKey;
   readonly values: ValueCodec<V>;
   readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
@@ -61,7 +61,7 @@ type Entry<V> = StoredScheduleEntry<V, string | Interval>;
 type ScheduleToStore = Extract<KvPlainCommand, { readonly op: 'setschedules' }>['schedules'][number];
 
 export function setSchedule<V>(
-  queue: TargetQueue<V>,
+  queue: FedQueue<V>,
   entry: Pick<Entry<V>, 'id' | 'expression' | 'value'>,
   options: SetScheduleOptions,
 ): Promise<Changed> {
@@ -71,7 +71,7 @@ export function setSchedule<V>(
 }
 
 export async function setSchedules<V>(
-  queue: TargetQueue<V>,
+  queue: FedQueue<V>,
   entries: Iterable<Entry<V>>,
   options: CallOptions,
 ): Promise<Changed> {
@@ -107,7 +107,7 @@ export async function setSchedules<V>(
 }
 
 function parseEntry<V>(
-  { at, values, defaults }: TargetQueue<V>,
+  { at, values, defaults }: FedQueue<V>,
   entry: Entry<V>,
 ): ScheduleToStore | Promise<ScheduleToStore> {
   if (typeof entry !== 'object' || entry === null)
@@ -199,7 +199,7 @@ function notFoundError(at: StoredKey, stored: string): SmaltiError {
 }
 
 export async function getSchedule<V>(
-  queue: TargetQueue<V>,
+  queue: FedQueue<V>,
   id: Name,
   options: ReadOptions,
 ): Promise<StoredScheduleInfo<V> | undefined> {
@@ -209,7 +209,7 @@ export async function getSchedule<V>(
 }
 
 export async function* listSchedules<V>(
-  queue: TargetQueue<V>,
+  queue: FedQueue<V>,
   options: ReadOptions,
 ): AsyncGenerator<StoredScheduleInfo<V>[]> {
   for (let from: string | null = ''; from !== null; ) {
@@ -227,7 +227,7 @@ interface Page<V> {
 }
 
 async function readPage<V>(
-  { at, values }: TargetQueue<V>,
+  { at, values }: FedQueue<V>,
   from: string,
   count: number,
   options: ReadOptions,

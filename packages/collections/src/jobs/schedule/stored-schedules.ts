@@ -8,7 +8,7 @@ import type {
   StoredScheduleEntry,
   StoredScheduleInfo,
 } from './schedule-types.ts';
-import type { TargetQueue } from './stored-schedule-calls.ts';
+import type { FedQueue } from './stored-schedule-calls.ts';
 import { withCron } from './with-cron.ts';
 
 /**
@@ -16,10 +16,10 @@ import { withCron } from './with-cron.ts';
  * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5, and intervals and pauses version 6.
  */
 export class StoredSchedules<V> {
-  readonly #queue: TargetQueue<V>;
+  readonly #queue: FedQueue<V>;
 
   /** Instances are created by `WorkQueue`. */
-  constructor(queue: TargetQueue<V>) {
+  constructor(queue: FedQueue<V>) {
     this.#queue = queue;
   }
 
