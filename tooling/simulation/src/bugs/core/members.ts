@@ -6,7 +6,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
   ...bugsFor(simulate, /^the commit index stays within what a majority has on disk:/, {
     'learners-commit': {
       what: 'H4: Learners are counted for commits',
-      seed: 4,
+      seed: 9,
       file: 'packages/raft/src/engine/replication/commit.ts',
       find: 'quorumIndex(core.log.configuration, matchOf)',
       replace:
