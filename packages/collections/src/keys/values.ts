@@ -43,7 +43,7 @@ export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, 
 const defaultCodec = jsonCodec<unknown>();
 
 /** Validates, encodes and decodes the values of one collection. */
-export class ValueCodec<V> {
+export class Values<V> {
   readonly #storedKey: Pick<StoredKey, 'client' | 'where'>;
   readonly #where: string;
   readonly codec: Codec<V>;

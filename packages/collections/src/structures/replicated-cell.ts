@@ -6,7 +6,7 @@ import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } fro
 import { type Changed, type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { ValueCodec, type ValueOptions } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -43,11 +43,11 @@ export type CellChange<V> = CellSetEvent<V> | Cleared | Lagged<V>;
 /** A single replicated value. Redis clients see it as the string of that name. */
 export class ReplicatedCell<V> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#storedKey = new StoredKey(client, 'cell', name);
-    this.#codec = new ValueCodec(this.#storedKey, options);
+    this.#codec = new Values(this.#storedKey, options);
   }
 
   /** Writes the value. Resolves when a majority has the write on disk and this process has applied it. */

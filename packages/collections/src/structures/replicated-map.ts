@@ -13,7 +13,7 @@ import {
 } from '../calls/results.ts';
 import { describeValue, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { ValueCodec, type ValueOptions } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -54,11 +54,11 @@ export type MapChange<V> = MapEntryChange<V> | Cleared | Lagged<ReadonlyMap<stri
 /** A replicated map. Redis clients see it as the hash of that name. */
 export class ReplicatedMap<V> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#storedKey = new StoredKey(client, 'map', name);
-    this.#codec = new ValueCodec(this.#storedKey, options);
+    this.#codec = new Values(this.#storedKey, options);
   }
 
   /**

@@ -4,7 +4,7 @@ import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-
 import { type Exchanged, textIn } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { ValueCodec, type ValueOptions } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import { untilAnswered } from '../waiting/deadline.ts';
 import { type CellChange, ReplicatedCell } from './replicated-cell.ts';
 
@@ -14,12 +14,12 @@ const UNREACHABLE_INDEX = Number.MAX_SAFE_INTEGER;
 /** A value that is written once: the first write wins. Redis clients see it as a string that was set with NX. */
 export class ReplicatedOnce<V> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
   readonly #cell: ReplicatedCell<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#storedKey = new StoredKey(client, 'once', name);
-    this.#codec = new ValueCodec(this.#storedKey, options);
+    this.#codec = new Values(this.#storedKey, options);
     this.#cell = new ReplicatedCell(client, name, options);
   }
 

@@ -21,7 +21,7 @@ import {
 } from '../calls/results.ts';
 import { describeValue, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { VALUE_OPTIONS, ValueCodec, type ValueOptions } from '../keys/values.ts';
+import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -87,13 +87,13 @@ const IF_PRESENT = { ...ALWAYS, xx: true };
  */
 export class ReplicatedPriorityQueue<V> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
   readonly #capacity: number | null;
 
   constructor(client: Backend, name: Name, options: QueueOptions<V> = {}) {
     const { capacity = null } = options;
     this.#storedKey = new StoredKey(client, 'priority queue', name);
-    this.#codec = new ValueCodec(this.#storedKey, options);
+    this.#codec = new Values(this.#storedKey, options);
     if (capacity !== null && !(Number.isSafeInteger(capacity) && capacity > 0))
       throw badArgument(
         `the capacity of ${this.#storedKey.where} is ${capacity}, but must be a whole number of at least 1`,

@@ -5,7 +5,7 @@ import { badOption, isIterable, toList } from '../calls/option-checks.ts';
 import { type Changed, type Condition, integerOf, valuesOf } from '../calls/results.ts';
 import { type Name, toStored, toText, utf8Codec } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { ValueCodec, type ValueOptions } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -30,11 +30,11 @@ export type SetChange<T> = SetValueChange<T> | Cleared | Lagged<ReadonlySet<T>>;
  */
 export class ReplicatedSet<T = string> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<T>;
+  readonly #codec: Values<T>;
 
   constructor(client: Backend, name: Name, options: ValueOptions<T> = {}) {
     this.#storedKey = new StoredKey(client, 'set', name);
-    this.#codec = new ValueCodec(this.#storedKey, { codec: utf8Codec as never, ...options });
+    this.#codec = new Values(this.#storedKey, { codec: utf8Codec as never, ...options });
   }
 
   /** Adds the values atomically. `changed` is true if any of them was new. */

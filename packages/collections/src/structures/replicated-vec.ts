@@ -4,7 +4,7 @@ import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import { type Changed, type Condition, integerOf, valuesOf } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { ValueCodec, type ValueOptions } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,
@@ -35,11 +35,11 @@ export type VecChange<V> = VecSomeChange | Cleared | Lagged<readonly V[]>;
  */
 export class ReplicatedVec<V> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
 
   constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#storedKey = new StoredKey(client, 'vec', name);
-    this.#codec = new ValueCodec(this.#storedKey, options);
+    this.#codec = new Values(this.#storedKey, options);
   }
 
   /** Adds one value to the end. */

@@ -5,7 +5,7 @@ import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
 import { type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
-import type { ValueCodec } from '../keys/values.ts';
+import type { Values } from '../keys/values.ts';
 import { ContentionTurn } from '../locks/contention-turn.ts';
 
 /** The options of `compareExchange` and `update`. */
@@ -52,10 +52,10 @@ export interface ValueAddress<V> {
 /** The read-modify-write operations that cells and the entries of maps share. */
 export class SingleValue<V> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
   readonly #address: ValueAddress<V>;
 
-  constructor(at: StoredKey, values: ValueCodec<V>, address: ValueAddress<V>) {
+  constructor(at: StoredKey, values: Values<V>, address: ValueAddress<V>) {
     this.#storedKey = at;
     this.#codec = values;
     this.#address = address;

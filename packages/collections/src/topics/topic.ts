@@ -9,7 +9,7 @@ import { CALL_OPTIONS, type CallOptions } from '../calls/call-options.ts';
 import { readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
 import { throwIfFailed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
-import { VALUE_OPTIONS, ValueCodec, type ValueOptions } from '../keys/values.ts';
+import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
 import { abortEvent, Deadline, Notifier, waitForAny } from '../waiting/deadline.ts';
 import { endWith } from '../waiting/iterators.ts';
 
@@ -48,14 +48,14 @@ export class Topic<T> {
   readonly #client: Backend;
   readonly #name: string;
   readonly #where: string;
-  readonly #codec: ValueCodec<T>;
+  readonly #codec: Values<T>;
 
   /** Instances are created by `Collections.topic`. */
   constructor(client: Backend, name: Name, options: ValueOptions<T>) {
     this.#client = client;
     this.#name = toStored(name, 'the name of a topic');
     this.#where = `topic ${toText(this.#name)}`;
-    this.#codec = new ValueCodec(
+    this.#codec = new Values(
       { client, where: this.#where },
       readOptions(this.#where, options, VALUE_OPTIONS),
     );

@@ -13,7 +13,7 @@ import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import { parseJson, valuesOf } from '../../calls/results.ts';
 import { describeValue, toText } from '../../calls/stored-text.ts';
-import type { ValueCodec } from '../../keys/values.ts';
+import type { Values } from '../../keys/values.ts';
 import type { JobError } from './job-error.ts';
 
 export type { JobState };
@@ -118,7 +118,7 @@ export function toJobStatus<R>(client: Backend, view: JobView): JobStatus<R> {
  * Returns undefined if there is no payload, or if the codec rejects it. One undecodable job must not prevent the other jobs from being
  * listed.
  */
-export function tryDecodeValue<V>(values: ValueCodec<V>, payload: string | null | undefined): V | undefined {
+export function tryDecodeValue<V>(values: Values<V>, payload: string | null | undefined): V | undefined {
   try {
     return payload == null ? undefined : values.fromStored(payload);
   } catch {

@@ -5,7 +5,7 @@ import { toList } from '../../calls/option-checks.ts';
 import type { Changed } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import type { ValueCodec } from '../../keys/values.ts';
+import type { Values } from '../../keys/values.ts';
 import type { JobError } from '../model/job-error.ts';
 import { toStoredJobId, tryDecodeValue } from '../model/job-info.ts';
 import { parseQueueState, type QueueState } from '../model/queue-state.ts';
@@ -31,10 +31,10 @@ const JOBS_PER_PAGE = 100;
 /** The dead-letter queue of a job queue. Dead jobs stay until they are removed or requeued. */
 export class DeadJobs<V> {
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
 
   /** Instances are created by `WorkQueue`. */
-  constructor(at: StoredKey, values: ValueCodec<V>) {
+  constructor(at: StoredKey, values: Values<V>) {
     this.#storedKey = at;
     this.#codec = values;
   }

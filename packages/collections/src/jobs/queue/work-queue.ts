@@ -11,7 +11,7 @@ import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { type Changed, parseJson } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
-import { ValueCodec } from '../../keys/values.ts';
+import { Values } from '../../keys/values.ts';
 import type { EventStream } from '../../waiting/iterators.ts';
 import type { CancelOptions } from '../model/cancel-options.ts';
 import { warnOfCappedBackoff, warnOfIneffective } from '../model/ineffective-options.ts';
@@ -72,7 +72,7 @@ export class WorkQueue<V, R = unknown> {
   /** The cron schedules that put jobs into this queue. */
   readonly schedules: StoredSchedules<V>;
   readonly #storedKey: StoredKey;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
   readonly #taker: Taker;
   readonly #defaults: PutDefaults;
   readonly #workers: ProcessWorkers;
@@ -81,7 +81,7 @@ export class WorkQueue<V, R = unknown> {
   constructor(client: Backend, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
     this.#workers = workers;
     this.#storedKey = new StoredKey(client, 'queue', name);
-    this.#codec = new ValueCodec(this.#storedKey, options);
+    this.#codec = new Values(this.#storedKey, options);
     const tracing =
       options.telemetry === undefined ? null : new JobTracing(this.#storedKey, options.telemetry);
     const terms = resolveJobTerms(this.#storedKey.where, options);

@@ -20,7 +20,7 @@ import { badOption, checkIterable, readOptions, toList } from '../../calls/optio
 import { type Changed, integerOf, parseJson, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import type { ValueCodec } from '../../keys/values.ts';
+import type { Values } from '../../keys/values.ts';
 import { tryDecodeValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, PRODUCER_OPTIONS, resolveJobExtras, resolveJobTerms } from '../model/job-options.ts';
 import { demandFeature, type Feature, hasFeature } from '../model/needed-version.ts';
@@ -53,7 +53,7 @@ const STORED_OPTIONS: OptionNames<StoredScheduleOptions> = {
 /** The queue that stored schedules feed. */
 export interface FedQueue<V> {
   readonly at: StoredKey;
-  readonly values: ValueCodec<V>;
+  readonly values: Values<V>;
   readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
 }
 

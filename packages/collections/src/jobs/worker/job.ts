@@ -12,7 +12,7 @@ import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../../calls/cal
 import { toNumber } from '../../calls/option-checks.ts';
 import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
-import type { ValueCodec } from '../../keys/values.ts';
+import type { Values } from '../../keys/values.ts';
 import { asMemberHandle, Batch } from '../model/batch.ts';
 import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';
 import { failureFromReason, toFailure } from '../model/job-error.ts';
@@ -68,7 +68,7 @@ export class Job<V> {
    */
   readonly held: Condition;
   readonly #lease: JobLease;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
   #decoded: { readonly value: V } | null = null;
   #steps: Steps | undefined;
   #createdAt: Date | undefined;
@@ -76,7 +76,7 @@ export class Job<V> {
   #traceContext: TraceContext | undefined;
 
   /** Instances are created by `WorkQueue`. */
-  constructor(lease: JobLease, values: ValueCodec<V>) {
+  constructor(lease: JobLease, values: Values<V>) {
     const { at, job } = lease;
     this.id = lease.id;
     this.attempt = job.attempt;

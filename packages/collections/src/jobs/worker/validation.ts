@@ -1,7 +1,7 @@
 import { badOption } from '../../calls/option-checks.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { type Schema, ValueCodec } from '../../keys/values.ts';
+import { type Schema, Values } from '../../keys/values.ts';
 import type { Work } from './worker.ts';
 
 const STORED_FORM_HINT =
@@ -15,14 +15,14 @@ const STORED_FORM_HINT =
  */
 export function withValidation<V>(
   at: StoredKey,
-  values: ValueCodec<V>,
+  values: Values<V>,
   validate: boolean | Schema<unknown> | undefined,
   handler: Work<V>,
 ): Work<V> {
   if (validate !== undefined && typeof validate !== 'boolean') {
     if (validate['~standard'] === undefined)
       throw badOption(at.where, 'validate', validate, 'true, false or a Standard Schema');
-    const stored = new ValueCodec(at, { schema: validate as Schema<V> });
+    const stored = new Values(at, { schema: validate as Schema<V> });
     return (job) =>
       whenResolved(stored.validated(job.value), (value) =>
         handler(Object.defineProperty(job, 'value', { value })),

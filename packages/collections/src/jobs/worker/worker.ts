@@ -3,7 +3,7 @@ import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire'
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
-import type { Schema, ValueCodec } from '../../keys/values.ts';
+import type { Schema, Values } from '../../keys/values.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
@@ -85,7 +85,7 @@ export class ProcessWorkers {
 /** The loop behind `WorkQueue.work`. */
 export class Worker<V> {
   readonly #taker: Taker;
-  readonly #codec: ValueCodec<V>;
+  readonly #codec: Values<V>;
   readonly #process: ProcessWorkers;
   readonly #handler: Work<V>;
   readonly #slots: Slots;
@@ -102,7 +102,7 @@ export class Worker<V> {
   /** @throws SmaltiError `BAD_OPTION` */
   constructor(
     taker: Taker,
-    values: ValueCodec<V>,
+    values: Values<V>,
     process: ProcessWorkers,
     handler: Work<V>,
     options: WorkOptions & {

@@ -22,7 +22,7 @@ export const MISPLACED_EFFECTS = error(
  * Asks the leader to run or load a script. The leader normally logs an `effects` command in its place, so this command is applied only
  * if the leader could not run the script.
  */
-const evalCommand = defineCommand({
+const evaluate = defineCommand({
   op: 'eval',
   number: 201,
   since: 4,
@@ -44,7 +44,7 @@ const evalCommand = defineCommand({
 });
 
 /** Returns the operation table's row for `effects`. @param step encodes a command of the operation table. */
-function defineEffectsCommand(step: Field<{ readonly op: string }>) {
+function effectsRow(step: Field<{ readonly op: string }>) {
   /** The effects of a script that ran on the leader. The machine replays `steps` before it calls `run`. */
   return defineCommand({
     op: 'effects',
@@ -111,11 +111,11 @@ const scriptexists = defineQuery({
   }),
 });
 
-export type ScriptRequest = Sent<typeof evalCommand> & { readonly db?: number };
-export type ScriptEffects = Sent<ReturnType<typeof defineEffectsCommand>>;
+export type ScriptRequest = Sent<typeof evaluate> & { readonly db?: number };
+export type ScriptEffects = Sent<ReturnType<typeof effectsRow>>;
 
 export function scriptCommands(step: Field<{ readonly op: string }>) {
-  return [evalCommand, defineEffectsCommand(step), scriptflush] as const;
+  return [evaluate, effectsRow(step), scriptflush] as const;
 }
 
 export const scriptQueries = [scriptexists] as const;
