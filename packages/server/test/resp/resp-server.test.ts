@@ -423,7 +423,7 @@ describe('RespServer', () => {
   it('answers the requests in flight when it is closed, and accepts no more', async () => {
     group.held = true;
     client.send('INCR n\r\n');
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await expect.poll(() => server.totalCommands, { timeout: 60_000 }).toBe(1);
     const closed = server.close();
     await new Promise((resolve) => setTimeout(resolve, 20));
     group.release();

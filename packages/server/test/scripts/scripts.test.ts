@@ -74,8 +74,9 @@ describe.for([2, 3])(
 it.runIf(THOROUGH)(
   'a script that exceeds a limit has no effect, nor has the transaction around it',
   async () => {
+    // The string grows 32-fold, so the script reaches the memory limit long before the time limit.
     const greedy = evaluate(
-      "redis.call('set', 'a', 1) pcall(function() local s = 'x' while true do s = s .. s end end)",
+      `redis.call('set', 'a', 1) pcall(function() local s = 'x' while true do s = s${' .. s'.repeat(31)} end end)`,
     );
     const large = [...evaluate("for i = 1, 17 do redis.pcall('set', 'a', ARGV[1]) end"), 'x'.repeat(2 ** 20)];
     const replies = await send([
