@@ -112,7 +112,7 @@ describe('checkLinearizability', () => {
     ],
     ['a value before anybody wrote it', [op(1, 2, get, 'a'), op(3, 4, set('a'))]],
     ['a value before an open write of it was called', [op(1, 2, get, 'a'), op(3, undefined, set('a'))]],
-    ['a value that nobody wrote', [op(1, 2, set('a')), op(1, 2, get, 'b')]],
+    ['a value that no client wrote', [op(1, 2, set('a')), op(1, 2, get, 'b')]],
     ['a wrong length', [op(1, 2, { op: 'append', key, value: 'ab' }, 3)]],
     [
       'a counter that misses one',

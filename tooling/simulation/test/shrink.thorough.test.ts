@@ -6,26 +6,26 @@ import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { shrinkPlan } from '../src/run/shrink-plan.ts';
 
 /** An invariant that fails as soon as a process exits for the second time. */
-const nobodyEndsTwice: CheckerFactory = (oracle) => {
+const noNodeEndsTwice: CheckerFactory = (oracle) => {
   const ended = new Map<string, number>();
   return {
-    name: 'nobody ends twice',
+    name: 'no node ends twice',
     ended: (node) => {
       ended.set(node, (ended.get(node) ?? 0) + 1);
-      if (ended.get(node) === 2) oracle.violate('nobody ends twice', `${node} ended a second time`);
+      if (ended.get(node) === 2) oracle.violate('no node ends twice', `${node} ended a second time`);
     },
   };
 };
 
-const run = (plan: Plan): Promise<Outcome> => runPlan(plan, [nobodyEndsTwice]);
+const run = (plan: Plan): Promise<Outcome> => runPlan(plan, [noNodeEndsTwice]);
 
 it('keeps only the faults that a failure needs, and prints how to reproduce it', async () => {
   const failed = await run(draw(1, { lengthMs: 12_000 }));
-  expect(failed.violation?.invariant).toBe('nobody ends twice');
+  expect(failed.violation?.invariant).toBe('no node ends twice');
   const { outcome, shrunk } = await shrinkPlan(failed, { run });
   expect(shrunk.minimal).toBe(true);
   expect(shrunk.items.length).toBeLessThan(failed.plan.faults.length);
-  expect(outcome.violation?.invariant).toBe('nobody ends twice');
+  expect(outcome.violation?.invariant).toBe('no node ends twice');
   for (const left of shrunk.items) {
     const others = shrunk.items.filter((item) => item !== left);
     expect((await run({ ...failed.plan, faults: others })).violation).toBeNull();
@@ -35,7 +35,7 @@ it('keeps only the faults that a failure needs, and prints how to reproduce it',
   expect(again.digest).toBe(outcome.digest);
 
   const lines = failureLines(outcome, 'abc1234').join('\n');
-  for (const reported of ['seed 1 of commit abc1234', 'nobody ends twice', '--seed 1 --trace', 'is down']) {
+  for (const reported of ['seed 1 of commit abc1234', 'no node ends twice', '--seed 1 --trace', 'is down']) {
     expect(lines).toContain(reported);
   }
 });

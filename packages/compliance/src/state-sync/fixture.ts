@@ -157,9 +157,9 @@ export class Scenario {
    * Asserts that each lagging node caught up through a sync session. If the strategy claims to tolerate the given `fault`, the node's
    * first session must have succeeded.
    */
-  checkCaughtUp(fault: 'nobody' | 'peers' | 'messages' | 'the node' = 'nobody'): void {
+  checkCaughtUp(fault: 'none' | 'peers' | 'messages' | 'the node' = 'none'): void {
     const ability = fault === 'peers' ? 'tolerant' : 'asks-again';
-    const must = fault === 'nobody' || (fault !== 'the node' && this.fixture.has(ability));
+    const must = fault === 'none' || (fault !== 'the node' && this.fixture.has(ability));
     for (const id of this.joiners) {
       const { sessions, done, failed, entries } = this.cluster.totals(id);
       const state = this.cluster.describe();

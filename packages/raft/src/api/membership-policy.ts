@@ -48,7 +48,7 @@ export interface MembershipView {
  * ```ts
  * import type { MembershipPolicy } from '@smalti/raft';
  *
- * // Every learner that keeps up may vote, and nobody is ever demoted.
+ * // Every learner that keeps up may vote, and no voter is ever demoted.
  * export const everybodyVotes: MembershipPolicy = {
  *   decide({ others }) {
  *     const ready = others.filter(

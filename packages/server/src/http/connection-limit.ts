@@ -29,7 +29,7 @@ export class ConnectionLimit {
       if (this.open - this.#clientCount <= maxConnections && !reserve.isTouchedBy(socket, 'http')) return;
       this.refused += 1;
       this.#refusedSockets.add(socket);
-      refuseConnection(socket, overLimitResponse(), reserve.isTouchedBy(socket, 'nobody'));
+      refuseConnection(socket, overLimitResponse(), reserve.isTouchedBy(socket, 'refused http'));
     });
   }
 

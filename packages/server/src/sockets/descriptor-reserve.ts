@@ -12,12 +12,12 @@ const WARNING_INTERVAL_MS = 60_000;
  * The first quarter of the reserve is for sending refusals to Redis clients. The second is for HTTP, so that an operator can still
  * inspect the node. The third is for refusing HTTP clients with an error. No client gets the last quarter.
  */
-export type ClientKind = 'redis' | 'refused redis' | 'http' | 'nobody';
+export type ClientKind = 'redis' | 'refused redis' | 'http' | 'refused http';
 const OFF_LIMITS_SHARE: Readonly<Record<ClientKind, number>> = {
   redis: 1,
   'refused redis': 3 / 4,
   http: 1 / 2,
-  nobody: 1 / 4,
+  'refused http': 1 / 4,
 };
 
 /** Reserves file descriptors for the node's log, checkpoints and peers. A node without free descriptors cannot write. */

@@ -166,7 +166,7 @@ async function run(command: Blocking, neighbours: readonly Neighbour[], trial: T
 }
 
 describe.each(COMMANDS)('$pop that ends at any step', (command) => {
-  it.each(LOCAL_WAITER_POSITIONS)('%s loses no item, and delays nobody', (_, neighbours) =>
+  it.each(LOCAL_WAITER_POSITIONS)('%s loses no item, and delays no other client', (_, neighbours) =>
     // The client gets the result of the pop in flight.
     abortAtEachStep({ graceMs: 3 }, (trial) => run(command, neighbours, trial)),
   );

@@ -18,7 +18,7 @@ describe('the file descriptor reserve', () => {
     [1_024, 896, 928, 960, 992],
   ])('of %i limits clients: Redis from %i on, refused clients from %i, HTTP from %i', (limit, ...first) => {
     const reserve = new DescriptorReserve(silentLogger, limit);
-    const kinds = ['redis', 'refused redis', 'http', 'nobody'] as const;
+    const kinds = ['redis', 'refused redis', 'http', 'refused http'] as const;
     expect(kinds.map((kind) => firstRefused(reserve, kind, limit))).toEqual(first);
   });
 

@@ -56,7 +56,7 @@ export class Fetcher {
       for (let first = hole.first; first <= hole.last; ) {
         const span = this.#requestRange({ first, last: hole.last });
         if (span === 'no-room') return;
-        first = span === 'nobody' ? this.#nextBoundary(first) : span.last + 1;
+        first = span === 'no-peer' ? this.#nextBoundary(first) : span.last + 1;
       }
     }
   }
@@ -66,7 +66,7 @@ export class Fetcher {
     hole: Span,
     except?: ReadonlySet<PeerId>,
     hedgeOf: number | null = null,
-  ): Span | 'no-room' | 'nobody' {
+  ): Span | 'no-room' | 'no-peer' {
     const { settings, peers, requests } = this.#episode;
     // Peer connections lose no messages, so a late response is probably still coming. The wait is limited because the peer may have
     // dropped the response.
@@ -83,7 +83,7 @@ export class Fetcher {
         inFlight: (id) => this.#loadOf(id),
         except: except === undefined ? this.#saturatedPeers : new Set([...this.#saturatedPeers, ...except]),
       });
-      if (peer === null) return 'nobody';
+      if (peer === null) return 'no-peer';
       const share = peers.share(peer);
       const entries = Math.max(1, Math.floor(settings.batchEntries * share));
       const last = Math.min(hole.last, hole.first + entries - 1, peers.available(peer)?.last ?? hole.last);
