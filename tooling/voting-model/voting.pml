@@ -163,7 +163,7 @@ inline lead(n) {
   if :: disk[n].last < ENTRIES -> append(n, ENTRY(disk[n].term, CONFIGURATION_OF(LAST(n)))) :: else fi
 }
 
-/* handleAppend, handleHeartbeat, recordLogEnd and followCommit. The leader n sends `count` entries, 0 or 1, that p lacks. */
+/* handleAppend, handleHeartbeat, recordLeaderLogEnd and followCommit. The leader n sends `count` entries, 0 or 1, that p lacks. */
 #define MAY_FOLLOW(p, n) (LEADS(n) && disk[p].term <= disk[n].term && LINKED(n, p))
 /* A leader's empty entry counts even if the bound on entries leaves no space for it. */
 #define LOG_END(n) (disk[n].last + (TERM(LAST(n)) != disk[n].term))

@@ -36,7 +36,7 @@ const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = { ...CALL_OPTIONS, maxB
  * The default timeout of `subscribe`. It is longer than a node's own timeout, so that the node can report which member has not
  * acknowledged the subscription.
  */
-const SUBSCRIBE_TIMEOUT_MS = 15_000;
+const DEFAULT_SUBSCRIBE_TIMEOUT_MS = 15_000;
 const DEFAULT_MAX_BYTES = 8 * 1024 * 1024;
 /** The memory of an unread message besides its payload. */
 const MESSAGE_OVERHEAD_BYTES = 64;
@@ -88,7 +88,7 @@ export class Topic<T> {
     const { clock, ended } = this.#client;
     const deadline = new Deadline(
       clock,
-      { ...call, timeoutMs: call.timeoutMs ?? SUBSCRIBE_TIMEOUT_MS },
+      { ...call, timeoutMs: call.timeoutMs ?? DEFAULT_SUBSCRIBE_TIMEOUT_MS },
       (ms) => `timed out after ${ms} ms subscribing to ${where}`,
     );
     deadline.check();

@@ -46,9 +46,9 @@ type StoreKind = keyof typeof STORE_KINDS;
 type Store = LogStore | SnapshotStore;
 
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
-const NO_GC_GRACE_MS = 86_400_000;
+const READ_ONLY_GC_GRACE_MS = 86_400_000;
 /** A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a damaged chunk. */
-const READ_ONLY_CHUNK_OPTIONS = { graceMs: NO_GC_GRACE_MS, verifyAtOpen: true };
+const READ_ONLY_CHUNK_OPTIONS = { graceMs: READ_ONLY_GC_GRACE_MS, verifyAtOpen: true };
 
 /** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
 export interface ReadOnlyAccess {

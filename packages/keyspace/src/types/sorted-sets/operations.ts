@@ -194,7 +194,7 @@ const zpop = defineCommand({
   },
 });
 
-/** The fields that describe a union, intersection or difference of sorted sets: see `Combined`. */
+/** The fields that describe a union, intersection or difference of sorted sets: see `CombinationSpec`. */
 const combinationFields = {
   how: oneOf(['inter', 'union', 'diff']),
   keys: list(text),

@@ -6,7 +6,7 @@ import type { Call, RespCommand } from '../context/command.ts';
 import { readMachine } from '../execution/reads.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
 import { defaultRenderer } from '../execution/writes.ts';
-import { bulk, concatItems, double, failure, type Reply } from '../protocol/reply.ts';
+import { bulk, zeroCopyItems, double, failure, type Reply } from '../protocol/reply.ts';
 import { itemsOf } from '../protocol/shapes.ts';
 
 type Type = 'hash' | 'set' | 'zset';
@@ -130,7 +130,7 @@ function pageReply(
     let [from, length] = [0, 0];
     for (const each of stream.pages()) {
       const items = encodeEntries(each, type, members, from);
-      parts.push(concatItems('', items));
+      parts.push(zeroCopyItems('', items));
       from += itemsOf(each).length;
       length += items.length;
       yield '';

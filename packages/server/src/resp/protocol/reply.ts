@@ -83,11 +83,11 @@ export function array(items: readonly string[]): string {
  * shared, whereas `join` would copy them for every reply.
  */
 export function zeroCopyArray(items: readonly string[]): string {
-  return concatItems(`*${items.length}\r\n`, items);
+  return zeroCopyItems(`*${items.length}\r\n`, items);
 }
 
 /** Like {@link zeroCopyArray}, with any header. */
-export function concatItems(head: string, items: readonly string[]): string {
+export function zeroCopyItems(head: string, items: readonly string[]): string {
   let text = head;
   for (const item of items) text += item;
   return text;
@@ -95,7 +95,7 @@ export function concatItems(head: string, items: readonly string[]): string {
 
 /** Encodes a message that answers no request: a push, or an array in RESP2. Its items stay shared with the messages to other subscribers. */
 export function push(items: readonly string[], protocol: Protocol): string {
-  return concatItems(`${protocol === 3 ? '>' : '*'}${items.length}\r\n`, items);
+  return zeroCopyItems(`${protocol === 3 ? '>' : '*'}${items.length}\r\n`, items);
 }
 
 /** Encodes a set, or an array in RESP2. */
