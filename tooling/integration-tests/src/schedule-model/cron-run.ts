@@ -200,8 +200,8 @@ export class CronRun {
 
   #buildDeclaration(timing: { spec: string; skipAfterMs: number | null }): KvCommand {
     const [record, { leadMs }, now] = [this.#queryRecord(''), this.#machine, this.#calendarNow];
-    const calendar = parseTiming('', timing.spec).calendar.continuing(record?.next, now);
     const correction = correctionOf(record, leadMs, this.#time);
+    const calendar = parseTiming('', timing.spec).calendar.continuing(record?.next, now, correction.ms);
     const first = {
       op: 'calendardeclare',
       name: QUEUE_BY_SCHEDULE[''] as string,

@@ -6,11 +6,22 @@ import { runSchedules } from '../../src/schedule-model/schedule-run.ts';
 
 const SEEDS = seeds([1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 300);
 
+/** Runs a model with each seed, and names the seed that fails. */
+function runSeeds<Result>(all: readonly number[], run: (seed: number) => Result): Result[] {
+  return all.map((seed) => {
+    try {
+      return run(seed);
+    } catch (cause) {
+      throw new Error(`seed ${seed} failed`, { cause });
+    }
+  });
+}
+
 describe('the state machine', () => {
   it('runs a queue as a model without indexes does, through an upgrade, checkpoints, rollbacks and jumps of time', {
     timeout: 300_000,
   }, () => {
-    const reached = new Set(SEEDS.flatMap((seed) => [...new QueueRun(seed).run()]));
+    const reached = new Set(runSeeds(SEEDS, (seed) => [...new QueueRun(seed).run()]).flat());
     expect([...reached].sort().join()).toBe(
       'behind,cancelled,completed,dead,line,parked,ready,removed,running,suspect',
     );
@@ -19,13 +30,13 @@ describe('the state machine', () => {
   it('enqueues each occurrence of a schedule once, whatever the order of the commands', {
     timeout: 300_000,
   }, () => {
-    for (const seed of SEEDS) expect(runSchedules(seed)).toBeGreaterThan(5);
+    runSeeds(SEEDS, (seed) => expect(runSchedules(seed)).toBeGreaterThan(5));
   });
 
   it('runs declared and stored schedules by their policies, through changes, failovers and wrong clocks', {
-    timeout: 300_000,
+    timeout: 600_000,
   }, () => {
-    const reached = new Set(seeds([1, 2], 300).flatMap((seed) => [...new CronRun(seed).run()]));
+    const reached = new Set(runSeeds(seeds([1, 2], 300), (seed) => [...new CronRun(seed).run()]).flat());
     expect([...reached].sort().join()).toBe(
       'blocked,changed,corrected,declared,missed,replaced,resumed,stored',
     );

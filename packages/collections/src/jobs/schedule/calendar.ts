@@ -35,8 +35,11 @@ function splitTimeOfDay(
 
 /** The occurrences of a cron expression or an interval. */
 export interface Occurrences extends Pick<Calendar, 'next' | 'last'> {
-  /** Returns the occurrences for a record. An interval that names no start keeps that of `pending`, or else starts at `now`. */
-  continuing(pending: Occurrence | null | undefined, now: number): Occurrences;
+  /**
+   * Returns the occurrences for a record. An interval that names no start keeps that of `pending`, or else starts at `now`.
+   * @param setBackMs how far the clocks were set back since `pending` was computed.
+   */
+  continuing(pending: Occurrence | null | undefined, now: number, setBackMs?: number): Occurrences;
   /** Returns an occurrence at `at`, which may stem from another declaration. */
   adopt(at: number): Occurrence;
 }

@@ -60,14 +60,14 @@ export class IntervalCalendar implements Occurrences {
     this.#earliest = spec.startAt ?? earliest;
   }
 
-  continuing(pending: Occurrence | null | undefined, now: number): Occurrences {
+  continuing(pending: Occurrence | null | undefined, now: number, setBackMs = 0): Occurrences {
     const { everyMs } = this.#spec;
     const after = (start: number) => new IntervalCalendar(this.#spec, start, start + everyMs);
     const hasStart = pending != null && pending[1] < 0;
     if (!(/* mark: interval-keeps-start */ hasStart)) return after(now);
     const [at, start] = [pending[0], -1 - pending[1]];
-    // Only a start that a declaration has named is an occurrence. A default start is never pending, and never ahead of the clocks.
-    if (at === start || (at < start && now < start))
+    // Only a start that a declaration has named is an occurrence. A default start is never pending, and never ahead of the clocks that chose it.
+    if (at === start || (at < start && now + setBackMs < start))
       return new IntervalCalendar(this.#spec, start, /* mark: inherited-start */ start);
     // The interval has begun, so a start in the future means that the clocks were set back. That must not stall the schedule.
     const intervalsAhead = start - now > MAX_START_SKEW_MS ? Math.ceil((start - now) / everyMs) : 0;

@@ -129,13 +129,14 @@ export function planStored(
 ): StoredPlan {
   const timing = parseTiming(where, record.spec);
   const { next, createdAt, changedAt, resumedAt = 0 } = record;
+  const correction = correctionOf(record, leadMs, time);
   const replaced = firstOccurrenceOf(/* mark: start-spec */ record.startSpec);
   const calendar = timing.calendar.continuing(
     replaced === undefined ? next : replaced,
     (next === null && replaced === undefined ? createdAt : (changedAt ?? time)) - leadMs,
+    correction.ms,
   );
   const now = time - leadMs;
-  const correction = correctionOf(record, leadMs, time);
   if (changedAt !== undefined) {
     const change = { now: changedAt - leadMs, createdAt: createdAt - leadMs, lookbackMs: 0 };
     // Neither resuming nor a later change makes up for an occurrence of the pause.

@@ -145,7 +145,7 @@ export class Scheduler {
       const correction = correctionOf(record, leadMs ?? 0, now);
       if (mustStart) this.#warnings.corrected(correction, leadMs ?? 0, date());
       return () => {
-        const calendar = this.#timing.calendar.continuing(record?.next, date());
+        const calendar = this.#timing.calendar.continuing(record?.next, date(), correction.ms);
         const first = this.#buildDeclaration(
           calendar.next(Math.max(date() + this.#lookaheadMs, correction.after)),
         );

@@ -130,6 +130,21 @@ it.each([
   );
 });
 
+it.each([
+  ['continues from the present if the group chose its start', 'none', -269],
+  ['waits for a start that it has inherited', 1_000, 1_000],
+] as const)('when the clocks are set back, an interval with an overdue run %s', (_, start, nextMinute) => {
+  const schedule = new Schedule();
+  schedule.set(formatSpec({ every: 20, start: 'cron' }));
+  schedule.plan();
+  schedule.now = 25;
+  schedule.set(formatSpec({ every: 11, start }));
+  schedule.set(formatSpec({ every: 7, start: 'none' }));
+  schedule.plan();
+  expect(schedule.due?.next?.[0]).toBe(msOf(20));
+  expect(planStored('', schedule.due, 300 * MINUTE_MS, msOf(25)).next?.[0]).toBe(msOf(nextMinute));
+});
+
 it('an unreadable declaration does not stop the interval that replaces it', () => {
   const schedule = new Schedule();
   schedule.set('unreadable');
