@@ -79,19 +79,17 @@ it.runIf(THOROUGH)(
       `redis.call('set', 'a', 1) pcall(function() local s = 'x' while true do s = s${' .. s'.repeat(31)} end end)`,
     );
     const large = [...evaluate("for i = 1, 17 do redis.pcall('set', 'a', ARGV[1]) end"), 'x'.repeat(2 ** 20)];
-    const replies = await send([
-      greedy,
-      large,
-      ['MULTI'],
-      ['SET', 'b', '1'],
-      greedy,
-      ['EXEC'],
-      ['DBSIZE'],
-      evaluate('return 2'),
-    ]);
+    // Each script has its own pipeline, because one that waits long behind slow ones is refused.
+    const replies = [
+      ...(await send([greedy, ['DBSIZE']])),
+      ...(await send([large, ['DBSIZE']])),
+      ...(await send([['MULTI'], ['SET', 'b', '1'], greedy, ['EXEC'], ['DBSIZE'], evaluate('return 2')])),
+    ];
     expect(replies).toEqual([
       expect.stringMatching(/^-ERR the script was stopped and has no effect: .* Lua memory/),
+      ':0',
       expect.stringMatching(/^-ERR .* exceed 16777216 bytes.* limits.maxCommandBytes/),
+      ':0',
       '+OK',
       '+QUEUED',
       '+QUEUED',
