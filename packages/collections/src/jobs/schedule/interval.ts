@@ -67,6 +67,7 @@ export class IntervalCalendar implements Occurrences {
     if (!(/* mark: interval-keeps-start */ hasStart)) return after(now);
     const [at, start] = [pending[0], -1 - pending[1]];
     // Only a start that a declaration has named is an occurrence. A default start is never pending, and never ahead of the clocks that chose it.
+    // The two look alike beside an overdue run, so a named start that wrong clocks have passed then counts as begun.
     if (at === start || (at < start && now + setBackMs < start))
       return new IntervalCalendar(this.#spec, start, /* mark: inherited-start */ start);
     // The interval has begun, so a start in the future means that the clocks were set back. That must not stall the schedule.
