@@ -804,6 +804,34 @@ describe('retention', () => {
     expect(await ofOriginal?.find({ index: newest }, signal)).toBeNull();
   });
 
+  it.each([
+    ['only that checkpoint', [1]],
+    ['an election after the fork too', [1, 14]],
+  ])(
+    'does not side with a copy that recorded a shared checkpoint, if it remembers %s',
+    async (_, indexes) => {
+      const original = await replicaWithBackup();
+      const copy = original.copy();
+      original.write(30);
+      await original.backUp();
+      copy.write(2, 10_000);
+      await copy.upload();
+      const backUpAfterGap = async (replica: Replica, remembered: number[]): Promise<number> => {
+        const leader = replica.copy();
+        leader.write(5, 60_000);
+        const index = leader.checkpoint();
+        leader.compact();
+        await leader.upload(remembered);
+        return index;
+      };
+      const ends = [await backUpAfterGap(copy, []), await backUpAfterGap(original, indexes)];
+      const histories = await listHistories(original);
+      const offered = histories.map(({ checkpoints }) => checkpoints.map(({ index }) => index));
+      expect(offered.flat()).toEqual(expect.arrayContaining(ends));
+      expect(offered).not.toContainEqual(expect.arrayContaining(ends));
+    },
+  );
+
   it("deletes nothing of the original if only the copy's own log shows the fork", async () => {
     const archive = new MemoryArchive();
     const original = new Replica(archive, { packBytes: 512, retention: { generations: 1, days: 0 } });

@@ -139,19 +139,25 @@ export class Replica implements CommittedLog {
   /** Takes a checkpoint, and uploads it and the log. Returns its index. */
   async backUp(): Promise<number> {
     const index = this.checkpoint();
+    await this.upload();
+    return index;
+  }
+
+  /** Uploads the last checkpoint and the log. @param indexes those of the compacted entries that the node remembers. */
+  async upload(indexes: readonly number[] = []): Promise<void> {
+    const remembered = indexes.map((index) => ({ index, time: (this.entries[index - 1] as Entry).stamp }));
     const { manifest, chunks } = this.checkpoints.at(-1) as Checkpoint;
     await this.uploader.upload({
       manifest,
       parts: toChunkSource(chunks),
       signal,
       leadMs: this.leadMs,
-      evidence: { log: this, remembered: [], readBarrier: async () => {} },
+      evidence: { log: this, remembered, readBarrier: async () => {} },
       expectsBackups: this.#hasUploaded,
     });
     this.#hasUploaded = true;
     this.logUploader.refresh();
     await this.uploadLog();
-    return index;
   }
 
   uploadLog(): Promise<void> {

@@ -394,11 +394,14 @@ function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
   const lineage = new Lineage(claims, first);
   const { members } = lineage;
   const openClaims = () => claims.filter((each) => !members.includes(each) && !lineage.excludes(each));
+  // A record of the common past rules these out, but they may still be this history's past.
+  const rivals: Claim[] = [];
   for (let { tip } = first; ; ) {
     const linked = openClaims().find(
       (each) => each.names.has(tip.name) || members.some(({ names }) => names.has(each.tip.name)),
     );
     if (linked === undefined) break;
+    if (linked.tip.index <= tip.index) rivals.push(...linked.laterRivalsAmong(openClaims()));
     lineage.add(linked);
     if (linked.tip.index > tip.index) ({ tip } = linked);
   }
@@ -415,7 +418,8 @@ function buildHistory(first: Claim, claims: readonly Claim[]): Claim[] {
     tip.index > end &&
     !states.some(({ index, name }) => index > commonEnd && isAmong(members, name));
   const unrelated = excluded.length === 0 ? [] : open.filter(isUnrelated);
-  const disputed = lineage.disputedAmong(open, [...excluded, ...conflictingAmong(open), ...unrelated]);
+  const conflicting = conflictingAmong(open.concat(/* mark: reader-doubts-record */ rivals));
+  const disputed = lineage.disputedAmong(open, [...excluded, ...conflicting, ...unrelated]);
   for (const claim of open) if (!disputed.has(claim) && !lineage.excludes(claim)) lineage.add(claim);
   return members;
 }

@@ -130,6 +130,15 @@ export class Claim {
     return forks.length === 0 ? null : Math.min(...forks);
   }
 
+  /**
+   * Returns those of `others` that this record names as foreign, but that can share all its checkpoints. A copy writes such a record when it
+   * uploads a checkpoint from before the fork. Having that checkpoint does not put a history on the copy's side.
+   */
+  laterRivalsAmong(others: readonly Claim[]): Claim[] {
+    if (!this.record?.foreign.length) return [];
+    return others.filter((other) => (this.forkWith(other) ?? 0) > this.tip.index);
+  }
+
   #foreignStatesAmong({ states, names }: Claim): NamedPoint[] {
     const named = new Set(this.#foreignNames.filter((name) => names.has(name)));
     return named.size === 0 ? [] : states.filter(({ name }) => named.has(name));

@@ -76,8 +76,11 @@ export class OwnHistory {
     const [foreign, undecided] = [[] as Claim[], [] as Claim[]];
     const isForeign = (claim: Claim): boolean =>
       /* mark: is-foreign */ lineage.excludes(claim) || (isCurrent === true && ahead.has(claim));
-    const confirmed = claims.filter(
-      (each) => !isForeign(each) && [uploaded, ...entries].some(({ index }) => index === each.tip.index),
+    const possible = claims.filter((each) => !isForeign(each));
+    const confirmed = possible.filter(
+      (each) =>
+        [uploaded, ...entries].some(({ index }) => index === each.tip.index) &&
+        each.laterRivalsAmong(/* mark: leader-doubts-record */ possible).length === 0,
     );
     // Two histories can have the same time at one index.
     const tied = conflictingAmong(confirmed);

@@ -155,6 +155,16 @@ export const BUGS: readonly Bug[] = [
       marks: { 'recorded-past': '[]' },
       symptom: /records a shared checkpoint long before its manifest/,
     },
+    'leader-sides-with-copy': {
+      what: "A leader adopts a copy's record, because it ends at a shared checkpoint",
+      marks: { 'leader-doubts-record': '[]' },
+      symptom: /does not side with a copy/,
+    },
+    'reader-sides-with-copy': {
+      what: "A reader joins a copy's checkpoints to the original, because the copy has recorded a shared one",
+      marks: { 'reader-doubts-record': '[]' },
+      symptom: /does not side with a copy/,
+    },
     'late-manifest-undated': {
       what: 'A record forgets a checkpoint whose manifest is still on its way',
       marks: { 'late-manifest': 'false' },
