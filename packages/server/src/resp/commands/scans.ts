@@ -6,7 +6,7 @@ import type { Call, RespCommand } from '../context/command.ts';
 import { readMachine } from '../execution/reads.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
 import { defaultRenderer } from '../execution/writes.ts';
-import { bulk, zeroCopyItems, double, failure, type Reply } from '../protocol/reply.ts';
+import { bulk, double, failure, type Reply, zeroCopyItems } from '../protocol/reply.ts';
 import { itemsOf } from '../protocol/shapes.ts';
 
 type Type = 'hash' | 'set' | 'zset';
