@@ -141,8 +141,9 @@ it.each([
   schedule.set(formatSpec({ every: 11, start }));
   schedule.set(formatSpec({ every: 7, start: 'none' }));
   schedule.plan();
-  expect(schedule.due?.next?.[0]).toBe(msOf(20));
-  expect(planStored('', schedule.due, 300 * MINUTE_MS, msOf(25)).next?.[0]).toBe(msOf(nextMinute));
+  const { due } = schedule;
+  expect(due?.next?.[0]).toBe(msOf(20));
+  expect(due && planStored('', due, 300 * MINUTE_MS, msOf(25)).next?.[0]).toBe(msOf(nextMinute));
 });
 
 it('an unreadable declaration does not stop the interval that replaces it', () => {
