@@ -580,6 +580,17 @@ describe('a forwarded command that the leader cannot decode', () => {
     expect(log).toEqual([FILL, 2]);
   });
 
+  it('has a neighbour that is not overtaken by a batch in the queue of the leader', () => {
+    const { commands, send, arrive, proposals, proceed, log } = strictLeader();
+    commands.send([Uint8Array.of(1)], { type: 'feed' }, new HandleCalls(), {}, () => {});
+    for (const value of [BAD, 2]) send(value, true);
+    arrive();
+    arrive();
+    proposals.endTurn(false);
+    proceed(3);
+    expect(log).toEqual([1, 2]);
+  });
+
   it('is not overtaken, even if a later batch was refused first and the replies were delayed', () => {
     const { send, arrive, proposals, lane, proceed, log } = strictLeader();
     for (const value of [BAD, 2, 3, 4]) send(value, true);
