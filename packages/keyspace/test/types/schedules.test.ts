@@ -75,6 +75,17 @@ describe('stored schedules', () => {
     expect(fire(named.revision + 1)).toEqual({ kind: 'value', value: expect.stringMatching(/^\[\{/) });
   });
 
+  it('ignore a firing whose template has outgrown the bytes that its batch reserves', () => {
+    const machine = new KvMachine();
+    const apply = (command: KvCommand) => machine.apply(command, { time: NOW });
+    apply({ op: 'setschedules', name, schedules: [{ id: 'a', ...setting }] });
+    apply({ ...BATCH, moves: [{ ...named, next: [NOW, 0] }] });
+    apply({ op: 'setschedules', name, schedules: [{ id: 'a', ...setting, payload: 'x'.repeat(500) }] });
+    const fire = (bytes: number) => apply({ ...BATCH, firings: [FIRING], bytes });
+    expect(fire(100)).toEqual({ kind: 'value', value: '[null]' });
+    expect(fire(600)).toEqual({ kind: 'value', value: expect.stringMatching(/^\[\{/) });
+  });
+
   it('keep the encoding of a pause, which needs no free memory', () => {
     const machine = new KvMachine();
     const pause = { op: 'pauseschedule', name, id: 'a', paused: true } as const;

@@ -71,11 +71,6 @@ export const BUGS: readonly Bug[] = [
       what: 'Setting the same times counts as a change',
       marks: { 'same-stored-spec': 'null' },
     },
-    'batch-exceeds-reserve': {
-      what: 'A batch copies more than it has reserved',
-      seed: 12,
-      marks: { 'copies-too-much': '0' },
-    },
     'interval-forgets-start': {
       what: 'A change moves the start of an interval',
       marks: { 'interval-keeps-start': 'false' },
@@ -104,6 +99,12 @@ export const BUGS: readonly Bug[] = [
     'unplanned-start-is-lost': {
       what: 'A second change loses a start that the leader has not planned',
       marks: { 'start-spec': 'undefined' },
+    },
+  }),
+  ...bugsFor('packages/keyspace/test/types/schedules.test.ts', /template has outgrown/, {
+    'batch-exceeds-reserve': {
+      what: 'A batch copies more than it has reserved',
+      marks: { 'copies-too-much': '0' },
     },
   }),
 ];
