@@ -51,7 +51,7 @@ export const LOG_STORAGE_BUGS: readonly Bug[] = [
   ),
   ...bugsFor(
     'packages/storage-wal/test/damage.test.ts',
-    /either is refused or loses only its last batch and is in doubt, with any byte flipped/,
+    /stays in doubt across restarts until the engine clears the flag/,
     {
       'doubt-not-noted': {
         what: 'H42: A damaged last batch is truncated without putting the node in doubt',
