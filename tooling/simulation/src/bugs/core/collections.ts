@@ -13,7 +13,7 @@ export const COLLECTION_BUGS: readonly Bug[] = [
     },
     'captured-strings-written': {
       what: 'Strings are modified in place while a checkpoint of them is being written',
-      seed: 21,
+      seed: 25,
       file: 'packages/keyspace/src/storage/packed/packed-map.ts',
       find: '    if (this.#sharers.count === 1) block.own();\n',
       replace: '    if (this.#sharers.count <= 2) block.own();\n',

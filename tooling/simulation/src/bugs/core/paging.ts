@@ -53,7 +53,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...pagedSeedBugs(/a read error|^an unverified state is never used:/, {
     'caught-read-error': {
       what: 'A handler that catches a failed read hides it',
-      seed: 11,
+      seed: 12,
       marks: { 'damage-flag': 'null' },
     },
   }),

@@ -32,7 +32,7 @@ export const BATCH_BUGS: readonly Bug[] = [
     },
     'drain-strands': {
       what: 'A drained member stays unfinished',
-      seed: 2,
+      seed: 4,
       marks: {
         'drained-job': 'queue.cancel({ ...found.job, header: { ...found.job.header, isMember: false } })',
       },

@@ -44,7 +44,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
       },
       'resent-read-sees-later-write': {
         what: 'A resent read is delivered although a later write has overtaken it',
-        seed: 2,
+        seed: 3,
         file: CALLS_FILE,
         find: 'const { id, spec, rivals } = call;',
         replace: 'const { id, spec } = call; const rivals = [];',
