@@ -8,7 +8,13 @@ import type { Subtree } from './outline.ts';
 import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
 import type { CutChunk } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
-import { SpanComparison, type SpanPositions, type StoredBase, type UnchangedRun } from './unchanged.ts';
+import {
+  SectionWork,
+  SpanComparison,
+  type SpanPositions,
+  type StoredBase,
+  type UnchangedRun,
+} from './unchanged.ts';
 
 /** The number of bytes charged to a step's budget for comparing one span of items, and for visiting one node of the previous Merkle tree. */
 const SPAN_COST = 16;
@@ -26,10 +32,15 @@ export interface CheckpointBase {
 
 /** A section that is being split into chunks. */
 interface OpenSection {
+  readonly name: string;
   readonly source: ItemSource;
   readonly builder: TreeBuilder;
   /** The runs of unchanged items that the cutter has not passed yet, in reverse order: the next run is at the end. */
   readonly runs: UnchangedRun[];
+  /** The top of the earlier tree that the runs refer to. */
+  readonly earlierTop: Subtree | undefined;
+  readonly positions: SpanPositions;
+  readonly work: SectionWork;
 }
 
 /** The input of a {@link CheckpointCutter}. */
@@ -79,6 +90,8 @@ export interface CutCheckpoint {
 export class CheckpointCutter {
   readonly #deps: CheckpointCutterOptions;
   readonly #buildSteps: Generator<void, CutCheckpoint>;
+  /** Empty until the spans of all sections have been compared. */
+  #sections: readonly OpenSection[] = [];
   #newChunks: CutChunk[] = [];
   #processedBytes = 0;
   #reusedBytes = 0;
@@ -108,6 +121,17 @@ export class CheckpointCutter {
   /** The size of the subtrees that were reused from the earlier checkpoint (`base`) so far, in bytes. */
   get reused(): number {
     return this.#reusedBytes;
+  }
+
+  /** An estimate of the share of the work that is done, from 0 to 1. It never falls. */
+  get share(): number {
+    if (this.#result !== null) return 1;
+    let [done, total] = [0, 0];
+    for (const { work, builder } of this.#sections) {
+      done += work.before(builder.items);
+      total += work.total;
+    }
+    return total === 0 ? 0 : done / total;
   }
 
   /** The metadata that lets a later cutter build its checkpoint incrementally, or null while items remain. */
@@ -143,18 +167,17 @@ export class CheckpointCutter {
 
   /** Builds the checkpoint. This generator yields at the end of each step, as the other generators do. */
   *#build(): Generator<void, CutCheckpoint> {
-    const { header, sections: sources, hasher, memory, base } = this.#deps;
+    const { header, sections: sources, hasher, base } = this.#deps;
     const encoding = `${encodeFormat(header.format).join()} ${header.machine.version}`;
     const sections: Section[] = [];
     const remembered = new Map<string, { top: Subtree; positions: SpanPositions }>();
-    for (const name of [...sources.keys()].sort()) {
-      const source = sources.get(name) as ItemSource;
-      const earlier = base?.encoding === encoding ? base.sections.get(name) : undefined;
-      const { runs, positions, stored } = yield* this.#compareSpans(source, earlier?.positions);
-      const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#newChunks.push(chunk), memory);
-      const section = { source, builder, runs: runs.reverse() };
-      const top = stored === null ? earlier?.top : this.#reusableTop(stored);
-      if (top !== undefined) yield* this.#reuseSubtrees(section, top, 0);
+    const opened: OpenSection[] = [];
+    for (const name of [...sources.keys()].sort())
+      opened.push(yield* this.#openSection(name, base?.encoding === encoding ? base : undefined));
+    this.#sections = opened;
+    for (const section of opened) {
+      const { name, source, builder, earlierTop, positions } = section;
+      if (earlierTop !== undefined) yield* this.#reuseSubtrees(section, earlierTop, 0);
       yield* this.#addItems(section, source.length);
       sections.push({ name, ...builder.finish() });
       if (builder.top !== null && positions.size > 0) remembered.set(name, { top: builder.top, positions });
@@ -165,6 +188,19 @@ export class CheckpointCutter {
     this.#newChunks.push({ name, bytes });
     this.#base = { encoding, sections: remembered };
     return { root, name, bytes: sections.reduce((sum, tree) => sum + tree.bytes, bytes.length) };
+  }
+
+  /** Finds the items of a section whose chunks can be reused. */
+  *#openSection(name: string, base: CheckpointBase | undefined): Generator<void, OpenSection> {
+    const { header, sections, hasher, memory } = this.#deps;
+    const source = sections.get(name) as ItemSource;
+    const earlier = base?.sections.get(name);
+    const { runs: unchanged, positions, stored } = yield* this.#compareSpans(source, earlier?.positions);
+    const earlierTop = stored === null ? earlier?.top : this.#reusableTop(stored);
+    const runs = earlierTop === undefined ? [] : unchanged;
+    const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#newChunks.push(chunk), memory);
+    const work = new SectionWork(runs, source.length);
+    return { name, source, builder, runs: runs.toReversed(), earlierTop, positions, work };
   }
 
   /** A view's spans vouch for the bytes of the items, so the state machine version does not matter. */

@@ -95,3 +95,30 @@ export class SpanComparison {
     );
   }
 }
+
+/** Rebuilding the nodes between two runs is about as much work as adding this many items. */
+const GAP_WORK_ITEMS = 8;
+
+/** Estimates the work of chunking a section, in items. An unchanged run counts the same whatever its length. */
+export class SectionWork {
+  readonly total: number;
+  readonly #runs: readonly UnchangedRun[];
+  #passedRuns = 0;
+  #passedRunItems = 0;
+
+  constructor(runs: readonly UnchangedRun[], length: number) {
+    this.#runs = runs;
+    this.total = runs.reduce((work, { from, to }) => work - (to - from) + GAP_WORK_ITEMS, length);
+  }
+
+  /** Returns the work for the section's first `items` items. The argument must not fall between calls. */
+  before(items: number): number {
+    let run = this.#runs[this.#passedRuns];
+    while (run !== undefined && run.to + run.shift <= items) {
+      this.#passedRunItems += run.to - run.from;
+      run = this.#runs[++this.#passedRuns];
+    }
+    const end = run === undefined ? items : Math.min(items, run.from + run.shift);
+    return end - this.#passedRunItems + GAP_WORK_ITEMS * this.#passedRuns;
+  }
+}
