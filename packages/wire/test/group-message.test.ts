@@ -247,6 +247,13 @@ describe('group messages', () => {
     expect(withHexBytes(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(withHexBytes(body));
   });
 
+  it('report the next step of a format conversion in an optional field', () => {
+    const body = { ...EXAMPLES['checkpoint-report'], cut: null, wanted: 0, failed: null, convertTo: '6b' };
+    const hex = '0defbeaddec20108180120025a023662';
+    expect(Buffer.from(encode(0xdeadbeef, body)).toString('hex')).toBe(hex);
+    expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
+  });
+
   it('report a failed checkpoint in an optional field', () => {
     const body = { ...EXAMPLES['checkpoint-report'], cut: null, wanted: 0, failed: null, gaveUp: 700 };
     const hex = '0defbeaddec201071801200250bc05';

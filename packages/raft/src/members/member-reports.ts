@@ -9,6 +9,7 @@ function isSameReport(a: CheckpointReport | null, b: CheckpointReport): boolean 
     a.cut?.marker === b.cut?.marker &&
     a.cut?.root === b.cut?.root &&
     a.format === b.format &&
+    a.convertTo === b.convertTo &&
     a.machine === b.machine &&
     a.wanted === b.wanted &&
     a.gaveUp === b.gaveUp &&

@@ -11,6 +11,9 @@ import { type Bonds, keyOfBond } from '../peers/bonds.ts';
  */
 export const MIN_EXTENSION_PROTOCOL = 3;
 
+/** The first group protocol version whose nodes can read checkpoint format 2. */
+export const MIN_FORMAT_2_PROTOCOL = 4;
+
 /** The state of a node's process. */
 export type PresenceState = Omit<Presence, 'type'>;
 

@@ -2089,6 +2089,9 @@ export namespace smalti {
                 /** CheckpointReport gaveUp. */
                 gaveUp: number;
 
+                /** CheckpointReport convertTo. */
+                convertTo: string;
+
                 /**
                  * Creates a new CheckpointReport instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2150,6 +2153,9 @@ export namespace smalti {
 
                     /** CheckpointReport gaveUp */
                     gaveUp?: (number|null);
+
+                    /** CheckpointReport convertTo */
+                    convertTo?: (string|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -3072,6 +3072,7 @@ export const smalti = $root.smalti = (() => {
                 CheckpointReport.prototype.failedChecksum = 0;
                 CheckpointReport.prototype.progress = 0;
                 CheckpointReport.prototype.gaveUp = 0;
+                CheckpointReport.prototype.convertTo = "";
 
                 CheckpointReport.create = function(properties) {
                     return new CheckpointReport(properties);
@@ -3104,6 +3105,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(72).uint64(message.progress);
                     if (message.gaveUp != null && $Object.hasOwnProperty.call(message, "gaveUp") && (typeof message.gaveUp === "object" ? message.gaveUp.low || message.gaveUp.high : message.gaveUp !== 0))
                         writer.uint32(80).uint64(message.gaveUp);
+                    if (message.convertTo != null && $Object.hasOwnProperty.call(message, "convertTo") && message.convertTo !== "")
+                        writer.uint32(90).string(message.convertTo);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3225,6 +3228,15 @@ export const smalti = $root.smalti = (() => {
                                     message.gaveUp = value;
                                 else
                                     delete message.gaveUp;
+                                continue;
+                            }
+                        case 11: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.convertTo = value;
+                                else
+                                    delete message.convertTo;
                                 continue;
                             }
                         }

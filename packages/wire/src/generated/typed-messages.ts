@@ -276,6 +276,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         failed: raw.failedIndex > 0 ? { index: raw.failedIndex as Index, term: raw.failedTerm as Term, checksum: raw.failedChecksum } : null,
         progress: raw.progress || undefined,
         gaveUp: (raw.gaveUp || undefined) as Index | undefined,
+        convertTo: raw.convertTo || undefined,
       };
     }
     case 'greeting': {
@@ -404,7 +405,7 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
     case 'member-reply':
       return smalti.group.v1.MemberReply.encode(body as object, writer.uint32(186).fork()).ldelim();
     case 'checkpoint-report':
-      return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum, progress: body.progress, gaveUp: body.gaveUp } as object, writer.uint32(194).fork()).ldelim();
+      return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum, progress: body.progress, gaveUp: body.gaveUp, convertTo: body.convertTo } as object, writer.uint32(194).fork()).ldelim();
     case 'greeting':
       return smalti.group.v1.Greeting.encode({ knownMark: body.known?.number, knownNonce: bytesOf(body.known?.nonce), term: body.term, founders: body.founders, machine: body.machine, ephemeral: body.ephemeral } as object, writer.uint32(242).fork()).ldelim();
     case 'mark':
@@ -705,6 +706,11 @@ export interface CheckpointReport {
   readonly progress?: number | undefined;
   /** The index of the open marker if the sender's checkpoint has failed, so that it will report no root hash for it. Otherwise 0. */
   readonly gaveUp?: Index | undefined;
+  /**
+   * How far the sender's next checkpoint can convert the state to format 2: "all", up to a key in hexadecimal, or "hold" if it is not
+   * ready. Empty if the sender does not use paging.
+   */
+  readonly convertTo?: string | undefined;
 }
 
 /** The answer to a vote or a pre-vote. */
