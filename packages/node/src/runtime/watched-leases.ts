@@ -21,6 +21,7 @@ export class WatchedLeases implements SnapshotStore {
   readonly descriptor;
   readonly durable: boolean;
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
+  declare readonly hasTree?: (name: ChunkName) => boolean;
   readonly #store: SnapshotStore;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #heldLeases = new Set<HeldLease>();
@@ -29,6 +30,7 @@ export class WatchedLeases implements SnapshotStore {
     this.descriptor = store.descriptor;
     this.durable = store.durable ?? false;
     if (typeof store.getNow === 'function') this.getNow = store.getNow.bind(store);
+    if (typeof store.hasTree === 'function') this.hasTree = store.hasTree.bind(store);
     this.#store = store;
     this.#clock = clock;
   }
@@ -55,8 +57,8 @@ export class WatchedLeases implements SnapshotStore {
     this.#store.put(chunks, done);
   }
 
-  commit(manifest: Manifest, done: StoreCallback): void {
-    this.#store.commit(manifest, done);
+  commit(manifest: Manifest, done: StoreCallback, onProgress?: () => void): void {
+    this.#store.commit(manifest, done, onProgress);
   }
 
   drop(anchor: Cursor, done: StoreCallback): void {
@@ -79,6 +81,10 @@ export class WatchedLeases implements SnapshotStore {
         this.#heldLeases.delete(held);
       },
     };
+  }
+
+  collectNow(): void {
+    this.#store.collectNow?.();
   }
 
   onDamage(listener: () => void): void {

@@ -53,8 +53,14 @@ export function createSessionWriter(
     if (taken.root !== null) hooks.onLeased(taken.root);
     return taken;
   };
+  const hasTree = (name: ChunkName): boolean => store.hasTree?.(parseChunkName(name)) === true;
   return instance.makeRevocable(
-    { ...view, lease, put: createLimitedPut(store, instance, port, hooks) },
+    {
+      ...view,
+      ...(store.hasTree && { hasTree }),
+      lease,
+      put: createLimitedPut(store, instance, port, hooks),
+    },
     'snapshots',
   );
 }

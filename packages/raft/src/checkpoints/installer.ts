@@ -71,7 +71,7 @@ export class Installer {
    * refusal, or null.
    * If it returns null, `done` is called once unless the session ends first. A missing or damaged chunk gives `SYNC_REFUSED` with
    * `details.part`; other errors are passed on. A refused install leaves the state unchanged. `progressed` is called for each chunk that
-   * is read.
+   * is read, and while the store checks the checkpoint.
    */
   install(
     epoch: number,
@@ -162,7 +162,7 @@ export class Installer {
       loaded = yield* this.#load(epoch, anchor, onRead);
       const manifest = createManifest(loaded);
       this.#checkCheckpoint(epoch, loaded);
-      yield* call<void>((done) => store.commit(manifest, done));
+      yield* call<void>((done) => store.commit(manifest, done, onRead));
       if (isContinuedByLog(driver, anchor.at)) yield* this.#findSkips(loaded);
       this.#checkCheckpoint(epoch, loaded);
       // No entry may be applied to the old state once the log is reset.

@@ -33,13 +33,15 @@ export function observedSnapshots(
     durable: store.durable ?? false,
     manifests: () => store.manifests(),
     has: (name) => store.has(name),
+    hasTree: (name) => store.hasTree?.(name) === true,
+    collectNow: () => store.collectNow?.(),
     get: (name, done) => store.get(name, done),
     ...(store.getNow === undefined ? {} : { getNow: store.getNow.bind(store) }),
     put: (chunks, done) => {
       for (const [name, bytes] of chunks) oracle.checkpoints.recordChunk(name, bytes);
       store.put(chunks, done);
     },
-    commit: (manifest, done) => {
+    commit: (manifest, done, onProgress) => {
       // If the store does not already have a checkpoint at this index, an agreed checkpoint came from a peer, so this commit is an
       // install.
       const { agreed, anchor, root } = manifest;
@@ -47,11 +49,15 @@ export function observedSnapshots(
       if (installs && alive()) traps.fetched(node, root);
       if (installs && alive()) traps.installing(node, 'before its manifest');
       oracle.checkpoints.beforeCommit(node, manifest);
-      store.commit(manifest, (error) => {
-        if (error === null) oracle.checkpointStored(node, manifest);
-        if (installs && error === null) traps.installing(node, 'after its manifest');
-        if (alive()) done(error);
-      });
+      store.commit(
+        manifest,
+        (error) => {
+          if (error === null) oracle.checkpointStored(node, manifest);
+          if (installs && error === null) traps.installing(node, 'after its manifest');
+          if (alive()) done(error);
+        },
+        onProgress,
+      );
     },
     drop: (anchor, done) => {
       if (alive()) oracle.dropping(node, anchor);

@@ -176,6 +176,8 @@ export class PagedProcess implements PagedHooks {
       durable: store.durable ?? false,
       manifests: () => store.manifests(),
       has: (name) => store.has(name),
+      hasTree: (name) => store.hasTree?.(name) === true,
+      collectNow: () => store.collectNow?.(),
       get: (name, done) => store.get(name, done),
       getNow: (name) => this.#readChunkNow(store, name),
       put: (chunks, done) => {
@@ -187,7 +189,7 @@ export class PagedProcess implements PagedHooks {
           if (this.#isAlive()) done(error);
         });
       },
-      commit: (manifest, done) => store.commit(manifest, done),
+      commit: (manifest, done, onProgress) => store.commit(manifest, done, onProgress),
       drop: (anchor, done) => store.drop(anchor, done),
       lease: (root, untilMs) => store.lease(root, untilMs),
       onFault: (listener) => store.onFault?.(listener),

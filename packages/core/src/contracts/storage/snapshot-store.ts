@@ -52,6 +52,12 @@ export interface SnapshotStore {
    */
   has(name: ChunkName): boolean;
   /**
+   * Returns true only if the chunk and all chunks below it are known to be stored. False means unknown, and is the answer above a chunk
+   * that was lost. The method does no I/O, and protects nothing from garbage collection. A lagging node skips such subtrees. Without this
+   * method, it reads every inner node of the checkpoint that it fetches.
+   */
+  hasTree?(name: ChunkName): boolean;
+  /**
    * Reads a chunk, or gives null if it is missing or corrupt. After an I/O error a store should give null but keep the chunk, because
    * the runtime reads it again. The bytes may be a view into a shared buffer. Called for each chunk
    * that is served or installed. A caller that needs many chunks requests them in one event loop turn.
@@ -86,8 +92,11 @@ export interface SnapshotStore {
    *
    * Called once when a checkpoint is complete, and again when a majority has agreed on its root hash. The second call replaces the manifest
    * at the same index.
+   *
+   * A store whose check can take seconds should call `onProgress` after each part of it, and never after `done`. The node is otherwise
+   * reported as stalled. The argument is passed only to a method that declares it, without a default value.
    */
-  commit(manifest: Manifest, done: StoreCallback): void;
+  commit(manifest: Manifest, done: StoreCallback, onProgress?: () => void): void;
   /**
    * Removes a checkpoint, durably when `done` reports success. Chunks that no manifest or lease reaches are garbage-collected
    * later. Does nothing if there is no checkpoint at the log position `anchor`.
@@ -99,6 +108,8 @@ export interface SnapshotStore {
    * sync session, and once for each checkpoint that is built.
    */
   lease(root: ChunkName | null, untilMs: number): SnapshotLease;
+  /** Asks a store that postpones garbage collection to start it soon. Called repeatedly while the log's disk is full. */
+  collectNow?(): void;
   /**
    * Registers a listener for the store's fatal error, whether or not a call has also reported it. If the store has already failed, the
    * listener is called in a later event loop turn. There is at most one listener. It is called at most once, and never after `close`.

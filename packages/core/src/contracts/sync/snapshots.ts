@@ -24,6 +24,8 @@ export interface SnapshotView {
 
 /** A sync session's access to checkpoints. Besides reading, the session can store the chunks that it has fetched. */
 export interface SnapshotWriter extends SnapshotView {
+  /** Like {@link SnapshotStore.hasTree}. It is absent if the store lacks the method. */
+  hasTree?(name: ChunkName): boolean;
   /** Like {@link SnapshotStore.put}. At most 64 puts and 16 MiB may be in flight, though a single put may be larger. More are rejected. */
   put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void;
 }

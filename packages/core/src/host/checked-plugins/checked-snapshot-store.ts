@@ -40,12 +40,13 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   const slowCalls = new SlowCalls(ports);
   const method = (key: keyof SnapshotStore): Pick<StoreMethod, 'call'> => {
     const [inner, name] = [new StoreMethod(guard, store, '', key), guard.nameOf(key)];
-    return { call: (args, done, checked) => inner.call(args, slowCalls.watch(name, done), checked) };
+    return { call: (args, done, ...rest) => inner.call(args, slowCalls.watch(name, done), ...rest) };
   };
   const [get, put, commit] = [method('get'), method('put'), method('commit')];
   const [drop, close] = [method('drop'), method('close')];
   const manifests = guard.wrapQuery(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
   const has = guard.wrapQuery(store, '', 'has', ANYTHING, () => false);
+  const hasTree = guard.wrapQuery(store, '', 'hasTree', FLAG, () => false);
   const getNow = guard.wrapQuery(store, '', 'getNow', CHUNK_SHAPE, (): Uint8Array | null => null);
   const lease = guard.wrapQuery(store, '', 'lease', LEASE_SHAPE, () => NO_LEASE);
   // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
@@ -56,11 +57,12 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     ...(durable === undefined ? {} : { durable }),
     manifests,
     has,
+    ...(typeof store.hasTree === 'function' ? { hasTree } : {}),
     get: (name, done) =>
       get.call([name], done, (bytes, method) => withShape(bytes, CHUNK_SHAPE, method, 'gave')),
     ...(typeof store.getNow === 'function' ? { getNow } : {}),
     put: (chunks, done) => put.call([chunks], done),
-    commit: (manifest, done) => commit.call([manifest], done),
+    commit: (manifest, done, onProgress) => commit.call([manifest], done, undefined, onProgress),
     drop: (anchor, done) => drop.call([anchor], done),
     lease(root, untilMs) {
       const held = lease(root, untilMs);
@@ -70,6 +72,9 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
         release: guard.wrapCommand(held, 'lease.', 'release'),
       };
     },
+    ...(typeof store.collectNow === 'function'
+      ? { collectNow: guard.wrapCommand(store, '', 'collectNow') }
+      : {}),
     onFault: (listener) => watchFaults(guard, store, listener),
     ...(typeof store.onDamage === 'function' ? { onDamage: guard.wrapCommand(store, '', 'onDamage') } : {}),
     close: (done) => close.call([], done),

@@ -41,9 +41,16 @@ export class StoreMethod {
   /**
    * @param args are the arguments before `done`.
    * @param checked returns the value for the caller, or throws if the store's value is invalid.
+   * @param extra is an optional argument after `done`. Only a method that declares it gets it, because others, such as those of
+   * `util.callbackify`, may take their last argument for `done`.
    * @throws InvariantError from `write`, which reports a bug of the caller.
    */
-  call<T>(args: readonly unknown[], done: StoreCallback<T>, checked?: (value: T, method: string) => T): void {
+  call<T>(
+    args: readonly unknown[],
+    done: StoreCallback<T>,
+    checked?: (value: T, method: string) => T,
+    extra?: unknown,
+  ): void {
     const guard = this.#guard;
     let isCalling = true;
     let isOver = false;
@@ -109,7 +116,10 @@ export class StoreMethod {
     }
     try {
       const method = bindMethod(this.#target, this.#methodKey, this.#name);
-      const result = method.call(this.#target, ...args, onDone);
+      const result =
+        extra !== undefined && method.length > args.length + 1
+          ? method.call(this.#target, ...args, onDone, extra)
+          : method.call(this.#target, ...args, onDone);
       if (!isThenable(result)) returned(method);
       else
         result.then(

@@ -54,7 +54,7 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
       what: 'H39: The log begins at a checkpoint before that is known to be on the disk',
       seed: 4,
       file: 'packages/raft/src/checkpoints/installer.ts',
-      find: '      yield* call<void>((done) => store.commit(manifest, done));\n',
+      find: '      yield* call<void>((done) => store.commit(manifest, done, onRead));\n',
       replace: '      store.commit(manifest, () => {});\n',
     },
   }),
