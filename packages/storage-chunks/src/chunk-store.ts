@@ -47,6 +47,7 @@ export interface ChunkStoreDeps {
 /** A snapshot store that keeps chunks in pack files, and each manifest in its own file. */
 export class ChunkStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
+  readonly checkpointVersion: number = 2;
   readonly durable = true;
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
   readonly #deps: ChunkStoreDeps;

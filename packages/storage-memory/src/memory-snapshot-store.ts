@@ -58,6 +58,7 @@ interface Lease {
 /** A {@link SnapshotStore} in memory, for tests and for groups that need not outlive their processes. */
 export class MemorySnapshotStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
+  readonly checkpointVersion: number = 2;
   readonly durable: boolean;
   /** The store's contents after all completed changes. Pass this object to the next store after `close` or `crash`. */
   readonly data: MemorySnapshots;

@@ -20,6 +20,7 @@ interface HeldLease {
 export class WatchedLeases implements SnapshotStore {
   readonly descriptor;
   readonly durable: boolean;
+  readonly checkpointVersion: number;
   declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
   declare readonly hasTree?: (name: ChunkName) => boolean;
   readonly #store: SnapshotStore;
@@ -29,6 +30,7 @@ export class WatchedLeases implements SnapshotStore {
   constructor(store: SnapshotStore, clock: Pick<Clock, 'now'>) {
     this.descriptor = store.descriptor;
     this.durable = store.durable ?? false;
+    this.checkpointVersion = store.checkpointVersion ?? 1;
     if (typeof store.getNow === 'function') this.getNow = store.getNow.bind(store);
     if (typeof store.hasTree === 'function') this.hasTree = store.hasTree.bind(store);
     this.#store = store;

@@ -31,6 +31,7 @@ export function observedSnapshots(
     },
     descriptor: store.descriptor,
     durable: store.durable ?? false,
+    checkpointVersion: store.checkpointVersion ?? 1,
     manifests: () => store.manifests(),
     has: (name) => store.has(name),
     hasTree: (name) => store.hasTree?.(name) === true,

@@ -174,6 +174,7 @@ export class PagedProcess implements PagedHooks {
     return {
       descriptor: store.descriptor,
       durable: store.durable ?? false,
+      checkpointVersion: store.checkpointVersion ?? 1,
       manifests: () => store.manifests(),
       has: (name) => store.has(name),
       hasTree: (name) => store.hasTree?.(name) === true,

@@ -44,6 +44,11 @@ export interface SnapshotStore {
    * durable too. If this field is omitted, a store that already has manifests when its group starts is assumed to be durable.
    */
   readonly durable?: boolean;
+  /**
+   * The newest checkpoint format whose chunks the store can follow when it commits and collects garbage. The default is 1. A store that
+   * uses `reach` can declare 2. A group switches to a format only when the stores of all members declare it.
+   */
+  readonly checkpointVersion?: number;
   /** Returns the manifests of all committed checkpoints that were not dropped, oldest first. May be called at any time. */
   manifests(): readonly Manifest[];
   /**

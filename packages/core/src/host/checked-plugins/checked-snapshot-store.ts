@@ -1,6 +1,7 @@
 import {
   ANYTHING,
   BYTES,
+  COUNT,
   FLAG,
   FUNCTION,
   fields,
@@ -37,6 +38,7 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   checkDescriptor(descriptor, 'snapshot-store');
   const guard = new PluginGuard(descriptor, ports);
   const durable = guard.wrapProperty(store, '', 'durable', optional(FLAG))();
+  const checkpointVersion = guard.wrapProperty(store, '', 'checkpointVersion', optional(COUNT))();
   const slowCalls = new SlowCalls(ports);
   const method = (key: keyof SnapshotStore): Pick<StoreMethod, 'call'> => {
     const [inner, name] = [new StoreMethod(guard, store, '', key), guard.nameOf(key)];
@@ -55,6 +57,7 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   return {
     descriptor,
     ...(durable === undefined ? {} : { durable }),
+    ...(checkpointVersion === undefined ? {} : { checkpointVersion }),
     manifests,
     has,
     ...(typeof store.hasTree === 'function' ? { hasTree } : {}),
