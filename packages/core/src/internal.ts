@@ -1,6 +1,7 @@
 /* The entry point `@smalti/core/internal`: the code that only Smalti's own packages share. It may change in any release. */
 
 export { abortedError, withSignal } from './building-blocks/abort.ts';
+export { MAX_FRONTIER_BYTES, NEWEST_CHECKPOINT_VERSION } from './building-blocks/checkpoint/format.ts';
 export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
 export { ClosableIterator, type IteratorSource } from './building-blocks/closable-iterator.ts';
 export { DEFAULT_CALL_TIMEOUT_MS } from './building-blocks/delays.ts';

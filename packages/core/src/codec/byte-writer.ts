@@ -149,3 +149,10 @@ export function writeSafeInteger(view: DataView, at: number, value: number): voi
   view.setUint32(at, value >>> 0, true);
   view.setUint32(at + 4, Math.floor(value / 0x1_0000_0000), true);
 }
+
+/** Returns the number of bytes that `ByteWriter.varint` writes for a value. */
+export function varintBytes(value: number): number {
+  let bytes = 1;
+  for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes += 1;
+  return bytes;
+}

@@ -396,7 +396,7 @@ describe('a root', () => {
   it('has a format that every replica can read from the marker', () => {
     expect(decodeFormat(encodeFormat(SMALL_FORMAT))).toEqual(SMALL_FORMAT);
     for (const wrong of [
-      { version: 2 },
+      { version: 3 },
       { minBytes: 255 },
       { targetBytes: SMALL_FORMAT.minBytes },
       { maxBytes: SMALL_FORMAT.targetBytes },
@@ -413,6 +413,6 @@ describe('a root', () => {
           }),
       ).toThrow(RangeError);
     }
-    expect(() => decodeFormat(Uint8Array.of(2, 1, 1, 1))).toThrow(/unsupported checkpoint format/);
+    expect(() => decodeFormat(Uint8Array.of(3, 1, 1, 1))).toThrow(/unsupported checkpoint format/);
   });
 });

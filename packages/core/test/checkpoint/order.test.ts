@@ -1,13 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  ChunkKind,
-  decodeChunk,
-  writeChild,
-  writeEntry,
-} from '../../src/building-blocks/checkpoint/chunk-codec.ts';
+import { ChunkKind, decodeChunk, writeEntry } from '../../src/building-blocks/checkpoint/chunk-codec.ts';
 import { nameOfChunk } from '../../src/building-blocks/checkpoint/chunk-name.ts';
 import { DamagedChunk, walkTree } from '../../src/building-blocks/checkpoint/index.ts';
+import { writeChild } from '../../src/building-blocks/checkpoint/inner-chunk.ts';
 import { ByteWriter, compareBytes } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { cutTree, item, runWalk, SMALL_FORMAT } from './fixtures.ts';
@@ -47,7 +43,7 @@ describe('items', () => {
     const top = decodeChunk(chunks.get(tree.top as never) as Uint8Array);
     if (top.kind !== 'inner') throw new Error('the items fit into one leaf');
     const writer = new ByteWriter().u8(ChunkKind.inner).u8(top.level);
-    for (const child of [...top.children].reverse()) writeChild(writer, child);
+    for (const child of [...top.children].reverse()) writeChild(writer, child, false);
     const bytes = writer.finish();
     const name = nameOfChunk(bytes, nodeHasher);
     const turned = new Map([...chunks, [name, bytes]]);

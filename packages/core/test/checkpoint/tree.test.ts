@@ -1,11 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  ChunkKind,
-  decodeChunk,
-  writeChild,
-  writeEntry,
-} from '../../src/building-blocks/checkpoint/chunk-codec.ts';
+import { ChunkKind, decodeChunk, writeEntry } from '../../src/building-blocks/checkpoint/chunk-codec.ts';
 import { nameToBytes } from '../../src/building-blocks/checkpoint/chunk-name.ts';
 import {
   type CutChunk,
@@ -13,6 +8,7 @@ import {
   SEGMENT_BOUNDS,
   TreeBuilder,
 } from '../../src/building-blocks/checkpoint/index.ts';
+import { writeChild } from '../../src/building-blocks/checkpoint/inner-chunk.ts';
 import { ByteWriter } from '../../src/codec/byte-writer.ts';
 import { type ChunkName, compareBytes, type SnapshotItem, textCodec } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
@@ -53,8 +49,8 @@ function reencode(bytes: Uint8Array): Uint8Array {
       for (const entry of chunk.entries) writeEntry(writer, entry);
       return writer.finish();
     case 'inner':
-      writer.u8(ChunkKind.inner).u8(chunk.level);
-      for (const child of chunk.children) writeChild(writer, child);
+      writer.u8(chunk.isKeyed ? ChunkKind.keyedInner : ChunkKind.inner).u8(chunk.level);
+      for (const child of chunk.children) writeChild(writer, child, chunk.isKeyed);
       return writer.finish();
     case 'segment':
       return writer.u8(ChunkKind.segment).raw(chunk.bytes).finish();

@@ -321,7 +321,7 @@ describe('speculative reads', () => {
       expect(store.views.damage).toBeNull();
       store.chunks.clear();
       reads.clearCache();
-      expect(() => reads.speculate(() => view.items(0, 1))).toThrow(DamagedChunk);
+      expect(() => reads.speculate(() => view.items(0, 20))).toThrow(DamagedChunk);
       expect(store.views.damage).not.toBeNull();
     },
   );

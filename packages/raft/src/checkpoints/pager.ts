@@ -136,7 +136,11 @@ export class Pager {
     this.#isFailing = false;
     const before = this.#overlayBytes();
     try {
-      captured.machine?.stored?.(paging.views.open(checkpoint), captured.isPrivate);
+      if (captured.machine?.stored !== undefined) {
+        const view = paging.views.open(checkpoint);
+        captured.machine.stored(view, captured.isPrivate);
+        paging.views.adopt(view);
+      }
     } catch (error) {
       applier.fail(machineError(`stored of the snapshot of ${machine.descriptor.name}`, error));
     }

@@ -1,4 +1,4 @@
-import type { CheckpointFormat } from './format.ts';
+import type { NodeSizes } from './format.ts';
 
 const HASH_RANGE = 0x1_0000_0000;
 
@@ -31,7 +31,7 @@ export function isBoundaryAfter(
   hash: number,
   entryBytes: number,
   nodeBytes: number,
-  { minBytes, targetBytes }: CheckpointFormat,
+  { minBytes, targetBytes }: NodeSizes,
 ): boolean {
   if (nodeBytes < minBytes) return false;
   const weight = entryBytes * (nodeBytes < targetBytes ? 1 : 2);

@@ -1,14 +1,17 @@
+import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
 import { invariant } from '../../errors/invariant.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import type { ChunkMemory } from './chunk-memory.ts';
 import { nameNewChunk } from './chunk-name.ts';
-import { checkFormat, encodeFormat } from './format.ts';
+import { isBeforeFrontier, type KeyRange, keysToConvert } from './conversion.ts';
+import { type CheckpointFormat, checkFormat, encodeFormat } from './format.ts';
 import { type ItemSource, readItemBatches } from './item-source.ts';
 import type { Subtree } from './outline.ts';
 import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
 import type { CutChunk } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import {
+  clipRun,
   SectionWork,
   SpanComparison,
   type SpanPositions,
@@ -25,8 +28,10 @@ const NODE_COST = 64;
  * includes none of the state's data.
  */
 export interface CheckpointBase {
-  /** The checkpoint format and the state machine version. Chunks are reused only if both are the same as for the earlier checkpoint. */
+  /** The checkpoint format and the state machine version. Chunks are reused only if both stay the same, apart from a conversion's step. */
   readonly encoding: string;
+  /** The checkpoint format, from which a later cutter learns which keys it must convert. */
+  readonly format?: CheckpointFormat;
   readonly sections: ReadonlyMap<string, { readonly top: Subtree; readonly positions: SpanPositions }>;
 }
 
@@ -58,7 +63,7 @@ export interface CheckpointCutterOptions {
    */
   readonly base?: CheckpointBase | null;
   /**
-   * By default, a source whose spans come from a `CheckpointView` has that view as its base, if the formats are equal. Set this to true
+   * By default, a source whose spans come from a `CheckpointView` has that view as its base, if the formats allow it. Set this to true
    * to read those items too.
    */
   readonly ignoresViews?: boolean;
@@ -167,17 +172,15 @@ export class CheckpointCutter {
 
   /** Builds the checkpoint. This generator yields at the end of each step, as the other generators do. */
   *#build(): Generator<void, CutCheckpoint> {
-    const { header, sections: sources, hasher, base } = this.#deps;
-    const encoding = `${encodeFormat(header.format).join()} ${header.machine.version}`;
+    const { header, sections: sources, hasher } = this.#deps;
     const sections: Section[] = [];
     const remembered = new Map<string, { top: Subtree; positions: SpanPositions }>();
     const opened: OpenSection[] = [];
-    for (const name of [...sources.keys()].sort())
-      opened.push(yield* this.#openSection(name, base?.encoding === encoding ? base : undefined));
+    for (const name of [...sources.keys()].sort()) opened.push(yield* this.#openSection(name));
     this.#sections = opened;
     for (const section of opened) {
       const { name, source, builder, earlierTop, positions } = section;
-      if (earlierTop !== undefined) yield* this.#reuseSubtrees(section, earlierTop, 0);
+      if (earlierTop !== undefined) yield* this.#reuseSubtrees(section, [earlierTop], 0);
       yield* this.#addItems(section, source.length);
       sections.push({ name, ...builder.finish() });
       if (builder.top !== null && positions.size > 0) remembered.set(name, { top: builder.top, positions });
@@ -186,30 +189,68 @@ export class CheckpointCutter {
     const bytes = encodeRoot(root);
     const name = nameNewChunk(bytes, hasher);
     this.#newChunks.push({ name, bytes });
-    this.#base = { encoding, sections: remembered };
+    this.#base = {
+      encoding: this.#describeEncoding(header.format),
+      format: header.format,
+      sections: remembered,
+    };
     return { root, name, bytes: sections.reduce((sum, tree) => sum + tree.bytes, bytes.length) };
   }
 
   /** Finds the items of a section whose chunks can be reused. */
-  *#openSection(name: string, base: CheckpointBase | undefined): Generator<void, OpenSection> {
-    const { header, sections, hasher, memory } = this.#deps;
+  *#openSection(name: string): Generator<void, OpenSection> {
+    const { header, sections, hasher, memory, base, ignoresViews = false } = this.#deps;
     const source = sections.get(name) as ItemSource;
-    const earlier = base?.sections.get(name);
-    const { runs: unchanged, positions, stored } = yield* this.#compareSpans(source, earlier?.positions);
-    const earlierTop = stored === null ? earlier?.top : this.#reusableTop(stored);
-    const runs = earlierTop === undefined ? [] : unchanged;
+    const baseFormat = base?.format ?? header.format;
+    const earlier =
+      base?.encoding === this.#describeEncoding(baseFormat) ? base.sections.get(name) : undefined;
+    const comparison = yield* this.#compareSpans(source, earlier?.positions);
+    const { positions, stored } = comparison;
+    // A view's spans vouch for the bytes of the items, so the state machine version does not matter.
+    const hasBase = stored === null ? earlier !== undefined : !ignoresViews;
+    const keys = hasBase ? keysToConvert(stored?.format ?? baseFormat, header.format) : 'all';
+    let runs: readonly UnchangedRun[] = [];
+    let earlierTop: Subtree | undefined;
+    if (keys !== 'all') {
+      this.#viewTime = stored?.time ?? this.#viewTime;
+      earlierTop = stored?.top() ?? earlier?.top;
+      runs = keys === 'none' ? comparison.runs : yield* this.#clipRuns(comparison, source, keys);
+    }
     const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#newChunks.push(chunk), memory);
     const work = new SectionWork(runs, source.length);
     return { name, source, builder, runs: runs.toReversed(), earlierTop, positions, work };
   }
 
-  /** A view's spans vouch for the bytes of the items, so the state machine version does not matter. */
-  #reusableTop(stored: StoredBase): Subtree | undefined {
-    const { header, ignoresViews = false } = this.#deps;
-    if (ignoresViews || encodeFormat(stored.format).join() !== encodeFormat(header.format).join())
-      return undefined;
-    this.#viewTime = stored.time;
-    return stored.top();
+  #describeEncoding(format: CheckpointFormat): string {
+    return `${encodeFormat(format).join()} ${this.#deps.header.machine.version}`;
+  }
+
+  /** Returns the unchanged runs without the items that this checkpoint converts. */
+  *#clipRuns(
+    { runs, stored }: SpanComparison,
+    source: ItemSource,
+    keys: KeyRange,
+  ): Generator<void, UnchangedRun[]> {
+    const from = yield* this.#findRank(keys.from, stored, source);
+    const to = keys.to === null ? Number.POSITIVE_INFINITY : yield* this.#findRank(keys.to, stored, source);
+    return runs.flatMap((run) => {
+      const shift = stored === null ? /* mark: clip-shift */ run.shift : 0;
+      return /* mark: clip-runs */ clipRun(run, from - shift, to - shift);
+    });
+  }
+
+  /** Returns the number of items before a key: in the stored tree if there is one, and otherwise in the source. */
+  *#findRank(key: Uint8Array, stored: StoredBase | null, source: ItemSource): Generator<void, number> {
+    if (stored !== null) return stored.seek(key).rank;
+    let low = 0;
+    for (let high = source.length; low < high; ) {
+      const middle = Math.floor((low + high) / 2);
+      const item = source.items(middle, middle + 1)[0] as SnapshotItem;
+      if (isBeforeFrontier(item.key, key)) low = middle + 1;
+      else high = middle;
+      if (this.#spendBudget(item.key.length + item.value.length)) yield;
+    }
+    return low;
   }
 
   *#compareSpans(source: ItemSource, earlier: SpanPositions | undefined): Generator<void, SpanComparison> {
@@ -224,27 +265,30 @@ export class CheckpointCutter {
   }
 
   /**
-   * Reuses the largest unchanged subtrees within `subtree`. `subtree` belongs to the previous checkpoint's tree, where it began at item
-   * `start`. Before each unchanged subtree is attached to the new tree, the items that precede it are added.
+   * Reuses the largest unchanged subtrees within `siblings`. They belong to the previous checkpoint's tree, where they began at item
+   * `firstRank`. Before each unchanged subtree is attached to the new tree, the items that precede it are added. Most siblings are
+   * unchanged, so their path starts no generator.
    */
-  *#reuseSubtrees(section: OpenSection, subtree: Subtree, start: number): Generator<void, void> {
+  *#reuseSubtrees(
+    section: OpenSection,
+    siblings: readonly Subtree[],
+    firstRank: number,
+  ): Generator<void, void> {
     const { runs, builder } = section;
-    const end = start + subtree.items;
-    if (this.#spendBudget(NODE_COST)) yield;
-    while ((runs.at(-1)?.to ?? end) <= start) runs.pop();
-    const run = runs.at(-1);
-    if (run === undefined || run.from >= end) return;
-    if (run.from <= start && end + subtree.lookahead <= run.to) {
-      yield* this.#addItems(section, start + run.shift);
-      if (builder.graft(subtree)) {
-        this.#reusedBytes += subtree.bytes;
-        return;
-      }
-    }
-    let at = start;
-    for (const child of subtree.outline?.children() ?? []) {
-      yield* this.#reuseSubtrees(section, child, at);
-      at += child.items;
+    let end = firstRank;
+    for (const subtree of siblings) {
+      const start = end;
+      end += subtree.items;
+      if (this.#spendBudget(NODE_COST)) yield;
+      while ((runs.at(-1)?.to ?? end) <= start) runs.pop();
+      const run = runs.at(-1);
+      if (run === undefined || run.from >= end) continue;
+      const isUnchanged = run.from <= start && end + subtree.lookahead <= run.to;
+      if (isUnchanged && builder.items !== start + run.shift)
+        yield* this.#addItems(section, start + run.shift);
+      if (isUnchanged && builder.graft(subtree)) this.#reusedBytes += subtree.bytes;
+      else if (subtree.level > 0)
+        yield* this.#reuseSubtrees(section, subtree.outline?.children() ?? [], start);
     }
   }
 

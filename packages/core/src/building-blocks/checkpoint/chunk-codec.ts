@@ -1,11 +1,13 @@
 import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
-import type { ByteWriter } from '../../codec/byte-writer.ts';
+import { type ByteWriter, varintBytes } from '../../codec/byte-writer.ts';
+import { compareRanges } from '../../codec/compare-bytes.ts';
 import type { ItemCursor } from '../../contracts/machine/item-cursor.ts';
 import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './chunk-name.ts';
+import { InnerChunk } from './inner-chunk.ts';
 
 /** The first byte of a chunk. It keeps one kind of chunk from being parsed as another. */
-export const ChunkKind = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5 } as const;
+export const ChunkKind = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5, keyedInner: 6 } as const;
 
 /** The size of a chunk's header, in bytes. */
 export const LEAF_HEADER_BYTES = 1;
@@ -27,15 +29,6 @@ export interface SplitEntry {
 }
 
 export type LeafEntry = InlineEntry | SplitEntry;
-
-/** An inner node's reference to a child. */
-export interface Child {
-  readonly name: ChunkName;
-  /** The number of items in the child's subtree. */
-  readonly items: number;
-  /** The size of the child's subtree in bytes, including the child. A chunk counts once per reference. */
-  readonly bytes: number;
-}
 
 /**
  * A decoded leaf. Its entries are created on demand, because many leaves are only verified, never read.
@@ -67,6 +60,11 @@ export class Leaf {
     return [keyAt(this.#bytes, LEAF_HEADER_BYTES), keyAt(this.#bytes, this.#lastOffset)];
   }
 
+  /** The last key, or null if the last item is split. */
+  get lastKey(): Uint8Array | null {
+    return this.#bytes[this.#lastOffset] === 1 ? null : keyAt(this.#bytes, this.#lastOffset);
+  }
+
   /** Returns a cursor over the items. The leaf must have no split items. */
   cursor(): ItemCursor {
     return new LeafCursor(this.#bytes);
@@ -78,12 +76,25 @@ export class Leaf {
 
   /** Returns one entry, without creating the others. */
   entryAt(index: number): LeafEntry {
-    this.#offsets ??= scanOffsets(this.#bytes);
-    const place = this.#offsets[index] as number;
+    const place = this.#offsetAt(index);
     if (place < 0) return this.splits[~place] as SplitEntry;
     const reader = new ByteReader(this.#bytes);
     reader.skip(place);
     return { key: reader.raw(reader.varint() / 2), value: reader.bytes() };
+  }
+
+  /** Compares an entry's key with `key`. Returns null for a split item, whose key is not in the leaf. */
+  compareKeyAt(index: number, key: Uint8Array): number | null {
+    const place = this.#offsetAt(index);
+    if (place < 0) return null;
+    const reader = new ByteReader(this.#bytes, place);
+    const length = reader.varint() >> 1;
+    return compareRanges(this.#bytes, reader.offset, reader.offset + length, key, 0, key.length);
+  }
+
+  #offsetAt(index: number): number {
+    this.#offsets ??= scanOffsets(this.#bytes);
+    return this.#offsets[index] as number;
   }
 }
 
@@ -126,16 +137,10 @@ function keyAt(leaf: Uint8Array, offset: number): Uint8Array {
 /** A decoded chunk. `level` is 0 for a leaf; an inner node is one level above its children. */
 export type Chunk =
   | Leaf
-  | { readonly kind: 'inner'; readonly level: number; readonly children: readonly Child[] }
+  | InnerChunk
   | { readonly kind: 'segment'; readonly bytes: Uint8Array }
   | { readonly kind: 'segments'; readonly names: readonly ChunkName[] }
   | { readonly kind: 'root'; readonly bytes: Uint8Array };
-
-export function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes += 1;
-  return bytes;
-}
 
 /** Returns the encoded size of an inline item, in bytes. */
 export function inlineBytes({ key, value }: InlineEntry): number {
@@ -154,15 +159,6 @@ export function writeEntry(writer: ByteWriter, entry: LeafEntry): void {
   }
 }
 
-/** Returns the size of an inner node's entry for a child, in bytes. */
-export function childBytes({ items, bytes }: Child): number {
-  return NAME_BYTES + varintBytes(items) + varintBytes(bytes);
-}
-
-export function writeChild(writer: ByteWriter, { name, items, bytes }: Child): void {
-  writer.raw(nameToBytes(name)).varint(items).varint(bytes);
-}
-
 /**
  * Decodes a chunk, except for the contents of a root. The result holds views into `bytes`. Only the canonical encoding is accepted, so
  * encoding the result gives the same bytes again.
@@ -176,7 +172,8 @@ export function decodeChunk(bytes: Uint8Array): Chunk {
     case ChunkKind.leaf:
       return readLeaf(bytes, reader);
     case ChunkKind.inner:
-      return readInner(reader);
+    case ChunkKind.keyedInner:
+      return new InnerChunk(bytes, kind === ChunkKind.keyedInner);
     case ChunkKind.segment:
       if (reader.remaining === 0) throw new DecodeError('an empty segment', reader.offset);
       return { kind: 'segment', bytes: reader.raw(reader.remaining) };
@@ -202,7 +199,7 @@ function readLeaf(bytes: Uint8Array, reader: ByteReader): Leaf {
     if (head % 2 === 0) {
       const key = reader.offset;
       reader.skip(head / 2);
-      if (before >= 0 && compareRanges(bytes, before, beforeEnd, key, reader.offset) >= 0) {
+      if (before >= 0 && compareRanges(bytes, before, beforeEnd, bytes, key, reader.offset) >= 0) {
         throw new DecodeError('items are not sorted by key', at);
       }
       before = key;
@@ -266,30 +263,6 @@ function scanOffsets(bytes: Uint8Array): number[] {
     }
   }
   return places;
-}
-
-/** Like `compareBytes`, for two ranges of one array. */
-function compareRanges(bytes: Uint8Array, a: number, aEnd: number, b: number, bEnd: number): number {
-  const shared = Math.min(aEnd - a, bEnd - b);
-  for (let i = 0; i < shared; i++) {
-    const difference = (bytes[a + i] as number) - (bytes[b + i] as number);
-    if (difference !== 0) return difference;
-  }
-  return aEnd - a - (bEnd - b);
-}
-
-function readInner(reader: ByteReader): Chunk {
-  const level = reader.u8();
-  if (level === 0) throw new DecodeError('an inner node of level 0', reader.offset);
-  const children: Child[] = [];
-  do {
-    const at = reader.offset;
-    const name = nameFromBytes(reader.raw(NAME_BYTES));
-    const [items, bytes] = [reader.varint(), reader.varint()];
-    if (items === 0 || bytes === 0) throw new DecodeError('an empty subtree', at);
-    children.push({ name, items, bytes });
-  } while (reader.remaining > 0);
-  return { kind: 'inner', level, children };
 }
 
 function readNames(reader: ByteReader): ChunkName[] {

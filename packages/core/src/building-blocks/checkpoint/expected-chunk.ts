@@ -1,22 +1,26 @@
 import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
-import { type Child, type Chunk, decodeChunk } from './chunk-codec.ts';
+import { type Chunk, decodeChunk, type Leaf } from './chunk-codec.ts';
 import { isNameOf, nameOfChunk } from './chunk-name.ts';
 import { DamagedChunk } from './damaged-chunk.ts';
-import type { CheckpointFormat } from './format.ts';
+import { type CheckpointFormat, hasKeyedNodes, hasUnkeyedNodes, maxInnerKeyBytes } from './format.ts';
+import type { InnerChunk } from './inner-chunk.ts';
 import { childLengths, segmentBytes, splitChunkBytes, splitTopBytes } from './split-item.ts';
 
 /** A parent's description of a chunk, against which the chunk is verified. */
-export type ExpectedChunk =
-  | {
-      readonly kind: 'node';
-      readonly name: ChunkName;
-      /** Null for the top node of a tree, which may have any level. */
-      readonly level: number | null;
-      readonly items: number;
-      readonly bytes: number;
-    }
-  | SplitItemChunk;
+export type ExpectedChunk = NodeRef | SplitItemChunk;
+
+/** A parent's description of a leaf or an inner node. */
+export interface NodeRef {
+  readonly kind: 'node';
+  readonly name: ChunkName;
+  /** Null for the top node of a tree, which may have any level. */
+  readonly level: number | null;
+  readonly items: number;
+  readonly bytes: number;
+  /** The CRC-32 of the subtree's last key, if the parent's entry has a key. */
+  readonly lastKeyCrc?: number | undefined;
+}
 
 /** A segment of a split item, or a list of segments. */
 export interface SplitItemChunk {
@@ -30,6 +34,26 @@ export interface SplitItemChunk {
 export interface CheckedChunk {
   readonly chunk: Chunk;
   readonly below: readonly ExpectedChunk[];
+}
+
+/** A verified inner node. The descriptions are created on demand, and do not refer to the node's bytes. */
+class CheckedInnerChunk implements CheckedChunk {
+  readonly chunk: InnerChunk;
+
+  constructor(chunk: InnerChunk) {
+    this.chunk = chunk;
+  }
+
+  get below(): readonly NodeRef[] {
+    return this.chunk.children.map(({ kind, name, level, items, bytes, lastKeyCrc }) => ({
+      kind,
+      name,
+      level,
+      items,
+      bytes,
+      lastKeyCrc,
+    }));
+  }
 }
 
 /** Returns the total size of a chunk and its descendants, in bytes. */
@@ -53,7 +77,7 @@ export function mayHaveChildren(expected: ExpectedChunk, format: CheckpointForma
 }
 
 /**
- * Verifies a chunk against its parent's description: hash, size limit, level, and the item and byte totals.
+ * Verifies a chunk against its parent's description: hash, size limit, level, the item and byte totals, and the last key's CRC.
  *
  * @throws DamagedChunk if a check fails.
  */
@@ -79,29 +103,49 @@ export function checkChunk(
   }
   if (expected.kind === 'split')
     return { chunk, below: splitItemChildren(chunk, expected.length, format, refuse) };
-  const below = nodeChildren(chunk, expected.level, format, refuse);
-  const items = chunk.kind === 'leaf' ? chunk.items : sum(below, (each) => (each as Child).items);
-  if (items !== expected.items) refuse(`it contains ${items} items, but its parent lists ${expected.items}`);
-  const all = bytes.length + sum(below, (each) => subtreeBytes(each, format));
-  if (all !== expected.bytes) refuse(`its subtree has ${all} bytes, but its parent lists ${expected.bytes}`);
+  if (chunk.kind !== 'leaf' && chunk.kind !== 'inner')
+    return refuse(`expected a tree node, but found a ${chunk.kind}`);
+  if (expected.level !== null && chunk.level !== expected.level)
+    refuse(`expected a tree node of level ${expected.level}, but found level ${chunk.level}`);
+  if (expected.lastKeyCrc !== undefined && !mayEndWithKey(chunk, expected.lastKeyCrc, hasher))
+    refuse('it does not end with the key that its parent lists');
+  if (chunk.kind === 'inner') {
+    checkInnerKeys(chunk, format, refuse);
+    checkTotals(chunk.items, bytes.length + chunk.bytesBelow, expected, refuse);
+    return new CheckedInnerChunk(chunk);
+  }
+  const below = leafChildren(chunk, format, refuse);
+  const all = below.reduce((sum, each) => sum + subtreeBytes(each, format), bytes.length);
+  checkTotals(chunk.items, all, expected, refuse);
   return { chunk, below };
 }
 
 type Refuse = (what: string) => never;
 
-function nodeChildren(
-  chunk: Chunk,
-  level: number | null,
-  format: CheckpointFormat,
-  refuse: Refuse,
-): ExpectedChunk[] {
-  if (chunk.kind !== 'leaf' && chunk.kind !== 'inner')
-    return refuse(`expected a tree node, but found a ${chunk.kind}`);
-  if (level !== null && chunk.level !== level)
-    refuse(`expected a tree node of level ${level}, but found level ${chunk.level}`);
-  if (chunk.kind === 'inner') {
-    return chunk.children.map((child) => ({ kind: 'node', level: chunk.level - 1, ...child }));
-  }
+function checkTotals(items: number, bytes: number, expected: NodeRef, refuse: Refuse): void {
+  if (items !== expected.items) refuse(`it contains ${items} items, but its parent lists ${expected.items}`);
+  if (bytes !== expected.bytes)
+    refuse(`its subtree has ${bytes} bytes, but its parent lists ${expected.bytes}`);
+}
+
+/** A leaf does not hold the key of a split item, so such a leaf may end with any key. */
+function mayEndWithKey(node: Leaf | InnerChunk, keyCrc: number, hasher: Hasher): boolean {
+  if (node.kind === 'inner') return node.lastChild.lastKeyCrc === keyCrc;
+  const { lastKey } = node;
+  return lastKey === null || hasher.crc32(lastKey) === keyCrc;
+}
+
+function checkInnerKeys(node: InnerChunk, format: CheckpointFormat, refuse: Refuse): void {
+  if (node.isKeyed && !hasKeyedNodes(format)) refuse(`a keyed node in checkpoint format ${format.version}`);
+  if (!hasUnkeyedNodes(format) && node.lastChild.lastKeyCrc === undefined)
+    refuse(`an entry without a key in checkpoint format ${format.version}`);
+  const max = maxInnerKeyBytes(format);
+  if (node.maxKeyBytes > max) refuse(`a key of ${node.maxKeyBytes} bytes, but at most ${max} are allowed`);
+  if (node.minTruncatedKeyBytes < max)
+    refuse(`a key is truncated to ${node.minTruncatedKeyBytes} bytes instead of ${max}`);
+}
+
+function leafChildren(chunk: Leaf, format: CheckpointFormat, refuse: Refuse): ExpectedChunk[] {
   const below: ExpectedChunk[] = [];
   for (const { length, top } of chunk.splits) {
     if (length < format.maxBytes / 2) refuse(`an item of ${length} bytes is split`);
@@ -128,8 +172,4 @@ function splitItemChildren(
   if (names.length !== lengths.length)
     refuse(`expected ${lengths.length} segments, but found ${names.length}`);
   return names.map((name, i) => ({ kind: 'split', name, length: lengths[i] as number }));
-}
-
-function sum<T>(list: readonly T[], of: (each: T) => number): number {
-  return list.reduce((total, each) => total + of(each), 0);
 }

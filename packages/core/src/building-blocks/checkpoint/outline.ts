@@ -1,4 +1,5 @@
-import { type Child, decodeChunk } from './chunk-codec.ts';
+import { decodeChunk } from './chunk-codec.ts';
+import type { Child } from './inner-chunk.ts';
 
 /** A completed node of a Merkle tree, with everything that a later tree needs to reuse it without reading its items. */
 export interface Subtree extends Child {
@@ -15,15 +16,15 @@ export interface Subtree extends Child {
   /** Null for a leaf, and for a node whose children are not remembered. */
   readonly outline: Outline | null;
   /**
-   * Present if `crc` costs a read from disk. A parent that has fewer than this many bytes with this subtree is known not to end after
-   * it, so the CRC is not needed.
+   * Present for a subtree on disk, whose `crc` may cost a read. An unkeyed parent that has fewer than this many bytes with this subtree
+   * is known not to end after it, so the CRC is not needed.
    */
   readonly noBoundaryBelow?: number;
 }
 
 /**
- * The children of an inner node, kept in memory between checkpoints so that reusing them needs no I/O. It takes about 60 bytes per child,
- * and successive trees share the outlines of their common subtrees.
+ * The children of an inner node, kept in memory between checkpoints so that reusing them needs no I/O. It takes about 60 bytes per child
+ * besides the keys, and successive trees share the outlines of their common subtrees.
  */
 export class Outline {
   /** The encoded node, which holds the children's names and sizes. */
@@ -46,10 +47,11 @@ export class Outline {
   children(): readonly Subtree[] {
     const chunk = decodeChunk(this.#chunk);
     if (chunk.kind !== 'inner') return [];
-    return chunk.children.map(({ name, items, bytes }, i) => ({
+    return chunk.children.map(({ name, items, bytes, last }, i) => ({
       name,
       items,
       bytes,
+      last,
       level: chunk.level - 1,
       crc: this.#crcs[i] as number,
       lookahead: this.#lookaheads[i] as number,

@@ -1,4 +1,4 @@
-import { ByteWriter } from '../../codec/byte-writer.ts';
+import { ByteWriter, varintBytes } from '../../codec/byte-writer.ts';
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import { toHex } from '../../codec/hex.ts';
 import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
@@ -6,18 +6,12 @@ import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import { invariant } from '../../errors/invariant.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import { boundaryHash, isBoundaryAfter } from './boundary.ts';
-import {
-  ChunkKind,
-  childBytes,
-  inlineBytes,
-  LEAF_HEADER_BYTES,
-  varintBytes,
-  writeChild,
-  writeEntry,
-} from './chunk-codec.ts';
+import { ChunkKind, inlineBytes, LEAF_HEADER_BYTES, writeEntry } from './chunk-codec.ts';
 import { type ChunkMemory, unpooledMemory } from './chunk-memory.ts';
 import { NAME_BYTES, nameNewChunk } from './chunk-name.ts';
-import type { CheckpointFormat } from './format.ts';
+import { decodeFrontier, isBeforeFrontier } from './conversion.ts';
+import { type CheckpointFormat, maxInnerKeyBytes, type NodeSizes, sizesOf } from './format.ts';
+import { childBytes, type LastKey, writeChild } from './inner-chunk.ts';
 import { Outline, type Subtree } from './outline.ts';
 import { type CutChunk, cutSplitItem, splitChunkBytes, splitLength } from './split-item.ts';
 
@@ -33,6 +27,9 @@ export interface Tree {
 /** A node that is still being filled. */
 interface OpenNode {
   readonly writer: ByteWriter;
+  /** True for a leaf whose first key is before the frontier, and for an inner node whose first entry has a key. */
+  readonly isKeyed: boolean;
+  readonly sizes: NodeSizes;
   /** The number of children, or of items in a leaf. */
   count: number;
   items: number;
@@ -40,11 +37,12 @@ interface OpenNode {
   below: number;
   /** The child that was added last, for inner nodes. */
   child: Subtree | null;
-  /** Null for a leaf, and for a node with a child whose CRC costs a read. */
+  /** Null for a leaf, and for a node with a child from a tree on disk. */
   outline: Outline | null;
   /** The number of items in the tree up to the end of this node. */
   end: number;
-  /** The CRC-32 of a leaf's last key. */
+  /** A leaf's last key, and its CRC-32. */
+  lastKey: Uint8Array | null;
   crc: number;
 }
 
@@ -54,6 +52,7 @@ interface OpenNode {
  */
 export class TreeBuilder {
   readonly #format: CheckpointFormat;
+  readonly #frontier: Uint8Array | null;
   readonly #hasher: Hasher;
   readonly #memory: ChunkMemory;
   readonly #emit: (chunk: CutChunk) => void;
@@ -76,6 +75,7 @@ export class TreeBuilder {
     memory: ChunkMemory = unpooledMemory,
   ) {
     this.#format = format;
+    this.#frontier = decodeFrontier(format);
     this.#hasher = hasher;
     this.#memory = memory;
     this.#emit = emit;
@@ -108,7 +108,7 @@ export class TreeBuilder {
       next = chunks.next();
     }
     const bytes = 1 + varintBytes(length) + NAME_BYTES;
-    const node = this.#nodeFor(0, bytes);
+    const node = this.#leafFor(item.key, bytes);
     writeEntry(node.writer, { length, top: next.value });
     this.#onItemAdded(node, bytes, splitChunkBytes(length, this.#format), crc);
   }
@@ -122,15 +122,15 @@ export class TreeBuilder {
     const bytes = inlineBytes(item);
     if (bytes > this.#format.maxBytes - LEAF_HEADER_BYTES) return false;
     const crc = this.#acceptKey(item.key);
-    const node = this.#nodeFor(0, bytes);
+    const node = this.#leafFor(item.key, bytes);
     writeEntry(node.writer, item);
     this.#onItemAdded(node, bytes, 0, crc);
     return true;
   }
 
   /**
-   * Adds a subtree of an earlier tree with the same format, as if its items had been added, but emits none of its chunks. The subtree's
-   * items must be the next items to add, and the `lookahead` items after the subtree must be unchanged too. Returns false, and adds
+   * Adds a subtree of an earlier tree, as if its items had been added, but emits none of its chunks. Both formats must chunk them alike. The
+   * subtree's items must be the next items to add, and the `lookahead` items after the subtree must be unchanged too. Returns false, and adds
    * nothing, unless a node of the subtree's level starts here.
    */
   graft(subtree: Subtree): boolean {
@@ -164,24 +164,43 @@ export class TreeBuilder {
         const { name, items, bytes } = this.#top;
         return { top: name, items, bytes };
       }
-      if (node !== undefined) this.#closeNode(level, node);
+      if (node !== undefined) this.#closeNode(level, node, false);
     }
     return { top: null, items: 0, bytes: 0 };
   }
 
-  /** Returns the open node of a level, starting a new one if an entry of `bytes` would not fit. */
-  #nodeFor(level: number, bytes: number): OpenNode {
+  /** Returns the open leaf, starting a new one if an entry of `bytes` would not fit. */
+  #leafFor(key: Uint8Array, bytes: number): OpenNode {
+    return this.#closeIfFull(0, bytes) ?? this.#openNode(0, isBeforeFrontier(key, this.#frontier));
+  }
+
+  /** Closes the open node of a level if an entry of `bytes` would not fit. Returns the node if it stays open. */
+  #closeIfFull(level: number, bytes: number): OpenNode | undefined {
     const open = this.#openNodes[level];
-    if (open !== undefined) {
-      if (open.writer.length + bytes <= this.#format.maxBytes) return open;
-      this.#closeNode(level, open);
-    }
+    if (open === undefined || open.writer.length + bytes <= this.#format.maxBytes) return open;
+    this.#closeNode(level, open, /* mark: overflow-is-unsealed */ false);
+    return undefined;
+  }
+
+  #openNode(level: number, isKeyed: boolean): OpenNode {
     this.#writers[level] ??= new ByteWriter(this.#format.maxBytes);
     const writer = this.#writers[level].reset();
     if (level === 0) writer.u8(ChunkKind.leaf);
-    else writer.u8(ChunkKind.inner).u8(level);
+    else writer.u8(isKeyed ? ChunkKind.keyedInner : ChunkKind.inner).u8(level);
     const outline = level === 0 ? null : new Outline();
-    const node = { writer, count: 0, items: 0, below: 0, child: null, outline, end: 0, crc: 0 };
+    const node = {
+      writer,
+      isKeyed,
+      sizes: sizesOf(this.#format, isKeyed),
+      count: 0,
+      items: 0,
+      below: 0,
+      child: null,
+      outline,
+      end: 0,
+      lastKey: null,
+      crc: 0,
+    };
     this.#openNodes[level] = node;
     return node;
   }
@@ -190,13 +209,14 @@ export class TreeBuilder {
     leaf.count += 1;
     leaf.items += 1;
     leaf.below += below;
+    leaf.lastKey = this.#lastKey;
     leaf.crc = crc;
     leaf.end = this.#itemCount;
-    if (isBoundaryAfter(boundaryHash(crc, 0), bytes, leaf.writer.length, this.#format))
-      this.#closeNode(0, leaf);
+    if (isBoundaryAfter(boundaryHash(crc, 0), bytes, leaf.writer.length, leaf.sizes))
+      this.#closeNode(0, leaf, true);
   }
 
-  #closeNode(level: number, node: OpenNode): void {
+  #closeNode(level: number, node: OpenNode, isAtBoundary: boolean): void {
     this.#openNodes[level] = undefined;
     const { length: size } = node.writer;
     invariant(size > LEAF_HEADER_BYTES && size <= this.#format.maxBytes, 'a node is within its bounds');
@@ -208,15 +228,32 @@ export class TreeBuilder {
     const { crc } = node.child ?? node;
     outline?.close(bytes);
     const lookahead = this.#lookaheadEnd - end;
-    this.#addToParent({ name, items, bytes: below + size, level, crc, lookahead, outline }, end);
+    const last = node.isKeyed ? this.#describeLastKey(node, isAtBoundary) : undefined;
+    this.#addToParent({ name, items, bytes: below + size, last, level, crc, lookahead, outline }, end);
+  }
+
+  /** `isSealed` is stored, so it must not come from the lookahead, which is only an upper bound after a graft. */
+  #describeLastKey({ child, lastKey, crc }: OpenNode, isAtBoundary: boolean): LastKey | undefined {
+    if (lastKey === null) {
+      const last = child?.last;
+      return last && { ...last, isSealed: isAtBoundary && /* mark: sealed-last-child */ last.isSealed };
+    }
+    const maxBytes = maxInnerKeyBytes(this.#format);
+    const isTruncated = lastKey.length > maxBytes;
+    // The key is copied, because the parent may close many batches of items later.
+    const key = new Uint8Array(isTruncated ? lastKey.subarray(0, maxBytes) : lastKey);
+    return { key, crc, isTruncated, isSealed: isAtBoundary };
   }
 
   #addToParent(child: Subtree, end: number): void {
     const level = child.level + 1;
     this.#closedLevels = Math.max(this.#closedLevels, level);
-    const length = childBytes(child);
-    const parent = this.#nodeFor(level, length);
-    writeChild(parent.writer, child);
+    const parent =
+      this.#closeIfFull(level, childBytes(child, this.#openNodes[level]?.isKeyed === true)) ??
+      this.#openNode(level, child.last !== undefined);
+    const { writer, isKeyed, sizes } = parent;
+    const sizeBefore = writer.length;
+    writeChild(writer, child, isKeyed);
     parent.child = child;
     parent.count += 1;
     parent.items += child.items;
@@ -225,9 +262,10 @@ export class TreeBuilder {
     const { noBoundaryBelow } = child;
     if (noBoundaryBelow === undefined) parent.outline?.add(child);
     else parent.outline = null;
-    const size = parent.writer.length;
-    if (size < Math.max(this.#format.minBytes, noBoundaryBelow ?? 0)) return;
-    if (isBoundaryAfter(boundaryHash(child.crc, level), length, size, this.#format))
-      this.#closeNode(level, parent);
+    const size = writer.length;
+    const provenBytes = /* mark: proof-is-for-unkeyed */ isKeyed ? 0 : (noBoundaryBelow ?? 0);
+    if (size < Math.max(sizes.minBytes, provenBytes)) return;
+    if (isBoundaryAfter(boundaryHash(child.crc, level), size - sizeBefore, size, sizes))
+      this.#closeNode(level, parent, true);
   }
 }

@@ -10,6 +10,7 @@ export interface StoredBase {
   readonly time: number;
   readonly isReleased: boolean;
   top(): Subtree;
+  seek(key: Uint8Array): { readonly rank: number };
 }
 
 /** Consecutive items of a stored tree. */
@@ -36,6 +37,15 @@ export interface UnchangedRun {
   readonly from: number;
   to: number;
   readonly shift: number;
+}
+
+/** Returns the parts of a run outside the earlier snapshot's positions `from` to `to`, exclusive. */
+export function clipRun(run: UnchangedRun, from: number, to: number): UnchangedRun[] {
+  if (from >= to || run.to <= from || run.from >= to) return [run];
+  return [
+    { ...run, to: from },
+    { ...run, from: to },
+  ].filter((part) => part.from < part.to);
 }
 
 /** Compares the spans of a snapshot, given in order, with those of an earlier snapshot, or with the stored tree that they name. */

@@ -1,4 +1,5 @@
 import { DamagedChunk } from '../../building-blocks/checkpoint/damaged-chunk.ts';
+import type { NodeRef } from '../../building-blocks/checkpoint/expected-chunk.ts';
 import { type CheckpointFormat, DEFAULT_CHECKPOINT_FORMAT } from '../../building-blocks/checkpoint/format.ts';
 import type { Subtree } from '../../building-blocks/checkpoint/outline.ts';
 import type { CheckpointRoot } from '../../building-blocks/checkpoint/root.ts';
@@ -13,10 +14,11 @@ import type { Clock } from '../../ports/clock.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import type { PagedReads } from '../checked-plugins/service-hooks.ts';
 import { ChunkCache } from './chunk-cache.ts';
+import { ConversionSteps } from './conversion-steps.ts';
 import { copyItem, InitialView } from './initial-view.ts';
 import { isStackOverflow, SpeculativeReads } from './speculative-reads.ts';
 import { StoredSubtree } from './stored-subtree.ts';
-import { type ChunkSource, type NodeRef, StoredTree } from './stored-tree.ts';
+import { type ChunkSource, StoredTree } from './stored-tree.ts';
 import { changesBetween } from './tree-changes.ts';
 
 const NO_ITEMS = { top: null, items: 0, bytes: 0 } as const;
@@ -39,7 +41,7 @@ export interface StoredCheckpoint {
 export class CheckpointViews {
   /** Called during the read that finds damage, which may be within a call of the state machine. */
   onDamage: () => void = () => {};
-  /** The format of the checkpoint that was opened last, or null. */
+  /** The format of the checkpoint that was adopted last, or null. */
   format: CheckpointFormat | null = null;
   /** The chunks whose read has failed. The store may still claim to have them, so a repair reads them again, and prunes this set. */
   readonly suspects = new Set<ChunkName>();
@@ -47,6 +49,9 @@ export class CheckpointViews {
   readonly #source: ChunkSource;
   #initialItems: readonly SnapshotItem[] = [];
   readonly #openViews = new Set<StoredView>();
+  /** The tree of each checkpoint's view. A state machine may release a view before it is adopted. */
+  readonly #trees = new WeakMap<CheckpointView, StoredTree>();
+  readonly #conversion = new ConversionSteps((read) => this.probe(read));
   #damage: DamagedChunk | null = null;
   #coldReads = 0;
   #isProbing = false;
@@ -149,15 +154,32 @@ export class CheckpointViews {
    */
   open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
     if (checkpoint === null && this.#initialItems.length > 0) return new InitialView(this.#initialItems);
-    const view: StoredView = new StoredView(checkpoint, this.#openTree(checkpoint?.root ?? null), {
+    const tree = this.#openTree(checkpoint?.root ?? null);
+    const view: StoredView = new StoredView(checkpoint, tree, {
       lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
       earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#openEarlierTree(root),
       failed: (error) => this.report(error),
       released: () => this.#openViews.delete(view),
     });
     this.#openViews.add(view);
-    this.format = checkpoint?.root.format ?? this.format;
+    if (checkpoint !== null) this.#trees.set(view, tree);
     return view;
+  }
+
+  /** Records that the state machine has moved to a view. An open view alone proves nothing, because its install may still fail. */
+  adopt(view: CheckpointView): void {
+    const tree = this.#trees.get(view);
+    if (tree === undefined) return;
+    this.format = tree.format;
+    this.#conversion.follow(tree);
+  }
+
+  /**
+   * Returns the frontier that converts about `stepBytes` more of the adopted checkpoint to format 2, or `'all'` if no more than that is
+   * left. Returns null if no checkpoint was adopted, or if a read fails. The result is computed once for each adopted view.
+   */
+  nextFrontier(stepBytes: number): Uint8Array | 'all' | null {
+    return this.#conversion.nextFrontier(stepBytes);
   }
 
   /** Reads a checkpoint's root. Returns null if that chunk is missing or damaged, which is not recorded as damage. */
@@ -180,6 +202,7 @@ export class CheckpointViews {
     this.#damage = null;
     try {
       install();
+      this.adopt(view);
     } finally {
       for (const each of stale) each.release();
     }

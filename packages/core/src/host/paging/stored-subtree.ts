@@ -1,19 +1,26 @@
-import { childBytes } from '../../building-blocks/checkpoint/chunk-codec.ts';
+import type { NodeRef } from '../../building-blocks/checkpoint/expected-chunk.ts';
+import { sizesOf } from '../../building-blocks/checkpoint/format.ts';
+import {
+  ChildEntry,
+  childBytes,
+  INNER_HEADER_BYTES,
+  type LastKey,
+  maxChildBytes,
+} from '../../building-blocks/checkpoint/inner-chunk.ts';
 import { Outline, type Subtree } from '../../building-blocks/checkpoint/outline.ts';
 import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
-import type { InnerNode, NodeRef, StoredTree } from './stored-tree.ts';
+import type { InnerNode, StoredTree } from './stored-tree.ts';
 
-/** The size of an inner node's header, and the maximum size of its entry for one child, in bytes. */
-const INNER_HEAD_BYTES = 2;
-const MAX_CHILD_BYTES = 48;
-
-/** A subtree of a stored checkpoint, for a cutter to reuse. The CRC and the lookahead are not stored, so they are derived on demand. */
+/**
+ * A subtree of a stored checkpoint, for a cutter to reuse. Its CRC and its lookahead may cost reads, so they are derived on demand. The
+ * top of a tree has no entry and so no `last`, but its lookahead is infinite, so it is never grafted.
+ */
 export class StoredSubtree implements Subtree {
-  readonly name: ChunkName;
   readonly items: number;
   readonly bytes: number;
   readonly level: number;
   readonly noBoundaryBelow: number;
+  readonly keyedEntry: Uint8Array | undefined;
   readonly #tree: StoredTree;
   readonly #ref: NodeRef;
   /** The rank of the first item. */
@@ -22,14 +29,22 @@ export class StoredSubtree implements Subtree {
   #lookahead: number | undefined;
 
   constructor(tree: StoredTree, ref: NodeRef, start = 0, noBoundaryBelow = 0) {
-    this.name = ref.name;
     this.items = ref.items;
     this.bytes = ref.bytes;
     this.level = tree.levelOf(ref);
     this.noBoundaryBelow = noBoundaryBelow;
+    this.keyedEntry = ref instanceof ChildEntry ? ref.viewKeyedEntry() : undefined;
     this.#tree = tree;
     this.#ref = ref;
     this.#firstRank = start;
+  }
+
+  get name(): ChunkName {
+    return this.#ref.name;
+  }
+
+  get last(): LastKey | undefined {
+    return this.#ref instanceof ChildEntry ? this.#ref.last : undefined;
   }
 
   get crc(): number {
@@ -60,16 +75,17 @@ class StoredOutline extends Outline {
     this.#firstRank = start;
   }
 
-  /** The stored node went on after each child but the last, which proves that a node of at most that size class goes on there too. */
+  /** An unkeyed node went on after each child but the last, which proves that a node of at most that size class goes on there too. */
   override children(): readonly Subtree[] {
-    const { children, starts } = this.#tree.node(this.#ref) as InnerNode;
-    const { minBytes, targetBytes } = this.#tree.format;
-    let size = INNER_HEAD_BYTES;
+    const { children, starts, isKeyed } = (this.#tree.node(this.#ref) as InnerNode).inner;
+    const { minBytes, targetBytes } = sizesOf(this.#tree.format, /* mark: proof-sizes */ false);
+    let size = INNER_HEADER_BYTES;
     return children.map((child, i) => {
-      size += childBytes(child);
+      const start = this.#firstRank + (starts[i] as number);
+      if (isKeyed) return new StoredSubtree(this.#tree, child, start);
+      size += childBytes(child, false);
       const provesNothing = i === children.length - 1 || size < minBytes;
       const proven = size < targetBytes ? /* mark: boundary-proof */ targetBytes : Number.POSITIVE_INFINITY;
-      const start = this.#firstRank + (starts[i] as number);
       return new StoredSubtree(this.#tree, child, start, provesNothing ? 0 : proven);
     });
   }
@@ -78,12 +94,16 @@ class StoredOutline extends Outline {
 function lookaheadOf(tree: StoredTree, ref: NodeRef, start: number): number {
   const end = start + ref.items;
   if (end === tree.length) return Number.POSITIVE_INFINITY;
+  if (ref instanceof ChildEntry && ref.isSealed) return 0;
   // A leaf may have ended because the next item did not fit.
   if (tree.levelOf(ref) === 0) return /* mark: leaf-lookahead */ 1;
-  const { children, starts, size, level } = tree.node(ref) as InnerNode;
+  const { encoded, isKeyed, lastChild, level } = (tree.node(ref) as InnerNode).inner;
   // Any child would have fitted, so the node ended at a content-defined boundary.
-  if (size + /* mark: inner-lookahead */ MAX_CHILD_BYTES <= tree.format.maxBytes)
-    return lookaheadOf(tree, children.at(-1) as NodeRef, start + (starts.at(-1) as number));
+  if (
+    encoded.length + /* mark: inner-lookahead */ maxChildBytes(tree.format, isKeyed) <=
+    tree.format.maxBytes
+  )
+    return lookaheadOf(tree, lastChild, end - lastChild.items);
   const next = tree.nodeAt(end, level - 1).ref;
   return next.items + lookaheadOf(tree, next, end);
 }

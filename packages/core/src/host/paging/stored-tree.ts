@@ -9,8 +9,10 @@ import {
   type CheckedChunk,
   checkChunk,
   type ExpectedChunk,
+  type NodeRef,
 } from '../../building-blocks/checkpoint/expected-chunk.ts';
 import type { CheckpointFormat } from '../../building-blocks/checkpoint/format.ts';
+import type { ChildEntry, InnerChunk } from '../../building-blocks/checkpoint/inner-chunk.ts';
 import { decodeSplitItem } from '../../building-blocks/checkpoint/split-item.ts';
 import type { Tree } from '../../building-blocks/checkpoint/tree-builder.ts';
 import { ByteReader } from '../../codec/byte-reader.ts';
@@ -22,7 +24,7 @@ import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import type { ChunkCache } from './chunk-cache.ts';
 
-/** The estimated memory of a cached value, of one child of an inner node, of one entry of a leaf and of a remembered key, besides their bytes. */
+/** The estimated memory of a cached value, of a decoded reference to a child, of one entry of a node and of a remembered key, besides their bytes. */
 const VALUE_COST = 512;
 const CHILD_COST = 192;
 const ENTRY_COST = 16;
@@ -30,22 +32,23 @@ const KEY_COST = 224;
 /** A split item starts with the length of its key, in this many bytes. */
 const KEY_LENGTH_BYTES = 4;
 
-/** A parent's description of a leaf or an inner node. */
-export type NodeRef = Extract<ExpectedChunk, { readonly kind: 'node' }>;
+/** A node, and the rank of its first item. */
+interface NodePlace {
+  readonly ref: NodeRef;
+  readonly start: number;
+}
 
 interface DecodedNode {
   readonly name: ChunkName;
   readonly level: number;
-  /** The size of the chunk, in bytes. */
-  readonly size: number;
-  /** The keys that are not in this chunk, once they have been read: the first key of each child, or the key of each split item. */
+  /** The keys that are not in this chunk, once they have been read: the last key of each child, or the key of each split item. */
   readonly keys: (Uint8Array | undefined)[];
 }
 
 export interface InnerNode extends DecodedNode {
-  readonly children: readonly NodeRef[];
-  /** The number of this node's items before each child. */
-  readonly starts: readonly number[];
+  readonly inner: InnerChunk;
+  /** The children that searches have visited, so that their names are decoded only once. */
+  readonly visited: (ChildEntry | undefined)[];
 }
 
 export interface LeafNode extends DecodedNode {
@@ -73,6 +76,7 @@ export class StoredTree {
   readonly #source: ChunkSource;
   /** The leaf that a scan read last. Scans do not fill the cache, but they often ask for a leaf's items in several calls. */
   #lastScannedLeaf: LeafNode | null = null;
+  #lastScannedPlace: NodePlace | null = null;
 
   constructor({ top, items, bytes }: Tree, format: CheckpointFormat, source: ChunkSource) {
     this.format = format;
@@ -81,18 +85,18 @@ export class StoredTree {
     this.#source = source;
   }
 
-  /** Inner nodes hold no keys, so the search goes by the first key of each child. The value is a copy. */
+  /** Searches by the last key of each child. A key that the parent does not hold costs reads below that child. The value is a copy. */
   seek(key: Uint8Array): KeyPosition {
     if (this.top === null) return { rank: 0, value: undefined };
     let node = this.node(this.top, true);
     let rank = 0;
-    while ('children' in node) {
-      const child = this.#floorIndex(node, node.children.length, key);
-      rank += node.starts[child] as number;
-      node = this.node(node.children[child] as NodeRef, true);
+    while ('inner' in node) {
+      const child = this.#ceilingIndex(node, node.inner.count, key);
+      rank += node.inner.starts[child] as number;
+      node = this.node(this.#visitChild(node, child), true);
     }
-    const at = this.#floorIndex(node, node.leaf.items, key);
-    const order = compareBytes(this.#keyAt(node, at), key);
+    const at = this.#ceilingIndex(node, node.leaf.items, key);
+    const order = this.#compareKeyAt(node, at, key);
     if (order !== 0) return { rank: rank + at + (order < 0 ? 1 : 0), value: undefined };
     return { rank: rank + at, value: new Uint8Array(this.readItem(node.leaf.entryAt(at), true).value) };
   }
@@ -101,7 +105,7 @@ export class StoredTree {
   items(from: number, to: number): SnapshotItem[] {
     const items: SnapshotItem[] = [];
     for (let rank = from; rank < to; ) {
-      const { ref, start } = this.nodeAt(rank, 0);
+      const { ref, start } = this.#findScannedLeaf(rank);
       const { leaf } = this.node(ref) as LeafNode;
       for (const end = Math.min(to, start + leaf.items); rank < end; rank++) {
         const { key, value } = this.readItem(leaf.entryAt(rank - start));
@@ -112,16 +116,26 @@ export class StoredTree {
   }
 
   /** Returns the node of this level that holds the item `rank`, and the rank of the node's first item. */
-  nodeAt(rank: number, level: number): { readonly ref: NodeRef; readonly start: number } {
+  nodeAt(rank: number, level: number): NodePlace {
     let ref = this.top as NodeRef;
     let start = 0;
     while (this.levelOf(ref) > level) {
-      const { children, starts } = this.node(ref) as InnerNode;
-      const child = starts.findLastIndex((before) => start + before <= rank);
-      start += starts[child] as number;
-      ref = children[child] as NodeRef;
+      const { inner } = this.node(ref) as InnerNode;
+      const child = inner.indexOfRank(rank - start);
+      start += inner.starts[child] as number;
+      ref = inner.childAt(child);
     }
     return { ref, start };
+  }
+
+  /** Returns the first key of the first leaf that starts more than `bytes` after the leaf of `key`, or null if there is no such leaf. */
+  findKeyAfter(key: Uint8Array, bytes: number): Uint8Array | null {
+    const { rank } = this.seek(key);
+    if (rank === this.length) return null;
+    const offset = this.#measureToLeaf('items', rank).bytes;
+    const { items, leaf } = this.#measureToLeaf('bytes', offset + bytes);
+    const end = items + leaf.items;
+    return end === this.length ? null : this.#keyAt(this.node(this.nodeAt(end, 0).ref), 0);
   }
 
   levelOf(ref: NodeRef): number {
@@ -130,8 +144,10 @@ export class StoredTree {
 
   /** Returns the CRC-32 of the last key in a subtree. */
   lastKeyCrc(ref: NodeRef): number {
+    const { lastKeyCrc } = ref;
+    if (lastKeyCrc !== undefined) return lastKeyCrc;
     const node = this.node(ref);
-    if ('children' in node) return this.lastKeyCrc(node.children.at(-1) as NodeRef);
+    if ('inner' in node) return this.lastKeyCrc(node.inner.lastChild);
     return this.#source.hasher.crc32(this.#keyAt(node, node.leaf.items - 1));
   }
 
@@ -142,20 +158,17 @@ export class StoredTree {
     const cached = cache.get(name) as TreeNode | undefined;
     if (cached !== undefined) return cached;
     if (!keepsLeaf && this.#lastScannedLeaf?.name === name) return this.#lastScannedLeaf;
-    const { chunk, below, size } = this.#read(ref);
+    const { checked, size } = this.#read(ref);
+    const chunk = checked.chunk as Leaf | InnerChunk;
     if (chunk.kind === 'leaf') {
-      const node = { name, level: 0, size, keys: [], leaf: chunk };
-      const bytes = VALUE_COST + size + ENTRY_COST * chunk.items + CHILD_COST * below.length;
+      const node = { name, level: 0, keys: [], leaf: chunk };
+      const bytes = VALUE_COST + size + ENTRY_COST * chunk.items + CHILD_COST * chunk.splits.length;
       if (keepsLeaf) cache.add(name, node, bytes);
       else this.#lastScannedLeaf = node;
       return node;
     }
-    const children = below as readonly NodeRef[];
-    const starts = [0];
-    for (const { items } of children.slice(0, -1)) starts.push((starts.at(-1) as number) + items);
-    const level = (children[0]?.level as number) + 1;
-    const node = { name, level, size, keys: [], children, starts };
-    cache.add(name, node, VALUE_COST + CHILD_COST * children.length);
+    const node = { name, level: chunk.level, keys: [], inner: chunk, visited: [] };
+    cache.add(name, node, VALUE_COST + size + 2 * ENTRY_COST * chunk.count);
     return node;
   }
 
@@ -173,24 +186,63 @@ export class StoredTree {
     return item;
   }
 
-  /** Returns the index of the last child or entry whose key is at most `key`, or 0 if there is none. */
-  #floorIndex(node: TreeNode, count: number, key: Uint8Array): number {
+  #findScannedLeaf(rank: number): NodePlace {
+    const last = this.#lastScannedPlace;
+    if (last !== null && last.start <= rank && rank < last.start + last.ref.items) return last;
+    this.#lastScannedPlace = this.nodeAt(rank, 0);
+    return this.#lastScannedPlace;
+  }
+
+  /** Returns the leaf at a position in the tree, or else the last leaf, with the totals of the subtrees before it. */
+  #measureToLeaf(unit: 'items' | 'bytes', position: number): { leaf: NodeRef; items: number; bytes: number } {
+    const before = { items: 0, bytes: 0 };
+    let ref = this.top as NodeRef;
+    while (this.levelOf(ref) > 0) {
+      const { inner } = this.node(ref) as InnerNode;
+      ref = inner.childAt(0);
+      for (let next = 1; next < inner.count && before[unit] + ref[unit] <= position; next++) {
+        before.items += ref.items;
+        before.bytes += ref.bytes;
+        ref = inner.childAt(next);
+      }
+    }
+    return { leaf: ref, ...before };
+  }
+
+  #visitChild(node: InnerNode, at: number): ChildEntry {
+    let child = node.visited[at];
+    if (child === undefined) {
+      child = node.inner.childAt(at);
+      node.visited[at] = child;
+      this.#source.cache.grow(node.name, node, CHILD_COST);
+    }
+    return child;
+  }
+
+  /** Returns the index of the first child or entry whose key is at least `key`, or the last index if there is none. */
+  #ceilingIndex(node: TreeNode, count: number, key: Uint8Array): number {
     let low = 0;
     for (let high = count - 1; low < high; ) {
-      const middle = (low + high + 1) >> 1;
-      if (compareBytes(this.#keyAt(node, middle), key) <= 0) low = middle;
-      else high = middle - 1;
+      const middle = (low + high) >> 1;
+      if (this.#compareKeyAt(node, middle, key) < 0) low = middle + 1;
+      else high = middle;
     }
     return low;
   }
 
-  /** Returns the key of a leaf's entry, or the first key of an inner node's child. */
+  #compareKeyAt(node: TreeNode, at: number, key: Uint8Array): number {
+    const chunk = 'inner' in node ? node.inner : node.leaf;
+    return chunk.compareKeyAt(at, key) ?? compareBytes(this.#keyAt(node, at), key);
+  }
+
+  /** Returns the key of a leaf's entry, or the last key of an inner node's child. */
   #keyAt(node: TreeNode, at: number): Uint8Array {
     const remembered = node.keys[at];
     if (remembered !== undefined) return remembered;
     let found: Uint8Array;
-    if ('children' in node) {
-      found = this.#keyAt(this.node(node.children[at] as NodeRef), 0);
+    if ('inner' in node) {
+      const child = this.node(node.inner.childAt(at));
+      found = this.#keyAt(child, ('inner' in child ? child.inner.count : child.leaf.items) - 1);
     } else {
       const entry = node.leaf.entryAt(at);
       if ('key' in entry) return entry.key;
@@ -215,7 +267,7 @@ export class StoredTree {
   }
 
   *#readSegments(expected: ExpectedChunk): Generator<Uint8Array, void> {
-    const { chunk, below } = this.#read(expected);
+    const { chunk, below } = this.#read(expected).checked;
     if (chunk.kind === 'segment') yield chunk.bytes;
     for (const child of below) yield* this.#readSegments(child);
   }
@@ -228,13 +280,13 @@ export class StoredTree {
     }
   }
 
-  #read(expected: ExpectedChunk): CheckedChunk & { readonly size: number } {
+  #read(expected: ExpectedChunk): { readonly checked: CheckedChunk; readonly size: number } {
     const found = this.#source.read(expected.name);
     if (found === null) return this.#fail(new DamagedChunk(expected.name, 'it is missing or damaged'));
     // A cached view of a larger buffer would hold memory that the cache does not count.
     const bytes = found.buffer.byteLength > found.length ? new Uint8Array(found) : found;
     try {
-      return { ...checkChunk(bytes, expected, this.format, this.#source.hasher), size: bytes.length };
+      return { checked: checkChunk(bytes, expected, this.format, this.#source.hasher), size: bytes.length };
     } catch (error) {
       if (error instanceof DamagedChunk) this.#fail(error);
       throw error;

@@ -1,8 +1,10 @@
 import type { LeafEntry } from '../../building-blocks/checkpoint/chunk-codec.ts';
+import type { NodeRef } from '../../building-blocks/checkpoint/expected-chunk.ts';
+import { ChildEntry } from '../../building-blocks/checkpoint/inner-chunk.ts';
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import type { ItemChange } from '../../contracts/machine/checkpoint-view.ts';
 import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
-import type { NodeRef, StoredTree } from './stored-tree.ts';
+import type { StoredTree } from './stored-tree.ts';
 
 /** The rest of a tree in key order, as subtrees and entries. */
 class TreeCursor {
@@ -19,8 +21,15 @@ class TreeCursor {
     return this.#stack.length === 0;
   }
 
+  /** Returns true if the same subtree or split item comes next in both cursors. */
+  hasSameNext(other: TreeCursor): boolean {
+    const [own, others] = [this.#stack.at(-1), other.#stack.at(-1)];
+    if (own instanceof ChildEntry && others instanceof ChildEntry) return own.hasSameName(others);
+    return this.#name !== null && this.#name === other.#name;
+  }
+
   /** The hash of the next subtree or split item, or null for anything else. */
-  get name(): string | null {
+  get #name(): string | null {
     const next = this.#stack.at(-1);
     if (next === undefined || 'key' in next) return null;
     return 'top' in next ? next.top : next.name;
@@ -35,7 +44,7 @@ class TreeCursor {
   /** Replaces the next subtree with its children. */
   descend(): void {
     const node = this.#tree.node(this.#stack.pop() as NodeRef);
-    const below = 'children' in node ? node.children : node.leaf.entries;
+    const below = 'inner' in node ? node.inner.children : node.leaf.entries;
     for (const each of below.toReversed()) this.#stack.push(each);
   }
 
@@ -57,7 +66,7 @@ class TreeCursor {
 export function* changesBetween(from: StoredTree, to: StoredTree): Generator<ItemChange, void> {
   const [before, after] = [new TreeCursor(from), new TreeCursor(to)];
   while (!before.isEmpty || !after.isEmpty) {
-    if (before.name !== null && before.name === after.name) {
+    if (before.hasSameNext(after)) {
       before.skip();
       after.skip();
       continue;
