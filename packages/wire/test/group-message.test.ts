@@ -261,6 +261,13 @@ describe('group messages', () => {
     expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
   });
 
+  it('report a requested checkpoint in an optional field', () => {
+    const body = { ...EXAMPLES['checkpoint-report'], cut: null, wanted: 0, failed: null, requested: 700 };
+    const hex = '0defbeaddec201071801200260bc05';
+    expect(Buffer.from(encode(0xdeadbeef, body)).toString('hex')).toBe(hex);
+    expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
+  });
+
   it('report a stall in optional fields', () => {
     const body = { ...EXAMPLES.presence, discovered: [], permitted: false, stalled: true, applied: 700 };
     const hex = '0defbeaddec202070801280130bc05';

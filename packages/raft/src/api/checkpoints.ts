@@ -62,6 +62,11 @@ export interface CheckpointStatus {
   readonly waiting: Cursor | null;
   /** The root hashes that this leader has received for the checkpoint that awaits agreement. Empty on other nodes. */
   readonly reports: readonly RootReport[];
+  /**
+   * The index of the newest checkpoint that `take` has returned in this process. A leader also counts the calls on the other members.
+   * Absent if there is none.
+   */
+  readonly requested?: Index;
   /** The log has been compacted up to and including this index. */
   readonly pruned: Index;
   /** The reason why this node's state is quarantined, or null. */

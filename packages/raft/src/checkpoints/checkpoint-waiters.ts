@@ -8,7 +8,15 @@ interface Waiter {
 
 /** The callers on this node that wait for a checkpoint. */
 export class CheckpointWaiters {
+  /** The index of the newest checkpoint that a caller has received, or 0. */
+  takenIndex = 0 as Index;
   readonly #waiting = new Set<Waiter>();
+  readonly #onTaken: () => void;
+
+  /** @param onTaken called when `takenIndex` has risen. */
+  constructor(onTaken: () => void) {
+    this.#onTaken = onTaken;
+  }
 
   /** The highest index that a waiter needs in a checkpoint, or 0. */
   get wantedIndex(): Index {
@@ -24,13 +32,22 @@ export class CheckpointWaiters {
         settle: (error, anchor) => {
           this.#waiting.delete(take);
           unsubscribe();
-          if (anchor !== null) resolve(anchor);
+          if (anchor !== null) resolve(this.noteTaken(anchor));
           else reject(error);
         },
       };
       const unsubscribe = onAbort([signal], () => take.settle(callAbortedError('none'), null));
       this.#waiting.add(take);
     });
+  }
+
+  /** Records that a caller receives the checkpoint, and returns it. */
+  noteTaken(anchor: Anchor): Anchor {
+    if (anchor.at.index > this.takenIndex) {
+      this.takenIndex = anchor.at.index;
+      this.#onTaken();
+    }
+    return anchor;
   }
 
   /** Resolves waiters with a checkpoint that is agreed and completely stored. */

@@ -108,7 +108,7 @@ export class Checkpointer {
   readonly #pruner: Pruner;
   readonly #quarantine: Quarantine;
   readonly #unsavedStates: UnsavedStates;
-  readonly #waiters = new CheckpointWaiters();
+  readonly #waiters = new CheckpointWaiters(() => this.#deps.context.wake());
   #checkpointsInLog: CheckpointsInLog;
   /** The last checkpoint that this node computed and stored. */
   #lastOwnCheckpoint: Anchor | null = null;
@@ -427,7 +427,8 @@ export class Checkpointer {
     const { newest } = this.#keptCheckpoints;
     const { markerIndex } = this.#checkpointsInLog;
     const lastChangeIndex = Math.max(this.#checkpointsInLog.lastChangeIndex, this.#rewriteFromIndex);
-    if (newest !== null && newest.at.index >= lastChangeIndex) return Promise.resolve(newest);
+    if (newest !== null && newest.at.index >= lastChangeIndex)
+      return Promise.resolve(this.#waiters.noteTaken(newest));
     // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
     const wanted =
       markerIndex < lastChangeIndex || this.#isCheckpointExpected() ? lastChangeIndex : markerIndex + 1;
@@ -450,6 +451,7 @@ export class Checkpointer {
         : null;
     const { leads } = this.#deps.context.consensus;
     const { divergenceAlarm } = this;
+    const requested = Math.max(this.#waiters.takenIndex, this.#deps.reports.requestedIndex) as Index;
     const reports = openMarker !== null && leads ? [...this.#deps.reports.rootsAt(openMarker.at.index)] : [];
     return {
       kept: this.#keptCheckpoints.manifests,
@@ -461,6 +463,7 @@ export class Checkpointer {
         incarnation: memberIncarnation(key),
         root,
       })),
+      ...(requested === 0 ? {} : { requested }),
       pruned: this.#pruner.prunedThrough,
       diverged: this.#quarantine.reason?.message ?? null,
       ...(divergenceAlarm === null ? {} : { divergenceAlarm }),
@@ -612,6 +615,7 @@ export class Checkpointer {
       format: CHECKPOINT_VERSION,
       wanted: wanted > markerIndex ? wanted : (0 as Index),
       ...(isWriting ? { progress: progress.bytes } : {}),
+      ...(this.#waiters.takenIndex === 0 ? {} : { requested: this.#waiters.takenIndex }),
       ...(gaveUp ? { gaveUp: openMarker.at.index } : {}),
       ...this.#deps.machineReport(),
     };

@@ -12,6 +12,7 @@ function isSameReport(a: CheckpointReport | null, b: CheckpointReport): boolean 
     a.convertTo === b.convertTo &&
     a.machine === b.machine &&
     a.wanted === b.wanted &&
+    a.requested === b.requested &&
     a.gaveUp === b.gaveUp &&
     (a.progress === undefined) === (b.progress === undefined) &&
     isSameFailure(a.failed, b.failed)
@@ -37,6 +38,8 @@ interface ReceivedReport {
  * report carries the progress.
  */
 export class MemberReports {
+  /** The highest `requested` index of any report. It outlasts the report, because a member may stop right after its request. */
+  requestedIndex = 0;
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
   readonly #intervalMs: number;
   #lastRecipient: MemberKey | null = null;
@@ -96,6 +99,7 @@ export class MemberReports {
   store(from: MemberKey, report: CheckpointReport): void {
     this.#forgetOtherTerms();
     this.#receivedReports.set(from, { report, isCurrent: true });
+    this.requestedIndex = Math.max(this.requestedIndex, report.requested ?? 0);
   }
 
   /** Drops a member's report. */

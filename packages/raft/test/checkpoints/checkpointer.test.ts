@@ -558,6 +558,20 @@ describe('a requested checkpoint', () => {
     expect(world.markers()).toHaveLength(1);
   });
 
+  it("shows in the leader's status, also if the follower had it already", async () => {
+    const world = await createGrownWorld();
+    await world.sim.runFor(2_000);
+    const [leader, follower] = [world.at(0).checkpointer, world.at(1).checkpointer];
+    expect(leader.status().requested).toBeUndefined();
+    for (const markerCount of [1, 2]) {
+      const { at } = await world.sim.complete(follower.take());
+      world.command();
+      await world.sim.runFor(100);
+      expect(world.markers()).toHaveLength(markerCount);
+      expect(leader.status().requested).toBe(at.index);
+    }
+  });
+
   it('fails without agreement, on abort, and when the group ends', async () => {
     const world = new CheckpointerWorld(3);
     for (const [i, node] of world.nodes.entries()) node.divergentData = `${i}`;

@@ -2092,6 +2092,9 @@ export namespace smalti {
                 /** CheckpointReport convertTo. */
                 convertTo: string;
 
+                /** CheckpointReport requested. */
+                requested: number;
+
                 /**
                  * Creates a new CheckpointReport instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2156,6 +2159,9 @@ export namespace smalti {
 
                     /** CheckpointReport convertTo */
                     convertTo?: (string|null);
+
+                    /** CheckpointReport requested */
+                    requested?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

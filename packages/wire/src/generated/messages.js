@@ -3073,6 +3073,7 @@ export const smalti = $root.smalti = (() => {
                 CheckpointReport.prototype.progress = 0;
                 CheckpointReport.prototype.gaveUp = 0;
                 CheckpointReport.prototype.convertTo = "";
+                CheckpointReport.prototype.requested = 0;
 
                 CheckpointReport.create = function(properties) {
                     return new CheckpointReport(properties);
@@ -3107,6 +3108,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(80).uint64(message.gaveUp);
                     if (message.convertTo != null && $Object.hasOwnProperty.call(message, "convertTo") && message.convertTo !== "")
                         writer.uint32(90).string(message.convertTo);
+                    if (message.requested != null && $Object.hasOwnProperty.call(message, "requested") && (typeof message.requested === "object" ? message.requested.low || message.requested.high : message.requested !== 0))
+                        writer.uint32(96).uint64(message.requested);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3237,6 +3240,15 @@ export const smalti = $root.smalti = (() => {
                                     message.convertTo = value;
                                 else
                                     delete message.convertTo;
+                                continue;
+                            }
+                        case 12: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.requested = value;
+                                else
+                                    delete message.requested;
                                 continue;
                             }
                         }

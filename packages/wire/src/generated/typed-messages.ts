@@ -277,6 +277,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         progress: raw.progress || undefined,
         gaveUp: (raw.gaveUp || undefined) as Index | undefined,
         convertTo: raw.convertTo || undefined,
+        requested: (raw.requested || undefined) as Index | undefined,
       };
     }
     case 'greeting': {
@@ -405,7 +406,7 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
     case 'member-reply':
       return smalti.group.v1.MemberReply.encode(body as object, writer.uint32(186).fork()).ldelim();
     case 'checkpoint-report':
-      return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum, progress: body.progress, gaveUp: body.gaveUp, convertTo: body.convertTo } as object, writer.uint32(194).fork()).ldelim();
+      return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum, progress: body.progress, gaveUp: body.gaveUp, convertTo: body.convertTo, requested: body.requested } as object, writer.uint32(194).fork()).ldelim();
     case 'greeting':
       return smalti.group.v1.Greeting.encode({ knownMark: body.known?.number, knownNonce: bytesOf(body.known?.nonce), term: body.term, founders: body.founders, machine: body.machine, ephemeral: body.ephemeral } as object, writer.uint32(242).fork()).ldelim();
     case 'mark':
@@ -711,6 +712,8 @@ export interface CheckpointReport {
    * ready. Empty if the sender does not use paging.
    */
   readonly convertTo?: string | undefined;
+  /** The index of the newest checkpoint that a caller on the sender has requested and received, or 0. The leader archives it. */
+  readonly requested?: Index | undefined;
 }
 
 /** The answer to a vote or a pre-vote. */
