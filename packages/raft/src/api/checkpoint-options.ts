@@ -45,7 +45,7 @@ export interface CheckpointOptions {
   readonly store: SnapshotStore;
   /**
    * A checkpoint is due after this many bytes of log. At least 4 KiB. Default 64 MiB, or half the size of the last checkpoint if that is
-   * more, which bounds write amplification.
+   * more, which bounds write amplification. By default, a paged node also requests one after 8 MiB if few keys have changed.
    */
   readonly everyBytes?: number;
   /**
@@ -62,7 +62,8 @@ export interface CheckpointOptions {
   readonly fullEveryMs?: number;
   /**
    * How many bytes of log are kept before the newest checkpoint, for slightly lagging followers. The log is always kept back to the
-   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB.
+   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB. By default, a paged node also keeps as much log as half
+   * its state, up to 256 MiB.
    */
   readonly keepBytes?: number;
   /**
@@ -94,8 +95,8 @@ export interface PagingOptions {
   /** The limit of the cache of chunks, in bytes. Default 64 MiB. */
   readonly cacheBytes?: number;
   /**
-   * The bytes of changes in memory above which the node requests a checkpoint. At twice this size, applying waits for one. At least
-   * 4 KiB. Default 16 MiB.
+   * The bytes of changes in memory above which the node requests a checkpoint. Applying then slows down, so that the changes stay within
+   * twice this size, or four times in a catch-up. At least 4 KiB. Default 16 MiB.
    */
   readonly overlayBytes?: number;
 }
@@ -111,6 +112,8 @@ export interface ResolvedCheckpointOptions extends Required<Omit<CheckpointOptio
   readonly paging: ResolvedPaging | null;
   /** Whether the log may be compacted. False if the log is durable but the checkpoints might not survive a restart. */
   readonly compactsLog: boolean;
+  /** Whether the log that is kept grows with the size of the state. */
+  readonly keepsLogByState: boolean;
   /** Which thresholds were left at their defaults. These grow with the size of the state. */
   readonly scalesWithState: { readonly bytes: boolean; readonly entries: boolean };
 }
@@ -185,6 +188,7 @@ export function resolveCheckpointOptions(
     everyMs: checkInteger('everyMs', given.everyMs ?? 3_600_000, 1),
     fullEveryMs: checkInteger('fullEveryMs', given.fullEveryMs ?? 21_600_000, 1),
     scalesWithState: { bytes: given.everyBytes === undefined, entries: given.everyEntries === undefined },
+    keepsLogByState: paging !== null && given.keepBytes === undefined,
     keepBytes: checkInteger('keepBytes', given.keepBytes ?? 16 * MIB, 0),
     cutBytesPerSecond: checkInteger(
       'cutBytesPerSecond',

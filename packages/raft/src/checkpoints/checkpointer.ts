@@ -35,7 +35,6 @@ import type { MemberReports } from '../members/member-reports.ts';
 import { Agreement } from './agreement.ts';
 import type { CapturedState } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
-import { CheckpointWriter } from './checkpoint-writer.ts';
 import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
 import { findLostChunks } from './chunk-check.ts';
 import type { RepairPort } from './damage-repair.ts';
@@ -46,6 +45,7 @@ import { Pager, type PagerDeps } from './pager.ts';
 import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
 import { UnsavedStates } from './unsaved-states.ts';
+import { CheckpointWriter } from './writer/checkpoint-writer.ts';
 
 /** The dependencies of the checkpointer. */
 export interface CheckpointerDeps {
@@ -73,7 +73,7 @@ export interface CheckpointerDeps {
   quarantine(why: QuarantineReason | null): void;
   emit(event: CheckpointEvent): void;
   /** Required if `options.paging` is set. */
-  readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture'>;
+  readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture' | 'isOnline' | 'boundsReplay'>;
   /** Connects the repair of a damaged state to the installer and the sync sessions. */
   readonly repair: RepairPort;
 }
@@ -194,6 +194,7 @@ export class Checkpointer {
       driver,
       log: deps.log,
       kept: this.#keptCheckpoints,
+      ...(options.keepsLogByState && { stateBytes: () => store.manifests().at(-1)?.bytes ?? 0 }),
       safeToPrune: () => (options.compactsLog ? deps.safeToPrune() : null),
     });
     this.#quarantine = new Quarantine(options.divergenceSpan, {
@@ -232,13 +233,23 @@ export class Checkpointer {
 
   #applyMarker(entry: Entry): void {
     const at = { index: entry.index, term: entry.term };
+    const { fullEveryMs } = this.#deps.options;
+    const isNewPeriod =
+      Math.floor(entry.stamp / fullEveryMs) !== Math.floor(this.#checkpointsInLog.markerTime / fullEveryMs);
+    if (isNewPeriod) this.#writer.requestFullPass();
     this.pager?.onMarkerApplied();
     let marker: Marker | null = null;
     let captured: CapturedState;
+    let toCheck: CapturedState | null = null;
     try {
       marker = decodeMarker(payloadOf(entry));
       captured = this.#deps.capture(marker, entry);
+      if (this.#needsCheck(captured)) {
+        toCheck = captured;
+        captured = this.#deps.capture(marker, entry);
+      }
     } catch (error) {
+      toCheck?.release();
       const why = `${marker === null ? '' : 'cannot take a snapshot of the state machine: '}${(error as Error).message}`;
       this.#warn(`skipping the checkpoint at entry ${at.index}: ${why}`);
       this.#checkpointsInLog.marker(marker, at);
@@ -252,10 +263,17 @@ export class Checkpointer {
     if (root !== null) this.#lastOwnCheckpoint = { at, root };
     if (root !== null && this.pager !== null && this.#quarantine.reason === null) {
       this.pager.replayed(captured, root);
-      if (captured.machine?.isPaged !== true) this.#writer.requestFullPass();
+      // The machine has taken over a view that was not made from its own data.
+      this.#writer.requestFullPass();
     }
     if (root !== null || this.#quarantine.reason !== null || this.#closed) captured.release();
-    else this.#writer.enqueue(captured);
+    else this.#writer.enqueue(captured, toCheck);
+  }
+
+  /** Returns true if this snapshot's checkpoint will be written, and must be compared with all items of a paged machine's own data. */
+  #needsCheck({ at, machine }: CapturedState): boolean {
+    if (this.pager === null || machine?.isPaged === true || !this.#writer.isCheckDue) return false;
+    return this.#keptCheckpoints.agreedAt(at) === null && !this.isQuarantined && !this.#closed;
   }
 
   #onCheckpointFailed(at: Cursor, why: string): void {
@@ -307,6 +325,10 @@ export class Checkpointer {
 
   /** Returns why the agreed checkpoint may not be installed yet, or null. Every install asks before each of its steps. */
   refuseInstall(agreed: Anchor): string | null {
+    // Only a quarantine keeps reads from going back in time.
+    const isPassed = !this.isQuarantined && agreed.at.index <= this.#deps.context.applied().index;
+    if (this.pager !== null && /* mark: install-is-ahead */ isPassed)
+      return `this node has already applied entry ${agreed.at.index}`;
     // Do not delete the differing checkpoint here: the deletion could follow the install's commit, and remove the agreed one instead.
     this.#saveDiffering(agreed);
     if (this.#unsavedStates.isEmpty) return null;
@@ -603,7 +625,7 @@ export class Checkpointer {
     const wanted = Math.max(
       this.#waiters.wantedIndex,
       this.#rewriteFromIndex,
-      this.pager?.wantsMarker === true ? markerIndex + 1 : 0,
+      this.pager?.wantsMarker(this.#checkpointsInLog) === true ? markerIndex + 1 : 0,
     ) as Index;
     const { progress } = this.#writer;
     const isWriting = openMarker !== null && progress !== null && sameCursor(progress.at, openMarker.at);
@@ -629,10 +651,7 @@ export class Checkpointer {
 
   /** Returns true if the checkpoint at log position `at` is stored on this node, or is being computed. */
   #isStoredOrWriting(at: Cursor): boolean {
-    const { progress, waiting } = this.#writer;
-    return [this.#lastOwnCheckpoint?.at, progress?.at, waiting].some(
-      (each) => each != null && sameCursor(each, at),
-    );
+    return isAnchorAt(this.#lastOwnCheckpoint, at) || this.#writer.has(at);
   }
 }
 

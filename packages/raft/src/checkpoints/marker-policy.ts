@@ -40,6 +40,13 @@ export const REQUEST_GAP_MS = 1_000;
  */
 const MIN_LOG_SHARE = 1 / 2;
 
+/** A replay below this size is not worth a checkpoint. Each entry adds a fixed cost to its bytes. */
+const MIN_REPLAY_BYTES = 8 * 1024 * 1024;
+const REPLAY_ENTRY_BYTES = 512;
+/** The cost of a checkpoint in bytes of replay, for each byte of the overlay and for each byte that it reads without a view. */
+const OVERLAY_COST_FACTOR = 8;
+const VIEWLESS_COST_SHARE = 1 / 4;
+
 /**
  * Returns the milliseconds until a checkpoint marker entry is due, or 0 if it is due now.
  *
@@ -57,6 +64,24 @@ export function msUntilMarker(rules: MarkerRules, view: MarkerView): number {
   const everyMs = hasChanged ? Math.min(rules.everyMs, rules.fullEveryMs) : rules.fullEveryMs;
   const byTime = Math.max(0, view.markerTime + everyMs - view.groupTime);
   return wanted <= markerIndex ? byTime : Math.min(byTime, msUntilRequestedMarker(view));
+}
+
+/**
+ * Returns true if a paged node's checkpoint would cost little beside the replay of the log since the last marker. That is the case for
+ * writes to a few hot keys, which never fill the overlay.
+ *
+ * @param viewlessBytes the bytes that the last checkpoint has read if it could not reuse a view, or else 0.
+ */
+export function isCheckpointCheap(
+  log: Pick<MarkerView, 'bytes' | 'entries'>,
+  overlayBytes: number,
+  viewlessBytes: number,
+): boolean {
+  const replayBytes = log.bytes + REPLAY_ENTRY_BYTES * log.entries;
+  return (
+    replayBytes >=
+    Math.max(MIN_REPLAY_BYTES, OVERLAY_COST_FACTOR * overlayBytes, VIEWLESS_COST_SHARE * viewlessBytes)
+  );
 }
 
 function isLogLong({ bytes, stateBytes }: MarkerView): boolean {

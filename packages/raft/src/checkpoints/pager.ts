@@ -15,11 +15,11 @@ import { votersOf } from '../engine/state/quorum.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { CapturedState } from './capture.ts';
 import { verifyChunks } from './chunk-check.ts';
+import { isCheckpointCheap, type MarkerView } from './marker-policy.ts';
+import { MAX_OVERLAY_FACTOR, OverlayPace } from './overlay-pace.ts';
 
-/** Applying waits for a checkpoint once the overlay exceeds its limit by this factor. */
-const PAUSE_FACTOR = 2;
-/** While no checkpoint can be written, the node applies entries up to this factor, because one of them may let it free disk space. */
-const STUCK_PAUSE_FACTOR = 4;
+/** The interval at which a waiting applier is checked while a checkpoint's progress grows with time, in milliseconds. */
+const PACE_POLL_MS = 50;
 /** The delay before a failed private checkpoint is retried, in milliseconds. */
 const RETRY_MS = 5_000;
 
@@ -32,22 +32,33 @@ export interface PagerDeps {
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped' | 'advance' | 'fail'>;
   /** Takes a snapshot of the state machine at the applied index, for a private checkpoint. @throws any error from the machine. */
   capture(): CapturedState;
+  isOnline(): boolean;
+  /** Returns true if the node may request checkpoints only to shorten the replay after a restart. */
+  boundsReplay(): boolean;
 }
 
 /** The members of `CheckpointWriter` that the pager uses. */
 interface PagerWriter {
   readonly isIdle: boolean;
   readonly waitsForSpace: boolean;
+  readonly running: { readonly progress: number; readonly advancesWithTime: boolean } | null;
+  readonly viewlessBytes: number;
   enqueue(captured: CapturedState): void;
 }
 
 /**
  * Bounds the overlay of a paged state machine: the changes that it holds in memory because no checkpoint on disk has them yet. If the
- * group's checkpoints do not come in time, the pager writes a private one, which has no manifest and gets no vote.
+ * group's checkpoints do not come in time, the pager writes a private one, which has no manifest and gets no vote. While a checkpoint
+ * runs, the pager slows applying to its pace. Appends and proposals never wait, so a node slows only its own callers.
  */
 export class Pager {
   readonly #deps: PagerDeps;
   readonly #getWriter: () => PagerWriter;
+  readonly #pace: OverlayPace;
+  /** An estimate of the part of the overlay that the newest snapshot has, in bytes. */
+  #capturedBytes = 0;
+  /** True if a private checkpoint has begun since the last marker. It does not shorten the replay after a restart. */
+  #hasPrivateCheckpoint = false;
   #isApplyPaused = false;
   #isFailing = false;
   /** No private checkpoint starts before this time. */
@@ -65,6 +76,7 @@ export class Pager {
   constructor(deps: PagerDeps, writer: () => PagerWriter) {
     this.#deps = deps;
     this.#getWriter = writer;
+    this.#pace = new OverlayPace(deps.paging.overlayBytes);
     deps.paging.views.onDamage = () => deps.context.wake();
   }
 
@@ -83,14 +95,35 @@ export class Pager {
     return this.#isFailing;
   }
 
-  /** True if this node needs a checkpoint marker to free its overlay. */
-  get wantsMarker(): boolean {
-    return !this.#isMarkerUnused && this.#getWriter().isIdle && this.#overlayExceeds(1);
+  /** Returns true if this node needs a checkpoint marker, to free its overlay or to bound the log that a restart replays. */
+  wantsMarker(log: Pick<MarkerView, 'bytes' | 'entries' | 'markerIndex' | 'lastChangeIndex'>): boolean {
+    const { isIdle, viewlessBytes } = this.#getWriter();
+    if (isIdle && !this.#isMarkerUnused && this.#isOverLimit()) return true;
+    if (this.#isFailing || log.lastChangeIndex <= log.markerIndex) return false;
+    if (this.#hasPrivateCheckpoint) return true;
+    return isIdle && isCheckpointCheap(log, this.#overlayBytes(), viewlessBytes) && this.#deps.boundsReplay();
   }
 
   /** Called when a checkpoint marker entry is applied. */
   onMarkerApplied(): void {
-    this.#isMarkerUnused = this.#overlayExceeds(1);
+    this.#isMarkerUnused = this.#isOverLimit();
+    this.#capturedBytes = this.#overlayBytes();
+    this.#hasPrivateCheckpoint = false;
+  }
+
+  /** Allows a larger overlay until this node has caught up. */
+  beginCatchUp(): void {
+    this.#pace.enter('offline', 0, null);
+  }
+
+  /** Called when a checkpoint starts to store its chunks, also for a retry. */
+  onPassStarted(): void {
+    this.#pace.beginRamp(this.#overlayBytes(), this.#capturedBytes);
+  }
+
+  /** Called when the running checkpoint has advanced. */
+  onProgress(): void {
+    if (this.#isApplyPaused && !this.#mustPauseApplying()) this.#deps.context.wake();
   }
 
   /**
@@ -144,9 +177,11 @@ export class Pager {
     } catch (error) {
       applier.fail(machineError(`stored of the snapshot of ${machine.descriptor.name}`, error));
     }
-    if (this.#overlayBytes() < before) this.#isMarkerUnused = false;
+    const freedBytes = before - this.#overlayBytes();
+    if (freedBytes > 0) this.#isMarkerUnused = false;
+    this.#capturedBytes = Math.max(0, this.#capturedBytes - freedBytes);
     const isUseless =
-      captured.isPrivate === true && applier.at.index === captured.at.index && this.#overlayExceeds(1);
+      captured.isPrivate === true && applier.at.index === captured.at.index && this.#isOverLimit();
     if (isUseless) this.failed('overlayBytes of the state machine does not shrink when a snapshot is stored');
   }
 
@@ -199,6 +234,8 @@ export class Pager {
   /** Forgets what was known of a state that is replaced. A check of the new state's `root` goes on, so that it finds all damage at once. */
   reset(root: ChunkName | null = null): void {
     if (this.#runningCheck?.root !== root) this.#runningCheck = null;
+    this.beginCatchUp();
+    this.#hasPrivateCheckpoint = false;
     this.#storedIndex = 0;
     this.#isMarkerUnused = false;
     this.#retryAt = 0;
@@ -222,6 +259,7 @@ export class Pager {
     const { applier } = this.#deps;
     this.#warnOfSoleVoter();
     if (this.damage !== null || applier.paused || applier.stopped) return Number.POSITIVE_INFINITY;
+    this.#updateCatchUpPhase();
     if (this.#isApplyPaused && !this.#mustPauseApplying()) {
       this.#isApplyPaused = false;
       applier.advance(0 as Index);
@@ -229,12 +267,25 @@ export class Pager {
       this.#deps.context.wake();
       return Number.POSITIVE_INFINITY;
     }
-    const isOver = this.#overlayExceeds(PAUSE_FACTOR);
+    if (this.#isApplyPaused && this.#getWriter().running?.advancesWithTime === true) return PACE_POLL_MS;
+    const isOver = this.#overlayBytes() > this.#pace.allowedBytes(null);
     if (isOver && now >= this.#retryAt && this.#getWriter().isIdle) this.#writePrivateCheckpoint();
     return isOver && now < this.#retryAt ? this.#retryAt - now : Number.POSITIVE_INFINITY;
   }
 
+  #updateCatchUpPhase(): void {
+    const pace = this.#pace;
+    if (pace.phase === 'done') return;
+    const { applier, context } = this.#deps;
+    if (!context.consensus.leads && !this.#deps.isOnline()) return;
+    const phase = applier.at.index < context.consensus.commit || this.#isOverLimit() ? 'settling' : 'done';
+    if (phase !== pace.phase)
+      pace.enter(phase, this.#overlayBytes(), this.#getWriter().running?.progress ?? null);
+  }
+
   #writePrivateCheckpoint(): void {
+    this.#capturedBytes = this.#overlayBytes();
+    this.#hasPrivateCheckpoint = true;
     try {
       this.#getWriter().enqueue(this.#deps.capture());
     } catch (error) {
@@ -244,8 +295,12 @@ export class Pager {
   }
 
   #mustPauseApplying(): boolean {
-    if (!this.#overlayExceeds(/* mark: overlay-pause */ PAUSE_FACTOR)) return false;
-    return !this.#isStuck() || this.#overlayExceeds(STUCK_PAUSE_FACTOR);
+    if (!(/* mark: overlay-pause */ this.#isOverLimit())) return false;
+    // A node that can write no checkpoint goes on for longer, because an entry may let it free disk space.
+    const allowedBytes = this.#isStuck()
+      ? MAX_OVERLAY_FACTOR * this.#deps.paging.overlayBytes
+      : this.#pace.allowedBytes(this.#getWriter().running?.progress ?? null);
+    return this.#overlayBytes() > allowedBytes;
   }
 
   /** Returns true if waiting would not make the overlay shrink soon. */
@@ -253,8 +308,8 @@ export class Pager {
     return this.#getWriter().waitsForSpace || this.#deps.context.platform.clock.now() < this.#retryAt;
   }
 
-  #overlayExceeds(factor: number): boolean {
-    return this.#overlayBytes() > factor * this.#deps.paging.overlayBytes;
+  #isOverLimit(): boolean {
+    return this.#overlayBytes() > this.#deps.paging.overlayBytes;
   }
 
   #overlayBytes(): number {

@@ -11,10 +11,18 @@ export interface PrunerDeps {
   readonly kept: Pick<KeptCheckpoints, 'newest' | 'oldestRetained'>;
   /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
   safeToPrune(): Index | null;
+  /** Returns the size of the newest checkpoint. If present, a tail of the log is kept in proportion to that size. */
+  readonly stateBytes?: () => number;
 }
 
 /** The interval at which the sync strategies are asked again how far the log may be compacted, in milliseconds. */
 const POLL_INTERVAL_MS = 5_000;
+/**
+ * A paged node may take a checkpoint every second, so the log of two checkpoints is too short for an archive or a follower that pauses. It
+ * also keeps a tail of this share of the state's size, up to the maximum.
+ */
+const TAIL_SHARE = 1 / 2;
+const MAX_TAIL_BYTES = 256 * 1024 * 1024;
 
 /**
  * Compacts the log. It keeps the entries that the sync strategies need, those after the second-newest agreed checkpoint (in case the
@@ -84,7 +92,23 @@ export class Pruner {
     const { newest: anchor, oldestRetained } = this.#deps.kept;
     if (anchor === null || oldestRetained === null) return 0 as Index;
     const kept = this.#sizeEstimator.indexBytesBefore(anchor.at.index, this.#keepBytes);
-    return Math.min(kept, oldestRetained.at.index, this.#deps.context.applied().index) as Index;
+    return this.#limitToTail(
+      Math.min(kept, oldestRetained.at.index, this.#deps.context.applied().index) as Index,
+    );
+  }
+
+  /** Returns the highest index up to `bound` that leaves the tail. It counts entries of earlier processes too, so restarts do not add up. */
+  #limitToTail(bound: Index): Index {
+    const { stateBytes, log } = this.#deps;
+    if (stateBytes === undefined) return bound;
+    const tailBytes = Math.min(TAIL_SHARE * stateBytes(), MAX_TAIL_BYTES);
+    let [low, high]: [number, number] = [log.base.index, bound];
+    while (low < high) {
+      const middle = Math.ceil((low + high) / 2);
+      if ((this.bytesAfter(middle as Index) ?? 0) >= tailBytes) low = middle;
+      else high = middle - 1;
+    }
+    return high as Index;
   }
 
   #prune(through: Index): void {

@@ -1,3 +1,4 @@
+import type { ReplayLag } from '../checkpoints/replay-lag.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
@@ -13,6 +14,7 @@ export interface ReplicaWorkDeps {
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
   readonly checkpoints: Pick<Checkpointer, 'writer' | 'pager' | 'isQuarantined' | 'isRepairFailing'> | null;
   readonly skipsInLog: Pick<SkipsInLog, 'searchedEntries'>;
+  readonly replayLag?: Pick<ReplayLag, 'holdsApplying'> | null;
   /** The views of a paged state. A state machine reads them while it rebuilds its own database. */
   readonly views: { readonly coldReads: number } | undefined;
 }
@@ -54,6 +56,11 @@ export class ReplicaWork implements WorkSource {
   syncAdvanced(hasFetched = false): void {
     this.#syncSteps += 1;
     if (hasFetched) this.#fetchCount += 1;
+  }
+
+  /** The number of steps that {@link syncAdvanced} has recorded. */
+  get syncSteps(): number {
+    return this.#syncSteps;
   }
 
   /** Records that more bytes of a large message from the leader have arrived. */
@@ -136,7 +143,8 @@ export class ReplicaWork implements WorkSource {
     // A node that starts without a state searches its log first, like any other.
     const hasAdvanced = moved('searched') || this.#hasSyncAdvanced(moved);
     if (checkpoints?.isQuarantined) return { hasAdvanced, waitsFor: 'the repair of its state' };
-    if (applier.paused) return { hasAdvanced, waitsFor: 'the install of a checkpoint' };
+    if (applier.paused || this.#deps.replayLag?.holdsApplying)
+      return { hasAdvanced, waitsFor: 'the install of a checkpoint' };
     if (checkpoints?.pager?.isWaiting) return this.#sampleCheckpointWrite(moved);
     return { hasAdvanced: moved('searched'), waitsFor: 'its disk to read entries from the log' };
   }

@@ -9,6 +9,7 @@ import {
 import type { CheckpointReport } from '@smalti/wire';
 import { Retry } from '../async/retry.ts';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
+import { ReplayLag } from '../checkpoints/replay-lag.ts';
 import { captureMachine, captureState } from '../checkpoints/capture.ts';
 import { Checkpointer } from '../checkpoints/checkpointer.ts';
 import { Installer } from '../checkpoints/installer.ts';
@@ -26,6 +27,7 @@ import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
 import { MemberReports } from '../members/member-reports.ts';
 import { MemberStalls } from '../members/member-stalls.ts';
+import { MIN_FORMAT_2_PROTOCOL } from '../members/presences.ts';
 import { StallDetector } from '../status/stall-detector.ts';
 import { ClockWatch } from './clock-watch.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
@@ -53,6 +55,8 @@ export class Replica implements ReplicaComponents {
   readonly #reports: MemberReports;
   readonly #versionRaiser: VersionRaiser;
   readonly #ticker: Ticker;
+  /** Null unless this node pages, and can install checkpoints. */
+  readonly #replayLag: ReplayLag | null;
   readonly #clockWatch: ClockWatch;
   /** Retries failed sends and proposals. */
   readonly #retry: Retry;
@@ -81,7 +85,15 @@ export class Replica implements ReplicaComponents {
     this.#clockWatch = new ClockWatch((level, text) => group.note(level, text));
     const { driver, applier, checkpoints } = this;
     const views = group.options.checkpoints?.paging?.views;
-    this.work = new ReplicaWork({ driver, applier, checkpoints, views, skipsInLog: this.#skipsInLog });
+    this.#replayLag = this.#makeReplayLag();
+    this.work = new ReplicaWork({
+      driver,
+      applier,
+      checkpoints,
+      views,
+      replayLag: this.#replayLag,
+      skipsInLog: this.#skipsInLog,
+    });
     this.stallDetector = new StallDetector(group.platform.clock, progressSampleMs(timing), this.work, () =>
       this.#onProgressSampled(),
     );
@@ -149,7 +161,7 @@ export class Replica implements ReplicaComponents {
       platform: group.platform,
       driver: this.driver,
       onSyncEntryApplied: (payload, at) => group.sync?.onSyncEntryApplied(payload, at),
-      ...(checkpoints?.paging == null ? {} : { mayApply: () => this.checkpoints?.pager?.mayApply() ?? true }),
+      ...(checkpoints?.paging == null ? {} : { mayApply: () => this.#mayApply() }),
       onEntryApplied: (entry) => this.checkpoints?.onEntryApplied(entry),
       applied: (at) => {
         group.staleness.applied(at.index);
@@ -159,6 +171,32 @@ export class Replica implements ReplicaComponents {
       },
       failed: (cause, at) => this.#onMachineFailed(cause, at),
       fault: (error) => group.fail(error),
+    });
+  }
+
+  #mayApply(): boolean {
+    return this.#replayLag?.holdsApplying !== true && (this.checkpoints?.pager?.mayApply() ?? true);
+  }
+
+  #makeReplayLag(): ReplayLag | null {
+    const group = this.#group;
+    const { driver, applier, checkpoints } = this;
+    const { sync, machine, timing } = group.options;
+    if (checkpoints?.pager == null || !sync.some(({ installs }) => installs === true)) return null;
+    return new ReplayLag({
+      context: group,
+      driver,
+      applier,
+      skipsInLog: this.#skipsInLog,
+      pager: checkpoints.pager,
+      checkMs: progressSampleMs(timing),
+      hasOwnDatabase: machine.needsPaging,
+      isOnline: () => group.nodeState.online,
+      isQuarantined: () => checkpoints.isQuarantined,
+      isStuck: () =>
+        driver.isDiskFull || checkpoints.writer.waitsForSpace || this.stallDetector.stall !== null,
+      hasSyncFailed: () => group.sync?.status().failure != null,
+      syncSteps: () => this.work.syncSteps,
     });
   }
 
@@ -189,6 +227,11 @@ export class Replica implements ReplicaComponents {
       paged: {
         machine,
         applier,
+        isOnline: () => group.nodeState.online,
+        // A node of release 0.5.0 walks its whole tree for each checkpoint.
+        boundsReplay: () =>
+          options.scalesWithState.bytes &&
+          group.bonds.entries().every(([, bond]) => bond.protocol >= MIN_FORMAT_2_PROTOCOL),
         // With the view's format, the checkpoint can reuse the view's chunks.
         capture: () =>
           captureMachine(
@@ -233,6 +276,7 @@ export class Replica implements ReplicaComponents {
       refusal: (anchor) => this.checkpoints?.refuseInstall(anchor) ?? null,
       installed: (loaded) => {
         this.checkpoints?.installed(loaded.root === null ? null : loaded);
+        this.#replayLag?.onInstalled();
         // The installed checkpoint may cover the entries of pending commands, so resend them.
         group.leaderLost();
         group.retryHeldCalls();
@@ -359,6 +403,7 @@ export class Replica implements ReplicaComponents {
       const report = { cut: null, format: 0, wanted: 0 as Index, ...this.#machineReport() };
       if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#retry.schedule();
     }
+    this.#replayLag?.poll(clock.now());
     this.stallDetector.poll();
     this.stalls.poll();
   }
@@ -433,6 +478,7 @@ export class Replica implements ReplicaComponents {
   close(why: SmaltiError): void {
     this.skips.close(why);
     this.installer?.close();
+    this.#replayLag?.close();
     this.#retry.close();
     this.stallDetector.close();
     this.stalls.close();

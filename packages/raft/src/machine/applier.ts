@@ -113,6 +113,8 @@ export class Applier {
   #lastApplied: Cursor;
   #sessions: SessionTable;
   #targetIndex: Index;
+  /** Entries from the store that `mayApply` has held back. Under backpressure they would otherwise be read again for each few entries. */
+  #heldEntries: readonly Entry[] = [];
   #busy = false;
   #stopped = false;
   readonly #runAssembly = new RunAssembly();
@@ -221,6 +223,7 @@ export class Applier {
     this.version.installed(root?.machine.version ?? 1);
     this.#targetIndex = Math.max(this.#targetIndex, at.index) as Index;
     this.#runAssembly.clear();
+    this.#heldEntries = [];
     this.#pendingCommands.onCheckpointInstalled(at, (key, sequence) =>
       lookUpResult(sessions, key, sequence, machine.results),
     );
@@ -235,12 +238,15 @@ export class Applier {
     while (!this.#stopped && !this.#paused && this.#lastApplied.index < this.#targetIndex) {
       if (this.#deps.mayApply?.() === false) return;
       const first = (this.#lastApplied.index + 1) as Index;
-      const entries = this.#deps.driver.entriesInMemory(first, this.#targetIndex, READ_BYTES);
+      const isHeld = this.#heldEntries[0]?.index === first;
+      const entries = isHeld
+        ? this.#heldEntries
+        : this.#deps.driver.entriesInMemory(first, this.#targetIndex, READ_BYTES);
       if (entries === null || entries.length === 0) {
         this.#readFromLog(first);
         return;
       }
-      if (!this.#applyAll(entries, false)) return;
+      if (!this.#applyAll(entries, isHeld)) return;
       if (this.#clock.now() - began > SLICE_MS && this.#lastApplied.index < this.#targetIndex) {
         this.#continueNextTurn();
         return;
@@ -286,7 +292,10 @@ export class Applier {
    * @param read true if the entries come from the store, and need verifying. Entries in memory were created here or verified on arrival.
    */
   #applyAll(entries: readonly Entry[], read: boolean): boolean {
+    const before = this.#lastApplied.index;
     const goesOn = this.#applyEach(entries, read);
+    if (read && this.#deps.mayApply !== undefined)
+      this.#heldEntries = entries.slice(this.#lastApplied.index - before);
     /* mark: batch-ends-before-yield */ this.#machine.finishBatch();
     if (this.#stopped) return false;
     this.#deps.applied(this.#lastApplied);

@@ -15,7 +15,7 @@ import { Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
-import { CheckpointWriter } from '../../src/checkpoints/checkpoint-writer.ts';
+import { CheckpointWriter } from '../../src/checkpoints/writer/checkpoint-writer.ts';
 
 const MIB = 1024 * 1024;
 const FULL_EVERY_MS = 1_000_000;

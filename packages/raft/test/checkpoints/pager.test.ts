@@ -26,12 +26,14 @@ it('forgets a failed private checkpoint when the state is replaced', () => {
   const deps = {
     context: { platform: { clock: { now: () => 0 } }, consensus: {}, note() {}, wake() {} },
     paging: { views: { damage: null }, overlayBytes: 100 },
-    machine: { overlayBytes: 300 },
+    machine: { overlayBytes: 350 },
     applier: {},
   };
   const pager = new Pager(deps as unknown as PagerDeps, () => ({
     isIdle: true,
     waitsForSpace: false,
+    running: null,
+    viewlessBytes: 0,
     enqueue() {},
   }));
   pager.failed('a chunk is damaged');

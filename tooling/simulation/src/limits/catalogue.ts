@@ -106,7 +106,7 @@ export const LIMITS: Limits = {
   'raft/installer': [{ name: 'LEASE_MS', values: [2_000, 10_000] }],
   'raft/kept-checkpoints': [{ name: 'RETRY_DELAY_MS', values: [100, 1_000] }],
   'raft/incoming-chunks': [{ name: 'MAX_HELD_BYTES', values: [1_000, 100_000] }],
-  'raft/checkpoint-writer': [
+  'raft/checkpoint-job': [
     { name: 'BATCH_BYTES', values: [1_000, 16_000] },
     { name: 'STEP_BYTES', values: [64, 512] },
     { name: 'TURN_BYTES', values: [256, 4_096] },

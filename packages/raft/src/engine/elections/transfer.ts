@@ -105,7 +105,7 @@ export function mayTakeOver(core: Core, from: MemberKey): boolean {
   return (
     core.role === 'follower' &&
     core.leader === from &&
-    core.session === null &&
+    core.session?.lacksEntries !== true &&
     !core.declinesLeadership &&
     canBeSuccessor(core, core.options.self, from) &&
     !core.disk.full &&

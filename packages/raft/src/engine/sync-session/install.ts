@@ -61,7 +61,7 @@ export function install(
 }
 
 /**
- * Opens a sync session to repair a damaged or diverged state, without a request from the leader. The session ends once a checkpoint is
+ * Opens a sync session to replace a damaged, diverged or lagging state, without a request from the leader. The session ends once a checkpoint is
  * installed. The log is intact, so replication continues. Returns the reason for a refusal, or null.
  */
 export function beginRepair(core: Core, anchor: Anchor): string | null {

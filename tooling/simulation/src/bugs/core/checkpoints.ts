@@ -134,7 +134,7 @@ export const CHECKPOINT_BUGS: readonly Bug[] = [
     {
       'batch-reused-in-flight': {
         what: 'New chunks overwrite a batch that is being written',
-        file: 'packages/raft/src/checkpoints/chunk-batches.ts',
+        file: 'packages/raft/src/checkpoints/writer/chunk-batches.ts',
         find: '    [this.#currentMemory, this.#previousMemory] = [this.#previousMemory, this.#currentMemory];\n',
         replace: '',
       },

@@ -47,7 +47,7 @@ export const PAGING_BUGS: readonly Bug[] = [
   ...pagedSeedBugs(/^the overlay is bounded:/, {
     'overlay-never-pauses': {
       what: 'Applying goes on however large the overlay is',
-      marks: { 'overlay-pause': 'Number.POSITIVE_INFINITY' },
+      marks: { 'overlay-pause': 'false' },
     },
   }),
   ...pagedSeedBugs(/a read error|^an unverified state is never used:/, {

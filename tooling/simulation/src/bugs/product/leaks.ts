@@ -96,9 +96,9 @@ export const LEAK_BUGS: readonly Bug[] = [
     },
     'checkpoint-keeps-lease': {
       what: 'A checkpoint that has been stored keeps its chunks leased',
-      file: 'packages/raft/src/checkpoints/checkpoint-writer.ts',
-      find: '    job.lease?.release();\n    job.captured.release();',
-      replace: '    job.captured.release();',
+      file: 'packages/raft/src/checkpoints/writer/checkpoint-job.ts',
+      find: '    this.#lease?.release();\n    this.captured.release();',
+      replace: '    this.captured.release();',
       symptom: /^nothing-is-left:.* a checkpoint lease/,
     },
     'closed-watch-follows': {
