@@ -1,7 +1,8 @@
 /* The entry point `@smalti/core/internal`: the code that only Smalti's own packages share. It may change in any release. */
 
 export { abortedError, withSignal } from './building-blocks/abort.ts';
-export { MAX_FRONTIER_BYTES, NEWEST_CHECKPOINT_VERSION } from './building-blocks/checkpoint/format.ts';
+export { MAX_FRONTIER_BYTES, NEWEST_CHECKPOINT_VERSION, NODE_CHECKPOINT_FORMAT } from './building-blocks/checkpoint/format.ts';
+export { rootVersionOf } from './building-blocks/checkpoint/root.ts';
 export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
 export { ClosableIterator, type IteratorSource } from './building-blocks/closable-iterator.ts';
 export { DEFAULT_CALL_TIMEOUT_MS } from './building-blocks/delays.ts';
@@ -77,7 +78,11 @@ export {
   machineError,
 } from './host/checked-plugins/checked-machine.ts';
 export { CheckedSnapshot, type SnapshotOrigin } from './host/checked-plugins/checked-snapshot.ts';
-export { checkedSnapshotStore } from './host/checked-plugins/checked-snapshot-store.ts';
+export {
+  checkedSnapshotStore,
+  checkStoreSupports,
+  storeCheckpointVersion,
+} from './host/checked-plugins/checked-snapshot-store.ts';
 export { checkedTransport } from './host/checked-plugins/checked-transport.ts';
 export { loneHost, prepareAlone } from './host/checked-plugins/lone-service.ts';
 export * from './host/checked-plugins/machine-hooks.ts';

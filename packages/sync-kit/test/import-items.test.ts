@@ -33,7 +33,7 @@ const item = (number: number, bytes = 100): SnapshotItem => ({
 const makeItems = (count: number, bytes?: number) => Array.from({ length: count }, (_, i) => item(i, bytes));
 
 /** Cuts a checkpoint as a node does. */
-function makeCheckpoint(machine: readonly SnapshotItem[]) {
+function makeCheckpoint(machine: readonly SnapshotItem[], format = DEFAULT_CHECKPOINT_FORMAT) {
   const sections = new Map([
     ['birth', [{ key: new Uint8Array(), value: Uint8Array.of(1) }]],
     ['machine', machine],
@@ -42,7 +42,7 @@ function makeCheckpoint(machine: readonly SnapshotItem[]) {
   const at = cursor(2, 50);
   const cutter = new CheckpointCutter({
     header: {
-      format: DEFAULT_CHECKPOINT_FORMAT,
+      format,
       cluster: toClusterId('a'.repeat(32)),
       group: toGroupId('b'.repeat(64)),
       anchor: at,
@@ -166,6 +166,15 @@ describe('importItems', () => {
     expect(host.leases).toMatchObject([{ root: null, released: true }]);
     expect(host.reports[0]).toMatchObject({ phase: 'importing', bytesTotal: large.bytes });
     expect(host.reports.at(-1)).toMatchObject({ phase: 'installing', bytesDone: large.bytes });
+  });
+
+  it('rebuilds a checkpoint that is partly converted to format 2', async () => {
+    const unconverted = { fromKey: Buffer.from(item(150).key).toString('hex'), minBytes: 2048, targetBytes: 3072 };
+    const partial = makeCheckpoint(makeItems(300), { ...DEFAULT_CHECKPOINT_FORMAT, version: 2, unconverted });
+    const { host, done } = importing(partial);
+    await done;
+    expect(host.stored).toEqual(new Set(partial.chunks.keys()));
+    expect(host.installs).toEqual([partial.anchor]);
   });
 
   it('takes sections in any order from a stream that reuses its buffers', async () => {

@@ -1,4 +1,5 @@
 import type { ChunkName, Manifest, SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
+import { checkStoreSupports } from '@smalti/core/internal';
 
 /** The checkpoint that a new cluster begins with. */
 export interface NewCheckpoint {
@@ -19,6 +20,7 @@ export async function fillTarget(
   { store, checkpoint }: Target,
   batches: AsyncIterable<ReadonlyMap<ChunkName, Uint8Array>>,
 ): Promise<void> {
+  checkStoreSupports(store, checkpoint.manifest.format);
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   try {
     for await (const batch of batches) await awaitCallback((done) => store.put(batch, done));

@@ -23,6 +23,8 @@ export interface CheckpointReport {
   readonly term: number;
   /** True if a majority has agreed on this checkpoint. */
   readonly agreed: boolean;
+  /** The version of the checkpoint's format. */
+  readonly format: number;
   readonly bytes: number;
   /** The number of chunks. Equal chunks are stored only once on disk. */
   readonly parts: number;
@@ -74,9 +76,9 @@ export async function readCheckpoints(
     const roots = new Map<ChunkName, CheckpointRoot>();
     const intact = new Set<ChunkName>();
     for (const manifest of store.manifests()) {
-      const { anchor, agreed, bytes } = manifest;
+      const { anchor, agreed, format, bytes } = manifest;
       const { chunks, missing, root } = await checkChunks(store, manifest, platform.hasher, intact);
-      reports.push({ ...anchor, agreed, bytes, parts: chunks, missing });
+      reports.push({ ...anchor, agreed, format, bytes, parts: chunks, missing });
       if (root !== null && missing === 0) roots.set(manifest.root, root);
       else if (agreed && !findings.some(isReadFailure))
         findings.push(incompleteFinding(folder, manifest, chunks, missing));

@@ -7,13 +7,13 @@ import { type Finding, isReadFailure } from './finding.ts';
 import type { CheckpointReport } from './read-checkpoints.ts';
 import type { GroupReport } from './read-log.ts';
 
-/** The highest machine version that each release knows, oldest first. Logs and checkpoints still have the formats of the first. */
+/** The highest machine version and checkpoint format that each release knows, oldest first. Logs still have the format of the first. */
 const RELEASES = [
-  { name: '0.1.0', machine: 1 },
-  { name: '0.2.0', machine: 3 },
-  { name: '0.3.0', machine: 4 },
-  { name: '0.4.0', machine: 5 },
-  { name: '0.5.0', machine: 6 },
+  { name: '0.1.0', machine: 1, checkpoints: 1 },
+  { name: '0.2.0', machine: 3, checkpoints: 1 },
+  { name: '0.3.0', machine: 4, checkpoints: 1 },
+  { name: '0.4.0', machine: 5, checkpoints: 1 },
+  { name: '0.5.0', machine: 6, checkpoints: 1 },
 ];
 
 /** Formats the report for display. The last line is the verdict. */
@@ -57,10 +57,11 @@ export function formatVerdict(report: Report): string {
 function showNode(node: NodeReport): string {
   const { directory, node: id, usedBy, groups, checkpoints, space, findings } = node;
   const none = findings.some(isReadFailure) ? 'unknown' : 'none';
+  const checkpointFormat = Math.max(1, ...checkpoints.map(({ format }) => format));
   const used = usedBy === null ? '' : `, in use: ${usedBy}`;
   return [
     `${directory}: ${id === null ? 'the directory of a node' : `node ${id}`}${used}\n`,
-    ...groups.map(showGroup),
+    ...groups.map((group) => showGroup(group, checkpointFormat)),
     formatFacts([
       ['checkpoints', checkpoints.length === 0 ? none : checkpoints.map(showCheckpoint).join('; ')],
       ['space', showSpace(space)],
@@ -68,7 +69,10 @@ function showNode(node: NodeReport): string {
   ].join('');
 }
 
-function showGroup({ cluster, group, members, first, last, committed, term, machine }: GroupReport): string {
+function showGroup(
+  { cluster, group, members, first, last, committed, term, machine }: GroupReport,
+  checkpointFormat: number,
+): string {
   const voters = members.filter(({ votes }) => votes).map(({ id }) => id);
   const learners = members.filter(({ votes }) => !votes).map(({ id }) => id);
   const learning = learners.length === 0 ? '' : `; learners: ${learners.join(', ')}`;
@@ -80,7 +84,7 @@ function showGroup({ cluster, group, members, first, last, committed, term, mach
     ['members', `${voters.join(', ')}${learning}`],
     ['log', `${range}, term ${last.term}${written}`],
     ['committed', `at least up to ${committed}; the highest term seen is ${term}`],
-    ['formats', describeReleases(machine)],
+    ['formats', describeReleases(machine, checkpointFormat)],
   ]);
 }
 
@@ -99,13 +103,15 @@ function formatFacts(facts: readonly (readonly [string, string])[]): string {
 }
 
 /** Describes which releases can open the data. */
-function describeReleases({ signature, version }: GroupReport['machine']): string {
-  const formats = 'log 1, checkpoints 1';
+function describeReleases({ signature, version }: GroupReport['machine'], checkpointFormat: number): string {
+  const formats = `log 1, checkpoints ${checkpointFormat}`;
+  const tooOldForFormat = RELEASES.findLast((release) => release.checkpoints < checkpointFormat);
+  const since = tooOldForFormat === undefined ? '' : `, on a release after ${tooOldForFormat.name}`;
   const { signature: ours, version: newest } = new KvMachine();
   if (signature !== null && signature !== ours)
-    return `${formats}, state machine ${signature} version ${version}: needs a program with that state machine`;
+    return `${formats}, state machine ${signature} version ${version}: needs a program with that state machine${since}`;
   const machine = `${formats}, state machine ${version}`;
   if (version > newest) return `${machine}: needs a newer release; this one supports up to ${newest}`;
-  const tooOld = RELEASES.findLast((release) => release.machine < version);
+  const tooOld = RELEASES.findLast((release) => release.machine < version || release === tooOldForFormat);
   return `${machine}: for ${tooOld === undefined ? 'release 0.1.0 and later' : `releases after ${tooOld.name}`}`;
 }

@@ -4,7 +4,7 @@ import { checkDescriptor } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import { check, failsWith, same } from '../suite/expect.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
-import { checkpoint } from './checkpoints.ts';
+import { checkpoint, SMALL_FORMAT } from './checkpoints.ts';
 
 const unknownChunk = '00'.repeat(32) as ChunkName;
 
@@ -205,6 +205,28 @@ export const basicCases: readonly SnapshotStoreCase[] = [
       store.lease(null, 1).release();
       store.has(name as ChunkName);
       store.manifests();
+    },
+  },
+  {
+    id: 'format-2',
+    title: 'if its checkpointVersion is 2, keeps partly and fully converted checkpoints',
+    async run(fixture) {
+      const store = await fixture.open();
+      if ((store.checkpointVersion ?? 1) < 2) return;
+      const converted = { ...SMALL_FORMAT, version: 2, targetBytes: 320 };
+      const { minBytes, targetBytes } = SMALL_FORMAT;
+      const unconverted = { fromKey: Buffer.from('key 000070').toString('hex'), minBytes, targetBytes };
+      let previous = checkpoint(1);
+      await fixture.save(store, previous);
+      for (const [i, format] of [{ ...converted, unconverted }, converted].entries()) {
+        const next = checkpoint(i + 2, 1, 150, 1, format);
+        await fixture.save(store, next);
+        await fixture.drop(store, previous);
+        await fixture.waitForGc();
+        fixture.expectManifests(store, [next.manifest]);
+        await fixture.expectComplete(store, next);
+        previous = next;
+      }
     },
   },
   {

@@ -7,8 +7,11 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { CheckpointCutter, itemSource } from '@smalti/core/checkpoint';
+import { CheckpointCutter, type CheckpointFormat, itemSource } from '@smalti/core/checkpoint';
 import { SimRandom, simHasher } from '@smalti/simulator';
+
+/** A format whose trees have several levels even with few items. */
+export const SMALL_FORMAT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
 
 /** A checkpoint to be stored. */
 export interface Checkpoint {
@@ -17,7 +20,7 @@ export interface Checkpoint {
 }
 
 /** Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most of their chunks. */
-export function checkpoint(index: number, seed = index, count = 150, term = 1): Checkpoint {
+export function checkpoint(index: number, seed = index, count = 150, term = 1, format = SMALL_FORMAT): Checkpoint {
   const random = new SimRandom(`checkpoint ${seed}`);
   const changed = random.below(count);
   const items: SnapshotItem[] = Array.from({ length: count }, (_, i) => {
@@ -28,7 +31,7 @@ export function checkpoint(index: number, seed = index, count = 150, term = 1): 
   const anchor = cursor(term, index);
   const cutter = new CheckpointCutter({
     header: {
-      format: { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 },
+      format,
       cluster: toClusterId('c3'.repeat(16)),
       group: toGroupId('a1'.repeat(32)),
       anchor,
@@ -42,5 +45,5 @@ export function checkpoint(index: number, seed = index, count = 150, term = 1): 
   const chunks = new Map<ChunkName, Uint8Array>();
   while (cutter.result === null) for (const { name, bytes } of cutter.step(4096)) chunks.set(name, bytes);
   const { name, bytes } = cutter.result;
-  return { manifest: { anchor, root: name, format: 1, bytes, agreed: false }, chunks };
+  return { manifest: { anchor, root: name, format: format.version, bytes, agreed: false }, chunks };
 }

@@ -1,5 +1,5 @@
 import { type AnyStateMachine, type ChunkArchive, SmaltiError, type TicketValidator } from '@smalti/core';
-import { CHECKPOINT_VERSION, type CheckpointFormat } from '@smalti/core/checkpoint';
+import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { type AdminOperation, autopilot, type CheckpointOptions, type JoinOptions } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
@@ -7,18 +7,6 @@ import type { AllSettings } from '../settings/settings.ts';
 import { Ticket } from '../tickets/ticket.ts';
 import { NO_ADDRESS } from './no-peer-port.ts';
 import { BUILT_IN_SIGNATURE, strategies } from './sync-strategies.ts';
-
-/**
- * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Each chunk has a fixed cost to write, fetch, store and
- * read, equal to that of a few KiB of data. With smaller chunks, a state of small values would have millions of chunks. Changing a value
- * rewrites its chunk.
- */
-const CHECKPOINT_FORMAT: CheckpointFormat = {
-  version: CHECKPOINT_VERSION,
-  minBytes: 8 * 1024,
-  targetBytes: 16 * 1024,
-  maxBytes: 32 * 1024,
-};
 
 /** Returns the options with which a node joins or bootstraps its group. */
 export function joinOptions(
@@ -65,7 +53,7 @@ export function joinOptions(
           checkpoints: {
             ...settings.checkpoints,
             ...checkpoints,
-            format: CHECKPOINT_FORMAT,
+            format: NODE_CHECKPOINT_FORMAT,
             ...(paging && { paging }),
           },
         }),

@@ -18,6 +18,7 @@ import {
   checkDescriptor,
   checkOptionsObject,
   missingMethod,
+  NODE_CHECKPOINT_FORMAT,
 } from '@smalti/core/internal';
 import type { DivergedStateSaver } from './checkpoints.ts';
 
@@ -80,7 +81,13 @@ export interface CheckpointOptions {
   readonly divergenceSpan?: number;
   /** Saves a diverged state before it is repaired. By default the state is discarded. */
   readonly saver?: DivergedStateSaver | null;
-  /** The format and chunking parameters. The leader's setting applies. Default `DEFAULT_CHECKPOINT_FORMAT`. */
+  /**
+   * The format and chunking parameters. The leader's setting applies. Default `DEFAULT_CHECKPOINT_FORMAT`, which a group with a paged
+   * member converts to version 2. Version 1 on any member prevents that conversion. Version 2 applies once every member supports it.
+   *
+   * A conversion to version 2 with the same `maxBytes` is spread over many checkpoints. After any other change, one checkpoint rewrites
+   * the whole state, and the writes of a paged group may wait for it.
+   */
   readonly format?: CheckpointFormat;
   /**
    * Makes the state machine read the newest checkpoint on demand, and hold only its changes in memory. It requires a machine with
@@ -110,6 +117,8 @@ export interface ResolvedPaging extends Required<PagingOptions> {
 export interface ResolvedCheckpointOptions extends Required<Omit<CheckpointOptions, 'paging'>> {
   /** Null if the whole state is in memory. */
   readonly paging: ResolvedPaging | null;
+  /** False if `format` is a default, which the group may replace with a newer version. */
+  readonly isFormatExplicit: boolean;
   /** Whether the log may be compacted. False if the log is durable but the checkpoints might not survive a restart. */
   readonly compactsLog: boolean;
   /** Whether the log that is kept grows with the size of the state. */
@@ -199,9 +208,12 @@ export function resolveCheckpointOptions(
     divergenceSpan: checkInteger('divergenceSpan', given.divergenceSpan ?? 100, 0),
     saver: given.saver ?? null,
     format: given.format ?? DEFAULT_CHECKPOINT_FORMAT,
+    isFormatExplicit: given.format != null && given.format !== NODE_CHECKPOINT_FORMAT,
   };
   try {
     checkFormat(checked.format);
+    if (checked.format.unconverted !== undefined)
+      throw new RangeError('only the group sets unconverted: remove that field');
   } catch (error) {
     const text = `option checkpoints.format: ${(error as Error).message}`;
     throw new SmaltiError('BAD_OPTION', text, { cause: error });

@@ -10,12 +10,12 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
-import { GROUP_PROTOCOL, type GroupMessage, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
+import { GROUP_PROTOCOL, type GroupMessage } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
-import { MIN_EXTENSION_PROTOCOL, type Presences } from '../members/presences.ts';
+import type { Presences } from '../members/presences.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 import { Bootstrap, findGenesisEntryInLog, type GenesisEntry } from './bootstrap.ts';
@@ -250,16 +250,12 @@ export class OwnCluster {
         cluster: this.#genesisEntry?.genesis.cluster ?? null,
         bootstrapping: this.#options.bootstrap && this.#mayBootstrap && this.#genesisEntry === null,
         address: transport.address,
-        protocol: { min: this.#minPeerProtocol, max: GROUP_PROTOCOL },
+        protocol: {
+          min: /* mark: offered-protocol */ this.#deps.presences.minPeerProtocol,
+          max: GROUP_PROTOCOL,
+        },
       }),
     };
-  }
-
-  /** Older nodes cannot decode a configuration with an extension, so they must not receive this node's log. */
-  get #minPeerProtocol(): number {
-    return this.#context.consensus.configuration.extension === undefined
-      ? OLDEST_GROUP_PROTOCOL
-      : MIN_EXTENSION_PROTOCOL;
   }
 
   #adoptCluster(genesisEntry: GenesisEntry): void {

@@ -7,24 +7,18 @@ import {
   type MemberKey,
   type Term,
 } from '@smalti/core';
-import {
-  type CheckpointFormat,
-  type CheckpointOutcome,
-  encodeMarker,
-  encodeOutcome,
-  type Marker,
-} from '@smalti/core/checkpoint';
+import { type CheckpointOutcome, encodeMarker, encodeOutcome } from '@smalti/core/checkpoint';
 import type { EntryDraft } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
 import type { MemberReports } from '../members/member-reports.ts';
 import type { CheckpointsInLog, OpenMarker } from './checkpoints-in-log.ts';
+import type { FormatChoice } from './format-choice.ts';
 import { type MarkerRules, msUntilMarker } from './marker-policy.ts';
 
 /** The settings by which a leader schedules and abandons checkpoints. */
 export interface AgreementRules extends MarkerRules {
   readonly abandonMs: number;
-  readonly format: CheckpointFormat;
 }
 
 type AgreementContext = Pick<GroupContext, 'consensus' | 'applied' | 'propose'>;
@@ -48,6 +42,7 @@ export class Agreement {
   readonly #checkpointBytes: () => number;
   readonly #checkpointsInLog: () => CheckpointsInLog;
   readonly #reports: MemberReports;
+  readonly #formatChoice: Pick<FormatChoice, 'choose' | 'onProposed'>;
   /** The checkpoint marker or outcome entry that this leader has proposed and not yet applied. */
   #pendingEntry: { readonly index: Index; readonly term: Term } | null = null;
   /**
@@ -71,7 +66,9 @@ export class Agreement {
     context: AgreementContext,
     skipsAcross: (index: Index) => boolean,
     stateBytes: () => number,
+    formatChoice: Pick<FormatChoice, 'choose' | 'onProposed'>,
   ) {
+    this.#formatChoice = formatChoice;
     this.#checkpointBytes = stateBytes;
     this.#rules = rules;
     this.#checkpointsInLog = checkpointsInLog;
@@ -142,6 +139,7 @@ export class Agreement {
     if (this.#backoff !== null && now < this.#backoff.until) return this.#backoff.until - now;
     const { markerIndex, markerTime, lastChangeIndex, bytes, entries, configuration } =
       this.#checkpointsInLog();
+    const chosen = this.#formatChoice.choose();
     const leftMs = msUntilMarker(this.#rules, {
       markerIndex,
       markerTime,
@@ -149,17 +147,22 @@ export class Agreement {
       bytes,
       entries,
       stateBytes: this.#checkpointBytes,
-      wanted: this.#reports.wantedIndex,
+      wanted: chosen.isStep === true ? ((markerIndex + 1) as Index) : this.#reports.wantedIndex,
       wroteAt: this.#markerWrittenAt,
       now,
       groupTime: this.#context.consensus.groupTime,
     });
     if (leftMs > 0 || configuration === null) return leftMs;
-    const marker = createMarker(configuration, this.#reports, this.#rules.format);
+    const keepsCheckpoints = (key: MemberKey): boolean => (this.#reports.get(key)?.format ?? 0) > 0;
     // No checkpoint marker entry can be written now, but further reports from members may change that.
-    if (marker === null) return Number.POSITIVE_INFINITY;
-    const waitMs = this.#propose({ kind: EntryKind.marker, payload: encodeMarker(marker) });
-    if (this.#pendingEntry !== null) this.#markerWrittenAt = now;
+    if (!hasQuorum(configuration, keepsCheckpoints)) return Number.POSITIVE_INFINITY;
+    const waitMs = this.#propose({
+      kind: EntryKind.marker,
+      payload: encodeMarker({ format: chosen.format }),
+    });
+    if (this.#pendingEntry === null) return waitMs;
+    this.#markerWrittenAt = now;
+    this.#formatChoice.onProposed(chosen);
     return waitMs;
   }
 
@@ -169,22 +172,6 @@ export class Agreement {
     this.#pendingEntry = { index: entry.index, term: entry.term };
     return Number.POSITIVE_INFINITY;
   }
-}
-
-/**
- * Returns the content of a checkpoint marker entry for the given format. Returns null if no quorum is known to support the format, or if
- * a voter that keeps checkpoints reports an older format. A voter that has not reported is ignored; if it turns out to support only an
- * older format, it will report no root hash.
- */
-export function createMarker(
-  configuration: Configuration,
-  reports: Pick<MemberReports, 'get'>,
-  format: CheckpointFormat,
-): Marker | null {
-  const formats = votersOf(configuration).map((key) => reports.get(key)?.format ?? 0);
-  const isWritable = formats.every((known) => known === 0 || known >= format.version);
-  const writes = (key: MemberKey): boolean => (reports.get(key)?.format ?? 0) >= format.version;
-  return isWritable && hasQuorum(configuration, writes) ? { format } : null;
 }
 
 /** The result of counting the reports for a checkpoint marker. */

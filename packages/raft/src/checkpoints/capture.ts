@@ -28,7 +28,7 @@ export interface CapturedState {
   /** True if the checkpoint only frees the memory of a paged state machine. It has no other sections, no manifest and no vote. */
   readonly isPrivate?: boolean;
   /** The state machine's snapshot. */
-  readonly machine?: Pick<Snapshot, 'length' | 'stored' | 'isPaged'>;
+  readonly machine?: Pick<Snapshot, 'length' | 'spans' | 'stored' | 'isPaged'>;
   /** Releases the snapshot. Its owner calls this once. */
   release(): void;
 }

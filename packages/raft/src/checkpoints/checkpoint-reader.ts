@@ -16,12 +16,14 @@ import {
 import {
   type CheckpointRoot,
   DamagedChunk,
+  nameOfChunk,
   openRoot,
   StateSection,
   type Walk,
   type WalkAnswer,
   walkTree,
 } from '@smalti/core/checkpoint';
+import { NEWEST_CHECKPOINT_VERSION, rootVersionOf } from '@smalti/core/internal';
 import { call, nextTurn, type Steps } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
@@ -69,6 +71,11 @@ export class CheckpointReader {
     const name = this.#anchor.root;
     const [bytes] = yield* this.#readChunks([name]);
     if (bytes === undefined || bytes === null) throw new DamagedChunk(name, 'it is missing');
+    const version = rootVersionOf(bytes);
+    if (version > NEWEST_CHECKPOINT_VERSION && nameOfChunk(bytes, this.#deps.hasher) === name)
+      throw this.unsupportedVersionError(
+        `it has format ${version}, but this node supports up to ${NEWEST_CHECKPOINT_VERSION}`,
+      );
     const root = openRoot(name, bytes, this.#deps.hasher);
     this.#rootBytes = bytes.length;
     if (sameCursor(root.anchor, this.#anchor.at)) return root;
@@ -131,6 +138,12 @@ export class CheckpointReader {
     }
     const isOfBytes = error instanceof DecodeError || error instanceof RangeError;
     return isOfBytes ? this.#invalidContentError(error.message) : error;
+  }
+
+  /** Returns the error for an intact checkpoint that only a later release can read. */
+  unsupportedVersionError(why: string): SmaltiError {
+    const text = `${this.title} cannot be read by this version, so upgrade this node: ${why}`;
+    return new SmaltiError('STORAGE_VERSION', text);
   }
 
   *#readChunks(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {

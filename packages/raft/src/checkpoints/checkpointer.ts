@@ -15,13 +15,13 @@ import {
   type Timer,
 } from '@smalti/core';
 import {
-  CHECKPOINT_VERSION,
+  type CheckpointFormat,
   type CheckpointOutcome,
   decodeMarker,
   decodeOutcome,
   type Marker,
 } from '@smalti/core/checkpoint';
-import { memberId, memberIncarnation } from '@smalti/core/internal';
+import { checkStoreSupports, memberId, memberIncarnation } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
 import type { CheckpointReport } from '@smalti/wire';
 import type { ResolvedCheckpointOptions } from '../api/checkpoint-options.ts';
@@ -39,6 +39,7 @@ import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './check
 import { findLostChunks } from './chunk-check.ts';
 import type { RepairPort } from './damage-repair.ts';
 import { DamageWatch } from './damage-watch.ts';
+import { FormatChoice } from './format-choice.ts';
 import { KEPT_CHECKPOINTS, KeptCheckpoints } from './kept-checkpoints.ts';
 import { isContinuedByLog } from './local-repair.ts';
 import { Pager, type PagerDeps } from './pager.ts';
@@ -72,6 +73,8 @@ export interface CheckpointerDeps {
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: QuarantineReason | null): void;
   emit(event: CheckpointEvent): void;
+  /** Returns true if this node is online and has no sync session. */
+  isCaughtUp(): boolean;
   /** Required if `options.paging` is set. */
   readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture' | 'isOnline' | 'boundsReplay'>;
   /** Connects the repair of a damaged state to the installer and the sync sessions. */
@@ -100,6 +103,7 @@ const NO_AGREEMENT_REASONS = {
 export class Checkpointer {
   /** Null without paging. */
   readonly pager: Pager | null;
+  readonly formatChoice: FormatChoice;
   readonly #deps: CheckpointerDeps;
   readonly #agreement: Agreement;
   readonly #writer: CheckpointWriter;
@@ -129,6 +133,13 @@ export class Checkpointer {
     this.#deps = deps;
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#lastOwnCheckpoint = start?.anchor ?? null;
+    this.formatChoice = new FormatChoice({
+      context,
+      options,
+      reports,
+      checkpointsInLog: () => this.#checkpointsInLog,
+      isCaughtUp: () => deps.isCaughtUp() && !this.isQuarantined,
+    });
     this.#agreement = new Agreement(
       options,
       () => this.#checkpointsInLog,
@@ -136,6 +147,7 @@ export class Checkpointer {
       context,
       (index) => skipsInLog.skipsAcross(index),
       () => store.manifests().at(-1)?.bytes ?? 0,
+      this.formatChoice,
     );
     const { paging } = options;
     const { paged } = deps;
@@ -243,6 +255,7 @@ export class Checkpointer {
     let toCheck: CapturedState | null = null;
     try {
       marker = decodeMarker(payloadOf(entry));
+      checkStoreSupports(this.#deps.options.store, marker.format.version);
       captured = this.#deps.capture(marker, entry);
       if (this.#needsCheck(captured)) {
         toCheck = captured;
@@ -257,6 +270,7 @@ export class Checkpointer {
       return;
     }
     this.#checkpointsInLog.marker(marker, at);
+    this.formatChoice.onCaptured(captured);
     // A stored, agreed checkpoint need not be computed again. A stored checkpoint that is not agreed is recomputed, because an earlier
     // process may have built it from a wrong state that has since been repaired.
     const root = this.#keptCheckpoints.agreedAt(at);
@@ -421,6 +435,11 @@ export class Checkpointer {
   /** The state of the checkpoint that is being written. */
   get writer(): Pick<CheckpointWriter, 'isIdle' | 'isThrottled' | 'waitsForSpace' | 'steps'> {
     return this.#writer;
+  }
+
+  /** The format of the newest applied marker, or null. */
+  get format(): CheckpointFormat | null {
+    return this.#checkpointsInLog.format;
   }
 
   /** True while the state is in quarantine. */
@@ -634,7 +653,7 @@ export class Checkpointer {
       openMarker !== null && openMarker === this.#failedMarker && this.#quarantine.reason === null;
     return {
       cut: hasRoot ? { marker: own.at.index, root: own.root } : null,
-      format: CHECKPOINT_VERSION,
+      ...this.formatChoice.report(),
       wanted: wanted > markerIndex ? wanted : (0 as Index),
       ...(isWriting ? { progress: progress.bytes } : {}),
       ...(this.#waiters.takenIndex === 0 ? {} : { requested: this.#waiters.takenIndex }),

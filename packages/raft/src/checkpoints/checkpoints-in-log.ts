@@ -9,7 +9,7 @@ import {
   ORIGIN,
   sameCursor,
 } from '@smalti/core';
-import type { CheckpointHeader, CheckpointOutcome, Marker } from '@smalti/core/checkpoint';
+import type { CheckpointFormat, CheckpointHeader, CheckpointOutcome, Marker } from '@smalti/core/checkpoint';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** A checkpoint marker entry whose outcome is not applied yet. */
@@ -24,7 +24,7 @@ export interface OpenMarker {
 /** The metadata of a checkpoint that has replaced the state. */
 export interface CheckpointStart {
   readonly anchor: Anchor;
-  readonly root: Pick<CheckpointHeader, 'time'>;
+  readonly root: Pick<CheckpointHeader, 'time' | 'format'>;
   /** The entry that holds the active configuration at the checkpoint's index. */
   readonly configuration: Entry;
 }
@@ -46,6 +46,7 @@ const HOUSEKEEPING_ENTRY_KINDS: ReadonlySet<EntryKind> = new Set([
  */
 export class CheckpointsInLog {
   #configuration: Configuration | null;
+  #format: CheckpointFormat | null;
   #openMarker: OpenMarker | null = null;
   #lastMarker: { readonly index: Index; readonly time: number };
   /** The recent agreed checkpoints, oldest first. */
@@ -60,6 +61,7 @@ export class CheckpointsInLog {
   constructor(from: CheckpointStart | null) {
     const { at } = from?.anchor ?? { at: ORIGIN };
     this.#groupTime = from?.root.time ?? 0;
+    this.#format = from?.root.format ?? null;
     this.#lastChangeIndex = at.index;
     this.#lastMarker = { index: at.index, time: this.#groupTime };
     this.#agreedAnchors = from === null ? [] : [from.anchor];
@@ -85,6 +87,11 @@ export class CheckpointsInLog {
   /** The group time of the newest checkpoint marker entry, or of the point at which applying started. */
   get markerTime(): number {
     return this.#lastMarker.time;
+  }
+
+  /** The format of the newest marker that this node could decode, or else of the checkpoint at which applying started, or null. */
+  get format(): CheckpointFormat | null {
+    return this.#format;
   }
 
   /** The root hash and log position of the newest agreed checkpoint. */
@@ -140,6 +147,7 @@ export class CheckpointsInLog {
    */
   marker(marker: Marker | null, at: Cursor): void {
     this.#lastMarker = { index: at.index, time: this.#groupTime };
+    this.#format = marker?.format ?? this.#format;
     this.#bytesSinceMarker = 0;
     this.#entriesSinceMarker = 0;
     const configuration = this.#configuration;

@@ -6,6 +6,7 @@ import {
   type SnapshotStore,
   showCursor,
 } from '@smalti/core';
+import { checkStoreSupports } from '@smalti/core/internal';
 import { call, run, type Steps } from '@smalti/core/steps';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
@@ -161,6 +162,7 @@ export class Installer {
       yield* this.#checkDamagedChunks(anchor, () => this.#isSessionOver(epoch));
       loaded = yield* this.#load(epoch, anchor, onRead);
       const manifest = createManifest(loaded);
+      checkStoreSupports(store, manifest.format);
       this.#checkCheckpoint(epoch, loaded);
       yield* call<void>((done) => store.commit(manifest, done, onRead));
       if (isContinuedByLog(driver, anchor.at)) yield* this.#findSkips(loaded);

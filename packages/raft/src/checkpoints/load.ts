@@ -157,14 +157,11 @@ export function* readGenesisEntry(reader: CheckpointReader): Steps<GenesisEntry>
  * Rejects a checkpoint with unknown sections, whose data would otherwise be lost. Also rejects a checkpoint from another state machine
  * or with an unsupported version.
  */
-function checkSupported(
-  root: CheckpointRoot,
-  machine: LoadDeps['machine'],
-  { title }: CheckpointReader,
-): void {
+function checkSupported(root: CheckpointRoot, machine: LoadDeps['machine'], reader: CheckpointReader): void {
+  const { title } = reader;
   const strange = root.sections.find(({ name }) => !KNOWN_SECTIONS.includes(name));
   if (strange !== undefined)
-    throw unsupportedVersionError(title, `it has an unknown section ${strange.name}`);
+    throw reader.unsupportedVersionError(`it has an unknown section ${strange.name}`);
   const { signature, version } = root.machine;
   if (signature !== machine.signature) {
     const text = `${title} is for state machine ${signature}, but this node runs ${machine.signature}`;
@@ -172,8 +169,7 @@ function checkSupported(
   }
   const { oldest, newest } = versionsOf(machine);
   if (version > newest)
-    throw unsupportedVersionError(
-      title,
+    throw reader.unsupportedVersionError(
       `it uses state machine version ${version}, but this node supports up to ${newest}`,
     );
   if (version >= oldest) return;
@@ -226,11 +222,4 @@ function* fillSnapshot(snapshot: Snapshot, reader: CheckpointReader, root: Check
     snapshot.appendFrom && ((items) => call('appendFrom', () => snapshot.appendFrom?.(items))),
   );
   yield* reader.repeat(() => call('finishAppending', () => snapshot.finishAppending?.() ?? true));
-}
-
-function unsupportedVersionError(title: string, why: string): SmaltiError {
-  return new SmaltiError(
-    'STORAGE_VERSION',
-    `${title} cannot be read by this version, so upgrade this node: ${why}`,
-  );
 }

@@ -12,7 +12,7 @@ import {
   type Term,
 } from '@smalti/core';
 import { CheckpointCutter, itemSource, StateSection } from '@smalti/core/checkpoint';
-import { membersOf, versionsOf } from '@smalti/core/internal';
+import { checkStoreSupports, membersOf, NEWEST_CHECKPOINT_VERSION, versionsOf } from '@smalti/core/internal';
 import { call, run, type Steps } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
@@ -100,6 +100,8 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
   let damage: SmaltiError | null = null;
   for (const manifest of agreed.reverse()) {
     const anchor = anchorOf(manifest);
+    // The reader refuses a version that this release does not know.
+    if (manifest.format <= NEWEST_CHECKPOINT_VERSION) checkStoreSupports(store, manifest.format);
     try {
       const loaded = yield* loadOrRepair(deps, anchor);
       const strange = foreignClusterError(log, anchor, loaded.genesisEntry);

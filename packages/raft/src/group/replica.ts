@@ -232,11 +232,10 @@ export class Replica implements ReplicaComponents {
         boundsReplay: () =>
           options.scalesWithState.bytes &&
           group.bonds.entries().every(([, bond]) => bond.protocol >= MIN_FORMAT_2_PROTOCOL),
-        // With the view's format, the checkpoint can reuse the view's chunks.
         capture: () =>
           captureMachine(
             state(),
-            options.paging?.views.format ?? options.format,
+            this.checkpoints?.formatChoice.privateFormat ?? options.format,
             applier.at,
             this.driver.groupTime,
           ),
@@ -247,6 +246,7 @@ export class Replica implements ReplicaComponents {
         hasPeers: () => group.bonds.byId.length > 0,
         sync: () => group.sync?.status() ?? null,
       },
+      isCaughtUp: () => group.nodeState.online && this.driver.syncSession === null,
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
       quarantine: (why) => group.shutdown.quarantine(why),
       emit: (what) => group.events.emit({ type: 'checkpoint', ...what }),
@@ -404,6 +404,8 @@ export class Replica implements ReplicaComponents {
       if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#retry.schedule();
     }
     this.#replayLag?.poll(clock.now());
+    const appliedVersion = this.checkpoints?.format?.version ?? 0;
+    this.#group.presences.setMarkerVersion(Math.max(appliedVersion, this.#skipsInLog.markerVersion));
     this.stallDetector.poll();
     this.stalls.poll();
   }

@@ -154,7 +154,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       maxMessageBytes: options.transport.maxMessageBytes,
       host: () => this.sync,
     });
-    this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs);
+    this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs, options.checkpoints?.store);
     const hello = () => ({ founders: this.ownCluster.initialMembers, ephemeral: options.ephemeral });
     this.hellos = new HelloExchange(this.wire, hello, this.generations, machine.signature);
     this.retry = new Retry(clock, options.timing.heartbeatMs / 2, () => this.retryHeldCalls());
@@ -416,7 +416,11 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     sync?.turn();
     replica.poll();
     driver.armTimer();
-    if (health.isReadable && !nodeState.online) nodeState.goOnlineIfCaughtUp(driver.view);
+    if (health.isReadable && !nodeState.online) {
+      nodeState.goOnlineIfCaughtUp(driver.view);
+      // The report of a paged node depends on whether the node is online.
+      if (nodeState.online && replica.checkpoints?.pager != null) this.wake();
+    }
     if (nodeState.online) this.membership.readiness.update();
     this.serviceLeadership?.update();
     this.staleness.recordBound(driver.stalenessBound, this.applied().index);

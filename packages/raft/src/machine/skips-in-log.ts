@@ -11,7 +11,7 @@ import {
   SmaltiError,
   sameCursor,
 } from '@smalti/core';
-import { decodeOutcome } from '@smalti/core/checkpoint';
+import { decodeMarker, decodeOutcome } from '@smalti/core/checkpoint';
 import { decodeSkip, nameOfEntry, type Skip, sameEntry } from '@smalti/core/internal';
 import type { Consensus } from '../context/context.ts';
 
@@ -45,7 +45,7 @@ export interface LogSearchDeps {
 /**
  * Indexes the skip entries in the log. A skip entry comes after the entry that it skips, so a replica must know every skip in its log
  * before it applies that entry. An uncommitted skip may still be truncated, so applying waits until it is committed. This class also
- * indexes agreed checkpoints beyond the applied index.
+ * indexes markers and agreed checkpoints beyond the applied index.
  */
 export class SkipsInLog {
   /** The number of entries that the searches have read. */
@@ -55,6 +55,7 @@ export class SkipsInLog {
   hasSkips = false;
   #skips: SkipAt[] = [];
   #agreedCheckpoints: AgreedAt[] = [];
+  #markers: { readonly at: Cursor; readonly version: number }[] = [];
   #lastMarker = 0 as Index;
   #isSearchComplete = false;
   #searchedAfter = 0 as Index;
@@ -104,7 +105,7 @@ export class SkipsInLog {
   /** Indexes appended entries, which may still be truncated. */
   written(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      if (entry.kind === EntryKind.marker) this.#lastMarker = entry.index;
+      if (entry.kind === EntryKind.marker) this.#noteMarker(entry);
       else if (entry.kind === EntryKind.skip) this.#noteSkip(entry);
       else if (entry.kind === EntryKind.outcome) this.#noteOutcome(entry);
     }
@@ -195,6 +196,21 @@ export class SkipsInLog {
     return this.#skips.some(
       (each) => each.skip.entry.index <= index && index < each.at.index && this.#isStillInLog(each),
     );
+  }
+
+  /** The format version of the newest checkpoint marker entry in the log, committed or not, or 0 if none is known. */
+  get markerVersion(): number {
+    return this.#markers.findLast((each) => this.#isStillInLog(each))?.version ?? 0;
+  }
+
+  #noteMarker(entry: Entry): void {
+    this.#lastMarker = entry.index;
+    try {
+      const { version } = decodeMarker(payloadOf(entry)).format;
+      this.#markers = this.#insertInLogOrder(this.#markers, { at: cursorOf(entry), version });
+    } catch {
+      // Ignore the error here: the checkpointer logs a warning when this entry is applied.
+    }
   }
 
   #noteSkip(entry: Entry): void {

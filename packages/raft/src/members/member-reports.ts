@@ -142,6 +142,13 @@ export class MemberReports {
     return wanted;
   }
 
+  /** True if a member has reported that it uses paging. Members of release 0.5.0 do not report that. */
+  get hasPagedMember(): boolean {
+    this.#forgetOtherTerms();
+    for (const { report } of this.#receivedReports.values()) if (report.convertTo !== undefined) return true;
+    return false;
+  }
+
   /** Drops the reports of earlier terms, which may be outdated. Members send them again. */
   #forgetOtherTerms(): void {
     const { term } = this.#context.consensus;

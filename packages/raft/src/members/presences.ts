@@ -1,6 +1,6 @@
-import type { Bond, MemberKey } from '@smalti/core';
+import type { Bond, MemberKey, SnapshotStore } from '@smalti/core';
 import { keyOf, membersOf } from '@smalti/core/internal';
-import type { Presence } from '@smalti/wire';
+import { OLDEST_GROUP_PROTOCOL, type Presence } from '@smalti/wire';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
@@ -9,7 +9,7 @@ import { type Bonds, keyOfBond } from '../peers/bonds.ts';
  * The first group protocol version that supports presence messages. From this version on, nodes can also decode the extension field of a
  * configuration.
  */
-export const MIN_EXTENSION_PROTOCOL = 3;
+const MIN_EXTENSION_PROTOCOL = 3;
 
 /** The first group protocol version whose nodes can read checkpoint format 2. */
 export const MIN_FORMAT_2_PROTOCOL = 4;
@@ -32,17 +32,21 @@ export class Presences {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
   readonly #bonds: Pick<Bonds, 'entries' | 'get'>;
   readonly #retry: Retry;
+  readonly #checkpointStore: Pick<SnapshotStore, 'manifests'> | undefined;
   /** The states of connected peers. A state is dropped when the peer disconnects, so a restarted peer no longer counts as leaving. */
   readonly #states = new Map<MemberKey, PresenceState>();
   /** The {@link PeerProcess} of each connected peer, and the last known one of each disconnected member. */
   readonly #processes = new Map<MemberKey, PeerProcess>();
   #ownPresence = INITIAL_PRESENCE;
+  #markerVersion = 0;
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
     bonds: Pick<Bonds, 'entries' | 'get'>,
     retryMs: number,
+    checkpointStore?: Pick<SnapshotStore, 'manifests'>,
   ) {
+    this.#checkpointStore = checkpointStore;
     this.#context = context;
     this.#bonds = bonds;
     this.#retry = new Retry(context.platform.clock, retryMs, () => this.#broadcast());
@@ -113,15 +117,32 @@ export class Presences {
     if (this.#context.consensus.configuration.extension !== undefined) this.closeOlderBonds();
   }
 
-  /** Closes the peer connection if the peer cannot decode this node's log. Returns true in that case. */
-  closeIfTooOld(bond: Bond): boolean {
+  /**
+   * Records the checkpoint format version of the newest marker. A marker counts before it is committed: an older node that became a voter
+   * meanwhile would be refused later, which could cost the quorum.
+   */
+  setMarkerVersion(version: number): void {
+    if (version === this.#markerVersion) return;
+    this.#markerVersion = version;
+    for (const [, bond] of this.#bonds.entries()) this.closeIfTooOld(bond);
+  }
+
+  /** The oldest group protocol version whose nodes can decode this node's log and checkpoints. */
+  get minPeerProtocol(): number {
+    const stored = this.#checkpointStore?.manifests().findLast(({ agreed }) => agreed)?.format ?? 0;
+    if (Math.max(this.#markerVersion, stored) >= 2) return MIN_FORMAT_2_PROTOCOL;
     const isExtended = this.#context.consensus.configuration.extension !== undefined;
-    return isExtended && closeIfOldProtocol(bond);
+    return isExtended ? MIN_EXTENSION_PROTOCOL : OLDEST_GROUP_PROTOCOL;
+  }
+
+  /** Closes the peer connection if the peer cannot decode this node's log or checkpoints. Returns true in that case. */
+  closeIfTooOld(bond: Bond): boolean {
+    return closeIfOlderThan(bond, this.minPeerProtocol);
   }
 
   /** Disconnects the peers that cannot decode a configuration's extension. */
   closeOlderBonds(): void {
-    for (const [, bond] of this.#bonds.entries()) closeIfOldProtocol(bond);
+    for (const [, bond] of this.#bonds.entries()) closeIfOlderThan(bond, MIN_EXTENSION_PROTOCOL);
   }
 
   close(): void {
@@ -145,9 +166,12 @@ export class Presences {
   }
 }
 
-function closeIfOldProtocol(bond: Bond): boolean {
-  if (bond.protocol >= MIN_EXTENSION_PROTOCOL) return false;
-  const text = `this group uses the option voters or ephemeral, which ${bond.peer.id} does not support: upgrade that node to a release after 0.2.0`;
+function closeIfOlderThan(bond: Bond, minProtocol: number): boolean {
+  if (bond.protocol >= /* mark: accepted-protocol */ minProtocol) return false;
+  const text =
+    minProtocol === MIN_FORMAT_2_PROTOCOL
+      ? `this group's checkpoints have format 2, which ${bond.peer.id} cannot read: upgrade that node to a release after 0.5.0`
+      : `this group uses the option voters or ephemeral, which ${bond.peer.id} does not support: upgrade that node to a release after 0.2.0`;
   bond.close('VERSION_MISMATCH', text);
   return true;
 }

@@ -1,4 +1,5 @@
 import { noopMachine, type SnapshotStore } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { describe, expect, it } from 'vitest';
 import { checkCheckpointPlugins, resolveCheckpointOptions } from '../../src/api/checkpoint-options.ts';
 
@@ -55,5 +56,13 @@ describe('checkpoint options', () => {
       const given = { ...store, manifests, ...(declared === undefined ? {} : { durable: declared }) };
       expect(resolveCheckpointOptions({ store: given }, { durable }).compactsLog).toBe(cuts);
     },
+  );
+});
+
+it('the option format cannot set the frontier of a conversion', () => {
+  const unconverted = { fromKey: '20', minBytes: 1024, targetBytes: 2048 };
+  const format = { ...DEFAULT_CHECKPOINT_FORMAT, version: 2, unconverted };
+  expect(() => resolveCheckpointOptions({ store, format }, LOG)).toThrow(
+    'option checkpoints.format: only the group sets unconverted',
   );
 });

@@ -88,6 +88,8 @@ describe('the verdict on reports', () => {
   });
 });
 
+const FORMAT_CHOICE = { choose: () => ({ format: DEFAULT_CHECKPOINT_FORMAT }), onProposed: () => {} };
+
 it('H40: a leader counts reports by the configuration at the marker, not by the newest one', () => {
   const term = 2 as Term;
   const x = 'ab'.repeat(32) as ChunkName;
@@ -109,6 +111,7 @@ it('H40: a leader counts reports by the configuration at the marker, not by the 
     context,
     () => false,
     () => 0,
+    FORMAT_CHOICE,
   );
   agreement.poll(0);
   expect(outcomes).toEqual([]);
@@ -137,7 +140,6 @@ it('a leader spaces out requested markers', () => {
     fullEveryMs: 1e9,
     scalesWithState: { bytes: false, entries: false },
     abandonMs: 1e9,
-    format: DEFAULT_CHECKPOINT_FORMAT,
   };
   const context = {
     consensus: { ...UNINITIALIZED_CONSENSUS, leads: true, term },
@@ -156,6 +158,7 @@ it('a leader spaces out requested markers', () => {
     context,
     () => false,
     () => 0,
+    FORMAT_CHOICE,
   );
   agreement.poll(7);
   expect(last).toBe(11);

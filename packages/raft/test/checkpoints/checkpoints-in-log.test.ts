@@ -1,4 +1,5 @@
 import { type ChunkName, EntryKind, type Index, type Term } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { describe, expect, it } from 'vitest';
 import { CheckpointsInLog } from '../../src/checkpoints/checkpoints-in-log.ts';
 import { command, configuration, framer, genesis } from '../engine/support/members.ts';
@@ -54,7 +55,8 @@ describe('the checkpoint state in the log', () => {
   it('begins with the checkpoint that was loaded, whose outcome comes after it', () => {
     const of = configuration(['a', 'b']);
     const anchor = { at: at(500), root: ROOT };
-    const checkpoints = new CheckpointsInLog({ anchor, root: { time: 9_000 }, configuration: genesis(of) });
+    const checkpoints = new CheckpointsInLog({ anchor, root: { time: 9_000, format: DEFAULT_CHECKPOINT_FORMAT }, configuration: genesis(of) });
+    expect(checkpoints.format).toEqual(DEFAULT_CHECKPOINT_FORMAT);
     expect(checkpoints.openMarker).toEqual({ at: at(500), marker: null, configuration: of });
     expect([checkpoints.agreed, checkpoints.lastChangeIndex, checkpoints.markerTime]).toEqual([
       anchor,

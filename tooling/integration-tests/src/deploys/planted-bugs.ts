@@ -18,21 +18,7 @@ export const BUGS: readonly Bug[] = [
       },
       'older-node-gets-the-extension': {
         what: 'An older node may connect after the target is stored',
-        file: 'packages/raft/src/members/presences.ts',
-        find: 'export const MIN_EXTENSION_PROTOCOL = 3;',
-        replace: 'export const MIN_EXTENSION_PROTOCOL = 3;\nconst ACCEPTED_SINCE = 1;',
-        also: [
-          {
-            file: 'packages/raft/src/members/presences.ts',
-            find: 'if (bond.protocol >= MIN_EXTENSION_PROTOCOL) return false;',
-            replace: 'if (bond.protocol >= ACCEPTED_SINCE) return false;',
-          },
-          {
-            file: 'packages/raft/src/bootstrap/own-cluster.ts',
-            find: 'min: this.#minPeerProtocol,',
-            replace: 'min: OLDEST_GROUP_PROTOCOL,',
-          },
-        ],
+        marks: { 'accepted-protocol': '1', 'offered-protocol': '1' },
         symptom: /an older node got the log/,
       },
     },

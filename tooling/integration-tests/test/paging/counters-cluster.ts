@@ -9,7 +9,7 @@ import {
 import type { CheckpointOptions } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { expect } from 'vitest';
-import { SimCluster } from '../../src/sim-cluster.ts';
+import { SimCluster, type SimClusterOptions } from '../../src/sim-cluster.ts';
 
 const keyOf = (i: number) => `key ${String(i).padStart(5, '0')}`;
 export const counters = defineMachine({
@@ -47,7 +47,7 @@ export type Options = Omit<CheckpointOptions, 'store'>;
 export class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedMachine> {
   readonly logs: string[];
 
-  constructor(size: number, checkpoints: (id: string) => Options, machine: () => DefinedMachine = counters) {
+  constructor(size: number, checkpoints: (id: string) => Options, machine: () => DefinedMachine = counters, more: Partial<SimClusterOptions<DefinedMachine>> = {}) {
     const logs: string[] = [];
     const log = (text: string) => void logs.push(text);
     const logger: Logger = { ...silentLogger, warn: log, error: log, with: () => logger };
@@ -57,6 +57,7 @@ export class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, D
       checkpoints: (id) => ({ keepBytes: 0, ...checkpoints(id) }),
       sync: () => [snapshotSync()],
       logger: () => logger,
+      ...more,
     });
     this.logs = logs;
   }

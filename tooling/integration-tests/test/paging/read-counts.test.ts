@@ -1,4 +1,5 @@
 import type { Snapshot, SnapshotItem } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { type DefinedMachine, defineMachine, mapOf } from '@smalti/machine';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { expect, it, vi } from 'vitest';
@@ -44,7 +45,8 @@ it('a paged node opens a million items and answers a read with at most 50 chunk 
     const createSnapshot = (version: number) => repeatItem(capture(version));
     return Object.assign(plain, isPaged ? { emptySnapshot } : { createSnapshot });
   };
-  const checkpoints = () => (isPaged ? { paging: {} } : {});
+  // The explicit format keeps the reads of a conversion out of the count.
+  const checkpoints = () => (isPaged ? { paging: {}, format: DEFAULT_CHECKPOINT_FORMAT } : {});
   const cluster = await new SimCluster({ size: 1, machine, checkpoints }).ready();
   const { sim } = cluster;
   const { group } = await cluster.untilLeader();

@@ -101,6 +101,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/chunk-cache',
     'core/conversion-steps',
     'core/stored-tree',
+    'raft/format-choice',
     'raft/pager',
     'raft/overlay-pace',
     'raft/replay-lag',

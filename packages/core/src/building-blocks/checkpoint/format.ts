@@ -63,6 +63,19 @@ export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
 });
 
 /**
+ * The default format of `openSmalti` and the server. A group recognizes this object as a default, so pass it on without copying it.
+ *
+ * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Each chunk has a fixed cost to write, fetch, store and
+ * read, equal to that of a few KiB of data. With smaller chunks, a state of small values would have millions of chunks.
+ */
+export const NODE_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
+  version: CHECKPOINT_VERSION,
+  minBytes: 8 * 1024,
+  targetBytes: 16 * 1024,
+  maxBytes: 32 * 1024,
+});
+
+/**
  * The lower limit for node sizes. At this size an inner node holds at least two entries, so that each tree level has fewer nodes than
  * the level below.
  */

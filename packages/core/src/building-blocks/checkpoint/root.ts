@@ -93,6 +93,11 @@ export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
   }
 }
 
+/** Returns the format version of a root, even of one that this release cannot decode, or 0 if the bytes are not a root. */
+export function rootVersionOf(bytes: Uint8Array): number {
+  return bytes[0] === ChunkKind.root ? (bytes[1] ?? 0) : 0;
+}
+
 function readAnchor(reader: ByteReader): Cursor {
   const index = toIndex(reader.varint());
   return { index, term: toTerm(reader.varint()) };

@@ -18,6 +18,7 @@ import type {
   SnapshotLease,
   SnapshotStore,
 } from '../../contracts/storage/snapshot-store.ts';
+import { SmaltiError } from '../../errors/smalti-error.ts';
 import { type GuardPorts, PluginGuard } from './plugin-guard.ts';
 import { type SlowCallPorts, SlowCalls } from './slow-calls.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';
@@ -82,4 +83,20 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     ...(typeof store.onDamage === 'function' ? { onDamage: guard.wrapCommand(store, '', 'onDamage') } : {}),
     close: (done) => close.call([], done),
   };
+}
+
+/** Returns the newest checkpoint format version that the store can hold. */
+export function storeCheckpointVersion(store: Pick<SnapshotStore, 'checkpointVersion'>): number {
+  return store.checkpointVersion ?? 1;
+}
+
+/**
+ * A store that cannot parse a checkpoint's chunks would refuse its commit, or collect chunks that the checkpoint needs.
+ * @throws SmaltiError `STORAGE_VERSION` if the store does not declare this format version.
+ */
+export function checkStoreSupports(store: SnapshotStore, version: number): void {
+  const supported = storeCheckpointVersion(store);
+  if (version <= supported) return;
+  const text = `the checkpoint has format ${version}, but the checkpoint store ${store.descriptor.name} supports up to ${supported}: upgrade the store to one whose checkpointVersion is ${version}`;
+  throw new SmaltiError('STORAGE_VERSION', text, { details: { version, supported } });
 }

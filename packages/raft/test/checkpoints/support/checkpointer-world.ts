@@ -15,7 +15,7 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
-import { CHECKPOINT_VERSION, decodeOutcome, itemSource, type Marker } from '@smalti/core/checkpoint';
+import { CHECKPOINT_VERSION, DEFAULT_CHECKPOINT_FORMAT, decodeOutcome, itemSource, type Marker } from '@smalti/core/checkpoint';
 import { type EntryDraft, encodeConfiguration, encodeGenesis } from '@smalti/core/internal';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
@@ -141,6 +141,7 @@ export class CheckpointerNode {
         hasPeers: () => true,
         sync: () => null,
       },
+      isCaughtUp: () => true,
       safeToPrune: () => this.safeToPrune,
       quarantine: (why) => {
         this.quarantined = why?.at ?? null;
@@ -164,6 +165,9 @@ export class CheckpointerNode {
       },
       get term() {
         return world.term;
+      },
+      get configuration() {
+        return world.configuration;
       },
       get groupTime() {
         return node.node.ports.clock.wallNow();
@@ -269,6 +273,7 @@ export class CheckpointerWorld {
   readonly log: Entry[] = [];
   leader: CheckpointerNode | null = null;
   term = 1 as Term;
+  configuration: Configuration;
   /** While true, reports of checkpoint root hashes are lost. */
   dropsReports = false;
   /** While true, nodes apply entries automatically as the log grows. */
@@ -276,6 +281,7 @@ export class CheckpointerWorld {
 
   constructor(of: number | Configuration, options: Partial<CheckpointOptions> = {}, names = nodeNames(5)) {
     const configured = typeof of === 'number' ? configuration(nodeNames(of)) : of;
+    this.configuration = configured;
     const wanted = typeof of === 'number' ? nodeNames(of) : names;
     for (const name of wanted) this.nodes.push(new CheckpointerNode(this, name, options));
     const payload = encodeGenesis({
@@ -306,6 +312,7 @@ export class CheckpointerWorld {
   }
 
   change(to: Configuration): void {
+    this.configuration = to;
     this.append([{ kind: EntryKind.configuration, payload: encodeConfiguration(to) }]);
   }
 
@@ -313,7 +320,7 @@ export class CheckpointerWorld {
   loaded(anchor: Anchor): CheckpointStart {
     const [configuration] = this.log;
     if (configuration === undefined) throw new Error('the log is empty');
-    return { anchor, root: { time: 0 }, configuration };
+    return { anchor, root: { time: 0, format: DEFAULT_CHECKPOINT_FORMAT }, configuration };
   }
 
   /** Commits the entries immediately. Followers apply them a little later. */

@@ -1,6 +1,5 @@
 import type { SnapshotItem } from '@smalti/core';
 import {
-  CHECKPOINT_VERSION,
   CheckpointCutter,
   type CheckpointHeader,
   decodeRoot,
@@ -12,6 +11,7 @@ import {
   nameOfChunk,
   toChunkName,
 } from '@smalti/core/checkpoint';
+import { NEWEST_CHECKPOINT_VERSION } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 
 /** Returns requests for checkpoints that cannot exist. */
@@ -29,7 +29,7 @@ export function invalidRequests(header: CheckpointHeader): Readonly<Record<strin
   return {
     'a name in capitals': () => toChunkName(top.toUpperCase()),
     'a format of a later release': () =>
-      encodeMarker({ format: { ...format, version: CHECKPOINT_VERSION + 1 } }),
+      encodeMarker({ format: { ...format, version: NEWEST_CHECKPOINT_VERSION + 1 } }),
     'a format without room': () => encodeMarker({ format: { ...format, maxBytes: format.minBytes } }),
     'too many sections': () => encodeRoot({ ...header, sections: new Array(MAX_SECTIONS + 1).fill(section) }),
     'a section twice': () => encodeRoot({ ...header, sections: [section, section] }),

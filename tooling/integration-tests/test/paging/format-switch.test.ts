@@ -1,0 +1,173 @@
+import type { Manifest } from '@smalti/core';
+import { type CheckpointFormat, decodeRoot, nameOfChunk } from '@smalti/core/checkpoint';
+import { simHasher } from '@smalti/simulator';
+import { describe, expect, it } from 'vitest';
+import { Cluster, counters, type Options, slowDown } from './counters-cluster.ts';
+
+const PAGED = { paging: { cacheBytes: 0, overlayBytes: 4096 } };
+const ROWS = 400;
+
+class SwitchingCluster extends Cluster {
+  /** The nodes whose stores do not declare `checkpointVersion` at their next start. */
+  readonly oldStores = new Set(['n3']);
+
+  override joinOptions(id: string) {
+    const options = super.joinOptions(id);
+    if (this.oldStores.has(id)) Object.assign(this.store(id), { checkpointVersion: undefined });
+    return options;
+  }
+
+  /** Returns the format of a node's newest agreed checkpoint. */
+  format(id = 'n1'): CheckpointFormat {
+    const store = this.store(id);
+    const { root } = store.manifests().findLast(({ agreed }) => agreed) as Manifest;
+    return decodeRoot(store.getNow(root) as Uint8Array).format;
+  }
+
+  async reboot(id: string): Promise<void> {
+    this.kill(id);
+    await this.boot(id);
+  }
+
+  async startConversion(): Promise<void> {
+    this.oldStores.clear();
+    await this.reboot('n3');
+    expect(await this.runUntil(() => this.running.every(({ id }) => this.format(id).version === 2), 20_000)).toBe(true);
+    expect(this.format().unconverted).toBeDefined();
+  }
+
+  async expectConverted(total = ROWS): Promise<void> {
+    expect(await this.runUntil(() => this.format().unconverted === undefined, 30_000)).toBe(true);
+    await this.expectHealthy(total);
+    expect(this.format().version).toBe(2);
+  }
+}
+
+/** Returns a cluster with a checkpoint of format 1, which the store of n3 keeps from being converted. */
+async function setUp(options: (id: string) => Options = () => PAGED): Promise<SwitchingCluster> {
+  const cluster = await new SwitchingCluster(3, options).ready();
+  await cluster.add(0, ROWS);
+  await cluster.checkpoint();
+  await cluster.sim.runFor(3_000);
+  expect(cluster.format().version).toBe(1);
+  return cluster;
+}
+
+describe('the conversion to checkpoint format 2', () => {
+  it('ends in an idle group with one paged member, in several steps, and then causes no more checkpoints', async () => {
+    const cluster = await setUp((id) => (id === 'n3' ? PAGED : {}));
+    const count = () => new Set(cluster.committedCheckpoints.map(({ root }) => root)).size;
+    const before = count();
+    await cluster.startConversion();
+    await cluster.expectConverted();
+    const after = count();
+    expect(after - before).toBeGreaterThan(4);
+    await cluster.sim.runFor(5_000);
+    expect(count()).toBe(after);
+  });
+
+  it('does not start if no member pages', async () => {
+    const cluster = await setUp(() => ({}));
+    cluster.oldStores.clear();
+    await cluster.reboot('n3');
+    await cluster.untilServing('n3');
+    await cluster.expectHealthy(ROWS);
+    expect(cluster.format().version).toBe(1);
+  });
+
+  it('waits for a member that is down while checkpoints go on, and survives a restart of all members', async () => {
+    const cluster = await setUp();
+    await cluster.startConversion();
+    cluster.kill('n3');
+    await cluster.sim.runFor(3_000);
+    const partial = cluster.format();
+    for (const id of ['n1', 'n2']) await cluster.reboot(id);
+    await cluster.add(0, ROWS);
+    await cluster.checkpoint();
+    expect(cluster.format()).toEqual(partial);
+    await cluster.boot('n3');
+    await cluster.expectConverted(2 * ROWS);
+  });
+});
+
+describe('a node of an older release', () => {
+  it('is refused from the first marker of format 2 on, before that checkpoint is agreed, and after a restart', async () => {
+    const cluster = await new SwitchingCluster(1, () => PAGED, counters, { tap: {} }).ready();
+    const status = (id: string) => cluster.member(id).group.status();
+    cluster.tap.oldProtocolNodes.add('n2');
+    await cluster.boot('n2', { peers: { n1: 'n1' } });
+    await cluster.add(0, 1);
+    await cluster.sim.runFor(1_000);
+    expect(status('n1').bonds).toHaveLength(1);
+    const reasons: string[] = [];
+    void (async () => {
+      for await (const event of cluster.member('n2').group.events()) if (event.type === 'unbonded') reasons.push(event.reason);
+    })();
+
+    slowDown(cluster, 'n1', 'commit', 10_000);
+    const taken = cluster.member('n1').group.checkpoints.take();
+    await cluster.sim.runFor(1_000);
+    expect(reasons.join()).toMatch(/format 2, which n2 cannot read: upgrade that node/);
+    cluster.kill('n2');
+    await cluster.boot('n2', { peers: {}, join: ['n1'] });
+    await cluster.sim.complete(taken);
+    await cluster.reboot('n1');
+    await cluster.sim.runFor(5_000);
+    expect(status('n1')).toMatchObject({ bonds: [], members: [{ id: 'n1' }] });
+    expect(status('n2').refusals.map(({ detail }) => detail).join()).toMatch(/upgrade the older one/);
+  });
+});
+
+describe('after the switch, a store without checkpointVersion', () => {
+  const REFUSAL = /has format 2, but the checkpoint store \S+ supports up to 1.*checkpointVersion/;
+
+  it('is refused at the start', async () => {
+    const cluster = await setUp();
+    await cluster.startConversion();
+    cluster.oldStores.add('n3');
+    await expect(cluster.reboot('n3')).rejects.toMatchObject({
+      code: 'STORAGE_VERSION',
+      message: expect.stringMatching(REFUSAL),
+    });
+  });
+
+  it('writes no checkpoint for a marker of format 2', async () => {
+    const cluster = await new SwitchingCluster(1, () => PAGED).ready();
+    await cluster.add(0, 1);
+    // The marker is in the log, but the node ends before it has stored the checkpoint.
+    slowDown(cluster, 'n1', 'commit', 60_000);
+    cluster.member('n1').group.checkpoints.take().catch(() => {});
+    await cluster.sim.runFor(1_000);
+    cluster.oldStores.add('n1');
+    await cluster.reboot('n1');
+    await cluster.sim.runFor(3_000);
+    expect(cluster.logs.join('\n')).toMatch(REFUSAL);
+    expect(cluster.store('n1').manifests()).toEqual([]);
+  });
+
+  it('installs no checkpoint of format 2', async () => {
+    const cluster = await setUp();
+    await cluster.startConversion();
+    await cluster.expectConverted();
+    cluster.oldStores.add('n4');
+    await cluster.boot('n4', { peers: {}, join: ['n1'] });
+    await cluster.sim.runFor(5_000);
+    expect(cluster.logs.join('\n')).toMatch(REFUSAL);
+    expect(cluster.store('n4').manifests()).toEqual([]);
+  });
+});
+
+it('a node refuses an intact checkpoint of a later format, and does not take it for damage', async () => {
+  const cluster = await setUp();
+  const { data } = cluster.store('n1');
+  const { parts, manifests } = data;
+  const newest = manifests.at(-1) as Manifest;
+  const bytes = (parts.get(newest.root) as Uint8Array).with(1, 3);
+  const root = nameOfChunk(bytes, simHasher);
+  parts.set(root, bytes);
+  data.manifests = manifests.with(-1, { ...newest, root, format: 3 });
+  await expect(cluster.reboot('n1')).rejects.toMatchObject({
+    code: 'STORAGE_VERSION',
+    message: expect.stringMatching(/upgrade this node: it has format 3/),
+  });
+});
