@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { oneIn } from '@smalti/config/thorough';
-import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError } from '@smalti/core';
+import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError, toIndex } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
 import {
@@ -11,7 +11,7 @@ import {
   type RestoreTarget,
 } from '../src/index.ts';
 import { CLUSTER, Replica, START_TIME, signal } from './replica.ts';
-import { type Checkpoint, toChunkSource } from './support.ts';
+import { type Checkpoint, moveToColdStorage, toChunkSource } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -537,6 +537,41 @@ describe('the check of a leader', () => {
     for (const key of archive.objects.keys()) if (key.startsWith('v1/')) archive.objects.delete(key);
     await logUploader.check(signal);
     expect(logUploader.restorableIndex).toBeNull();
+  });
+});
+
+describe('the log before a checkpoint that the archive has skipped', () => {
+  /** Returns a replica that keeps only the skipped checkpoint at index 13, and the key of the segment with the entries 3 to 7. */
+  async function afterSkip(archive: MemoryArchive) {
+    const replica = await replicaWithBackup(archive);
+    replica.checkpoint();
+    replica.write(2);
+    await replica.uploadLog();
+    replica.compact();
+    return { replica, key: segmentKeys(archive)[1] as string };
+  }
+
+  it('is uploaded again after a loss, if the node still has it', async () => {
+    const archive = new MemoryArchive();
+    const { replica, key } = await afterSkip(archive);
+    replica.base = toIndex(1);
+    archive.objects.delete(key);
+    await replica.logUploader.check(signal);
+    expect(replica.logUploader).toMatchObject({ restorableIndex: 16, gap: null });
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(16);
+  });
+
+  it.each(['lost', 'cold'])('reports a gap if a compacted segment is %s', async (fault) => {
+    const archive = new MemoryArchive();
+    const { replica, key } = await afterSkip(archive);
+    if (fault === 'lost') archive.objects.delete(key);
+    else moveToColdStorage(archive, key);
+    await replica.logUploader.check(signal);
+    expect(replica.logUploader.restorableIndex).toBeNull();
+    expect(replica.warnings).toEqual([expect.stringContaining('the entries 3 to 7 are lost or in cold')]);
+    await replica.upload();
+    expect(replica.logUploader).toMatchObject({ restorableIndex: 16, gap: null });
+    expect(await expectRestore(replica, await historyOf(replica), null)).toBe(16);
   });
 });
 

@@ -2,17 +2,28 @@ import { readFileSync } from 'node:fs';
 import { type CheckpointArchive, fromHex, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { readManifestObject } from '../src/archive/objects.ts';
 import {
   ArchiveClient,
   type ArchivedCheckpoint,
+  ArchivedHistory,
   ArchiveUploader,
   CheckpointDownload,
   chunkArchive,
   listCheckpoints,
   type UploaderOptions,
 } from '../src/index.ts';
-import { buildCheckpoint, type Checkpoint, hasher, header, items, toChunkSource } from './support.ts';
+import {
+  buildCheckpoint,
+  type Checkpoint,
+  hasher,
+  header,
+  items,
+  moveToColdStorage,
+  SMALL_FORMAT,
+  toChunkSource,
+} from './support.ts';
 
 const DAY_MS = 86_400_000;
 const { signal } = new AbortController();
@@ -124,6 +135,128 @@ describe('an upload', () => {
     expect(harness.warnings).toEqual([
       expect.stringMatching(/up to index 9 .*: data directories were copied or rolled back/),
     ]);
+  });
+});
+
+describe('an upload after a finished one', () => {
+  /** Returns a checkpoint of `count` items, of which the first `changed` have a value that depends on `seed`. */
+  function edited(
+    index: number,
+    { count = 100, changed = 1, seed = `${index}`, version = 1 } = {},
+  ): Checkpoint {
+    const machine = [...items(changed, seed), ...items(count).slice(changed)];
+    return buildCheckpoint({ machine }, header(index, { ...SMALL_FORMAT, version }));
+  }
+
+  function keysOf({ archive }: Harness, kind: string): string[] {
+    return [...archive.objects.keys()].filter((key) => key.includes(kind));
+  }
+
+  it.each([200, 2_000])('reads only the path to one change among %i items', async (count) => {
+    const harness = new Harness();
+    const [first, second] = [edited(1, { count }), edited(2, { count })];
+    await harness.upload(first);
+    const added = [...second.chunks.keys()].filter((name) => !first.chunks.has(name));
+    const read = vi.spyOn(second.chunks, 'get');
+    await harness.verify(await harness.upload(second));
+    expect(new Set(read.mock.calls.flat())).toEqual(new Set(added));
+    expect(read.mock.calls.length).toBeLessThan(20);
+  });
+
+  it('is complete if the state returns to an earlier one, with two uploaders and both formats', async () => {
+    const harness = new Harness({ packBytes: 2_048 });
+    const other = new ArchiveUploader(harness.client, { packBytes: 2_048 });
+    for (const [i, seed] of [...'xyxzyzxy'].entries())
+      await harness.upload(
+        edited(i + 1, { seed, version: i < 6 ? 1 : 2 }),
+        i === 3 || i === 4 ? other : undefined,
+      );
+    expect(await harness.indices()).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
+  });
+
+  it('is complete after an upload that stopped at any step', async () => {
+    const change = { count: 40, changed: 15, seed: 'x' };
+    const [first, { manifest, chunks }, third] = [
+      edited(1, { count: 40 }),
+      edited(2, change),
+      edited(3, change),
+    ];
+    for (let stopAt = 1, isStopped = true; isStopped; stopAt++) {
+      const harness = new Harness({ packBytes: 1 });
+      await harness.upload(first);
+      let steps = 0;
+      const pace = async (): Promise<void> => {
+        if (++steps === stopAt) throw new Error('stopped');
+      };
+      await harness.uploader
+        .upload({ manifest, parts: toChunkSource(chunks), signal, pace })
+        .catch((error: Error) => expect(error.message).toBe('stopped'));
+      isStopped = steps >= stopAt;
+      // Let the packs in flight arrive.
+      await harness.sim.runFor(1);
+      await harness.verify(await harness.upload(third));
+    }
+  });
+
+  it.each(['/packs/', '/indexes/', '/manifests/'])(
+    'notices and replaces a lost object in %s',
+    async (kind) => {
+      const harness = new Harness({ packBytes: 2_048 });
+      await harness.upload(edited(1));
+      expect(await harness.uploader.hasLostObjects(signal)).toBe(false);
+      harness.archive.objects.delete(keysOf(harness, kind).at(-1) as string);
+      expect(await harness.uploader.hasLostObjects(signal)).toBe(true);
+      const probe = vi.spyOn(harness.archive, 'get');
+      const checkpoint = await harness.upload(edited(2));
+      expect(probe.mock.settledResults.filter(({ value }) => value === null)).toEqual([]);
+      await harness.verify(checkpoint);
+      expect(await harness.uploader.hasLostObjects(signal)).toBe(false);
+    },
+  );
+
+  /** Uploads three checkpoints with one pack each. The third manifest names the second pack without needing it. */
+  async function withObsoletePack() {
+    const harness = new Harness();
+    for (const index of [1, 2]) await harness.upload(edited(index));
+    return { harness, third: await harness.upload(edited(3)) };
+  }
+
+  it('gets no second manifest from the next leader', async () => {
+    const { harness, third } = await withObsoletePack();
+    expect(await harness.upload(edited(3), new ArchiveUploader(harness.client))).toEqual(third);
+  });
+
+  it('drops obsolete packs from its manifest once a quarter of the state is written or deleted', async () => {
+    const harness = new Harness();
+    const packCountOf = async (index: number, count: number) => {
+      const checkpoint = await harness.upload(edited(index, { count }));
+      return (await readManifestObject(harness.client, checkpoint, signal))?.packs.length;
+    };
+    const counts = [];
+    for (let index = 1; index <= 16; index++) counts.push(await packCountOf(index, 60));
+    expect(counts.slice(0, 3)).toEqual([1, 2, 3]);
+    expect(counts.slice(3)).toContain(2);
+    expect(await packCountOf(17, 40)).toBe(2);
+  });
+
+  it.each([
+    ['lost', 1, [1, 3]],
+    ['cold', 1, [1, 3]],
+    ['lost', 0, []],
+  ])('with the %s pack %i, offers and restores the checkpoints %j', async (fault, pack, expected) => {
+    const { harness, third } = await withObsoletePack();
+    const key = keysOf(harness, '/indexes/')[pack] as string;
+    if (fault === 'lost') harness.archive.objects.delete(key);
+    else moveToColdStorage(harness.archive, key);
+    const [history] = (await ArchivedHistory.list(harness.client, third.cluster, signal)) as [
+      ArchivedHistory,
+    ];
+    const whole = await history.wholeCheckpoints(signal);
+    expect([...whole.keys()].map(({ index }) => index).sort()).toEqual(expected);
+    for (const checkpoint of history.checkpoints) {
+      if (whole.has(checkpoint)) await harness.verify(checkpoint);
+      else await expect(harness.verify(checkpoint)).rejects.toThrow(/its index is missing|cold storage/);
+    }
   });
 });
 

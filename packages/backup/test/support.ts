@@ -2,6 +2,7 @@ import {
   type ChunkName,
   cursor,
   type Manifest,
+  SmaltiError,
   type SnapshotItem,
   textCodec,
   toClusterId,
@@ -15,6 +16,7 @@ import {
 } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { SimRandom } from '@smalti/simulator';
+import type { MemoryArchive } from '@smalti/storage-memory';
 import { type ByteSource, type ChunkSource, writeBackup } from '../src/index.ts';
 
 export const hasher = nodeHasher;
@@ -80,5 +82,15 @@ export function toByteSource(bytes: Uint8Array): ByteSource {
     name: 'test.backup',
     length: bytes.length,
     read: (offset, length) => Promise.resolve(bytes.slice(offset, offset + length)),
+  };
+}
+
+/** Makes the archive list an object as cold, and refuse to read it. */
+export function moveToColdStorage(archive: MemoryArchive, coldKey: string): void {
+  const [list, get] = [archive.list.bind(archive), archive.get.bind(archive)];
+  const refusal = new SmaltiError('ARCHIVE_FAILED', 'cold storage', { details: { isCold: true } });
+  archive.get = (key, ...rest) => (key === coldKey ? Promise.reject(refusal) : get(key, ...rest));
+  archive.list = async function* (...args) {
+    for await (const object of list(...args)) yield { ...object, isCold: object.key === coldKey };
   };
 }

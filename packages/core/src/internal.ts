@@ -1,7 +1,16 @@
 /* The entry point `@smalti/core/internal`: the code that only Smalti's own packages share. It may change in any release. */
 
 export { abortedError, withSignal } from './building-blocks/abort.ts';
-export { MAX_FRONTIER_BYTES, NEWEST_CHECKPOINT_VERSION, NODE_CHECKPOINT_FORMAT } from './building-blocks/checkpoint/format.ts';
+export {
+  checkChunk,
+  type ExpectedChunk,
+  mayHaveChildren,
+} from './building-blocks/checkpoint/expected-chunk.ts';
+export {
+  MAX_FRONTIER_BYTES,
+  NEWEST_CHECKPOINT_VERSION,
+  NODE_CHECKPOINT_FORMAT,
+} from './building-blocks/checkpoint/format.ts';
 export { rootVersionOf } from './building-blocks/checkpoint/root.ts';
 export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
 export { ClosableIterator, type IteratorSource } from './building-blocks/closable-iterator.ts';

@@ -17,6 +17,8 @@ const KEY_SEGMENT_PATTERN = /^[\w-]+$/;
 const TEMP_FOLDER = '.tmp';
 /** A temporary file of this age was left by a crash. */
 const STALE_TEMP_FILE_MS = 86_400_000;
+/** A range up to this length is read without asking for the file's size. Each upload reads one byte of every pack. */
+const MAX_SHORT_READ_BYTES = 4096;
 const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST', 'EXDEV']);
 const ACCESS_ADVICE = 'use a directory that this user may read and write';
 const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
@@ -105,12 +107,13 @@ class DirectoryArchive implements CheckpointArchive {
       const file = await open(path, 'r').catch(nullIfAbsent);
       if (file === null) return await this.#volume.check().then(() => null);
       try {
-        const { size } = await file.stat();
+        const isShort = range !== null && range.length <= MAX_SHORT_READ_BYTES;
+        const size = isShort ? Number.POSITIVE_INFINITY : (await file.stat()).size;
         const { offset, length } = range ?? { offset: 0, length: size };
         const bytes = new Uint8Array(Math.max(0, Math.min(length, size - offset)));
         for (let done = 0; done < bytes.length; ) {
           const { bytesRead } = await file.read(bytes, done, bytes.length - done, offset + done);
-          if (bytesRead === 0) return bytes.subarray(0, done);
+          if (bytesRead === 0) return bytes.slice(0, done);
           done += bytesRead;
         }
         return bytes;
@@ -170,12 +173,13 @@ class DirectoryArchive implements CheckpointArchive {
       const key = folder + entry.name;
       if (!KEY_SEGMENT_PATTERN.test(entry.name) || !(key.startsWith(prefix) || prefix.startsWith(`${key}/`)))
         continue;
-      const path = join(this.location, key);
-      const target = entry.isSymbolicLink() ? await stat(path).catch(nullIfAbsent) : entry;
+      const target = entry.isSymbolicLink()
+        ? await stat(join(this.location, key)).catch(nullIfAbsent)
+        : entry;
       if (target === null)
         throw new SmaltiError(
           'ARCHIVE_FAILED',
-          `${path} is a link to nothing; check that its volume is mounted`,
+          `${join(this.location, key)} is a link to nothing; check that its volume is mounted`,
         );
       if (target.isDirectory()) keys.push(`${key}/`);
       else if (key.startsWith(prefix)) keys.push(key);

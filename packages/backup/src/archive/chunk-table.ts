@@ -7,6 +7,8 @@ import type { ChunkName } from '@smalti/core';
 const NAME_WORDS = 8;
 const ROW_WORDS = NAME_WORDS + 3;
 const INITIAL_ROWS = 256;
+/** The top bit of the pack's number is the chunk's mark. */
+const MARK_BIT = 0x8000_0000;
 
 /** Where a chunk is stored. */
 export interface ChunkLocation {
@@ -30,14 +32,32 @@ export class ChunkTable {
     const length = this.#rows[at + 2] as number;
     return length === 0
       ? null
-      : { pack: this.#rows[at] as number, offset: this.#rows[at + 1] as number, length };
+      : { pack: (this.#rows[at] as number) & ~MARK_BIT, offset: this.#rows[at + 1] as number, length };
   }
 
   /** Adds a chunk's location. If the chunk is already in the table, its earlier location is kept. */
-  add(name: ChunkName, { pack, offset, length }: ChunkLocation): void {
+  add(name: ChunkName, { pack, offset, length }: ChunkLocation, isMarked: boolean): void {
     if (this.#size * ROW_WORDS * 4 > this.#rows.length * 3) this.#grow();
-    this.#parseName(name).set([pack, offset, length], NAME_WORDS);
+    this.#parseName(name).set([isMarked ? pack | MARK_BIT : pack, offset, length], NAME_WORDS);
     this.#insert(this.#scratchRow);
+  }
+
+  /** Marks a chunk, and returns the number of its pack. Returns null if the table lacks the chunk. */
+  mark(name: ChunkName): number | null {
+    const at = this.#findRow(this.#parseName(name)) + NAME_WORDS;
+    if (this.#rows[at + 2] === 0) return null;
+    const word = this.#rows[at] as number;
+    this.#rows[at] = word | MARK_BIT;
+    return word & ~MARK_BIT;
+  }
+
+  isMarked(name: ChunkName): boolean {
+    return (this.#rows[this.#findRow(this.#parseName(name)) + NAME_WORDS] as number) >= MARK_BIT;
+  }
+
+  clearMarks(): void {
+    const rows = this.#rows;
+    for (let at = NAME_WORDS; at < rows.length; at += ROW_WORDS) rows[at] = (rows[at] as number) & ~MARK_BIT;
   }
 
   #parseName(name: ChunkName): Uint32Array {

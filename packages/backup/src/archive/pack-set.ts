@@ -35,9 +35,23 @@ export class PackSet implements ArchivedChunks {
     return this.packs[this.#table.get(name)?.pack ?? -1];
   }
 
-  add(pack: Pack, entries: readonly IndexEntry[]): void {
+  /** Records that a chunk's subtree needs no further walk. Returns the chunk's pack, or undefined if the set lacks the chunk. */
+  markWhole(name: ChunkName): Pack | undefined {
+    return this.packs[this.#table.mark(name) ?? -1];
+  }
+
+  isWhole(name: ChunkName): boolean {
+    return this.#table.isMarked(name);
+  }
+
+  clearWhole(): void {
+    this.#table.clearMarks();
+  }
+
+  add(pack: Pack, entries: readonly IndexEntry[], { isWhole = false } = {}): void {
     const number = this.packs.push(pack) - 1;
-    for (const { name, offset, length } of entries) this.#table.add(name, { pack: number, offset, length });
+    for (const { name, offset, length } of entries)
+      this.#table.add(name, { pack: number, offset, length }, isWhole);
   }
 
   /** Loads the indexes of these packs. A pack is skipped unless its index is intact and the pack is listed with the right size. */

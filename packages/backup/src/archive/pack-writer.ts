@@ -19,7 +19,7 @@ export class PackWriter {
   #content = new ByteWriter();
   readonly #entries = new Map<ChunkName, IndexEntry>();
 
-  /** @param packs receives each pack when its upload starts. */
+  /** @param packs receives each pack when its upload starts, with its chunks marked as whole. */
   constructor(
     client: ArchiveClient,
     generation: GenerationName,
@@ -60,7 +60,7 @@ export class PackWriter {
     const pack = { generation: this.#generation, id, bytes: content.length };
     this.#entries.clear();
     this.#content = new ByteWriter();
-    this.#packs.add(pack, entries);
+    this.#packs.add(pack, entries, { isWhole: true });
     this.written.push(pack);
     const upload = this.#upload(id, content, index);
     // Prevent an unhandled rejection: the upload may fail before it is awaited. The error is thrown when it is awaited.

@@ -39,16 +39,22 @@ export function requireAgreed({ agreed, anchor }: Manifest): void {
 
 /**
  * Yields the chunks reachable from the root, in batches. The root comes first, and every other chunk comes after a chunk that refers to it.
- * A chunk that `isWanted` rejects is left out, but its descendants are still visited. A batch may be empty.
+ * A chunk that `isWanted` rejects is left out, but its descendants are still visited. A chunk that `isKnown` accepts is left out
+ * with its descendants. A batch may be empty.
  *
  * @throws SmaltiError `STORAGE_CORRUPT` with `details.part` if a chunk is missing or corrupt.
  */
 export async function* reachableChunks(
   { manifest, parts: chunks, hasher }: BackupContent,
   isWanted: (name: ChunkName) => boolean = () => true,
+  isKnown: (name: ChunkName) => boolean = () => false,
 ): AsyncGenerator<readonly (readonly [ChunkName, Uint8Array])[], void> {
   const recent = new RecentNames();
-  const search = reach(manifest.root, hasher, (name) => /* mark: skips-subtree */ recent.has(name));
+  const search = reach(
+    manifest.root,
+    hasher,
+    (name) => /* mark: skips-subtree */ recent.has(name) || isKnown(name),
+  );
   try {
     let step: IteratorResult<ReachStep, void> = search.next();
     while (step.done !== true) {

@@ -1,10 +1,11 @@
 import { type ChunkName, SmaltiError } from '@smalti/core';
 import { type CheckpointRoot, ChunkPlan, DamagedChunk } from '@smalti/core/checkpoint';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
-import { type ArchivedCheckpoint, listGenerations, packKey } from '../archive/layout.ts';
+import { type ArchivedCheckpoint, type Generation, listGenerations, packKey } from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { PackSet } from '../archive/pack-set.ts';
 import { fillTarget, type Target } from '../checkpoint/fill-target.ts';
+import { UsablePacks } from './usable-packs.ts';
 
 /** The approximate total size of the chunks that are in memory at once. */
 const BATCH_BYTES = 16 * 1024 * 1024;
@@ -20,7 +21,7 @@ export class CheckpointDownload {
   readonly #client: ArchiveClient;
   readonly #checkpoint: ArchivedCheckpoint;
   readonly #signal: AbortSignal;
-  readonly #packs: PackSet;
+  #packs: PackSet;
   readonly #plan: ChunkPlan;
 
   private constructor(client: ArchiveClient, checkpoint: ArchivedCheckpoint, signal: AbortSignal) {
@@ -71,16 +72,28 @@ export class CheckpointDownload {
     const object = await readManifestObject(this.#client, this.#checkpoint, this.#signal);
     if (listed === undefined || object === null)
       throw this.#damageError('its manifest is missing or corrupt');
-    await this.#packs.load(listed, object.packs, this.#signal);
-    const loaded = new Set(this.#packs.packs.map(({ id }) => id));
-    const lost = object.packs.find((id) => !loaded.has(id));
-    if (lost !== undefined)
-      throw this.#damageError(`${packKey(listed, lost)} or its index is missing or corrupt`);
+    await this.#loadPacks(listed, object.packs);
     await this.#readChunks(this.#plan.take(1));
     const { root } = this;
     if (root.cluster !== cluster || root.anchor.index !== index || root.time !== time) {
       throw this.#damageError(`its root belongs to index ${root.anchor.index} of cluster ${root.cluster}`);
     }
+  }
+
+  /** Loads the manifest's packs. One that is lost or in cold storage does no harm if the checkpoint does not need it. */
+  async #loadPacks(listed: Generation, ids: readonly string[]): Promise<void> {
+    const usable = new UsablePacks(this.#client, listed, this.#signal);
+    const { root } = this.#checkpoint;
+    const canAvoidCold = ids.some((id) => listed.cold.has(id)) && (await usable.hasTree(root));
+    if (!canAvoidCold) {
+      await this.#packs.load(listed, ids, this.#signal);
+      const loaded = new Set(this.#packs.packs.map(({ id }) => id));
+      const lost = ids.find((id) => !loaded.has(id));
+      if (lost === undefined) return;
+      if (!(await usable.hasTree(root)))
+        throw this.#damageError(`${packKey(listed, lost)} or its index is missing or corrupt`);
+    }
+    this.#packs = usable.set;
   }
 
   async *#readBatches(progress: Progress): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {

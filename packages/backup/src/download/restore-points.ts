@@ -24,6 +24,7 @@ import {
 } from '../history/claims.ts';
 import { isSizeDrop } from '../history/retention.ts';
 import { Timeline } from '../history/timeline.ts';
+import { UsablePacks } from './usable-packs.ts';
 
 /** How many segments are fetched at once. */
 const SEGMENTS_PER_BATCH = 8;
@@ -161,9 +162,10 @@ export class ArchivedHistory {
     };
   }
 
-  /** Reads the manifests, and returns the size of each checkpoint whose objects are all listed and not in cold storage. */
+  /** Reads the manifests, and returns the size of each checkpoint that needs no object that is lost or in cold storage. */
   async wholeCheckpoints(signal: AbortSignal): Promise<ReadonlyMap<ArchivedCheckpoint, number>> {
     const sizes = new Map<ArchivedCheckpoint, number>();
+    const lackingPacks = new Map<ArchivedCheckpoint, number>();
     const generations = new Map(this.#listing.generations.map((each) => [each.generation, each]));
     await forEachConcurrently(this.checkpoints, async (checkpoint) => {
       const listed = generations.get(checkpoint.generation);
@@ -174,7 +176,15 @@ export class ArchivedHistory {
       const isReadable = (id: string) =>
         listed?.packs.has(id) && listed.indexes.has(id) && !listed.cold.has(id);
       if (object?.packs.every(isReadable)) sizes.set(checkpoint, object.manifest.bytes);
+      else if (object !== null) lackingPacks.set(checkpoint, object.manifest.bytes);
     });
+    for (const listed of generations.values()) {
+      const usable = new UsablePacks(this.#client, listed, signal);
+      for (const [checkpoint, bytes] of lackingPacks) {
+        if (checkpoint.generation === listed.generation && (await usable.hasTree(checkpoint.root)))
+          sizes.set(checkpoint, bytes);
+      }
+    }
     return sizes;
   }
 

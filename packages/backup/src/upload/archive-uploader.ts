@@ -4,6 +4,7 @@ import type { ArchiveClient } from '../archive/archive-client.ts';
 import {
   type ArchivedCheckpoint,
   type Generation,
+  listGenerations,
   manifestKey,
   nextGeneration,
   totalBytes,
@@ -11,7 +12,7 @@ import {
 import { computeChecksum, encodeManifestObject, readManifestObject } from '../archive/objects.ts';
 import { type Pack, PackSet } from '../archive/pack-set.ts';
 import { PackWriter } from '../archive/pack-writer.ts';
-import { type ChunkSource, reachableChunks, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
+import { type ChunkSource, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
 import { byIndex, type LogPoint, pointOf } from '../history/claims.ts';
 import type { HistoryEvidence, OwnHistory } from '../history/own-history.ts';
 import {
@@ -23,6 +24,14 @@ import {
 } from '../history/retention.ts';
 import { HistoryKeeper, type RecordedHistory } from './history-keeper.ts';
 import { sweep } from './sweep.ts';
+import {
+  canBuildOn,
+  isCheckpointListed,
+  isPackListed,
+  type UploadBase,
+  type UploadedTree,
+  uploadTree,
+} from './tree-upload.ts';
 
 const PACK_BYTES = 8 * 1024 * 1024;
 /**
@@ -96,6 +105,8 @@ export class ArchiveUploader {
   #emptiedAt = 0;
   /** The loaded packs of the last generation that was written to. */
   #packs: PackSet;
+  /** The last upload, unless a later one has begun to write. */
+  #base: UploadBase | null = null;
   /** The last generation in which a corrupt or unreadable object was found, and the time of the discovery. */
   #damagedGeneration: { readonly generation: string; readonly at: number } | null = null;
 
@@ -133,6 +144,19 @@ export class ArchiveUploader {
   /** Returns true if the archive was emptied since the last upload. Unlike `hasChanged`, it needs no listing. */
   isEmptied(signal: AbortSignal): Promise<boolean> {
     return this.#historyKeeper.isEmptied(signal);
+  }
+
+  /**
+   * Returns true if an object of the last uploaded checkpoint is gone or in cold storage. Another upload then replaces it. The check costs
+   * one listing, and is meant for the time between uploads.
+   */
+  async hasLostObjects(signal: AbortSignal): Promise<boolean> {
+    if (this.#base === null) return false;
+    const { checkpoint, packs } = this.#base;
+    const generations = await listGenerations(this.#client, checkpoint.cluster, signal);
+    return !generations.some(
+      (each) => isCheckpointListed(checkpoint, each) && packs.every((pack) => isPackListed(pack, each)),
+    );
   }
 
   /**
@@ -175,12 +199,11 @@ export class ArchiveUploader {
       const highest = /* mark: highest-generation */ generations.at(-1);
       if (highest?.generation !== generation.generation) continue;
       if (!stored.packs.every((pack) => isPackListed(pack, highest))) continue;
-      const { checkpoint, damage } = stored;
-      if (checkpoint === null) this.#abandonGeneration(generation, damage);
-      else if (
-        highest.cold.size === 0 &&
-        highest.checkpoints.some((each) => manifestKey(each) === manifestKey(checkpoint))
-      ) {
+      const { result, damage } = stored;
+      if (result === null) this.#abandonGeneration(generation, damage);
+      else if (isCheckpointListed(result.checkpoint, highest)) {
+        const { checkpoint } = result;
+        this.#base = result;
         await this.#sweep(recorded, checkpoint, upload);
         return checkpoint;
       }
@@ -189,12 +212,12 @@ export class ArchiveUploader {
     throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
   }
 
-  /** Writes a checkpoint into a generation, and checks that it can be read. `checkpoint` is null if the generation has some `damage`. */
+  /** Writes a checkpoint into a generation, and checks that it can be read. `result` is null if the generation has some `damage`. */
   async #storeCheckpoint(
     generation: Generation,
     root: CheckpointRoot,
     upload: ResolvedUpload,
-  ): Promise<{ packs: readonly Pack[]; checkpoint: ArchivedCheckpoint | null; damage: string }> {
+  ): Promise<{ packs: readonly Pack[]; result: UploadBase | null; damage: string }> {
     const { signal } = upload;
     let damage = 'a corrupt object';
     const isReadable = (read: Promise<unknown>): Promise<boolean> =>
@@ -207,16 +230,16 @@ export class ArchiveUploader {
           return false;
         },
       );
-    if (!(await isReadable(this.#loadPacks(generation, signal))))
-      return { packs: [], checkpoint: null, damage };
-    const packs = await this.#writePacks(generation, upload);
+    if (!(await isReadable(this.#loadPacks(generation, signal)))) return { packs: [], result: null, damage };
+    const tree = await this.#writePacks(generation, upload);
+    const packs = (await this.#findArchivedPacks(generation, tree, upload)) ?? tree.packs;
     const isIntact =
       (await isReadable(this.#verifyRandomPack(packs, upload))) &&
       /* mark: packs-are-readable */ (await isReadable(this.#packs.probe(packs, signal)));
     const checkpoint = isIntact ? await this.#writeManifest(generation, root, packs, upload) : null;
     const isStored =
       checkpoint !== null && (await isReadable(readManifestObject(this.#client, checkpoint, signal)));
-    return { packs, checkpoint: isStored ? checkpoint : null, damage };
+    return { packs, result: isStored ? { ...tree, checkpoint } : null, damage };
   }
 
   /** Makes the next attempt start a new generation. */
@@ -308,34 +331,42 @@ export class ArchiveUploader {
     return nextGeneration(root.cluster, highest, toHex(this.#client.ports.random.bytes(4)));
   }
 
-  /** Writes the chunks that the generation lacks. Returns the packs that the checkpoint needs. */
+  /** Writes the chunks that the generation lacks. */
   async #writePacks(
     generation: Generation,
     { manifest, parts, signal, pace }: ResolvedUpload,
-  ): Promise<Pack[]> {
-    const client = this.#client;
-    const { hasher } = client.ports;
-    const stored = this.#packs;
+  ): Promise<UploadedTree> {
+    const [client, set, last] = [this.#client, this.#packs, this.#base];
+    this.#base = /* mark: base-is-finished */ null;
+    const base = last !== null && canBuildOn(last, set, generation, manifest) ? last : null;
     const name = { cluster: generation.cluster, generation: generation.generation };
-    const writer = new PackWriter(client, name, stored, this.#options.packBytes, signal);
-    const needed = new Set<Pack>();
-    // Walk the whole Merkle tree, because an interrupted upload may have stored inner nodes without their leaves.
-    const batches = reachableChunks({ manifest, parts, hasher }, (chunk) => {
-      const pack = stored.packOf(chunk);
-      if (pack !== undefined) needed.add(pack);
-      return pack === undefined && !writer.has(chunk);
-    });
-    for await (const batch of batches) {
-      for (const [chunk, bytes] of batch) await writer.add(chunk, bytes);
+    const writer = new PackWriter(client, name, set, this.#options.packBytes, signal);
+    const content = { manifest, parts, hasher: client.ports.hasher };
+    const tree = await uploadTree(content, { set, writer, base }, async () => {
       await pace();
       signal.throwIfAborted();
+    });
+    this.uploadedBytes += totalBytes(writer.written);
+    return tree;
+  }
+
+  /**
+   * Returns the packs of a manifest that the generation has for this checkpoint, if they are usable and include those of the tree. With
+   * a list of its own, each new leader would add a second manifest.
+   */
+  async #findArchivedPacks(
+    { checkpoints }: Generation,
+    { set, packs }: UploadedTree,
+    { manifest, signal }: Upload,
+  ): Promise<Pack[] | null> {
+    for (const checkpoint of checkpoints.filter(({ root }) => root === manifest.root)) {
+      // The manifest that this upload writes is read back, which reports a store that refuses reads.
+      const object = await readManifestObject(this.#client, checkpoint, signal).catch(() => null);
+      const ids = new Set(object?.packs);
+      const loaded = set.packs.filter(({ id }) => ids.has(id));
+      if (loaded.length === ids.size && packs.every(({ id }) => ids.has(id))) return loaded;
     }
-    await writer.finish();
-    for (const pack of writer.written) {
-      needed.add(pack);
-      this.uploadedBytes += pack.bytes;
-    }
-    return [...needed];
+    return null;
   }
 
   async #writeManifest(
@@ -400,10 +431,4 @@ export class ArchiveUploader {
       failure && `expired backups were not deleted, so the archive grows: ${failure}`,
     );
   }
-}
-
-function isPackListed({ generation, id, bytes }: Pack, listing: Generation): boolean {
-  return (
-    generation.generation === listing.generation && listing.packs.get(id) === bytes && listing.indexes.has(id)
-  );
 }

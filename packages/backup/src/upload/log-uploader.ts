@@ -50,7 +50,9 @@ type Tip = Pick<Segment, 'last' | 'id'>;
 export class LogUploader {
   /** The number of segments that this uploader has sent. */
   uploadedSegments = 0;
-  /** A message about entries that were compacted before they were archived. It is null again once a later checkpoint is in the archive. */
+  /** The size of the entries in those segments, before compression. */
+  uploadedEntryBytes = 0;
+  /** A message about entries that the archive lacks and will not get. It is null again once a later checkpoint is in the archive. */
   gap: string | null = null;
   readonly #client: ArchiveClient;
   readonly #source: LogSource;
@@ -113,7 +115,7 @@ export class LogUploader {
     const start = path.length === 0 ? undefined : checkpointsOn(path, checkpoints).at(-1);
     const first = start === undefined ? (path[0]?.first ?? tip.last + 1) : start.index + 1;
     const listed = await listSegments(client, this.#source.cluster, signal, [first, tip.last + 1]);
-    const warm = new Set(listed.flatMap(({ id, isCold }) => (isCold ? [] : [id])));
+    const warm = warmIds(listed);
     const isWhole =
       path.every(({ id, last }) => last < first || warm.has(id)) &&
       (start === undefined || (await client.has(manifestKey(start), signal)));
@@ -139,6 +141,7 @@ export class LogUploader {
       throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
     }
     this.uploadedSegments += 1;
+    for (const { frame } of entries.slice(0, count)) this.uploadedEntryBytes += frame.length;
     this.#path.push(segment);
     this.#tip = segment;
   }
@@ -155,11 +158,15 @@ export class LogUploader {
       .filter((path) => path.length > 0 && endsOf(path).tip.last <= log.commit)
       .sort((a, b) => endsOf(b).tip.last - endsOf(a).tip.last);
     const start = this.#chooseStart(checkpoints)?.anchor.index ?? 0;
+    // The archive may have skipped the checkpoint at `start`, so a path from an archived checkpoint is better than a longer one.
+    const restorable = paths.filter((path) => isRestorable(path, checkpoints));
+    // A path that has lost a segment since the checkpoint is of no use. The log still has those entries.
+    const whole = paths.filter(
+      (path) => endsOf(path).head.first <= start + 1 && !path.some((s) => s.last > start && s.isCold),
+    );
     let own: SegmentPath | undefined;
-    for (const path of paths) {
-      // A path that has lost a segment since the checkpoint is of no use. The log still has those entries.
-      const isWhole = endsOf(path).head.first <= start + 1 && !path.some((s) => s.last > start && s.isCold);
-      if (!isWhole || endsOf(path).tip.last < log.base || !(await this.#isOwnPath(path))) continue;
+    for (const path of new Set([...restorable, ...whole])) {
+      if (endsOf(path).tip.last < log.base || !(await this.#isOwnPath(path))) continue;
       own = path;
       break;
     }
@@ -171,6 +178,7 @@ export class LogUploader {
     const reached = own?.at(-1)?.last;
     if (reached !== undefined && reached < (this.#tip?.last ?? 0))
       this.#source.warn(`the archive has lost log entries after ${reached}: uploading them again`);
+    if (own === undefined || !restorable.includes(own)) this.#noteLostSegment(segments, checkpoints, start);
     this.#path = [...(own ?? [])];
     this.#tip = this.#path.at(-1) ?? null;
     this.#isRestorable = this.#isRestorableFrom(checkpoints);
@@ -232,9 +240,34 @@ export class LogUploader {
     this.#source.warn(this.gap);
   }
 
+  /** Reports a segment that was lost between the newest archived checkpoint and the later local one at index `start`. */
+  #noteLostSegment(
+    listed: readonly Segment[],
+    checkpoints: readonly ArchivedCheckpoint[],
+    start: number,
+  ): void {
+    const { commit } = this.#source.log;
+    const from = checkpoints.toSorted(byIndex).findLast(({ index }) => index <= commit)?.index ?? start;
+    const warm = warmIds(listed);
+    const lost = this.#path.find(({ id, last }) => last > from && last <= start && !warm.has(id));
+    if (lost === undefined || this.gap !== null) return;
+    this.gap = `the archived log has a gap: the entries ${lost.first} to ${lost.last} are lost or in cold storage, so a restore cannot reach the states between them and the next archived checkpoint; check that no lifecycle rule or other program changes the archive`;
+    this.#source.warn(this.gap);
+  }
+
   #isRestorableFrom(checkpoints: readonly ArchivedCheckpoint[]): boolean {
     return this.#path.length === 0
       ? checkpoints.some((each) => shortName(each) === this.#tip?.id)
-      : checkpointsOn(this.#path, checkpoints).length > 0;
+      : isRestorable(this.#path, checkpoints);
   }
+}
+
+/** Returns true if a restore can follow the path to its end from one of the checkpoints, without a segment in cold storage. */
+function isRestorable(path: SegmentPath, checkpoints: readonly ArchivedCheckpoint[]): boolean {
+  const lastCold = path.findLast(({ isCold }) => isCold)?.last ?? 0;
+  return checkpointsOn(path, checkpoints).some(({ index }) => index >= /* mark: cold-breaks-log */ lastCold);
+}
+
+function warmIds(segments: readonly Segment[]): ReadonlySet<string> {
+  return new Set(segments.flatMap(({ id, isCold }) => (isCold ? [] : [id])));
 }
