@@ -14,6 +14,7 @@ import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
 import { type ArchiveCalendar, archiveCalendar, type CalendarDeps } from './archive-calendar.ts';
 import type { ArchiveMemory } from './archive-memory.ts';
 import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
+import { UploadPolicy } from './upload-policy.ts';
 
 /**
  * How often a leader checks for a checkpoint to upload. It has to poll, because no event is emitted when the leader's own copy of an
@@ -50,7 +51,7 @@ export interface ArchiverDeps {
   readonly logUploader: (source: LogSource) => LogArchiverDeps['uploader'];
   readonly memory: ArchiveMemory;
   readonly machine: CalendarDeps['machine'];
-  /** The maximum time between two checkpoints. */
+  /** The maximum time between two archived checkpoints. */
   readonly everyMs: number;
   readonly platform: Platform;
 }
@@ -60,12 +61,15 @@ interface Leadership {
   readonly cluster: ClusterId;
   readonly ended: AbortController;
   readonly log: LogArchiver;
+  readonly policy: UploadPolicy;
   /** The commit index when the leadership ended. */
   lastCommit: number;
   /** True once another node has led since then. */
   hasSuccessor: boolean;
-  /** The index of the last checkpoint that this leader has uploaded. */
+  /** The index of the last checkpoint that this leader has uploaded. It is null again after the archive has changed. */
   uploaded: number | null;
+  /** Counts those changes, which may be noticed during an upload. */
+  archiveChanges: number;
   /** The archive has every write from before this time. */
   completeAt: number | null;
   /** When this leader last requested a checkpoint, or was elected. */
@@ -79,8 +83,8 @@ interface Leadership {
 }
 
 /**
- * Backs up a group while this node leads it. Every agreed checkpoint is uploaded, because a new node fetches the newest one. If the last
- * backup is older than `everyMs`, a checkpoint is taken. The log is uploaded beside the checkpoints. Failures are logged and retried, and never reach the group.
+ * Backs up a group while this node leads it. It uploads the log, and the checkpoints that {@link UploadPolicy} selects. If the last
+ * archived checkpoint is older than `everyMs`, a new one is taken. Failures are logged and retried, and never reach the group.
  */
 export class Archiver {
   readonly #deps: ArchiverDeps;
@@ -132,7 +136,9 @@ export class Archiver {
     };
   }
 
-  heard({ type }: GroupEvent): void {
+  heard(event: GroupEvent): void {
+    const { type } = event;
+    if (type === 'skip') this.#leadership?.policy.noteSkipEntry(event.at.index);
     // The log is compacted after a checkpoint.
     if (type === 'checkpoint') this.#leadership?.log.requestUpload();
     if (type === 'leader' && this.#previousLeadership !== null)
@@ -220,15 +226,21 @@ export class Archiver {
     this.#leadership ??= this.#beginLeadership(status.cluster);
     const leadership = this.#leadership;
     leadership.log.check();
+    const newest = this.#uploadableCheckpoints().at(-1);
+    if (newest !== undefined) leadership.policy.observe(newest);
     if (leadership.isBusy || now < leadership.retryAt) return;
-    const newest = this.#newestCheckpoint();
-    const isNew = newest !== undefined && newest.anchor.index !== leadership.uploaded;
+    const isDue =
+      newest !== undefined &&
+      newest.anchor.index !== leadership.uploaded &&
+      (leadership.uploaded === null ||
+        leadership.error !== null ||
+        leadership.policy.mustUpload(newest, status.checkpoints?.requested ?? 0));
     // If a copy has continued the path of an idle group, only new entries give that group a path of its own.
-    const isForked = !isNew && uploader.hasSecondWriter && !leadership.hasAnsweredFork;
+    const isForked = !isDue && uploader.hasSecondWriter && !leadership.hasAnsweredFork;
     if (isForked) leadership.hasAnsweredFork = true;
-    else if (!isNew && leadership.completeAt !== null && now - leadership.completeAt < everyMs) return;
+    else if (!isDue && leadership.completeAt !== null && now - leadership.completeAt < everyMs) return;
     // A checkpoint with a corrupt local chunk can never be uploaded, so new checkpoints are still taken on schedule while uploads fail.
-    const isScheduled = !isNew || (leadership.error !== null && now - leadership.takenAt >= everyMs);
+    const isScheduled = !isDue || (leadership.error !== null && now - leadership.takenAt >= everyMs);
     if (isScheduled) leadership.takenAt = now;
     leadership.isBusy = true;
     this.#runningBackup = this.#runningBackup.then(() => this.#backUp(leadership, isScheduled));
@@ -245,6 +257,10 @@ export class Archiver {
     // An upload of a checkpoint changes the archive, and lists it too.
     const unlessBusy = async (check: () => Promise<boolean>): Promise<boolean> =>
       !leadership.isBusy && (await check()) && !leadership.isBusy;
+    // An upload finds lost objects. While checkpoints are skipped, a listing has to find them.
+    const hasLostObjects = async (signal: AbortSignal): Promise<boolean> =>
+      this.#uploadableCheckpoints().at(-1)?.anchor.index !== leadership.uploaded &&
+      (await uploader.hasLostObjects(signal));
     const log: LogArchiver = new LogArchiver({
       uploader: logUploader({
         cluster,
@@ -254,13 +270,15 @@ export class Archiver {
         warn: (message) => platform.logger.warn(message),
       }),
       checkpoints: {
-        hasChanged: (signal, segments) => unlessBusy(() => uploader.hasChanged(signal, segments)),
+        hasChanged: (signal, segments) =>
+          unlessBusy(async () => (await uploader.hasChanged(signal, segments)) || hasLostObjects(signal)),
         isEmptied: (signal) => unlessBusy(() => uploader.isEmptied(signal)),
       },
       everyMs,
       platform,
       onChange: () => {
         leadership.uploaded = null;
+        leadership.archiveChanges += 1;
         log.refresh();
       },
       onFailure: () => {
@@ -271,9 +289,17 @@ export class Archiver {
       cluster,
       ended: new AbortController(),
       log,
+      policy: new UploadPolicy({
+        log: this.#log,
+        archivedLog: log,
+        store: checkpoints.store,
+        clock: platform.clock,
+        hasher: platform.hasher,
+      }),
       lastCommit: 0,
       hasSuccessor: false,
       uploaded: null,
+      archiveChanges: 0,
       completeAt: null,
       takenAt: now,
       hasAnsweredFork: false,
@@ -319,16 +345,18 @@ export class Archiver {
       const startedAt = clock.now();
       // In an idle group this returns the last checkpoint, and the upload only confirms that the archive still has it.
       if (isScheduled) await checkpoints.take({ timeoutMs: CHECKPOINT_TIMEOUT_MS, signal });
-      const manifest = this.#newestCheckpoint();
+      await this.#uploadBeforeDrop(leadership);
+      const { policy, archiveChanges } = leadership;
+      const manifest = this.#uploadableCheckpoints().at(-1);
       if (manifest === undefined) throw new Error('this node has no agreed checkpoint');
-      const { index, time } = await this.#upload(manifest, leadership);
+      const { index, time } = await policy.track(manifest, () => this.#upload(manifest, leadership));
       memory.noteUpload(leadership.cluster, client.location, { index, time });
       leadership.log.refresh();
       const completeAt = isScheduled ? startedAt : this.#toMonotonicTime(time);
       if (index !== leadership.uploaded || leadership.error !== null)
         logger.info('archived a checkpoint', { index });
       leadership.completeAt = Math.max(completeAt, leadership.completeAt ?? completeAt);
-      leadership.uploaded = index;
+      if (leadership.archiveChanges === archiveChanges) leadership.uploaded = index;
       leadership.error = null;
       leadership.failures = 0;
       this.#uploadCounts.done += 1;
@@ -341,6 +369,24 @@ export class Archiver {
       this.#uploadCounts.failed += 1;
     } finally {
       leadership.isBusy = false;
+    }
+  }
+
+  /** Uploads a skipped checkpoint from before a large deletion. A failure must not hold up the newest checkpoint. */
+  async #uploadBeforeDrop(leadership: Leadership): Promise<void> {
+    const { logger } = this.#deps.platform;
+    const manifest = leadership.policy.takeBeforeDrop(this.#uploadableCheckpoints());
+    if (manifest === undefined) return;
+    const { index } = manifest.anchor;
+    try {
+      await this.#upload(manifest, leadership);
+      logger.info('archived a checkpoint', { index });
+      this.#uploadCounts.done += 1;
+    } catch (error) {
+      leadership.ended.signal.throwIfAborted();
+      const reason = error instanceof Error ? error.message : String(error);
+      logger.warn('the checkpoint before a large deletion was not archived', { index, reason });
+      this.#uploadCounts.failed += 1;
     }
   }
 
@@ -381,10 +427,10 @@ export class Archiver {
     }
   }
 
-  /** Returns the newest agreed checkpoint, unless the log no longer has the entries after it, which are needed to date it. */
-  #newestCheckpoint(): Manifest | undefined {
+  /** Returns the agreed checkpoints, oldest first, for which the log has the later entries that are needed to date them. */
+  #uploadableCheckpoints(): Manifest[] {
     const manifests = this.#deps.checkpoints.store.manifests();
-    return manifests.findLast(({ agreed, anchor }) => agreed && anchor.index >= this.#log.base);
+    return manifests.filter(({ agreed, anchor }) => agreed && anchor.index >= this.#log.base);
   }
 
   /** Converts group time to the monotonic clock. */

@@ -13,7 +13,7 @@ const FIRST_CHECK_MS = 10_000;
 export interface LogArchiverDeps {
   readonly uploader: Pick<LogUploader, keyof LogUploader>;
   readonly checkpoints: Pick<ArchiveUploader, 'hasChanged' | 'isEmptied'>;
-  /** The maximum time between two checkpoints. The log is uploaded at least as often. */
+  /** The maximum time between two archived checkpoints. The log is uploaded at least as often. */
   readonly everyMs: number;
   readonly platform: Pick<Platform, 'clock' | 'logger'>;
   /** Called if the archive has lost its checkpoint or has a new writer. */
@@ -40,6 +40,10 @@ export class LogArchiver {
 
   get restorableIndex(): number | null {
     return this.#deps.uploader.restorableIndex;
+  }
+
+  get uploadedEntryBytes(): number {
+    return this.#deps.uploader.uploadedEntryBytes;
   }
 
   get gap(): string | null {

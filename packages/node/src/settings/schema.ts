@@ -467,7 +467,7 @@ export const SETTINGS = {
     option: 'archive',
     type: valueType(checks.archiveLocation, 'location'),
     help:
-      'Back up every checkpoint and the log to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from ' +
+      'Back up checkpoints and the log to this directory or s3://bucket/prefix, from which new nodes also fetch the state. S3 credentials come from ' +
       'the AWS_* variables.',
   },
   archiveEveryMs: {

@@ -1,6 +1,16 @@
 import type { ArchiveUploader, Upload } from '@smalti/backup';
-import { type ChunkName, cursor, type Manifest, silentLogger } from '@smalti/core';
-import type { Platform } from '@smalti/raft';
+import {
+  type ChunkName,
+  cursor,
+  type Manifest,
+  type StoreCallback,
+  silentLogger,
+  toClusterId,
+  toGroupId,
+} from '@smalti/core';
+import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import { nodeHasher as hasher } from '@smalti/platform-node';
+import type { GroupEvent, Platform } from '@smalti/raft';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { ArchiveMemory } from '../../src/archive/archive-memory.ts';
@@ -11,6 +21,7 @@ import type { KvCheckpoints } from '../../src/service/kv-checkpoints.ts';
 const EVERY_MS = 60_000;
 const UPLOAD_MS = 3_000;
 const LOG_UPLOAD_MS = 500;
+const HOUR_MS = 3_600_000;
 
 /** An archiver on virtual time, with a scripted group and uploaders. */
 class Harness {
@@ -20,6 +31,18 @@ class Harness {
   written = 1;
   isArchiveDown = false;
   isArchiveHanging = false;
+  /** The size, the format and the machine version of the next checkpoint. Each log entry has one byte. */
+  state = { bytes: 1, format: 1, version: 1 };
+  requested = 0;
+  logBase = 0;
+  isLogHanging = false;
+  /** The next upload of a checkpoint ends these two faults. */
+  hasLogGap = false;
+  hasLostPack = false;
+  /** The upload of the checkpoint at this index fails. */
+  damagedIndex = 0;
+  duringLogCheck = async (): Promise<void> => {};
+  readonly roots = new Map<ChunkName, Uint8Array>();
   leases = 0;
   listings = 0;
   checkpoints = 0;
@@ -41,30 +64,48 @@ class Harness {
       this.leases += 1;
       return { renew: () => {}, release: () => this.leases-- };
     };
-    const log = Object.defineProperty({ base: 0, read: async () => [] }, 'commit', {
-      get: () => this.written,
-    });
+    const log = Object.defineProperties(
+      { read: async () => [] },
+      {
+        base: { get: () => this.logBase },
+        commit: { get: () => this.written },
+      },
+    );
+    const get = (name: ChunkName, done: StoreCallback<Uint8Array | null>) =>
+      done(null, this.roots.get(name) ?? null);
+    const harness = this;
     const logUploader = {
       uploadedSegments: 0,
-      restorableIndex: null as number | null,
+      uploadedEntryBytes: 0,
+      get restorableIndex() {
+        return harness.hasLogGap || harness.archived === 0 ? null : harness.archived;
+      },
       gap: null,
       refresh: () => {},
       check: async () => {
         this.listings += 1;
+        await this.duringLogCheck();
         return this.otherSegments.splice(0);
       },
       upload: async () => {
         const commit = this.written;
         if (this.uploaded.length === 0 || commit === this.archived) return;
+        if (this.isLogHanging) await new Promise(() => {});
         await this.#request(LOG_UPLOAD_MS);
         logUploader.uploadedSegments += 1;
-        [logUploader.restorableIndex, this.archived] = [commit, commit];
+        [logUploader.uploadedEntryBytes, this.archived] = [commit, commit];
       },
     };
     const logger = { ...silentLogger, info: () => {}, warn: (text: string) => this.warnings.push(text) };
     this.archiver = new Archiver({
       group: {
-        status: () => ({ role: this.role, cluster: 'c', leader: null, clock: { aheadMs: 0 } }),
+        status: () => ({
+          role: this.role,
+          cluster: 'c',
+          leader: null,
+          clock: { aheadMs: 0 },
+          checkpoints: { requested: this.requested },
+        }),
         time: 0,
         log,
         readBarrier: async () => {},
@@ -74,7 +115,7 @@ class Harness {
       memory,
       machine: {},
       checkpoints: {
-        store: { manifests: () => this.manifests, lease },
+        store: { manifests: () => this.manifests, lease, get },
         take: async () => {
           this.checkpoints += 1;
           this.checkpoint();
@@ -83,11 +124,12 @@ class Harness {
       uploader: Object.assign(this.uploader, {
         warnings: [],
         hasChanged: async (_: AbortSignal, segments: string[]) => segments.length > 0,
+        hasLostObjects: async () => this.hasLostPack,
         isEmptied: async () => false,
         upload: (upload: Upload) => this.#upload(upload),
       }) as unknown as ArchiveUploader,
       everyMs,
-      platform: { ...this.#ports, logger } as unknown as Platform,
+      platform: { ...this.#ports, hasher, logger } as unknown as Platform,
     });
   }
 
@@ -95,13 +137,20 @@ class Harness {
   checkpoint(agreed = true): void {
     if (this.#times.has(this.written)) return;
     this.#times.set(this.written, this.#ports.clock.wallNow());
-    this.manifests.push({
+    const { bytes, format, version } = this.state;
+    const header = {
+      format: DEFAULT_CHECKPOINT_FORMAT,
+      cluster: toClusterId('c3'.repeat(16)),
+      group: toGroupId('a1'.repeat(32)),
       anchor: cursor(1, this.written),
-      root: '' as ChunkName,
-      format: 1,
-      bytes: 1,
-      agreed,
-    });
+      time: 0,
+      machine: { signature: 'test/empty/1', version },
+      configuration: Uint8Array.of(1),
+    };
+    const cutter = new CheckpointCutter({ header, sections: new Map(), hasher });
+    while (cutter.result === null)
+      for (const chunk of cutter.step(1_024)) this.roots.set(chunk.name, chunk.bytes);
+    this.manifests.push({ anchor: header.anchor, root: cutter.result.name, format, bytes, agreed });
   }
 
   async #request(ms: number): Promise<void> {
@@ -113,6 +162,8 @@ class Harness {
   async #upload({ manifest: { anchor }, signal }: Upload) {
     await this.#request(UPLOAD_MS);
     signal.throwIfAborted();
+    if (anchor.index === this.damagedIndex) throw new Error('a chunk is missing');
+    [this.hasLogGap, this.hasLostPack] = [false, false];
     this.uploaded.push(anchor.index);
     const newest = { index: anchor.index, time: this.#times.get(anchor.index) };
     this.uploader.listed = { newest };
@@ -137,7 +188,7 @@ describe('the archiver of a leader', () => {
     expect(harness.uploaded).toEqual([1, 2]);
   });
 
-  it('uploads an unscheduled checkpoint at once, but only if it is agreed', async () => {
+  it('uploads an unscheduled checkpoint of a small state at once, but only if it is agreed', async () => {
     const harness = await afterFirstBackup();
     for (const agreed of [false, true]) {
       harness.written += 1;
@@ -181,6 +232,112 @@ describe('the archiver of a leader', () => {
     await harness.sim.runFor(2 * EVERY_MS);
     expect([harness.leases, harness.uploaded]).toEqual([0, []]);
     expect(harness.archiver.status).toMatchObject({ ageMs: null, uploads: { done: 0, failed: 0 } });
+  });
+});
+
+describe('an automatic checkpoint of a large state', () => {
+  /** Returns a leader that has uploaded checkpoint 1, and skipped checkpoint 2. Both have 1,000 bytes. */
+  async function afterSkip(everyMs = 24 * HOUR_MS): Promise<Harness> {
+    const harness = new Harness(await ArchiveMemory.open(''), everyMs);
+    harness.state.bytes = 1_000;
+    await harness.sim.runFor(6_000);
+    await addCheckpoint(harness);
+    expect(harness.uploaded).toEqual([1]);
+    return harness;
+  }
+
+  async function addCheckpoint(harness: Harness, state: Partial<Harness['state']> = {}): Promise<void> {
+    Object.assign(harness.state, state);
+    harness.written += 1;
+    harness.checkpoint();
+    await harness.sim.runFor(9_000);
+  }
+
+  it('is skipped while the archived log leads to it, until a scheduled one is due', async () => {
+    const harness = await afterSkip(EVERY_MS);
+    for (let count = 0; count < 4; count++) await addCheckpoint(harness);
+    expect(harness.uploaded).toEqual([1]);
+    for (let count = 0; count < 4; count++) await addCheckpoint(harness);
+    expect(harness.uploaded).toHaveLength(2);
+    expect(harness.archiver.status.ageMs).toBeLessThan(12_000);
+  });
+
+  it.each<[string, Partial<Harness>, number]>([
+    ['the archived log has a gap', { hasLogGap: true }, 5_000],
+    ['a caller has requested it', { requested: 2 }, 5_000],
+    ['the archived log has grown by half the state', { written: 500 }, 15_000],
+    ['a pack is lost', { hasLostPack: true }, 75_000],
+    ['the last upload is an hour old', {}, HOUR_MS],
+  ])('is uploaded after all if %s', async (_, change, withinMs) => {
+    const harness = Object.assign(await afterSkip(), change);
+    await harness.sim.runFor(withinMs);
+    expect(harness.uploaded).toEqual([1, 2]);
+  });
+
+  it.each([
+    ['another machine version', { version: 2 }],
+    ['another format', { format: 2 }],
+  ])('is uploaded if it is the first with %s', async (_, state) => {
+    const harness = await afterSkip();
+    await addCheckpoint(harness, state);
+    await addCheckpoint(harness);
+    expect(harness.uploaded).toEqual([1, 3]);
+  });
+
+  it('is uploaded if it is the first after a skipped command', async () => {
+    const harness = await afterSkip();
+    harness.archiver.heard({ type: 'skip', at: cursor(1, 4) } as GroupEvent);
+    for (let count = 0; count < 3; count++) await addCheckpoint(harness);
+    expect(harness.uploaded).toEqual([1, 4]);
+  });
+
+  it('is uploaded if compaction overtakes the archived log', async () => {
+    const harness = Object.assign(await afterSkip(), { isLogHanging: true, logBase: 3 });
+    await addCheckpoint(harness);
+    expect(harness.uploaded).toEqual([1, 3]);
+  });
+
+  it('is uploaded if the archived log has not reached an earlier one for 20 seconds', async () => {
+    const harness = Object.assign(await afterSkip(), { isLogHanging: true });
+    for (let count = 0; count < 3; count++) await addCheckpoint(harness);
+    expect(harness.uploaded).toEqual([1, 5]);
+  });
+
+  it.each(['automatic', 'requested', 'scheduled'])(
+    'is uploaded before a much smaller %s one',
+    async (kind) => {
+      const harness = await afterSkip(EVERY_MS);
+      await addCheckpoint(harness, { bytes: 1_400 });
+      [harness.written, harness.state.bytes] = [4, 900];
+      if (kind !== 'scheduled') harness.checkpoint();
+      if (kind === 'requested') harness.requested = 4;
+      await harness.sim.runFor(kind === 'scheduled' ? EVERY_MS : 9_000);
+      expect(harness.uploaded).toEqual([1, 3, 4]);
+    },
+  );
+
+  it('does not hold up a much smaller one if it is damaged', async () => {
+    const harness = Object.assign(await afterSkip(), { damagedIndex: 2 });
+    await addCheckpoint(harness, { bytes: 100 });
+    expect(harness.uploaded).toEqual([1, 3]);
+    expect(harness.warnings).toEqual(['the checkpoint before a large deletion was not archived']);
+  });
+
+  it('is uploaded again if a loss is noticed during its upload', async () => {
+    const harness = await afterSkip();
+    harness.duringLogCheck = async () => {
+      harness.requested = 2;
+      await new Promise<void>((resolve) => harness.sim.schedule(UPLOAD_MS - 1_000, 'listing', resolve));
+      harness.hasLogGap = true;
+    };
+    await harness.sim.runFor(80_000);
+    expect(harness.uploaded).toEqual([1, 2, 2]);
+  });
+
+  it('is uploaded at a clean stop after a gap', async () => {
+    const harness = Object.assign(await afterSkip(), { hasLogGap: true });
+    await harness.sim.complete(harness.archiver.finish());
+    expect(harness).toMatchObject({ uploaded: [1, 2], warnings: [] });
   });
 });
 

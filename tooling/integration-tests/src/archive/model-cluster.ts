@@ -271,8 +271,10 @@ export class ModelNode {
         leased.add(checkpoint);
         return { renew: () => {}, release: () => leased.delete(checkpoint) };
       },
-      get: (name: ChunkName, done: StoreCallback<Uint8Array | null>) =>
-        done(null, [...leased].find(({ chunks }) => chunks.has(name))?.chunks.get(name) ?? null),
+      get: (name: ChunkName, done: StoreCallback<Uint8Array | null>) => {
+        const kept = [...leased, ...this.#markers.flatMap(({ checkpoint }) => checkpoint ?? [])];
+        done(null, kept.find(({ chunks }) => chunks.has(name))?.chunks.get(name) ?? null);
+      },
     };
     const take = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
       for (const newest = this.#markers.at(-1); this.#markers.at(-1) === newest; await this.#sleep(POLL_MS)) {

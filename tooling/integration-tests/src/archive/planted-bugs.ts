@@ -78,6 +78,11 @@ export const BUGS: readonly Bug[] = [
       marks: { 'skips-subtree': 'recent.has(name) || !isWanted(name)' },
       symptom: /is in none of its packs/,
     },
+    'skipped-packs-not-listed': {
+      what: 'A manifest omits the packs of the subtrees that its upload has skipped',
+      marks: { 'skipped-packs-are-listed': '[]' },
+      symptom: /is in none of its packs/,
+    },
     'deduplicated-across-generations': {
       what: 'A new generation relies on the packs of the previous one',
       marks: { 'packs-are-foreign': 'false' },
@@ -95,6 +100,28 @@ export const BUGS: readonly Bug[] = [
       find: 'if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;',
       replace: 'if (objects.push(object) < 12) continue;\nbreak;',
       symptom: /did not return the data that was written/,
+    },
+  }),
+  ...bugsFor('packages/backup/test/checkpoint-archive.test.ts', /after an upload that stopped at any step/, {
+    'unfinished-upload-trusted': {
+      what: 'An upload skips the subtrees that an interrupted upload has only begun',
+      marks: { 'base-is-finished': 'last' },
+    },
+    'lost-pack-inherited': {
+      what: "An upload takes over the previous manifest's packs although one is lost",
+      marks: { 'base-has-its-packs': 'true' },
+      symptom: /notices and replaces a lost object/,
+    },
+  }),
+  ...bugsFor('packages/node/test/archive/archiver.test.ts', /the archived log has a gap/, {
+    'checkpoint-skipped-without-log': {
+      what: 'A checkpoint is skipped although the archived log does not lead to it',
+      marks: { 'skip-needs-log': 'false' },
+    },
+    'new-version-skipped': {
+      what: 'The first checkpoint of a new version is skipped',
+      marks: { 'version-is-uploaded': 'false' },
+      symptom: /another machine version/,
     },
   }),
   ...bugsFor(runRestoreSeed, /another history|a history mixes|restores to a state that no cluster had/, {
@@ -139,6 +166,11 @@ export const BUGS: readonly Bug[] = [
     'stray-path-joined': {
       what: 'A short path joins a history, although only another history has its checkpoint',
       marks: { 'other-owners': '[]' },
+    },
+    'cold-segment-ignored': {
+      what: 'The log counts as restorable although a segment before a skipped checkpoint is in cold storage',
+      marks: { 'cold-breaks-log': '0' },
+      symptom: /reports a gap if a compacted segment is cold/,
     },
     'copy-fills-gap': {
       what: "A copy's log fills a gap of the original, although its term is higher than that of the next checkpoint",

@@ -46,7 +46,7 @@ export interface MemberOptions extends ServerOptions {
   readonly notifyKeyspaceEvents?: string;
   /** The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same. Default: mymaster. */
   readonly sentinelNames?: string | readonly string[];
-  /** Back up every checkpoint and the log to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from the AWS_* variables. */
+  /** Back up checkpoints and the log to this directory or s3://bucket/prefix, from which new nodes also fetch the state. S3 credentials come from the AWS_* variables. */
   readonly archive?: string;
   /** Take a checkpoint for the archive at least this often while the state changes, such as 15m. Default: 900000. */
   readonly archiveEveryMs?: number | string;
