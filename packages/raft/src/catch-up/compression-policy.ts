@@ -6,21 +6,30 @@ const MAX_COMPRESSED_FRACTION = 0.9;
 const INCOMPRESSIBLE_FACTOR = 4;
 /** The delay of a smaller message shows the link's latency, and not its rate. */
 const MIN_TIMED_BYTES = 32 * 1024;
+/**
+ * A rate limiter lets a burst pass at full speed after an idle moment, and a slow CPU leaves the link idle before every message. The
+ * policy allows for bursts of this size. A link with larger ones can be mistaken for a fast link.
+ */
+const MAX_BURST_BYTES = 256 * 1024;
 /** From this rate, 320 Mbit/s, a link is about as fast as a node that decompresses, verifies and stores what it receives. */
 const FAST_BYTES_PER_MS = 40_000;
+/** A burst can carry fewer bytes at that rate over a link of 100 Mbit/s. */
+const MIN_FAST_BYTES = 1.5 * MAX_BURST_BYTES;
 /**
  * After a message that arrived fast, this multiple of its size is sent uncompressed. A busy receiver delays most receipts, so one fast
- * message must outweigh many slow ones. A slow link may let a small burst pass, so the effect is proportional to the size.
+ * message must outweigh many slow ones.
  */
 const FAST_LINK_PAUSE_FACTOR = 32;
 /**
  * Compressed messages are too small and too rare to show that a link is fast. So after `MIN_PROMISING_BYTES` have arrived at this rate,
- * 120 Mbit/s, plain messages are tried for `TRIAL_BYTES`. The next trial follows after `MIN_TRIAL_EVERY_BYTES` on the wire. That distance
- * doubles until a message arrives fast, because each trial slows a link that is not.
+ * 120 Mbit/s, plain messages are tried for `MIN_TRIAL_BYTES`. The trial extends to `MAX_TRIAL_BYTES` if the link keeps that rate beyond
+ * a burst. The next trial follows after `MIN_TRIAL_EVERY_BYTES` on the wire. That distance doubles until a message arrives fast, because
+ * each trial slows a link that is not.
  */
 const PROMISING_BYTES_PER_MS = 15_000;
 const MIN_PROMISING_BYTES = 192 * 1024;
-const TRIAL_BYTES = 6 * 1024 * 1024;
+const MIN_TRIAL_BYTES = 3 * MAX_BURST_BYTES;
+const MAX_TRIAL_BYTES = 6 * 1024 * 1024;
 const MIN_TRIAL_EVERY_BYTES = 16 * 1024 * 1024;
 /** The number of timed messages that are remembered. */
 const MAX_TIMED_MESSAGES = 64;
@@ -36,6 +45,8 @@ export class CompressionPolicy {
   /** The last messages that asked for a receipt, oldest first. `offset` is the value of `#sentBytes` before each. */
   readonly #awaitingReceipt: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
   #sentBytes = 0;
+  /** The value of `#sentBytes` up to which the last trial may extend. */
+  #trialEndOffset = 0;
   #nextTrialOffset = 0;
   #trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
   #nextReceiptId = 1;
@@ -73,21 +84,24 @@ export class CompressionPolicy {
     const message = this.#awaitingReceipt.find((each) => each.id === id);
     if (message === undefined) return;
     const end = message.offset + message.bytes;
-    const reaches = (bytesPerMs: number, minBytes = 1): boolean =>
+    const reaches = (bytesPerMs: number, minBytes: number, burstBytes = 0): boolean =>
       this.#awaitingReceipt.some(
-        ({ offset, sentAt }) => end - offset >= Math.max(minBytes, (now - sentAt) * bytesPerMs),
+        ({ offset, sentAt }) => end - offset >= Math.max(minBytes, burstBytes + (now - sentAt) * bytesPerMs),
       );
-    if (reaches(FAST_BYTES_PER_MS)) {
+    if (reaches(FAST_BYTES_PER_MS, MIN_FAST_BYTES)) {
       this.#pauseForBytes(message.bytes * FAST_LINK_PAUSE_FACTOR);
       this.#trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
     } else if (
       this.#sentBytes >= this.#nextTrialOffset &&
       reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)
     ) {
-      this.#pauseForBytes(TRIAL_BYTES);
+      this.#pauseForBytes(MIN_TRIAL_BYTES);
+      this.#trialEndOffset = this.#sentBytes + MAX_TRIAL_BYTES;
       this.#nextTrialOffset = this.#sentBytes + this.#trialEveryBytes;
       this.#trialEveryBytes *= 2;
     }
+    if (reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES, MAX_BURST_BYTES))
+      this.#pauseForBytes(this.#trialEndOffset - this.#sentBytes);
   }
 
   #pauseForBytes(bytes: number): void {

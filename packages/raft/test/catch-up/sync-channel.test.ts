@@ -143,16 +143,17 @@ describe('sending', () => {
   });
 
   it.each([
-    [1, 32],
-    [8, 0],
-  ])('after a receipt for 100 kB within %i ms leaves %i such messages uncompressed', (delayMs, count) => {
+    [400_000, 10, 32],
+    [400_000, 32, 0],
+    [100_000, 1, 0],
+  ])('after a receipt for %i bytes within %i ms leaves %i such messages plain', (bytes, delayMs, count) => {
     const harness = new ChannelHarness();
     harness.send(1, MIB);
     harness.now += 1000;
-    harness.finish(100_000);
+    harness.finish(bytes);
     harness.now += delayMs;
     harness.channel.recordReceipt(harness.sent[0]?.receipt ?? 0);
-    expect(harness.countPlain(100_000)).toBe(count);
+    expect(harness.countPlain(bytes)).toBe(count);
   });
 
   it('times a run of messages as a whole', () => {
@@ -164,7 +165,7 @@ describe('sending', () => {
   });
 
   it.each([
-    [13, 63],
+    [13, 8],
     [14, 0],
   ])('after a receipt for 200 kB within %i ms tries %i plain messages, once', (delayMs, count) => {
     const harness = new ChannelHarness();
@@ -196,6 +197,29 @@ describe('sending', () => {
     // Between two trials, 10 and then 26 MiB on the wire carry four times as many plain bytes.
     expect(trialsAtMib).toEqual([1, 47, 157]);
   });
+
+  it.each([
+    { mbit: 100, burstKib: 0, plain: 0 },
+    { mbit: 100, burstKib: 128, plain: 1 },
+    { mbit: 100, burstKib: 256, plain: 1 },
+    { mbit: 200, burstKib: 128, plain: 6 },
+    { mbit: 1000, burstKib: 128, plain: 29 },
+  ])(
+    'a slow sender leaves $plain of 30 MiB plain at $mbit Mbit/s with bursts of $burstKib KiB',
+    ({ mbit, burstKib, plain }) => {
+      const harness = new ChannelHarness();
+      for (let mib = 0; mib < 30; mib++) {
+        // The limiter regains its whole burst while the sender prepares a message.
+        harness.now += 100;
+        harness.send(1, MIB);
+        if (harness.jobs.length > 0) harness.finish(220_000);
+        const { bytes, receipt = 0 } = harness.sent.at(-1) as SyncMessage;
+        harness.now += 1 + Math.max(0, bytes.length - burstKib * KIB) / (mbit * 125);
+        harness.channel.recordReceipt(receipt);
+      }
+      expect(harness.sent.filter(({ codec }) => codec === undefined).length).toBe(plain);
+    },
+  );
 
   it('ignores a receipt that it does not await', () => {
     const harness = new ChannelHarness();
