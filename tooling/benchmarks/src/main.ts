@@ -5,8 +5,8 @@ import { formatCostTable, meterCosts } from './costs/meter.ts';
 import { type BenchOptions, readOptions, UsageExit } from './options.ts';
 import { chart } from './report/chart.ts';
 import { describeMachine, hasNoDisk } from './report/machine.ts';
-import { PUBLISHED_ROWS, type Run, withFigures } from './report/page.ts';
-import { listCaveats, type Result } from './report/result.ts';
+import { mergeResults, PUBLISHED_ROWS, type PublishedResult, withFigures } from './report/page.ts';
+import { listCaveats } from './report/result.ts';
 import { formatTextTable } from './report/table.ts';
 import { allRows } from './rows/index.ts';
 import { type Build, FULL, type Row, TINY } from './rows/row.ts';
@@ -18,6 +18,8 @@ const THIS_BUILD: Build = { name: 'smalti', about: '', root: ROOT };
 const ROW_NAMES = allRows([THIS_BUILD]).map(({ name }) => name);
 const PAGE_PATH = join(ROOT, 'docs/reference/benchmarks.md');
 const CHART_PATH = join(ROOT, 'docs/reference/benchmarks.svg');
+/** The page and its chart are generated from these results, one on each line, so that a run can replace some of them. */
+const RESULTS_PATH = join(ROOT, 'tooling/benchmarks/results.jsonl');
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
@@ -39,7 +41,7 @@ function listBuilds({ compare }: BenchOptions): Build[] {
 function selectRows(options: BenchOptions): Row[] {
   const { only, list } = options;
   const names = only ?? (list ? ROW_NAMES : PUBLISHED_ROWS);
-  return allRows(listBuilds(options)).filter(({ name }) => names.includes(name));
+  return allRows(listBuilds(options), options.steps).filter(({ name }) => names.includes(name));
 }
 
 function printRows(rows: readonly Row[]): void {
@@ -63,18 +65,22 @@ function describeMissingPrograms(rows: readonly Row[]): string[] {
   return [...new Set(lacking)];
 }
 
-/** Replaces the page's figures, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
-function writeFiguresToPage(rows: readonly Row[], run: Run): void {
+/** Replaces the figures of these rows, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
+function writeFiguresToPage(rows: readonly Row[], measured: readonly PublishedResult[]): void {
   const incomplete = rows.filter(({ contenders }, i) =>
-    run.results[i]?.lines.some(({ systems }) => systems[0]?.name !== contenders[0]?.name),
+    measured[i]?.lines.some(({ systems }) => systems[0]?.name !== contenders[0]?.name),
   );
   if (incomplete.length > 0) {
     print(`\nnot written, because Smalti has no result in ${incomplete.map(({ name }) => name).join(', ')}`);
     return;
   }
-  writeFileSync(PAGE_PATH, withFigures(readFileSync(PAGE_PATH, 'utf8'), run));
-  writeFileSync(CHART_PATH, chart(run.results));
-  print(`\nwritten: ${PAGE_PATH} and ${CHART_PATH}`);
+  const lines = readFileSync(RESULTS_PATH, 'utf8').trim().split('\n');
+  const published = lines.map((line) => JSON.parse(line) as PublishedResult);
+  const results = mergeResults(ROW_NAMES, published, measured);
+  writeFileSync(RESULTS_PATH, results.map((result) => `${JSON.stringify(result)}\n`).join(''));
+  writeFileSync(PAGE_PATH, withFigures(readFileSync(PAGE_PATH, 'utf8'), results));
+  writeFileSync(CHART_PATH, chart(results.filter(({ name }) => PUBLISHED_ROWS.includes(name))));
+  print(`\nwritten: ${PAGE_PATH}, ${CHART_PATH} and ${RESULTS_PATH}`);
 }
 
 async function run(options: BenchOptions): Promise<void> {
@@ -89,8 +95,8 @@ async function run(options: BenchOptions): Promise<void> {
   const skipped = describeMissingPrograms(rows);
   for (const line of skipped) print(line);
   if (options.write && skipped.length > 0)
-    throw new UsageExit(2, 'bench: --write needs every system, because it replaces all figures\n');
-  const results: Result[] = [];
+    throw new UsageExit(2, 'bench: --write needs every system of the rows that it replaces\n');
+  const results: PublishedResult[] = [];
   for (const row of rows) {
     const began = performance.now();
     const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
@@ -100,9 +106,9 @@ async function run(options: BenchOptions): Promise<void> {
     for (const doubt of listCaveats(result)) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
-    results.push(result);
+    results.push({ ...result, machine });
   }
-  if (options.write) writeFiguresToPage(rows, { machine, rounds: options.rounds, results });
+  if (options.write) writeFiguresToPage(rows, results);
 }
 
 async function printCosts(options: BenchOptions): Promise<void> {

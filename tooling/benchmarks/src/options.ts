@@ -1,12 +1,15 @@
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
+import { STEPS } from './scale/steps.ts';
 import { programOf } from './systems/smalti.ts';
 
 /** The parsed options of a run. */
 export interface BenchOptions {
-  /** The benchmarks (rows) to run; null for those that the documentation shows. */
+  /** The benchmarks (rows) to run; null for the default ones. */
   readonly only: readonly string[] | null;
+  /** The steps of the scale rows to run; null for all. */
+  readonly steps: readonly string[] | null;
   readonly rounds: number;
   readonly list: boolean;
   /** If true, the cost meter runs instead of the rows. */
@@ -29,6 +32,7 @@ export class UsageExit extends Error {
 }
 
 const MAX_ROUNDS = 99;
+const STEP_NAMES = STEPS.map(({ name }) => name);
 
 /**
  * @param rows the names of all benchmarks
@@ -58,6 +62,7 @@ export function readOptions(
     );
     const {
       only = null,
+      steps = null,
       compare = null,
       rounds,
       list = false,
@@ -65,13 +70,16 @@ export function readOptions(
       tiny = false,
       write = false,
     } = command.opts<ParsedFlags>();
-    if (write && (only !== null || compare !== null || tiny)) {
-      command.error('error: --write cannot be combined with --only, --compare or --tiny');
+    if (write && (steps !== null || compare !== null || tiny)) {
+      command.error('error: --write cannot be combined with --steps, --compare or --tiny');
     }
     if (costs && (write || list || only !== null)) {
       command.error('error: --costs cannot be combined with --only, --list or --write');
     }
-    return { only, compare, rounds, list, costs, tiny, write };
+    if (steps !== null && !only?.some((name) => name.startsWith('scale'))) {
+      command.error('error: --steps needs a scale row, such as --only scale');
+    }
+    return { only, steps, compare, rounds, list, costs, tiny, write };
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     throw new UsageExit(error.exitCode === 0 ? 0 : 2, output);
@@ -87,7 +95,10 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
         'A system that is not installed is skipped, with a hint on how to install it.',
     )
     .option('--only <rows>', `the rows to measure (see --list), by default ${defaults.join(',')}`, (text) =>
-      parseRows(text, rows),
+      parseNames(text, rows),
+    )
+    .option('--steps <steps>', `the steps of the scale rows, by default ${STEP_NAMES.join(', ')}`, (text) =>
+      parseNames(text, STEP_NAMES),
     )
     .option('--rounds <n>', `the number of runs of each system, 1 to ${MAX_ROUNDS}`, parseRounds, 5)
     .option(
@@ -98,7 +109,7 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
     .option('--costs', 'instead of the rows, report the calls, bytes and CPU time of single commands')
     .option('--list', 'list all rows and their systems')
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
-    .option('--write', 'at the end, replace all figures of docs/reference/benchmarks.md and its chart')
+    .option('--write', 'at the end, replace the measured rows in docs/reference/benchmarks.md and its chart')
     .allowExcessArguments(false)
     .addHelpText(
       'after',
@@ -107,11 +118,11 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
     );
 }
 
-function parseRows(text: string, rows: readonly string[]): readonly string[] {
+function parseNames(text: string, known: readonly string[]): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
-  const wrong = names.find((name) => !rows.includes(name));
+  const wrong = names.find((name) => !known.includes(name));
   if (wrong !== undefined) {
-    throw new InvalidArgumentError(`'${wrong}' not found; use ${rows.join(', ')}`);
+    throw new InvalidArgumentError(`'${wrong}' not found; use ${known.join(', ')}`);
   }
   return names;
 }

@@ -52,7 +52,7 @@ export async function runRow(
   rounds: number,
   size: RunSize,
   report: (progress: string) => void,
-  timeoutMs = row.slow ? SLOW_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
+  timeoutMs = row.timeoutMs ?? (row.slow ? SLOW_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS),
 ): Promise<RowRun> {
   const contenders = row.contenders.filter((contender) => missingPrerequisites(contender).length === 0);
   const given = new Map<string, ReadonlyMap<string, Measured>[]>(contenders.map(({ name }) => [name, []]));

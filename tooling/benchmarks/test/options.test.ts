@@ -15,6 +15,7 @@ function refusal(...args: readonly string[]): UsageExit {
 test('without arguments the default rows are measured in five rounds', () => {
   expect(readOptions([], ROWS)).toEqual({
     only: null,
+    steps: null,
     rounds: 5,
     list: false,
     costs: false,
@@ -34,7 +35,9 @@ test.each([
   [['--rounds', '1.5'], 'it must be a whole number from 1 to 99, such as 5'],
   [['--compare', '/nowhere'], "'/nowhere' is not a checkout of Smalti"],
   [['--write', '--tiny'], '--write cannot be combined'],
-  [['--write', '--only', 'set'], '--write cannot be combined'],
+  [['--write', '--steps', 'get'], '--write cannot be combined'],
+  [['--steps', 'put'], "'put' not found; use get, range"],
+  [['--steps', 'get', '--only', 'set'], '--steps needs a scale row'],
   [['--costs', '--only', 'set'], '--costs cannot be combined'],
   [['--fast'], "unknown option '--fast'"],
   [['set'], 'too many arguments'],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { foreignCpuShare, machineTicks } from '../src/processor-time.ts';
 import { chart } from '../src/report/chart.ts';
 import { fileSystemOf } from '../src/report/machine.ts';
-import { PUBLISHED_ROWS, withFigures } from '../src/report/page.ts';
+import { mergeResults, PUBLISHED_ROWS, withFigures } from '../src/report/page.ts';
 import { listCaveats, type Result, summarizeRounds } from '../src/report/result.ts';
 import { formatTextTable, markdownTable } from '../src/report/table.ts';
 import { allRows } from '../src/rows/index.ts';
@@ -55,6 +55,14 @@ test('failed systems are reported beside the figures', () => {
   expect(listCaveats({ others: 0.1 })).toEqual([]);
 });
 
+test('a warning of a single round is reported beside the medians', () => {
+  const rounds = [[], ['n1 was stalled'], []].map(
+    (warnings) => new Map([['line', measured(1, { warnings })]]),
+  );
+  const summary = summarizeRounds(row('ms', contender('smalti')), new Map([['smalti', rounds]]), 0);
+  expect(listCaveats(summary)).toEqual(['smalti, line: n1 was stalled']);
+});
+
 test('the fastest system of a line has the longest bar, for rates and for times', () => {
   const bars = (drawn: string): number[] =>
     [...drawn.matchAll(/<rect .*width="(\d+)"/g)].map(([, width]) => Number(width));
@@ -73,15 +81,12 @@ describe('the page', () => {
   const OLD_PAGE =
     '# Page\n\n<!-- measured by pnpm bench --write -->\n\nold figures\n\n' +
     '<!-- end of the measured figures -->\n\n## More\n';
-  const run = {
-    machine: 'A machine',
-    rounds: 3,
-    results: [
-      { ...result('a second', 300, 100), name: 'set', title: 'Writes' },
-      { ...result('a second', 100, 100), name: 'steady', title: 'A steady rate' },
-      { ...result('ms', 300, 150), name: 'join-small', title: 'A join' },
-    ],
-  };
+  const origin = { machine: 'A machine', rounds: 3 };
+  const run = [
+    { ...result('a second', 300, 100), name: 'set', title: 'Writes' },
+    { ...result('a second', 100, 100), name: 'steady', title: 'A steady rate' },
+    { ...result('ms', 300, 150), name: 'join-small', title: 'A join' },
+  ].map((each) => ({ ...each, ...origin }));
 
   test('gets the figures of a run in place of its old ones, and keeps its other text', () => {
     const page = withFigures(OLD_PAGE, run);
@@ -100,6 +105,27 @@ describe('the page', () => {
     expect(() => withFigures('# Page', run)).toThrow('has no place for figures');
   });
 
+  test('keeps the sections that a run has not measured, and names that run in the others', () => {
+    const later = { ...result('ms', 100, 400), machine: 'Another machine' };
+    const merged = mergeResults(['set', 'machines', 'get', 'steady', 'join-small'], run, [
+      { ...later, name: 'join-small', title: 'A faster join' },
+      { ...later, name: 'machines', title: 'Machines' },
+    ]);
+    const page = withFigures(OLD_PAGE, merged);
+    expect(page.match(/^(###|A\w* machine).*$/gm)).toEqual([
+      'A machine. Medians of 3 rounds.',
+      '### Writes',
+      '### Machines',
+      'Another machine. One round.',
+      '### A steady rate',
+      '### A faster join',
+      'Another machine. One round.',
+    ]);
+    expect(page).toContain(
+      '| writes | etcd | line | 3.0 × |\n| catch-up of a new member | etcd | line | 4.0 × |',
+    );
+  });
+
   test('opens with the ratios, in which more than 1 is faster for both rates and times', () => {
     expect(withFigures(OLD_PAGE, run).split('\n\n')[2]).toMatchInlineSnapshot(`
       "| workload | compared with | case | Smalti's speed |
@@ -116,7 +142,7 @@ describe('the page', () => {
       new Map(Object.entries(rates).map(([name, rate]) => [name, [new Map([['line', measured(rate)]])]])),
       0,
     );
-    expect(withFigures(OLD_PAGE, { ...run, results: [{ ...jobs, name: 'jobs' }] })).toContain(
+    expect(withFigures(OLD_PAGE, [{ ...jobs, ...origin, name: 'jobs' }])).toContain(
       '| BullMQ on redis | line | 1.5 × |',
     );
   });

@@ -1,4 +1,4 @@
-/** Writes the figures of docs/reference/benchmarks.md, which all come from one run. */
+/** Writes the figures of docs/reference/benchmarks.md. */
 import { listCaveats, type Result } from './result.ts';
 import { markdownTable } from './table.ts';
 
@@ -14,7 +14,7 @@ interface Comparison {
   readonly variant?: string;
 }
 
-/** The benchmarks that the page shows. Those with null have no ratio that a user would choose by. */
+/** The benchmarks that run by default. Those with null have no ratio that a user would choose by. */
 const PUBLISHED_COMPARISONS: Readonly<Record<string, Comparison | null>> = {
   set: { workload: 'writes', peer: 'etcd' },
   pipeline: { workload: 'pipelined writes', peer: 'redis' },
@@ -28,9 +28,11 @@ const PUBLISHED_COMPARISONS: Readonly<Record<string, Comparison | null>> = {
   'join-small': { workload: 'catch-up of a new member', peer: 'etcd' },
   'join-link': { workload: 'catch-up with 90 MB of JSON', peer: 'etcd' },
   checkpoint: null,
+  machines: null,
+  scale: null,
 };
 
-/** The names of the benchmarks that the page shows. They also run by default. */
+/** The names of the benchmarks that run by default. The chart shows only these. */
 export const PUBLISHED_ROWS: readonly string[] = Object.keys(PUBLISHED_COMPARISONS);
 
 /** A ratio has two digits here, because runs differ by about a tenth. */
@@ -47,21 +49,36 @@ function ratioRows({ name, lines }: Result): string[] {
   return ratios.map((ratio, i) => (i === 0 ? `| ${workload} | ${peer} | ${ratio} |` : `|  |  | ${ratio} |`));
 }
 
-function formatDetails(result: Result): string[] {
+/** A result that the page shows. */
+export interface PublishedResult extends Result {
+  /** When, where and with what software the result was measured. */
+  readonly machine: string;
+}
+
+/** Returns one result for each of `names` that has any, and prefers a measured result to a published one. */
+export function mergeResults(
+  names: readonly string[],
+  published: readonly PublishedResult[],
+  measured: readonly PublishedResult[],
+): PublishedResult[] {
+  const byName = new Map([...published, ...measured].map((result) => [result.name, result]));
+  return names.flatMap((name) => byName.get(name) ?? []);
+}
+
+function describeRun({ machine, rounds }: PublishedResult): string {
+  return `${machine}. ${rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`}.`;
+}
+
+/** A section describes its run if that differs from the run at the top of the page. */
+function formatDetails(result: PublishedResult, topRun: string): string[] {
+  const run = describeRun(result);
   const doubts = listCaveats(result);
   const warning = doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`];
-  return [`### ${result.title}`, ...warning, markdownTable(result)];
+  return [`### ${result.title}`, ...(run === topRun ? [] : [run]), ...warning, markdownTable(result)];
 }
 
-/** The results of one run. */
-export interface Run {
-  /** When, where and with what software the results were measured. */
-  readonly machine: string;
-  readonly rounds: number;
-  readonly results: readonly Result[];
-}
-
-function formatFigures({ machine, rounds, results }: Run): string {
+function formatFigures(results: readonly PublishedResult[]): string {
+  const [topRun = ''] = results.map(describeRun);
   const ratios = [
     "| workload | compared with | case | Smalti's speed |",
     '| --- | --- | --- | ---: |',
@@ -69,17 +86,17 @@ function formatFigures({ machine, rounds, results }: Run): string {
   ];
   return [
     ratios.join('\n'),
-    `${machine}. ${rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`}.`,
+    topRun,
     '## Results',
     '![Speed of each system, relative to the fastest](benchmarks.svg)',
-    ...results.flatMap(formatDetails),
+    ...results.flatMap((result) => formatDetails(result, topRun)),
   ].join('\n\n');
 }
 
-/** Returns the page with its figures replaced by those of `run`. @throws Error if the page has no markers for the figures. */
-export function withFigures(page: string, run: Run): string {
+/** Returns the page with its figures replaced by `results`. @throws Error if the page has no markers for the figures. */
+export function withFigures(page: string, results: readonly PublishedResult[]): string {
   const [begin, end] = [page.indexOf(BEGIN_MARKER), page.indexOf(END_MARKER)];
   if (begin < 0 || end < begin)
     throw new Error(`the page has no place for figures, between ${BEGIN_MARKER} and ${END_MARKER}`);
-  return `${page.slice(0, begin + BEGIN_MARKER.length)}\n\n${formatFigures(run)}\n\n${page.slice(end)}`;
+  return `${page.slice(0, begin + BEGIN_MARKER.length)}\n\n${formatFigures(results)}\n\n${page.slice(end)}`;
 }

@@ -22,6 +22,8 @@ export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each'> {
   readonly others: number;
   /** The number of failed rounds by system. */
   readonly failed?: Readonly<Record<string, number>>;
+  /** The warnings of all rounds, each with its system and test case. */
+  readonly warnings?: readonly string[];
   readonly lines: readonly LineResult[];
 }
 
@@ -29,7 +31,11 @@ export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each'> {
 const MAX_FOREIGN_CPU_SHARE = 0.1;
 
 /** Returns the caveats that make a result less reliable. */
-export function listCaveats({ others, failed = {} }: Pick<Result, 'others' | 'failed'>): string[] {
+export function listCaveats({
+  others,
+  failed = {},
+  warnings = [],
+}: Pick<Result, 'others' | 'failed' | 'warnings'>): string[] {
   const percent = Math.round(others * 100);
   return [
     ...(others <= MAX_FOREIGN_CPU_SHARE
@@ -38,6 +44,7 @@ export function listCaveats({ others, failed = {} }: Pick<Result, 'others' | 'fa
     ...Object.entries(failed).map(
       ([name, rounds]) => `${name} has failed in ${rounds === 1 ? 'one round' : `${rounds} rounds`}`,
     ),
+    ...warnings,
   ];
 }
 
@@ -61,7 +68,16 @@ export function summarizeRounds(
   const { name, title, unit, each } = row;
   const count = Math.max(0, ...[...rounds.values()].map(({ length }) => length));
   const lines = row.lines.map((line) => ({ line, systems: summarizeSystems(row, line, rounds) }));
-  return { name, title, unit, each, rounds: count, others, failed, lines };
+  return { name, title, unit, each, rounds: count, others, failed, warnings: listWarnings(rounds), lines };
+}
+
+function listWarnings(rounds: Rounds): string[] {
+  const all = [...rounds].flatMap(([system, ofSystem]) =>
+    ofSystem
+      .flatMap((round) => [...round])
+      .flatMap(([line, { warnings = [] }]) => warnings.map((text) => `${system}, ${line}: ${text}`)),
+  );
+  return [...new Set(all)];
 }
 
 function summarizeSystems({ contenders, unit }: Row, line: string, rounds: Rounds): SystemResult[] {

@@ -18,12 +18,13 @@ import { locksRow } from './locks.ts';
 import { nodesRow } from './nodes.ts';
 import { pagingRow } from './paging.ts';
 import type { Build, Row } from './row.ts';
+import { scaleRows } from './scale.ts';
 import { steadyRow } from './steady.ts';
 import { getCommandRow, pipelineRow, scriptRow, setCommandRow } from './throughput.ts';
 
 /** Returns all benchmarks in order. The first build is the baseline for the others. */
-export function allRows(builds: readonly Build[]): Row[] {
-  return [
+export function allRows(builds: readonly Build[], scaleSteps: readonly string[] | null = null): Row[] {
+  const rows = [
     setCommandRow,
     pipelineRow,
     scriptRow,
@@ -54,4 +55,5 @@ export function allRows(builds: readonly Build[]): Row[] {
     bulkLoadRow,
     largeBulkLoadRow,
   ].map((row) => row(builds));
+  return [...rows, ...scaleRows(builds, scaleSteps)];
 }

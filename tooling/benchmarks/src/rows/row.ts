@@ -24,6 +24,8 @@ export interface Measured {
   readonly loadUs: number | null;
   /** Figures specific to this benchmark, by column heading. */
   readonly more?: Readonly<Record<string, number>>;
+  /** Faults that did not prevent the measurement, such as a stalled node. */
+  readonly warnings?: readonly string[];
 }
 
 /** Something that must be installed before a system can be measured. */
@@ -57,6 +59,8 @@ export interface Row {
   readonly contenders: readonly Contender[];
   /** If true, one system needs minutes for one round, and so gets a longer timeout. */
   readonly slow?: boolean;
+  /** The timeout for one system in one round, if neither default fits. */
+  readonly timeoutMs?: number;
 }
 
 /** A checkout of Smalti to measure. */
